@@ -18,11 +18,16 @@ async function leads(browser, node) {
 
     assert.deepStrictEqual(await filled(), ['Connect']);
     await page.locator('#empty', {hasText: 'DIR/dev/api-key'}).waitFor();
-    // A key that ends while it is in use, or before.
+    // A key that ends while it is in use, or before. What the page asks with it
+    // once it is connected comes too late, as it may on a busy machine.
+    const ended = page.getByRole('alert').getByText('API key').waitFor();
+
+    await page.route('**/cluster/urls',
+        (route) => ended.then(() => route.continue()), {times: 1});
     await page.getByLabel('API key').fill(
         node.issue('--subscribe', '/default/*', '--valid', '2s'));
     await page.getByRole('button', {name: 'Connect', exact: true}).click();
-    await page.getByRole('alert').getByText('API key').waitFor();
+    await ended;
     await page.getByLabel('API key').fill('wrong');
     await page.getByRole('button', {name: 'Connect', exact: true}).click();
     await page.getByRole('alert').getByText('does not take the API key')
@@ -33,6 +38,7 @@ async function leads(browser, node) {
     await page.getByRole('button', {name: 'Subscribe to /default/*'}).click();
     await page.locator('#empty', {hasText: 'Listening on /default/*'})
         .waitFor();
+    forgive(page, /a status of 401/);
     return page;
 }
 
