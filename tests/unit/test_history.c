@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Requests for history that stand behind one another on one connection: each
  * is begun once the one before it has been answered, whatever ended that. */
+#include "proto/appsync/cursor.h"
 #include "tests/lib/http_world.h"
 #include "tests/lib/replay_world.h"
 
@@ -175,6 +176,44 @@ REPLAY_CASE(a_wait_of_a_minute_ends_before_a_proxy_s_patience)
     shard_world_wait(w, 1);
     replay_page(p, 0, 0);
     tap_check(!p->closed && !p->half_closed);
+}
+
+static void publish_long(struct shard_world *w, int number, size_t bytes)
+{
+    static char text[CLIENT_MSG_EVENT_BYTES_MAX + 1];
+
+    (void)snprintf(
+        text, sizeof(text), "\"%d:%0*d\"", number, (int)bytes - 4, 0);
+    shard_world_publish(w, "/default/a", text);
+    shard_world_settle(w);
+}
+
+/* Five events leave it just short of full, and the largest follows; before them
+ * is a gap. */
+REPLAY_CASE(the_fullest_page_has_room_for_the_longest_cursors)
+{
+    struct shard_peer *p = shard_world_connect(w);
+    struct vector before = {0};
+    struct buffer line;
+
+    for (uint64_t i = 1; i < VECTOR_ORIGINS_MAX; i++) {
+        tap_check(vector_raise(&before, w->sequencer.origin + i, 1));
+        tap_check(vector_raise(&w->low, w->sequencer.origin + i, 2));
+    }
+    for (int i = 0; i < 5; i++) {
+        publish_long(w, i, (1 << 20) / 5 - CURSOR_TEXT_MAX - 200);
+    }
+    publish_long(w, 5, CLIENT_MSG_EVENT_BYTES_MAX);
+    publish_long(w, 6, 10);
+    buffer_init(&line, 2 * CURSOR_TEXT_MAX);
+    buffer_text(&line, "GET /event?channel=/default/a&after=");
+    cursor_print(&before, &line);
+    buffer_u8(&line, 0);
+    request(p, (const char *)line.data, key_field(w->key), "");
+    buffer_done(&line);
+    shard_world_settle(w);
+    replay_page(p, 0, 6);
+    tap_check(bytes_contain_text(buffer_view(&p->taken), "\"gap\":"));
 }
 
 TAP_MAIN()

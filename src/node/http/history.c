@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/text.h"
+#include "proto/appsync/cursor.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/fanout_state.h"
@@ -21,10 +22,12 @@
 #define WAIT_SECONDS_MAX 60
 #define WAIT_MS_MAX 45000 /* proxies give up after 50 s and more */
 
-/* An event's text does not grow here; its cursor and channel come with it. */
-#define ITEM_BYTES_BEYOND_MAX ((size_t)4096)
-#define BODY_BYTES_MAX \
-    (ITEMS_BYTES_MAX + CLIENT_MSG_EVENT_BYTES_MAX + 2 * ITEM_BYTES_BEYOND_MAX)
+/* The event that fills a page may be the largest; its text does not grow here.
+ * Four cursors follow: its own, `next`, and the two ends of a gap. */
+#define WORDS_BYTES_MAX 4096 /* names of members, a channel, commas */
+#define BODY_BYTES_MAX                                                    \
+    (ITEMS_BYTES_MAX + CLIENT_MSG_EVENT_BYTES_MAX + 4 * CURSOR_TEXT_MAX + \
+     WORDS_BYTES_MAX)
 
 /* One answer while it is made. */
 struct history {
