@@ -31,6 +31,21 @@ uint64_t vector_get(const struct vector *v, uint64_t origin)
     return is_at(v, at, origin) ? v->entries[at].sequence : floor_of(v);
 }
 
+uint64_t vector_get_next(const struct vector *v, size_t *at, uint64_t origin)
+{
+    size_t i = *at;
+
+    while (i < v->count && v->entries[i].origin < origin) {
+        i++;
+    }
+    if (!is_at(v, i, origin)) {
+        *at = i;
+        return floor_of(v);
+    }
+    *at = i + 1;
+    return v->entries[i].sequence;
+}
+
 bool vector_knows(const struct vector *v, uint64_t origin)
 {
     return is_at(v, find(v, origin), origin);
@@ -56,11 +71,15 @@ bool vector_set(struct vector *v, uint64_t origin, uint64_t sequence)
 
 bool vector_raise(struct vector *v, uint64_t origin, uint64_t sequence)
 {
-    if (vector_knows(v, origin) ? vector_get(v, origin) >= sequence
-                                : floor_of(v) > sequence) {
-        return true;
+    size_t at = find(v, origin);
+
+    if (!is_at(v, at, origin)) {
+        return floor_of(v) > sequence || vector_set(v, origin, sequence);
     }
-    return vector_set(v, origin, sequence);
+    if (v->entries[at].sequence < sequence) {
+        v->entries[at].sequence = sequence;
+    }
+    return true;
 }
 
 void vector_remove(struct vector *v, uint64_t origin)
@@ -76,12 +95,16 @@ void vector_remove(struct vector *v, uint64_t origin)
     }
 }
 
-/* The floor comes last: what is listed may be below it. */
+/* The floor comes last: what is listed may be below it. Mostly both list the
+ * same origins. */
 void vector_merge(struct vector *v, const struct vector *other)
 {
     for (size_t i = other->count; i-- > 0;) {
-        (void)vector_raise(
-            v, other->entries[i].origin, other->entries[i].sequence);
+        const struct vector_entry *e = &other->entries[i];
+
+        if (!is_at(v, i, e->origin) || v->entries[i].sequence < e->sequence) {
+            (void)vector_raise(v, e->origin, e->sequence);
+        }
     }
 }
 
@@ -129,11 +152,13 @@ void vector_cap(struct vector *v, uint64_t sequence)
 
 bool vector_covers(const struct vector *a, const struct vector *b)
 {
+    size_t at = 0;
+
     for (size_t i = 0; i < b->count; i++) {
         const struct vector_entry *e = &b->entries[i];
 
         if (e->origin != VECTOR_FLOOR &&
-            vector_get(a, e->origin) < e->sequence) {
+            vector_get_next(a, &at, e->origin) < e->sequence) {
             return false;
         }
     }

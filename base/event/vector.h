@@ -33,6 +33,10 @@ struct vector {
  * nothing is had. */
 uint64_t vector_get(const struct vector *v, uint64_t origin);
 
+/* The same without a search, for who goes through another vector: each origin
+ * is higher than the one before. `*at` is 0 for the first. */
+uint64_t vector_get_next(const struct vector *v, size_t *at, uint64_t origin);
+
 /* Whether `origin` is listed, be it with 0. */
 bool vector_knows(const struct vector *v, uint64_t origin);
 

@@ -40,9 +40,8 @@ uint64_t suspicion_timeout_ms(const struct suspicion_rule *rule,
                               size_t size,
                               size_t accusers)
 {
-    unsigned nodes = suspicion_log10_milli(size);
-    uint64_t least =
-        rule->factor * rule->interval_ms * (nodes > 1000 ? nodes : 1000) / 1000;
+    unsigned nodes = size > 10 ? suspicion_log10_milli(size) : 1000;
+    uint64_t least = rule->factor * rule->interval_ms * nodes / 1000;
     uint64_t most = rule->max_factor * least;
     size_t others = size > 2 ? size - 2 : 0; /* but for us and the suspect */
     size_t wanted = rule->confirmations < others ? rule->confirmations : others;
@@ -51,6 +50,9 @@ uint64_t suspicion_timeout_ms(const struct suspicion_rule *rule,
     check(rule->max_factor >= 1);
     if (confirmations >= wanted) {
         return least;
+    }
+    if (confirmations == 0) {
+        return most;
     }
     return most - (most - least) * suspicion_log10_milli(confirmations + 1) /
                       suspicion_log10_milli(wanted + 1);

@@ -115,6 +115,7 @@ static void tell(struct replication_peer *peer,
                  unsigned copies_min)
 {
     struct peer_frame frame;
+    size_t at = 0;
 
     frame.kind = kind; /* no more is cleared: it is long, and made often */
     frame.message = NULL;
@@ -124,7 +125,7 @@ static void tell(struct replication_peer *peer,
 
         if (e->origin != VECTOR_FLOOR &&
             event_origin_copies(e->origin) >= copies_min &&
-            e->sequence > vector_get(told, e->origin)) {
+            e->sequence > vector_get_next(told, &at, e->origin)) {
             (void)vector_raise(&frame.vector, e->origin, e->sequence);
         }
     }
@@ -203,9 +204,9 @@ static bool has_room(const struct replication *r,
 {
     bool room = peer->have.count + EVENT_COPIES_MAX <= REPLICATION_ORIGINS_MAX;
 
-    for (unsigned copies = 1; copies <= EVENT_COPIES_MAX; copies++) {
-        room |= vector_knows(&peer->have,
-                             event_origin_of(r->options.identity, copies));
+    for (unsigned copies = 1; !room && copies <= EVENT_COPIES_MAX; copies++) {
+        room = vector_knows(&peer->have,
+                            event_origin_of(r->options.identity, copies));
     }
     return room;
 }

@@ -80,12 +80,16 @@ void replication_want_choose(struct replication *r,
 {
     const struct replication_want *want = find(r, origin);
     struct replication_peer *current = want == NULL ? NULL : want->peer;
-    struct replication_peer *best = replication_source_best(r, origin, NULL);
+    struct replication_peer *best;
 
+    if (current != NULL && current->node == event_origin_node(origin)) {
+        return; /* nobody is better */
+    }
     if (r->have.count > REPLICATION_ORIGINS_MAX &&
         !vector_knows(&r->have, origin)) {
         return;
     }
+    best = replication_source_best(r, origin, NULL);
     if (best != NULL && best != current &&
         (current == NULL || best->node == event_origin_node(origin)) &&
         !(current != NULL &&

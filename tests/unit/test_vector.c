@@ -22,6 +22,21 @@ TAP_CASE(an_origin_is_known_also_with_nothing_of_it)
     tap_check(!vector_knows(&v, 8));
 }
 
+TAP_CASE(going_through_origins_finds_what_a_search_does)
+{
+    struct vector v = {0};
+
+    tap_check(vector_set(&v, VECTOR_FLOOR, 5) && vector_set(&v, 3, 30) &&
+              vector_set(&v, 4, 2) && vector_set(&v, 8, 80));
+    for (uint64_t step = 1; step <= 9; step++) {
+        size_t at = 0;
+
+        for (uint64_t origin = 0; origin <= 10; origin += step) {
+            tap_equal(vector_get_next(&v, &at, origin), vector_get(&v, origin));
+        }
+    }
+}
+
 TAP_CASE(raising_never_lowers)
 {
     struct vector v = {0};
