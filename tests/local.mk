@@ -124,14 +124,17 @@ tests_sim_membership_sim_SOURCES = %D%/sim/membership_sim.c \
 
 # Hubs, committers and shards on logs of disks that are simulated, and clients.
 SIM_CLUSTER = %D%/sim/weir_sim
-EXTRA_DIST += %D%/sim/faults %D%/sim/planted %D%/sim/seeds %D%/sim/swarm
+EXTRA_DIST += %D%/sim/faults %D%/sim/planted %D%/sim/seeds %D%/sim/swarm \
+	%D%/sim/tuned
 tests_sim_weir_sim_SOURCES = %D%/sim/weir_sim.c \
 	%D%/sim/cluster_check.c %D%/sim/cluster_check.h \
 	%D%/sim/cluster_client.c %D%/sim/cluster_client.h \
 	%D%/sim/cluster_disk.c %D%/sim/cluster_disk.h \
 	%D%/sim/cluster_faults.c %D%/sim/cluster_faults.h \
+	%D%/sim/cluster_http.c \
 	%D%/sim/cluster_issuers.c \
 	%D%/sim/cluster_mend.c %D%/sim/cluster_mend.h \
+	%D%/sim/cluster_message.c %D%/sim/cluster_message.h \
 	%D%/sim/cluster_net.c %D%/sim/cluster_net.h \
 	%D%/sim/cluster_node.c \
 	%D%/sim/cluster_pages.c %D%/sim/cluster_pages.h \
@@ -140,6 +143,7 @@ tests_sim_weir_sim_SOURCES = %D%/sim/weir_sim.c \
 	%D%/sim/cluster_shard.c \
 	%D%/sim/cluster_view.c %D%/sim/cluster_view.h \
 	%D%/sim/cluster_world.c %D%/sim/cluster_world.h \
+	%D%/sim/cluster_ws.c \
 	%D%/sim/sim_address.h
 $(SIM_CLUSTER): FLOOR = $(LINK_IO)
 $(SIM_CLUSTER): $(IO_LIBS)

@@ -67,6 +67,7 @@ void check_done(struct check *c)
         free(c->origins[i].events);
     }
     free(c->lost_ever);
+    free(c->requests);
     free(c->views);
     free(c->facts);
     free(c->events);
@@ -160,10 +161,10 @@ const struct check_origin *check_between(const struct check *c,
 {
     *ret_first = 0;
     *ret_end = 0;
-    for (size_t i = 0; i < c->origin_count; i++) {
+    for (size_t i = 0; after < until && i < c->origin_count; i++) {
         const struct check_origin *o = &c->origins[i];
 
-        if (o->origin == origin && after < until) {
+        if (o->origin == origin) {
             *ret_first = behind(c, o, after);
             *ret_end = behind(c, o, until);
             return o;
@@ -302,7 +303,6 @@ static void check_repeat(struct check *c,
     const struct check_fact *fact = &c->facts[e->number];
     const struct disk *d = &c->world->nodes[node].disk;
     uint64_t before = c->scanned_place[node];
-    uint64_t place = disk_place(d, e->origin, e->sequence);
 
     if (event_origin_node(r->origin) != d->identity) {
         return;
@@ -311,7 +311,7 @@ static void check_repeat(struct check *c,
         const struct check_event *other = &c->events[fact->names[i]];
 
         if (other != e &&
-            disk_held_at(d, other->origin, other->sequence, place) &&
+            disk_held_at(d, other->origin, other->sequence, r->place) &&
             (disk_place(d, other->origin, other->sequence) <= before ||
              (other->origin == e->origin && other->scan == e->scan))) {
             check_wrong(
@@ -320,21 +320,25 @@ static void check_repeat(struct check *c,
     }
 }
 
-/* Whoever names an event had as many nodes in reach as it needs copies. */
+/* Whoever names an event asks for as many copies as its namespace says there,
+ * and had as many nodes in reach. */
 static void check_taken(struct check *c,
                         size_t node,
-                        const struct replication_record *r)
+                        const struct check_event *e)
 {
     const struct world_node *n = &c->world->nodes[node];
+    unsigned copies =
+        world_rules_at(n, world_channels[c->facts[e->number].channel])->copies;
 
-    if (event_origin_node(r->origin) == n->identity &&
-        event_origin_copies(r->origin) > n->told.reach) {
+    if (event_origin_node(e->origin) == n->identity &&
+        (event_origin_copies(e->origin) != copies || copies > n->told.reach)) {
         check_wrong(c,
                     "node %zu takes %" PRIx64 "/%" PRIx64
-                    " with %zu nodes in reach",
+                    " for %u copies, with %zu nodes in reach",
                     node,
-                    r->origin,
-                    r->sequence,
+                    e->origin,
+                    e->sequence,
+                    copies,
                     n->told.reach);
     }
 }
@@ -354,7 +358,7 @@ static bool meet_record(void *context, const struct replication_record *r)
     if (!e->stored) {
         e->stored = true;
         e->scan = c->scan_count;
-        check_taken(c, scan->node, r);
+        check_taken(c, scan->node, e);
         e->predecessor = r->predecessor;
         check_repeat(c, scan->node, r, e);
     } else if (e->predecessor != r->predecessor) {
@@ -441,9 +445,12 @@ void check_state(struct check *c, size_t node)
     const struct hub_state *state = &c->world->nodes[node].state;
 
     check_reach(c, node, state->reach);
-    for (size_t i = 0; i < state->safe.count; i++) {
-        if (state->safe.entries[i].sequence > 0) {
-            check_safe(c, node, &state->safe.entries[i]);
+    for (size_t i = 0, at = 0; i < state->safe.count; i++) {
+        const struct vector_entry *e = &state->safe.entries[i];
+
+        /* What the committer knows has been through here. */
+        if (e->sequence > vector_get_next(&c->safe[node], &at, e->origin)) {
+            check_safe(c, node, e);
         }
     }
 }
@@ -509,7 +516,7 @@ static bool is_safe(const struct check *c,
     const struct world_node *n = &c->world->nodes[node];
     const char *channel = world_channels[c->facts[e->number].channel];
 
-    if (world_rules_of(channel)->durability == NAMESPACE_MEMORY) {
+    if (world_rules_at(n, channel)->durability == NAMESPACE_MEMORY) {
         return e->stored || e->sequence <= n->disk.reserved;
     }
     if (event_origin_copies(e->origin) == 1) {
@@ -556,12 +563,39 @@ static void check_item(struct check *c,
     }
 }
 
+void check_requests(struct check *c, const struct list *publishes)
+{
+    list_each(entry, publishes)
+    {
+        const struct publish *p = list_entry(entry, struct publish, node);
+
+        if (c->request_count == c->request_capacity) {
+            c->request_capacity = 2 * c->request_capacity + 1024;
+            c->requests = alloc_resize(
+                c->requests, c->request_capacity * sizeof(c->requests[0]));
+        }
+        c->requests[c->request_count++] = (struct check_request){
+            (uintptr_t)p, check_number(p->items[0].event->content)};
+    }
+}
+
+/* From the newest back, as memory is used again. */
+static uint64_t number_of(const struct check *c, const struct publish *p)
+{
+    for (size_t i = c->request_count; i-- > 0;) {
+        if (c->requests[i].address == (uintptr_t)p) {
+            return c->requests[i].number;
+        }
+    }
+    check_unreachable();
+}
+
 static void check_answers(struct check *c, size_t node, struct list *answers)
 {
     list_each(entry, answers)
     {
         const struct publish *p = list_entry(entry, struct publish, node);
-        uint64_t first = check_number(bytes_from(publish_id(p), 1));
+        uint64_t first = number_of(c, p);
 
         for (size_t i = 0; p->problem == PROBLEM_NONE && i < p->count; i++) {
             check_item(c, node, first + i, &p->items[i]);

@@ -59,6 +59,12 @@ struct check_origin {
     size_t capacity;
 };
 
+/* A struct publish has no events any more when it is answered. */
+struct check_request {
+    uintptr_t address;
+    uint64_t number; /* of its first */
+};
+
 struct check {
     struct world *world;
     struct check_fact *facts; /* by number, from 1 on */
@@ -67,6 +73,9 @@ struct check {
     struct check_event *events;
     size_t event_count;
     size_t event_max;
+    struct check_request *requests;
+    size_t request_count;
+    size_t request_capacity;
     struct check_origin origins[CHECK_ORIGINS_MAX];
     size_t origin_count;
     struct vector ever[WORLD_NODES_MAX]; /* had, by each disk */
@@ -130,6 +139,7 @@ const struct check_origin *check_between(const struct check *c,
 void check_started(struct check *c, size_t node);
 void check_stopped(struct check *c, size_t node);
 void check_state(struct check *c, size_t node);
+void check_requests(struct check *c, const struct list *publishes);
 void check_stored(struct check *c, size_t node);
 void check_batch(struct check *c, size_t node, struct batch *batch);
 

@@ -1,119 +1,46 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A client's side of the protocol (doc/client-protocol), and its habits. */
+/* A client's habits, and what it keeps from one connection to the next. */
 #include "tests/sim/cluster_client.h"
 
 #include "base/check.h"
 #include "base/event/event.h"
 #include "base/splitmix.h"
-#include "proto/appsync/client_request.h"
-#include "proto/ws/ws_frame.h"
+#include "proto/ws/ws_deflate.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#define OUT_BYTES_MAX (64 * 1024)
-#define IN_BYTES_MAX (1024 * 1024)
 #define CONTENT_BYTES_MAX 1000
 #define TRIES_MAX 10
-#define DEAF_MS (3 * WORLD_KEEPALIVE_MS) /* then the connection is no more */
+#define LOOK_MS 200 /* between two looks whether it has all */
 
 /* One in so many steps. */
 #define LEAVE_ONE_IN 600
 #define SLOW_ONE_IN 800
 #define ANEW_ONE_IN 2000
 
+/* One in so many connections. */
+#define STREAM_ONE_IN 5
+#define REQUESTS_ONE_IN 4
+#define COMPRESSED_ONE_IN 40
+
+#define BEGIN_ALL 3
+static const struct sim_begin begins[] = {
+    {VIEW_PLAIN, "", NULL},
+    {VIEW_CURSORS, "\"cursor\":true", "&last=0"},
+    {VIEW_CURSORS, "\"cursor\":true", "&last=0"},
+    [BEGIN_ALL] = {VIEW_PAST, "\"replay\":{\"all\":true}", "&all=true"},
+    {VIEW_PAST, "\"replay\":{\"last\":5}", "&last=5"},
+    {VIEW_PAST, "\"replay\":{\"seconds\":3}", "&seconds=3"},
+};
+
 static uint64_t below(struct sim_clients *all, uint64_t bound)
 {
     return splitmix_below(&all->random, bound);
 }
 
-static struct client_request_identity identity(const struct sim_client *c)
-{
-    return (struct client_request_identity){
-        .api_key = bytes_text(c->all->world->key), .host = bytes_text("h")};
-}
-
-static void write_text(struct sim_client *c, const struct buffer *text)
-{
-    struct buffer frame;
-
-    check(!text->overflowed);
-    buffer_init(&frame, OUT_BYTES_MAX);
-    ws_frame_append(&frame, WS_FRAME_TEXT, buffer_view(text), &c->mask);
-    check(!frame.overflowed);
-    world_write(c->all->world, c->socket, buffer_view(&frame));
-    buffer_done(&frame);
-}
-
-static void upgrade(struct sim_client *c)
-{
-    const struct client_request_identity who = identity(c);
-    struct buffer out;
-
-    buffer_init(&out, OUT_BYTES_MAX);
-    buffer_text(&out,
-                "GET /event/realtime HTTP/1.1\r\n"
-                "Host: h\r\n"
-                "Connection: Upgrade\r\n"
-                "Upgrade: websocket\r\n"
-                "Sec-WebSocket-Version: 13\r\n"
-                "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n"
-                "Sec-WebSocket-Protocol: ");
-    client_request_subprotocols(&who, &out);
-    buffer_text(&out, "\r\n\r\n");
-    check(!out.overflowed);
-    world_write(c->all->world, c->socket, buffer_view(&out));
-    buffer_done(&out);
-}
-
-static void greet(struct sim_client *c)
-{
-    struct buffer out;
-
-    buffer_init(&out, OUT_BYTES_MAX);
-    client_request_connection_init(&out);
-    write_text(c, &out);
-    buffer_done(&out);
-}
-
-static bool is_plain(const struct sim_subscription *s)
-{
-    return s->begin[0] == '\0';
-}
-
-static void subscribe(struct sim_client *c, struct sim_subscription *s)
-{
-    const struct client_request_identity who = identity(c);
-    char id[16];
-    struct buffer begin;
-    struct buffer out;
-
-    s->name = ++c->names;
-    s->asked = true;
-    s->known = view_knows(s->view, c->node);
-    snprintf(id, sizeof(id), "s%u", s->name);
-    buffer_init(&begin, OUT_BYTES_MAX);
-    if (!is_plain(s) && s->cursor_len > 0) {
-        buffer_text(&begin, "\"replay\":{\"after\":\"");
-        buffer_append(&begin, bytes_of(s->cursor, s->cursor_len));
-        buffer_text(&begin, "\"}");
-    } else {
-        buffer_text(&begin, s->begin);
-    }
-    buffer_init(&out, OUT_BYTES_MAX);
-    client_request_subscribe(&who,
-                             bytes_text(id),
-                             bytes_text(s->view->pattern),
-                             buffer_view(&begin),
-                             &out);
-    write_text(c, &out);
-    buffer_done(&begin);
-    buffer_done(&out);
-}
-
-/* What begins there, of channels and of times. */
-static void subscribe_anew(struct sim_client *c, struct sim_subscription *s)
+void sim_client_choose(struct sim_client *c, struct sim_subscription *s)
 {
     static const char *const patterns[] = {"/quorum/*",
                                            "/disk/*",
@@ -121,44 +48,26 @@ static void subscribe_anew(struct sim_client *c, struct sim_subscription *s)
                                            "/short/*",
                                            "/live/*",
                                            "/quorum/b/*"};
-    static const struct {
-        const char *text;
-        enum view_begin begin;
-    } begins[] = {
-        {"", VIEW_PLAIN},
-        {"\"cursor\":true", VIEW_CURSORS},
-        {"\"cursor\":true", VIEW_CURSORS},
-        {"\"replay\":{\"all\":true}", VIEW_PAST},
-        {"\"replay\":{\"last\":5}", VIEW_PAST},
-        {"\"replay\":{\"seconds\":3}", VIEW_PAST},
-    };
     size_t count = sizeof(patterns) / sizeof(patterns[0]);
     size_t pick = below(c->all, count + WORLD_CHANNELS);
     size_t how = below(c->all, sizeof(begins) / sizeof(begins[0]));
 
     view_new(s->view,
              pick < count ? patterns[pick] : world_channels[pick - count],
-             begins[how].begin);
-    snprintf(s->begin, sizeof(s->begin), "%s", begins[how].text);
+             begins[how].view);
+    s->begin = &begins[how];
     s->cursor_len = 0;
     s->asked = false;
     s->name = 0;
-}
-
-static void unsubscribe(struct sim_client *c, struct sim_subscription *s)
-{
-    struct buffer out;
-
-    buffer_init(&out, OUT_BYTES_MAX);
-    buffer_printf(&out, "{\"type\":\"unsubscribe\",\"id\":\"s%u\"}", s->name);
-    write_text(c, &out);
-    buffer_done(&out);
 }
 
 void clients_init(struct sim_clients *all, struct world *w, struct check *c)
 {
     *all = (struct sim_clients){
         .world = w, .check = c, .random = splitmix_next(&w->random)};
+    all->way_random = ~all->random;
+    all->deflate = ws_deflate_new();
+    buffer_init(&all->out, CLIENT_OUT_BYTES_MAX);
     check(CLIENT_COUNT * CLIENT_SUBSCRIPTIONS == CHECK_VIEWS);
     for (size_t i = 0; i < CLIENT_COUNT; i++) {
         struct sim_client *client = &all->clients[i];
@@ -166,12 +75,12 @@ void clients_init(struct sim_clients *all, struct world *w, struct check *c)
         client->all = all;
         client->index = i;
         client->mask = 1 + below(all, UINT32_MAX);
-        buffer_init(&client->in, IN_BYTES_MAX);
+        buffer_init(&client->in, CLIENT_IN_BYTES_MAX);
         for (size_t k = 0; k < CLIENT_SUBSCRIPTIONS; k++) {
             struct sim_subscription *s = &client->subscriptions[k];
 
             s->view = &c->views[i * CLIENT_SUBSCRIPTIONS + k];
-            subscribe_anew(client, s);
+            sim_client_choose(client, s);
         }
     }
 }
@@ -181,6 +90,15 @@ void clients_done(struct sim_clients *all)
     for (size_t i = 0; i < CLIENT_COUNT; i++) {
         buffer_done(&all->clients[i].in);
     }
+    buffer_done(&all->out);
+    ws_deflate_free(all->deflate);
+}
+
+void sim_client_write(struct sim_client *c)
+{
+    check(!c->all->out.overflowed);
+    world_write(c->all->world, c->socket, buffer_view(&c->all->out));
+    buffer_clear(&c->all->out);
 }
 
 /* Its connection is no more. What has no key is not sent again. */
@@ -191,6 +109,7 @@ static void go_away(struct sim_client *c)
     c->state = SIM_CLIENT_AWAY;
     c->socket = NULL;
     c->refused = 0;
+    c->request_count = 0;
     c->next_ms = c->all->world->now_ms + 1 +
                  below(c->all, below(c->all, 2) == 0 ? 50 : 3000);
     buffer_clear(&c->in);
@@ -214,7 +133,7 @@ static void go_away(struct sim_client *c)
     }
 }
 
-static void disconnect(struct sim_client *c, bool silent)
+void sim_client_disconnect(struct sim_client *c, bool silent)
 {
     world_disconnect(c->all->world, c->socket, silent);
     go_away(c);
@@ -223,15 +142,12 @@ static void disconnect(struct sim_client *c, bool silent)
 /* The events of a publish, padded, and the keys that they always have. */
 static void ask_publish(struct sim_client *c, struct sim_sent *s)
 {
-    const struct client_request_identity who = identity(c);
     char contents[CLIENT_MSG_EVENTS_MAX][CONTENT_BYTES_MAX];
     char keys[CLIENT_MSG_EVENTS_MAX][32];
     struct bytes texts[CLIENT_MSG_EVENTS_MAX];
     struct bytes names[CLIENT_MSG_EVENTS_MAX];
     const struct client_request_events events = {
         .texts = texts, .keys = s->keyed ? names : NULL, .count = s->count};
-    char id[32];
-    struct buffer out;
 
     for (size_t i = 0; i < s->count; i++) {
         uint64_t number = s->number + i;
@@ -241,19 +157,12 @@ static void ask_publish(struct sim_client *c, struct sim_sent *s)
 
         memset(contents[i] + len, ' ', padding);
         texts[i] = bytes_of(contents[i], (size_t)len + padding);
-        snprintf(keys[i], sizeof(keys[i]), "k%" PRIu64, number);
-        names[i] = bytes_text(keys[i]);
+        keys[i][0] = 'k';
+        memcpy(keys[i] + 1, contents[i], (size_t)len);
+        names[i] = bytes_of(keys[i], 1 + (size_t)len);
     }
     s->asked = true;
-    snprintf(id, sizeof(id), "p%" PRIu64, s->number);
-    buffer_init(&out, OUT_BYTES_MAX);
-    client_request_publish(&who,
-                           bytes_text(id),
-                           bytes_text(world_channels[s->channel]),
-                           &events,
-                           &out);
-    write_text(c, &out);
-    buffer_done(&out);
+    c->way->publish(c, s, &events);
 }
 
 static void publish_again(struct sim_client *c, struct sim_sent *s)
@@ -306,20 +215,9 @@ void clients_publish(struct sim_clients *all, size_t node)
     }
 }
 
-/* It may ask now. */
-static void open(struct sim_client *c)
+void sim_client_open(struct sim_client *c)
 {
     c->state = SIM_CLIENT_OPEN;
-    for (size_t i = 0; i < CLIENT_SUBSCRIPTIONS; i++) {
-        struct sim_subscription *s = &c->subscriptions[i];
-
-        if (!is_plain(s) && s->cursor_len > 0) {
-            c->all->moved++;
-            c->all->behind += !vector_covers(
-                &c->all->world->nodes[c->node].walked, &s->view->at);
-        }
-        subscribe(c, s);
-    }
     for (size_t i = 0; i < CLIENT_SENT_MAX; i++) {
         if (c->sent[i].number > 0) {
             publish_again(c, &c->sent[i]);
@@ -327,45 +225,18 @@ static void open(struct sim_client *c)
     }
 }
 
-/* The text of a member whose value has no quotes in it; else of len 0. */
-static struct bytes member(struct bytes text, const char *name)
+void sim_client_asks(struct sim_client *c, struct sim_subscription *s)
 {
-    char pattern[32];
-    size_t len = (size_t)snprintf(pattern, sizeof(pattern), "\"%s\":", name);
-
-    for (size_t i = 0; i + len < text.len; i++) {
-        const uint8_t *quote = memchr(text.data + i, '"', text.len - len - i);
-        size_t begin;
-        size_t end;
-        bool quoted;
-
-        if (quote == NULL) {
-            break;
-        }
-        i = (size_t)(quote - text.data);
-        if (memcmp(quote, pattern, len) != 0) {
-            continue;
-        }
-        begin = i + len;
-        quoted = text.data[begin] == '"';
-        begin += quoted;
-        for (end = begin; end < text.len; end++) {
-            if (quoted ? text.data[end] == '"'
-                       : text.data[end] == ',' || text.data[end] == '}') {
-                break;
-            }
-        }
-        return bytes_of(text.data + begin, end - begin);
+    s->asked = true;
+    s->known = view_knows(s->view, c->node);
+    if (s->cursor_len > 0 && !s->view->on) {
+        c->all->moved++;
+        c->all->behind +=
+            !vector_covers(&c->all->world->nodes[c->node].walked, &s->view->at);
     }
-    return bytes_of(NULL, 0);
 }
 
-static bool is_member(struct bytes text, const char *name, const char *value)
-{
-    return bytes_equal(member(text, name), bytes_text(value));
-}
-
-static void wrong(struct sim_client *c, const char *what, struct bytes text)
+void sim_client_wrong(struct sim_client *c, const char *what, struct bytes text)
 {
     check_wrong(c->all->check,
                 "client %zu: %s: %.*s",
@@ -379,7 +250,7 @@ static void keep_cursor(struct sim_subscription *s, struct bytes cursor)
 {
     s->cursor_len = cursor.len < sizeof(s->cursor) ? cursor.len : 0;
     if (s->cursor_len > 0) {
-        memcpy(s->cursor, cursor.data, s->cursor_len);
+        memmove(s->cursor, cursor.data, s->cursor_len);
     }
 }
 
@@ -390,57 +261,43 @@ static void take_unknown_cursor(struct sim_subscription *s)
     if (++s->refusals == TRIES_MAX) {
         s->refusals = 0;
         s->cursor_len = 0;
-        snprintf(s->begin, sizeof(s->begin), "\"replay\":{\"all\":true}");
+        s->begin = &begins[BEGIN_ALL];
         view_new(s->view, s->view->pattern, VIEW_PAST);
     }
 }
 
-static void take_refusal(struct sim_client *c,
-                         struct sim_subscription *s,
-                         struct bytes text)
+void sim_client_refused(struct sim_client *c,
+                        struct sim_subscription *s,
+                        const struct message *m)
 {
-    if (!is_member(text, "errorType", "UnknownCursorError") || s->known) {
-        wrong(c, "a subscribe is refused", text);
+    if (!bytes_equal_text(m->error_type, "UnknownCursorError") || s->known) {
+        sim_client_wrong(c, "a subscribe is refused", m->text);
         return;
     }
     take_unknown_cursor(s);
-    disconnect(c, false);
+    sim_client_disconnect(c, false);
 }
 
-/* What is for a subscription that was given up finds none. */
-static void take_for_subscription(struct sim_client *c, struct bytes text)
+void sim_client_subscribed(struct sim_client *c,
+                           struct sim_subscription *s,
+                           struct bytes cursor)
 {
-    uint64_t name = check_number(bytes_from(member(text, "id"), 1));
-    struct bytes cursor = member(text, "cursor");
-    struct sim_subscription *s = NULL;
+    s->refusals = 0;
+    view_on(s->view, c->node, cursor);
+    keep_cursor(s, cursor);
+}
 
-    for (size_t i = 0; i < CLIENT_SUBSCRIPTIONS; i++) {
-        if (c->subscriptions[i].name == name) {
-            s = &c->subscriptions[i];
-        }
-    }
-    if (s == NULL || !s->asked) {
-        c->refused += is_member(text, "type", "subscribe_error");
-        return;
-    }
-    if (is_member(text, "type", "subscribe_error")) {
-        take_refusal(c, s, text);
-    } else if (is_member(text, "type", "subscribe_success")) {
-        s->refusals = 0;
-        view_on(s->view, c->node, cursor);
-        keep_cursor(s, cursor);
-    } else if (is_member(text, "type", "data")) {
-        view_data(
-            s->view, member(text, "event"), member(text, "channel"), cursor);
-        keep_cursor(s, cursor);
+void sim_client_given(struct sim_subscription *s, const struct message *m)
+{
+    if (m->event.len > 0) {
+        view_data(s->view, m->event, m->channel, m->cursor);
+        keep_cursor(s, m->cursor);
+    } else if (m->gap.reason.len > 0) {
+        view_gap(s->view, &m->gap);
+        keep_cursor(s, m->gap.to);
     } else {
-        const struct view_gap gap = {.reason = member(text, "reason"),
-                                     .from = member(text, "from"),
-                                     .to = member(text, "to"),
-                                     .missed = member(text, "missed")};
-
-        view_gap(s->view, &gap);
-        keep_cursor(s, gap.to);
+        view_next(s->view, m->next);
+        keep_cursor(s, m->next);
     }
 }
 
@@ -466,50 +323,34 @@ static bool parse_uuid(struct bytes text, uint8_t ret[16])
 
 static void take_identifiers(struct sim_client *c,
                              const struct sim_sent *s,
-                             struct bytes text)
+                             const struct message *m)
 {
-    size_t count = 0;
-
-    for (;;) {
-        struct bytes identifier = member(text, "identifier");
+    for (size_t i = 0; i < s->count; i++) {
         uint8_t uuid[16] = {0};
         uint64_t origin;
         uint64_t sequence;
 
-        if (identifier.len == 0) {
-            break;
-        }
-        if (!parse_uuid(identifier, uuid) ||
-            !event_from_uuid(uuid, &origin, &sequence) || count == s->count) {
-            wrong(c, "not the answer to a publish", text);
+        if (m->identifier_count != s->count ||
+            !parse_uuid(m->identifiers[i], uuid) ||
+            !event_from_uuid(uuid, &origin, &sequence)) {
+            sim_client_wrong(c, "not the answer to its publish", m->text);
             return;
         }
-        check_stored_as(c->all->check, s->number + count++, origin, sequence);
-        text = bytes_from(text, (size_t)(identifier.data - text.data));
-    }
-    if (count < s->count) {
-        wrong(c, "an answer that lacks some", text);
+        check_stored_as(c->all->check, s->number + i, origin, sequence);
     }
 }
 
-static void take_answer(struct sim_client *c, struct bytes text)
+void sim_client_answered(struct sim_client *c,
+                         struct sim_sent *s,
+                         bool good,
+                         const struct message *m)
 {
-    uint64_t number = check_number(bytes_from(member(text, "id"), 1));
+    uint64_t number = s->number;
     bool unknown = bytes_starts_with(
-        member(text, "message"), bytes_text("Too few nodes of the cluster c"));
-    struct sim_sent *s = NULL;
+        m->sentence, bytes_text("Too few nodes of the cluster c"));
 
-    for (size_t i = 0; i < CLIENT_SENT_MAX; i++) {
-        if (c->sent[i].number == number && c->sent[i].asked) {
-            s = &c->sent[i];
-        }
-    }
-    if (number == 0 || s == NULL) {
-        wrong(c, "an answer to nothing", text);
-        return;
-    }
-    if (is_member(text, "type", "publish_success")) {
-        take_identifiers(c, s, text);
+    if (good) {
+        take_identifiers(c, s, m);
         s->number = 0;
         return;
     }
@@ -528,111 +369,6 @@ static void take_answer(struct sim_client *c, struct bytes text)
     s->number = 0;
 }
 
-/* There was nothing to unsubscribe: it was refused before, or the node stops
- * and had let the subscribe be. */
-static bool is_let_be(struct sim_client *c)
-{
-    if (c->refused > 0) {
-        c->refused--;
-        return true;
-    }
-    return c->all->world->nodes[c->node].drains;
-}
-
-static void take_text(struct sim_client *c, struct bytes text)
-{
-    struct bytes type = member(text, "type");
-
-    if (bytes_equal(type, bytes_text("connection_ack"))) {
-        if (c->state == SIM_CLIENT_GREETS) {
-            open(c);
-        }
-    } else if (bytes_starts_with(type, bytes_text("publish_"))) {
-        take_answer(c, text);
-    } else if (bytes_equal(type, bytes_text("data")) ||
-               bytes_equal(type, bytes_text("gap")) ||
-               bytes_starts_with(type, bytes_text("subscribe_"))) {
-        take_for_subscription(c, text);
-    } else if (!bytes_equal(type, bytes_text("ka")) &&
-               !bytes_equal(type, bytes_text("unsubscribe_success")) &&
-               !(bytes_equal(type, bytes_text("unsubscribe_error")) &&
-                 is_let_be(c))) {
-        wrong(c, "what is that", text);
-    }
-}
-
-/* 1001: the node stops; 1013: events were missed, for one that knows no gaps.
- */
-static void take_close(struct sim_client *c, struct bytes reason)
-{
-    unsigned code =
-        reason.len < 2 ? 0 : (unsigned)reason.data[0] << 8 | reason.data[1];
-
-    if (code != 1001 && code != 1013) {
-        wrong(c, "is closed", bytes_from(reason, reason.len < 2 ? 0 : 2));
-    }
-    disconnect(c, false);
-}
-
-/* A whole frame at the begin of `in`, which is not masked; its length, or 0. */
-static size_t frame_len(struct bytes in, size_t *ret_head)
-{
-    uint64_t len;
-
-    if (in.len < 2) {
-        return 0;
-    }
-    len = in.data[1];
-    *ret_head = 2;
-    if (len == 126 && in.len >= 4) {
-        *ret_head = 4;
-        len = (uint64_t)in.data[2] << 8 | in.data[3];
-    } else if (len >= 126) {
-        return 0; /* none is longer */
-    }
-    return in.len < *ret_head + len ? 0 : *ret_head + len;
-}
-
-static void take_frames(struct sim_client *c)
-{
-    for (;;) {
-        struct bytes in = buffer_view(&c->in);
-        size_t head = 0;
-        size_t len = frame_len(in, &head);
-        struct bytes payload = bytes_of(in.data + head, len - head);
-
-        if (len == 0) {
-            return;
-        }
-        if ((in.data[0] & 0x0f) == WS_FRAME_CLOSE) {
-            take_close(c, payload);
-        } else {
-            take_text(c, payload);
-        }
-        if (c->socket == NULL) {
-            return; /* it has gone, and its bytes with it */
-        }
-        buffer_consume(&c->in, len);
-    }
-}
-
-static void take_head(struct sim_client *c)
-{
-    struct bytes in = buffer_view(&c->in);
-
-    for (size_t i = 4; i <= in.len; i++) {
-        if (memcmp(in.data + i - 4, "\r\n\r\n", 4) == 0) {
-            if (!bytes_starts_with(in, bytes_text("HTTP/1.1 101 "))) {
-                wrong(c, "no WebSocket", in);
-            }
-            buffer_consume(&c->in, i);
-            c->state = SIM_CLIENT_GREETS;
-            greet(c);
-            return;
-        }
-    }
-}
-
 static bool reads(void *owner)
 {
     const struct sim_client *c = owner;
@@ -643,23 +379,41 @@ static bool reads(void *owner)
 static void received(void *owner, struct bytes bytes)
 {
     struct sim_client *c = owner;
+    struct bytes in;
 
     c->heard_ms = c->all->world->now_ms;
     buffer_append(&c->in, bytes);
     check(!c->in.overflowed);
-    if (c->state == SIM_CLIENT_UPGRADES) {
-        take_head(c);
+    in = buffer_view(&c->in);
+    while (c->way->take(c, &in)) {
+        if (c->socket == NULL) {
+            return; /* it has gone, and its bytes with it */
+        }
     }
-    if (c->state != SIM_CLIENT_UPGRADES) {
-        take_frames(c);
-    }
+    buffer_consume(&c->in, c->in.len - in.len);
 }
 
 static void closed(void *owner)
 {
     struct sim_client *c = owner;
 
-    disconnect(c, false);
+    sim_client_disconnect(c, false);
+}
+
+static bool one_in(struct sim_clients *all, uint64_t count)
+{
+    return splitmix_below(&all->way_random, count) == 0;
+}
+
+static const struct sim_way *choose_way(struct sim_clients *all)
+{
+    if (!all->http || all->calm) {
+        return &sim_way_ws;
+    }
+    if (one_in(all, STREAM_ONE_IN)) {
+        return &sim_way_stream;
+    }
+    return one_in(all, REQUESTS_ONE_IN) ? &sim_way_requests : &sim_way_ws;
 }
 
 static void connect(struct sim_client *c)
@@ -674,10 +428,14 @@ static void connect(struct sim_client *c)
     }
     c->node = node;
     c->connection = ++c->all->connections;
-    c->state = SIM_CLIENT_UPGRADES;
+    c->state = SIM_CLIENT_BEGINS;
     c->heard_ms = w->now_ms;
     c->slow_until_ms = 0;
-    upgrade(c);
+    c->way = choose_way(c->all);
+    c->compresses = one_in(c->all, COMPRESSED_ONE_IN) && c->all->compression;
+    check_tell(
+        c->all->check, node, "client %zu connects: %s", c->index, c->way->name);
+    c->way->begin(c);
 }
 
 /* What it does by itself. */
@@ -688,15 +446,31 @@ static void behave(struct sim_client *c)
         &c->subscriptions[below(all, CLIENT_SUBSCRIPTIONS)];
 
     if (below(all, LEAVE_ONE_IN) == 0) {
-        disconnect(c, below(all, 2) == 0);
+        sim_client_disconnect(c, below(all, 2) == 0);
     } else if (below(all, SLOW_ONE_IN) == 0) {
         c->slow_until_ms =
             all->world->now_ms + below(all, below(all, 4) == 0 ? 12000 : 2000);
-    } else if (below(all, ANEW_ONE_IN) == 0 && c->state == SIM_CLIENT_OPEN) {
-        unsubscribe(c, s);
-        subscribe_anew(c, s);
-        subscribe(c, s);
+    } else if (below(all, ANEW_ONE_IN) == 0 && c->state == SIM_CLIENT_OPEN &&
+               c->way->renew != NULL) {
+        c->way->renew(c, s);
     }
+}
+
+/* In the end all subscriptions are on WebSockets. Another way is left only when
+ * it has brought all, or one that stalls would not be noticed. */
+static bool has_served(const struct sim_client *c)
+{
+    if (c->way == &sim_way_ws || c->all->world->now_ms % LOOK_MS != 0) {
+        return false;
+    }
+    for (size_t i = 0; i < CLIENT_SUBSCRIPTIONS; i++) {
+        const struct sim_subscription *s = &c->subscriptions[i];
+
+        if (s->view->on ? view_lacks(s->view) > 0 : s->asked) {
+            return false;
+        }
+    }
+    return true;
 }
 
 void clients_step(struct sim_clients *all)
@@ -715,10 +489,15 @@ void clients_step(struct sim_clients *all)
             if (now_ms >= c->next_ms) {
                 connect(c);
             }
-        } else if (now_ms >= c->heard_ms + DEAF_MS && reads(c)) {
-            disconnect(c, true);
+        } else if (now_ms >= c->heard_ms + c->way->deaf_ms && reads(c)) {
+            sim_client_disconnect(c, true);
         } else if (!all->calm) {
             behave(c);
+        } else if (has_served(c)) {
+            sim_client_disconnect(c, false);
+        }
+        if (c->state == SIM_CLIENT_OPEN && c->way->step != NULL) {
+            c->way->step(c);
         }
     }
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Clients of a simulated cluster: each is one WebSocket at a time, with any
- * node's shard, by which it publishes and subscribes. They are slow at times,
+/* Clients of a simulated cluster: each is one connection at a time, with any
+ * node's shard, in one of three ways (struct sim_way). They are slow at times,
  * lose their connections, and go on at another node with the cursors that they
  * have; what they published and got no answer for, they publish again there if
  * it has a key.
@@ -10,12 +10,16 @@
 #ifndef TESTS_SIM_CLUSTER_CLIENT_H
 #define TESTS_SIM_CLUSTER_CLIENT_H
 
+#include "proto/appsync/client_request.h"
 #include "proto/appsync/cursor.h"
-#include "tests/sim/cluster_view.h"
+#include "tests/sim/cluster_message.h"
 
 #define CLIENT_COUNT 6
 #define CLIENT_SUBSCRIPTIONS 3
 #define CLIENT_SENT_MAX 6 /* publishes without an answer */
+#define CLIENT_REQUESTS_MAX (CLIENT_SENT_MAX + CLIENT_SUBSCRIPTIONS)
+#define CLIENT_OUT_BYTES_MAX (64 * 1024)
+#define CLIENT_IN_BYTES_MAX (1024 * 1024)
 
 /* What it has sent and has no answer for. */
 struct sim_sent {
@@ -26,10 +30,17 @@ struct sim_sent {
     bool asked; /* by this connection */
 };
 
+/* How a subscription asks for its first events. */
+struct sim_begin {
+    enum view_begin view;
+    const char *member; /* on a WebSocket */
+    const char *query;  /* over HTTP, where nobody is without cursors */
+};
+
 struct sim_subscription {
     struct check_view *view;
-    char begin[64]; /* how it asks for its first events; empty: plainly */
-    unsigned name;  /* its id, new each time */
+    const struct sim_begin *begin;
+    unsigned name; /* its id, new each time */
     bool asked;
     bool known;        /* then, by its node */
     unsigned refusals; /* of its cursor, one after the other */
@@ -37,17 +48,27 @@ struct sim_subscription {
     char cursor[CURSOR_TEXT_MAX];
 };
 
+/* One over HTTP that has no answer yet: a publish, or for a subscription. */
+struct sim_request {
+    struct sim_sent *sent;
+    struct sim_subscription *subscription;
+    size_t limit;
+};
+
 enum sim_client_state {
     SIM_CLIENT_AWAY,
-    SIM_CLIENT_UPGRADES,
+    SIM_CLIENT_BEGINS,
     SIM_CLIENT_GREETS,
-    SIM_CLIENT_OPEN,
+    SIM_CLIENT_OPEN, /* it may publish */
+    SIM_CLIENT_LISTENS,
 };
 
 struct sim_client {
     struct sim_clients *all;
     size_t index;
     enum sim_client_state state;
+    const struct sim_way *way;
+    bool compresses; /* if that is a WebSocket */
     struct net_socket *socket;
     size_t node;
     uint64_t connection;
@@ -58,6 +79,8 @@ struct sim_client {
     unsigned names;
     uint64_t mask;
     struct buffer in;
+    struct sim_request requests[CLIENT_REQUESTS_MAX];
+    size_t request_count;
     struct sim_sent sent[CLIENT_SENT_MAX];
     struct sim_subscription subscriptions[CLIENT_SUBSCRIPTIONS];
 };
@@ -66,6 +89,11 @@ struct sim_clients {
     struct world *world;
     struct check *check;
     uint64_t random;
+    uint64_t way_random; /* apart: the rest is the same without other ways */
+    bool http;
+    bool compression;
+    struct ws_deflate *deflate;
+    struct buffer out; /* see sim_client_write() */
     uint64_t connections;
     bool calm;     /* no more trouble of their own making */
     size_t moved;  /* times that a cursor went to another node */
@@ -84,5 +112,53 @@ void clients_publish(struct sim_clients *all, size_t node);
 
 /* Whether one waits for an answer. */
 bool clients_wait(const struct sim_clients *all);
+
+/* What a connection is used as. */
+struct sim_way {
+    const char *name;
+    uint64_t deaf_ms; /* when nothing comes for so long, it is no more */
+    void (*begin)(struct sim_client *c);
+
+    /* Take one thing off what has come; false: none is whole. */
+    bool (*take)(struct sim_client *c, struct bytes *in);
+
+    /* Once it is open; the last two may be NULL. */
+    void (*publish)(struct sim_client *c,
+                    struct sim_sent *s,
+                    const struct client_request_events *events);
+    void (*renew)(struct sim_client *c, struct sim_subscription *s);
+    void (*step)(struct sim_client *c);
+};
+
+extern const struct sim_way sim_way_ws;       /* cluster_ws.c */
+extern const struct sim_way sim_way_stream;   /* cluster_http.c */
+extern const struct sim_way sim_way_requests; /* cluster_http.c */
+
+/* For the ways. Send what is in `out`; it may publish from now on; it goes; it
+ * was told what nobody may tell it. */
+void sim_client_write(struct sim_client *c);
+void sim_client_open(struct sim_client *c);
+void sim_client_disconnect(struct sim_client *c, bool silent);
+void sim_client_wrong(struct sim_client *c,
+                      const char *what,
+                      struct bytes text);
+
+/* A subscription is another one from now on; is asked for; refused; taken; and
+ * given an event, a gap, or else where to go on. */
+void sim_client_choose(struct sim_client *c, struct sim_subscription *s);
+void sim_client_asks(struct sim_client *c, struct sim_subscription *s);
+void sim_client_refused(struct sim_client *c,
+                        struct sim_subscription *s,
+                        const struct message *m);
+void sim_client_subscribed(struct sim_client *c,
+                           struct sim_subscription *s,
+                           struct bytes cursor);
+void sim_client_given(struct sim_subscription *s, const struct message *m);
+
+/* A publish has its answer. */
+void sim_client_answered(struct sim_client *c,
+                         struct sim_sent *s,
+                         bool good,
+                         const struct message *m);
 
 #endif

@@ -36,7 +36,7 @@ void disk_done(struct disk *d)
     for (size_t i = 0; i < d->count; i++) {
         free(d->records[i].bytes);
     }
-    free(d->records);
+    free(d->room);
     index_free(d->index);
     *d = (struct disk){0};
 }
@@ -44,7 +44,8 @@ void disk_done(struct disk *d)
 void disk_copy(struct disk *to, const struct disk *from)
 {
     *to = *from;
-    to->records = alloc_raw((from->count + 1) * sizeof(to->records[0]));
+    to->room = alloc_raw((from->count + 1) * sizeof(to->room[0]));
+    to->records = to->room;
     to->capacity = from->count + 1;
     to->fault = DISK_GOOD;
     to->index = NULL;
@@ -161,10 +162,23 @@ static void keep_text(struct disk_record *r,
     check(channel.len <= sizeof(r->channel) && key.len <= sizeof(r->key));
     r->channel_len = (uint8_t)channel.len;
     memcpy(r->channel, channel.data, channel.len);
-    r->key_len = (uint8_t)key.len;
+    memset(r->key, 0, sizeof(r->key));
     if (key.len > 0) {
         memcpy(r->key, key.data, key.len);
     }
+}
+
+static void grow(struct disk *d)
+{
+    struct disk_record *room;
+
+    d->capacity = 2 * d->count + 16;
+    room = alloc_raw(d->capacity * sizeof(room[0]));
+    for (size_t i = 0; i < d->count; i++) {
+        room[i] = d->records[i];
+    }
+    free(d->room);
+    d->records = d->room = room;
 }
 
 static void add(struct disk *d, struct event *event)
@@ -172,9 +186,7 @@ static void add(struct disk *d, struct event *event)
     struct disk_record *r;
 
     if (d->count == d->capacity) {
-        d->capacity = 2 * d->capacity + 16;
-        d->records =
-            alloc_resize(d->records, d->capacity * sizeof(d->records[0]));
+        grow(d);
     }
     event->place = ++d->last_place;
     r = &d->records[d->count++];
@@ -244,19 +256,14 @@ static int append(void *context,
 
 size_t disk_find_place(const struct disk *d, uint64_t place)
 {
-    size_t low = 0;
-    size_t high = d->count;
+    /* No more records than places follow it. */
+    uint64_t places = place > d->last_place ? 0 : d->last_place - place + 1;
+    size_t at = places < d->count ? d->count - places : 0;
 
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-
-        if (d->records[middle].place < place) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
+    while (at < d->count && d->records[at].place < place) {
+        at++;
     }
-    return low;
+    return at;
 }
 
 static void drop(struct disk *d, size_t at, size_t count)
@@ -264,11 +271,11 @@ static void drop(struct disk *d, size_t at, size_t count)
     for (size_t i = 0; i < count; i++) {
         free(d->records[at + i].bytes);
     }
-    if (count > 0) {
+    if (count > 0) { /* most go at the head, before which nothing has to move */
+        memmove(d->records + count, d->records, at * sizeof(d->records[0]));
+        d->records += count;
         d->count -= count;
-        memmove(d->records + at,
-                d->records + at + count,
-                (d->count - at) * sizeof(d->records[0]));
+        d->capacity -= count;
     }
 }
 
@@ -334,11 +341,13 @@ static int find_key(void *context,
                     uint64_t *ret_sequence)
 {
     const struct disk *d = context;
+    struct disk_record wanted;
 
+    keep_text(&wanted, channel, key);
     for (size_t i = 0; i < d->count; i++) {
         const struct disk_record *r = &d->records[i];
 
-        if (!r->damaged && bytes_equal(bytes_of(r->key, r->key_len), key) &&
+        if (memcmp(r->key, wanted.key, sizeof(r->key)) == 0 && !r->damaged &&
             bytes_equal(channel_of(r), channel)) {
             *ret_origin = r->origin;
             *ret_sequence = r->sequence;
@@ -558,9 +567,21 @@ void disk_mend(struct disk *d,
     note_lost(d);
 }
 
-/* Where a record has its name (storage/log/record.h). */
+/* Where a record has what (storage/log/record.h). */
+#define CONTENT_LEN_OFFSET 4
 #define NAME_OFFSET 8
 #define NAME_END (NAME_OFFSET + 16)
+#define CHANNEL_OFFSET (NAME_END + 8)
+
+struct bytes disk_content(const struct disk_record *r)
+{
+    struct bytes rest =
+        bytes_from(bytes_of(r->bytes, r->len), CONTENT_LEN_OFFSET);
+    uint32_t len;
+
+    check(!r->damaged && bytes_take_u32(&rest, &len));
+    return bytes_of(r->bytes + CHANNEL_OFFSET + r->channel_len, len);
+}
 
 const struct disk_record *disk_flip(struct disk *d, uint64_t random)
 {

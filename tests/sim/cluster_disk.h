@@ -28,9 +28,8 @@ struct disk_record {
     bool named;            /* what it says of its name is true */
     uint64_t mended_after; /* the disk's last place when it was mended; or 0 */
     uint8_t channel_len;
-    uint8_t key_len;
     char channel[DISK_CHANNEL_BYTES_MAX]; /* of what it was, if damaged */
-    char key[DISK_KEY_BYTES_MAX];
+    char key[DISK_KEY_BYTES_MAX];         /* zeros follow it */
 };
 
 enum disk_fault {
@@ -42,7 +41,8 @@ enum disk_fault {
 
 struct disk {
     uint64_t identity;
-    struct disk_record *records; /* by place */
+    struct disk_record *room;
+    struct disk_record *records; /* in it, by place */
     size_t count;
     size_t capacity;
     uint64_t last_place;
@@ -122,6 +122,9 @@ void disk_trim(struct disk *d);
 void disk_mend(struct disk *d,
                struct disk_record *r,
                const struct record *record);
+
+/* Of a whole record, whose checksum cluster_check has looked at once. */
+struct bytes disk_content(const struct disk_record *r);
 
 /* Flip a bit of one record; NULL when there is none. */
 const struct disk_record *disk_flip(struct disk *d, uint64_t random);

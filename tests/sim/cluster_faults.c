@@ -299,10 +299,17 @@ _Static_assert(KIND_COUNT == FAULTS_REPLACE, "a bit each");
 
 const char *faults_name(size_t kind)
 {
-    if (kind == FAULTS_REPLACE) {
-        return "replace";
+    static const char *const others[FAULTS_COUNT] = {
+        [FAULTS_REPLACE] = "replace",
+        [FAULTS_HTTP] = "http",
+        [FAULTS_COMPRESSION] = "compression",
+        [FAULTS_NAMESPACES] = "namespaces",
+    };
+
+    if (kind < KIND_COUNT) {
+        return kinds[kind].name;
     }
-    return kind < KIND_COUNT ? kinds[kind].name : NULL;
+    return kind < FAULTS_COUNT ? others[kind] : NULL;
 }
 
 void faults_init(struct faults *f,

@@ -6,9 +6,16 @@
 
 #include "tests/sim/cluster_check.h"
 
-/* The kind that has a rhythm of its own, so that it is in a quarter of the
- * seeds and the others do the same with and without it. */
-#define FAULTS_REPLACE 17
+/* Kinds with chances of their own, so that without them a seed is what it was
+ * before they came. Nodes are replaced in a quarter of the seeds, and
+ * namespaces changed in a quarter. */
+enum {
+    FAULTS_REPLACE = 17,
+    FAULTS_HTTP,        /* clients use streams and requests, too */
+    FAULTS_COMPRESSION, /* of WebSockets */
+    FAULTS_NAMESPACES,  /* a node starts with other rules for them */
+    FAULTS_COUNT,
+};
 
 struct faults {
     struct world *world;

@@ -52,6 +52,9 @@ size_t mend_holes(const struct disk *d, struct hole *ret, size_t max)
     struct vector place = {0};
     size_t count = 0;
 
+    if (!is_damaged_in(d, 0, UINT64_MAX)) {
+        return 0;
+    }
     for (size_t i = 0; i < d->count && count < max; i++) {
         const struct disk_record *r = &d->records[i];
         struct hole hole = {.origin = r->origin,

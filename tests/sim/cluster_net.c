@@ -1,73 +1,73 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A heap of what will happen, and pipes. */
+/* A calendar of what will happen, and pipes. */
 #include "tests/sim/cluster_net.h"
 
 #include "base/alloc.h"
+#include "base/check.h"
 
 #include <stdlib.h>
 
-static bool is_before(const struct net_event *a, const struct net_event *b)
-{
-    return a->at_ms != b->at_ms ? a->at_ms < b->at_ms : a->serial < b->serial;
-}
+struct net_entry {
+    struct list node;
+    struct net_event event;
+};
 
-static void swap(struct net_queue *q, size_t a, size_t b)
+void net_init(struct net_queue *q)
 {
-    struct net_event event = q->heap[a];
-
-    q->heap[a] = q->heap[b];
-    q->heap[b] = event;
+    q->now_ms = 0;
+    list_init(&q->spare);
+    for (size_t i = 0; i < NET_WHEEL_MS; i++) {
+        list_init(&q->wheel[i]);
+    }
 }
 
 void net_push(struct net_queue *q, struct net_event event)
 {
-    size_t i = q->count++;
+    struct list *spare = list_pop_front(&q->spare);
+    struct net_entry *e = spare != NULL
+                              ? list_entry(spare, struct net_entry, node)
+                              : alloc_raw(sizeof(*e));
 
-    if (q->count > q->capacity) {
-        q->capacity = 2 * q->count;
-        q->heap = alloc_resize(q->heap, q->capacity * sizeof(q->heap[0]));
-    }
-    event.serial = q->serial++;
-    q->heap[i] = event;
-    while (i > 0 && is_before(&q->heap[i], &q->heap[(i - 1) / 2])) {
-        swap(q, i, (i - 1) / 2);
-        i = (i - 1) / 2;
-    }
+    check(event.at_ms >= q->now_ms);
+    e->event = event;
+    list_init(&e->node);
+    list_push_back(&q->wheel[event.at_ms % NET_WHEEL_MS], &e->node);
 }
 
 bool net_pop(struct net_queue *q, uint64_t until_ms, struct net_event *ret)
 {
-    size_t i = 0;
+    for (;; q->now_ms++) {
+        list_each(node, &q->wheel[q->now_ms % NET_WHEEL_MS])
+        {
+            struct net_entry *e = list_entry(node, struct net_entry, node);
 
-    if (q->count == 0 || q->heap[0].at_ms > until_ms) {
-        return false;
-    }
-    *ret = q->heap[0];
-    q->heap[0] = q->heap[--q->count];
-    for (;;) {
-        size_t least = i;
-
-        for (size_t child = 2 * i + 1; child <= 2 * i + 2; child++) {
-            if (child < q->count &&
-                is_before(&q->heap[child], &q->heap[least])) {
-                least = child;
+            if (e->event.at_ms == q->now_ms) {
+                *ret = e->event;
+                e->event.data = NULL;
+                list_remove(node);
+                list_push_back(q->spare.next, node); /* in front: it is warm */
+                return true;
             }
         }
-        if (least == i) {
-            return true;
+        if (q->now_ms >= until_ms) {
+            return false;
         }
-        swap(q, i, least);
-        i = least;
     }
 }
 
 void net_done(struct net_queue *q)
 {
-    for (size_t i = 0; i < q->count; i++) {
-        free(q->heap[i].data);
+    struct list *node;
+
+    for (size_t i = 0; i < NET_WHEEL_MS; i++) {
+        list_splice_back(&q->spare, &q->wheel[i]);
     }
-    free(q->heap);
-    *q = (struct net_queue){0};
+    while ((node = list_pop_front(&q->spare)) != NULL) {
+        struct net_entry *e = list_entry(node, struct net_entry, node);
+
+        free(e->event.data);
+        free(e);
+    }
 }
 
 static struct net_socket *socket_new(struct list *sockets)

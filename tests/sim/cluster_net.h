@@ -22,7 +22,6 @@ enum net_kind {
 
 struct net_event {
     uint64_t at_ms;
-    uint64_t serial;
     enum net_kind kind;
     size_t node;
     uint64_t run; /* of the node, which may be another by then */
@@ -34,13 +33,16 @@ struct net_event {
     struct net_socket *socket; /* PUMP: whose bytes */
 };
 
+/* A timing wheel: what is due in one millisecond happens in the order in which
+ * it was planned. */
+#define NET_WHEEL_MS 2048
 struct net_queue {
-    struct net_event *heap;
-    size_t count;
-    size_t capacity;
-    uint64_t serial;
+    uint64_t now_ms;
+    struct list wheel[NET_WHEEL_MS];
+    struct list spare;
 };
 
+void net_init(struct net_queue *q);
 void net_push(struct net_queue *q, struct net_event event);
 bool net_pop(struct net_queue *q, uint64_t until_ms, struct net_event *ret);
 void net_done(struct net_queue *q);
@@ -75,6 +77,7 @@ struct net_socket {
     bool ended;            /* SERVER: has written its end */
     bool heard;            /* SERVER: has been told of the client's */
     bool orderly;          /* CLIENT: has said that it goes */
+    bool asks_pages;       /* CLIENT: of history, each of which is one answer */
     bool open;
     bool wants_room;
     struct list pieces;

@@ -292,6 +292,7 @@ void world_node_begin(struct world *w, size_t node, bool joins)
     list_init(&n->batches);
     list_init(&n->mends);
     n->repair_ms = 0;
+    world_rules_begin(w, n);
     disk_open(&n->disk);
     begin_commit(w, n);
     world_issuers_begin(n);
@@ -399,12 +400,20 @@ static void give_output(struct world *w, struct world_node *n)
     }
 }
 
+/* As assignment, without the room that its vector does not use. */
+static void copy_state(struct hub_state *to, const struct hub_state *from)
+{
+    vector_copy(&to->safe, &from->safe);
+    to->reach = from->reach;
+    to->clock_is_wrong = from->clock_is_wrong;
+}
+
 static void take_state(struct world *w, struct world_node *n)
 {
     struct hub_state state;
 
     if (hub_next_state(n->hub, &state)) {
-        n->state = state;
+        copy_state(&n->state, &state);
         n->state_changed = true;
         w->watcher.state(w->watcher.context, n->index);
         world_node_plan_turn(w, n->index, w->now_ms);
@@ -517,7 +526,7 @@ void world_node_turn(struct world *w, size_t node)
         commit_store(n->commit, list_entry(entry, struct batch, node));
     }
     if (n->state_changed) {
-        n->told = n->state;
+        copy_state(&n->told, &n->state);
         commit_cluster(n->commit, &n->told.safe, n->told.reach);
         commit_clock(n->commit, n->told.clock_is_wrong);
         n->state_changed = false;

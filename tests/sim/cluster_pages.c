@@ -2,7 +2,6 @@
 /* The disk as a shard's lookup, and as the reader of its pages, want it. */
 #include "tests/sim/cluster_pages.h"
 
-#include "base/check.h"
 #include "src/io/log/log_view.h"
 
 static uint64_t vector(void *context, struct vector *ret)
@@ -152,11 +151,9 @@ static bool take(const struct source *source,
                                     .origin = found->origin,
                                     .sequence = found->sequence,
                                     .predecessor = found->predecessor};
-    struct record record;
 
-    check(record_decode(bytes_of(found->bytes, found->len), &record) == 0);
-    taken.channel = record.channel;
-    taken.content = record.content;
+    taken.channel = bytes_of(found->channel, found->channel_len);
+    taken.content = disk_content(found);
     if (!log_visible_covers(
             &source->visible, found->place, found->origin, found->sequence)) {
         taken.state = EVENT_PENDING;

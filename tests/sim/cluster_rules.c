@@ -2,6 +2,7 @@
 /* What all nodes of a simulated cluster have been told: namespaces, limits, and
  * whom to believe. */
 #include "base/check.h"
+#include "base/splitmix.h"
 #include "tests/sim/cluster_world.h"
 
 #include <sodium.h>
@@ -73,29 +74,68 @@ const struct world_namespace *world_rules_of(const char *channel)
     check_unreachable();
 }
 
-void world_rules_init(struct world *w)
+const struct namespace_rules *world_rules_at(const struct world_node *n,
+                                             const char *channel)
 {
-    namespace_table_init(&w->namespaces, 1);
-    for (size_t i = 0; i < WORLD_NAMESPACES; i++) {
-        const struct world_namespace *n = &world_namespaces[i];
-        const struct namespace_rules rules = {
-            .durability = n->durability,
-            .copies = n->copies < w->count ? n->copies : (unsigned)w->count,
-            .history = n->window_max > 0};
+    return namespace_table_find(&n->namespaces,
+                                bytes_text(world_rules_of(channel)->name));
+}
 
-        namespace_table_add(&w->namespaces, bytes_text(n->name), &rules);
-        w->windows[i] =
-            (struct log_window){.name_space = bytes_text(n->name),
-                                .channel = {.events_max = n->window_max,
+/* It gets the promise of any other, and where it has a window, another. */
+static void change(struct world *w, struct world_namespace *n)
+{
+    static const uint64_t windows[] = {0, 1, 12, 40, INDEX_UNLIMITED};
+    const struct world_namespace *other =
+        &world_namespaces[splitmix_below(&w->rules_random, WORLD_NAMESPACES)];
+
+    n->durability = other->durability;
+    n->copies = other->copies;
+    if (n->window_max != INDEX_UNLIMITED) {
+        n->window_max = windows[splitmix_below(
+            &w->rules_random, sizeof(windows) / sizeof(windows[0]))];
+    }
+}
+
+void world_rules_begin(struct world *w, struct world_node *n)
+{
+    namespace_table_done(&n->namespaces);
+    namespace_table_init(&n->namespaces, 1);
+    for (size_t i = 0; i < WORLD_NAMESPACES; i++) {
+        struct world_namespace told = world_namespaces[i];
+        struct namespace_rules rules;
+
+        if (w->rules_change && splitmix_below(&w->rules_random, 2) == 0) {
+            change(w, &told);
+        }
+        rules = (struct namespace_rules){
+            .durability = told.durability,
+            .copies = told.copies < w->count ? told.copies : (unsigned)w->count,
+            .history = told.window_max > 0};
+        namespace_table_add(&n->namespaces, bytes_text(told.name), &rules);
+        n->windows[i] =
+            (struct log_window){.name_space = bytes_text(told.name),
+                                .channel = {.events_max = told.window_max,
                                             .bytes_max = INDEX_UNLIMITED},
                                 .age_max_ms = INDEX_UNLIMITED};
     }
+}
+
+void world_rules_init(struct world *w)
+{
+    for (size_t i = 0; i < w->count; i++) {
+        namespace_table_init(&w->nodes[i].namespaces, 1);
+        world_rules_begin(w, &w->nodes[i]);
+    }
+    w->rules_random = ~w->random;
+    w->rules_change = splitmix_below(&w->rules_random, 4) == 0;
     w->limits = limits;
     make_key(w);
 }
 
 void world_rules_done(struct world *w)
 {
-    namespace_table_done(&w->namespaces);
+    for (size_t i = 0; i < w->count; i++) {
+        namespace_table_done(&w->nodes[i].namespaces);
+    }
     authority_free(w->authority);
 }

@@ -63,7 +63,7 @@ static const struct disk_record *missing(const struct disk *a,
         /* They are in nearly the same order. */
         while (tried < b->count && (b->records[k].origin != r->origin ||
                                     b->records[k].sequence != r->sequence)) {
-            k = (k + 1) % b->count;
+            k = k + 1 < b->count ? k + 1 : 0;
             tried++;
         }
         if (tried == b->count) {
@@ -140,6 +140,13 @@ static bool logs_agree(struct check *c, char ret[CHECK_TEXT_BYTES])
                 "node %zu reaches %zu nodes", i, nodes[i].state.reach);
         }
     }
+    return true;
+}
+
+static bool records_agree(struct check *c, char ret[CHECK_TEXT_BYTES])
+{
+    struct world_node *nodes = c->world->nodes;
+
     for (size_t i = 0; i < c->world->count; i++) {
         for (size_t k = 0; k < c->world->count; k++) {
             const struct disk_record *r =
@@ -186,5 +193,5 @@ bool check_settled(struct check *c, char ret[CHECK_TEXT_BYTES])
                              number);
         }
     }
-    return true;
+    return records_agree(c, ret); /* which takes longest */
 }

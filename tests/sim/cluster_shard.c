@@ -14,6 +14,7 @@
 #define MAIL_MS_MAX 4    /* that a batch is under way */
 #define PAGES_PER_TURN 4 /* of the log */
 #define OUTPUT_BYTES_MAX (16 * 1024)
+#define HISTORY_BYTES_MAX (64 * 1024)
 
 static void plan_turn(struct world *w,
                       struct world_node *n,
@@ -86,12 +87,13 @@ void world_shards_begin(struct world *w, struct world_node *n)
             .cluster = {.show = show_cluster,
                         .forget = forget_member,
                         .unmet = is_unmet},
-            .rules = {.limits = &w->limits, .namespaces = &w->namespaces},
+            .rules = {.limits = &w->limits, .namespaces = &n->namespaces},
             .authority = w->authority,
             .intake = &n->intake,
             .unfinished = &n->unfinished,
             .metrics = &s->metrics,
             .clustered = true,
+            .compression = true,
         };
 
         disk_show_now(&n->disk, &visible);
@@ -172,14 +174,17 @@ static void take_mail(struct world *w, struct world_node *n, size_t shard)
     s->mail_count = 0;
 }
 
-/* What waits for a client has a bound, past which it holds one event more. */
-static void check_output(struct world *w, struct world_node *n, size_t len)
+/* What waits for a client has a bound, past which it holds one event more, or
+ * one page of history. */
+static void check_output(struct world *w,
+                         const struct net_socket *s,
+                         size_t len)
 {
     char text[64];
 
-    if (len > OUTPUT_BYTES_MAX) {
+    if (len > (s->other->asks_pages ? HISTORY_BYTES_MAX : OUTPUT_BYTES_MAX)) {
         snprintf(text, sizeof(text), "%zu bytes wait for a client", len);
-        w->watcher.wrong(w->watcher.context, n->index, text);
+        w->watcher.wrong(w->watcher.context, s->node, text);
     }
 }
 
@@ -198,7 +203,7 @@ static void send_outputs(struct world *w,
         size_t take = bytes.len < room ? bytes.len : room;
 
         check(s->client == client && s->open);
-        check_output(w, n, bytes.len);
+        check_output(w, s, bytes.len);
         if (take > 0) {
             check(!s->ended && !s->wants_room);
             world_write(w, s, bytes_of(bytes.data, take));
@@ -221,16 +226,13 @@ static bool read_pages(struct world *w,
                        struct shard *shard)
 {
     struct log_page_request request;
-    struct log_page page;
     size_t count = 0;
 
-    log_page_init(&page);
     while (count < PAGES_PER_TURN && shard_next_page(shard, &request)) {
-        pages_read(&n->disk, &request, &page);
-        (void)shard_page_read(shard, world_moment(w, n->index), &page);
+        pages_read(&n->disk, &request, &w->page);
+        (void)shard_page_read(shard, world_moment(w, n->index), &w->page);
         count++;
     }
-    log_page_done(&page);
     return count > 0;
 }
 
@@ -268,6 +270,7 @@ void world_shard_turn(struct world *w, struct world_node *n, size_t shard)
     list_init(&publishes);
     shard_take_publishes(core, &publishes);
     if (!list_empty(&publishes)) {
+        w->watcher.taken(w->watcher.context, &publishes);
         list_splice_back(&n->publishes, &publishes);
         world_node_plan_turn(w, n->index, w->now_ms);
     }

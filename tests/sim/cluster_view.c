@@ -42,7 +42,14 @@ static void forget(struct check_view *v)
 
 void view_new(struct check_view *v, const char *pattern, enum view_begin begin)
 {
+    size_t len = strlen(pattern);
+
     forget(v);
+    for (size_t i = 0; i < WORLD_CHANNELS; i++) {
+        v->matches[i] = pattern[len - 1] == '*'
+                            ? strncmp(world_channels[i], pattern, len - 1) == 0
+                            : strcmp(world_channels[i], pattern) == 0;
+    }
     v->pattern = pattern;
     v->begin = begin;
     v->on = false;
@@ -50,11 +57,7 @@ void view_new(struct check_view *v, const char *pattern, enum view_begin begin)
 
 static bool matches(const struct check_view *v, size_t channel)
 {
-    size_t len = strlen(v->pattern);
-
-    return v->pattern[len - 1] == '*'
-               ? strncmp(world_channels[channel], v->pattern, len - 1) == 0
-               : strcmp(world_channels[channel], v->pattern) == 0;
+    return v->matches[channel];
 }
 
 static const struct check_fact *fact_of(const struct check_view *v,
@@ -118,6 +121,8 @@ static bool misses(const struct check_view *v, size_t index)
  * node has. */
 static bool goes_back(const struct check_view *v, const struct vector *to)
 {
+    size_t at = 0;
+
     for (size_t i = 0; i < v->at.count; i++) {
         const struct vector_entry *entry = &v->at.entries[i];
         size_t first;
@@ -125,7 +130,7 @@ static bool goes_back(const struct check_view *v, const struct vector *to)
         const struct check_origin *o =
             check_between(v->check,
                           entry->origin,
-                          vector_get(to, entry->origin),
+                          vector_get_next(to, &at, entry->origin),
                           entry->sequence,
                           &first,
                           &end);
@@ -146,6 +151,8 @@ static void advance(struct check_view *v,
                     const struct vector *to,
                     const struct check_event *event)
 {
+    size_t at = 0;
+
     for (size_t i = 0; i < to->count; i++) {
         const struct vector_entry *entry = &to->entries[i];
         size_t first;
@@ -153,7 +160,7 @@ static void advance(struct check_view *v,
         const struct check_origin *o =
             check_between(v->check,
                           entry->origin,
-                          vector_get(&v->at, entry->origin),
+                          vector_get_next(&v->at, &at, entry->origin),
                           entry->sequence,
                           &first,
                           &end);
@@ -262,7 +269,8 @@ static uint32_t which(const struct check_view *v,
         uint32_t index = fact->names[i];
 
         if (can_be(v, index, at)) {
-            if (holds(v, v->node, &v->check->events[index])) {
+            if (fact->name_count == 1 ||
+                holds(v, v->node, &v->check->events[index])) {
                 return index;
             }
             any = index;
@@ -278,9 +286,10 @@ void view_data(struct check_view *v,
 {
     struct check *c = v->check;
     uint64_t number = check_number(content);
-    struct vector at = {0};
+    struct vector at;
     uint32_t index;
 
+    at.count = 0;
     if (number == 0 || number > c->fact_count ||
         !matches(v, c->facts[number].channel) ||
         (v->begin != VIEW_PLAIN &&
@@ -448,6 +457,20 @@ void view_gap(struct check_view *v, const struct view_gap *gap)
     }
     vector_merge(&v->at, &to);
     c->gaps++;
+}
+
+void view_next(struct check_view *v, struct bytes cursor)
+{
+    struct vector next;
+
+    if (!parse(v, cursor, &next)) {
+        return;
+    }
+    check_tell(v->check, v->node, "subscriber %zu has a page", v->index);
+    if (goes_back(v, &next)) {
+        check_wrong(v->check, "subscriber %zu: a page goes back", v->index);
+    }
+    advance(v, &next, NULL);
 }
 
 void view_off(struct check_view *v)

@@ -18,6 +18,7 @@ struct check_view {
     size_t index;
     enum view_begin begin;
     const char *pattern;
+    bool matches[WORLD_CHANNELS];
     bool on;
     bool begun;
     size_t node;
@@ -50,6 +51,9 @@ struct view_gap {
 };
 void view_gap(struct check_view *v, const struct view_gap *gap);
 void view_off(struct check_view *v);
+
+/* A page of history ends: all up to that cursor has been in it. */
+void view_next(struct check_view *v, struct bytes cursor);
 
 /* Whether a node must know the cursor that it has. */
 bool view_knows(const struct check_view *v, size_t node);

@@ -122,7 +122,7 @@ static void give_disk(struct world *w, struct world_node *n)
     disk_init(&n->disk,
               n->identity,
               60 + world_below(w, 600),
-              w->windows,
+              n->windows,
               WORLD_NAMESPACES);
     n->has_disk = true;
 }
@@ -144,7 +144,9 @@ void world_init(struct world *w,
     w->settings.clock_apart_ms_max = 90000;
     w->settings.link.inflight_bytes_max = WORLD_INFLIGHT_BYTES_MAX;
     w->settings.link.output_bytes_max = WORLD_INFLIGHT_BYTES_MAX;
+    net_init(&w->queue);
     list_init(&w->sockets);
+    log_page_init(&w->page);
     world_rules_init(w);
     for (size_t i = 0; i < sizeof(w->secret); i++) {
         w->secret[i] = (uint8_t)i;
@@ -172,6 +174,7 @@ void world_done(struct world *w)
         buffer_done(&w->nodes[i].table);
     }
     net_done(&w->queue);
+    log_page_done(&w->page);
     net_sockets_free(&w->sockets);
     world_rules_done(w);
 }
@@ -698,7 +701,9 @@ static void note(struct world *w, const struct net_event *event)
 
 static void happen(struct world *w, struct net_event *event)
 {
-    note(w, event);
+    if (w->traced) {
+        note(w, event);
+    }
     switch (event->kind) {
     case NET_TICK:
         if (!is_for_nobody(w, event)) {

@@ -26,7 +26,8 @@
 #define WORLD_KEEPALIVE_MS 2000
 #define WORLD_DRAIN_MS 2000
 
-/* What exists, and what it promises. */
+/* What exists, and what it promises unless a node is told otherwise. A window
+ * without a bound never gets one. */
 struct world_namespace {
     const char *name;
     enum namespace_durability durability;
@@ -80,6 +81,8 @@ struct world_node {
     uint64_t run; /* 0: does not run */
     uint64_t started_ms;
     uint64_t paused_until_ms;
+    struct namespace_table namespaces;
+    struct log_window windows[WORLD_NAMESPACES];
     struct hub *hub;
     struct commit *commit;
     struct intake intake;
@@ -109,6 +112,7 @@ struct world_watcher {
     void (*started)(void *context, size_t node);
     void (*stopped)(void *context, size_t node);
     void (*state)(void *context, size_t node);
+    void (*taken)(void *context, const struct list *publishes);
     void (*stored)(void *context, size_t node, int rc);
     void (*batch)(void *context, size_t node, struct batch *batch);
     void (*skipped)(void *context,
@@ -130,7 +134,8 @@ struct world_clients {
 struct world {
     uint64_t now_ms;
     uint64_t random;
-    uint64_t trace; /* a hash of all that happened */
+    bool traced;
+    uint64_t trace; /* then a hash of all that happened */
     size_t count;
     struct world_node nodes[WORLD_NODES_MAX];
     struct world_faults faults;
@@ -139,10 +144,11 @@ struct world {
     uint8_t address_owner[WORLD_ADDRESSES_MAX]; /* node + 1 */
     struct net_queue queue;
     struct list sockets;
+    struct log_page page; /* that a shard reads */
     struct world_watcher watcher;
     struct world_clients clients;
-    struct namespace_table namespaces;
-    struct log_window windows[WORLD_NAMESPACES];
+    bool rules_change; /* when a node starts */
+    uint64_t rules_random;
     struct shard_limits limits; /* of shards */
     struct authority *authority;
     char key[API_KEY_TEXT_BYTES_MAX + 1]; /* that may do everything */
@@ -233,6 +239,11 @@ bool world_issuers_agree(const struct world *w, char *ret, size_t ret_bytes);
 /* cluster_rules.c: whom all nodes believe, and what they have. */
 void world_rules_init(struct world *w);
 void world_rules_done(struct world *w);
+
+/* The namespaces of a process that starts, and what it has for a channel. */
+void world_rules_begin(struct world *w, struct world_node *n);
+const struct namespace_rules *world_rules_at(const struct world_node *n,
+                                             const char *channel);
 
 /* cluster_world.c */
 void world_post(struct world *w,

@@ -39,6 +39,7 @@ struct options {
     uint64_t rage_ms;
     uint64_t without; /* as struct faults has it */
     bool trace;
+    bool hashed; /* what happens, to compare it with another run */
 };
 
 struct sim {
@@ -108,6 +109,13 @@ static void on_state(void *context, size_t node)
         tell(sim, "%zu: %zu nodes are in reach", node, state->reach);
     }
     check_state(&sim->check, node);
+}
+
+static void on_taken(void *context, const struct list *publishes)
+{
+    struct sim *sim = context;
+
+    check_requests(&sim->check, publishes);
 }
 
 static void on_stored(void *context, size_t node, int rc)
@@ -248,6 +256,14 @@ static void begin(struct sim *sim)
     }
 }
 
+static void leave_out(struct sim *sim, uint64_t kinds)
+{
+    sim->faults.without = kinds;
+    sim->clients.http = (kinds >> FAULTS_HTTP & 1) == 0;
+    sim->clients.compression = (kinds >> FAULTS_COMPRESSION & 1) == 0;
+    sim->world.rules_change &= (kinds >> FAULTS_NAMESPACES & 1) == 0;
+}
+
 static struct sim *sim_run(uint64_t seed, const struct options *options)
 {
     static const size_t sizes[] = {1, 2, 3, 3, 3, 4, 5, 5};
@@ -256,6 +272,7 @@ static struct sim *sim_run(uint64_t seed, const struct options *options)
                                     .started = on_started,
                                     .stopped = on_stopped,
                                     .state = on_state,
+                                    .taken = on_taken,
                                     .stored = on_stored,
                                     .batch = on_batch,
                                     .skipped = on_skipped,
@@ -272,12 +289,13 @@ static struct sim *sim_run(uint64_t seed, const struct options *options)
     count = sizes[splitmix_below(&sim->random, 8)];
     count = options->nodes > 0 ? options->nodes : count;
     world_init(&sim->world, splitmix_next(&sim->random), count, &watcher);
+    sim->world.traced = options->hashed;
     check_init(&sim->check, &sim->world, SIM_FACTS_MAX);
     sim->check.trace = options->trace;
     clients_init(&sim->clients, &sim->world, &sim->check);
     faults_init(
         &sim->faults, &sim->world, &sim->check, splitmix_next(&sim->random));
-    sim->faults.without = options->without;
+    leave_out(sim, options->without);
     sim->faults.tell = on_told;
     sim->faults.context = sim;
     sim->publish_permille = 5 + splitmix_below(&sim->random, 200);
@@ -373,11 +391,12 @@ static bool range_holds(uint64_t first,
     return first > last;
 }
 
-static bool repeats(uint64_t seed, const struct options *options)
+static bool repeats(uint64_t seed)
 {
-    struct sim *first = sim_run(seed, options);
-    struct sim *second = sim_run(seed, options);
-    struct sim *other = sim_run(seed + 1, options);
+    const struct options options = {.rage_ms = SIM_RAGE_MS, .hashed = true};
+    struct sim *first = sim_run(seed, &options);
+    struct sim *second = sim_run(seed, &options);
+    struct sim *other = sim_run(seed + 1, &options);
     bool same = first->world.trace == second->world.trace &&
                 first->world.trace != other->world.trace;
 
@@ -397,8 +416,8 @@ static void report(bool holds, const char *name)
     failed = failed || !holds;
 }
 
-/* The seeds that once failed: a number a line, then why. Most are from before
- * nodes were replaced. */
+/* The seeds that once failed: a number a line, then why. Each also runs
+ * without the kinds of faults that may have come after it. */
 static bool kept_hold(const struct options *options)
 {
     const char *top = getenv("top_srcdir");
@@ -414,11 +433,13 @@ static bool kept_hold(const struct options *options)
         printf("# cannot read '%s'\n", path);
         return false;
     }
-    before.without |= UINT64_C(1) << FAULTS_REPLACE;
     while (fgets(line, sizeof(line), file) != NULL) {
         if (line[0] >= '0' && line[0] <= '9') {
             uint64_t seed = strtoull(line, NULL, 10);
 
+            before.without = UINT64_MAX << FAULTS_REPLACE;
+            holds = seed_holds(seed, &before) && holds;
+            before.without = UINT64_MAX << FAULTS_HTTP;
             holds = seed_holds(seed, &before) && holds;
             holds = seed_holds(seed, options) && holds;
         }
@@ -435,7 +456,7 @@ static int run_all(const struct options *options)
     char name[SIM_LINE_BYTES];
 
     printf("1..%" PRIu64 "\n", seeds / SIM_SEEDS_PER_LINE + 2);
-    report(repeats(1, options), "the same seed gives the same trace");
+    report(repeats(1), "the same seed gives the same trace");
     report(kept_hold(options), "seeds that once failed");
     for (uint64_t seed = 1; seed <= seeds; seed += SIM_SEEDS_PER_LINE) {
         uint64_t last = seed + SIM_SEEDS_PER_LINE - 1;
@@ -525,6 +546,7 @@ int main(int argc, char **argv)
         return usage();
     }
     if (seed != NULL) {
+        options.hashed = true;
         return run_one(strtoull(seed, NULL, 10), &options);
     }
     if (seeds != NULL) {
