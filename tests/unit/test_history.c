@@ -3,7 +3,7 @@
  * is begun once the one before it has been answered, whatever ended that. */
 #include "proto/appsync/cursor.h"
 #include "tests/lib/http_world.h"
-#include "tests/lib/replay_world.h"
+#include "tests/lib/replay_told.h"
 
 static struct shard_world *world(void)
 {
@@ -176,6 +176,27 @@ REPLAY_CASE(a_wait_of_a_minute_ends_before_a_proxy_s_patience)
     shard_world_wait(w, 1);
     replay_page(p, 0, 0);
     tap_check(!p->closed && !p->half_closed);
+}
+
+REPLAY_CASE(damage_behind_what_has_left_is_not_told_as_retention)
+{
+    struct shard_peer *p = shard_world_connect(w);
+    char cursor[1024];
+
+    replay_publish(w, "/default/a", 0, 2);
+    replay_publish(w, "/default/b", 0, 1);
+    replay_publish(w, "/default/a", 2, 3);
+    replay_ask(p, "channel=/default/a&limit=1");
+    shard_world_settle(w);
+    replay_page(p, 0, 1);
+    replay_last_cursor((const char *)p->taken.data, "next", cursor);
+    shard_world_trim(w, 3);
+    replay_lose(w, 4, 5);
+    w->corrupt_place = 4;
+    replay_ask(p, "channel=/default/a&after=%s", cursor);
+    shard_world_settle(w);
+    replay_page(p, 3, 5);
+    tap_check(bytes_contain_text(buffer_view(&p->taken), "\"corrupt\""));
 }
 
 static void publish_long(struct shard_world *w, int number, size_t bytes)

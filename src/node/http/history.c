@@ -183,7 +183,9 @@ static void answer(struct client *client,
     leave(client, now, PROBLEM_NONE, buffer_view(&h->body));
 }
 
-/* Behind events, a gap is for the next request, whose page begins with it. */
+/* Behind events, a gap is for the next request, whose page begins with it.
+ * Those before events are one, which says damage if any does: its cursor need
+ * not cover a damaged record, whose origin is not known. */
 static bool gap(struct subscription *s,
                 struct moment now,
                 const struct answer_gap *gap)
@@ -195,6 +197,9 @@ static bool gap(struct subscription *s,
         return false;
     }
     if (h->gapped) {
+        if (strcmp(gap->reason, "corrupt") == 0) {
+            h->gap.reason = gap->reason;
+        }
         h->gap.to = gap->to;
         h->gap.counted = h->gap.counted && gap->counted;
         h->gap.missed += gap->missed;
