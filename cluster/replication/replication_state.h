@@ -96,8 +96,9 @@ void replication_want_choose_all(struct replication *r, uint64_t now_ms);
 void replication_want_came(struct replication *r, uint64_t origin);
 
 /* A peer has nothing between two events of an origin. Another that has some of
- * it is asked; while one may still come that has, the peer is paused; what
- * nobody has is skipped, and no more:
+ * it is asked; while one may still come that has, or until we have stored what
+ * that other lacks, the peer is paused; what nobody has is skipped, and no
+ * more:
  *
  *     events of the origin     10   20   30   40   50
  *     we have                   x    x

@@ -161,6 +161,24 @@ static uint64_t lost_to(const struct replication *r,
     return to;
 }
 
+/* Who is asked begins behind what we have stored. One with a gap of its own
+ * before `to` would send us back at once, and so on for as long as our disk is
+ * slow or full. */
+static bool lacks_between(const struct replication_peer *peer,
+                          uint64_t origin,
+                          uint64_t stored,
+                          uint64_t to)
+{
+    for (size_t i = 0; i < peer->gap_count; i++) {
+        const struct replication_gap *gap = &peer->gaps[i];
+
+        if (gap->origin == origin && gap->to > stored && gap->from < to) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void replication_want_gap(struct replication *r,
                           uint64_t now_ms,
                           struct replication_peer *peer,
@@ -184,9 +202,10 @@ void replication_want_gap(struct replication *r,
         return; /* who is asked now will say what it has */
     }
     other = replication_source_whole(r, told->origin, from, peer);
-    if (other != NULL) {
+    if (other != NULL && !lacks_between(other, told->origin, have, from)) {
         ask(r, now_ms, told->origin, other);
-    } else if (may_come(r,
+    } else if (other != NULL ||
+               may_come(r,
                         now_ms,
                         replication_source_gap(peer, told->origin, from))) {
         pause(want, now_ms);

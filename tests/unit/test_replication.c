@@ -166,6 +166,25 @@ TAP_CASE(what_one_lacks_is_asked_of_another)
     end(&w);
 }
 
+TAP_CASE(two_that_lack_something_are_not_asked_in_turn_while_nothing_is_stored)
+{
+    struct world w;
+
+    begin_lagging(&w);
+    *lost(&w.nodes[0], origin_of(0), 20) = true;
+    *lost(&w.nodes[1], origin_of(0), 30) = true;
+    w.nodes[2].refused = origin_of(0);
+    plug(&w, 0, 2);
+    join(&w, 1, 2); /* which comes to rest */
+    pass(&w, REPLICATION_RETRY_MS);
+    w.nodes[2].refused = 0;
+    pass(&w, REPLICATION_RETRY_MS);
+    tick(&w);
+    tap_equal(w.nodes[2].skipped_to, 0);
+    tap_equal(w.nodes[2].count, 4);
+    end(&w);
+}
+
 TAP_CASE(what_nobody_has_is_skipped_and_no_more)
 {
     struct world w;
