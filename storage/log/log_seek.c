@@ -15,6 +15,17 @@ static bool is_next(const struct log_origin *o,
            next->predecessor <= sequence;
 }
 
+/* Whether events after `sequence` followed the origin's last whole record, and
+ * were damaged when the log opened: a reader has to come by them to be told. */
+static bool ends_damaged(const struct log *log,
+                         const struct log_origin *o,
+                         uint64_t sequence)
+{
+    return log_corrupt_between(log, o->last.place, UINT64_MAX) &&
+           larger(sequence, o->low) <
+               larger(o->sequence, vector_get(&log->visible.vector, o->origin));
+}
+
 static uint64_t seek(const struct log *log,
                      const struct log_origin *o,
                      uint64_t sequence)
@@ -22,7 +33,8 @@ static uint64_t seek(const struct log *log,
     const struct log_mark *found;
 
     if (sequence >= o->last.sequence) {
-        return log->last_place + 1;
+        return 1 + (ends_damaged(log, o, sequence) ? o->last.place
+                                                   : log->last_place);
     }
     found = log_origin_mark(o, sequence, false);
     if (found == NULL) {
@@ -128,6 +140,18 @@ void log_seek_skip(struct log *log, uint64_t origin, uint64_t sequence)
     HOLD(&log->known_lock);
 
     log_origin_miss(log_origin_get(log, origin), sequence);
+}
+
+void log_seek_alone(struct log *log)
+{
+    HOLD(&log->known_lock);
+
+    if (log->last_place > 0 &&
+        log_corrupt_between(log, log->last_place - 1, UINT64_MAX)) {
+        struct log_origin *o = log_origin_get(log, log->origin);
+
+        o->sequence = larger(o->sequence, larger(o->last.sequence, o->low) + 1);
+    }
 }
 
 void log_seek_low_water(struct log *log,

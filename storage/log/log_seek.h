@@ -16,7 +16,7 @@
 struct log;
 
 /* log_seek() leads to less than so many places before the first event that is
- * not covered. */
+ * not covered, unless that one is damaged. */
 #define LOG_SEEK_SLACK 128
 
 /* The place from which on all events stand that `after` does not cover; one
@@ -55,5 +55,10 @@ void log_seek_expect(struct log *log, uint64_t node);
 /* Count events of `origin` up to `sequence` as missing until the log is closed;
  * log_append_fork() does so for good. */
 void log_seek_skip(struct log *log, uint64_t origin, uint64_t sequence);
+
+/* No peer will send again what the last record was, should it be damaged: count
+ * it as an own event with the least sequence that it can have had, so that
+ * cursors say who has been told. Before the first append. */
+void log_seek_alone(struct log *log);
 
 #endif

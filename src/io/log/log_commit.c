@@ -175,6 +175,9 @@ struct commit *log_commit_new(const struct log_thread_options *options,
     };
     struct pending pending = {.options = options, .visible = &visible};
 
+    if (commit.alone) {
+        log_seek_alone(log);
+    }
     log_stat(log, &stat);
     log_visible_now(log, &visible);
     show_local(log, &visible.vector);
