@@ -228,6 +228,7 @@ void sim_client_open(struct sim_client *c)
 void sim_client_asks(struct sim_client *c, struct sim_subscription *s)
 {
     s->asked = true;
+    s->view->asked_place = c->all->world->nodes[c->node].disk.last_place;
     s->known = view_knows(s->view, c->node);
     if (s->cursor_len > 0 && !s->view->on) {
         c->all->moved++;

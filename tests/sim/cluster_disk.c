@@ -524,6 +524,9 @@ void disk_trim(struct disk *d)
         if (r->damaged) {
             set(&d->damaged, r->origin, r->sequence);
         } else {
+            if (vector_get(&d->low, r->origin) < r->predecessor) {
+                know_low(d, r->origin, r->predecessor);
+            }
             set(&d->low, r->origin, r->sequence);
             index_leave(d->index, channel_of(r), r->origin, r->sequence);
             index_drop_first(d->index, channel_of(r), r->place, r->len);

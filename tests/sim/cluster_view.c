@@ -400,16 +400,19 @@ static void tell(struct check_view *v,
 }
 
 /* A damaged record says nothing of its origin, so the cursor that it is told
- * with may be short of it. */
+ * with may be short of it. It may have been mended while that was on its way.
+ */
 static void tell_damaged(struct check_view *v)
 {
     const struct check *c = v->check;
+    const struct disk *d = &c->world->nodes[v->node].disk;
 
     for (size_t i = 0; i < c->event_count; i++) {
         const struct check_event *e = &c->events[i];
 
         if (e->broken && v->seen[i] == UNSEEN && (e->had >> v->node & 1) != 0 &&
-            matches(v, fact_of(v, e)->channel) && !holds(v, v->node, e)) {
+            matches(v, fact_of(v, e)->channel) &&
+            !disk_held_at(d, e->origin, e->sequence, v->asked_place)) {
             v->seen[i] = TOLD;
         }
     }

@@ -22,7 +22,8 @@ struct check_view {
     bool on;
     bool begun;
     size_t node;
-    size_t event_then; /* so many events were known when it began */
+    uint64_t asked_place; /* the last of that node when it was asked */
+    size_t event_then;    /* so many events were known when it began */
     uint64_t fact_then;
     struct vector start;
     struct vector at;
