@@ -280,6 +280,25 @@ void log_origin_lose_before(struct log *log, uint64_t place)
     }
 }
 
+void log_origin_lose_unmet(struct log *log,
+                           const struct vector *met,
+                           uint64_t place)
+{
+    HOLD(&log->known_lock);
+
+    for (size_t n = 0; n < log->origin_count; n++) {
+        struct log_origin *o = &log->origins[n];
+        size_t at = o->mark_begin;
+
+        while (at < o->mark_end && o->marks[at].place < place) {
+            at++;
+        }
+        if (at < o->mark_end && !vector_knows(met, o->origin)) {
+            lose(o, o->marks[at].predecessor);
+        }
+    }
+}
+
 void log_origin_leave(struct log *log, struct bytes left)
 {
     HOLD(&log->known_lock);

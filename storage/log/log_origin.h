@@ -15,6 +15,7 @@
 #define STORAGE_LOG_LOG_ORIGIN_H
 
 #include "base/event/event.h"
+#include "base/event/vector.h"
 
 struct log;
 
@@ -108,6 +109,13 @@ void log_origin_lose(struct log *log, uint64_t origin, uint64_t sequence);
  * damaged: origins whose last event was there have lost all, which nothing
  * whole is left to say. */
 void log_origin_lose_before(struct log *log, uint64_t place);
+
+/* Origins that `met` does not list have no whole record from the head up to
+ * `place`, which is so far that their first one has a mark: they have lost what
+ * came before that. */
+void log_origin_lose_unmet(struct log *log,
+                           const struct vector *met,
+                           uint64_t place);
 
 /* The event at `place`, at the head, has left: its mark is needed no more. */
 void log_origin_forget(struct log *log, uint64_t origin, uint64_t place);

@@ -242,9 +242,10 @@ uint64_t log_window_since(const struct log *log,
                           uint64_t sequence);
 
 /* Note what has gone of which nothing whole says so, after damaged records have
- * left the head, or were made whole there. A step of log_read_events(), or in
- * the transaction in which they leave. */
-int log_lost_note(struct log *log, MDB_cursor *cursor, void *context);
+ * left the head, in that transaction; or were made whole there, as a step of
+ * log_read_events(). */
+int log_lost_left(struct log *log, MDB_cursor *cursor);
+int log_lost_mended(struct log *log, MDB_cursor *cursor, void *context);
 
 /* Room on disk (log_grow.c). Only the log thread, but for the last. */
 

@@ -9,22 +9,19 @@
 /* How far behind the head it is looked for what came after it. */
 #define LOOK_BEHIND_MAX 4096
 
-int log_lost_note(struct log *log, MDB_cursor *cursor, void *context)
+/* No further than the place `until`. */
+static int note(struct log *log, MDB_cursor *cursor, uint64_t until)
 {
     struct vector met = {0};
     uint64_t place = 0;
     MDB_val value;
     int error = log_txn_get(cursor, MDB_FIRST, &place, &value);
-    uint64_t damaged;
 
-    (void)context;
     if (error != 0 && error != MDB_NOTFOUND) {
         return error;
     }
     log_origin_lose_before(log, error == 0 ? place : UINT64_MAX);
-    damaged = log_corrupt_next(log, place, false);
-    /* One that stays may be whole again; else it goes, too. */
-    for (unsigned n = 0; error == 0 && place < damaged && n < LOOK_BEHIND_MAX;
+    for (unsigned n = 0; error == 0 && place < until && n < LOOK_BEHIND_MAX;
          n++) {
         struct record record;
 
@@ -35,5 +32,22 @@ int log_lost_note(struct log *log, MDB_cursor *cursor, void *context)
         }
         error = log_txn_get(cursor, MDB_NEXT, &place, &value);
     }
+    if (error == 0 && until == UINT64_MAX) {
+        log_origin_lose_unmet(log, &met, place);
+    }
     return error == MDB_NOTFOUND ? 0 : error;
+}
+
+/* A damaged record that stays may count as gone with them, as after a start:
+ * nothing says which of them was whose. */
+int log_lost_left(struct log *log, MDB_cursor *cursor)
+{
+    return note(log, cursor, UINT64_MAX);
+}
+
+/* What is damaged yet may be the next to be whole. */
+int log_lost_mended(struct log *log, MDB_cursor *cursor, void *context)
+{
+    (void)context;
+    return note(log, cursor, log_corrupt_next(log, 0, false));
 }

@@ -306,7 +306,7 @@ int log_repair(struct log *log,
     }
     free(r.mended);
     if (error == 0 && r.count > 0) {
-        error = log_read_events(log, log_lost_note, NULL);
+        error = log_read_events(log, log_lost_mended, NULL);
     }
     return error == 0 ? (int)r.count
                       : log_append_failed(log, error, pages, why);

@@ -242,7 +242,7 @@ static int delete_events(struct log *log, MDB_txn *txn, struct step *step)
     }
     log_origin_leave(log, buffer_view(&step->left));
     if (error == 0 && step->lost) {
-        error = log_lost_note(log, cursor, NULL);
+        error = log_lost_left(log, cursor);
     }
     mdb_cursor_close(cursor);
     return error;

@@ -432,6 +432,50 @@ TAP_CASE(a_record_whose_place_has_left_takes_no_others)
     fixture_close(log);
 }
 
+/* 1002 is damaged and leaves; so many of another origin stand before 1003. */
+static void expect_told(uint64_t between, bool one_is_damaged)
+{
+    const char *dir = fixture_dir();
+    struct log *log = fixture_open(dir);
+    struct event **others = calloc(between, sizeof(others[0]));
+    struct vector low;
+    struct why why;
+
+    fixture_append(log, 1001, 2, 100);
+    for (uint64_t n = 0; n < between; n++) {
+        others[n] = fixture_event(2000 + n, 100);
+        others[n]->origin = OTHER_ORIGIN;
+    }
+    tap_equal(log_append(log, others, between, &why), 0);
+    fixture_append(log, 1003, 1, 100);
+    fixture_close(log);
+    flip(dir, 1002);
+    if (one_is_damaged) {
+        flip(dir, 2001);
+    }
+    log = fixture_open(dir);
+    tap_equal(log_trim(log, 1000, 2, &why), 2);
+    log_seek_low_water(log, bytes_of(NULL, 0), &low);
+    tap_equal(vector_get(&low, FIXTURE_ORIGIN), 1002);
+    tap_equal(vector_get(&low, OTHER_ORIGIN), 1999);
+    fixture_close(log);
+    for (uint64_t n = 0; n < between; n++) {
+        event_unref(others[n]);
+    }
+    free(others);
+}
+
+TAP_CASE(a_damaged_record_that_leaves_is_told_although_another_stays)
+{
+    expect_told(3, false);
+    expect_told(3, true);
+}
+
+TAP_CASE(a_damaged_record_that_leaves_is_told_however_far_the_next_one_is)
+{
+    expect_told(5000, false);
+}
+
 TAP_CASE(a_key_is_found_again)
 {
     const char *dir = fixture_dir();

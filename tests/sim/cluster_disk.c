@@ -486,9 +486,10 @@ static bool has_any(const struct disk *d, uint64_t origin)
     return false;
 }
 
-/* Damaged records have left, and what follows says what came before it, as the
- * real log has it. Where nothing follows, all is lost. */
-static void note_lost(struct disk *d)
+/* Damaged records have `left`, or one was mended, and what follows says what
+ * came before it, as the real log has it. Where nothing follows, all is lost.
+ */
+static void note_lost(struct disk *d, bool left)
 {
     struct vector met = {0};
 
@@ -501,10 +502,10 @@ static void note_lost(struct disk *d)
         }
     }
 
-    for (size_t i = 0; i < d->count && !d->records[i].damaged; i++) {
+    for (size_t i = 0; i < d->count && (left || !d->records[i].damaged); i++) {
         const struct disk_record *r = &d->records[i];
 
-        if (!vector_knows(&met, r->origin) &&
+        if (!r->damaged && !vector_knows(&met, r->origin) &&
             vector_raise(&met, r->origin, r->sequence) &&
             vector_get(&d->low, r->origin) < r->predecessor) {
             know_low(d, r->origin, r->predecessor);
@@ -534,7 +535,7 @@ void disk_trim(struct disk *d)
     }
     drop(d, 0, gone);
     if (lost) {
-        note_lost(d);
+        note_lost(d, true);
     }
 }
 
@@ -567,7 +568,7 @@ void disk_mend(struct disk *d,
     r->mended_after = d->last_place;
     lower(&d->nameless, record);
     lower(&d->low, record);
-    note_lost(d);
+    note_lost(d, false);
 }
 
 /* Where a record has what (storage/log/record.h). */
