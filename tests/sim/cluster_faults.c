@@ -9,6 +9,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#define STORM_ONE_IN 8      /* seeds */
 #define REPLACE_MS_MAX 5000 /* between two nodes that are replaced */
 #define QUIET_MS 12000 /* for a node that was set back to find the others */
 
@@ -270,28 +271,30 @@ static const struct {
     const char *name;
     void (*strike)(struct faults *f, size_t node);
     unsigned weight;
+    unsigned storm_weight;
     bool always; /* in each seed */
 } kinds[] = {
-    {"start", strike_start, 8, true},
-    {"mend", strike_mend, 4, true},
-    {"crash", strike_crash, 4, false},
-    {"pause", strike_pause, 2, false},
-    {"cut", strike_cut, 3, false},
-    {"isolate", strike_isolate, 2, false},
-    {"reset", strike_reset, 2, false},
-    {"network", strike_network, 3, false},
-    {"slow-disk", strike_slow_disk, 1, false},
-    {"full-disk", strike_full_disk, 2, false},
-    {"sync", strike_sync, 2, false},
-    {"flip", strike_flip, 1, false},
-    {"copy", strike_copy, 2, false},
-    {"set-back", strike_set_back, 1, false},
-    {"leave", strike_leave, 1, false},
-    {"clock", strike_clock, 1, false},
-    {"forget", strike_forget, 4, false},
+    {"start", strike_start, 8, 8, true},
+    {"mend", strike_mend, 4, 4, true},
+    {"crash", strike_crash, 4, 4, false},
+    {"pause", strike_pause, 2, 2, false},
+    {"cut", strike_cut, 3, 3, false},
+    {"isolate", strike_isolate, 2, 2, false},
+    {"reset", strike_reset, 2, 2, false},
+    {"network", strike_network, 3, 3, false},
+    {"slow-disk", strike_slow_disk, 1, 2, false},
+    {"full-disk", strike_full_disk, 2, 2, false},
+    {"sync", strike_sync, 2, 2, false},
+    {"flip", strike_flip, 1, 10, false},
+    {"copy", strike_copy, 2, 2, false},
+    {"set-back", strike_set_back, 1, 3, false},
+    {"leave", strike_leave, 1, 3, false},
+    {"clock", strike_clock, 1, 2, false},
+    {"forget", strike_forget, 4, 4, false},
 };
 
 #define KIND_COUNT (sizeof(kinds) / sizeof(kinds[0]))
+#define KIND_FLIP 11
 #define KIND_SET_BACK 13
 #define KIND_CLOCK 15
 
@@ -304,6 +307,7 @@ const char *faults_name(size_t kind)
         [FAULTS_HTTP] = "http",
         [FAULTS_COMPRESSION] = "compression",
         [FAULTS_NAMESPACES] = "namespaces",
+        [FAULTS_STORM] = "storm",
     };
 
     if (kind < KIND_COUNT) {
@@ -320,6 +324,7 @@ void faults_init(struct faults *f,
     *f = (struct faults){.world = w, .check = c, .random = random};
     f->kinds = splitmix_next(&f->random);
     f->every_ms = 300 + below(f, 4000);
+    f->storm = (f->kinds >> 32) % STORM_ONE_IN == 0;
     f->replace_random = f->random ^ 1;
     f->replace_ms = splitmix_below(&f->replace_random, 4) == 0
                         ? splitmix_below(&f->replace_random, REPLACE_MS_MAX)
@@ -363,6 +368,15 @@ static void replace(struct faults *f)
     }
 }
 
+static unsigned weight_of(const struct faults *f, size_t kind)
+{
+    if (kinds[kind].always || (f->kinds >> kind & 1) != 0 ||
+        (f->storm && kind == KIND_FLIP)) {
+        return f->storm ? kinds[kind].storm_weight : kinds[kind].weight;
+    }
+    return 0;
+}
+
 void faults_strike(struct faults *f)
 {
     unsigned sum = 0;
@@ -375,22 +389,18 @@ void faults_strike(struct faults *f)
     if (f->world->now_ms < f->next_ms) {
         return;
     }
-    f->next_ms = f->world->now_ms + 1 + below(f, f->every_ms);
+    f->next_ms = f->world->now_ms + 1 +
+                 below(f, f->storm ? f->every_ms / 3 : f->every_ms);
     for (size_t i = 0; i < KIND_COUNT; i++) {
-        if (kinds[i].always || (f->kinds >> i & 1) != 0) {
-            sum += kinds[i].weight;
-        }
+        sum += weight_of(f, i);
     }
     pick = below(f, sum);
     for (size_t i = 0; i < KIND_COUNT; i++) {
-        if (!kinds[i].always && (f->kinds >> i & 1) == 0) {
-            continue;
-        }
-        if (pick < kinds[i].weight) {
+        if (pick < weight_of(f, i)) {
             strike(f, i);
             return;
         }
-        pick -= kinds[i].weight;
+        pick -= weight_of(f, i);
     }
     check_unreachable();
 }

@@ -14,6 +14,7 @@ enum {
     FAULTS_HTTP,        /* clients use streams and requests, too */
     FAULTS_COMPRESSION, /* of WebSockets */
     FAULTS_NAMESPACES,  /* a node starts with other rules for them */
+    FAULTS_STORM, /* faults come close, and the rare ones often: they meet */
     FAULTS_COUNT,
 };
 
@@ -27,6 +28,7 @@ struct faults {
     uint64_t every_ms;   /* at most */
     uint64_t replace_ms; /* when a node is replaced next */
     uint64_t replace_random;
+    bool storm;
     bool has_copy[WORLD_NODES_MAX];
     struct disk copies[WORLD_NODES_MAX];
     void (*tell)(void *context, size_t node, const char *text);

@@ -259,6 +259,7 @@ static void begin(struct sim *sim)
 static void leave_out(struct sim *sim, uint64_t kinds)
 {
     sim->faults.without = kinds;
+    sim->faults.storm &= (kinds >> FAULTS_STORM & 1) == 0;
     sim->clients.http = (kinds >> FAULTS_HTTP & 1) == 0;
     sim->clients.compression = (kinds >> FAULTS_COMPRESSION & 1) == 0;
     sim->world.rules_change &= (kinds >> FAULTS_NAMESPACES & 1) == 0;
