@@ -9,7 +9,6 @@
 #include <endian.h>
 
 #define RECORD_VERSION 1
-#define RECORD_HEAD_BYTES 32
 #define RECORD_CHECKSUM_BYTES 8
 #define RECORD_FLAG_KEY 1
 #define RECORD_FLAG_GONE 2
@@ -159,4 +158,27 @@ int record_decode(struct bytes bytes, struct record *ret)
     record.whole = bytes;
     *ret = record;
     return 0;
+}
+
+static bool agree(struct bytes a, struct bytes b, size_t offset, size_t len)
+{
+    return memcmp(a.data + offset, b.data + offset, len) == 0;
+}
+
+bool record_may_have_been(struct bytes damaged, struct bytes whole)
+{
+    bool wiped;
+
+    if (damaged.len != whole.len) {
+        return false;
+    }
+    /* All records have the same version, and a slash before their channel. */
+    wiped = !agree(damaged, whole, 0, 1) &&
+            !agree(damaged, whole, RECORD_HEAD_BYTES, 1);
+    return wiped ||
+           agree(damaged, whole, RECORD_NAME_OFFSET, RECORD_NAME_BYTES) ||
+           agree(damaged,
+                 whole,
+                 whole.len - RECORD_CHECKSUM_BYTES,
+                 RECORD_CHECKSUM_BYTES);
 }

@@ -18,6 +18,9 @@
 #include "base/rc.h"
 
 #define RECORD_OVERHEAD_BYTES (8 + 3 * 8 + 8)
+#define RECORD_NAME_OFFSET 8 /* origin and sequence */
+#define RECORD_NAME_BYTES 16
+#define RECORD_HEAD_BYTES 32
 
 /* What is read from a record without copying; views into the record. */
 struct record {
@@ -46,5 +49,10 @@ void record_encode(const struct event *event, uint8_t *out);
 /* RC_CORRUPT: lengths or checksum do not fit. RC_UNSUPPORTED: whole, but of a
  * version or with flags that this weir does not know. */
 int record_decode(struct bytes bytes, struct record *ret);
+
+/* Whether damaged bytes may have been the record `whole`. Not if they have
+ * another length, or still begin as a record does and have neither its name nor
+ * its checksum. */
+bool record_may_have_been(struct bytes damaged, struct bytes whole);
 
 #endif

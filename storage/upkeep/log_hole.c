@@ -7,9 +7,6 @@
 #include "storage/log/log_txn.h"
 #include "storage/upkeep/log_repair.h"
 
-/* Where a record has its name (storage/log/record.h). */
-#define NAME_OFFSET 8
-
 struct finding {
     struct log *log;
     struct log_hole_walk *walk;
@@ -40,7 +37,8 @@ static bool name_of(MDB_val value, uint64_t *ret_origin, uint64_t *ret_sequence)
         value.mv_size > LOG_RECORD_BYTES_MAX) {
         return false;
     }
-    head = bytes_from(bytes_of(value.mv_data, value.mv_size), NAME_OFFSET);
+    head =
+        bytes_from(bytes_of(value.mv_data, value.mv_size), RECORD_NAME_OFFSET);
     return bytes_take_u64(&head, ret_origin) &&
            bytes_take_u64(&head, ret_sequence) && *ret_sequence > 0;
 }

@@ -77,7 +77,9 @@ static uint64_t find_place(const struct repairing *r,
         MDB_val value;
         size_t now;
 
-        if (!get(r, place, &value) || value.mv_size != record->whole.len ||
+        if (!get(r, place, &value) ||
+            !record_may_have_been(bytes_of(value.mv_data, value.mv_size),
+                                  record->whole) ||
             log_read_record(value, &whole) == 0) {
             continue;
         }

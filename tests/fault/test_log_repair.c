@@ -432,6 +432,25 @@ TAP_CASE(a_record_whose_place_has_left_takes_no_others)
     fixture_close(log);
 }
 
+/* As when it was damaged while it was pending, and stayed behind. */
+TAP_CASE(a_record_without_a_place_does_not_take_that_of_another_origin)
+{
+    const char *dir = fixture_of_ten();
+    struct log *log = fixture_open(dir);
+    struct holes holes;
+
+    fixture_put_of(log, OTHER_ORIGIN, 0, 2000, 100);
+    fixture_append(log, 1012, 1, 100);
+    fixture_close(log);
+    flip(dir, 2000);
+    log = fixture_open(dir);
+    holes = find_holes(log);
+    tap_equal(holes.count, 1);
+    tap_equal(repair_with(log, &holes.all[0], 1011, 1, 100), 0);
+    tap_equal(fixture_stat(log).corrupt_count, 1);
+    fixture_close(log);
+}
+
 /* 1002 is damaged and leaves; so many of another origin stand before 1003. */
 static void expect_told(uint64_t between, bool one_is_damaged)
 {

@@ -571,11 +571,7 @@ void disk_mend(struct disk *d,
     note_lost(d, false);
 }
 
-/* Where a record has what (storage/log/record.h). */
-#define CONTENT_LEN_OFFSET 4
-#define NAME_OFFSET 8
-#define NAME_END (NAME_OFFSET + 16)
-#define CHANNEL_OFFSET (NAME_END + 8)
+#define CONTENT_LEN_OFFSET 4 /* in a record */
 
 struct bytes disk_content(const struct disk_record *r)
 {
@@ -584,7 +580,7 @@ struct bytes disk_content(const struct disk_record *r)
     uint32_t len;
 
     check(!r->damaged && bytes_take_u32(&rest, &len));
-    return bytes_of(r->bytes + CHANNEL_OFFSET + r->channel_len, len);
+    return bytes_of(r->bytes + RECORD_HEAD_BYTES + r->channel_len, len);
 }
 
 const struct disk_record *disk_flip(struct disk *d, uint64_t random)
@@ -602,7 +598,8 @@ const struct disk_record *disk_flip(struct disk *d, uint64_t random)
     }
     at = (random >> 20) % r->len;
     r->damaged = true;
-    r->named = at < NAME_OFFSET || at >= NAME_END;
+    r->named =
+        at < RECORD_NAME_OFFSET || at >= RECORD_NAME_OFFSET + RECORD_NAME_BYTES;
     r->bytes[at] ^= (uint8_t)(1u << (random >> 40) % 8);
     check(record_decode(bytes_of(r->bytes, r->len), &record) != 0);
     return r;

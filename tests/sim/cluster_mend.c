@@ -113,7 +113,8 @@ static struct disk_record *find_room(struct disk *d,
         struct disk_record *r = &d->records[i];
         size_t apart;
 
-        if (!r->damaged || r->len != record->whole.len) {
+        if (!r->damaged ||
+            !record_may_have_been(bytes_of(r->bytes, r->len), record->whole)) {
             continue;
         }
         apart = bytes_apart(bytes_of(r->bytes, r->len), record->whole);

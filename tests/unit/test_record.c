@@ -345,4 +345,30 @@ TAP_CASE(record_of_what_is_gone_has_neither_content_nor_key)
     tap_equal(decode(&e, &r), RC_CORRUPT);
 }
 
+TAP_CASE(a_flipped_record_may_have_been_itself_alone_and_a_wiped_one_any)
+{
+    struct event *event = event_new(bytes_text("/a"), bytes_text("1"));
+    uint8_t own[RECORD_OVERHEAD_BYTES + 3];
+    uint8_t other[sizeof(own)];
+    uint8_t bad[sizeof(own)];
+    const struct bytes damaged = bytes_of(bad, sizeof(bad));
+
+    event->origin = 8;
+    event->sequence = 5;
+    record_encode(event, own);
+    event->sequence = 6;
+    record_encode(event, other);
+    event_unref(event);
+    for (size_t bit = 0; bit < 8 * sizeof(own); bit++) {
+        memcpy(bad, own, sizeof(bad));
+        bad[bit / 8] ^= (uint8_t)(1u << bit % 8);
+        tap_check(record_may_have_been(damaged, bytes_of(own, sizeof(own))));
+        tap_check(!record_may_have_been(damaged, bytes_of(other, sizeof(own))));
+    }
+    memset(bad, 0, sizeof(bad));
+    tap_check(record_may_have_been(damaged, bytes_of(other, sizeof(own))));
+    tap_check(!record_may_have_been(bytes_from(damaged, 1),
+                                    bytes_of(own, sizeof(own))));
+}
+
 TAP_MAIN()
