@@ -11,7 +11,30 @@
  * apart than its marks let them be found is not served. */
 #define FETCH_READ_BYTES_MAX ((size_t)32 << 20)
 
-/* The next one, by identity, that has the events and was not asked yet. */
+/* Peers stand in a ring, by identity; the turn after `after`'s is 1. */
+static uint64_t turn_of(const struct replication_peer *peer, uint64_t after)
+{
+    return peer->node == after ? UINT64_MAX : peer->node - after;
+}
+
+/* Who has a part of a hole ends the asking, also when that part has no place
+ * here: so each round begins with another. Returns where this one does. */
+static uint64_t begin_round(struct replication *r)
+{
+    uint64_t after = r->fetch_after;
+    const struct replication_peer *first = replication_peer_of(r->peers.next);
+
+    list_each(node, &r->peers)
+    {
+        if (turn_of(replication_peer_of(node), after) < turn_of(first, after)) {
+            first = replication_peer_of(node);
+        }
+    }
+    r->fetch_after = first->node;
+    return after;
+}
+
+/* The next one that has the events and was not asked yet. */
 static struct replication_peer *next_peer(const struct replication *r,
                                           const struct replication_fetch *f)
 {
@@ -21,9 +44,10 @@ static struct replication_peer *next_peer(const struct replication *r,
     {
         struct replication_peer *peer = replication_peer_of(node);
 
-        if (peer->node > f->asked &&
+        if (turn_of(peer, f->after) > f->asked &&
             vector_get(&peer->have, f->hole.origin) >= f->hole.until &&
-            (next == NULL || peer->node < next->node)) {
+            (next == NULL ||
+             turn_of(peer, f->after) < turn_of(next, f->after))) {
             next = peer;
         }
     }
@@ -44,7 +68,7 @@ static bool ask(const struct replication *r,
     if (f->peer == NULL) {
         return false;
     }
-    f->asked = f->peer->node;
+    f->asked = turn_of(f->peer, f->after);
     f->since_ms = now_ms;
     (void)link_send(f->peer->link, &frame); /* no room: no answer in time */
     return true;
@@ -78,9 +102,13 @@ void replication_repair(struct replication *r, uint64_t now_ms)
     }
     ask_due(r, now_ms);
     if (r->fetch_count == 0) {
+        uint64_t after;
+
         r->fetch_count = o->holes(o->context, holes, REPLICATION_HOLES_MAX);
+        after = r->fetch_count > 0 ? begin_round(r) : 0;
         for (size_t i = 0; i < r->fetch_count; i++) {
-            r->fetches[i] = (struct replication_fetch){.hole = holes[i]};
+            r->fetches[i] =
+                (struct replication_fetch){.hole = holes[i], .after = after};
         }
         ask_due(r, now_ms);
     }

@@ -36,7 +36,8 @@ struct replication_gap {
 struct replication_fetch {
     struct hole hole;
     struct replication_peer *peer; /* NULL: the next is to be asked */
-    uint64_t asked;                /* all up to this identity were */
+    uint64_t after;                /* turns begin behind this identity */
+    uint64_t asked;                /* all up to this turn were */
     uint64_t since_ms;
 };
 
@@ -65,6 +66,7 @@ struct replication {
     size_t want_count;
     struct replication_fetch fetches[REPLICATION_HOLES_MAX];
     size_t fetch_count;
+    uint64_t fetch_after;  /* of the next ones */
     bool awaits;           /* see replication_await() */
     struct buffer scratch; /* one EVENTS frame */
 };

@@ -127,7 +127,7 @@ TAP_CASE(what_nobody_has_is_given_up_until_it_is_named_again)
     *lost(&w.nodes[2], ORIGIN, 5) = false;
     w.nodes[0].hole_count = 1;
     tick();
-    expect_asked(2, 2);
+    expect_asked(1, 2);
     expect_got(5, 1);
     done();
 }
@@ -140,6 +140,20 @@ TAP_CASE(a_part_of_it_is_better_than_nothing)
     lose(1, 8);
     tick();
     expect_got(6, 1);
+    done();
+}
+
+/* What the one has may be of no use here. */
+TAP_CASE(a_hole_that_is_named_again_is_asked_of_another_first)
+{
+    begin_without(5, 6, 3);
+    lose(1, 5);
+    for (unsigned round = 0; round < 4; round++) {
+        w.nodes[0].hole_count = 1;
+        w.nodes[0].got_count = 0;
+        tick();
+        expect_got(6 - round % 2, 1 + round % 2);
+    }
     done();
 }
 
