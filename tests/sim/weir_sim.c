@@ -191,9 +191,19 @@ static void start_all(struct sim *sim)
     }
 }
 
+/* Lost machines are found one with each probe, and a node whose probes fail one
+ * after the other takes longest over them (cluster/membership/health.h). */
+static uint64_t burials_ms(const struct world *w)
+{
+    const struct membership_settings *s = &w->settings.membership;
+
+    return w->lost_count * s->probe_interval_ms * (s->health_max + 1);
+}
+
 static void settle(struct sim *sim)
 {
-    uint64_t end_ms = sim->world.now_ms + SIM_SETTLE_MS;
+    uint64_t end_ms =
+        sim->world.now_ms + SIM_SETTLE_MS + burials_ms(&sim->world);
     char text[CHECK_TEXT_BYTES] = "";
     unsigned steps = 0;
 
