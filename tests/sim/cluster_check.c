@@ -14,9 +14,7 @@
 /* A page of records may go where there is room for one; it is wrapped into a
  * frame an origin. What peers sent is charged with its events, too. */
 #define CHECK_INFLIGHT_BYTES_MAX (2 * WORLD_INFLIGHT_BYTES_MAX + 1024)
-#define CHECK_INTAKE_BYTES_MAX \
-    (WORLD_INTAKE_BYTES_MAX +  \
-     4 * (WORLD_NODES_MAX - 1) * CHECK_INFLIGHT_BYTES_MAX)
+#define CHECK_LINK_BYTES_MAX (4 * CHECK_INFLIGHT_BYTES_MAX)
 
 #define CHECK_EVENT_BYTES_MAX 1300 /* and what it is charged with */
 
@@ -472,14 +470,20 @@ static size_t pending_bytes(const struct check *c, const struct world_node *n)
 }
 
 /* What a node holds in memory for others is bounded: what is on its way to its
- * log, and what its peers have not acknowledged. */
+ * log, and what its peers have not acknowledged. Each link may bring its share,
+ * also one that has ended since. */
 static void check_bounds(struct check *c, size_t node)
 {
     struct world_node *n = &c->world->nodes[node];
     size_t bytes = atomic_load(&n->intake.bytes);
+    size_t bytes_max =
+        WORLD_INTAKE_BYTES_MAX +
+        (WORLD_NODES_MAX - 1 + n->links_ended) * CHECK_LINK_BYTES_MAX;
 
-    if (bytes > CHECK_INTAKE_BYTES_MAX &&
-        bytes > CHECK_INTAKE_BYTES_MAX + pending_bytes(c, n)) {
+    if (bytes <= WORLD_INTAKE_BYTES_MAX) {
+        n->links_ended = 0;
+    }
+    if (bytes > bytes_max && bytes > bytes_max + pending_bytes(c, n)) {
         check_wrong(c, "node %zu: %zu bytes are taken in", node, bytes);
     }
     for (size_t i = 0; i < c->world->count; i++) {

@@ -353,6 +353,7 @@ static void take_events(struct world *w, struct world_node *n)
             break;
         case HUB_UNLINKED:
         case HUB_STRANGER:
+            n->links_ended += event.kind == HUB_UNLINKED;
             snprintf(text,
                      sizeof(text),
                      "%s %llx: %s",

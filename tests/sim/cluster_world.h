@@ -89,6 +89,7 @@ struct world_node {
     struct intake unfinished;
     struct metrics metrics;
     struct world_shard shards[WORLD_SHARDS];
+    size_t links_ended; /* since its intake was last within its bound */
     bool drains;
     uint64_t tick_ms; /* that is planned */
     uint64_t turn_ms;
