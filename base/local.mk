@@ -23,6 +23,7 @@ libbase_a_SOURCES = \
 	%D%/heap.h \
 	%D%/histogram.c \
 	%D%/histogram.h \
+	%D%/larger.h \
 	%D%/list.h \
 	%D%/map.c \
 	%D%/map.h \
@@ -34,5 +35,7 @@ libbase_a_SOURCES = \
 	%D%/text.h \
 	%D%/printable.c \
 	%D%/printable.h \
+	%D%/texts.c \
+	%D%/texts.h \
 	%D%/why.c \
 	%D%/why.h

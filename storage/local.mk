@@ -9,7 +9,6 @@ libstorage_a_SOURCES = \
 	%D%/index/index_share.c \
 	%D%/index/key_table.c \
 	%D%/index/key_table.h \
-	%D%/larger.h \
 	%D%/log/log.c \
 	%D%/log/log.h \
 	%D%/log/log_append.c \

@@ -2,6 +2,7 @@
 /* From settings to a server's cluster. */
 #include "src/command/serve_cluster.h"
 
+#include "base/texts.h"
 #include "src/io/cluster/cluster_table.h"
 #include "src/io/net/service.h"
 #include "src/io/os/secret_file.h"
@@ -52,7 +53,7 @@ static int read_seed(const char *text, struct address *ret, struct why *why)
     return 0;
 }
 
-static int read_seeds(const struct settings_list *join,
+static int read_seeds(const struct texts *join,
                       struct serve_cluster *ret,
                       struct why *why)
 {
@@ -74,7 +75,7 @@ static int read_seeds(const struct settings_list *join,
     return 0;
 }
 
-static int read_urls(const struct settings_list *urls,
+static int read_urls(const struct texts *urls,
                      struct serve_cluster *ret,
                      struct why *why)
 {

@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/cleanup.h"
+#include "base/texts.h"
 #include "src/command/serve_cluster.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/machine.h"
@@ -19,7 +20,7 @@
 
 #define NAMES_BYTES_MAX 2048
 
-static struct bytes *views(const struct settings_list *list)
+static struct bytes *views(const struct texts *list)
 {
     struct bytes *ret = alloc_zero((list->count + 1) * sizeof(*ret));
 

@@ -1,5 +1,15 @@
 noinst_LIBRARIES += libnode.a
 libnode_a_SOURCES = \
+	%D%/api/cluster_api.c \
+	%D%/api/cluster_api.h \
+	%D%/api/http_admin.c \
+	%D%/api/http_admin.h \
+	%D%/api/http_api.c \
+	%D%/api/http_api.h \
+	%D%/api/http_publish.c \
+	%D%/api/http_publish.h \
+	%D%/api/http_token.c \
+	%D%/api/http_token.h \
 	%D%/auth/authority.c \
 	%D%/auth/authority.h \
 	%D%/auth/lease.c \
@@ -67,28 +77,18 @@ libnode_a_SOURCES = \
 	%D%/fanout/subscriber.h \
 	%D%/fanout/subscription.c \
 	%D%/fanout/subscription.h \
-	%D%/http/cluster_api.c \
-	%D%/http/cluster_api.h \
 	%D%/http/console.c \
 	%D%/http/console.h \
 	%D%/http/event_stream.c \
 	%D%/http/event_stream.h \
 	%D%/http/history.c \
 	%D%/http/history.h \
-	%D%/http/http_admin.c \
-	%D%/http/http_admin.h \
 	%D%/http/http_answer.c \
 	%D%/http/http_answer.h \
-	%D%/http/http_api.c \
-	%D%/http/http_api.h \
 	%D%/http/http_parser.c \
 	%D%/http/http_parser.h \
-	%D%/http/http_publish.c \
-	%D%/http/http_publish.h \
 	%D%/http/http_query.c \
 	%D%/http/http_query.h \
-	%D%/http/http_token.c \
-	%D%/http/http_token.h \
 	%D%/http/upgrade.c \
 	%D%/http/upgrade.h \
 	%D%/shard/deadline.c \

@@ -5,6 +5,7 @@
 #ifndef SETTINGS_SETTINGS_H
 #define SETTINGS_SETTINGS_H
 
+#include "base/texts.h"
 #include "src/io/os/logger.h"
 #include "src/io/server/server.h"
 #include "src/settings/settings_table.h"
@@ -15,11 +16,11 @@ struct settings {
     struct server_cluster cluster; /* listen.host "": a node on its own */
     enum logger_level log_level;
     bool watch_files;
-    struct settings_list allowed_origins;
-    struct settings_list issuers;      /* checked: issuer_parse() */
-    struct settings_list issuer_files; /* not read yet */
-    struct settings_list cluster_join; /* HOST:PORT, not read yet */
-    struct settings_list cluster_urls;
+    struct texts allowed_origins;
+    struct texts issuers;      /* checked: issuer_parse() */
+    struct texts issuer_files; /* not read yet */
+    struct texts cluster_join; /* HOST:PORT, not read yet */
+    struct texts cluster_urls;
     const char *cluster_secret_file;
     struct server_namespace *namespaces; /* their names owned, too */
     size_t namespace_count;

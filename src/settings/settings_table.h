@@ -14,6 +14,8 @@
 #ifndef SETTINGS_SETTINGS_TABLE_H
 #define SETTINGS_SETTINGS_TABLE_H
 
+#include "base/texts.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -26,17 +28,11 @@ enum settings_type {
     SETTINGS_DURATION, /* ms */
     SETTINGS_CHOICE,   /* an enum whose values are in the order of `choices` */
     SETTINGS_TEXT,     /* const char *, owned; NULL: not set */
-    SETTINGS_LIST,     /* struct settings_list */
+    SETTINGS_LIST,     /* struct texts */
     SETTINGS_ADDRESS,  /* struct address; host "": not set */
 };
 
 #define SETTINGS_LIST_MAX 64 /* items of the longest */
-
-/* Owned texts, in the order of the file. */
-struct settings_list {
-    char **items;
-    size_t count;
-};
 
 struct settings_entry {
     const char *name; /* "section.name", or no section */

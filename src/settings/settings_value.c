@@ -6,6 +6,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/text.h"
+#include "base/texts.h"
 #include "src/args/duration.h"
 
 #include <inttypes.h>
@@ -214,17 +215,6 @@ static int assign_choice(const struct settings_entry *entry,
                    entry->choices);
 }
 
-static char *copy(struct bytes text)
-{
-    char *out = alloc_raw(text.len + 1);
-
-    if (text.len > 0) {
-        memcpy(out, text.data, text.len);
-    }
-    out[text.len] = 0;
-    return out;
-}
-
 static int assign_text(struct bytes text, const char **ret, struct why *why)
 {
     if (text.len == 0) {
@@ -237,23 +227,14 @@ static int assign_text(struct bytes text, const char **ret, struct why *why)
                        SETTINGS_VALUE_TEXT_BYTES_MAX);
     }
     free((void *)(uintptr_t)*ret);
-    *ret = copy(text);
+    *ret = texts_string(text);
     return 0;
-}
-
-static void list_free(struct settings_list *list)
-{
-    for (size_t i = 0; i < list->count; i++) {
-        free(list->items[i]);
-    }
-    free(list->items);
-    *list = (struct settings_list){0};
 }
 
 static int assign_list(const struct settings_entry *entry,
                        const struct bytes *values,
                        size_t count,
-                       struct settings_list *ret,
+                       struct texts *ret,
                        struct why *why)
 {
     if (count > entry->most) {
@@ -273,12 +254,10 @@ static int assign_list(const struct settings_entry *entry,
                            SETTINGS_VALUE_TEXT_BYTES_MAX);
         }
     }
-    list_free(ret);
-    ret->items = alloc_zero((count + 1) * sizeof(*ret->items));
+    texts_done(ret);
     for (size_t i = 0; i < count; i++) {
-        ret->items[i] = copy(values[i]);
+        texts_add(ret, values[i]);
     }
-    ret->count = count;
     return 0;
 }
 
@@ -344,13 +323,12 @@ static bool keep_text(const char **text, const char *from)
 
     if (!same) {
         free((void *)(uintptr_t)*text);
-        *text = from == NULL ? NULL : copy(bytes_text(from));
+        *text = from == NULL ? NULL : alloc_text(from);
     }
     return !same;
 }
 
-static bool keep_list(struct settings_list *list,
-                      const struct settings_list *from)
+static bool keep_list(struct texts *list, const struct texts *from)
 {
     bool same = list->count == from->count;
 
@@ -360,11 +338,8 @@ static bool keep_list(struct settings_list *list,
     if (same) {
         return false;
     }
-    list_free(list);
-    list->items = alloc_zero((from->count + 1) * sizeof(*list->items));
-    for (list->count = 0; list->count < from->count; list->count++) {
-        list->items[list->count] = copy(bytes_text(from->items[list->count]));
-    }
+    texts_done(list);
+    *list = texts_copy(from);
     return true;
 }
 
@@ -412,7 +387,7 @@ void settings_value_free(const struct settings_table *table, void *target)
         if (table->entries[i].type == SETTINGS_TEXT) {
             free(*(void **)field);
         } else if (table->entries[i].type == SETTINGS_LIST) {
-            list_free(field);
+            texts_done(field);
         }
     }
 }

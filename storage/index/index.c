@@ -7,9 +7,9 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/hash.h"
+#include "base/larger.h"
 #include "storage/hold.h"
 #include "storage/index/index_channel.h"
-#include "storage/larger.h"
 
 #include <stdlib.h>
 

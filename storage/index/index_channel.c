@@ -9,7 +9,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
-#include "storage/larger.h"
+#include "base/larger.h"
 
 #include <stdlib.h>
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What the namespaces hold of the log, and which holds most for its share. */
+#include "base/larger.h"
 #include "storage/hold.h"
 #include "storage/index/index_channel.h"
-#include "storage/larger.h"
 
 void index_share_ring(struct index *i, struct index_channel *c, uint32_t before)
 {

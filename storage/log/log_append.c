@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Appending: one transaction a batch, on disk before log_append() returns. */
 #include "base/check.h"
+#include "base/larger.h"
 #include "storage/hold.h"
-#include "storage/larger.h"
 #include "storage/log/log_state.h"
 #include "storage/log/log_txn.h"
 

@@ -7,7 +7,7 @@
  * Appends may use the file up to the reserve; trims, which need a few new pages
  * in order to free many, all of it. */
 #include "base/check.h"
-#include "storage/larger.h"
+#include "base/larger.h"
 #include "storage/log/log_state.h"
 
 #include <errno.h>

@@ -5,8 +5,8 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/event/rank.h"
+#include "base/larger.h"
 #include "storage/hold.h"
-#include "storage/larger.h"
 #include "storage/log/log_state.h"
 
 #include <stdlib.h>

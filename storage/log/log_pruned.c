@@ -3,7 +3,7 @@
 #include "storage/log/log_pruned.h"
 
 #include "base/check.h"
-#include "storage/larger.h"
+#include "base/larger.h"
 
 static void forget_oldest(struct log_pruned *pruned)
 {

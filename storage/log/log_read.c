@@ -2,8 +2,8 @@
 /* Reading the log: a page a transaction, which then ends, because LMDB cannot
  * reuse what a reader might still look at. */
 #include "base/check.h"
+#include "base/larger.h"
 #include "storage/hold.h"
-#include "storage/larger.h"
 #include "storage/log/log_state.h"
 #include "storage/log/log_txn.h"
 

@@ -2,7 +2,7 @@
 /* The scan at the start: every record is read once, and what is kept in memory
  * of each event is made anew. */
 #include "base/check.h"
-#include "storage/larger.h"
+#include "base/larger.h"
 #include "storage/log/log_state.h"
 #include "storage/log/log_txn.h"
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* From vectors to places and back, by the marks of each origin. */
 #include "base/check.h"
+#include "base/larger.h"
 #include "storage/hold.h"
-#include "storage/larger.h"
 #include "storage/log/log_state.h"
 
 /* Whether the mark is of the first event after `sequence`; where an origin was

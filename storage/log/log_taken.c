@@ -3,7 +3,7 @@
 #include "storage/log/log_taken.h"
 
 #include "base/event/rank.h"
-#include "storage/larger.h"
+#include "base/larger.h"
 
 #include <string.h>
 

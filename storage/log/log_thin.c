@@ -3,8 +3,8 @@
 #include "storage/log/log_thin.h"
 
 #include "base/alloc.h"
+#include "base/larger.h"
 #include "storage/hold.h"
-#include "storage/larger.h"
 #include "storage/log/log_state.h"
 
 #include <stdlib.h>

@@ -2,8 +2,8 @@
 /* The windows of channels as those who read the log see them: what has left,
  * what of it somebody misses, and what time makes leave. */
 #include "base/alloc.h"
+#include "base/larger.h"
 #include "storage/hold.h"
-#include "storage/larger.h"
 #include "storage/log/log_state.h"
 
 #include <stdlib.h>

@@ -6,7 +6,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/cleanup.h"
-#include "storage/larger.h"
+#include "base/larger.h"
 #include "storage/log/log_state.h"
 #include "storage/log/log_txn.h"
 

@@ -3,7 +3,7 @@
  * transaction, and what must be known of them for ever goes to `meta`. */
 #include "base/buffer.h"
 #include "base/check.h"
-#include "storage/larger.h"
+#include "base/larger.h"
 #include "storage/log/log_state.h"
 #include "storage/log/log_txn.h"
 #include "storage/upkeep/log_evict.h"

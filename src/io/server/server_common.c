@@ -4,10 +4,10 @@
 
 #include "base/alloc.h"
 #include "base/cleanup.h"
+#include "base/larger.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/machine.h"
-#include "storage/larger.h"
 
 #include <assert.h>
 #include <sodium.h>

@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "src/node/api/http_api.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/client/unfinished.h"
 #include "src/node/commit/publish_accept.h"
@@ -12,7 +13,6 @@
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/replay_give.h"
 #include "src/node/fanout/subscriber.h"
-#include "src/node/http/http_api.h"
 #include "src/node/http/http_parser.h"
 #include "src/node/shard/deadline.h"
 #include "src/node/shard/drain.h"

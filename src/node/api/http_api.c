@@ -1,22 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* HTTP requests: reading them, finding their route, answering. */
-#include "src/node/http/http_api.h"
+#include "src/node/api/http_api.h"
 
 #include "base/check.h"
 #include "proto/http/http_reply.h"
 #include "proto/ws/ws_accept.h"
+#include "src/node/api/cluster_api.h"
+#include "src/node/api/http_admin.h"
+#include "src/node/api/http_publish.h"
+#include "src/node/api/http_token.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/client/unfinished.h"
 #include "src/node/commit/publish.h"
-#include "src/node/http/cluster_api.h"
 #include "src/node/http/console.h"
 #include "src/node/http/event_stream.h"
 #include "src/node/http/history.h"
-#include "src/node/http/http_admin.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/http/http_parser.h"
-#include "src/node/http/http_publish.h"
-#include "src/node/http/http_token.h"
 #include "src/node/http/upgrade.h"
 
 /* A body that nobody wants is read past, without being held, when it is no

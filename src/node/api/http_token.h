@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* POST /event/token: the key in a form that a query may hold for a while
  * (token.h). */
-#ifndef NODE_HTTP_HTTP_TOKEN_H
-#define NODE_HTTP_HTTP_TOKEN_H
+#ifndef NODE_API_HTTP_TOKEN_H
+#define NODE_API_HTTP_TOKEN_H
 
 #include "base/moment.h"
 #include "proto/appsync/problem.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The body says for how long, or nothing. */
-#include "src/node/http/http_token.h"
+#include "src/node/api/http_token.h"
 
 #include "base/check.h"
 #include "src/node/auth/token.h"

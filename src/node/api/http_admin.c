@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* GET /metrics, for admins, and what monitors and proxies ask. */
-#include "src/node/http/http_admin.h"
+#include "src/node/api/http_admin.h"
 
 #include "config.h"
 #include "src/node/client/authorize.h"

@@ -10,8 +10,8 @@
  *
  * Each answers the client's request, or returns what is wrong with it
  * (http_api.h). */
-#ifndef NODE_HTTP_CLUSTER_API_H
-#define NODE_HTTP_CLUSTER_API_H
+#ifndef NODE_API_CLUSTER_API_H
+#define NODE_API_CLUSTER_API_H
 
 #include "base/moment.h"
 #include "proto/appsync/problem.h"

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What is asked of a node by those who run it: GET /metrics, for admins, and
  * GET /livez, /readyz and /readyz/publish, for anybody. */
-#ifndef NODE_HTTP_HTTP_ADMIN_H
-#define NODE_HTTP_HTTP_ADMIN_H
+#ifndef NODE_API_HTTP_ADMIN_H
+#define NODE_API_HTTP_ADMIN_H
 
 #include "base/moment.h"
 #include "proto/appsync/problem.h"

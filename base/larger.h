@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The larger and the smaller of two numbers. */
-#ifndef STORAGE_LARGER_H
-#define STORAGE_LARGER_H
+#ifndef BASE_LARGER_H
+#define BASE_LARGER_H
 
 #include <stdint.h>
 

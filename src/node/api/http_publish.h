@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* POST /event: one publish, answered when its events are as safe as their
  * namespace promises. */
-#ifndef NODE_HTTP_HTTP_PUBLISH_H
-#define NODE_HTTP_HTTP_PUBLISH_H
+#ifndef NODE_API_HTTP_PUBLISH_H
+#define NODE_API_HTTP_PUBLISH_H
 
 #include "base/moment.h"
 #include "proto/appsync/problem.h"

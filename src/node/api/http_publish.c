@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Who asks was judged before what is asked (http_api.c), so that strangers
  * learn nothing. */
-#include "src/node/http/http_publish.h"
+#include "src/node/api/http_publish.h"
 
 #include "src/node/client/authorize.h"
 #include "src/node/client/shard_state.h"

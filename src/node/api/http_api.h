@@ -13,8 +13,8 @@
  * What serves a route returns an enum problem: PROBLEM_NONE when it has
  * answered, or will; anything else when it has said nothing, and the problem is
  * to be answered for it (http_answer_problem()). */
-#ifndef NODE_HTTP_HTTP_API_H
-#define NODE_HTTP_HTTP_API_H
+#ifndef NODE_API_HTTP_API_H
+#define NODE_API_HTTP_API_H
 
 #include "src/node/client/protocol.h"
 

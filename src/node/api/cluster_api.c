@@ -1,13 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What the node knows of its cluster is asked of it, behind a function. */
-#include "src/node/http/cluster_api.h"
+#include "src/node/api/cluster_api.h"
 
 #include "base/rc.h"
 #include "base/text.h"
 #include "proto/json/json.h"
+#include "src/node/api/http_admin.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/http/http_admin.h"
 #include "src/node/http/http_answer.h"
 
 static enum problem show(struct client *c,

@@ -1,0 +1,20 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A list of C strings that it owns. Zeroed, it is empty. */
+#ifndef BASE_TEXTS_H
+#define BASE_TEXTS_H
+
+#include "base/bytes.h"
+
+struct texts {
+    char **items;
+    size_t count;
+};
+
+/* A copy of `text` with a NUL behind it, for free(). */
+char *texts_string(struct bytes text);
+
+void texts_add(struct texts *list, struct bytes text); /* a copy */
+struct texts texts_copy(const struct texts *list);
+void texts_done(struct texts *list); /* it is empty then */
+
+#endif
