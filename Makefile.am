@@ -2,7 +2,8 @@
 
 AM_CPPFLAGS = -D_GNU_SOURCE -I$(top_srcdir) -I$(top_builddir) \
 	$(UV_CFLAGS) $(LMDB_CFLAGS) $(PROTOBUF_C_CFLAGS) $(SODIUM_CFLAGS) \
-	$(SSL_CFLAGS) $(CRYPTO_CFLAGS) $(ZLIB_CFLAGS) $(LLHTTP_CFLAGS)
+	$(SSL_CFLAGS) $(CRYPTO_CFLAGS) $(ZLIB_CFLAGS) $(LLHTTP_CFLAGS) \
+	$(CURL_CFLAGS) $(JSC_CFLAGS)
 AM_CFLAGS = -std=c11 $(BUILD_CFLAGS) $(WARN_CFLAGS)
 AM_LDFLAGS = $(BUILD_LDFLAGS)
 
@@ -18,7 +19,7 @@ CLEANFILES =
 EXTRA_DIST = README.md LAYERS LICENSE CONTRIBUTING ChangeLog autogen.sh demo .clang-format \
 	.editorconfig .gitignore contrib doc \
 	base/README proto/README storage/README cluster/README src/node/README \
-	src/io/README src/README
+	src/io/README src/js/README src/README
 
 include base/local.mk
 include proto/local.mk
@@ -43,7 +44,7 @@ NODE_LIBS = libnode.a $(CLUSTER_LIBS)
 LINK_NODE = libnode.a $(LINK_CLUSTER)
 IO_LIBS = libio.a libstorage.a $(NODE_LIBS)
 LINK_IO = libio.a $(UV_LIBS) $(SSL_LIBS) libstorage.a $(LMDB_LIBS) \
-	$(THREAD_LIBS) $(LINK_NODE)
+	$(CURL_LIBS) $(THREAD_LIBS) $(LINK_NODE)
 PROGRAM_LIBS = libprogram.a $(IO_LIBS)
 LINK_PROGRAM = libprogram.a $(LINK_IO)
 
@@ -122,7 +123,7 @@ release:
 	@grep -q '^$(VERSION) 20' $(srcdir)/ChangeLog || \
 	  { echo 'ChangeLog does not begin with $(VERSION) and its date'; false; }
 	rm -rf release && $(MKDIR_P) release
-	cp $(distdir).tar.xz deb/weir_*.deb bundle/*.tar.xz release
+	cp $(distdir).tar.xz deb/weir_*.deb deb/weir-js_*.deb bundle/*.tar.xz release
 	npm pack --silent --pack-destination release $(abs_srcdir)/contrib/js
 	cd release && sha256sum * >SHA256SUMS && cat SHA256SUMS
 

@@ -99,6 +99,8 @@ AS_IF([test -z "$PROTOC_C"],
 WEIR_MODULE([SODIUM], [libsodium >= 1.0.18], [libsodium], [libsodium-dev])
 WEIR_MODULE([CRYPTO], [libcrypto >= 3.0], [OpenSSL], [libssl-dev])
 WEIR_MODULE([SSL], [libssl >= 3.0], [OpenSSL], [libssl-dev])
+WEIR_MODULE([CURL], [libcurl >= 7.87], [libcurl, which calls backends,],
+    [libcurl4-openssl-dev])
 WEIR_MODULE([ZLIB], [zlib >= 1.2.11], [zlib], [zlib1g-dev])
 WEIR_LIBRARY([THREAD], [pthread.h], [pthread], [pthread_create],
     [the thread library], [libc6-dev])
@@ -135,6 +137,21 @@ On Debian: apt-get install node-llhttp])])
 ])
 AC_SUBST([LLHTTP_DIR])
 AM_CONDITIONAL([LLHTTP_COMPILED], [test -n "$LLHTTP_DIR"])
+
+dnl weir-js, which runs the code of handlers: where its engine and its parser are.
+AC_ARG_WITH([javascript],
+    [AS_HELP_STRING([--without-javascript],
+        [do not build weir-js, although it could be])])
+AC_ARG_VAR([ACORN], [acorn.js, the parser of JavaScript that weir-js holds])
+: ${ACORN=/usr/share/nodejs/acorn/dist/acorn.js}
+javascript=no
+AS_IF([test "x$with_javascript" != xno && test -f "$ACORN"],
+    [PKG_CHECK_MODULES([JSC], [javascriptcoregtk-4.1], [javascript=yes], [:])])
+AS_IF([test "x$with_javascript$javascript" = xyesno],
+    [AC_MSG_ERROR([weir-js needs JavaScriptCore and acorn. On Debian: apt-get
+install libjavascriptcoregtk-4.1-dev node-acorn])])
+JSC_CFLAGS=$(echo " $JSC_CFLAGS" | $SED 's/ -I/ -isystem /g')
+AM_CONDITIONAL([JAVASCRIPT], [test $javascript = yes])
 
 dnl Warnings are for weir's own code; BUILD_CFLAGS for all that is compiled.
 AC_LANG_PUSH([C])
@@ -191,4 +208,5 @@ AC_MSG_NOTICE([
   weir $VERSION
     compiler    $CC $CFLAGS
     sanitizers  ${sanitizers:-none}
+    weir-js     $javascript
     llhttp      $with_llhttp])

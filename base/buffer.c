@@ -5,10 +5,12 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/text.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <string.h>
 
 #define BUFFER_CAPACITY_MIN 64
 
@@ -165,5 +167,48 @@ void buffer_consume(struct buffer *b, size_t n)
     if (n > 0) {
         b->len -= n;
         memmove(b->data, b->data + n, b->len);
+    }
+}
+
+void buffer_blob(struct buffer *b, struct bytes bytes)
+{
+    check(bytes.len <= UINT32_MAX);
+    buffer_u32(b, (uint32_t)bytes.len);
+    buffer_append(b, bytes);
+}
+
+void buffer_uuid(struct buffer *b, const uint8_t id[16])
+{
+    char text[TEXT_UUID_LEN];
+
+    text_uuid(id, text);
+    buffer_append(b, bytes_of(text, sizeof(text)));
+}
+
+void buffer_base64(struct buffer *b, struct bytes bytes)
+{
+    size_t len = (bytes.len + 2) / 3 * 4;
+    char *at = (char *)buffer_reserve(b, len);
+
+    if (at == NULL) {
+        return;
+    }
+    memset(at, '=', len);
+    text_base64url_encode(bytes, at);
+    for (size_t i = 0; i < len; i++) {
+        at[i] = at[i] == '-' ? '+' : at[i] == '_' ? '/' : at[i];
+    }
+    buffer_advance(b, len);
+}
+
+void buffer_lower(struct buffer *b, struct bytes text)
+{
+    size_t from = b->len;
+
+    buffer_append(b, text);
+    for (size_t i = from; i < b->len; i++) {
+        if (b->data[i] >= 'A' && b->data[i] <= 'Z') {
+            b->data[i] += 'a' - 'A';
+        }
     }
 }

@@ -31,10 +31,8 @@ size_t bytes_apart(struct bytes a, struct bytes b)
     return apart;
 }
 
-bool bytes_equal_nocase(struct bytes a, const char *text)
+bool bytes_alike(struct bytes a, struct bytes b)
 {
-    struct bytes b = bytes_text(text);
-
     if (a.len != b.len) {
         return false;
     }
@@ -44,6 +42,11 @@ bool bytes_equal_nocase(struct bytes a, const char *text)
         }
     }
     return true;
+}
+
+bool bytes_equal_nocase(struct bytes a, const char *text)
+{
+    return bytes_alike(a, bytes_text(text));
 }
 
 bool bytes_starts_with(struct bytes a, struct bytes prefix)
@@ -173,4 +176,27 @@ bool bytes_take_u32(struct bytes *rest, uint32_t *ret)
 bool bytes_take_u64(struct bytes *rest, uint64_t *ret)
 {
     return take_number(rest, sizeof(*ret), ret);
+}
+
+bool bytes_take_blob(struct bytes *rest, struct bytes *ret)
+{
+    struct bytes all = *rest;
+    uint32_t len;
+
+    if (!bytes_take_u32(&all, &len) || !bytes_take(&all, len, ret)) {
+        return false;
+    }
+    *rest = all;
+    return true;
+}
+
+struct bytes bytes_keep(uint8_t **at, struct bytes bytes)
+{
+    struct bytes copy = bytes_of(*at, bytes.len);
+
+    if (bytes.len > 0) {
+        memcpy(*at, bytes.data, bytes.len);
+    }
+    *at += bytes.len;
+    return copy;
 }

@@ -43,6 +43,7 @@ bool bytes_equal_text(struct bytes a, const char *text);
 size_t bytes_apart(struct bytes a, struct bytes b);
 
 /* ASCII letters compare alike in either case, as HTTP field names do. */
+bool bytes_alike(struct bytes a, struct bytes b);
 bool bytes_equal_nocase(struct bytes a, const char *text);
 
 bool bytes_starts_with(struct bytes a, struct bytes prefix);
@@ -74,5 +75,11 @@ bool bytes_take_u8(struct bytes *rest, uint8_t *ret);
 bool bytes_take_u16(struct bytes *rest, uint16_t *ret);
 bool bytes_take_u32(struct bytes *rest, uint32_t *ret);
 bool bytes_take_u64(struct bytes *rest, uint64_t *ret);
+
+/* The same with a blob: a u32, and as many bytes as that says. */
+bool bytes_take_blob(struct bytes *rest, struct bytes *ret);
+
+/* Copy them to `*at`, which has room and is moved on; returns the copy. */
+struct bytes bytes_keep(uint8_t **at, struct bytes bytes);
 
 #endif

@@ -17,16 +17,17 @@ libbase_a_SOURCES = \
 	%D%/event/rank.h \
 	%D%/event/vector.c \
 	%D%/event/vector.h \
+	%D%/guard.h \
 	%D%/hash.c \
 	%D%/hash.h \
-	%D%/heap.c \
-	%D%/heap.h \
+	%D%/container/heap.c \
+	%D%/container/heap.h \
 	%D%/histogram.c \
 	%D%/histogram.h \
 	%D%/larger.h \
-	%D%/list.h \
-	%D%/map.c \
-	%D%/map.h \
+	%D%/container/list.h \
+	%D%/container/map.c \
+	%D%/container/map.h \
 	%D%/moment.h \
 	%D%/rc.c \
 	%D%/rc.h \

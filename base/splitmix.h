@@ -6,6 +6,7 @@
 #define BASE_SPLITMIX_H
 
 #include <stdint.h>
+#include <string.h>
 
 /* Any of the 2^64 numbers; `state` may begin at any, and is moved on. */
 static inline uint64_t splitmix_next(uint64_t *state)
@@ -22,6 +23,18 @@ static inline uint64_t splitmix_next(uint64_t *state)
 static inline uint64_t splitmix_below(uint64_t *state, uint64_t bound)
 {
     return splitmix_next(state) % bound;
+}
+
+/* A version 4 UUID (RFC 9562, 5.4). */
+static inline void splitmix_uuid(uint64_t *state, uint8_t ret[16])
+{
+    for (int half = 0; half < 2; half++) {
+        uint64_t z = splitmix_next(state);
+
+        memcpy(ret + 8 * half, &z, sizeof(z));
+    }
+    ret[6] = (uint8_t)((ret[6] & 0x0f) | 0x40);
+    ret[8] = (uint8_t)((ret[8] & 0x3f) | 0x80);
 }
 
 #endif

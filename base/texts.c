@@ -21,17 +21,23 @@ char *texts_string(struct bytes text)
 void texts_add(struct texts *list, struct bytes text)
 {
     list->items =
-        alloc_resize(list->items, (list->count + 1) * sizeof(*list->items));
+        alloc_resize(list->items, (list->count + 2) * sizeof(*list->items));
     list->items[list->count++] = texts_string(text);
+    list->items[list->count] = NULL;
+}
+
+void texts_add_all(struct texts *list, const struct texts *more)
+{
+    for (size_t i = 0; i < more->count; i++) {
+        texts_add(list, bytes_text(more->items[i]));
+    }
 }
 
 struct texts texts_copy(const struct texts *list)
 {
     struct texts copy = {0};
 
-    for (size_t i = 0; i < list->count; i++) {
-        texts_add(&copy, bytes_text(list->items[i]));
-    }
+    texts_add_all(&copy, list);
     return copy;
 }
 

@@ -6,7 +6,7 @@
 #include "base/bytes.h"
 
 struct texts {
-    char **items;
+    char **items; /* unless there are none, with a NULL behind them */
     size_t count;
 };
 
@@ -14,6 +14,7 @@ struct texts {
 char *texts_string(struct bytes text);
 
 void texts_add(struct texts *list, struct bytes text); /* a copy */
+void texts_add_all(struct texts *list, const struct texts *more);
 struct texts texts_copy(const struct texts *list);
 void texts_done(struct texts *list); /* it is empty then */
 

@@ -8,6 +8,7 @@ libcluster_a_SOURCES = \
 	%D%/hub/hub_events.c \
 	%D%/hub/hub_link.c \
 	%D%/hub/hub_links.c \
+	%D%/hub/hub_share.c \
 	%D%/hub/hub_state.h \
 	%D%/issuers/issuer_set.c \
 	%D%/issuers/issuer_set.h \
@@ -50,4 +51,10 @@ libcluster_a_SOURCES = \
 	%D%/replication/replication_source.c \
 	%D%/replication/replication_state.h \
 	%D%/replication/replication_stream.c \
-	%D%/replication/replication_want.c
+	%D%/replication/replication_want.c \
+	%D%/shared/registry.c \
+	%D%/shared/registry.h \
+	%D%/shared/roster.c \
+	%D%/shared/roster.h \
+	%D%/shared/seats.c \
+	%D%/shared/seats.h

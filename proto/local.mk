@@ -22,6 +22,15 @@ libproto_a_SOURCES = \
 	%D%/appsync/replay_request.h \
 	%D%/appsync/server_msg.c \
 	%D%/appsync/server_msg.h \
+	%D%/bridge/cloudevent.c \
+	%D%/bridge/cloudevent.h \
+	%D%/bridge/invocation.c \
+	%D%/bridge/invocation.h \
+	%D%/bridge/signature.c \
+	%D%/bridge/signature.h \
+	%D%/bridge/webhook.c \
+	%D%/bridge/webhook.h \
+	%D%/bridge/worker_frame.h \
 	%D%/http/http_body.c \
 	%D%/http/http_body.h \
 	%D%/http/http_date.c \
@@ -40,6 +49,8 @@ libproto_a_SOURCES = \
 	%D%/json/json.h \
 	%D%/json/json_string.c \
 	%D%/json/json_string.h \
+	%D%/json/json_value.c \
+	%D%/json/json_value.h \
 	%D%/key/api_key.c \
 	%D%/key/api_key.h \
 	%D%/peer/cluster_secret.c \

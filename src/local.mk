@@ -43,6 +43,10 @@ libprogram_a_SOURCES = \
 	%D%/bench/bench_server.h \
 	%D%/bench/bench_settings.c \
 	%D%/bench/bench_settings.h \
+	%D%/bridge/handler.c \
+	%D%/bridge/sink.c \
+	%D%/bridge/sink_print.c \
+	%D%/bridge/sink_print.h \
 	%D%/command/dev.c \
 	%D%/command/dev.h \
 	%D%/command/dev_trust.c \
@@ -75,6 +79,8 @@ libprogram_a_SOURCES = \
 	%D%/command/sub_output.h \
 	%D%/endpoint/endpoint.c \
 	%D%/endpoint/endpoint.h \
+	%D%/endpoint/endpoint_ask.c \
+	%D%/endpoint/endpoint_ask.h \
 	%D%/endpoint/endpoint_list.c \
 	%D%/endpoint/endpoint_list.h \
 	%D%/log/backup_dir.c \
@@ -94,10 +100,14 @@ libprogram_a_SOURCES = \
 	%D%/settings/config_variable.h \
 	%D%/settings/settings.c \
 	%D%/settings/settings.h \
+	%D%/settings/settings_bridge.c \
+	%D%/settings/settings_bridge.h \
 	%D%/settings/settings_doubts.c \
 	%D%/settings/settings_doubts.h \
 	%D%/settings/settings_file.c \
 	%D%/settings/settings_file.h \
+	%D%/settings/settings_find.c \
+	%D%/settings/settings_find.h \
 	%D%/settings/settings_print.c \
 	%D%/settings/settings_print.h \
 	%D%/settings/settings_table.c \
@@ -115,4 +125,28 @@ weir_SOURCES = %D%/main.c
 weir_LDADD = $(LINK_PROGRAM)
 weir_DEPENDENCIES = $(PROGRAM_LIBS)
 
+# The engine reads stacks and stops threads in ways that no sanitizer bears, so
+# weir-js is built without, and links nothing of the rest.
+JS_FILES = %D%/js/host.js %D%/js/time.js %D%/js/util.js %D%/js/sources.js \
+	%D%/js/rules.js %D%/js/module.js %D%/js/runtime.js
+EXTRA_DIST += $(JS_FILES) %D%/js/embed
+if JAVASCRIPT
+bin_PROGRAMS += weir-js
+weir_js_SOURCES = %D%/js/main.c
+weir_js_LDADD = $(JSC_LIBS)
+weir_js_LDFLAGS = $(AM_LDFLAGS) -fno-sanitize=all
+EXTRA_weir_DEPENDENCIES = weir-js$(EXEEXT)
+CLEANFILES += %D%/js/script.inc
+$(weir_js_OBJECTS): BUILD_CFLAGS += -fno-sanitize=all
+$(weir_js_OBJECTS): %D%/js/script.inc
+endif
+
+%D%/js/script.inc: %D%/js/embed $(JS_FILES)
+	$(AM_V_GEN)$(MKDIR_P) $(@D) && \
+	  (cd $(srcdir) && $(SHELL) %D%/js/embed $(ACORN) $(JS_FILES)) \
+	    >$@.tmp && mv $@.tmp $@
+
 man_MANS = doc/weir.1 doc/weir.conf.5
+if JAVASCRIPT
+man_MANS += doc/weir-js.1
+endif

@@ -57,12 +57,14 @@ UNIT_PROTO = \
 	%D%/unit/test_json \
 	%D%/unit/test_json_grammar \
 	%D%/unit/test_json_string \
+	%D%/unit/test_json_value \
 	%D%/unit/test_peer \
 	%D%/unit/test_peer_events \
 	%D%/unit/test_problem \
 	%D%/unit/test_query \
 	%D%/unit/test_seal \
 	%D%/unit/test_server_msg \
+	%D%/unit/test_webhook \
 	%D%/unit/test_ws_accept \
 	%D%/unit/test_ws_deflate \
 	%D%/unit/test_ws_feed \
@@ -112,7 +114,9 @@ UNIT_CLUSTER = \
 	%D%/unit/test_member_list \
 	%D%/unit/test_membership \
 	%D%/unit/test_membership_table \
+	%D%/unit/test_registry \
 	%D%/unit/test_replication_repair \
+	%D%/unit/test_roster \
 	%D%/unit/test_sealed_stream \
 	%D%/unit/test_suspicion
 tests_sim_membership_scenarios_SOURCES = %D%/sim/membership_scenarios.c \
@@ -127,6 +131,7 @@ SIM_CLUSTER = %D%/sim/weir_sim
 EXTRA_DIST += %D%/sim/faults %D%/sim/planted %D%/sim/seeds %D%/sim/swarm \
 	%D%/sim/tuned
 tests_sim_weir_sim_SOURCES = %D%/sim/weir_sim.c \
+	%D%/sim/cluster_bridge.c %D%/sim/cluster_bridge.h \
 	%D%/sim/cluster_check.c %D%/sim/cluster_check.h \
 	%D%/sim/cluster_client.c %D%/sim/cluster_client.h \
 	%D%/sim/cluster_disk.c %D%/sim/cluster_disk.h \
@@ -179,6 +184,7 @@ UNIT_NODE = \
 	%D%/unit/test_log_page \
 	%D%/unit/test_metrics \
 	%D%/unit/test_namespace \
+	%D%/unit/test_presence \
 	%D%/unit/test_publish \
 	%D%/unit/test_publish_accept \
 	%D%/unit/test_recall \
@@ -191,6 +197,7 @@ UNIT_NODE = \
 	%D%/unit/test_shard \
 	%D%/unit/test_shard_leftovers \
 	%D%/unit/test_shard_model \
+	%D%/unit/test_sink_queue \
 	%D%/unit/test_subscription \
 	%D%/unit/test_token \
 	%D%/unit/test_unfinished \
@@ -198,6 +205,7 @@ UNIT_NODE = \
 
 UNIT_IO = \
 	%D%/unit/test_acceptor \
+	%D%/unit/test_backend_reach \
 	%D%/unit/test_certificate \
 	%D%/unit/test_clock \
 	%D%/unit/test_cluster_issuers \
@@ -215,6 +223,7 @@ UNIT_IO = \
 	%D%/unit/test_memory \
 	%D%/unit/test_process \
 	%D%/unit/test_outbound \
+	%D%/unit/test_registry_file \
 	%D%/unit/test_server_limits \
 	%D%/unit/test_server_supervisor \
 	%D%/unit/test_signals \
@@ -261,6 +270,7 @@ UNIT_PROGRAM = \
 
 FUZZ_TARGETS = \
 	%D%/fuzz/fuzz_api_key \
+	%D%/fuzz/fuzz_bridge \
 	%D%/fuzz/fuzz_channel_name \
 	%D%/fuzz/fuzz_client_msg \
 	%D%/fuzz/fuzz_credentials \
@@ -276,6 +286,7 @@ FUZZ_TARGETS = \
 	%D%/fuzz/fuzz_server_msg \
 	%D%/fuzz/fuzz_settings \
 	%D%/fuzz/fuzz_shard \
+	%D%/fuzz/fuzz_shared \
 	%D%/fuzz/fuzz_ws_deflate \
 	%D%/fuzz/fuzz_ws_stream
 
@@ -324,12 +335,14 @@ E2E_TESTS = \
 	%D%/e2e/disk.test \
 	%D%/e2e/documents.test \
 	%D%/e2e/event_source.test \
+	%D%/e2e/handlers.test \
 	%D%/e2e/herd.test \
 	%D%/e2e/hostile_server.test \
 	%D%/e2e/http.test \
 	%D%/e2e/idempotency.test \
 	%D%/e2e/issuers.test \
 	%D%/e2e/init.test \
+	%D%/e2e/javascript.test \
 	%D%/e2e/key.test \
 	%D%/e2e/keys.test \
 	%D%/e2e/kubernetes.test \
@@ -340,7 +353,9 @@ E2E_TESTS = \
 	%D%/e2e/ports.test \
 	%D%/e2e/protocol.test \
 	%D%/e2e/operations.test \
+	%D%/e2e/presence.test \
 	%D%/e2e/pub_sub.test \
+	%D%/e2e/publishers.test \
 	%D%/e2e/repair.test \
 	%D%/e2e/reload.test \
 	%D%/e2e/replay.test \
@@ -348,6 +363,8 @@ E2E_TESTS = \
 	%D%/e2e/rfc_6455.test \
 	%D%/e2e/rfc_9110.test \
 	%D%/e2e/rfc_9112.test \
+	%D%/e2e/sinks.test \
+	%D%/e2e/sinks_cluster.test \
 	%D%/e2e/slow.test \
 	%D%/e2e/status.test \
 	%D%/e2e/supervisor.test \
@@ -361,7 +378,7 @@ BENCH_TARGETS = \
 	%D%/bench/floor \
 	%D%/bench/lmdb_floor
 EXTRA_DIST += %D%/bench/ratios %D%/bench/slow_subscribers \
-	%D%/bench/cluster_ratios %D%/bench/hostile
+	%D%/bench/cluster_ratios %D%/bench/hostile %D%/bench/bridge_ratios
 $(BENCH_TARGETS): FLOOR = $(LINK_PROGRAM)
 $(BENCH_TARGETS): $(PROGRAM_LIBS)
 

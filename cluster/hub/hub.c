@@ -3,10 +3,14 @@
 #include "cluster/hub/hub.h"
 
 #include "base/alloc.h"
+#include "base/buffer.h"
 #include "base/check.h"
 #include "base/event/event.h"
+#include "base/moment.h"
 #include "base/splitmix.h"
 #include "cluster/hub/hub_state.h"
+#include "cluster/shared/roster.h"
+#include "proto/peer/peer.h"
 
 #include <sodium.h>
 #include <stdlib.h>
@@ -55,6 +59,7 @@ struct hub *hub_new(const struct hub_options *options, struct moment now)
     list_init(&h->closing);
     list_init(&h->events);
     buffer_init(&h->plain, GOSSIP_DATAGRAM_BYTES_MAX);
+    buffer_init(&h->news, PEER_CONTROL_BYTES_MAX);
     h->issuers = *options->issuers;
     if (options->table.len > 0) {
         (void)membership_table_merge(
@@ -81,6 +86,7 @@ void hub_free(struct hub *h)
     replication_free(h->replication);
     membership_free(h->membership);
     buffer_done(&h->plain);
+    buffer_done(&h->news);
     sodium_memzero(h->gossip_key, sizeof(h->gossip_key));
     sodium_memzero(h->link_key, sizeof(h->link_key));
     free(h->urls);
@@ -137,12 +143,15 @@ static void take_member_event(struct hub *h,
     hub_events_note(h, &told);
 }
 
-static void take_member_events(struct hub *h)
+static void take_member_events(struct hub *h, struct moment now)
 {
     struct membership_event event;
 
     while (membership_next_event(h->membership, &event)) {
         take_member_event(h, &event);
+        if (event.member != NULL) {
+            hub_share_member(h, now.mono_ms, event.member->id);
+        }
         h->dirty = true;
     }
 }
@@ -156,6 +165,7 @@ static void tick(struct hub *h, struct moment now)
     if (now.mono_ms >= h->replication_due_ms) {
         replication_tick(h->replication, now.mono_ms);
         hub_clock_look(h, now);
+        roster_expire(h->options.roster, now.mono_ms);
         h->replication_due_ms = now.mono_ms + HUB_REPLICATION_TICK_MS;
     }
 }
@@ -272,7 +282,7 @@ void hub_step(struct hub *h, struct moment now, struct hub_input *in)
         membership_step(h->membership, now.mono_ms, &leave);
         break;
     }
-    take_member_events(h);
+    take_member_events(h, now);
     hub_connect_plan(h, now);
     look_on(h, now);
 }

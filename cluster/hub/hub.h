@@ -26,6 +26,8 @@
 #include "cluster/issuers/issuer_set.h"
 #include "cluster/membership/membership.h"
 #include "cluster/replication/replication.h"
+#include "cluster/shared/registry.h"
+#include "cluster/shared/roster.h"
 #include "proto/peer/cluster_secret.h"
 
 /* Connections, those of strangers included: when there are as many, the oldest
@@ -53,6 +55,9 @@ struct hub_options {
     struct bytes table; /* what hub_table() gave before; len 0: none */
     bool joins;         /* there will be seeds */
     const struct issuer_set *issuers; /* that we believe; copied */
+    /* Shared with the others; borrowed. A step is to follow their changes. */
+    struct registry *registry;
+    struct roster *roster;
     uint64_t random_seed;
     struct hub_settings settings;
     struct replication_options replication; /* identity is filled in */

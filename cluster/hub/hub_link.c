@@ -3,6 +3,8 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "cluster/hub/hub_state.h"
+#include "cluster/shared/registry.h"
+#include "cluster/shared/roster.h"
 
 #include <sodium.h>
 #include <stdlib.h>
@@ -43,6 +45,7 @@ static void end_link(struct hub *h, struct moment now, struct hub_link *l)
         event.kind = HUB_UNLINKED;
         replication_close(h->replication, now.mono_ms, l->peer);
         l->peer = NULL;
+        hub_share_unlinked(h, now.mono_ms, l->member);
         h->dirty = true;
         /* It may have what we lack, and be back at once. */
         h->waits_from_ms = now.mono_ms;
@@ -221,6 +224,8 @@ static int take_hello(struct feed *f, const struct peer_hello *hello)
     l->peer = replication_open(
         h->replication, f->now.mono_ms, l->link, hello, &l->told);
     send_issuers(h, l); /* first: who has said whom it knows has said all */
+    roster_linked(h->options.roster, l->member);
+    hub_share_send(h, l);
     send_members(h, l);
     hub_events_note(h,
                     &(struct hub_event){.kind = HUB_LINKED, .node = l->member});
@@ -240,10 +245,17 @@ static int on_frame(void *context, const struct peer_frame *frame)
     if (frame->kind == PEER_ISSUERS) {
         return issuer_set_merge(&h->issuers, frame->issuers);
     }
+    if (frame->kind == PEER_REGISTRY) {
+        return registry_merge(h->options.registry, frame->news);
+    }
+    if (frame->kind == PEER_ROSTER) {
+        return roster_merge(h->options.roster, f->link->member, frame->news);
+    }
     if (frame->kind == PEER_MEMBERS) {
         (void)membership_table_merge(
             h->membership, f->now.mono_ms, frame->members);
         f->link->told_members = true;
+        roster_greeted(h->options.roster, f->link->member);
     } else if (frame->kind == PEER_GAP) {
         replication_await(h->replication, !hub_links_with_all(h));
     }
@@ -287,6 +299,7 @@ bool hub_link_next_output(struct hub *h,
         }
         if (l->peer != NULL) {
             send_issuers(h, l);
+            hub_share_send(h, l);
         }
         output = link_output(l->link);
         if (output.len == 0 && l->peer != NULL && l->drained) {

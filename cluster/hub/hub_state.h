@@ -4,8 +4,11 @@
 #ifndef CLUSTER_HUB_HUB_STATE_H
 #define CLUSTER_HUB_HUB_STATE_H
 
-#include "base/list.h"
+#include "base/buffer.h"
+#include "base/container/list.h"
+#include "base/event/vector.h"
 #include "cluster/hub/hub.h"
+#include "cluster/issuers/issuer_set.h"
 
 #define HUB_EVENTS_MAX 4096
 #define HUB_REPLICATION_TICK_MS 500
@@ -18,12 +21,13 @@ struct hub_link {
     struct replication_peer *peer; /* NULL before its HELLO */
     uint64_t member;               /* 0 before that, unless we connected */
     uint64_t run;
-    uint64_t opened_ms;    /* its HELLO came */
-    struct vector told;    /* our vector, as our HELLO has it */
-    uint64_t issuers_told; /* the edition that the peer has had */
-    bool told_members;     /* has said whom it knows */
-    bool blocked;          /* until hub_link_writable() */
-    bool ended;            /* it waits in `closing` */
+    uint64_t opened_ms;     /* its HELLO came */
+    struct vector told;     /* our vector, as our HELLO has it */
+    uint64_t issuers_told;  /* the edition that the peer has had */
+    uint64_t registry_told; /* likewise */
+    bool told_members;      /* has said whom it knows */
+    bool blocked;           /* until hub_link_writable() */
+    bool ended;             /* it waits in `closing` */
     bool drained; /* output has left since replication was asked for more */
 };
 
@@ -52,6 +56,7 @@ struct hub {
     struct list events;
     size_t event_count;
     struct buffer plain; /* a datagram that is not sealed */
+    struct buffer news;  /* of the registry or the roster, for one frame */
     struct issuer_set issuers;
     struct seal_counters seal;
     uint64_t ends[HUB_LINK_ENDS_MAX];
@@ -87,6 +92,12 @@ void hub_link_tick_all(struct hub *h, struct moment now);
 /* We leave: all are told, and no link takes more. */
 void hub_link_goodbye(struct hub *h);
 void hub_link_free(struct hub_link *l);
+
+/* hub_share.c: send an open link what it has room for; a node's link has ended;
+ * something else is believed of it. */
+void hub_share_send(struct hub *h, struct hub_link *l);
+void hub_share_unlinked(struct hub *h, uint64_t now_ms, uint64_t node);
+void hub_share_member(struct hub *h, uint64_t now_ms, uint64_t node);
 
 /* hub_clock.c: compare our clock with the others'. */
 void hub_clock_look(struct hub *h, struct moment now);

@@ -331,6 +331,12 @@ int link_send(struct link *l, const struct peer_frame *frame)
     return 0;
 }
 
+bool link_takes_news(const struct link *l)
+{
+    return l->end == LINK_OPEN && l->frames.len < l->settings.output_bytes_max +
+                                                      PEER_FRAME_BYTES_MAX / 2;
+}
+
 size_t link_events_room(const struct link *l)
 {
     size_t output_max = l->settings.output_bytes_max;

@@ -107,6 +107,10 @@ int link_send_events(struct link *l,
  * record of any length goes. */
 size_t link_events_room(const struct link *l);
 
+/* Whether link_send() takes a frame of any length that can wait, and has room
+ * for those that cannot afterwards. Events alone do not keep it false. */
+bool link_takes_news(const struct link *l);
+
 /* Bytes in flight. The peer's HAVE frames are counted by link_feed(); what is
  * stopped is taken off here. */
 size_t link_inflight_bytes(const struct link *l);

@@ -4,7 +4,7 @@
 #ifndef CLUSTER_MEMBERSHIP_MEMBER_LIST_H
 #define CLUSTER_MEMBERSHIP_MEMBER_LIST_H
 
-#include "base/list.h"
+#include "base/container/list.h"
 #include "proto/peer/gossip.h"
 
 struct member {

@@ -5,7 +5,7 @@
 #ifndef CLUSTER_REPLICATION_REPLICATION_STATE_H
 #define CLUSTER_REPLICATION_REPLICATION_STATE_H
 
-#include "base/list.h"
+#include "base/container/list.h"
 #include "cluster/replication/replication.h"
 
 /* Of a peer, of all origins. One too many is heard of again when the peer is

@@ -7,21 +7,25 @@
 #     docker exec weir weir key issue --issuer /etc/weir/issuer \
 #         --publish '*' --subscribe '*' --valid 365d
 #
-# A weir.conf in /etc/weir is taken instead of the one that `start` makes.
+# A weir.conf in /etc/weir is taken instead of the one that `start` makes. With
+# --build-arg JS=yes the image runs handlers in JavaScript, too.
 FROM debian:bookworm-slim AS build
+ARG JS
 COPY . /source
 WORKDIR /source
-RUN contrib/setup && ./autogen.sh
+RUN contrib/setup ${JS:+--js} && ./autogen.sh
 RUN mkdir /build && cd /build && /source/configure -q && \
-    make -s -j "$(nproc)" weir && strip weir
+    make -s -j "$(nproc)" weir && strip weir*
 
 FROM debian:bookworm-slim
+ARG JS
 RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends \
+        ca-certificates libcurl4 ${JS:+libjavascriptcoregtk-4.1-0} \
         liblmdb0 libprotobuf-c1 libsodium23 libssl3 libuv1 libwslay1 zlib1g && \
     rm -rf /var/lib/apt/lists/*
 RUN useradd --system --uid 990 --home-dir /var/lib/weir weir && \
     install -d -o weir -g weir -m 700 /var/lib/weir /etc/weir
-COPY --from=build /build/weir /usr/bin/weir
+COPY --from=build /build/weir* /usr/bin/
 COPY contrib/docker/start /usr/bin/weir-start
 USER weir
 VOLUME /var/lib/weir /etc/weir

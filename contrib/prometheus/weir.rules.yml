@@ -138,6 +138,43 @@ groups:
             Each connection takes a file descriptor. Raise LimitNOFILE of its
             unit, or add a node.
 
+      - alert: WeirSinkBehind
+        expr: max by (sink) (weir_sink_lag_seconds) > 300
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The sink {{ $labels.sink }} is behind'
+          description: >-
+            `weir sink ls` says why. Mend it before its events leave their
+            window.
+
+      - alert: WeirSinkMissedEvents
+        expr: increase(weir_sink_gaps_total[10m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: 'A sink at {{ $labels.instance }} has missed events'
+          description: >-
+            They left the window first. `weir sink ls` says which sink; its
+            backend was told from where to where.
+
+      - alert: WeirSinkHasParkedEvents
+        expr: max by (sink) (weir_sink_parked) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The backend of {{ $labels.sink }} refuses events'
+          description: >-
+            See `weir sink parked`, then `retry` or `drop` them.
+
+      - alert: WeirHandlerFails
+        expr: rate(weir_handler_failures_total[5m]) > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: 'A handler fails at {{ $labels.instance }}'
+          description: >-
+            The line handler.failed in its log says which, and why.
+
       - alert: WeirCertificateExpires
         expr: weir_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         labels: {severity: warning}

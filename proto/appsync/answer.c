@@ -7,6 +7,7 @@
 #include "base/text.h"
 #include "proto/appsync/cursor.h"
 #include "proto/json/json.h"
+#include "proto/json/json_value.h"
 
 /* Open an object with its type and, when there is one, its id. */
 static void begin(struct buffer *out, const char *type, struct bytes id)
@@ -44,8 +45,13 @@ void answer_success(struct buffer *out, const char *type, struct bytes id)
 static void errors(struct buffer *out,
                    const char *name,
                    const char *message,
+                   const struct problem_words *words,
                    int code)
 {
+    if (words != NULL) {
+        name = words->name[0] != '\0' ? words->name : name;
+        message = words->message[0] != '\0' ? words->message : message;
+    }
     buffer_text(out, "\"errors\":[{\"errorType\":\"");
     buffer_text(out, name);
     if (message[0] != '\0') {
@@ -64,7 +70,7 @@ void answer_error(struct buffer *out,
                   const char *type,
                   struct bytes id,
                   enum problem problem,
-                  const char *detail)
+                  const struct problem_words *words)
 {
     bool numbered = strcmp(type, "connection_error") == 0;
 
@@ -73,19 +79,21 @@ void answer_error(struct buffer *out,
     buffer_text(out, ",");
     errors(out,
            problem_name_ws(problem),
-           detail != NULL ? detail : problem_message_ws(problem),
+           problem_message_ws(problem),
+           words,
            numbered ? problem_status(problem) : 0);
 }
 
 void answer_http_error(struct buffer *out,
                        enum problem problem,
-                       const char *detail)
+                       const struct problem_words *words)
 {
     check(problem != PROBLEM_NONE);
     buffer_text(out, "{");
     errors(out,
            problem_name_http(problem),
-           detail != NULL ? detail : problem_message_http(problem),
+           problem_message_http(problem),
+           words,
            0);
 }
 
@@ -93,7 +101,9 @@ static void outcome_item(struct buffer *out,
                          const struct answer_outcome *outcome,
                          size_t index)
 {
-    const char *message = problem_message_http(outcome->problem);
+    const char *message = outcome->words != NULL
+                              ? outcome->words->message
+                              : problem_message_http(outcome->problem);
     char identifier[TEXT_UUID_LEN];
 
     text_uuid(outcome->identifier, identifier);
@@ -142,7 +152,6 @@ void answer_publish_result(struct buffer *out,
                            const struct answer_outcome *outcomes,
                            size_t count)
 {
-    check(count <= CLIENT_MSG_EVENTS_MAX);
     if (id.data == NULL) {
         buffer_text(out, "{");
         outcome_array(out, "failed", outcomes, count, true);
@@ -274,37 +283,26 @@ static void stream_id(struct buffer *out, const struct vector *cursor)
     buffer_text(out, "\n");
 }
 
-static void blank(uint8_t *text, size_t len, char c)
-{
-    uint8_t *at = text;
-
-    while ((at = memchr(at, c, len - (size_t)(at - text))) != NULL) {
-        *at = ' ';
-    }
-}
-
-/* The event as it is, but on one line: JSON has line breaks only between its
- * tokens, where a space is as good. */
-static void json_on_one_line(struct buffer *out, struct bytes event)
-{
-    uint8_t *at = buffer_reserve(out, event.len);
-
-    if (at == NULL || event.len == 0) {
-        return;
-    }
-    memcpy(at, event.data, event.len);
-    blank(at, event.len, '\n');
-    blank(at, event.len, '\r');
-    buffer_advance(out, event.len);
-}
-
 static void event_members(struct buffer *out, const struct answer_event *event)
 {
     buffer_text(out, "{");
     channel_member(out, event->channel);
     buffer_text(out, ",\"event\":");
-    json_on_one_line(out, event->content);
+    json_value_line(event->content, out);
     acceptance_members(out, event);
+}
+
+void answer_event_object(struct buffer *out, const struct answer_event *event)
+{
+    event_members(out, event);
+    buffer_text(out, "}");
+}
+
+void answer_gap_object(struct buffer *out, const struct answer_gap *gap)
+{
+    buffer_text(out, "{");
+    gap_members(out, gap);
+    buffer_text(out, "}");
 }
 
 void answer_stream_begin(struct buffer *out, const struct vector *from)
@@ -366,4 +364,27 @@ void answer_history_end(struct buffer *out,
         buffer_text(out, "}");
     }
     buffer_text(out, "}");
+}
+
+void answer_presence(struct buffer *out, struct bytes id, struct bytes presence)
+{
+    begin(out, "presence", id);
+    buffer_text(out, ",");
+    buffer_append(out, bytes_from(presence, 1));
+}
+
+void answer_add_presence(struct buffer *out, struct bytes presence)
+{
+    check(bytes_ends_with(buffer_view(out), bytes_text("}")));
+    out->len--;
+    buffer_text(out, ",\"presence\":");
+    buffer_append(out, presence);
+    buffer_text(out, "}");
+}
+
+void answer_stream_presence(struct buffer *out, struct bytes presence)
+{
+    buffer_text(out, "event: presence\ndata: ");
+    buffer_append(out, presence);
+    buffer_text(out, "\n\n");
 }

@@ -23,24 +23,25 @@ void answer_success(struct buffer *out, const char *type, struct bytes id);
 
 /* `type`: "connection_error", "subscribe_error", "unsubscribe_error",
  * "publish_error", "error", "broadcast_error". connection_error carries the
- * numeric errorCode. An empty `id` is left out. `detail`, when not NULL, takes
+ * numeric errorCode. An empty `id` is left out. `words`, when not NULL, takes
  * the place of the problem's message (problem.h). */
 void answer_error(struct buffer *out,
                   const char *type,
                   struct bytes id,
                   enum problem problem,
-                  const char *detail);
+                  const struct problem_words *words);
 
-/* The HTTP body {"errors":[...]}; `detail` likewise. An empty message is left
+/* The HTTP body {"errors":[...]}; `words` likewise. An empty message is left
  * out. */
 void answer_http_error(struct buffer *out,
                        enum problem problem,
-                       const char *detail);
+                       const struct problem_words *words);
 
 /* One event's fate in the answer to a publish. */
 struct answer_outcome {
-    uint8_t identifier[16]; /* event_uuid() */
-    enum problem problem;   /* PROBLEM_NONE: successful */
+    uint8_t identifier[16];      /* event_uuid() */
+    enum problem problem;        /* PROBLEM_NONE: successful */
+    struct problem_words *words; /* of its problem; may be NULL */
 };
 
 /* The answer to a publish of `count` events, in their order: those that were
@@ -119,5 +120,17 @@ void answer_history_event(struct buffer *out, const struct answer_event *event);
 void answer_history_end(struct buffer *out,
                         const struct vector *next,
                         const struct answer_gap *gap);
+
+/* An event without its cursor, and a gap, as objects on one line. */
+void answer_event_object(struct buffer *out, const struct answer_event *event);
+void answer_gap_object(struct buffer *out, const struct answer_gap *gap);
+
+/* Who is on a channel, an object on one line (doc/presence): as a frame, as a
+ * member of the "subscribe_success" that `out` ends with, and in a stream. */
+void answer_presence(struct buffer *out,
+                     struct bytes id,
+                     struct bytes presence);
+void answer_add_presence(struct buffer *out, struct bytes presence);
+void answer_stream_presence(struct buffer *out, struct bytes presence);
 
 #endif

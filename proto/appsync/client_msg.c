@@ -7,6 +7,8 @@
 #include "base/text.h"
 #include "proto/json/json.h"
 
+#include <string.h>
+
 enum member {
     MEMBER_TYPE = 1 << 0,
     MEMBER_ID = 1 << 1,
@@ -16,6 +18,7 @@ enum member {
     MEMBER_REPLAY = 1 << 5,
     MEMBER_CURSOR = 1 << 6,
     MEMBER_KEYS = 1 << 7,
+    MEMBER_PRESENCE = 1 << 8,
     MEMBER_UNKNOWN = 0,
 };
 
@@ -34,6 +37,7 @@ static const struct {
     {BYTES_LITERAL("replay"), MEMBER_REPLAY},
     {BYTES_LITERAL("cursor"), MEMBER_CURSOR},
     {BYTES_LITERAL("idempotencyKeys"), MEMBER_KEYS},
+    {BYTES_LITERAL("presence"), MEMBER_PRESENCE},
 };
 
 static const struct {
@@ -52,6 +56,7 @@ struct msg_reading {
     struct json json;
     struct buffer *scratch; /* with room for every string of the text */
     struct client_msg *msg;
+    size_t events_max;
     unsigned wanted; /* others are skipped */
     unsigned seen;
     unsigned mistyped;
@@ -120,7 +125,7 @@ static void take_events(struct msg_reading *r, struct json_token first)
         if (event.type != JSON_STRING) {
             r->event_not_string = true;
             (void)json_skip(&r->json, event);
-        } else if (r->msg->event_count < CLIENT_MSG_EVENTS_MAX) {
+        } else if (r->msg->event_count < r->events_max) {
             r->msg->events[r->msg->event_count] = json_text(event, r->scratch);
         }
         r->msg->event_count++;
@@ -172,6 +177,7 @@ static void take_string(struct msg_reading *r,
 static void take_member(struct msg_reading *r, struct json_token name)
 {
     enum member member = member_of(name);
+    size_t from = json_mark(&r->json);
     struct json_token value = json_next(&r->json);
 
     if ((member & r->wanted) == 0) {
@@ -190,6 +196,11 @@ static void take_member(struct msg_reading *r, struct json_token name)
         break;
     case MEMBER_AUTHORIZATION:
         take_authorization(r, value);
+        r->msg->authorization_text = json_since(&r->json, from);
+        break;
+    case MEMBER_PRESENCE:
+        (void)json_skip(&r->json, value);
+        r->msg->presence = json_since(&r->json, from);
         break;
     case MEMBER_REPLAY:
         r->replay =
@@ -214,7 +225,9 @@ static void take_member(struct msg_reading *r, struct json_token name)
 
 void client_msg_clear(struct client_msg *msg)
 {
-    memset(msg, 0, offsetof(struct client_msg, replay.after.entries));
+    memset(msg, 0, offsetof(struct client_msg, events));
+    memset(&msg->replay, 0, offsetof(struct replay_request, after.entries));
+    msg->idempotency.count = 0;
     msg->type = CLIENT_MSG_UNKNOWN;
 }
 
@@ -224,6 +237,7 @@ static enum problem read_object(struct msg_reading *r, struct bytes text)
     struct json_token token;
 
     client_msg_clear(r->msg);
+    r->msg->text = text;
     buffer_clear(r->scratch);
     /* What the strings stand for is no longer than the text: with room for all
      * of it, views into scratch stay where they are. */
@@ -258,8 +272,9 @@ static enum problem judge_events(const struct msg_reading *r)
     if (r->msg->event_count == 0) {
         return PROBLEM_EVENTS_NONE;
     }
-    if (r->msg->event_count > CLIENT_MSG_EVENTS_MAX) {
-        return PROBLEM_EVENTS_TOO_MANY;
+    if (r->msg->event_count > r->events_max) {
+        return r->events_max == CLIENT_MSG_EVENTS_MAX ? PROBLEM_EVENTS_TOO_MANY
+                                                      : PROBLEM_EVENTS_BEYOND;
     }
     /* Keys that could not be read are none, which fits no events. */
     if ((r->seen & MEMBER_KEYS) != 0 &&
@@ -332,12 +347,14 @@ static enum problem judge_frame(const struct msg_reading *r)
 }
 
 enum problem client_msg_parse(struct bytes text,
+                              size_t events_max,
                               struct buffer *scratch,
                               struct client_msg *ret)
 {
     struct msg_reading r = {
         .scratch = scratch,
         .msg = ret,
+        .events_max = events_max,
         .wanted = MEMBERS_OF_FRAME,
     };
     enum problem problem = read_object(&r, text);
@@ -346,12 +363,14 @@ enum problem client_msg_parse(struct bytes text,
 }
 
 enum problem client_msg_parse_publish(struct bytes body,
+                                      size_t events_max,
                                       struct buffer *scratch,
                                       struct client_msg *ret)
 {
     struct msg_reading r = {
         .scratch = scratch,
         .msg = ret,
+        .events_max = events_max,
         .wanted = MEMBERS_OF_BODY,
     };
     enum problem problem = read_object(&r, body);

@@ -12,8 +12,9 @@
 #include "proto/appsync/replay_request.h"
 
 #define CLIENT_MSG_ID_BYTES_MAX 128
-#define CLIENT_MSG_EVENTS_MAX 5
-#define CLIENT_MSG_EVENT_BYTES_MAX 245760 /* 240 KB */
+#define CLIENT_MSG_EVENTS_MAX 5 /* of a publish, as AWS has it */
+#define CLIENT_MSG_EVENTS_MOST IDEMPOTENCY_KEYS_MAX /* by a setting */
+#define CLIENT_MSG_EVENT_BYTES_MAX 245760           /* 240 KB */
 
 enum client_msg_type {
     CLIENT_MSG_CONNECTION_INIT,
@@ -26,24 +27,28 @@ enum client_msg_type {
 
 struct client_msg {
     enum client_msg_type type;
+    struct bytes text;      /* all of it */
     struct bytes id;        /* [a-zA-Z0-9-_+]{1,128}, or len 0 when it is not */
     struct bytes channel;   /* as sent; not yet checked */
     bool has_authorization; /* a well-formed one */
     struct credentials authorization;
-    bool cursors;       /* of a subscribe: with them, please */
-    size_t event_count; /* as sent, also when over the limit */
-    struct bytes events[CLIENT_MSG_EVENTS_MAX]; /* unescaped JSON texts */
+    struct bytes authorization_text; /* the object */
+    struct bytes presence;           /* of a subscribe: JSON; len 0: none */
+    bool cursors;                    /* of a subscribe: with them, please */
+    size_t event_count;              /* as sent, also when over the limit */
+    /* What follows is mostly room, which is not cleared for each message. */
+    struct bytes events[CLIENT_MSG_EVENTS_MOST]; /* unescaped JSON texts */
     struct idempotency idempotency; /* none, or a key for each event */
 
-    /* Of a subscribe. Last, since it ends with room for a long cursor, which is
-     * not cleared for each message. */
-    struct replay_request replay;
+    struct replay_request replay; /* of a subscribe */
 };
 
 /* As if nothing had been read: of CLIENT_MSG_UNKNOWN. */
 void client_msg_clear(struct client_msg *msg);
 
-/* Read one WebSocket message. Returns PROBLEM_NONE, or the first problem; then
+/* Read one WebSocket message, with up to `events_max` events, which is from
+ * CLIENT_MSG_EVENTS_MAX to CLIENT_MSG_EVENTS_MOST.
+ * Returns PROBLEM_NONE, or the first problem; then
  * `ret->type` and `ret->id` are still what could be made out, so that the
  * answer can name them. Views point into `text` or `scratch`, which is cleared
  * first and whose cap must be at least the length of `text`
@@ -53,12 +58,14 @@ void client_msg_clear(struct client_msg *msg);
  * `authorization` may be absent. Events are checked to be strings, not to be
  * JSON: see client_msg_event_problem(). */
 enum problem client_msg_parse(struct bytes text,
+                              size_t events_max,
                               struct buffer *scratch,
                               struct client_msg *ret);
 
 /* Read the body of POST /event: the members channel, events and
  * idempotencyKeys. */
 enum problem client_msg_parse_publish(struct bytes body,
+                                      size_t events_max,
                                       struct buffer *scratch,
                                       struct client_msg *ret);
 

@@ -10,7 +10,7 @@
 
 #define SUFFIX_BYTES 2 /* "/0" */
 
-_Static_assert(IDEMPOTENCY_KEYS_MAX <= 10, "a number is one digit");
+_Static_assert(IDEMPOTENCY_KEYS_MAX <= 100, "a number is two digits");
 _Static_assert(IDEMPOTENCY_KEY_BYTES_MAX + SUFFIX_BYTES == EVENT_KEY_BYTES_MAX,
                "an event holds the longest key");
 
@@ -32,7 +32,8 @@ bool idempotency_key_valid(struct bytes key)
 static bool take_key(struct json *reader,
                      struct json_token item,
                      struct buffer *scratch,
-                     struct idempotency *keys)
+                     struct idempotency *keys,
+                     size_t *count)
 {
     struct bytes key;
 
@@ -40,11 +41,11 @@ static bool take_key(struct json *reader,
         (void)json_skip(reader, item);
         return false;
     }
-    if (keys->count == IDEMPOTENCY_KEYS_MAX) {
+    if (*count == IDEMPOTENCY_KEYS_MAX) {
         return false;
     }
     key = json_text(item, scratch);
-    keys->keys[keys->count++] = key;
+    keys->keys[(*count)++] = key;
     return idempotency_key_valid(key);
 }
 
@@ -53,7 +54,7 @@ int idempotency_read(struct json *reader,
                      struct buffer *scratch,
                      struct idempotency *ret)
 {
-    struct idempotency keys = {0};
+    size_t count = 0;
     bool good = true;
 
     if (first.type != JSON_ARRAY_BEGIN) {
@@ -69,12 +70,12 @@ int idempotency_read(struct json *reader,
         if (item.type == JSON_INVALID) {
             return RC_MALFORMED;
         }
-        good = take_key(reader, item, scratch, &keys) && good;
+        good = take_key(reader, item, scratch, ret, &count) && good;
     }
-    if (!good || keys.count == 0) {
+    if (!good || count == 0) {
         return RC_MALFORMED;
     }
-    *ret = keys;
+    ret->count = count;
     return 0;
 }
 
@@ -83,21 +84,24 @@ int idempotency_from_field(struct bytes value,
                            struct buffer *text,
                            struct idempotency *ret)
 {
-    size_t len = value.len + SUFFIX_BYTES;
-
     check(count > 0 && count <= IDEMPOTENCY_KEYS_MAX);
     buffer_clear(text);
     /* All the room at once, so that no key moves. */
     if (!idempotency_key_valid(value) ||
-        buffer_reserve(text, count * len) == NULL) {
+        buffer_reserve(text, count * EVENT_KEY_BYTES_MAX) == NULL) {
         return RC_MALFORMED;
     }
     ret->count = count;
     for (size_t i = 0; i < count; i++) {
+        size_t from = text->len;
+
         buffer_append(text, value);
-        buffer_u8(text, '/');
-        buffer_u8(text, (uint8_t)('0' + i));
-        ret->keys[i] = bytes_of(text->data + i * len, len);
+        /* Beside the longest, two digits leave no room for it. */
+        if (i < 10 || value.len < IDEMPOTENCY_KEY_BYTES_MAX) {
+            buffer_u8(text, '/');
+        }
+        buffer_decimal(text, i);
+        ret->keys[i] = bytes_from(buffer_view(text), from);
     }
     return 0;
 }

@@ -9,7 +9,7 @@
 #include "proto/json/json.h"
 
 #define IDEMPOTENCY_KEY_BYTES_MAX 64
-#define IDEMPOTENCY_KEYS_MAX 5
+#define IDEMPOTENCY_KEYS_MAX 100
 
 struct idempotency {
     size_t count; /* 0: the events have none */
@@ -19,9 +19,9 @@ struct idempotency {
 /* 1 to 64 characters of visible ASCII. */
 bool idempotency_key_valid(struct bytes key);
 
-/* Read the array that begins with `first`. RC_MALFORMED: not one of 1 to 5 good
- * keys; all of it has been read all the same. Views point into the reader's
- * text or `scratch`, which has room for every string of it. */
+/* Read the array that begins with `first`. RC_MALFORMED: not one of 1 to 100
+ * good keys; all of it has been read all the same. Views point into the
+ * reader's text or `scratch`, which has room for every string of it. */
 int idempotency_read(struct json *reader,
                      struct json_token first,
                      struct buffer *scratch,

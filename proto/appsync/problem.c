@@ -177,6 +177,50 @@ static const struct problem_row table[PROBLEM_COUNT] = {
               "ServiceUnavailable",
               "This node's clock is not that of the other nodes: nothing was "
               "published, set it right or publish at another node"),
+    [PROBLEM_EVENTS_BEYOND] = ALIKE(
+        400,
+        "BadRequestException",
+        "More events than limits.publish_events_max allows in one publish"),
+    [PROBLEM_CLOUDEVENT] =
+        ALIKE(400,
+              "BadRequestException",
+              "A CloudEvent needs specversion 1.0, id, source and type, and "
+              "JSON where it says so; a batch is an array of at most 1000"),
+    [PROBLEM_CLOUDEVENT_CHANNEL] =
+        ALIKE(400,
+              "BadRequestException",
+              "A CloudEvent needs a channel: in the query, or as its attribute "
+              "channel or subject"),
+    [PROBLEM_HANDLER_FAILED] =
+        ALIKE(502, "HandlerExecutionError", "Unable to process request"),
+    [PROBLEM_HANDLER_REFUSED] =
+        ALIKE(403, "HandlerExecutionError", "Unable to process request"),
+    [PROBLEM_HANDLER_DENIED] =
+        APART(401,
+              "UnauthorizedException",
+              "Unauthorized",
+              "You are not authorized to make this call.",
+              "You are not authorized to make this call."),
+    [PROBLEM_PRESENCE_OFF] =
+        ALIKE(400,
+              "BadRequestException",
+              "The namespace keeps no presence: set presence = true for it"),
+    [PROBLEM_PRESENCE_MALFORMED] =
+        ALIKE(400,
+              "BadRequestException",
+              "Presence is of one channel, without a wildcard: true, or an "
+              "object with id (1 to 128 bytes), info (JSON of at most 1024 "
+              "bytes and 32 levels) and watch (true or false)"),
+    [PROBLEM_SINK_MALFORMED] =
+        ALIKE(400,
+              "BadRequestException",
+              "This is nothing that can be asked of a sink"),
+    [PROBLEM_SINK_UNKNOWN] =
+        ALIKE(404, "NotFoundException", "There is no sink of this name"),
+    [PROBLEM_SINK_CONFLICT] = ALIKE(
+        409,
+        "ConflictException",
+        "The sink stands in the node's configuration file: change it there"),
 };
 
 static const struct problem_row *entry_of(enum problem problem)

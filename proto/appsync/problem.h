@@ -45,7 +45,24 @@ enum problem {
     PROBLEM_QUORUM,         /* too few nodes in reach: not taken */
     PROBLEM_QUORUM_TIMEOUT, /* taken here, not known to be safe in time */
     PROBLEM_CLOCK,          /* this node's is wrong: not taken */
+    PROBLEM_EVENTS_BEYOND,  /* more than a setting above five allows */
+    PROBLEM_CLOUDEVENT,
+    PROBLEM_CLOUDEVENT_CHANNEL,
+    PROBLEM_HANDLER_FAILED,  /* no answer, or none that is understood */
+    PROBLEM_HANDLER_REFUSED, /* with a reason of its own */
+    PROBLEM_HANDLER_DENIED,  /* "util.unauthorized" of a subscription */
+    PROBLEM_PRESENCE_OFF,
+    PROBLEM_PRESENCE_MALFORMED,
+    PROBLEM_SINK_MALFORMED,
+    PROBLEM_SINK_UNKNOWN,
+    PROBLEM_SINK_CONFLICT,
     PROBLEM_COUNT,
+};
+
+/* What is said of one case in place of what the table has; "": that. */
+struct problem_words {
+    char name[64];     /* needs no escapes, in JSON or a header field */
+    char message[512]; /* UTF-8 */
 };
 
 /* The errorType, such as "BadRequestException". */

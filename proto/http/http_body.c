@@ -57,6 +57,11 @@ bool http_body_limit(struct http_body *b, size_t bytes_max)
     return true;
 }
 
+void http_body_stream(struct http_body *b)
+{
+    b->bytes_max = SIZE_MAX;
+}
+
 size_t http_body_room(const struct http_body *b)
 {
     return b->len < b->bytes_max ? b->bytes_max - (size_t)b->len : 0;

@@ -11,7 +11,7 @@ struct http_body {
     struct buffer kept; /* empty when it is dropped */
     bool dropped;
     bool chunked;
-    size_t bytes_max;       /* of this one; never over kept.cap */
+    size_t bytes_max;       /* of this one */
     uint64_t len;           /* what has come of it, dropped or not */
     uint64_t left;          /* to come, when the length is known */
     uint64_t framing_bytes; /* of chunks */
@@ -32,6 +32,10 @@ bool http_body_within(const struct http_body *b, size_t bytes);
 /* Take no more than `bytes_max` of it, which may be more than it takes anyway.
  * False, changing nothing: it has more, or says so. */
 bool http_body_limit(struct http_body *b, size_t bytes_max);
+
+/* It may be of any length: its reader takes it out of `kept` as it comes, and
+ * has no more bytes parsed at once than there is room for there. */
+void http_body_stream(struct http_body *b);
 
 /* How much more of it may come. */
 size_t http_body_room(const struct http_body *b);

@@ -5,6 +5,8 @@
 
 #include "base/check.h"
 
+#include <string.h>
+
 #define KEPT_BYTES_MAX 16384 /* between two messages */
 
 void http_head_init(struct http_head *h, size_t bytes_max)
@@ -231,4 +233,36 @@ const char *http_head_lines(uint8_t *last, struct bytes part)
     }
     *last = before;
     return NULL;
+}
+
+struct bytes http_head_media_type(struct bytes content_type)
+{
+    struct bytes type;
+
+    return bytes_split(&content_type, ';', &type) ? bytes_trim(type)
+                                                  : content_type;
+}
+
+bool http_head_value_valid(struct bytes value)
+{
+    for (size_t i = 0; i < value.len; i++) {
+        uint8_t c = value.data[i];
+
+        if ((c < ' ' && c != '\t') || c == 0x7f) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool http_head_field_valid(struct bytes line)
+{
+    size_t len = 0;
+
+    while (len < line.len && line.data[len] > ' ' && line.data[len] <= '~' &&
+           strchr("\"(),/:;<=>?@[\\]{}", line.data[len]) == NULL) {
+        len++;
+    }
+    return len > 0 && len < line.len && line.data[len] == ':' &&
+           http_head_value_valid(line);
 }

@@ -79,4 +79,11 @@ bool http_head_has_token(const struct http_head *h,
  * NULL or the reason to refuse. */
 const char *http_head_lines(uint8_t *last, struct bytes part);
 
+/* The value of a Content-Type without its parameters (RFC 9110, 8.3.1). */
+struct bytes http_head_media_type(struct bytes content_type);
+
+/* Whether it may be sent as a field's value, or as "name: value" (5.1, 5.5). */
+bool http_head_value_valid(struct bytes value);
+bool http_head_field_valid(struct bytes line);
+
 #endif

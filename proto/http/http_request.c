@@ -45,7 +45,6 @@ struct http_request {
 
 static struct http_request *request_of(llhttp_t *parser)
 {
-    check(parser->data != NULL);
     return parser->data;
 }
 
@@ -83,7 +82,6 @@ static int on_version_complete(llhttp_t *parser)
 }
 
 /* Trailers come through the same callbacks as fields, and are dropped. */
-
 static int on_header_field(llhttp_t *parser, const char *at, size_t len)
 {
     struct http_request *r = request_of(parser);
@@ -236,8 +234,10 @@ static enum http_request_event body_begin(struct http_request *r)
 {
     bool chunked = (r->parser.flags & F_CHUNKED) != 0;
 
+    r->phase = chunked ? PHASE_CHUNKS : PHASE_LENGTH;
     if (!http_body_begin(&r->body,
-                         chunked ? NULL : &r->parser.content_length)) {
+                         chunked ? NULL : &r->parser.content_length) &&
+        (r->limits.streams == NULL || !r->limits.streams(r))) {
         refuse(r, 413, BODY_TOO_LARGE);
         return request_fail(r);
     }
@@ -248,7 +248,6 @@ static enum http_request_event body_begin(struct http_request *r)
         return HTTP_REQUEST_READY;
     }
     r->upgrade = false;
-    r->phase = chunked ? PHASE_CHUNKS : PHASE_LENGTH;
     if (chunked) {
         llhttp_resume(&r->parser);
     }

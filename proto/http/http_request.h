@@ -18,10 +18,15 @@
 
 #define HTTP_REQUEST_FIELDS_MAX 64
 
+struct http_request;
+
 struct http_request_limits {
     size_t target_bytes_max;
     size_t head_bytes_max; /* request line and all fields together */
     size_t body_bytes_max;
+    /* Asked of a head that tells of a longer body: whether that is used as it
+     * comes (http_body_stream()), or else not read. NULL: none is. */
+    bool (*streams)(const struct http_request *request);
 };
 
 enum http_request_method {
@@ -39,8 +44,6 @@ enum http_request_event {
     HTTP_REQUEST_READY,  /* a whole request stands */
     HTTP_REQUEST_FAILED, /* answer `status` with `reason` and close */
 };
-
-struct http_request;
 
 /* One for each connection. A body is held to `body_bytes_max`, or less once
  * that is said (http_body_limit()). */

@@ -58,6 +58,18 @@ struct json_token json_next(struct json *j);
  * is not JSON. */
 bool json_skip(struct json *j, struct json_token first);
 
+/* Where the reader stands, and the text that it has read since it stood there,
+ * white space and commas included. */
+static inline size_t json_mark(const struct json *j)
+{
+    return j->offset;
+}
+
+static inline struct bytes json_since(const struct json *j, size_t mark)
+{
+    return bytes_from(bytes_of(j->all.data, j->offset), mark);
+}
+
 /* Whether `text` is one whole JSON value and nothing else. */
 bool json_valid(struct bytes text);
 

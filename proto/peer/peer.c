@@ -124,6 +124,14 @@ static void pack_members(const struct peer_frame *frame, struct buffer *out)
     put(frame, &message.base, out);
 }
 
+static void pack_news(const struct peer_frame *frame, struct buffer *out)
+{
+    Weir__PeerNews message = WEIR__PEER_NEWS__INIT;
+
+    message.news = field_of(frame->news, PEER_CONTROL_BYTES_MAX);
+    put(frame, &message.base, out);
+}
+
 static void pack_nonce(const struct peer_frame *frame, struct buffer *out)
 {
     Weir__PeerNonce message = WEIR__PEER_NONCE__INIT;
@@ -278,6 +286,12 @@ static bool unpack_members(const void *from, struct peer_frame *ret)
     return true;
 }
 
+static bool unpack_news(const void *from, struct peer_frame *ret)
+{
+    ret->news = pack_view(((const Weir__PeerNews *)from)->news);
+    return true;
+}
+
 static bool unpack_nonce(const void *from, struct peer_frame *ret)
 {
     const Weir__PeerNonce *message = from;
@@ -343,6 +357,8 @@ static const struct kind kinds[PEER_KIND_END] = {
     [PEER_FETCH] = CONTROL(fetch, fetch),
     [PEER_FETCHED] = {.bytes_max = PEER_FRAME_BYTES_MAX, .pack = pack_fetched},
     [PEER_SAFE] = CONTROL(vector, vector),
+    [PEER_REGISTRY] = CONTROL(news, news),
+    [PEER_ROSTER] = CONTROL(news, news),
 };
 
 void peer_encode(const struct peer_frame *frame, struct buffer *out)

@@ -52,12 +52,14 @@ enum peer_kind {
     PEER_MEMBERS = 8, /* a table of members, push-pull */
     PEER_PING = 9,
     PEER_PONG = 10,
-    PEER_GOODBYE = 11, /* I end this link, and nothing is wrong */
-    PEER_ERROR = 12,   /* I end this link, because of you */
-    PEER_FETCH = 13,   /* send me these events, which are damaged here */
-    PEER_FETCHED = 14, /* as many of them as I have, in the order of FETCH */
-    PEER_SAFE = 15,    /* as many nodes have this as its events need */
-    PEER_KIND_END,     /* not on the wire: behind the last */
+    PEER_GOODBYE = 11,  /* I end this link, and nothing is wrong */
+    PEER_ERROR = 12,    /* I end this link, because of you */
+    PEER_FETCH = 13,    /* send me these events, which are damaged here */
+    PEER_FETCHED = 14,  /* as many of them as I have, in the order of FETCH */
+    PEER_SAFE = 15,     /* as many nodes have this as its events need */
+    PEER_REGISTRY = 16, /* what has changed in my copy of the registry */
+    PEER_ROSTER = 17,   /* who has come to my channels, and who has gone */
+    PEER_KIND_END,      /* not on the wire: behind the last */
 };
 
 /* Who the sender is. Both vectors are without a floor (VECTOR_FLOOR), which is
@@ -132,6 +134,7 @@ struct peer_frame {
         struct peer_fetch fetch;
         struct bytes issuers; /* opaque here */
         struct bytes members; /* opaque here */
+        struct bytes news;    /* REGISTRY, ROSTER: opaque here */
         struct {
             uint64_t nonce;   /* PING and PONG */
             uint64_t wall_ms; /* PONG: the sender's clock */

@@ -47,3 +47,18 @@ void ws_frame_append(struct buffer *out,
     }
     buffer_advance(out, header_len + payload.len);
 }
+
+struct bytes ws_frame_close_reason(struct bytes frames)
+{
+    struct bytes payload;
+    uint8_t first;
+    uint8_t len;
+
+    while (bytes_take_u8(&frames, &first) && bytes_take_u8(&frames, &len) &&
+           bytes_take(&frames, len, &payload)) {
+        if ((first & 0x0f) == WS_FRAME_CLOSE && len > 2) {
+            return bytes_from(payload, 2);
+        }
+    }
+    return bytes_of(NULL, 0);
+}

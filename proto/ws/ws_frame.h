@@ -59,4 +59,8 @@ void ws_frame_append(struct buffer *out,
 /* The next mask, as four bytes; `mask_state` begins at any value but 0. */
 uint32_t ws_frame_mask(uint64_t *mask_state);
 
+/* The reason of the close among a server's control frames, which repeats that
+ * of its peer's; len 0: there is none. */
+struct bytes ws_frame_close_reason(struct bytes frames);
+
 #endif

@@ -46,6 +46,19 @@ struct command {
     X(sub_command)            \
     X(status_command)         \
     X(status_cluster_command) \
+    X(sink_command)           \
+    X(sink_ls_command)        \
+    X(sink_show_command)      \
+    X(sink_add_command)       \
+    X(sink_remove_command)    \
+    X(sink_pause_command)     \
+    X(sink_resume_command)    \
+    X(sink_rewind_command)    \
+    X(sink_parked_command)    \
+    X(sink_retry_command)     \
+    X(sink_drop_command)      \
+    X(handler_command)        \
+    X(handler_test_command)   \
     X(key_command)            \
     X(key_issuer_command)     \
     X(key_issue_command)      \

@@ -124,7 +124,6 @@ static int serve(struct serve_options *o,
     int rc = serve_server_make(config, &o->settings, &server, why);
 
     server.options.loop.shard.console = o->is_dev;
-    server.options.any_namespace = o->is_dev;
     server.options.cluster = cluster;
     server.options.on_ready = ready;
     server.options.on_reload = o->is_dev ? NULL : on_reload;

@@ -10,6 +10,7 @@
 #include "src/io/cluster/cluster_address.h"
 #include "src/io/net/tls.h"
 #include "src/io/os/issuer.h"
+#include "src/settings/settings_bridge.h"
 #include "src/settings/settings_doubts.h"
 #include "src/settings/settings_file.h"
 #include "src/settings/settings_print.h"
@@ -196,7 +197,7 @@ static int read_dev(const struct options *o, struct serve_options *ret)
             &ret->dev, s->tls.listen.host, (uint64_t)time(NULL), &why) != 0) {
         return options_fail(o, &why);
     }
-    ret->is_dev = true;
+    ret->is_dev = s->server.any_namespace = true;
     own_files(&ret->dev, s);
     return read_settings(o, NULL, s);
 }
@@ -264,7 +265,7 @@ static int read_config(const struct options *o, struct settings *s)
     if (status != 0 || !options_has(o, "check")) {
         return status;
     }
-    if (check_files(s, &why) != 0) {
+    if (check_files(s, &why) != 0 || settings_bridge_make(s, &why) != 0) {
         return options_fail(o, &why);
     }
     settings_doubts_tell(s, say_doubt);

@@ -9,6 +9,9 @@
 #include "src/command/serve_cluster.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/machine.h"
+#include "src/io/server/server.h"
+#include "src/settings/settings.h"
+#include "src/settings/settings_bridge.h"
 #include "src/settings/settings_doubts.h"
 
 #include <sodium.h>
@@ -61,24 +64,22 @@ static size_t connections_max(const struct server_options *wanted)
 }
 
 /* Whose changes are taken while the node runs. */
-static const char **watched(const char *config, const struct settings *s)
+static struct texts watched(const char *config, const struct settings *s)
 {
-    const char **ret = alloc_zero((s->issuer_files.count + 5) * sizeof(*ret));
     const char *others[] = {config,
                             s->tls.certificate_file,
                             s->tls.key_file,
                             s->cluster_secret_file};
-    size_t count = 0;
+    struct texts files = {0};
 
     for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
         if (others[i] != NULL) {
-            ret[count++] = others[i];
+            texts_add(&files, bytes_text(others[i]));
         }
     }
-    for (size_t i = 0; i < s->issuer_files.count; i++) {
-        ret[count++] = s->issuer_files.items[i];
-    }
-    return ret;
+    texts_add_all(&files, &s->issuer_files);
+    settings_bridge_files(s, &files);
+    return files;
 }
 
 int serve_server_make(const char *config,
@@ -87,7 +88,7 @@ int serve_server_make(const char *config,
                       struct why *why)
 {
     struct server_options *options = &ret->options;
-    int rc;
+    int rc = settings_bridge_make(s, why);
 
     *ret = (struct serve_server){.options = s->server,
                                  .origins = views(&s->allowed_origins),
@@ -101,11 +102,15 @@ int serve_server_make(const char *config,
     options->socket_limits.unsent_bytes_max = options->limits.send_buffer_max;
     options->allowed_origins = ret->origins;
     options->allowed_origins_count = s->allowed_origins.count;
-    options->files = config != NULL && s->watch_files ? ret->files : NULL;
+    options->files = config != NULL && s->watch_files
+                         ? (const char *const *)ret->files.items
+                         : NULL;
     options->namespaces = s->namespaces;
     options->namespace_count = s->namespace_count;
     buffer_init(&ret->issuers, SERVE_OPTIONS_ISSUERS_BYTES_MAX);
-    rc = serve_options_issuers(s, &ret->issuers, why);
+    if (rc == 0) {
+        rc = serve_options_issuers(s, &ret->issuers, why);
+    }
     options->issuers = buffer_view(&ret->issuers);
     return rc;
 }
@@ -113,7 +118,7 @@ int serve_server_make(const char *config,
 void serve_server_done(struct serve_server *s)
 {
     free(s->origins);
-    free(s->files);
+    texts_done(&s->files);
     buffer_done(&s->issuers);
 }
 

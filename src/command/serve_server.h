@@ -4,12 +4,13 @@
 #ifndef COMMAND_SERVE_SERVER_H
 #define COMMAND_SERVE_SERVER_H
 
+#include "base/texts.h"
 #include "src/command/serve_options.h"
 
 struct serve_server {
     struct server_options options; /* points to what stands below */
     struct bytes *origins;
-    const char **files;
+    struct texts files;
     struct buffer issuers;
 };
 

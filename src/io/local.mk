@@ -1,5 +1,17 @@
 noinst_LIBRARIES += libio.a
 libio_a_SOURCES = \
+	%D%/backend/backend_http.c \
+	%D%/backend/backend_http.h \
+	%D%/backend/backend_line.c \
+	%D%/backend/backend_line.h \
+	%D%/backend/backend_loop.c \
+	%D%/backend/backend_loop.h \
+	%D%/backend/backend_reach.c \
+	%D%/backend/backend_reach.h \
+	%D%/backend/worker.c \
+	%D%/backend/worker.h \
+	%D%/backend/worker_pool.c \
+	%D%/backend/worker_pool.h \
 	%D%/cluster/cluster_address.c \
 	%D%/cluster/cluster_address.h \
 	%D%/cluster/cluster_events.c \
@@ -27,6 +39,8 @@ libio_a_SOURCES = \
 	%D%/cluster/cluster_strangers.h \
 	%D%/cluster/cluster_table.c \
 	%D%/cluster/cluster_table.h \
+	%D%/cluster/registry_file.c \
+	%D%/cluster/registry_file.h \
 	%D%/log/log_commit.c \
 	%D%/log/log_commit.h \
 	%D%/log/log_inbox.c \
@@ -112,6 +126,8 @@ libio_a_SOURCES = \
 	%D%/server/server_reload.h \
 	%D%/server/server_shards.c \
 	%D%/server/server_shards.h \
+	%D%/server/server_shared.c \
+	%D%/server/server_shared.h \
 	%D%/server/server_supervisor.c \
 	%D%/server/server_supervisor.h \
 	%D%/server/server_tls.c \
@@ -119,4 +135,6 @@ libio_a_SOURCES = \
 	%D%/server/shard_loop.c \
 	%D%/server/shard_loop.h \
 	%D%/server/shard_mail.c \
-	%D%/server/shard_mail.h
+	%D%/server/shard_mail.h \
+	%D%/server/shard_turn.c \
+	%D%/server/shard_turn.h

@@ -5,6 +5,7 @@
 #include "base/cleanup.h"
 #include "src/io/cluster/cluster_issuers.h"
 #include "src/io/cluster/cluster_table.h"
+#include "src/io/cluster/registry_file.h"
 #include "src/io/os/token_secret.h"
 
 #include <dirent.h>
@@ -22,6 +23,7 @@ const char *const backup_dir_names[BACKUP_DIR_FILES] = {
     CLUSTER_TABLE_FILE,
     CLUSTER_ISSUERS_FILE,
     TOKEN_SECRET_FILE,
+    REGISTRY_FILE_NAME,
 };
 
 /* What else stands in a directory until it is finished, in the order in which

@@ -9,8 +9,8 @@
 
 /* What may stand in a backup: the log, which always does, then lists. */
 #define BACKUP_DIR_LOG "data.mdb"
-#define BACKUP_DIR_FILES 4
-#define BACKUP_DIR_SECRET 3 /* this one is secret */
+#define BACKUP_DIR_FILES 5
+#define BACKUP_DIR_SECRET 3 /* from this one on they are secret */
 extern const char *const backup_dir_names[BACKUP_DIR_FILES];
 
 struct backup_dir_sums {

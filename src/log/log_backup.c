@@ -124,7 +124,7 @@ static int run(const struct options *o)
         if (sums.there[i]) {
             printf("with %s%s\n",
                    backup_dir_names[i],
-                   i == BACKUP_DIR_SECRET ? ", which is secret" : "");
+                   i >= BACKUP_DIR_SECRET ? ", which is secret" : "");
         }
     }
     return 0;

@@ -6,10 +6,18 @@ libnode_a_SOURCES = \
 	%D%/api/http_admin.h \
 	%D%/api/http_api.c \
 	%D%/api/http_api.h \
+	%D%/api/http_cloudevents.c \
+	%D%/api/http_cloudevents.h \
+	%D%/api/http_lines.c \
+	%D%/api/http_lines.h \
 	%D%/api/http_publish.c \
 	%D%/api/http_publish.h \
 	%D%/api/http_token.c \
 	%D%/api/http_token.h \
+	%D%/api/presence_api.c \
+	%D%/api/presence_api.h \
+	%D%/api/sink_api.c \
+	%D%/api/sink_api.h \
 	%D%/auth/authority.c \
 	%D%/auth/authority.h \
 	%D%/auth/lease.c \
@@ -26,6 +34,7 @@ libnode_a_SOURCES = \
 	%D%/client/client.h \
 	%D%/client/client_table.c \
 	%D%/client/client_table.h \
+	%D%/client/errand.h \
 	%D%/client/protocol.h \
 	%D%/client/shard_state.h \
 	%D%/client/unfinished.c \
@@ -44,6 +53,12 @@ libnode_a_SOURCES = \
 	%D%/commit/repeats.h \
 	%D%/commit/sequencer.c \
 	%D%/commit/sequencer.h \
+	%D%/control/backend.c \
+	%D%/control/backend.h \
+	%D%/control/call.c \
+	%D%/control/call.h \
+	%D%/control/handler.c \
+	%D%/control/handler.h \
 	%D%/control/intake.c \
 	%D%/control/intake.h \
 	%D%/control/metrics.c \
@@ -77,6 +92,15 @@ libnode_a_SOURCES = \
 	%D%/fanout/subscriber.h \
 	%D%/fanout/subscription.c \
 	%D%/fanout/subscription.h \
+	%D%/handler/handler_gate.c \
+	%D%/handler/handler_gate.h \
+	%D%/handler/handler_publish.c \
+	%D%/handler/handler_publish.h \
+	%D%/handler/handler_run.c \
+	%D%/handler/handler_run.h \
+	%D%/handler/handler_source.c \
+	%D%/handler/handler_source.h \
+	%D%/handler/handler_state.h \
 	%D%/http/console.c \
 	%D%/http/console.h \
 	%D%/http/event_stream.c \
@@ -91,6 +115,12 @@ libnode_a_SOURCES = \
 	%D%/http/http_query.h \
 	%D%/http/upgrade.c \
 	%D%/http/upgrade.h \
+	%D%/presence/connection_event.c \
+	%D%/presence/connection_event.h \
+	%D%/presence/presence.c \
+	%D%/presence/presence.h \
+	%D%/presence/presence_text.c \
+	%D%/presence/presence_text.h \
 	%D%/shard/deadline.c \
 	%D%/shard/deadline.h \
 	%D%/shard/drain.c \
@@ -103,12 +133,32 @@ libnode_a_SOURCES = \
 	%D%/shard/shard.h \
 	%D%/shard/walk.c \
 	%D%/shard/walk.h \
+	%D%/sink/sink_admin.c \
+	%D%/sink/sink_admin.h \
+	%D%/sink/sink_event.c \
+	%D%/sink/sink_event.h \
+	%D%/sink/sink_options.c \
+	%D%/sink/sink_options.h \
+	%D%/sink/sink_queue.c \
+	%D%/sink/sink_queue.h \
+	%D%/sink/sink_record.c \
+	%D%/sink/sink_record.h \
+	%D%/sink/sink_sender.c \
+	%D%/sink/sink_sender.h \
+	%D%/sink/sink_status.c \
+	%D%/sink/sink_status.h \
+	%D%/sink/sink_table.c \
+	%D%/sink/sink_table.h \
+	%D%/sink/sink_work.c \
+	%D%/sink/sink_work.h \
 	%D%/ws/ws_format.c \
 	%D%/ws/ws_format.h \
 	%D%/ws/ws_output.c \
 	%D%/ws/ws_output.h \
 	%D%/ws/ws_session.c \
-	%D%/ws/ws_session.h
+	%D%/ws/ws_session.h \
+	%D%/ws/ws_subscribe.c \
+	%D%/ws/ws_subscribe.h
 
 # The console's files, as arrays for console.c to include.
 CONSOLE_FILES = \

@@ -3,10 +3,13 @@
 #include "src/settings/settings.h"
 
 #include "base/alloc.h"
+#include "base/rc.h"
 #include "proto/appsync/channel_name.h"
+#include "src/node/control/handler.h"
 #include "src/settings/settings_value.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 void settings_init(struct settings *s)
 {
@@ -18,8 +21,20 @@ void settings_done(struct settings *s)
 {
     settings_value_free(&settings_table_node, s);
     for (size_t i = 0; i < s->namespace_count; i++) {
-        free((void *)(uintptr_t)s->namespaces[i].window.name_space.data);
+        struct server_namespace *n = &s->namespaces[i];
+
+        settings_value_free(&settings_table_namespace, n);
+        for (int k = 0; k < HANDLER_OPERATIONS; k++) {
+            texts_done(&n->hooks[k].backend.secrets);
+        }
+        handler_unref(n->rules.handler);
+        free((void *)(uintptr_t)n->window.name_space.data);
     }
+    for (size_t i = 0; i < s->sink_count; i++) {
+        sink_options_done(&s->sinks[i]);
+    }
+    free(s->sinks);
+    buffer_done(&s->sink_definitions);
     free(s->namespaces);
     memset(s, 0, sizeof(*s));
 }
@@ -92,6 +107,31 @@ int settings_add_namespace(struct settings *s,
     settings_value_begin(&settings_table_namespace, added);
     *ret = added;
     return 0;
+}
+
+int settings_add_sink(struct settings *s,
+                      struct bytes name,
+                      struct sink_options **ret,
+                      struct why *why)
+{
+    struct sink_options sink = {0};
+    int rc = sink_options_name(&sink, name, why);
+
+    for (size_t i = 0; rc == 0 && i < s->sink_count; i++) {
+        if (strcmp(sink.name, s->sinks[i].name) == 0) {
+            rc = why_set(why, RC_EXISTS, "sink '%s' is there twice", sink.name);
+        }
+    }
+    if (rc == 0 && s->sink_count == SINK_COUNT_MAX) {
+        rc = why_set(why, RC_TOO_LARGE, "more than %d sinks", SINK_COUNT_MAX);
+    }
+    if (rc == 0) {
+        settings_value_begin(&settings_table_sink, &sink);
+        s->sinks = alloc_resize(s->sinks, (s->sink_count + 1) * sizeof(sink));
+        *ret = &s->sinks[s->sink_count++];
+        **ret = sink;
+    }
+    return rc;
 }
 
 void settings_keep(struct settings *next,

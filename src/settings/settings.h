@@ -5,9 +5,12 @@
 #ifndef SETTINGS_SETTINGS_H
 #define SETTINGS_SETTINGS_H
 
+#include "base/buffer.h"
 #include "base/texts.h"
+#include "base/why.h"
 #include "src/io/os/logger.h"
 #include "src/io/server/server.h"
+#include "src/node/sink/sink_options.h"
 #include "src/settings/settings_table.h"
 
 struct settings {
@@ -24,6 +27,9 @@ struct settings {
     const char *cluster_secret_file;
     struct server_namespace *namespaces; /* their names owned, too */
     size_t namespace_count;
+    struct sink_options *sinks;
+    size_t sink_count;
+    struct buffer sink_definitions; /* settings_bridge.h */
 };
 
 /* Everything as when nobody says; no namespace. */
@@ -36,6 +42,12 @@ int settings_add_namespace(struct settings *s,
                            struct bytes name,
                            struct server_namespace **ret,
                            struct why *why);
+
+/* The same with a sink. */
+int settings_add_sink(struct settings *s,
+                      struct bytes name,
+                      struct sink_options **ret,
+                      struct why *why);
 
 /* The namespace of that name; NULL: there is none. */
 struct server_namespace *settings_namespace(const struct settings *s,

@@ -5,31 +5,35 @@
 
 #include "base/check.h"
 #include "base/cleanup.h"
+#include "base/rc.h"
 #include "base/text.h"
-#include "src/args/meant.h"
+#include "base/why.h"
 #include "src/args/url.h"
 #include "src/io/os/file.h"
 #include "src/io/os/issuer.h"
+#include "src/io/server/server.h"
+#include "src/node/sink/sink_options.h"
 #include "src/settings/config_text.h"
 #include "src/settings/config_variable.h"
+#include "src/settings/settings_find.h"
+#include "src/settings/settings_table.h"
 #include "src/settings/settings_value.h"
 
 #include <limits.h>
 #include <stdio.h>
+#include <string.h>
 
 #define ENTRIES_MAX 64
 #define NAME_BYTES_MAX 128
-#define NAMESPACE "namespace"
 #define LINE_OF_SET UINT_MAX /* the command line's */
 
 struct load {
     struct settings *settings;
-    struct server_namespace *current; /* inside a namespace's section */
-    char section[NAME_BYTES_MAX];     /* "limits." while inside limits */
-    size_t section_len[CONFIG_TEXT_DEPTH_MAX + 1]; /* of each level */
-    unsigned depth;
+    const struct settings_table *table; /* of where the reader is, */
+    void *target;                       /* and what that fills */
+    char section[NAME_BYTES_MAX];       /* "limits." while inside limits */
     unsigned lines[ENTRIES_MAX]; /* where each entry was set; 0: nowhere */
-    unsigned namespace_lines[ENTRIES_MAX];
+    unsigned titled_lines[ENTRIES_MAX];
     unsigned copies_line; /* that wants some of a namespace; 0: none does */
     unsigned line;        /* that a complaint is about */
     const char *name;     /* of the file */
@@ -70,27 +74,6 @@ static int full_name(const struct load *l,
     return 0;
 }
 
-static int no_setting(const struct load *l, const char *name, struct why *why)
-{
-    bool in_namespace = l->current != NULL;
-    const struct settings_table *table =
-        in_namespace ? &settings_table_namespace : &settings_table_node;
-    char question[MEANT_QUESTION_BYTES_MAX];
-    struct meant m;
-
-    meant_begin(&m, bytes_text(name));
-    for (size_t i = 0; i < table->count; i++) {
-        meant_offer(&m, bytes_text(table->entries[i].name));
-    }
-    meant_question(&m, "", question);
-    return why_set(why,
-                   RC_NOT_FOUND,
-                   "there is no setting '%s'%s%s",
-                   name,
-                   in_namespace ? " of a namespace" : "",
-                   question);
-}
-
 static int assign(const struct settings_entry *entry,
                   void *target,
                   struct config_text_item *item,
@@ -112,12 +95,10 @@ static int take_setting(struct load *l,
                         struct config_text_item *item,
                         struct why *why)
 {
-    bool in_namespace = l->current != NULL;
-    unsigned *lines = in_namespace ? l->namespace_lines : l->lines;
-    void *target = in_namespace ? (void *)l->current : (void *)l->settings;
+    const struct settings_table *table = l->table;
+    unsigned *lines =
+        table == &settings_table_node ? l->lines : l->titled_lines;
     char name[NAME_BYTES_MAX];
-    const struct settings_table *table =
-        in_namespace ? &settings_table_namespace : &settings_table_node;
     const struct settings_entry *entry;
     unsigned *line;
     int rc = full_name(l, item->name, name, why);
@@ -125,9 +106,9 @@ static int take_setting(struct load *l,
     if (rc != 0) {
         return rc;
     }
-    entry = settings_table_find(table, name);
+    entry = settings_find(table, name, why);
     if (entry == NULL) {
-        return no_setting(l, name, why);
+        return RC_NOT_FOUND;
     }
     line = &lines[entry - table->entries];
     if (*line != 0) {
@@ -139,108 +120,79 @@ static int take_setting(struct load *l,
         return why_set(
             why, RC_MALFORMED, "%s: expects one value, not a list", name);
     }
-    rc = assign(entry, target, item, why);
-    if (in_namespace && l->copies_line == 0 && l->current->rules.copies > 1) {
+    rc = assign(entry, l->target, item, why);
+    if (table == &settings_table_namespace && l->copies_line == 0 &&
+        ((struct server_namespace *)l->target)->rules.copies > 1) {
         l->copies_line = item->line;
     }
     return rc == 0 ? 0 : why_wrap(why, rc, "%s", name);
 }
 
-static int open_namespace(struct load *l,
-                          const struct config_text_item *item,
-                          struct why *why)
+/* A namespace or a sink. */
+static int open_titled(struct load *l,
+                       const struct settings_table *table,
+                       const struct config_text_item *item,
+                       struct why *why)
 {
+    struct server_namespace *name_space = NULL;
+    struct sink_options *sink = NULL;
+    int rc;
+
     if (!item->has_title) {
         return why_set(why,
                        RC_MALFORMED,
-                       "a namespace needs its name: namespace \"default\" { }");
+                       "a %s needs its name: %s \"default\" { }",
+                       table->of,
+                       table->of);
     }
-    memset(l->namespace_lines, 0, sizeof(l->namespace_lines));
-    return settings_add_namespace(l->settings, item->title, &l->current, why);
-}
-
-/* Whether any setting's name begins with `section`. */
-static bool is_section(const char *section)
-{
-    const struct settings_table *table = &settings_table_node;
-
-    for (size_t i = 0; i < table->count; i++) {
-        if (strncmp(table->entries[i].name, section, strlen(section)) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-/* `elsewhere` says where it is not, when the name as such is right. */
-static int no_section(struct bytes typed,
-                      const char *elsewhere,
-                      struct why *why)
-{
-    const struct settings_table *table = &settings_table_node;
-    char question[MEANT_QUESTION_BYTES_MAX] = "";
-    struct meant m;
-
-    meant_begin(&m, typed);
-    meant_offer(&m, bytes_text(NAMESPACE));
-    for (size_t i = 0; i < table->count; i++) {
-        struct bytes name = bytes_text(table->entries[i].name);
-        struct bytes section;
-
-        if (bytes_split(&name, '.', &section) && name.len > 0) {
-            meant_offer(&m, section);
-        }
-    }
-    if (elsewhere[0] == '\0') {
-        meant_question(&m, "", question);
-    }
-    return why_set(why,
-                   RC_NOT_FOUND,
-                   "there is no section '%.*s'%s%s",
-                   (int)typed.len,
-                   (const char *)typed.data,
-                   elsewhere,
-                   question);
+    rc = table == &settings_table_sink
+             ? settings_add_sink(l->settings, item->title, &sink, why)
+             : settings_add_namespace(
+                   l->settings, item->title, &name_space, why);
+    memset(l->titled_lines, 0, sizeof(l->titled_lines));
+    l->table = table;
+    l->target = sink != NULL ? (void *)sink : name_space;
+    return rc;
 }
 
 static int open_section(struct load *l,
                         const struct config_text_item *item,
                         struct why *why)
 {
-    char name[NAME_BYTES_MAX];
-    int rc = full_name(l, item->name, name, why);
-    size_t len;
+    static const struct settings_table *const titled[] = {
+        &settings_table_namespace, &settings_table_sink};
+    bool nested = l->section[0] != '\0';
+    int rc;
 
-    if (rc != 0) {
-        return rc;
+    for (size_t i = 0; i < sizeof(titled) / sizeof(titled[0]); i++) {
+        if (l->table == &settings_table_node && !nested &&
+            bytes_equal_text(item->name, titled[i]->of)) {
+            return open_titled(l, titled[i], item, why);
+        }
     }
-    l->section_len[l->depth] = strlen(l->section);
-    l->depth++;
-    if (l->current == NULL && strcmp(name, NAMESPACE) == 0) {
-        return open_namespace(l, item, why);
+    rc = settings_find_section(l->table,
+                               item->name,
+                               item->has_title ? " with a title"
+                               : nested        ? " in a section"
+                                               : "",
+                               why);
+    if (rc == 0) {
+        (void)snprintf(l->section,
+                       sizeof(l->section),
+                       "%.*s.",
+                       (int)item->name.len,
+                       (const char *)item->name.data);
     }
-    len = strlen(name);
-    if (len + 1 < NAME_BYTES_MAX) {
-        memcpy(name + len, ".", 2);
-    }
-    if (l->current != NULL || item->has_title || !is_section(name)) {
-        return no_section(item->name,
-                          item->has_title         ? " with a title"
-                          : l->current != NULL    ? " in a namespace"
-                          : l->section[0] != '\0' ? " in a section"
-                                                  : "",
-                          why);
-    }
-    memcpy(l->section, name, NAME_BYTES_MAX);
-    return 0;
+    return rc;
 }
 
 static void close_section(struct load *l)
 {
-    check(l->depth > 0);
-    l->depth--;
-    l->section[l->section_len[l->depth]] = 0;
-    l->current = NULL;
+    if (l->section[0] == '\0') {
+        l->table = &settings_table_node;
+        l->target = l->settings;
+    }
+    l->section[0] = '\0';
 }
 
 static int take_items(struct load *l, struct bytes text, struct why *why)
@@ -282,31 +234,15 @@ static int take_items(struct load *l, struct bytes text, struct why *why)
 /* What the command line says of a setting of the node. */
 static int take_set(struct load *l, const char *text, struct why *why)
 {
-    const struct settings_table *table = &settings_table_node;
-    const char *equals = strchr(text, '=');
-    char name[NAME_BYTES_MAX];
     const struct settings_entry *entry;
-    struct bytes value;
-    int rc;
+    int rc =
+        settings_find_set(&settings_table_node, l->settings, text, &entry, why);
 
     l->line = LINE_OF_SET;
-    if (equals == NULL) {
-        return why_set(why, RC_MALFORMED, "'%s' is not NAME=VALUE", text);
+    if (rc == 0) {
+        l->lines[entry - settings_table_node.entries] = LINE_OF_SET;
     }
-    rc = full_name(l, bytes_of(text, (size_t)(equals - text)), name, why);
-    if (rc != 0) {
-        return rc;
-    }
-    entry = settings_table_find(table, name);
-    if (entry == NULL) {
-        return no_setting(l, name, why);
-    }
-    l->lines[entry - table->entries] = LINE_OF_SET;
-    value = bytes_text(equals + 1);
-    rc = entry->type == SETTINGS_LIST && value.len == 0
-             ? settings_value_assign(entry, l->settings, NULL, 0, why)
-             : settings_value_assign_text(entry, l->settings, value, why);
-    return rc == 0 ? 0 : why_wrap(why, rc, "%s", name);
+    return rc;
 }
 
 static unsigned line_of(const struct load *l, const char *name)
@@ -416,7 +352,10 @@ int settings_file_parse(struct settings *s,
                         struct settings_file_sets *sets,
                         struct why *why)
 {
-    struct load load = {.settings = s, .name = name};
+    struct load load = {.settings = s,
+                        .table = &settings_table_node,
+                        .target = s,
+                        .name = name};
     struct server_namespace *added;
     struct why fault;
     int rc;

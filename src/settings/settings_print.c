@@ -3,10 +3,13 @@
 #include "src/settings/settings_print.h"
 
 #include "base/check.h"
+#include "src/settings/settings_table.h"
 #include "src/settings/settings_value.h"
 
+#include "base/cleanup.h"
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #define COLUMNS 78
 #define NAME_COLUMNS 33
@@ -22,10 +25,10 @@ static struct bytes section_of(const struct settings_entry *entry)
 
 /* A sentence as comments, broken between words. */
 static void print_comment(const char *indent,
-                          const char *sentence,
+                          struct bytes rest,
                           struct buffer *out)
 {
-    struct bytes rest = bytes_text(sentence);
+
     struct bytes word;
     size_t column = 0;
 
@@ -41,26 +44,36 @@ static void print_comment(const char *indent,
     buffer_u8(out, '\n');
 }
 
+static const char *placeholder(const struct settings_entry *entry,
+                               const char *name)
+{
+    return entry->type == SETTINGS_ADDRESS ? "HOST:PORT"
+           : strcmp(name, "url") == 0      ? "URL"
+           : strcmp(name, "channel") == 0  ? "CHANNEL"
+           : strcmp(name, "since") == 0    ? "TIME"
+                                           : "FILE";
+}
+
 static void print_entry(const struct settings_entry *entry,
                         const char *indent,
                         const char *name,
                         struct buffer *out)
 {
+    CLEANUP(buffer_done) struct buffer bounds;
     bool set = entry->initial[0] != 0;
     bool list = entry->type == SETTINGS_LIST;
     const char *quote =
         set && (list || entry->type == SETTINGS_TEXT) ? "\"" : "";
 
-    print_comment(indent, entry->help, out);
-    buffer_printf(out, "%s# (", indent);
-    settings_value_print_bounds(entry, out);
-    buffer_text(out, entry->again ? "; read again on SIGHUP)\n" : ")\n");
+    print_comment(indent, bytes_text(entry->help), out);
+    buffer_init(&bounds, 4 * COLUMNS);
+    buffer_u8(&bounds, '(');
+    settings_value_print_bounds(entry, &bounds);
+    buffer_text(&bounds, entry->again ? "; read again on SIGHUP)" : ")");
+    print_comment(indent, buffer_view(&bounds), out);
     if (!set && !list) {
-        buffer_printf(out,
-                      "%s#%s = %s\n",
-                      indent,
-                      name,
-                      entry->type == SETTINGS_ADDRESS ? "HOST:PORT" : "FILE");
+        buffer_printf(
+            out, "%s#%s = %s\n", indent, name, placeholder(entry, name));
         return;
     }
     buffer_printf(out,
@@ -74,11 +87,15 @@ static void print_entry(const struct settings_entry *entry,
                   list ? "]" : "");
 }
 
-static void print_node(struct buffer *out)
+/* Each line begins with `outer`, or in a section with four spaces more. */
+static void print_table(const struct settings_table *table,
+                        const char *outer,
+                        struct buffer *out)
 {
-    const struct settings_table *table = &settings_table_node;
     struct bytes section = bytes_of(NULL, 0);
+    char inner[16];
 
+    (void)snprintf(inner, sizeof(inner), "%s    ", outer);
     for (size_t i = 0; i < table->count; i++) {
         const struct settings_entry *entry = &table->entries[i];
         struct bytes here = section_of(entry);
@@ -86,39 +103,42 @@ static void print_node(struct buffer *out)
 
         if (!bytes_equal(here, section)) {
             if (section.len > 0) {
-                buffer_text(out, "}\n");
+                buffer_printf(out, "%s}\n", outer);
             }
-            buffer_printf(
-                out, "\n%.*s {\n", (int)here.len, (const char *)here.data);
+            buffer_printf(out,
+                          "\n%s%.*s {\n",
+                          outer,
+                          (int)here.len,
+                          (const char *)here.data);
             section = here;
-        } else {
+        } else if (table == &settings_table_node) {
             buffer_text(out, "\n");
         }
-        print_entry(entry, here.len > 0 ? "    " : "", name, out);
+        print_entry(entry, here.len > 0 ? inner : outer, name, out);
     }
     if (section.len > 0) {
-        buffer_text(out, "}\n");
+        buffer_printf(out, "%s}\n", outer);
     }
 }
 
 void settings_print_sample(struct buffer *out)
 {
-    const struct settings_table *table = &settings_table_namespace;
-
     buffer_text(out,
                 "# Configuration of weir, weir.conf(5): every setting, as it "
                 "is when this file\n"
                 "# does not say. Check a file with: weir serve --config FILE "
                 "--check\n");
-    print_node(out);
+    print_table(&settings_table_node, "", out);
     buffer_text(out,
                 "\n# A namespace for each first part of a channel's name; "
                 "without any there is\n# one, \"default\".\n"
                 "namespace \"default\" {\n");
-    for (size_t i = 0; i < table->count; i++) {
-        print_entry(&table->entries[i], "    ", table->entries[i].name, out);
-    }
-    buffer_text(out, "}\n");
+    print_table(&settings_table_namespace, "    ", out);
+    buffer_text(out,
+                "}\n\n# A sink for each backend that is sent events.\n"
+                "#sink \"NAME\" {\n");
+    print_table(&settings_table_sink, "#    ", out);
+    buffer_text(out, "#}\n");
     check(!out->overflowed);
 }
 
@@ -148,5 +168,7 @@ void settings_print_help(struct buffer *out)
     print_help_of(&settings_table_node, out);
     buffer_text(out, "\nSettings of each namespace \"NAME\" { }:\n");
     print_help_of(&settings_table_namespace, out);
+    buffer_text(out, "\nSettings of each sink \"NAME\" { }:\n");
+    print_help_of(&settings_table_sink, out);
     check(!out->overflowed);
 }

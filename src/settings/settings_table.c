@@ -2,6 +2,13 @@
 /* The rows, and what each type of setting leaves out of its own. */
 #include "src/settings/settings_table.h"
 
+#include "proto/appsync/client_msg.h"
+#include "proto/bridge/signature.h"
+#include "proto/bridge/webhook.h"
+#include "src/node/control/backend.h"
+#include "src/node/control/namespace.h"
+#include "src/node/fanout/subscription.h"
+#include "src/node/sink/sink_options.h"
 #include "src/settings/settings.h"
 
 #include <string.h>
@@ -129,6 +136,15 @@ static const struct settings_entry node_entries[] = {
            server.limits.publishes_in_flight_max, "64", 1, 65535,
            "Publishes of one WebSocket connection that wait for their answer.",
            AGAIN),
+    NUMBER("limits.publish_events_max", server.limits.publish_events_max,
+           "5", CLIENT_MSG_EVENTS_MAX, CLIENT_MSG_EVENTS_MOST,
+           "Events of one publish, five at AWS; together they have no more "
+           "bytes than five may.", AGAIN),
+    SIZE("limits.presence_bytes_max", server.limits.presence_bytes_max,
+         "64M", 1 * K, 64 * G,
+         "Memory for the presence of this node's subscribers, of which "
+         "every node has a copy; more subscriptions are refused as busy.",
+         AGAIN),
     SIZE("limits.queue_bytes_max", server.queue_bytes_max, "64M", 1 * M, 64 * G,
          "Bytes of events, of the whole node, that are accepted and not yet on "
          "disk; more are refused as busy.",
@@ -163,6 +179,27 @@ static const struct settings_entry node_entries[] = {
     DURATION("log.age_max", server.log_thread.age_max_ms,
              "24h", 1 * SECOND, 3650 * DAY,
              "How long events are kept."),
+
+    LIST("backends.deny", server.backends.http.reach.deny, "",
+         SETTINGS_LIST_MAX,
+         "Addresses, and networks such as 10.0.0.0/8, that handlers and "
+         "sinks may not call, besides those that are link-local, multicast "
+         "or the metadata services of clouds."),
+    LIST("backends.allow", server.backends.http.reach.allow, "",
+         SETTINGS_LIST_MAX,
+         "Those that they may call nevertheless."),
+    TEXT("backends.ca_file", server.backends.http.ca_file, "",
+         "PEM file with the authorities of the backends' certificates, in "
+         "place of the system's."),
+    NUMBER("javascript.workers", server.backends.workers.count, "2", 1, 256,
+           "Processes that run the code of handlers, started when they are "
+           "needed; of several, one namespace has all but one at most."),
+    DURATION("javascript.time_max", server.backends.workers.time_ms_max,
+             "500ms", 20, 10 * SECOND,
+             "Time of the processor for one call of a handler's function."),
+    SIZE("javascript.memory_max", server.backends.workers.memory_bytes_max,
+         "256M", 64 * M, 3 * G,
+         "Memory of one worker."),
 
     ADDRESS("cluster.listen", cluster.listen, "",
             "Where to listen for the cluster's other nodes, over UDP and TCP; "
@@ -199,6 +236,37 @@ static const struct settings_entry node_entries[] = {
              "said to be unknown."),
 };
 #undef OWNER
+
+/* What handlers and sinks have alike; `in` stands before each name. */
+#define BACKEND(in, b, concurrency) \
+    TEXT(in "url", b.url, "", \
+         "Where its backend is, by http or https.", AGAIN), \
+    DURATION(in "timeout", b.timeout_ms, "10s", 10, BACKEND_TIMEOUT_MS_MAX, \
+             "Time for a request and all of its answer.", AGAIN), \
+    NUMBER(in "concurrency_max", b.concurrency_max, concurrency, 1, \
+           BACKEND_CONCURRENCY_MAX, \
+           "Requests under way at once.", AGAIN), \
+    LIST(in "headers", b.headers, "", BACKEND_HEADERS_MAX, \
+         "Header fields of each request, as Name: value.", AGAIN), \
+    LIST(in "secret_files", b.secret_files, "", SIGNATURE_SECRETS_MAX, \
+         "Files with a secret each, by all of which requests are signed, " \
+         "as Standard Webhooks says.", AGAIN)
+
+#define HOOK(in, h) \
+    BACKEND(in, h.backend, "256"), \
+    CHOICE(in "invoke", h.invoke, "request_response", \
+           "request_response event", \
+           "Whether the backend's answer decides, or it is only told.", \
+           AGAIN), \
+    CHOICE(in "fail", h.fail, "closed", "closed open", \
+           "Whether a client is refused or let through when the handler " \
+           "gives no answer that is of use.", AGAIN), \
+    BOOL(in "idempotent", h.backend.idempotent, "false", \
+         "Whether a request is sent once more whose connection broke after " \
+         "it may have reached the backend.", AGAIN), \
+    TEXT(in "channel", h.channel, "", \
+         "Where what code gives to PutEvents is published, as CloudEvents, " \
+         "for a sink to deliver.", AGAIN)
 
 #define OWNER struct server_namespace
 static const struct settings_entry namespace_entries[] = {
@@ -238,18 +306,83 @@ static const struct settings_entry namespace_entries[] = {
              "subscription is given first, when it asks for no replay and no "
              "cursors, as AWS's clients do; 0 is none.",
              AGAIN),
+    BOOL("presence", rules.presence, "false",
+         "Whether subscribers of a channel can ask who else is there.",
+         AGAIN),
+    DURATION("presence_grace", rules.presence_grace_ms, "5s", 0,
+             10 * MINUTE,
+             "How long one who has given an id is still there after its "
+             "connection has ended.", AGAIN),
+    NUMBER("presence_members_max", rules.presence_members_max, "100", 0,
+           NAMESPACE_MEMBERS_MAX,
+           "Of a channel with more members only their count is told.",
+           AGAIN),
+    TEXT("code", code_file, "",
+         "File of APPSYNC_JS that exports onPublish, onSubscribe or both; "
+         "needs the program weir-js.", AGAIN),
+    BOOL("any_syntax", any_syntax, "false",
+         "Whether that may be JavaScript which AWS would refuse, of up to "
+         "1M in place of 32K.", AGAIN),
+    SIZE("handler_queue_bytes_max", handler_queue_bytes_max, "32M", 64 * K,
+         64 * G,
+         "Bytes of requests that wait for its handlers; more are refused "
+         "as busy.", AGAIN),
+    HOOK("on_publish.", hooks[HANDLER_PUBLISH]),
+    HOOK("on_subscribe.", hooks[HANDLER_SUBSCRIBE]),
+};
+#undef OWNER
+
+#define OWNER struct sink_options
+static const struct settings_entry sink_entries[] = {
+    LIST("channels", channels, "", SUBSCRIPTION_PATTERNS_MAX,
+         "Channels, and patterns of them, whose events it is sent.", AGAIN),
+    BACKEND("", backend, "8"),
+    CHOICE("format", format, "json", WEBHOOK_FORMATS,
+           "What a request looks like; cloudevents and cloudevents_binary "
+           "have one event each.", AGAIN),
+    TEXT("since", since, "",
+         "Where a new sink begins, such as 2026-01-31T12:00:00Z; without "
+         "it, one of a file is first sent all that the windows hold.",
+         AGAIN),
+    NUMBER("batch_events_max", batch_events_max, "100", 1,
+           SINK_BATCH_EVENTS_MAX,
+           "Events of one request.", AGAIN),
+    SIZE("batch_bytes_max", batch_bytes_max, "96K", 1 * K,
+         SINK_BATCH_BYTES_MAX,
+         "Bytes of its body, unless one event has more.", AGAIN),
+    DURATION("batch_wait", batch_wait_ms, "10ms", 0, SINK_WAIT_MS_MAX,
+             "How long an event waits for others to fill a request.", AGAIN),
+    DURATION("retry_min", retry_min_ms, "250ms", 1, SINK_WAIT_MS_MAX,
+             "Time before a request is sent again; doubled each time, and "
+             "less by up to a half, by chance.", AGAIN),
+    DURATION("retry_max", retry_max_ms, "30s", 1, SINK_WAIT_MS_MAX,
+             "What that time grows to.", AGAIN),
+    NUMBER("tries_max", tries_max, "10", 1, SINK_TRIES_MAX,
+           "How often one event alone is answered by 400, 409, 413, 422 or "
+           "500 before it is parked.", AGAIN),
+    NUMBER("parked_max", parked_max, "1000", 0, SINK_PARKED_MAX,
+           "Events that may be parked; one more is tried for ever, and "
+           "holds up its channel.", AGAIN),
 };
 #undef OWNER
 /* clang-format on */
 
 const struct settings_table settings_table_node = {
+    .of = "",
     .entries = node_entries,
     .count = sizeof(node_entries) / sizeof(node_entries[0]),
 };
 
 const struct settings_table settings_table_namespace = {
+    .of = "namespace",
     .entries = namespace_entries,
     .count = sizeof(namespace_entries) / sizeof(namespace_entries[0]),
+};
+
+const struct settings_table settings_table_sink = {
+    .of = "sink",
+    .entries = sink_entries,
+    .count = sizeof(sink_entries) / sizeof(sink_entries[0]),
 };
 
 const struct settings_entry *settings_table_find(

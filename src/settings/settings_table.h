@@ -49,6 +49,7 @@ struct settings_entry {
 
 /* In the order in which they are explained: a section's stand together. */
 struct settings_table {
+    const char *of; /* the section that has them, with a title; "": none */
     const struct settings_entry *entries;
     size_t count;
 };
@@ -57,6 +58,7 @@ extern const struct settings_table settings_table_node; /* struct settings */
 
 /* Of each namespace: struct server_namespace. */
 extern const struct settings_table settings_table_namespace;
+extern const struct settings_table settings_table_sink; /* sink_options */
 
 /* NULL: there is no such setting. */
 const struct settings_entry *settings_table_find(

@@ -5,7 +5,7 @@
 #ifndef STORAGE_INDEX_INDEX_CHANNEL_H
 #define STORAGE_INDEX_INDEX_CHANNEL_H
 
-#include "base/map.h"
+#include "base/container/map.h"
 #include "storage/index/index.h"
 
 #include <pthread.h>

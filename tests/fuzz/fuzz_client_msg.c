@@ -61,12 +61,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
     enum problem problem;
 
     buffer_init(&scratch, len);
-    problem = client_msg_parse(text, &scratch, &msg);
+    problem = client_msg_parse(text, CLIENT_MSG_EVENTS_MAX, &scratch, &msg);
     check((problem == PROBLEM_MESSAGE_NOT_JSON) == !json_valid(text));
     check_limits(&msg, problem);
     check_answers(&msg, problem);
 
-    problem = client_msg_parse_publish(text, &scratch, &msg);
+    problem =
+        client_msg_parse_publish(text, CLIENT_MSG_EVENTS_MAX, &scratch, &msg);
     check((problem == PROBLEM_MESSAGE_NOT_JSON) == !json_valid(text));
     check_limits(&msg, problem);
     check_answers(&msg, problem);

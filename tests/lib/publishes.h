@@ -4,6 +4,7 @@
 #define TESTS_LIB_PUBLISHES_H
 
 #include "base/alloc.h"
+#include "proto/appsync/client_msg.h"
 #include "src/node/commit/publish.h"
 #include "src/node/control/intake.h"
 #include "tests/lib/tap.h"
@@ -51,7 +52,8 @@ static inline struct publish *publish_of(struct intake *intake,
                                          size_t count,
                                          size_t len)
 {
-    struct publish *p = publish_new(shard, client_id, bytes_text("id"));
+    struct publish *p =
+        publish_new(shard, client_id, bytes_text("id"), CLIENT_MSG_EVENTS_MAX);
     char *content = alloc_raw(len);
 
     memset(content, '1', len);

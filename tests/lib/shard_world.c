@@ -3,7 +3,13 @@
 #include "tests/lib/shard_world.h"
 
 #include "base/alloc.h"
+#include "base/guard.h"
+#include "cluster/shared/registry.h"
+#include "cluster/shared/roster.h"
+#include "proto/appsync/client_msg.h"
 #include "proto/ws/ws_deflate.h"
+#include "src/node/commit/publish.h"
+#include "src/node/control/shard_options.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -21,6 +27,8 @@ struct shard_world_options shard_world_defaults(void)
                    .send_buffer_max = 64 * 1024,
                    .subscriptions_max = 200,
                    .publishes_in_flight_max = 64,
+                   .presence_bytes_max = 1 << 20,
+                   .publish_events_max = CLIENT_MSG_EVENTS_MAX,
                    .request_timeout_ms = 15000,
                    .idle_timeout_ms = 75000,
                    .write_timeout_ms = 30000,
@@ -186,26 +194,29 @@ struct shard_rules shard_world_rules(const struct shard_world *w)
 
 static void make_shard(struct shard_world *w)
 {
-    const struct shard_options options = {.index = 0,
-                                          .seed = 1,
-                                          .random_seed = 2,
-                                          .last_place = 0,
-                                          .rules = shard_world_rules(w),
-                                          .authority = w->authority,
-                                          .intake = &w->intake,
-                                          .unfinished = &w->unfinished,
-                                          .lookup = lookup(w),
-                                          .cluster = {.context = w,
-                                                      .show = show_cluster,
-                                                      .forget = forget_member,
-                                                      .unmet = is_unmet},
-                                          .metrics = &w->metrics,
-                                          .all_metrics = w->all_metrics,
-                                          .all_metrics_count = 1,
-                                          .clustered = w->options.clustered,
-                                          .compression = w->options.compression,
-                                          .console = w->options.console};
+    struct shard_options options = {.index = 0,
+                                    .seed = 1,
+                                    .random_seed = 2,
+                                    .last_place = 0,
+                                    .rules = shard_world_rules(w),
+                                    .authority = w->authority,
+                                    .intake = &w->intake,
+                                    .unfinished = &w->unfinished,
+                                    .lookup = lookup(w),
+                                    .cluster = {.context = w,
+                                                .show = show_cluster,
+                                                .forget = forget_member,
+                                                .unmet = is_unmet},
+                                    .metrics = &w->metrics,
+                                    .all_metrics = w->all_metrics,
+                                    .all_metrics_count = 1,
+                                    .clustered = w->options.clustered,
+                                    .compression = w->options.compression,
+                                    .console = w->options.console};
 
+    options.node = 8;
+    options.registry = w->registry = registry_new(8, (struct guard){0});
+    options.roster = w->roster = roster_new(1, 1, (struct guard){0});
     w->shard = shard_new(&options);
 }
 
@@ -252,6 +263,8 @@ void shard_world_free(struct shard_world *w)
     struct list *node;
 
     shard_free(w->shard);
+    registry_free(w->registry);
+    roster_free(w->roster);
     while ((node = list_pop_front(&w->waiting)) != NULL) {
         struct publish *publish = list_entry(node, struct publish, node);
 
@@ -690,7 +703,8 @@ void shard_world_publish(struct shard_world *w,
                          const char *channel,
                          const char *content)
 {
-    struct publish *publish = publish_new(1, 0, bytes_of(NULL, 0));
+    struct publish *publish =
+        publish_new(1, 0, bytes_of(NULL, 0), CLIENT_MSG_EVENTS_MAX);
 
     publish_add(publish,
                 bytes_text(channel),

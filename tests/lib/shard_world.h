@@ -53,6 +53,8 @@ struct shard_world {
     struct moment now;
     struct shard *shard;
     struct authority *authority;
+    struct registry *registry;
+    struct roster *roster;
     struct namespace_table namespaces;
     struct intake intake;
     struct intake unfinished;

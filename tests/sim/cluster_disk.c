@@ -36,6 +36,7 @@ void disk_done(struct disk *d)
     for (size_t i = 0; i < d->count; i++) {
         free(d->records[i].bytes);
     }
+    buffer_done(&d->registry);
     free(d->room);
     index_free(d->index);
     *d = (struct disk){0};
@@ -49,6 +50,8 @@ void disk_copy(struct disk *to, const struct disk *from)
     to->capacity = from->count + 1;
     to->fault = DISK_GOOD;
     to->index = NULL;
+    buffer_init(&to->registry, SIZE_MAX / 4);
+    buffer_append(&to->registry, buffer_view(&from->registry));
     for (size_t i = 0; i < from->count; i++) {
         to->records[i] = from->records[i];
         to->records[i].bytes = alloc_raw(from->records[i].len);

@@ -7,6 +7,7 @@
 #ifndef TESTS_SIM_CLUSTER_DISK_H
 #define TESTS_SIM_CLUSTER_DISK_H
 
+#include "base/buffer.h"
 #include "cluster/issuers/issuer_set.h"
 #include "cluster/replication/replication.h"
 #include "src/node/commit/commit.h"
@@ -51,8 +52,9 @@ struct disk {
     struct vector kept; /* what was visible */
     struct vector skipped;
     struct log_taken taken;
-    uint64_t reserved;     /* names that may have been given away */
-    struct vector damaged; /* up to there, damaged records have left */
+    uint64_t reserved;      /* names that may have been given away */
+    struct vector damaged;  /* up to there, damaged records have left */
+    struct buffer registry; /* its news */
     struct issuer_set issuers;
     bool names_stolen;    /* the configuration that was there last; see */
     bool withdrew_stolen; /* cluster_issuers.c */

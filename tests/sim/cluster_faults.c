@@ -308,6 +308,7 @@ const char *faults_name(size_t kind)
         [FAULTS_COMPRESSION] = "compression",
         [FAULTS_NAMESPACES] = "namespaces",
         [FAULTS_STORM] = "storm",
+        "bridge",
     };
 
     if (kind < KIND_COUNT) {

@@ -5,7 +5,7 @@
 #ifndef TESTS_SIM_CLUSTER_NET_H
 #define TESTS_SIM_CLUSTER_NET_H
 
-#include "base/list.h"
+#include "base/container/list.h"
 #include "cluster/hub/hub.h"
 
 enum net_kind {

@@ -2,8 +2,17 @@
 /* A node: a hub and a committer, between which, and the shards, the world
  * carries what they have for each other, as threads do. */
 #include "base/alloc.h"
+#include "base/buffer.h"
 #include "base/check.h"
+#include "base/cleanup.h"
+#include "base/container/list.h"
+#include "base/event/vector.h"
+#include "base/guard.h"
 #include "base/splitmix.h"
+#include "cluster/hub/hub.h"
+#include "cluster/shared/registry.h"
+#include "cluster/shared/roster.h"
+#include "proto/appsync/cursor.h"
 #include "src/io/log/peer_batch.h"
 #include "tests/sim/cluster_mend.h"
 #include "tests/sim/cluster_world.h"
@@ -179,6 +188,8 @@ static void begin_hub(struct world *w, struct world_node *n, bool joins)
                         .repair = repair},
         .context = n,
         .entropy = entropy,
+        .registry = n->registry,
+        .roster = n->roster,
         .issuers = &n->disk.issuers,
     };
 
@@ -268,6 +279,47 @@ static void begin_commit(struct world *w, struct world_node *n)
     world_shards_begin(w, n);
 }
 
+static void note_news(void *context, bool changed)
+{
+    ((struct world_node *)context)->has_news |= changed;
+}
+
+void world_node_keep(struct world_node *n)
+{
+    CLEANUP(buffer_done) struct buffer news;
+
+    buffer_init(&news, REGISTRY_NEWS_BYTES_MAX);
+    while (n->disk.fault == DISK_GOOD &&
+           registry_news(n->registry, &n->kept_edition, false, &news)) {
+        buffer_append(&n->disk.registry, buffer_view(&news));
+    }
+}
+
+/* A new disk knows that the sink is due all events that there ever were. */
+static void begin_shared(struct world *w, struct world_node *n)
+{
+    const struct guard guard = {.context = n, .unlock = note_news};
+    struct buffer *kept = &n->disk.registry;
+
+    if (w->sinks.len > 0 && kept->len == 0) {
+        CLEANUP(buffer_done) struct buffer first;
+
+        buffer_init(&first, CURSOR_TEXT_MAX);
+        cursor_print(&(struct vector){0}, &first);
+        buffer_init(kept, SIZE_MAX / 4);
+        buffer_u64(kept, 1);
+        buffer_u64(kept, 1);
+        buffer_blob(kept, bytes_text("begin/s/"));
+        buffer_blob(kept, buffer_view(&first));
+    }
+    n->registry = registry_new(n->identity, guard);
+    n->roster = roster_new(1, n->run, guard);
+    check(registry_merge(n->registry, buffer_view(kept)) == 0);
+    n->kept_edition = registry_edition(n->registry);
+    n->works_sinks = false;
+    list_init(&n->calls);
+}
+
 void world_node_begin(struct world *w, size_t node, bool joins)
 {
     struct world_node *n = &w->nodes[node];
@@ -294,6 +346,7 @@ void world_node_begin(struct world *w, size_t node, bool joins)
     n->repair_ms = 0;
     world_rules_begin(w, n);
     disk_open(&n->disk);
+    begin_shared(w, n);
     begin_commit(w, n);
     world_issuers_begin(n);
     begin_hub(w, n, joins);
@@ -318,6 +371,8 @@ void world_node_end(struct world *w, size_t node)
     n->run = 0;
     world_shards_end(n);
     hub_free(n->hub);
+    registry_free(n->registry);
+    roster_free(n->roster);
     commit_free(n->commit);
     n->hub = NULL;
     n->commit = NULL;

@@ -3,6 +3,7 @@
  * whom to believe. */
 #include "base/check.h"
 #include "base/splitmix.h"
+#include "proto/appsync/client_msg.h"
 #include "tests/sim/cluster_world.h"
 
 #include <sodium.h>
@@ -31,7 +32,9 @@ static const struct shard_limits limits = {
     .message_bytes_max = 64 * 1024,
     .send_buffer_max = 4096,
     .subscriptions_max = 20,
+    .presence_bytes_max = 1 << 20,
     .publishes_in_flight_max = 4,
+    .publish_events_max = CLIENT_MSG_EVENTS_MAX,
     .request_timeout_ms = 5000,
     .idle_timeout_ms = 5000,
     .write_timeout_ms = 10000,
@@ -110,6 +113,7 @@ void world_rules_begin(struct world *w, struct world_node *n)
         rules = (struct namespace_rules){
             .durability = told.durability,
             .copies = told.copies < w->count ? told.copies : (unsigned)w->count,
+            .presence = w->sinks.len > 0,
             .history = told.window_max > 0};
         namespace_table_add(&n->namespaces, bytes_text(told.name), &rules);
         n->windows[i] =

@@ -3,6 +3,7 @@
  * what happens is told to the shard at once, what it wants done is done at the
  * end of its turn. */
 #include "base/alloc.h"
+#include "base/buffer.h"
 #include "base/check.h"
 #include "base/splitmix.h"
 #include "tests/sim/cluster_pages.h"
@@ -87,7 +88,12 @@ void world_shards_begin(struct world *w, struct world_node *n)
             .cluster = {.show = show_cluster,
                         .forget = forget_member,
                         .unmet = is_unmet},
-            .rules = {.limits = &w->limits, .namespaces = &n->namespaces},
+            .rules = {.limits = &w->limits,
+                      .namespaces = &n->namespaces,
+                      .sinks = buffer_view(&w->sinks)},
+            .node = n->identity,
+            .registry = n->registry,
+            .roster = n->roster,
             .authority = w->authority,
             .intake = &n->intake,
             .unfinished = &n->unfinished,

@@ -11,6 +11,8 @@
 #ifndef TESTS_SIM_CLUSTER_WORLD_H
 #define TESTS_SIM_CLUSTER_WORLD_H
 
+#include "base/buffer.h"
+#include "base/container/list.h"
 #include "src/node/shard/shard.h"
 #include "tests/sim/cluster_disk.h"
 #include "tests/sim/cluster_net.h"
@@ -85,6 +87,12 @@ struct world_node {
     struct log_window windows[WORLD_NAMESPACES];
     struct hub *hub;
     struct commit *commit;
+    struct registry *registry;
+    struct roster *roster;
+    uint64_t kept_edition; /* of the registry, on its disk */
+    bool has_news;         /* in either, for the hub */
+    bool works_sinks;
+    struct list calls;
     struct intake intake;
     struct intake unfinished;
     struct metrics metrics;
@@ -150,6 +158,7 @@ struct world {
     struct world_clients clients;
     bool rules_change; /* when a node starts */
     uint64_t rules_random;
+    struct buffer sinks; /* of all files; with any, there is presence too */
     struct shard_limits limits; /* of shards */
     struct authority *authority;
     char key[API_KEY_TEXT_BYTES_MAX + 1]; /* that may do everything */
@@ -210,6 +219,7 @@ void world_node_step(struct world *w, size_t node, struct hub_input *in);
 void world_node_settle(struct world *w, size_t node);
 void world_node_begin(struct world *w, size_t node, bool joins);
 void world_node_end(struct world *w, size_t node);
+void world_node_keep(struct world_node *n); /* its registry */
 void world_node_turn(struct world *w, size_t node);
 void world_node_stored(struct world *w, size_t node);
 void world_node_interrupt(struct world *w, size_t node);

@@ -17,6 +17,7 @@
 #include "tests/sim/cluster_client.h"
 #include "tests/sim/cluster_faults.h"
 
+#include "tests/sim/cluster_bridge.h"
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdarg.h>
@@ -50,6 +51,7 @@ struct sim {
     struct check check;
     struct sim_clients clients;
     struct faults faults;
+    struct sim_bridge bridge;
     uint64_t publish_permille;     /* a step and node */
     char (*story)[SIM_LINE_BYTES]; /* a ring */
     size_t story_count;
@@ -169,6 +171,7 @@ static void step(struct sim *sim)
     }
     world_run(&sim->world, sim->world.now_ms + SIM_STEP_MS);
     clients_step(&sim->clients);
+    bridge_step(&sim->bridge);
 }
 
 static void rage(struct sim *sim)
@@ -208,7 +211,7 @@ static void settle(struct sim *sim)
     unsigned steps = 0;
 
     sim->publish_permille = 0;
-    sim->clients.calm = true;
+    sim->clients.calm = sim->bridge.calm = true;
     while (good(sim)) {
         start_all(sim);
         if (steps % 100 == 0) {
@@ -216,7 +219,8 @@ static void settle(struct sim *sim)
         }
         if (++steps % 20 == 0 && clients_wait(&sim->clients)) {
             snprintf(text, sizeof(text), "a publish has no answer");
-        } else if (steps % 20 == 0 && check_settled(&sim->check, text)) {
+        } else if (steps % 20 == 0 && check_settled(&sim->check, text) &&
+                   bridge_settled(&sim->bridge, text)) {
             tell(sim, "all is settled");
             return;
         }
@@ -239,6 +243,7 @@ static void go_on(struct sim *sim)
 {
     uint64_t first = sim->check.fact_count + 1;
 
+    sim->bridge.once_from = first;
     for (size_t i = 0; good(sim) && i < 4 * sim->world.count; i++) {
         clients_publish(&sim->clients, i % sim->world.count);
     }
@@ -273,6 +278,10 @@ static void leave_out(struct sim *sim, uint64_t kinds)
     sim->clients.http = (kinds >> FAULTS_HTTP & 1) == 0;
     sim->clients.compression = (kinds >> FAULTS_COMPRESSION & 1) == 0;
     sim->world.rules_change &= (kinds >> FAULTS_NAMESPACES & 1) == 0;
+    bridge_init(&sim->bridge,
+                &sim->check,
+                sim->seed,
+                sim->seed % 4 == 3 && (kinds >> FAULTS_BRIDGE & 1) == 0);
 }
 
 static struct sim *sim_run(uint64_t seed, const struct options *options)
@@ -327,6 +336,7 @@ static struct sim *sim_run(uint64_t seed, const struct options *options)
 static void sim_free(struct sim *sim)
 {
     world_done(&sim->world);
+    bridge_done(&sim->bridge);
     clients_done(&sim->clients);
     check_done(&sim->check);
     faults_done(&sim->faults);
@@ -385,6 +395,10 @@ static int run_one(uint64_t seed, const struct options *options)
            sim->check.repeated,
            sim->check.doubled,
            sim->world.mended);
+    printf("# %zu events to the sink, %zu of them again, %zu gaps\n",
+           sim->bridge.delivered,
+           sim->bridge.repeated,
+           sim->bridge.gap_count / 2);
     printf("# %s, trace %016" PRIx64 "\n",
            holds ? "all is well" : sim->check.wrong,
            sim->world.trace);
@@ -452,7 +466,8 @@ static bool kept_hold(const struct options *options)
             holds = seed_holds(seed, &before) && holds;
             before.without = UINT64_MAX << FAULTS_HTTP;
             holds = seed_holds(seed, &before) && holds;
-            holds = seed_holds(seed, options) && holds;
+            before.without = UINT64_MAX << FAULTS_BRIDGE;
+            holds = seed_holds(seed, &before) && holds;
         }
     }
     fclose(file);

@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a server answers, to the letter. */
+#include "base/buffer.h"
 #include "proto/appsync/answer.h"
 #include "proto/appsync/client_msg.h"
+#include "proto/appsync/problem.h"
 #include "tests/lib/tap.h"
 
 static struct buffer out;
@@ -87,11 +89,13 @@ TAP_CASE(client_msg_puts_a_detail_in_the_place_of_the_message_escaped)
                  "unsubscribe_error",
                  bytes_text("s"),
                  PROBLEM_SUBSCRIPTION_UNKNOWN,
-                 "Unknown operation id s");
+                 &(struct problem_words){.message = "Unknown operation id s"});
     says("{\"type\":\"unsubscribe_error\",\"id\":\"s\",\"errors\":["
          "{\"errorType\":\"UnknownOperationError\",\"message\":\"Unknown "
          "operation id s\"}]}");
-    answer_http_error(&out, PROBLEM_STORAGE, "disk \"a\"\n");
+    answer_http_error(&out,
+                      PROBLEM_STORAGE,
+                      &(struct problem_words){.message = "disk \"a\"\n"});
     says("{\"errors\":[{\"errorType\":\"InternalFailure\",\"message\":"
          "\"disk \\\"a\\\"\\n\"}]}");
 }
@@ -109,7 +113,8 @@ TAP_CASE(client_msg_leaves_an_empty_id_out_of_an_error)
 #define UUID_2 "ffffffff-ffff-ffff-ffff-ffffffffffff"
 
 static const struct answer_outcome outcomes[] = {
-    {{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16}, PROBLEM_NONE},
+    {{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16},
+     .problem = PROBLEM_NONE},
     {{255,
       255,
       255,
@@ -126,8 +131,9 @@ static const struct answer_outcome outcomes[] = {
       255,
       255,
       255},
-     PROBLEM_EVENT_TOO_LARGE},
-    {{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16}, PROBLEM_NONE},
+     .problem = PROBLEM_EVENT_TOO_LARGE},
+    {{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16},
+     .problem = PROBLEM_NONE},
 };
 
 #define SUCCESSFUL_0 "{\"identifier\":\"" UUID_1 "\",\"index\":0}"
@@ -175,7 +181,8 @@ TAP_CASE(client_msg_data_gives_the_event_back_when_it_is_read_again)
     out.len--;
     buffer_text(&out, "]}");
     buffer_init(&scratch, 1000);
-    tap_equal(client_msg_parse_publish(buffer_view(&out), &scratch, &msg),
+    tap_equal(client_msg_parse_publish(
+                  buffer_view(&out), CLIENT_MSG_EVENTS_MAX, &scratch, &msg),
               PROBLEM_NONE);
     tap_check(bytes_equal(msg.events[0], event));
     buffer_done(&scratch);

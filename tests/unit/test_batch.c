@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A batch counts its holders, sorts its answers by shard, and gives back what
  * it was charged when the last lets go. */
+#include "proto/appsync/client_msg.h"
 #include "src/node/commit/batch.h"
 #include "storage/log/log.h"
 #include "tests/lib/publishes.h"
+#include "tests/lib/tap.h"
 
 static struct intake intake = {.bytes_max = SIZE_MAX};
 
@@ -105,16 +107,18 @@ TAP_CASE(a_batch_is_full_when_a_whole_publish_more_might_not_fit)
 {
     struct batch *batch = batch_new(&intake, 1);
 
-    while (batch->event_count + 2 * CLIENT_MSG_EVENTS_MAX <= BATCH_EVENTS_MAX) {
+    while (batch->event_count + 2 * CLIENT_MSG_EVENTS_MOST <=
+           BATCH_EVENTS_MAX) {
         tap_check(!batch_full(batch));
         batch_add(batch, publish_to(0, CLIENT_MSG_EVENTS_MAX, 1));
     }
-    while (batch->event_count + CLIENT_MSG_EVENTS_MAX <= BATCH_EVENTS_MAX) {
+    while (batch->event_count + CLIENT_MSG_EVENTS_MOST <= BATCH_EVENTS_MAX) {
         tap_check(!batch_full(batch));
         batch_add(batch, publish_to(0, 1, 1));
     }
     tap_check(batch_full(batch));
-    tap_equal(batch->event_count, BATCH_EVENTS_MAX - CLIENT_MSG_EVENTS_MAX + 1);
+    tap_equal(batch->event_count,
+              BATCH_EVENTS_MAX - CLIENT_MSG_EVENTS_MOST + 1);
     batch_unref(batch);
 }
 

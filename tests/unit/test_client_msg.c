@@ -26,14 +26,15 @@ static enum problem parse(const char *text)
 {
     buffer_done(&scratch);
     buffer_init(&scratch, 100000);
-    return client_msg_parse(exact(text), &scratch, &msg);
+    return client_msg_parse(exact(text), CLIENT_MSG_EVENTS_MAX, &scratch, &msg);
 }
 
 static enum problem parse_body(const char *text)
 {
     buffer_done(&scratch);
     buffer_init(&scratch, 100000);
-    return client_msg_parse_publish(exact(text), &scratch, &msg);
+    return client_msg_parse_publish(
+        exact(text), CLIENT_MSG_EVENTS_MAX, &scratch, &msg);
 }
 
 #define AUTH "\"authorization\":{\"x-api-key\":\"da2-k\",\"host\":\"h:1\"}"
@@ -113,7 +114,8 @@ TAP_CASE(client_msg_points_into_the_text_where_nothing_is_escaped)
                    "\"events\":[\"1234\"]}");
 
     buffer_clear(&scratch);
-    tap_equal(client_msg_parse(text, &scratch, &msg), PROBLEM_NONE);
+    tap_equal(client_msg_parse(text, CLIENT_MSG_EVENTS_MAX, &scratch, &msg),
+              PROBLEM_NONE);
     tap_check(msg.id.data > text.data && msg.id.data < text.data + text.len);
     tap_check(msg.events[0].data > text.data &&
               msg.events[0].data < text.data + text.len);
@@ -446,10 +448,12 @@ TAP_CASE(client_msg_refuses_a_text_over_the_cap_of_the_scratch)
     struct buffer small;
 
     buffer_init(&small, text.len - 1);
-    tap_equal(client_msg_parse(text, &small, &msg), PROBLEM_BODY_TOO_LARGE);
+    tap_equal(client_msg_parse(text, CLIENT_MSG_EVENTS_MAX, &small, &msg),
+              PROBLEM_BODY_TOO_LARGE);
     buffer_done(&small);
     buffer_init(&small, text.len);
-    tap_equal(client_msg_parse(text, &small, &msg), PROBLEM_NONE);
+    tap_equal(client_msg_parse(text, CLIENT_MSG_EVENTS_MAX, &small, &msg),
+              PROBLEM_NONE);
     buffer_done(&small);
 }
 

@@ -12,14 +12,16 @@ static enum problem parse(const char *text)
 {
     buffer_done(&scratch);
     buffer_init(&scratch, 100000);
-    return client_msg_parse(bytes_text(text), &scratch, &msg);
+    return client_msg_parse(
+        bytes_text(text), CLIENT_MSG_EVENTS_MAX, &scratch, &msg);
 }
 
 static enum problem parse_body(const char *text)
 {
     buffer_done(&scratch);
     buffer_init(&scratch, 100000);
-    return client_msg_parse_publish(bytes_text(text), &scratch, &msg);
+    return client_msg_parse_publish(
+        bytes_text(text), CLIENT_MSG_EVENTS_MAX, &scratch, &msg);
 }
 
 #define PUBLISH "{\"type\":\"publish\",\"id\":\"p\",\"channel\":\"/a\","

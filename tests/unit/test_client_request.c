@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* proto/appsync/client_request: what is written is what client_msg and
  * credentials read, and stands as AWS's documentation has it. */
-#include "proto/appsync/client_request.h"
-
+#include "base/buffer.h"
 #include "base/rc.h"
 #include "proto/appsync/client_msg.h"
+#include "proto/appsync/client_request.h"
 #include "tests/lib/tap.h"
 
 static const struct client_request_identity who = {
@@ -26,7 +26,8 @@ static void begin(void)
 static void read_back(void)
 {
     tap_check(!out.overflowed);
-    tap_equal(client_msg_parse(buffer_view(&out), &scratch, &msg),
+    tap_equal(client_msg_parse(
+                  buffer_view(&out), CLIENT_MSG_EVENTS_MAX, &scratch, &msg),
               PROBLEM_NONE);
 }
 
@@ -97,7 +98,8 @@ TAP_CASE(client_request_writes_the_body_of_a_post)
 
     tap_equal_text(buffer_view(&out),
                    "{\"channel\":\"/default/a\",\"events\":[\"\\\"x\\\"\"]}");
-    tap_equal(client_msg_parse_publish(buffer_view(&out), &scratch, &msg),
+    tap_equal(client_msg_parse_publish(
+                  buffer_view(&out), CLIENT_MSG_EVENTS_MAX, &scratch, &msg),
               PROBLEM_NONE);
     tap_equal_text(msg.events[0], "\"x\"");
 }
@@ -115,7 +117,8 @@ TAP_CASE(client_request_gives_each_event_its_key)
     tap_equal_text(buffer_view(&out),
                    "{\"channel\":\"/default/a\",\"events\":[\"1\",\"2\"],"
                    "\"idempotencyKeys\":[\"k-1\",\"\\\"2\"]}");
-    tap_equal(client_msg_parse_publish(buffer_view(&out), &scratch, &msg),
+    tap_equal(client_msg_parse_publish(
+                  buffer_view(&out), CLIENT_MSG_EVENTS_MAX, &scratch, &msg),
               PROBLEM_NONE);
     tap_equal(msg.idempotency.count, 2);
     tap_equal_text(msg.idempotency.keys[1], "\"2");

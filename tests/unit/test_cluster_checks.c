@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The functions that check whole objects find what is wrong: each is given an
  * object that is right but for one fault. */
+#include "base/guard.h"
+#include "cluster/hub/hub.h"
 #include "cluster/hub/hub_state.h"
 #include "cluster/membership/membership_state.h"
 #include "cluster/replication/replication_state.h"
+#include "cluster/shared/roster.h"
 #include "tests/lib/child.h"
 #include "tests/lib/no_log.h"
 
@@ -40,6 +43,7 @@ static struct hub *new_hub(void)
         .replication = no_log(NULL),
         .entropy = entropy,
         .issuers = &nobody,
+        .roster = roster_new(1, 1, (struct guard){0}),
     };
     const struct gossip_member other = {.id = 2 * EVENT_COPIES_MAX,
                                         .run = 1,
@@ -64,6 +68,7 @@ TAP_CASE(a_hub_that_is_whole_passes)
     struct hub *h = new_hub();
 
     hub_check(h);
+    roster_free(h->options.roster);
     hub_free(h);
 }
 

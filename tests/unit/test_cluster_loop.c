@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The cluster's thread on a real log: what comes back at once from what it does
  * waits for its turn. */
+#include "base/guard.h"
+#include "cluster/shared/roster.h"
 #include "src/io/cluster/cluster_loop.h"
-
+#include "src/io/cluster/cluster_status.h"
 #include "src/io/log/log_thread.h"
 #include "src/io/os/file.h"
 #include "tests/lib/log_fixture.h"
@@ -34,6 +36,7 @@ struct node {
     struct metrics metrics;
     struct cluster_status status;
     struct cluster_issuers issuers;
+    struct roster *roster;
     uv_loop_t uv;
     struct mailbox mailbox;
     struct cluster_loop *cluster;
@@ -82,6 +85,7 @@ static void node_init(struct node *n, const char *table_file)
     options.log_inbox = log_thread_inbox(n->log_thread);
     log_thread_start(n->log_thread, NULL);
     cluster_status_init(&n->status);
+    options.roster = n->roster = roster_new(1, 1, (struct guard){0});
     tap_equal(uv_loop_init(&n->uv), 0);
     tap_equal(mailbox_init(&n->mailbox, &n->uv, on_mail, n), 0);
     options.settings.join_timeout_ms = 100;
@@ -114,6 +118,7 @@ static void node_done(struct node *n)
     cluster_loop_leave(n->cluster, 0);
     await(n, MAIL_STOPPED);
     cluster_loop_free(n->cluster);
+    roster_free(n->roster);
     log_thread_stop(n->log_thread);
     log_close(n->log);
     cluster_status_done(&n->status);

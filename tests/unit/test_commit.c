@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The committer on a log of its own: what becomes visible when, and what
  * publishers are told. */
-#include "src/node/commit/commit.h"
-
 #include "base/rc.h"
+#include "proto/appsync/client_msg.h"
+#include "src/node/commit/commit.h"
+#include "src/node/commit/publish.h"
 #include "storage/log/log.h"
 #include "tests/lib/publishes.h"
 
@@ -290,7 +291,8 @@ static void expect_after(uint64_t ms, const char *seen, const char *answers)
 
 static void publish_keyed(const char *id, enum promise promise, const char *key)
 {
-    struct publish *p = publish_new(0, 1, bytes_text(id));
+    struct publish *p =
+        publish_new(0, 1, bytes_text(id), CLIENT_MSG_EVENTS_MAX);
     struct list list;
 
     p->copies = promise == EARLY ? 1 : (unsigned)promise;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What is due first comes first, whatever came and went. */
-#include "base/heap.h"
+#include "base/container/heap.h"
 #include "tests/lib/tap.h"
 
 #include <string.h>

@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Hubs that hear each other at once and lose nothing; what else can happen to
  * them is the simulator's (tests/sim). */
-#include "cluster/hub/hub.h"
-
 #include "base/check.h"
 #include "base/event/event.h"
+#include "base/guard.h"
 #include "base/splitmix.h"
+#include "cluster/hub/hub.h"
+#include "cluster/shared/registry.h"
+#include "cluster/shared/roster.h"
 #include "tests/lib/no_log.h"
 
 #include <sodium.h>
@@ -23,6 +25,8 @@ struct socket {
 };
 
 struct node {
+    struct registry *registry;
+    struct roster *roster;
     struct hub *hub;
     struct vector have;
     struct issuer_set issuers; /* that it believes when it starts */
@@ -117,6 +121,11 @@ static void start_with(struct world *w,
     options.replication.have = have;
     options.replication.skip = skip;
     n->random = node + 1;
+    registry_free(n->registry);
+    roster_free(n->roster);
+    options.registry = n->registry = registry_new(identity, (struct guard){0});
+    options.roster = n->roster =
+        roster_new(1, options.run << 32, (struct guard){0});
     n->hub = hub_new(&options, w->now);
     if (node >= w->count) {
         w->count = node + 1;
@@ -161,6 +170,8 @@ static void end(struct world *w)
 {
     for (size_t i = 0; i < w->count; i++) {
         hub_free(w->nodes[i].hub);
+        registry_free(w->nodes[i].registry);
+        roster_free(w->nodes[i].roster);
     }
 }
 

@@ -7,6 +7,7 @@
 
 #include <stdio.h>
 
+#define TEN(x) x x x x x x x x x x
 #define SIXTY_FOUR \
     "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
 
@@ -78,7 +79,7 @@ TAP_CASE(idempotency_read_refuses_what_is_no_array_of_keys)
                                         "[\"\\u0000\"]",
                                         "[\"\xc3\xa9\"]",
                                         "[\"" SIXTY_FOUR "x\"]",
-                                        "[\"1\",\"2\",\"3\",\"4\",\"5\",\"6\"]",
+                                        "[" TEN(TEN("\"a\",")) "\"a\"]",
                                         "[\"a\"",
                                         "[\"a\",",
                                         "[\"a\" 1]"};

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The intrusive list keeps its order, and a node may leave at any time. */
-#include "base/list.h"
+#include "base/container/list.h"
 #include "tests/lib/tap.h"
 
 struct item {

@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What is published becomes durable in its order and comes back to every
  * shard, whatever the log says to it. */
+#include "proto/appsync/client_msg.h"
 #include "src/io/log/log_thread.h"
-
 #include "src/io/os/logger.h"
+#include "src/node/commit/publish.h"
 #include "tests/lib/fault_io.h"
 #include "tests/lib/log_fixture.h"
 #include "tests/lib/publishes.h"
@@ -286,7 +287,8 @@ TAP_CASE(publishing_an_empty_list_does_nothing)
 
 static struct batch *publish_keyed(const char *key)
 {
-    struct publish *p = publish_new(0, 1, bytes_text("op"));
+    struct publish *p =
+        publish_new(0, 1, bytes_text("op"), CLIENT_MSG_EVENTS_MAX);
 
     add_event(p, bytes_text("1"), key);
     publish(charged_to(&n.intake, p));
@@ -317,7 +319,8 @@ TAP_CASE(an_event_whose_key_the_log_has_is_answered_with_its_name)
 
 TAP_CASE(a_publish_of_refused_events_comes_back_without_a_transaction)
 {
-    struct publish *p = publish_new(0, 1, bytes_text("op"));
+    struct publish *p =
+        publish_new(0, 1, bytes_text("op"), CLIENT_MSG_EVENTS_MAX);
     struct batch *batch;
 
     begin();

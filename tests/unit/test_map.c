@@ -2,7 +2,7 @@
 /* The map finds what was put in and nothing else, through growth and removal,
  * whatever the seed. */
 #include "base/alloc.h"
-#include "base/map.h"
+#include "base/container/map.h"
 #include "tests/lib/tap.h"
 
 #include <stdio.h>

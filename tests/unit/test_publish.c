@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A publish carries its events, their fates and the way back. */
+#include "proto/appsync/client_msg.h"
 #include "src/node/commit/publish.h"
 #include "tests/lib/tap.h"
 
@@ -9,7 +10,7 @@ static const uint8_t identifier[16] = {1, 2, 3};
 
 static struct publish *publish_of(const char *id)
 {
-    return publish_new(3, 77, bytes_text(id));
+    return publish_new(3, 77, bytes_text(id), CLIENT_MSG_EVENTS_MAX);
 }
 
 static void add(struct publish *p, const char *content, enum problem problem)
@@ -36,7 +37,8 @@ TAP_CASE(a_publish_knows_whom_to_answer)
 
 TAP_CASE(a_publish_over_http_has_no_id)
 {
-    struct publish *p = publish_new(0, 1, bytes_of(NULL, 0));
+    struct publish *p =
+        publish_new(0, 1, bytes_of(NULL, 0), CLIENT_MSG_EVENTS_MAX);
 
     tap_equal(p->id_len, 0);
     publish_free(p);
@@ -89,7 +91,7 @@ TAP_CASE(the_bytes_of_a_publish_cover_itself_and_its_events)
     struct publish *p = publish_of("a");
     size_t empty = p->bytes;
 
-    tap_equal(empty, sizeof(*p));
+    tap_equal(empty, sizeof(*p) + CLIENT_MSG_EVENTS_MAX * sizeof(p->items[0]));
     add(p, "\"12345678\"", PROBLEM_NONE);
     tap_equal(p->bytes,
               empty + sizeof(struct event) + strlen("/default/a") + 10);

@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What is let in to the log: events, and room for them. */
+#include "base/event/event.h"
 #include "proto/appsync/client_request.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/commit/publish.h"
 #include "src/node/commit/publish_accept.h"
+#include "src/node/handler/handler_publish.h"
 #include "tests/lib/shard_world.h"
 
 #include <stdio.h>
@@ -19,11 +22,8 @@ static enum problem publish(struct attempt *a)
     struct channel_name name;
 
     tap_equal(channel_name_parse(bytes_text("/default/a"), &name), 0);
-    return publish_accept(a->world->shard->publishes,
-                          a->world->now,
-                          a->peer->client->id,
-                          &name,
-                          &a->msg);
+    a->world->shard->admitted_rules = shard_rules_of(a->world->shard, &name);
+    return handler_publish(a->peer->client, a->world->now, &name, &a->msg);
 }
 
 static void attempt_init(struct attempt *a, size_t intake_bytes_max)
@@ -173,8 +173,8 @@ TAP_CASE(one_event_that_is_not_json_fails_the_whole_publish)
 
 TAP_CASE(a_publish_that_just_fits_the_intake_is_taken_and_one_byte_less_is_not)
 {
-    size_t bytes = sizeof(struct publish) + sizeof(struct event) +
-                   strlen("/default/a") + 1;
+    size_t bytes = sizeof(struct publish) + sizeof(struct publish_item) +
+                   sizeof(struct event) + strlen("/default/a") + 1;
     struct attempt a;
 
     attempt_init(&a, bytes - 1);

@@ -2,8 +2,12 @@
 /* Every event gets a name of its own and its place in the order, also when the
  * clock stands, goes back, or the log refuses. */
 #include "base/rc.h"
+#include "proto/appsync/client_msg.h"
+#include "src/node/commit/batch.h"
+#include "src/node/commit/publish.h"
 #include "src/node/commit/sequencer.h"
 #include "tests/lib/publishes.h"
+#include "tests/lib/tap.h"
 
 #define ORIGIN UINT64_C(0xabc)
 #define WALL_MS UINT64_C(1700000000000)
@@ -26,7 +30,8 @@ static void line_init(struct line *l, uint64_t last_sequence)
 /* Queue a publish of `good` events behind `bad` refused ones. */
 static struct publish *put(struct line *l, int bad, int good)
 {
-    struct publish *p = publish_new(0, 1, bytes_text("id"));
+    struct publish *p =
+        publish_new(0, 1, bytes_text("id"), CLIENT_MSG_EVENTS_MAX);
 
     for (int i = 0; i < bad; i++) {
         add_refused(p);
@@ -44,7 +49,8 @@ static struct publish *put_keyed(struct line *l,
                                  const char *const *keys,
                                  size_t count)
 {
-    struct publish *p = publish_new(0, 1, bytes_text("id"));
+    struct publish *p =
+        publish_new(0, 1, bytes_text("id"), CLIENT_MSG_EVENTS_MAX);
 
     for (size_t i = 0; i < count; i++) {
         publish_add(p,
@@ -267,7 +273,7 @@ TAP_CASE(what_does_not_fit_a_batch_waits_for_the_next_in_its_order)
     second = fill(&l, WALL_MS);
 
     tap_check(first->event_count <= BATCH_EVENTS_MAX);
-    tap_check(first->event_count + CLIENT_MSG_EVENTS_MAX > BATCH_EVENTS_MAX);
+    tap_check(first->event_count + CLIENT_MSG_EVENTS_MOST > BATCH_EVENTS_MAX);
     tap_equal(first->event_count + second->event_count,
               PUBLISHES * CLIENT_MSG_EVENTS_MAX);
     tap_equal(second->events[0]->predecessor,

@@ -335,7 +335,7 @@ void cluster_loop_start(struct cluster_loop *c)
     (void)pthread_setname_np(c->thread, "weir cluster");
 }
 
-void cluster_loop_committed(void *cluster_loop)
+void cluster_loop_wake(void *cluster_loop)
 {
     struct cluster_loop *c = cluster_loop;
     const struct mail mail = {.kind = MAIL_COMMITTED};
@@ -392,6 +392,8 @@ static void make_hub(struct cluster_loop *c, struct bytes table)
         .replication = cluster_log_functions(&c->log),
         .context = c->options.context,
         .entropy = entropy,
+        .registry = c->options.registry,
+        .roster = c->options.roster,
         .issuers = &c->options.issuers->set,
     };
 

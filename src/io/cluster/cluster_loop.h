@@ -10,6 +10,7 @@
 #include "src/io/cluster/cluster_status.h"
 #include "src/io/log/log_inbox.h"
 #include "src/io/os/mailbox.h"
+#include "src/node/control/intake.h"
 
 #define CLUSTER_SEEDS_MAX 64
 
@@ -28,6 +29,8 @@ struct cluster_options {
     struct log *log;
     struct log_inbox *log_inbox;
     struct intake *intake;
+    struct registry *registry;
+    struct roster *roster;
     uint32_t shard_count;
     struct metrics *metrics;
     struct cluster_status *status; /* written anew now and then */
@@ -50,8 +53,9 @@ int cluster_loop_open(const struct cluster_options *options,
 /* Start the thread. */
 void cluster_loop_start(struct cluster_loop *c);
 
-/* From any thread: the log has grown (log_thread_on_append()). */
-void cluster_loop_committed(void *cluster_loop);
+/* From any thread: the log has grown (log_thread_on_append()), or there is news
+ * in the registry or the roster. */
+void cluster_loop_wake(void *cluster_loop);
 
 /* From any thread: hand on what we have and say goodbye, within a time, then
  * end; MAIL_STOPPED follows. */

@@ -7,7 +7,7 @@
 #ifndef IO_CLUSTER_CLUSTER_SOCKET_H
 #define IO_CLUSTER_CLUSTER_SOCKET_H
 
-#include "base/list.h"
+#include "base/container/list.h"
 #include "src/io/cluster/cluster_inlet.h"
 #include "src/node/control/intake.h"
 

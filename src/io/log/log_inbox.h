@@ -12,8 +12,8 @@
 #ifndef IO_LOG_LOG_INBOX_H
 #define IO_LOG_LOG_INBOX_H
 
+#include "base/container/list.h"
 #include "base/event/vector.h"
-#include "base/list.h"
 #include "src/io/log/log_mend.h"
 #include "src/node/commit/batch.h"
 #include "storage/log/log_window.h"

@@ -4,7 +4,7 @@
 #ifndef IO_LOG_LOG_MEND_H
 #define IO_LOG_LOG_MEND_H
 
-#include "base/list.h"
+#include "base/container/list.h"
 #include "proto/peer/peer_events.h"
 #include "storage/upkeep/log_repair.h"
 

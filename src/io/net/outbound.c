@@ -5,7 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
-#include "base/list.h"
+#include "base/container/list.h"
 #include "src/io/net/liveness.h"
 #include "src/io/net/lookup.h"
 #include "src/io/net/stream.h"

@@ -4,7 +4,7 @@
 #ifndef IO_NET_SOCKET_H
 #define IO_NET_SOCKET_H
 
-#include "base/list.h"
+#include "base/container/list.h"
 #include "src/io/net/liveness.h"
 #include "src/io/net/stream.h"
 #include "src/node/auth/refusals.h"

@@ -5,7 +5,7 @@
 #ifndef IO_NET_SOCKET_WATCH_H
 #define IO_NET_SOCKET_WATCH_H
 
-#include "base/list.h"
+#include "base/container/list.h"
 #include "src/io/net/socket.h"
 
 struct socket_watch {

@@ -5,7 +5,7 @@
 #include "src/io/net/stream.h"
 
 #include "base/check.h"
-#include "base/list.h"
+#include "base/container/list.h"
 
 #include <errno.h>
 #include <netinet/in.h>

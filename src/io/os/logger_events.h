@@ -147,6 +147,27 @@
       "config.restart",                                                        \
       "The line names settings that have changed and are read only when the "  \
       "node starts: until then they stay as they were.")                       \
+    X(CONNECTIONS_UNTOLD,                                                      \
+      WARN,                                                                    \
+      "connections.untold",                                                    \
+      "Events of /weir/connections were not taken by the log, for the "        \
+      "reason that a publish would be refused for. The next one says how "     \
+      "many.")                                                                 \
+    X(HANDLER_CONSOLE,                                                         \
+      INFO,                                                                    \
+      "handler.console",                                                       \
+      "The code of a namespace has written this to its console.")              \
+    X(HANDLER_FAILED,                                                          \
+      WARN,                                                                    \
+      "handler.failed",                                                        \
+      "The handler of a namespace has given no answer that is of use; its "    \
+      "setting fail says what became of the request. See to its backend, or "  \
+      "its code.")                                                             \
+    X(HANDLER_WORKER,                                                          \
+      WARN,                                                                    \
+      "handler.worker",                                                        \
+      "A worker for JavaScript has passed a limit, hung or ended, and is "     \
+      "replaced. Only the invocation fails that was the cause.")               \
     X(KEYS_ISSUERS,                                                            \
       WARN,                                                                    \
       "keys.issuers",                                                          \
@@ -264,6 +285,38 @@
       INFO,                                                                    \
       "node.stopping",                                                         \
       "The node was told to end, and sends its clients away.")                 \
+    X(SINK_BEGUN, INFO, "sink.begun", "This node works a sink from now on.")   \
+    X(SINK_FAILED,                                                             \
+      WARN,                                                                    \
+      "sink.failed",                                                           \
+      "The backend of a sink has not taken a request, which is sent again. "   \
+      "Events wait in the log meanwhile: mend it within their window.")        \
+    X(SINK_GAP,                                                                \
+      ERROR,                                                                   \
+      "sink.gap",                                                              \
+      "Events have left the log, or are damaged, that a sink had yet to "      \
+      "deliver. Its backend is told so. Make the window longer than the "      \
+      "backend is ever away.")                                                 \
+    X(SINK_NOT_KEPT,                                                           \
+      ERROR,                                                                   \
+      "sink.not_kept",                                                         \
+      "Sinks and their cursors could not be written to disk; it is tried "     \
+      "again. After a restart events may be delivered twice. Mend the file "   \
+      "or the directory that the reason names.")                               \
+    X(SINK_PARKED,                                                             \
+      WARN,                                                                    \
+      "sink.parked",                                                           \
+      "The backend of a sink would not take an event, which is put aside. "    \
+      "See weir sink parked.")                                                 \
+    X(SINK_PAUSED,                                                             \
+      WARN,                                                                    \
+      "sink.paused",                                                           \
+      "The backend of a sink has answered 410, and is sent nothing more "      \
+      "until weir sink resume.")                                               \
+    X(SINK_RECOVERED,                                                          \
+      INFO,                                                                    \
+      "sink.recovered",                                                        \
+      "The backend of a sink takes requests again.")                           \
     X(TLS_RELOAD,                                                              \
       ERROR,                                                                   \
       "tls.reload",                                                            \

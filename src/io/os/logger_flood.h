@@ -23,6 +23,12 @@ enum logger_flood_kind {
     LOGGER_FLOOD_STRANGERS,   /* those who knock at the cluster's port */
     LOGGER_FLOOD_STRANGER,    /* one of them */
     LOGGER_FLOOD_VERSION,     /* nodes of a weir that we cannot talk to */
+    LOGGER_FLOOD_HANDLERS,    /* invocations without a verdict */
+    LOGGER_FLOOD_WORKERS,     /* workers that code has ended */
+    LOGGER_FLOOD_UNTOLD,      /* connection events that are lost */
+    LOGGER_FLOOD_SINK_GAPS,   /* events that sinks came too late for */
+    LOGGER_FLOOD_PARKED,      /* events that backends refuse */
+    LOGGER_FLOOD_REGISTRY,    /* writes of its file that fail */
     LOGGER_FLOOD_COUNT,
 };
 

@@ -21,11 +21,13 @@ enum mail_kind {
     MAIL_TLS,     /* for connections to come: struct tls_context, a reference */
     MAIL_ISSUERS, /* for authority_trust_only(): struct buffer */
     MAIL_RULES,   /* instead of those before: struct loop_rules, a reference */
+    MAIL_CALL,    /* struct call, back from the backends' loop, or for that */
+    MAIL_SHARED,  /* the registry has changed; first for the server's */
     MAIL_ALIVE,   /* to be sent back to the server's */
     MAIL_DRAIN,   /* no more connections, then end; again: end at once */
 
     /* For the cluster's. */
-    MAIL_COMMITTED, /* the log has grown */
+    MAIL_COMMITTED, /* the log has grown, or what nodes share changed */
     MAIL_FORGET,    /* a member: number, its identity */
     MAIL_NAMED,     /* the configuration names these issuers: struct buffer */
     MAIL_LEAVE,     /* number: within so many ms */

@@ -51,5 +51,6 @@ void loop_rules_unref(struct loop_rules *r)
     namespace_table_done(&r->namespaces);
     buffer_done(&r->origin_text);
     free(r->origins);
+    free(r->sinks);
     free(r);
 }

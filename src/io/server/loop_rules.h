@@ -17,6 +17,7 @@ struct loop_rules {
     struct namespace_table namespaces;
     struct bytes *origins;
     struct buffer origin_text;
+    char *sinks;            /* owned; what `shard` has of them */
     size_t connections_max; /* of all shards */
     struct socket_limits socket_limits;
 };

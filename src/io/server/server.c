@@ -5,15 +5,19 @@
 
 #include "base/check.h"
 #include "config.h"
+#include "src/io/cluster/cluster_loop.h"
 #include "src/io/os/file_watch.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/machine.h"
+#include "src/io/os/mailbox.h"
 #include "src/io/os/memory.h"
 #include "src/io/os/process.h"
 #include "src/io/os/signals.h"
 #include "src/io/server/server_cluster.h"
 #include "src/io/server/server_limits.h"
+#include "src/io/server/server_ports.h"
 #include "src/io/server/server_reload.h"
+#include "src/io/server/server_shared.h"
 #include "src/io/server/server_supervisor.h"
 #include "src/io/server/server_tls.h"
 
@@ -32,6 +36,7 @@ struct server {
     struct server_shards shards;
     struct server_threads threads;
     struct server_ports ports;
+    struct backend_loop *backends;
     struct tls_context *tls_context; /* of the start; NULL: none */
     unsigned shards_running;
     uv_loop_t uv;
@@ -51,6 +56,7 @@ static void close_handles(struct server *server)
 {
     signals_close(&server->signals);
     file_watch_close(&server->files);
+    server_shared_unwatch(&server->common.shared);
     mailbox_close(&server->mailbox);
     memory_close(&server->memory);
     process_close(&server->process);
@@ -167,6 +173,10 @@ static void on_mail(void *context)
             }
         } else if (mail[i].kind == MAIL_ALIVE) {
             server_supervisor_alive(&server->supervisor);
+        } else if (mail[i].kind == MAIL_SHARED) {
+            server_shared_save(&server->common.shared);
+            mailbox_post(
+                server->shards.mailboxes[SHARD_LOOP_OF_SINKS], &mail[i], 1);
         } else if (mail[i].kind == MAIL_DUPLICATE) {
             stop_duplicate(server);
         } else {
@@ -227,6 +237,7 @@ static void begin_loop(struct server *server)
 
     check(uv_loop_init(&server->uv) == 0);
     check(mailbox_init(&server->mailbox, &server->uv, on_mail, server) == 0);
+    server_shared_watch(&server->common.shared, &server->uv, &server->mailbox);
     signals_watch(&server->signals, &server->uv, numbers, 3, on_signal, server);
     file_watch_init(&server->files, &server->uv, on_change, server);
     watch_files(server, server->common.options);
@@ -301,7 +312,12 @@ static void start(struct server *server)
 {
     struct server_threads *threads = &server->threads;
     struct shard_loop_options options = server->common.options->loop;
+    struct backend_loop_options backends = server->common.options->backends;
 
+    backends.metrics = server->common.backend_metrics;
+    backends.shards = server->shards.mailboxes;
+    options.backends = server->backends = backend_loop_start(&backends);
+    server->common.shared.cluster = threads->cluster;
     options.shard.cluster = server_cluster_view(threads);
     options.log_inbox = log_thread_inbox(threads->log_thread);
     options.server = &server->mailbox;
@@ -310,7 +326,7 @@ static void start(struct server *server)
     server->shards_running = server->shards.count;
     if (threads->cluster != NULL) {
         log_thread_on_append(
-            threads->log_thread, cluster_loop_committed, threads->cluster);
+            threads->log_thread, cluster_loop_wake, threads->cluster);
     }
     log_thread_start(threads->log_thread, server->shards.mailboxes);
     if (threads->cluster != NULL) {
@@ -326,7 +342,9 @@ static void take_apart(struct server *server)
 {
     server_shards_join(&server->shards);
     log_thread_stop(server->threads.log_thread);
+    backend_loop_stop(server->backends);
     cluster_loop_free(server->threads.cluster);
+    server->common.shared.cluster = NULL;
     server_ports_close(&server->ports);
     tls_context_unref(server->tls_context);
     server_shards_free(&server->shards);

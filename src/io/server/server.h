@@ -5,9 +5,12 @@
 #define IO_SERVER_SERVER_H
 
 #include "base/why.h"
+#include "src/io/backend/backend_loop.h"
 #include "src/io/log/log_thread.h"
 #include "src/io/net/listener.h"
 #include "src/io/server/shard_loop.h"
+#include "src/node/control/backend.h"
+#include "src/node/control/handler.h"
 #include "src/node/shard/shard.h"
 #include "storage/log/log.h"
 
@@ -31,9 +34,21 @@ struct server_cluster {
     const char *table_file; /* what is known of the members */
 };
 
+struct server_hook {
+    struct backend_options backend;
+    enum handler_invoke invoke;
+    enum handler_fail fail;
+    const char *channel;
+};
+
 struct server_namespace {
     struct namespace_rules rules; /* copies 0: as many as the cluster says */
     struct log_window window;     /* its name, too */
+    /* What settings say, of which they make `rules.handler`. */
+    const char *code_file;
+    bool any_syntax;
+    size_t handler_queue_bytes_max;
+    struct server_hook hooks[HANDLER_OPERATIONS];
 };
 
 /* What settings say of a part stands in the options that the part is made with;
@@ -42,6 +57,7 @@ struct server_namespace {
 struct server_options {
     struct log_options log;
     struct log_thread_options log_thread;
+    struct backend_loop_options backends;
     struct shard_loop_options loop; /* of each shard */
     struct shard_limits limits;     /* of all shards, as what follows */
     size_t connections_max;
@@ -56,6 +72,7 @@ struct server_options {
     const struct server_cluster *cluster; /* NULL: a node on its own */
     const struct server_namespace *namespaces;
     size_t namespace_count;
+    struct bytes sinks; /* as in struct shard_rules */
     bool any_namespace; /* there is: others have the rules of "default" */
 
     /* Issuers of API keys that the configuration names: public keys, one behind

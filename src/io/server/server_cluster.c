@@ -3,8 +3,10 @@
  * tell. */
 #include "src/io/server/server_cluster.h"
 
+#include "base/address.h"
 #include "base/alloc.h"
 #include "base/check.h"
+#include "src/io/server/server.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -66,6 +68,20 @@ static struct address reached(const struct address *listen,
     return ret;
 }
 
+static void make_reached_urls(const struct server_ports *ports,
+                              const struct server_cluster *cluster,
+                              char *urls)
+{
+    const struct address *tls_listen = server_ports_tls(ports);
+    struct address plain = reached(&ports->listen, cluster);
+    struct address tls = {.port = 0};
+
+    if (tls_listen != NULL) {
+        tls = reached(tls_listen, cluster);
+    }
+    make_urls(&plain, tls_listen != NULL ? &tls : NULL, urls);
+}
+
 static void write_alone(struct server_common *common,
                         const struct server_ports *ports)
 {
@@ -115,7 +131,6 @@ int server_cluster_open(struct server_threads *threads,
 {
     struct server_common *common = threads->common;
     const struct server_cluster *cluster = common->options->cluster;
-    const struct address *tls_listen = server_ports_tls(ports);
     char urls[GOSSIP_URLS_BYTES_MAX + 1] = "";
 
     if (cluster == NULL) {
@@ -134,6 +149,8 @@ int server_cluster_open(struct server_threads *threads,
         .table_file = cluster->table_file,
         .settings = hub_settings_default(),
         .log = common->log,
+        .registry = common->shared.registry,
+        .roster = common->shared.roster,
         .log_inbox = log_thread_inbox(threads->log_thread),
         .intake = &common->peer_intake,
         .shard_count = common->shard_count,
@@ -146,13 +163,7 @@ int server_cluster_open(struct server_threads *threads,
     };
     options.settings.clock_apart_ms_max = cluster->clock_apart_ms_max;
     if (options.urls == NULL) {
-        struct address plain = reached(&ports->listen, cluster);
-        struct address tls = {.port = 0};
-
-        if (tls_listen != NULL) {
-            tls = reached(tls_listen, cluster);
-        }
-        make_urls(&plain, tls_listen != NULL ? &tls : NULL, urls);
+        make_reached_urls(ports, cluster, urls);
         options.urls = urls;
     }
     return cluster_loop_open(&options, &threads->cluster, why);

@@ -5,9 +5,11 @@
 #include "base/alloc.h"
 #include "base/cleanup.h"
 #include "base/larger.h"
+#include "base/texts.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/machine.h"
+#include "storage/log/log.h"
 
 #include <assert.h>
 #include <sodium.h>
@@ -122,6 +124,8 @@ void server_common_rule(struct server_common *c,
 
     r->connections_max = next->connections_max;
     r->socket_limits = next->socket_limits;
+    r->sinks = texts_string(next->sinks);
+    r->shard.sinks = bytes_of(r->sinks, next->sinks.len);
     for (size_t i = 0; i < next->namespace_count; i++) {
         const struct server_namespace *n = &next->namespaces[i];
         struct namespace_rules rules = n->rules;
@@ -161,6 +165,7 @@ int server_common_open(struct server_common *c,
     cluster_status_init(&c->status);
     c->log_metrics = new_metrics(c);
     c->cluster_metrics = new_metrics(c);
+    c->backend_metrics = new_metrics(c);
     c->server_metrics = new_metrics(c);
     metrics_set(c->cluster_metrics, copies_in_reach, 1);
     server_common_rule(c, options);
@@ -170,6 +175,13 @@ int server_common_open(struct server_common *c,
     rc = open_log(c, why);
     if (rc == 0) {
         rc = make_authorities(c, why);
+    }
+    if (rc == 0) {
+        struct log_stat stat;
+
+        log_stat(c->log, &stat);
+        c->node = stat.origin;
+        rc = server_shared_open(&c->shared, c->node, options->log.dir, why);
     }
     if (rc == 0) {
         token_secret_find(options->cluster != NULL ? options->cluster->secret
@@ -182,6 +194,7 @@ int server_common_open(struct server_common *c,
 
 void server_common_close(struct server_common *c)
 {
+    server_shared_close(&c->shared);
     log_close(c->log);
     for (unsigned i = 0; i < c->shard_count; i++) {
         authority_free(c->authorities[i]);

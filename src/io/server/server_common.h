@@ -8,7 +8,9 @@
 #include "src/io/cluster/cluster_status.h"
 #include "src/io/os/token_secret.h"
 #include "src/io/server/server.h"
+#include "src/io/server/server_shared.h"
 #include "src/node/auth/token.h"
+#include "src/node/control/metrics.h"
 
 #define SERVER_SHARDS_MAX 256
 #define SERVER_ISSUERS_BYTES_MAX \
@@ -21,6 +23,8 @@ struct server_common {
     struct loop_rules *rules; /* of all shards; for the main thread */
     struct cluster_status status;
     struct cluster_issuers issuers;
+    struct server_shared shared;
+    uint64_t node; /* its identity */
     uint8_t token_secret[TOKEN_SECRET_BYTES];
 
     struct intake intake;      /* of what clients publish */
@@ -31,9 +35,10 @@ struct server_common {
     /* A thread writes its own; all are summed up for who asks. */
     struct metrics *log_metrics;
     struct metrics *cluster_metrics;
+    struct metrics *backend_metrics;
     struct metrics *server_metrics; /* of the one that starts the others */
     struct metrics *shard_metrics[SERVER_SHARDS_MAX];
-    struct metrics *all_metrics[SERVER_SHARDS_MAX + 3];
+    struct metrics *all_metrics[SERVER_SHARDS_MAX + 4];
     size_t all_metrics_count;
 
     struct authority *authorities[SERVER_SHARDS_MAX]; /* one a shard */

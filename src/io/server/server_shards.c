@@ -4,23 +4,19 @@
 
 #include "src/io/log/log_view.h"
 #include "src/io/net/tls_context.h"
+#include "src/io/os/logger.h"
 #include "src/io/os/logger_flood.h"
-
-#include <arpa/inet.h>
+#include "src/node/auth/refusals.h"
+#include "src/node/control/shard_options.h"
 
 /* A bad key and a good one that does not open a channel are told apart: who
  * runs the node is to see the one behind a flood of the other. */
 static void tell_refused(const struct shard_refusal *refusal)
 {
-    static const char mapped[] = "::ffff:"; /* an IPv4 address */
     struct bytes channel = refusal->channel;
-    char text[INET6_ADDRSTRLEN] = "?";
-    const char *address = text;
+    char address[REFUSALS_ADDRESS_TEXT_BYTES];
 
-    (void)inet_ntop(AF_INET6, refusal->address->bytes, text, sizeof(text));
-    if (strncmp(text, mapped, sizeof(mapped) - 1) == 0) {
-        address += sizeof(mapped) - 1;
-    }
+    refusals_address_print(refusal->address, address);
     if (channel.len == 0) {
         logger_flood(LOGGER_FLOOD_KEYS,
                      1,
@@ -38,6 +34,40 @@ static void tell_refused(const struct shard_refusal *refusal)
                  (const char *)channel.data);
 }
 
+#define NEWS "name=%s reason=\"%s\"", name, reason
+
+static void tell_news(enum shard_news news,
+                      const char *name,
+                      const char *reason)
+{
+    switch (news) {
+    case SHARD_HANDLER_FAILED:
+        logger_flood(LOGGER_FLOOD_HANDLERS, 1, NEWS);
+        break;
+    case SHARD_CONNECTION_LOST:
+        logger_flood(LOGGER_FLOOD_UNTOLD, 1, NEWS);
+        break;
+    case SHARD_SINK_GAP:
+        logger_flood(LOGGER_FLOOD_SINK_GAPS, 1, NEWS);
+        break;
+    case SHARD_SINK_PARKED:
+        logger_flood(LOGGER_FLOOD_PARKED, 1, NEWS);
+        break;
+    case SHARD_SINK_BEGUN:
+        logger_line(LOGGER_SINK_BEGUN, NEWS);
+        break;
+    case SHARD_SINK_FAILED:
+        logger_line(LOGGER_SINK_FAILED, NEWS);
+        break;
+    case SHARD_SINK_RECOVERED:
+        logger_line(LOGGER_SINK_RECOVERED, NEWS);
+        break;
+    case SHARD_SINK_PAUSED:
+        logger_line(LOGGER_SINK_PAUSED, NEWS);
+        break;
+    }
+}
+
 /* Fill in what is the node's, and what is this shard's own. */
 static void complete(struct shard_options *o,
                      struct server_common *common,
@@ -52,6 +82,10 @@ static void complete(struct shard_options *o,
     o->last_place = visible.place;
     o->lookup = log_view_lookup(common->log);
     o->refused = tell_refused;
+    o->told = tell_news;
+    o->node = common->node;
+    o->registry = common->shared.registry;
+    o->roster = common->shared.roster;
     memcpy(o->token_secret, common->token_secret, sizeof(o->token_secret));
     o->authority = common->authorities[index];
     o->intake = &common->intake;

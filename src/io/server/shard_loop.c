@@ -4,12 +4,12 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
-#include "src/io/log/log_view.h"
 #include "src/io/net/acceptor.h"
 #include "src/io/net/socket_watch.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/server/shard_mail.h"
+#include "src/io/server/shard_turn.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -21,9 +21,6 @@
 
 /* How long clients may take to leave once the last was sent away. */
 #define LEAVE_TIMEOUT_MS 5000
-
-/* What pages of the log may lead to in one turn, reading included. */
-#define PAGES_BYTES_PER_TURN (16 * (size_t)LOG_PAGE_BYTES_MAX)
 
 /* To one connection too many; over TLS it would take a handshake to say so. */
 #define BUSY                               \
@@ -125,66 +122,6 @@ static void on_silent(struct socket *s)
     on_ended(&s->stream, RC_IO);
 }
 
-/* What clients are owed, and what the batches of this turn add to that. */
-static void send_all(struct shard_loop *loop)
-{
-    struct client *client;
-    struct bytes bytes;
-    void *opaque;
-
-    do {
-        while (shard_next_send(loop->shard, &client, &opaque, &bytes)) {
-            struct socket *s = opaque;
-            size_t taken = stream_send(&s->stream, bytes);
-
-            shard_sent(loop->shard, loop->now, client, taken);
-            stream_read(&s->stream, shard_wants_read(client));
-        }
-    } while (shard_walk(loop->shard, loop->now));
-}
-
-/* A few pages, so that live traffic is not kept waiting; true when there were
- * any to read. */
-static bool read_pages(struct shard_loop *loop)
-{
-    struct log_page_request request;
-    size_t bytes = 0;
-
-    while (bytes < PAGES_BYTES_PER_TURN &&
-           shard_next_page(loop->shard, &request)) {
-        log_view_read(loop->options.log, &request, &loop->page);
-        bytes += LOG_PAGE_BYTES_MAX +
-                 shard_page_read(loop->shard, now(loop), &loop->page);
-    }
-    return bytes > 0;
-}
-
-static void close_all(struct shard_loop *loop)
-{
-    void *opaque;
-    bool half;
-
-    while (shard_next_close(loop->shard, &opaque, &half)) {
-        struct socket *s = opaque;
-
-        if (half) {
-            stream_shut(&s->stream);
-        } else {
-            socket_close(s);
-            atomic_fetch_sub(loop->options.connections, 1);
-        }
-    }
-}
-
-static void hand_over_publishes(struct shard_loop *loop)
-{
-    struct list publishes;
-
-    list_init(&publishes);
-    shard_take_publishes(loop->shard, &publishes);
-    log_inbox_publish(loop->options.log_inbox, &publishes);
-}
-
 static void on_idle(uv_idle_t *handle)
 {
     (void)handle; /* its being active is what keeps the loop from sleeping */
@@ -238,21 +175,18 @@ static void finish(struct shard_loop *loop)
 /* Everything that this turn's inputs led to. */
 static void end_turn(struct shard_loop *loop)
 {
-    bool pages;
+    const struct shard_turn turn = {.options = &loop->options,
+                                    .shard = loop->shard,
+                                    .page = &loop->page,
+                                    .now = now(loop)};
 
-    (void)now(loop);
-    send_all(loop);
-    pages = read_pages(loop);
-    if (pages) {
-        send_all(loop);
+    if (shard_turn_end(&turn)) {
         uv_idle_start(&loop->again, on_idle);
     } else {
         uv_idle_stop(&loop->again);
     }
-    close_all(loop);
-    hand_over_publishes(loop);
     set_timer(loop);
-    if (loop->draining && (shard_client_count(loop->shard) == 0 ||
+    if (loop->draining && (shard_idle(loop->shard) ||
                            loop->now.mono_ms >= loop->drain_until_ms)) {
         finish(loop);
     }
@@ -375,6 +309,9 @@ static void begin_listening(struct shard_loop *loop,
     loop->acceptor.on_refused = loop->tls_acceptor.on_refused = on_refused;
     loop->acceptor.farewell = bytes_text(BUSY);
     free(ports);
+    if (loop->options.shard.index == SHARD_LOOP_OF_SINKS) {
+        step(loop, &(struct shard_input){.kind = SHARD_INPUT_SINKS});
+    }
 }
 
 static void take_issuers(struct shard_loop *loop, struct buffer *issuers)
@@ -398,6 +335,50 @@ static void take_rules(struct shard_loop *loop, struct loop_rules *rules)
     loop_rules_unref(before);
 }
 
+static void take_mail(struct shard_loop *loop, const struct mail *mail)
+{
+    switch (mail->kind) {
+    case MAIL_BATCH:
+        take_batches(loop, mail->content);
+        break;
+    case MAIL_CALL:
+        step(loop,
+             &(struct shard_input){.kind = SHARD_INPUT_CALL,
+                                   .call = mail->content});
+        break;
+    case MAIL_SHARED:
+        step(loop, &(struct shard_input){.kind = SHARD_INPUT_TICK});
+        break;
+    case MAIL_TLS:
+        tls_context_unref(loop->options.tls_context);
+        loop->options.tls_context = mail->content;
+        break;
+    case MAIL_ALIVE:
+        mailbox_post(loop->options.server, mail, 1);
+        break;
+    case MAIL_DRAIN:
+        begin_drain(loop);
+        break;
+    case MAIL_LISTEN:
+        begin_listening(loop, mail->content);
+        break;
+    case MAIL_ISSUERS:
+        take_issuers(loop, mail->content);
+        break;
+    case MAIL_RULES:
+        take_rules(loop, mail->content);
+        break;
+    case MAIL_STOPPED:
+    case MAIL_READY:
+    case MAIL_DUPLICATE:
+    case MAIL_COMMITTED:
+    case MAIL_FORGET:
+    case MAIL_NAMED:
+    case MAIL_LEAVE:
+        check_unreachable();
+    }
+}
+
 static void on_mail(void *context)
 {
     struct shard_loop *loop = context;
@@ -405,38 +386,7 @@ static void on_mail(void *context)
     size_t count = mailbox_take(&loop->mailbox, &mail);
 
     for (size_t i = 0; i < count; i++) {
-        switch (mail[i].kind) {
-        case MAIL_BATCH:
-            take_batches(loop, mail[i].content);
-            break;
-        case MAIL_TLS:
-            tls_context_unref(loop->options.tls_context);
-            loop->options.tls_context = mail[i].content;
-            break;
-        case MAIL_ALIVE:
-            mailbox_post(loop->options.server, &mail[i], 1);
-            break;
-        case MAIL_DRAIN:
-            begin_drain(loop);
-            break;
-        case MAIL_LISTEN:
-            begin_listening(loop, mail[i].content);
-            break;
-        case MAIL_ISSUERS:
-            take_issuers(loop, mail[i].content);
-            break;
-        case MAIL_RULES:
-            take_rules(loop, mail[i].content);
-            break;
-        case MAIL_STOPPED:
-        case MAIL_READY:
-        case MAIL_DUPLICATE:
-        case MAIL_COMMITTED:
-        case MAIL_FORGET:
-        case MAIL_NAMED:
-        case MAIL_LEAVE:
-            check_unreachable();
-        }
+        take_mail(loop, &mail[i]);
     }
 }
 

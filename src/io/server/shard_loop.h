@@ -13,13 +13,17 @@
 #include "src/node/shard/shard.h"
 #include "storage/log/log.h"
 
+struct backend_loop;
 struct shard_loop;
+
+#define SHARD_LOOP_OF_SINKS 0 /* the index of the one that works them */
 
 struct shard_loop_options {
     struct shard_options shard; /* but its rules */
     struct loop_rules *rules;   /* a reference, taken over */
     struct log *log;
     struct log_inbox *log_inbox;     /* where publishes go */
+    struct backend_loop *backends;   /* and calls */
     struct mailbox *server;          /* told that it lives, and of its end */
     struct tls_context *tls_context; /* a reference, taken over; may be NULL */
     atomic_size_t *connections;      /* of all shards */

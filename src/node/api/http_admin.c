@@ -2,10 +2,14 @@
 /* GET /metrics, for admins, and what monitors and proxies ask. */
 #include "src/node/api/http_admin.h"
 
+#include "cluster/shared/registry.h"
+#include "cluster/shared/roster.h"
 #include "config.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/control/metrics.h"
 #include "src/node/http/http_answer.h"
+#include "src/node/sink/sink_status.h"
 
 #include <stddef.h>
 
@@ -28,6 +32,12 @@ static bool is_ready(const struct client *client)
     return !cluster->unmet(cluster->context);
 }
 
+static void tell(struct buffer *out, enum metrics_told metric, uint64_t value)
+{
+    metrics_family(out, metric);
+    metrics_sample(out, metric, NULL, NULL, value);
+}
+
 enum problem http_admin_metrics(struct client *client, struct moment now)
 {
     const struct shard_options *options = &client->shard->options;
@@ -42,8 +52,13 @@ enum problem http_admin_metrics(struct client *client, struct moment now)
     metrics_family(text, METRICS_TOLD_build_info);
     metrics_sample(
         text, METRICS_TOLD_build_info, "version", PACKAGE_VERSION, 1);
-    metrics_family(text, METRICS_TOLD_ready);
-    metrics_sample(text, METRICS_TOLD_ready, NULL, NULL, is_ready(client));
+    tell(text, METRICS_TOLD_ready, is_ready(client));
+    tell(text, METRICS_TOLD_presence_bytes, roster_bytes(options->roster));
+    tell(text,
+         METRICS_TOLD_presence_bytes_max,
+         options->rules.limits->presence_bytes_max);
+    tell(text, METRICS_TOLD_registry_bytes, registry_bytes(options->registry));
+    sink_status_metrics(client->shard, text);
     options->cluster.show(
         options->cluster.context, SHARD_CLUSTER_METRICS, text);
     http_answer(

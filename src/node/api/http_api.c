@@ -3,12 +3,19 @@
 #include "src/node/api/http_api.h"
 
 #include "base/check.h"
+#include "proto/http/http_body.h"
 #include "proto/http/http_reply.h"
+#include "proto/http/http_request.h"
 #include "proto/ws/ws_accept.h"
 #include "src/node/api/cluster_api.h"
 #include "src/node/api/http_admin.h"
+#include "src/node/api/http_cloudevents.h"
+#include "src/node/api/http_lines.h"
 #include "src/node/api/http_publish.h"
 #include "src/node/api/http_token.h"
+#include "src/node/api/presence_api.h"
+#include "src/node/api/sink_api.h"
+#include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/client/unfinished.h"
 #include "src/node/commit/publish.h"
@@ -18,6 +25,7 @@
 #include "src/node/http/http_answer.h"
 #include "src/node/http/http_parser.h"
 #include "src/node/http/upgrade.h"
+#include "src/node/sink/sink_options.h"
 
 /* A body that nobody wants is read past, without being held, when it is no
  * longer than this: the connection can be kept then. And who has a key that is
@@ -110,6 +118,12 @@ static bool console(struct client *c, struct moment now)
     return true;
 }
 
+static enum problem publish(struct client *c, struct moment now)
+{
+    return http_cloudevents_asked(c->request) ? http_cloudevents(c, now)
+                                              : http_publish(c, now);
+}
+
 static const struct http_route {
     const char *path;
     enum problem (*act)(struct client *c, struct moment now);
@@ -126,8 +140,9 @@ static const struct http_route {
      http_admin_admit,
      SHORT_BODY_BYTES_MAX},
     {"/cluster/urls", cluster_api_urls, NULL, 0},
-    {"/event", http_publish, http_publish_admit, 0},
+    {"/event", publish, http_publish_admit, 0},
     {"/event", history_open, NULL, 0},
+    {"/event/presence", presence_api, NULL, 0},
     {"/event/realtime", realtime, NULL, 0},
     {"/event/stream", event_stream_open, NULL, 0},
     {"/event/token", http_token, http_token_admit, SHORT_BODY_BYTES_MAX},
@@ -136,6 +151,8 @@ static const struct http_route {
     {"/metrics", http_admin_metrics, NULL, 0},
     {"/readyz", http_admin_ready, NULL, 0},
     {"/readyz/publish", http_admin_publishes, NULL, 0},
+    {"/sinks", sink_api_list, NULL, 0},
+    {"/sinks", sink_api_act, http_admin_admit, SINK_DEFINITION_BYTES_MAX},
 };
 
 static const struct http_route *find_route(struct bytes path, bool post)
@@ -267,21 +284,53 @@ static bool wants_body(struct client *c, struct moment now)
     return c->refusal == PROBLEM_NONE;
 }
 
+static void judge_lines(struct client *c, struct moment now)
+{
+    c->route = find_route(http_request_path(c->request), true);
+    c->refusal = admit(c, now, c->route);
+    if (c->refusal == PROBLEM_NONE) {
+        c->refusal = http_lines(c, now);
+    }
+    if (c->refusal != PROBLEM_NONE) {
+        route(c, now, false);
+    }
+}
+
 /* The head stands and a body follows. */
 static void judge(struct client *c, struct moment now)
 {
     struct http_body *body = http_request_incoming(c->request);
-    bool expects = http_request_expects_continue(c->request);
-    bool wanted = wants_body(c, now);
 
-    if (wanted && expects) {
-        http_reply_begin(client_output(c), 100);
-        http_reply_end(client_output(c));
-    } else if (!wanted && !expects &&
+    if (http_lines_asked(c->request)) {
+        judge_lines(c, now);
+    } else if (wants_body(c, now)) {
+        http_answer_continue(c);
+    } else if (!http_request_expects_continue(c->request) &&
                http_body_within(body, SMALL_BODY_BYTES_MAX)) {
         http_body_drop(body);
-    } else if (!wanted) {
+    } else {
         route(c, now, false);
+    }
+}
+
+/* A node that has begun to stop meanwhile has sent its readers away. */
+static void judged(struct client *c,
+                   struct bytes message,
+                   enum problem problem,
+                   const struct problem_words *words)
+{
+    const struct http_route *found =
+        find_route(http_request_path(c->request), false);
+    struct moment now = c->shard->now;
+
+    (void)message;
+    if (problem == PROBLEM_NONE) {
+        problem = c->shard->draining ? PROBLEM_BUSY : found->act(c, now);
+    }
+    if (problem != PROBLEM_NONE) {
+        http_answer_finish(c, now, problem, words, bytes_of(NULL, 0));
+    } else if (c->state == CLIENT_STREAM && c->peer_done) {
+        client_abort(c);
     }
 }
 
@@ -330,7 +379,7 @@ static size_t receive_some(struct client *c, struct moment now, struct bytes in)
 static bool goes_on(const struct client *c)
 {
     return (c->state == CLIENT_HTTP_IDLE || c->state == CLIENT_HTTP_READING) &&
-           !c->held &&
+           c->protocol == &http_api_protocol && !c->held &&
            c->out.len <= c->shard->options.rules.limits->send_buffer_max;
 }
 
@@ -352,30 +401,19 @@ static size_t receive(struct client *client, struct moment now, struct bytes in)
 /* Its publish came back. */
 static void answer(struct client *client,
                    struct moment now,
-                   const struct publish *publish)
+                   const struct publish *p)
 {
-    struct answer_outcome outcomes[CLIENT_MSG_EVENTS_MAX];
     struct buffer *text = &client->shard->text;
-    char detail[PUBLISH_DETAIL_BYTES];
+    struct problem_words words;
 
     if (client->state != CLIENT_HTTP_WAITING) {
         return;
     }
     buffer_clear(text);
-    if (publish->problem == PROBLEM_NONE) {
-        for (size_t i = 0; i < publish->count; i++) {
-            outcomes[i] = publish->items[i].outcome;
-        }
-        answer_publish_result(
-            text, bytes_of(NULL, 0), outcomes, publish->count);
-    } else {
-        shard_count(client->shard, publishes_refused, 1);
-    }
-    http_answer_finish(client,
-                       now,
-                       publish->problem,
-                       publish_detail(publish, detail),
-                       buffer_view(text));
+    publish_print(p, bytes_of(NULL, 0), text);
+    shard_count(client->shard, publishes_refused, p->problem != PROBLEM_NONE);
+    http_answer_finish(
+        client, now, p->problem, publish_words(p, &words), buffer_view(text));
 }
 
 /* What has come is said no to. An answer that is under way is still given, but
@@ -416,4 +454,5 @@ const struct protocol http_api_protocol = {
     .timer = history_timeout,
     .refuse = refuse,
     .leave = leave,
+    .judged = judged,
 };

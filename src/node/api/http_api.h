@@ -5,6 +5,7 @@
  *     GET  /event/realtime   upgrade         GET /event/stream     event_stream
  *     POST /event/token      http_token      GET /livez /readyz    http_admin
  *     /cluster and below it  cluster_api     GET /metrics          http_admin
+ *     GET  /event/presence   presence_api    /sinks                sink_api
  *     all other paths        console
  *
  * One request of a connection is served at a time; those that were sent ahead

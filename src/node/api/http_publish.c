@@ -3,9 +3,11 @@
  * learn nothing. */
 #include "src/node/api/http_publish.h"
 
+#include "proto/http/http_request.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/commit/publish_accept.h"
+#include "src/node/handler/handler_publish.h"
+#include "src/node/http/http_answer.h"
 
 enum problem http_publish_admit(struct client *client, struct moment now)
 {
@@ -67,7 +69,10 @@ enum problem http_publish(struct client *client, struct moment now)
     struct client_msg msg;
     struct bytes key = authorize_shown(client->request);
     enum problem problem = client_msg_parse_publish(
-        http_request_body(client->request), &shard->scratch, &msg);
+        http_request_body(client->request),
+        shard->options.rules.limits->publish_events_max,
+        &shard->scratch,
+        &msg);
 
     if (problem == PROBLEM_NONE) {
         problem = take_key(client, &msg);
@@ -80,13 +85,10 @@ enum problem http_publish(struct client *client, struct moment now)
         problem = authorize(client, now, key, AUTHORITY_PUBLISH, &name);
     }
     if (problem == PROBLEM_NONE) {
-        problem =
-            publish_accept(shard->publishes, now, client->id, &name, &msg);
+        problem = handler_publish(client, now, &name, &msg);
     }
     if (problem == PROBLEM_NONE) {
-        client->state = CLIENT_HTTP_WAITING;
-        http_body_clear(http_request_incoming(client->request));
-        client_wait_stop(client);
+        http_answer_later(client);
     }
     return problem;
 }

@@ -7,7 +7,9 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/hash.h"
+#include "proto/appsync/channel_name.h"
 #include "src/node/auth/recall.h"
+#include "src/node/control/namespace.h"
 
 #include <assert.h>
 #include <sodium.h>
@@ -262,10 +264,14 @@ bool authority_covers(const struct api_key *key,
     bool publish = right == AUTHORITY_PUBLISH;
     const struct channel_name *grants = publish ? key->publish : key->subscribe;
     size_t count = publish ? key->publish_count : key->subscribe_count;
+    bool system =
+        bytes_equal_text(channel_name_namespace(name), NAMESPACE_SYSTEM);
 
     check(count <= API_KEY_GRANTS_MAX);
     for (size_t i = 0; i < count; i++) {
-        if (channel_name_covers(&grants[i], name)) {
+        if (channel_name_covers(&grants[i], name) &&
+            (!system ||
+             (!publish && (key->admin || grants[i].namespace_len > 0)))) {
             return true;
         }
     }

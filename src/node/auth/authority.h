@@ -67,7 +67,8 @@ int authority_check_within(struct authority *a,
                            struct authority_cost *cost,
                            const struct api_key **ret);
 
-/* Whether a checked key covers a channel, or all channels of a pattern. */
+/* Whether a checked key covers a channel, or all channels of a pattern. Those
+ * of NAMESPACE_SYSTEM it must name, or be an admin's, and may only read. */
 bool authority_covers(const struct api_key *key,
                       enum authority_right right,
                       const struct channel_name *name);

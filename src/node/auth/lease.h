@@ -9,9 +9,9 @@
 #ifndef NODE_AUTH_LEASE_H
 #define NODE_AUTH_LEASE_H
 
-#include "base/heap.h"
-#include "base/list.h"
-#include "base/map.h"
+#include "base/container/heap.h"
+#include "base/container/list.h"
+#include "base/container/map.h"
 #include "base/moment.h"
 #include "proto/key/api_key.h"
 

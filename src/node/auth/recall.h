@@ -4,8 +4,8 @@
 #ifndef NODE_AUTH_RECALL_H
 #define NODE_AUTH_RECALL_H
 
-#include "base/list.h"
-#include "base/map.h"
+#include "base/container/list.h"
+#include "base/container/map.h"
 
 #define RECALL_HASH_BYTES 32
 

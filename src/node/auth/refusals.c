@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -138,4 +139,28 @@ bool refusals_slow(const struct refusals *r,
     const struct refusals_entry *e = find(r, address);
 
     return e != NULL && slow_now(e, now) > REFUSALS_SLOW_AFTER * UNIT;
+}
+
+void refusals_address_print(const struct refusals_address *address,
+                            char ret[REFUSALS_ADDRESS_TEXT_BYTES])
+{
+    const uint8_t *b = address->bytes;
+
+    if (b[10] == 0xff) { /* ::ffff:a.b.c.d */
+        (void)snprintf(ret,
+                       REFUSALS_ADDRESS_TEXT_BYTES,
+                       "%u.%u.%u.%u",
+                       b[12],
+                       b[13],
+                       b[14],
+                       b[15]);
+    } else {
+        (void)snprintf(ret,
+                       REFUSALS_ADDRESS_TEXT_BYTES,
+                       "%x:%x:%x:%x::",
+                       b[0] << 8 | b[1],
+                       b[2] << 8 | b[3],
+                       b[4] << 8 | b[5],
+                       b[6] << 8 | b[7]);
+    }
 }

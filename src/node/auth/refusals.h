@@ -10,8 +10,8 @@
 #ifndef NODE_AUTH_REFUSALS_H
 #define NODE_AUTH_REFUSALS_H
 
-#include "base/list.h"
-#include "base/map.h"
+#include "base/container/list.h"
+#include "base/container/map.h"
 #include "base/moment.h"
 
 #define REFUSALS_ADDRESSES_MAX 4096 /* the one seen least lately makes room */
@@ -33,6 +33,11 @@ struct refusals {
 /* Of the 4 or 16 bytes of an IP address, as the network has them. An IPv4
  * address is the same in either form; any other length is no known address. */
 struct refusals_address refusals_address_of(struct bytes ip);
+
+/* "192.0.2.1", "2001:db8:0:1::"; with a NUL. */
+#define REFUSALS_ADDRESS_TEXT_BYTES 24
+void refusals_address_print(const struct refusals_address *address,
+                            char ret[REFUSALS_ADDRESS_TEXT_BYTES]);
 
 void refusals_init(struct refusals *r, uint64_t seed);
 void refusals_done(struct refusals *r);

@@ -91,8 +91,8 @@ enum problem authorize(struct client *client,
     if (name == NULL) {
         return PROBLEM_NONE;
     }
-    if (namespace_table_find(shard->options.rules.namespaces,
-                             channel_name_namespace(name)) == NULL) {
+    shard->admitted_rules = shard_rules_of(shard, name);
+    if (shard->admitted_rules == NULL) {
         tell(client, "there is no such namespace", name);
         return PROBLEM_NAMESPACE_UNKNOWN;
     }

@@ -4,6 +4,8 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/hash.h"
+#include "base/splitmix.h"
 #include "src/node/client/shard_state.h"
 
 #include <stdlib.h>
@@ -117,6 +119,14 @@ void client_free(struct client *c)
     free(c);
 }
 
+void client_uuid(const struct client *c, uint8_t ret[16])
+{
+    uint64_t state =
+        hash_seeded(bytes_of(&c->id, sizeof(c->id)), c->shard->options.seed);
+
+    splitmix_uuid(&state, ret);
+}
+
 static void move_to(struct list *list, struct list *node)
 {
     list_remove(node);
@@ -131,7 +141,8 @@ bool client_subscribes(const struct client *c)
 
 bool client_takes_page(const struct client *c)
 {
-    return client_subscribes(c) && c->out.len == 0 && c->first_delivery == 0;
+    return client_subscribes(c) && c->out.len == 0 && c->first_delivery == 0 &&
+           !c->sated;
 }
 
 void client_send(struct client *c)
@@ -283,6 +294,7 @@ bool client_wants_read(const struct client *c)
     case CLIENT_WS_OPEN:
         return !c->held && c->in.len == 0 &&
                c->out.len <= limits->send_buffer_max &&
+               c->gate != CLIENT_GATE_WAITING &&
                c->publishes_in_flight < limits->publishes_in_flight_max;
     case CLIENT_CLOSING:
         return true; /* to notice the peer's end; the bytes are dropped */

@@ -14,8 +14,8 @@
 #define NODE_CLIENT_CLIENT_H
 
 #include "base/buffer.h"
-#include "base/heap.h"
-#include "base/list.h"
+#include "base/container/heap.h"
+#include "base/container/list.h"
 #include "base/moment.h"
 #include "proto/appsync/problem.h"
 #include "proto/http/http_request.h"
@@ -24,6 +24,7 @@
 #include "src/node/auth/refusals.h"
 #include "src/node/client/protocol.h"
 
+struct connection_note;
 struct history;
 struct http_route;
 struct shard;
@@ -48,6 +49,13 @@ enum client_wait {
     CLIENT_WAIT_REFUSED, /* the first message of one who may not be here */
     CLIENT_WAIT_MESSAGE, /* the rest of a WebSocket message */
     CLIENT_WAIT_COUNT,
+};
+
+/* Where it is with the handlers of what it wants to read (handler_gate.h). */
+enum client_gate {
+    CLIENT_GATE_NONE,
+    CLIENT_GATE_WAITING,
+    CLIENT_GATE_PASSING,
 };
 
 /* For CLIENT_WAIT_REFUSED; the other waits are settings (shard_limits). */
@@ -89,6 +97,8 @@ struct client {
     bool head_only;
     bool websocket;       /* speaks, or spoke, WebSocket */
     bool publisher;       /* a WebSocket whose key may publish something here */
+    bool sated;           /* a sink's: takes no page now */
+    uint8_t gate;         /* enum client_gate */
     enum problem refusal; /* the request's, or the WebSocket's: to be told */
     bool aborted;         /* to be closed without waiting for the peer */
     bool half_closed;     /* our half of the connection is shut */
@@ -107,6 +117,7 @@ struct client {
 
     struct list replays;     /* of its subscriptions, the next to read first */
     struct history *history; /* while it asks for that */
+    struct connection_note *note; /* connection_event.h; may be NULL */
 
     struct list send_node;   /* has output this turn */
     struct list close_node;  /* is to be closed */
@@ -136,6 +147,9 @@ struct client *client_new(struct shard *shard, uint64_t id, void *socket);
 
 /* It leaves every list. It has no subscriptions and is not charged. */
 void client_free(struct client *c);
+
+/* What backends and other clients know it by: no other has it, anywhere. */
+void client_uuid(const struct client *c, uint8_t ret[16]);
 
 /* Have its output go out this turn. Once is enough, more often does no harm. */
 void client_send(struct client *c);

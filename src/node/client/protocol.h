@@ -7,11 +7,13 @@
 
 #include "base/bytes.h"
 #include "base/moment.h"
+#include "proto/appsync/problem.h"
 
 struct client;
 struct publish;
 
-/* Functions are called for clients that do not close, but for `answer`. */
+/* Functions are called for clients that do not close, but for `answer` and
+ * `close`. */
 struct protocol {
     /* Bytes from its peer, borrowed. Returns how many were used: the others are
      * given again when they may be (client_resume()), or to the row that it has
@@ -43,6 +45,14 @@ struct protocol {
     /* The node stops: it is to go as soon as it has the answers that it waits
      * for. Called again when its output is out, until it closes. */
     void (*leave)(struct client *client, struct moment now);
+    /* Handlers have said whether it may read what it asked for, on a WebSocket
+     * with `message`. NULL: it asks for nothing. */
+    void (*judged)(struct client *client,
+                   struct bytes message,
+                   enum problem problem,
+                   const struct problem_words *words);
+    /* It is about to be freed, and has no subscriptions. May be NULL. */
+    void (*close)(struct client *client);
 };
 
 #endif

@@ -5,9 +5,14 @@
 #ifndef NODE_CLIENT_SHARD_STATE_H
 #define NODE_CLIENT_SHARD_STATE_H
 
+#include "proto/appsync/channel_name.h"
 #include "proto/http/http_date.h"
 #include "src/node/client/client_table.h"
+#include "src/node/control/call.h"
+#include "src/node/control/namespace.h"
 #include "src/node/control/shard_options.h"
+
+struct handlers;
 
 struct shard {
     struct shard_options options;
@@ -27,9 +32,15 @@ struct shard {
     struct lease_table leases;
     const struct api_key *admitted; /* found good last, by authorize(); valid
                                        until it looks at the next */
+    const struct namespace_rules *admitted_rules; /* of its channel */
+    struct call_table calls;
+    uint64_t connection_events_lost; /* that no event has told of */
 
     struct publish_accept *publishes; /* publish_accept.h */
     struct fanout *fanout;            /* fanout_state.h */
+    struct handlers *handlers;        /* handler_state.h */
+    struct presences *presences;      /* presence.h */
+    struct sinks *sinks;              /* sink_table.h; may be NULL */
     struct http_parsers *parsers;     /* http_parser.h */
     struct walk *walk;                /* walk.h */
     struct drain *drain;              /* drain.h */
@@ -38,5 +49,23 @@ struct shard {
 /* Count in this shard's metrics; `n` may be negative, for a gauge. */
 #define shard_count(shard, name, n) \
     metrics_add((shard)->options.metrics, name, (uint64_t)(n))
+
+static inline void shard_tell(const struct shard *shard,
+                              enum shard_news news,
+                              const char *name,
+                              const char *reason)
+{
+    if (shard->options.told != NULL) {
+        shard->options.told(news, name, reason);
+    }
+}
+
+/* Of the channel's namespace; NULL: there is none. */
+static inline const struct namespace_rules *shard_rules_of(
+    const struct shard *shard, const struct channel_name *name)
+{
+    return namespace_table_find(shard->options.rules.namespaces,
+                                channel_name_namespace(name));
+}
 
 #endif

@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "proto/appsync/client_msg.h"
 
 #include <stdlib.h>
 
@@ -123,7 +124,7 @@ void batch_charge(struct batch *batch)
 
 bool batch_full(const struct batch *batch)
 {
-    return batch->event_count > BATCH_EVENTS_MAX - CLIENT_MSG_EVENTS_MAX ||
+    return batch->event_count > BATCH_EVENTS_MAX - CLIENT_MSG_EVENTS_MOST ||
            batch->bytes > BATCH_BYTES_MAX - PUBLISH_BYTES_MAX;
 }
 
@@ -208,16 +209,6 @@ void batch_add(struct batch *batch, struct publish *publish)
     list_push_back(&batch->answers[publish->shard], &publish->node);
 }
 
-static size_t count_events(const struct publish *publish)
-{
-    size_t count = 0;
-
-    for (size_t i = 0; i < publish->count; i++) {
-        count += publish->items[i].event != NULL;
-    }
-    return count;
-}
-
 /* The bytes stay charged to the batch that has the events. */
 struct batch *batch_split_early(struct batch *batch, size_t *ret_events)
 {
@@ -234,7 +225,7 @@ struct batch *batch_split_early(struct batch *batch, size_t *ret_events)
             struct publish *publish = list_entry(node, struct publish, node);
 
             if (publish->early) {
-                *ret_events += count_events(publish);
+                *ret_events += publish_event_count(publish);
                 list_remove(&publish->node);
                 list_push_back(&early->answers[i], &publish->node);
             }

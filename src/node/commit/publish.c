@@ -8,15 +8,23 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-struct publish *publish_new(uint32_t shard, uint64_t client_id, struct bytes id)
+struct publish *publish_new(uint32_t shard,
+                            uint64_t client_id,
+                            struct bytes id,
+                            size_t count_max)
 {
-    struct publish *p = alloc_raw(sizeof(*p));
+    size_t size =
+        sizeof(struct publish) + count_max * sizeof(struct publish_item);
+    struct publish *p = alloc_raw(size);
 
     check(id.len <= sizeof(p->id));
     list_init(&p->node);
     p->shard = shard;
     p->client_id = client_id;
-    p->bytes = sizeof(*p);
+    p->bytes = size;
+    p->count_max = count_max;
+    p->words = NULL;
+    p->done = NULL;
     p->problem = PROBLEM_NONE;
     p->copies = 1;
     p->reach = 0;
@@ -36,7 +44,9 @@ void publish_free(struct publish *p)
     }
     for (size_t i = 0; i < p->count; i++) {
         event_unref(p->items[i].event);
+        free(p->items[i].outcome.words);
     }
+    free(p->words);
     free(p);
 }
 
@@ -61,7 +71,8 @@ void publish_add(struct publish *p,
 {
     struct publish_item *item = &p->items[p->count];
 
-    check(p->count < CLIENT_MSG_EVENTS_MAX);
+    check(p->count < p->count_max);
+    item->outcome.words = NULL;
     item->outcome.problem = problem;
     if (problem == PROBLEM_NONE) {
         item->event = event_new_keyed(channel, content, key);
@@ -73,24 +84,70 @@ void publish_add(struct publish *p,
     p->count++;
 }
 
-const char *publish_detail(const struct publish *p,
-                           char buf[PUBLISH_DETAIL_BYTES])
+void publish_change(struct publish *p, size_t index, struct bytes content)
 {
-    if (p->problem != PROBLEM_QUORUM || p->reach >= p->copies) {
-        return NULL;
+    struct event *old = p->items[index].event;
+
+    if (bytes_equal(content, old->content)) {
+        return;
     }
-    if (p->reach == 0) {
-        return "So many nodes have come and gone that the others take no "
-               "events of this one: nothing was published, use another";
+    p->items[index].event =
+        content.len > 0 ? event_new_keyed(old->channel, content, old->key)
+                        : NULL;
+    p->bytes = p->bytes - old->content.len + content.len;
+    event_unref(old);
+}
+
+size_t publish_event_count(const struct publish *p)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < p->count; i++) {
+        count += p->items[i].event != NULL;
     }
-    (void)snprintf(buf,
-                   PUBLISH_DETAIL_BYTES,
-                   "The event needs copies on %u nodes and %u %s in reach: "
-                   "nothing was published, try again later",
-                   p->copies,
-                   p->reach,
-                   p->reach == 1 ? "is" : "are");
-    return buf;
+    return count;
+}
+
+const struct problem_words *publish_words(const struct publish *p,
+                                          struct problem_words *ret)
+{
+    static const struct problem_words shut_out = {
+        .message = "So many nodes have come and gone that the others take no "
+                   "events of this one: nothing was published, use another"};
+
+    ret->name[0] = ret->message[0] = '\0';
+    if (p->words != NULL) {
+        *ret = *p->words;
+    } else if (p->problem == PROBLEM_QUORUM && p->reach == 0) {
+        *ret = shut_out;
+    } else if (p->problem == PROBLEM_QUORUM && p->reach < p->copies) {
+        (void)snprintf(ret->message,
+                       sizeof(ret->message),
+                       "The event needs copies on %u nodes and %u %s in reach: "
+                       "nothing was published, try again later",
+                       p->copies,
+                       p->reach,
+                       p->reach == 1 ? "is" : "are");
+    }
+    return ret;
+}
+
+void publish_print(const struct publish *p, struct bytes id, struct buffer *out)
+{
+    struct answer_outcome outcomes[CLIENT_MSG_EVENTS_MOST];
+    struct problem_words words;
+
+    if (p->problem == PROBLEM_NONE) {
+        for (size_t i = 0; i < p->count; i++) {
+            outcomes[i] = p->items[i].outcome;
+        }
+        answer_publish_result(out, id, outcomes, p->count);
+    } else if (id.data != NULL) {
+        answer_error(
+            out, "publish_error", id, p->problem, publish_words(p, &words));
+    } else {
+        answer_http_error(out, p->problem, publish_words(p, &words));
+    }
 }
 
 struct bytes publish_id(const struct publish *p)

@@ -10,17 +10,22 @@
 #ifndef NODE_COMMIT_PUBLISH_H
 #define NODE_COMMIT_PUBLISH_H
 
+#include "base/buffer.h"
+#include "base/container/list.h"
 #include "base/event/event.h"
-#include "base/list.h"
 #include "proto/appsync/answer.h"
 #include "proto/appsync/channel_name.h"
 #include "proto/appsync/client_msg.h"
+#include "proto/appsync/problem.h"
 #include "src/node/control/intake.h"
 
 struct publish_item {
     struct event *event; /* NULL: refused before the log, or in it already */
     struct answer_outcome outcome;
 };
+
+struct publish;
+typedef void publish_done(void *owner, const struct publish *publish);
 
 struct publish {
     struct list node;
@@ -32,25 +37,31 @@ struct publish {
     unsigned reach;       /* how many nodes there were for them */
     bool early;           /* answered before its events are on disk */
     enum problem problem; /* of the whole request; PROBLEM_NONE: see items */
+    struct problem_words *words; /* of that; owned, as those of items */
+    publish_done *done;          /* of the node's own, in place of a client */
+    void *owner;
     size_t count;
-    struct publish_item items[CLIENT_MSG_EVENTS_MAX];
+    size_t count_max;
     size_t id_len; /* 0: over HTTP */
     char id[CLIENT_MSG_ID_BYTES_MAX];
+    struct publish_item items[];
 };
 
 /* What the largest is charged to the intake: more than its records in the log
  * take, so a batch that is bounded by it fits one transaction. */
-#define PUBLISH_BYTES_MAX                                 \
-    (sizeof(struct publish) +                             \
-     CLIENT_MSG_EVENTS_MAX *                              \
-         (sizeof(struct event) + CHANNEL_NAME_BYTES_MAX + \
-          CLIENT_MSG_EVENT_BYTES_MAX + EVENT_KEY_BYTES_MAX))
+#define PUBLISH_BYTES_MAX                                       \
+    (sizeof(struct publish) +                                   \
+     CLIENT_MSG_EVENTS_MAX *                                    \
+         (sizeof(struct publish_item) + sizeof(struct event) +  \
+          CHANNEL_NAME_BYTES_MAX + CLIENT_MSG_EVENT_BYTES_MAX + \
+          EVENT_KEY_BYTES_MAX))
 
 /* Without events, of the client with that id at that shard. `id` is the
  * message's, which the answer repeats; it is copied, and empty over HTTP. */
 struct publish *publish_new(uint32_t shard,
                             uint64_t client_id,
-                            struct bytes id);
+                            struct bytes id,
+                            size_t count_max);
 
 /* Drops its references to events. What it is charged stays charged: who frees
  * one that no batch has releases that first. Accepts NULL. */
@@ -59,7 +70,7 @@ void publish_free(struct publish *p);
 /* Free a list of them that no batch has, and release what they are charged. */
 void publish_free_all(struct list *publishes, struct intake *intake);
 
-/* Add one event, of at most CLIENT_MSG_EVENTS_MAX; the texts are copied. `key`
+/* Add one event, of at most `count_max`; the texts are copied. `key`
  * is its idempotency key; len 0: it has none. With a `problem` the event is not
  * stored, and only answered, under `identifier`; without, `identifier` is not
  * looked at, as the sequencer gives it one. */
@@ -70,12 +81,22 @@ void publish_add(struct publish *p,
                  enum problem problem,
                  const uint8_t identifier[16]);
 
-#define PUBLISH_DETAIL_BYTES 160
+/* Give an event another content, which is copied; with len 0 it is left out.
+ * Before the publish is charged. */
+void publish_change(struct publish *p, size_t index, struct bytes content);
 
-/* The sentence that says more than that of its problem, in `buf`; NULL: that
- * one says all. */
-const char *publish_detail(const struct publish *p,
-                           char buf[PUBLISH_DETAIL_BYTES]);
+/* How many of its events are to be stored. */
+size_t publish_event_count(const struct publish *p);
+
+/* What there is to say of its problem; returns `ret`. */
+const struct problem_words *publish_words(const struct publish *p,
+                                          struct problem_words *ret);
+
+/* Append its answer, good or bad: with `id` a WebSocket's message, without
+ * (data NULL) the body for HTTP. */
+void publish_print(const struct publish *p,
+                   struct bytes id,
+                   struct buffer *out);
 
 /* The message's id, as given to publish_new(); valid as long as `p`. */
 struct bytes publish_id(const struct publish *p);

@@ -8,7 +8,11 @@
 #define NODE_COMMIT_PUBLISH_ACCEPT_H
 
 #include "base/moment.h"
+#include "proto/appsync/channel_name.h"
+#include "proto/appsync/client_msg.h"
+#include "proto/appsync/problem.h"
 #include "src/node/commit/publish.h"
+#include "src/node/control/namespace.h"
 
 struct shard_options;
 
@@ -24,15 +28,31 @@ struct publish_accept *publish_accept_new(const struct shard_options *options);
 /* What still waits is dropped, unanswered, and no longer charged. */
 void publish_accept_free(struct publish_accept *accept);
 
-/* Queue a message's events for the log, all that the message points to being
- * copied. PROBLEM_NONE: the answer comes later, as a publish with this client's
- * id. An event that is too large fails by itself, within that answer; one that
- * is not JSON fails them all, at once. PROBLEM_BUSY: the intake is full;
- * nothing was queued, and the client may try again. */
-enum problem publish_accept(struct publish_accept *accept,
-                            struct moment now,
-                            uint64_t client_id,
-                            const struct channel_name *name,
-                            const struct client_msg *msg);
+/* Make a publish, as yet of no client, of a message's events, all that the
+ * message points to being copied; `rules` are those of its namespace. An event
+ * that is too large fails by itself, within the answer; one that is not JSON
+ * fails them all, at once, and so do more bytes than five events may have. */
+enum problem publish_accept_make(struct publish_accept *accept,
+                                 struct moment now,
+
+                                 const struct channel_name *name,
+                                 const struct namespace_rules *rules,
+                                 const struct client_msg *msg,
+                                 struct publish **ret);
+
+/* Take it over, for the log: the answer comes later, as this publish. With a
+ * problem it is still the caller's: PROBLEM_BUSY, the intake is full and the
+ * client may try again; PROBLEM_BODY_TOO_LARGE. */
+enum problem publish_accept_queue(struct publish_accept *accept,
+                                  struct publish *publish);
+
+/* Both, for events of the node's own, which no handler sees. Without a problem,
+ * `done` is called later, unless the shard ends before. */
+enum problem publish_accept_own(struct publish_accept *accept,
+                                struct moment now,
+                                const struct channel_name *name,
+                                const struct client_msg *msg,
+                                publish_done *done,
+                                void *owner);
 
 #endif

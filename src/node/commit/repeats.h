@@ -4,8 +4,8 @@
 #ifndef NODE_COMMIT_REPEATS_H
 #define NODE_COMMIT_REPEATS_H
 
+#include "base/container/map.h"
 #include "base/event/event.h"
-#include "base/map.h"
 
 struct repeats {
     struct map events;

@@ -70,6 +70,22 @@
     X(keys_refused_again, "counter", "Of these, known to be bad")            \
     X(keys_unchecked, "counter", "Of these, not checked: bad ones before")   \
     X(answers_held, "counter", "Answers to bad keys that were held back")    \
+    X(handler_invocations, "counter", "Times that a handler was invoked")    \
+    X(handler_refusals, "counter", "Of these, answered by no")               \
+    X(handler_failures, "counter", "Of these, without an answer of use")     \
+    X(handler_busy, "counter", "Invocations for which there was no room")    \
+    X(handler_queue_bytes, "gauge", "Bytes that wait for handlers")          \
+    X(handler_events_dropped, "counter", "Events that handlers left out")    \
+    X(handler_events_failed, "counter", "Events that they refused")          \
+    X(backend_requests_open, "gauge", "Requests to backends under way")      \
+    X(backend_breaks, "counter", "Calls failed at once: it seems down")      \
+    X(workers_ended, "counter", "Workers for JavaScript that were lost")     \
+    X(sink_requests, "counter", "Requests of sinks that this node works")    \
+    X(sink_failures, "counter", "Of these, not answered by 2xx")             \
+    X(sink_events, "counter", "Events that they delivered")                  \
+    X(sink_gaps, "counter", "Times that events were gone for a sink")        \
+    X(presence_seats, "gauge", "Seats of this node's subscribers")           \
+    X(connection_events_lost, "counter", "Those that the log did not take")  \
     X(log_transactions, "counter", "Transactions of the log")                \
     X(log_transaction_events, "counter", "Events in these transactions")     \
     X(log_failures, "counter", "Transactions that the log refused")          \
@@ -119,6 +135,12 @@
     X(ready, "gauge", "Whether /readyz is good: 1 or 0")                      \
     X(cluster_members, "gauge", "Nodes of the cluster, in each state")        \
     X(cluster_peer_behind_ms, "gauge", "Age of what it lacks of this node's") \
+    X(sink_lag_ms, "gauge", "Age of the oldest event that it has to send")    \
+    X(sink_parked, "gauge", "Events that its backend would not take")         \
+    X(sink_paused, "gauge", "1: it sends nothing until it is resumed")        \
+    X(presence_bytes, "gauge", "Memory of this node's seats")                 \
+    X(presence_bytes_max, "gauge", "What it may become")                      \
+    X(registry_bytes, "gauge", "Cursors and parked events of all sinks")      \
     X(publishes_refused, "untyped", "As ..._total: scripts know it so")
 
 /* Up to which times, in milliseconds, a histogram tells them apart. */

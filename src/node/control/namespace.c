@@ -25,6 +25,7 @@ static void free_namespace(struct map_node *node, void *context)
     struct namespace_table *t = context;
 
     map_remove(&t->by_name, node);
+    handler_unref(map_entry(node, struct namespace, node)->rules.handler);
     free(map_entry(node, struct namespace, node));
 }
 
@@ -46,6 +47,7 @@ void namespace_table_add(struct namespace_table *t,
     check(t->by_name.count < NAMESPACE_COUNT_MAX);
     struct namespace *n = alloc_raw(sizeof(*n) + name.len);
     n->rules = rules != NULL ? *rules : initial;
+    (void)handler_ref(n->rules.handler);
     memcpy(n->name, name.data, name.len);
     map_insert(&t->by_name, &n->node, bytes_of(n->name, name.len));
 }
@@ -55,6 +57,7 @@ void namespace_table_add_all(struct namespace_table *t,
 {
     t->any = true;
     t->others = *rules;
+    t->others.handler = NULL;
 }
 
 unsigned namespace_copies(const struct namespace_rules *rules)
@@ -72,7 +75,9 @@ const struct namespace_rules *namespace_table_find(
     if (node != NULL) {
         return &map_entry(node, struct namespace, node)->rules;
     }
-    return t->any && name.len > 0 ? &t->others : NULL;
+    return t->any && name.len > 0 && !bytes_equal_text(name, NAMESPACE_SYSTEM)
+               ? &t->others
+               : NULL;
 }
 
 struct comparison {

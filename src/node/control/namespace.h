@@ -8,9 +8,15 @@
 #ifndef NODE_CONTROL_NAMESPACE_H
 #define NODE_CONTROL_NAMESPACE_H
 
-#include "base/map.h"
+#include "base/container/map.h"
+#include "src/node/control/handler.h"
 
 #define NAMESPACE_COUNT_MAX 1024 /* one more ends the process */
+
+#define NAMESPACE_MEMBERS_MAX 1000 /* of a channel, that are listed */
+
+/* The node's own: nobody else publishes there, and no star alone opens it. */
+#define NAMESPACE_SYSTEM "weir"
 
 /* What an answer to a publish means: how much is lost with what. */
 enum namespace_durability {
@@ -25,6 +31,10 @@ struct namespace_rules {
     bool history;       /* whether its events can be had later */
     uint64_t replay_ms; /* given to subscriptions that know no cursors; only
                            whole seconds of it */
+    bool presence;
+    uint64_t presence_grace_ms;
+    size_t presence_members_max;
+    struct handler *handler; /* NULL: none; a table holds a reference */
 };
 
 struct namespace_table {

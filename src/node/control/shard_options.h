@@ -19,6 +19,8 @@
 struct authority;
 struct intake;
 struct refusals_address;
+struct registry;
+struct roster;
 
 /* The first four are what buffers are made for, and the same in all rules that
  * a shard is given. */
@@ -29,6 +31,8 @@ struct shard_limits {
     size_t send_buffer_max;           /* above it a client reads from the log */
     uint16_t subscriptions_max;       /* a connection */
     uint16_t publishes_in_flight_max; /* a WebSocket connection */
+    size_t publish_events_max;
+    size_t presence_bytes_max; /* of the node's seats */
     uint64_t request_timeout_ms;
     uint64_t idle_timeout_ms;
     uint64_t write_timeout_ms;
@@ -44,6 +48,7 @@ struct shard_rules {
     const struct namespace_table *namespaces;
     const struct bytes *allowed_origins; /* for browsers; "*": any */
     size_t allowed_origins_count;
+    struct bytes sinks; /* of the file: blob name, blob definition, of each */
 };
 
 /* What the shard may ask of the log at once: all of it is in memory or a few
@@ -119,8 +124,21 @@ struct shard_refusal {
     struct bytes channel;                   /* len 0: it did not come to that */
 };
 
+/* What those who run the node are to hear of, with a name and a reason. */
+enum shard_news {
+    SHARD_HANDLER_FAILED,
+    SHARD_CONNECTION_LOST,
+    SHARD_SINK_BEGUN,
+    SHARD_SINK_FAILED,
+    SHARD_SINK_RECOVERED,
+    SHARD_SINK_PAUSED,
+    SHARD_SINK_PARKED,
+    SHARD_SINK_GAP,
+};
+
 struct shard_options {
     uint32_t index;
+    uint64_t node;        /* its identity */
     uint64_t seed;        /* of its maps */
     uint64_t random_seed; /* of what need not be secret */
     uint64_t last_place;  /* of the log, when the shard starts */
@@ -128,6 +146,9 @@ struct shard_options {
     struct shard_cluster cluster;
     void (*refused)(const struct shard_refusal *refusal); /* NULL: not told */
     uint8_t token_secret[CLUSTER_SECRET_KEY_BYTES];       /* the node's */
+    void (*told)(enum shard_news news, const char *name, const char *reason);
+    struct registry *registry;
+    struct roster *roster;
     struct shard_rules rules;
     struct authority *authority; /* this shard's own: it holds a cache */
     struct intake *intake;

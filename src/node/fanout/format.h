@@ -63,6 +63,9 @@ struct format {
                 struct moment now,
                 enum problem problem);
 
+    /* Tell it who is on its channel (presence_text.h). NULL: it cannot ask. */
+    void (*presence)(struct subscription *subscription, struct bytes json);
+
     /* It has been dropped: free what is its own. NULL: nothing is. */
     void (*dropped)(struct subscription *subscription);
 };

@@ -11,7 +11,7 @@
 #ifndef NODE_FANOUT_REPLAY_H
 #define NODE_FANOUT_REPLAY_H
 
-#include "base/list.h"
+#include "base/container/list.h"
 #include "src/node/fanout/replay_find.h"
 
 struct replay {

@@ -10,8 +10,8 @@
 #define NODE_FANOUT_REPLAY_QUEUE_H
 
 #include "base/buffer.h"
-#include "base/list.h"
-#include "base/map.h"
+#include "base/container/list.h"
+#include "base/container/map.h"
 
 struct client;
 struct replay;

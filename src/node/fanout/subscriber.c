@@ -2,6 +2,7 @@
 /* Subscriptions with their clients, leases and replays. */
 #include "src/node/fanout/subscriber.h"
 
+#include "src/node/auth/lease.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/replay.h"
@@ -22,7 +23,10 @@ struct subscription *subscriber_add(struct client *client,
                                               after_place);
 
     s->format = format;
-    lease_hold(&shard->leases, &s->lease, LEASE_SUBSCRIPTION, shard->admitted);
+    if (shard->admitted != NULL) { /* a sink has no key */
+        lease_hold(
+            &shard->leases, &s->lease, LEASE_SUBSCRIPTION, shard->admitted);
+    }
     list_push_back(&client->subscriptions, &s->client_node);
     client->subscription_count++;
     shard_count(shard, subscriptions_open, 1);

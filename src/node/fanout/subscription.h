@@ -8,13 +8,14 @@
 #define NODE_FANOUT_SUBSCRIPTION_H
 
 #include "base/buffer.h"
-#include "base/list.h"
-#include "base/map.h"
+#include "base/container/list.h"
+#include "base/container/map.h"
 #include "proto/appsync/channel_name.h"
 #include "src/node/auth/lease.h"
 
 struct client;
 struct format;
+struct presence;
 struct replay;
 
 /* All subscriptions to one name or pattern, the live ones first: an event walks
@@ -44,6 +45,7 @@ struct subscription {
     const struct format *format;
     struct lease_holder lease; /* of the key that allowed it */
     struct replay *replay;     /* NULL: live, see subscription_replay() */
+    struct presence *presence; /* its seats; may be NULL */
     uint64_t after_place;      /* has seen, or need not see, all up to here */
     char *begin; /* what its data frames begin with, the id inside it */
     uint8_t link_count;

@@ -5,14 +5,21 @@
 #include "base/check.h"
 #include "proto/appsync/answer.h"
 #include "proto/http/http_reply.h"
+#include "proto/http/http_request.h"
 #include "src/node/auth/token.h"
 #include "src/node/client/authorize.h"
+#include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/delivery.h"
 #include "src/node/fanout/replay.h"
+#include "src/node/fanout/replay_find.h"
 #include "src/node/fanout/subscriber.h"
+#include "src/node/fanout/subscription.h"
+#include "src/node/handler/handler_gate.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/http/http_query.h"
+#include "src/node/presence/connection_event.h"
+#include "src/node/presence/presence.h"
 
 /* A proxy that compresses or gathers would hold events back; nginx asks in
  * X-Accel-Buffering whether it may. */
@@ -28,6 +35,7 @@ struct stream_request {
     struct replay_request begin;
     struct bytes token; /* in the shard's text, as the next */
     struct bytes last_event_id;
+    struct bytes presence;
 };
 
 /* One that comes twice is the same, however it is written. */
@@ -81,6 +89,9 @@ static enum problem take(void *context, struct bytes name, struct bytes value)
     }
     if (bytes_equal_text(name, "token")) {
         request->token = value;
+    }
+    if (bytes_equal_text(name, "presence")) {
+        request->presence = value;
     }
     if (is_last_event_id(name) && value.len > 0) {
         if (request->last_event_id.len > 0) {
@@ -183,7 +194,20 @@ static void end(struct subscription *s, struct moment now, enum problem problem)
     if (problem != PROBLEM_STORAGE_READ) {
         answer_stream_end(delivery_output(c), problem);
     }
+    connection_event_goodbye(
+        c, 1000, bytes_text(problem_message_http(problem)));
     client_leave(c, now);
+}
+
+static void presence(struct subscription *s, struct bytes json)
+{
+    answer_stream_presence(delivery_output(s->client), json);
+}
+
+static void dropped(struct subscription *s)
+{
+    presence_leave(s);
+    connection_event_subscription(s, "unsubscribed");
 }
 
 static const struct format format = {
@@ -193,6 +217,8 @@ static const struct format format = {
     .begun = begun,
     .gap = gap,
     .end = end,
+    .presence = presence,
+    .dropped = dropped,
 };
 
 /* It says nothing more: this is read to notice its end. */
@@ -212,16 +238,24 @@ static void keep_alive(struct client *client, struct moment now)
     client_timer_start(client, now.mono_ms + KEEPALIVE_MS);
 }
 
+static void leave(struct client *client, struct moment now)
+{
+    connection_event_goodbye(client, 1001, bytes_text("the node stops"));
+    http_answer_leave(client, now);
+}
+
 static const struct protocol protocol = {
     .receive = receive,
     .timer = keep_alive,
-    .leave = http_answer_leave,
+    .leave = leave,
+    .close = connection_event_disconnected,
 };
 
 static void begin(struct client *c,
                   struct moment now,
                   const struct stream_request *request,
-                  const struct replay_start *start)
+                  const struct replay_start *start,
+                  struct presence *seats)
 {
     struct subscription *s = subscriber_add(c,
                                             &format,
@@ -230,6 +264,9 @@ static void begin(struct client *c,
                                             request->pattern_count,
                                             start->place - 1);
 
+    presence_attach(s, seats);
+    connection_event_connected(c);
+    connection_event_subscription(s, "subscribed");
     http_request_free(c->request);
     c->request = NULL;
     c->protocol = &protocol;
@@ -242,6 +279,32 @@ static void begin(struct client *c,
     if (request->begin.kind != REPLAY_NONE) {
         replay_begin(s, start);
     }
+}
+
+static enum problem answer(struct client *c,
+                           struct moment now,
+                           const struct stream_request *request,
+                           const struct replay_start *start)
+{
+    struct presence *seats = NULL;
+    enum problem problem = c->head_only ? PROBLEM_NONE
+                                        : presence_enter(c,
+                                                         request->patterns,
+                                                         request->pattern_count,
+                                                         request->presence,
+                                                         &seats);
+
+    if (problem != PROBLEM_NONE) {
+        return problem;
+    }
+    shard_count(c->shard, http_requests, 1);
+    answer_head(c, now);
+    if (c->head_only) {
+        client_leave(c, now);
+    } else {
+        begin(c, now, request, start, seats);
+    }
+    return PROBLEM_NONE;
 }
 
 enum problem event_stream_open(struct client *client, struct moment now)
@@ -257,6 +320,11 @@ enum problem event_stream_open(struct client *client, struct moment now)
     if (problem == PROBLEM_NONE) {
         problem = admit(client, now, &request);
     }
+    if (problem == PROBLEM_NONE &&
+        !handler_gate(
+            client, request.patterns, request.pattern_count, NULL, &problem)) {
+        return problem;
+    }
     if (problem == PROBLEM_NONE) {
         problem = replay_find(&shard->options,
                               now,
@@ -268,15 +336,7 @@ enum problem event_stream_open(struct client *client, struct moment now)
     if (problem != PROBLEM_NONE) {
         return problem;
     }
-    if (http_answer_condition(client, now)) {
-        return PROBLEM_NONE;
-    }
-    shard_count(shard, http_requests, 1);
-    answer_head(client, now);
-    if (client->head_only) {
-        client_leave(client, now);
-        return PROBLEM_NONE;
-    }
-    begin(client, now, &request, &start);
-    return PROBLEM_NONE;
+    return http_answer_condition(client, now)
+               ? PROBLEM_NONE
+               : answer(client, now, &request, &start);
 }

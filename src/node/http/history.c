@@ -11,6 +11,7 @@
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/replay.h"
 #include "src/node/fanout/subscriber.h"
+#include "src/node/handler/handler_gate.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/http/http_query.h"
 
@@ -277,6 +278,10 @@ enum problem history_open(struct client *client, struct moment now)
     if (problem == PROBLEM_NONE) {
         problem =
             authorize(client, now, key, AUTHORITY_SUBSCRIBE, &request.pattern);
+    }
+    if (problem == PROBLEM_NONE &&
+        !handler_gate(client, &request.pattern, 1, NULL, &problem)) {
+        return problem;
     }
     if (problem == PROBLEM_NONE) {
         problem = replay_find(

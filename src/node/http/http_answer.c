@@ -4,7 +4,10 @@
 
 #include "base/check.h"
 #include "proto/appsync/answer.h"
+#include "proto/http/http_body.h"
 #include "proto/http/http_reply.h"
+#include "proto/http/http_request.h"
+#include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/http/http_parser.h"
 
@@ -103,8 +106,7 @@ struct buffer *http_answer_begin(struct client *client,
     return out;
 }
 
-/* After the answer: the next request, or the end. */
-static void request_done(struct client *c, struct moment now)
+void http_answer_done(struct client *c, struct moment now)
 {
     shard_count(c->shard, http_requests, 1);
     if (!c->keep_alive) {
@@ -126,7 +128,7 @@ void http_answer_end(struct client *client,
 
     http_reply_body(out, body, client->head_only);
     check(!out->overflowed);
-    request_done(client, now);
+    http_answer_done(client, now);
 }
 
 /* Nothing here has an entity tag or a date of its last change: a list of tags
@@ -147,7 +149,7 @@ bool http_answer_condition(struct client *client, struct moment now)
     if (bytes_equal_text(none, "*")) {
         http_reply_end(
             http_answer_begin(client, now, 304, HTTP_ANSWER_CACHE_NOT));
-        request_done(client, now);
+        http_answer_done(client, now);
         return true;
     }
     return false;
@@ -174,7 +176,7 @@ void http_answer(struct client *client,
 void http_answer_problem(struct client *client,
                          struct moment now,
                          enum problem problem,
-                         const char *detail,
+                         const struct problem_words *words,
                          const char *allow)
 {
     struct buffer *text = &client->shard->text;
@@ -183,10 +185,13 @@ void http_answer_problem(struct client *client,
         http_answer_begin(client, now, status, HTTP_ANSWER_CACHE_NOT);
 
     buffer_clear(text);
-    answer_http_error(text, problem, detail);
+    answer_http_error(text, problem, words);
     http_reply_field(out, "content-type", bytes_text("application/json"));
-    http_reply_field(
-        out, "x-amzn-errortype", bytes_text(problem_name_http(problem)));
+    http_reply_field(out,
+                     "x-amzn-errortype",
+                     bytes_text(words != NULL && words->name[0] != '\0'
+                                    ? words->name
+                                    : problem_name_http(problem)));
     if (status == 401) {
         http_reply_field(out, "www-authenticate", bytes_text(CHALLENGE));
     }
@@ -221,9 +226,13 @@ void http_answer_options(struct client *client,
                      "access-control-allow-headers",
                      plain(asked) ? asked : bytes_text(ALLOW_HEADERS));
     http_reply_field(out, "access-control-max-age", bytes_text("86400"));
+    /* CloudEvents, "HTTP 1.1 Web Hooks", 4.1: its key says who may send. */
+    if (http_request_field(client->request, "webhook-request-origin").len > 0) {
+        http_reply_field(out, "webhook-allowed-origin", bytes_text("*"));
+    }
     http_reply_end(out); /* a 204 has no length (RFC 9110, 8.6) */
     check(!out->overflowed);
-    request_done(client, now);
+    http_answer_done(client, now);
 }
 
 void http_answer_fault(struct client *client,
@@ -254,13 +263,13 @@ void http_answer_fault(struct client *client,
 void http_answer_finish(struct client *client,
                         struct moment now,
                         enum problem problem,
-                        const char *detail,
+                        const struct problem_words *words,
                         struct bytes json)
 {
     if (problem == PROBLEM_NONE) {
         http_answer(client, now, 200, "application/json", json);
     } else {
-        http_answer_problem(client, now, problem, detail, NULL);
+        http_answer_problem(client, now, problem, words, NULL);
     }
     if (client->state == CLIENT_HTTP_IDLE && client->in.len == 0) {
         http_parser_return(client);
@@ -274,4 +283,19 @@ void http_answer_leave(struct client *client, struct moment now)
     } else {
         client_leave(client, now);
     }
+}
+
+void http_answer_continue(struct client *client)
+{
+    if (http_request_expects_continue(client->request)) {
+        http_reply_begin(client_output(client), 100);
+        http_reply_end(client_output(client));
+    }
+}
+
+void http_answer_later(struct client *client)
+{
+    client->state = CLIENT_HTTP_WAITING;
+    http_body_clear(http_request_incoming(client->request));
+    client_wait_stop(client);
 }

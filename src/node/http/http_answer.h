@@ -46,12 +46,12 @@ void http_answer(struct client *client,
                  struct bytes body);
 
 /* Answer what is wrong, with the problem's status and its name for HTTP
- * (problem.h). `detail`: a sentence in place of the problem's, or NULL.
+ * (problem.h). `words`: in place of the problem's, or NULL.
  * `allow`: the methods of the path, for PROBLEM_METHOD; NULL otherwise. */
 void http_answer_problem(struct client *client,
                          struct moment now,
                          enum problem problem,
-                         const char *detail,
+                         const struct problem_words *words,
                          const char *allow);
 
 /* To OPTIONS: what may be asked at the path (NULL: there is none), and what a
@@ -73,10 +73,19 @@ void http_answer_fault(struct client *client,
 void http_answer_finish(struct client *client,
                         struct moment now,
                         enum problem problem,
-                        const char *detail,
+                        const struct problem_words *words,
                         struct bytes json);
 
 /* The node stops: no more is answered, but no answer is cut short. */
 void http_answer_leave(struct client *client, struct moment now);
+
+/* Say "100 Continue" to one who waits for that. */
+void http_answer_continue(struct client *client);
+
+/* The request waits for its answer, and needs its body no more. */
+void http_answer_later(struct client *client);
+
+/* After an answer that was written by hand: the next request, or the end. */
+void http_answer_done(struct client *c, struct moment now);
 
 #endif

@@ -4,6 +4,7 @@
 
 #include "base/rc.h"
 #include "proto/appsync/query.h"
+#include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
 
 enum problem http_query_read(struct client *client,
@@ -35,4 +36,24 @@ enum problem http_query_read(struct client *client,
         }
     }
     return rc == RC_NOT_FOUND ? PROBLEM_NONE : PROBLEM_QUERY_MALFORMED;
+}
+
+static enum problem take_channel(void *context,
+                                 struct bytes name,
+                                 struct bytes value)
+{
+    struct channel_name *channel = context;
+
+    return bytes_equal_text(name, "channel") &&
+                   (channel->len > 0 || channel_name_parse(value, channel) != 0)
+               ? PROBLEM_CHANNEL_MALFORMED
+               : PROBLEM_NONE;
+}
+
+enum problem http_query_channel(struct client *client, struct channel_name *ret)
+{
+    struct replay_request unused = {.kind = REPLAY_NONE};
+
+    *ret = (struct channel_name){0};
+    return http_query_read(client, &unused, take_channel, ret);
 }

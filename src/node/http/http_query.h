@@ -5,6 +5,7 @@
 #define NODE_HTTP_HTTP_QUERY_H
 
 #include "base/bytes.h"
+#include "proto/appsync/channel_name.h"
 #include "proto/appsync/problem.h"
 #include "proto/appsync/replay_request.h"
 
@@ -20,5 +21,10 @@ enum problem http_query_read(struct client *client,
                                                   struct bytes name,
                                                   struct bytes value),
                              void *context);
+
+/* The parameter "channel", without a wildcard, of a query in which nothing else
+ * matters; len 0: there is none. */
+enum problem http_query_channel(struct client *client,
+                                struct channel_name *ret);
 
 #endif

@@ -3,6 +3,7 @@
 #include "src/node/shard/receive.h"
 
 #include "base/check.h"
+#include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/client/unfinished.h"
 #include "src/node/fanout/delivery.h"
@@ -11,13 +12,14 @@
  * upgrade, they are the next protocol's. */
 static size_t use_bytes(struct client *c, struct moment now, struct bytes in)
 {
-    const struct protocol *protocol;
+    size_t (*receive)(struct client *, struct moment, struct bytes);
     size_t used = 0;
 
     do {
-        protocol = c->protocol;
-        used += protocol->receive(c, now, bytes_from(in, used));
-    } while (c->protocol != protocol && used < in.len);
+        receive = c->protocol->receive;
+        used += receive(c, now, bytes_from(in, used));
+    } while (c->protocol->receive != receive && used < in.len &&
+             c->state != CLIENT_CLOSING);
     return c->state == CLIENT_CLOSING ? in.len : used;
 }
 

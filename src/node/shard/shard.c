@@ -5,7 +5,11 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/larger.h"
 #include "src/node/api/http_api.h"
+#include "src/node/api/http_lines.h"
+#include "src/node/client/client.h"
+#include "src/node/client/client_table.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/client/unfinished.h"
 #include "src/node/commit/publish_accept.h"
@@ -13,17 +17,21 @@
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/replay_give.h"
 #include "src/node/fanout/subscriber.h"
+#include "src/node/handler/handler_run.h"
 #include "src/node/http/http_parser.h"
+#include "src/node/presence/presence.h"
+#include "src/node/presence/presence_text.h"
 #include "src/node/shard/deadline.h"
 #include "src/node/shard/drain.h"
 #include "src/node/shard/receive.h"
 #include "src/node/shard/rules.h"
 #include "src/node/shard/walk.h"
+#include "src/node/sink/sink_table.h"
 
 #include <stdlib.h>
 
-/* /metrics and the longest answer to a publish both fit. */
-#define TEXT_BYTES_MAX (256 * 1024)
+/* The longest that is said is who has come to a channel and who has left. */
+#define TEXT_BYTES_MAX (PRESENCE_TEXT_BYTES_MAX + 16384)
 
 /* Of one message while it is looked at, after it. */
 #define SCRATCH_KEPT_BYTES_MAX ((size_t)64 * 1024)
@@ -47,6 +55,10 @@ struct shard *shard_new(const struct shard_options *options)
     shard->publishes = publish_accept_new(&shard->options);
     shard->fanout = fanout_new(options);
     shard->parsers = http_parser_pool_new(limits);
+    shard->parsers->limits.streams = http_lines_asked;
+    call_table_init(&shard->calls, options->index);
+    shard->handlers = handler_run_table_new(options->seed);
+    shard->presences = presence_table_new(options->seed);
     shard->walk = walk_new();
     return shard;
 }
@@ -55,6 +67,9 @@ struct shard *shard_new(const struct shard_options *options)
 static void empty(struct client *c)
 {
     subscriber_drop_all(c);
+    if (c->protocol->close != NULL) {
+        c->protocol->close(c);
+    }
     unfinished_release(c);
 }
 
@@ -68,6 +83,10 @@ void shard_free(struct shard *shard)
             empty(shard->clients.slots[i]);
         }
     }
+    sink_table_free(shard);
+    presence_table_free(shard);
+    handler_run_table_free(shard->handlers);
+    call_table_done(&shard->calls);
     client_table_done(&shard->clients);
     drain_free(shard->drain);
     walk_free(shard->walk);
@@ -130,10 +149,26 @@ static void count_unsent(struct client *c, size_t bytes)
 
 uint64_t shard_deadline_ms(const struct shard *shard)
 {
-    uint64_t drain_ms = drain_next_ms(shard);
-    uint64_t deadline_ms = deadline_next_ms(shard);
+    return smaller(smaller(drain_next_ms(shard), deadline_next_ms(shard)),
+                   smaller(presence_due_ms(shard), sink_table_due_ms(shard)));
+}
 
-    return drain_ms < deadline_ms ? drain_ms : deadline_ms;
+static void tick(struct shard *shard, struct moment now)
+{
+    drain_on(shard, now);
+    deadline_expire(shard, now);
+    presence_tick(shard);
+    sink_table_tick(shard);
+}
+
+static void unblock(struct client *c)
+{
+    c->blocked = false;
+    count_unsent(c, 0);
+    list_remove(&c->write_node);
+    if (!c->aborted) {
+        client_send(c);
+    }
 }
 
 void shard_step(struct shard *shard, struct moment now, struct shard_input *in)
@@ -150,19 +185,13 @@ void shard_step(struct shard *shard, struct moment now, struct shard_input *in)
         end_of_input(in->client, in->reset);
         break;
     case SHARD_INPUT_WRITABLE:
-        in->client->blocked = false;
-        count_unsent(in->client, 0);
-        list_remove(&in->client->write_node);
-        if (!in->client->aborted) {
-            client_send(in->client);
-        }
+        unblock(in->client);
         break;
     case SHARD_INPUT_BATCHES:
         walk_add(shard->walk, in->batches.list, in->batches.count);
         break;
     case SHARD_INPUT_TICK:
-        drain_on(shard, now);
-        deadline_expire(shard, now);
+        tick(shard, now);
         break;
     case SHARD_INPUT_ISSUERS:
         authority_trust_only(shard->options.authority, in->bytes);
@@ -171,6 +200,14 @@ void shard_step(struct shard *shard, struct moment now, struct shard_input *in)
         break;
     case SHARD_INPUT_RULES:
         rules_change(shard, now, in->rules);
+        sink_table_tick(shard);
+        break;
+    case SHARD_INPUT_CALL:
+        call_end(in->call);
+        break;
+    case SHARD_INPUT_SINKS:
+        sink_table_begin(shard);
+        sink_table_tick(shard);
         break;
     case SHARD_INPUT_DRAIN:
         drain_begin(shard, now, in->drain_ms);
@@ -326,4 +363,15 @@ bool shard_wants_read(const struct client *client)
 size_t shard_client_count(const struct shard *shard)
 {
     return client_table_count(&shard->clients);
+}
+
+void shard_take_calls(struct shard *shard, struct list *out)
+{
+    list_splice_back(out, &shard->calls.fresh);
+}
+
+bool shard_idle(const struct shard *shard)
+{
+    return shard_client_count(shard) == 0 &&
+           list_empty(&shard->handlers->runs) && sink_table_idle(shard);
 }

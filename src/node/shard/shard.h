@@ -14,6 +14,7 @@
  *                            shard_page_read()
  *     shard_next_close()     a socket to close, or our half of it
  *     shard_take_publishes() what goes to the log
+ *     shard_take_calls()     what goes to backends
  *
  * The world names a connection by its client, from the step that opened it to
  * the call of shard_next_close() that closes it whole, and is handed its own
@@ -21,10 +22,12 @@
 #ifndef NODE_SHARD_SHARD_H
 #define NODE_SHARD_SHARD_H
 
+#include "base/container/list.h"
 #include "base/moment.h"
 #include "src/node/auth/authority.h"
 #include "src/node/auth/refusals.h"
 #include "src/node/commit/batch.h"
+#include "src/node/control/call.h"
 #include "src/node/control/shard_options.h"
 #include "src/node/fanout/log_page.h"
 
@@ -40,7 +43,10 @@ enum shard_input_kind {
     SHARD_INPUT_TICK,     /* time has passed, see shard_deadline_ms() */
     SHARD_INPUT_ISSUERS,  /* these are believed now, and no others */
     SHARD_INPUT_RULES,    /* these hold now, and no others */
-    SHARD_INPUT_DRAIN,    /* the node stops: send everybody away; once */
+    SHARD_INPUT_CALL,     /* is back from its backend */
+    SHARD_INPUT_SINKS, /* work them from now on, with a TICK when the registry
+                          changes; once, one shard of a node */
+    SHARD_INPUT_DRAIN, /* the node stops: send everybody away; once */
 };
 
 struct shard_input {
@@ -60,6 +66,7 @@ struct shard_input {
         } batches;
         const struct shard_rules *rules; /* RULES: copied; what it points to is
                                             borrowed until the next */
+        struct call *call;               /* CALL */
         uint64_t drain_ms;               /* DRAIN: over how long */
     };
 };
@@ -129,5 +136,11 @@ bool shard_wants_read(const struct client *client);
 
 /* Connections, with those whose close is under way. */
 size_t shard_client_count(const struct shard *shard);
+
+/* Move this turn's calls (call.h) to the end of `out`, by their `node`. */
+void shard_take_calls(struct shard *shard, struct list *out);
+
+/* Whether one that drains is done: no client, no call, no lease. */
+bool shard_idle(const struct shard *shard);
 
 #endif

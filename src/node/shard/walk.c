@@ -3,6 +3,8 @@
 #include "src/node/shard/walk.h"
 
 #include "base/alloc.h"
+#include "src/node/client/client.h"
+#include "src/node/client/client_table.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/commit/batch.h"
 #include "src/node/fanout/fanout.h"
@@ -64,10 +66,14 @@ static void answer(struct shard *shard, struct moment now, struct batch *batch)
     while ((node = list_pop_front(mine)) != NULL) {
         struct publish *publish = list_entry(node, struct publish, node);
         struct client *c =
-            client_table_find(&shard->clients, publish->client_id);
+            publish->done != NULL
+                ? NULL
+                : client_table_find(&shard->clients, publish->client_id);
 
         count_time(shard, now, publish);
-        if (c != NULL) {
+        if (publish->done != NULL) {
+            publish->done(publish->owner, publish);
+        } else if (c != NULL) {
             c->protocol->answer(c, now, publish);
             client_resume(c);
         }

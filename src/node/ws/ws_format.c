@@ -4,9 +4,12 @@
 #include "src/node/ws/ws_format.h"
 
 #include "base/check.h"
+#include "proto/appsync/answer.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/delivery.h"
 #include "src/node/fanout/subscriber.h"
+#include "src/node/presence/connection_event.h"
+#include "src/node/presence/presence.h"
 #include "src/node/ws/ws_output.h"
 
 static void print_plain(struct buffer *out, const struct answer_event *event)
@@ -14,9 +17,19 @@ static void print_plain(struct buffer *out, const struct answer_event *event)
     answer_data_suffix(out, event->content);
 }
 
-static void begun(struct subscription *s, const struct vector *at)
+void ws_format_subscribed(struct subscription *s, const struct vector *at)
 {
-    answer_subscribed(ws_output_begin(s->client), subscription_id(s), at);
+    struct buffer *text = ws_output_begin(s->client);
+    struct bytes present = presence_greeting(s);
+
+    if (s->format->cursors) {
+        answer_subscribed(text, subscription_id(s), at);
+    } else {
+        answer_success(text, "subscribe_success", subscription_id(s));
+    }
+    if (present.len > 0) {
+        answer_add_presence(text, present);
+    }
     ws_output_send(s->client);
 }
 
@@ -55,12 +68,26 @@ static void end(struct subscription *s, struct moment now, enum problem problem)
     subscriber_drop(s);
 }
 
+static void presence(struct subscription *s, struct bytes json)
+{
+    answer_presence(ws_output_begin(s->client), subscription_id(s), json);
+    ws_output_send(s->client);
+}
+
+static void dropped(struct subscription *s)
+{
+    presence_leave(s);
+    connection_event_subscription(s, "unsubscribed");
+}
+
 const struct format ws_format_plain = {
     .print = print_plain,
     .framed = true,
     .live = true,
     .gap = gap_plain,
     .end = end,
+    .presence = presence,
+    .dropped = dropped,
 };
 
 const struct format ws_format_cursors = {
@@ -68,7 +95,9 @@ const struct format ws_format_cursors = {
     .framed = true,
     .live = true,
     .cursors = true,
-    .begun = begun,
+    .begun = ws_format_subscribed,
     .gap = gap,
     .end = end,
+    .presence = presence,
+    .dropped = dropped,
 };

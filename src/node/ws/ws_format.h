@@ -8,9 +8,14 @@
 #ifndef NODE_WS_WS_FORMAT_H
 #define NODE_WS_WS_FORMAT_H
 
+#include "base/event/vector.h"
 #include "src/node/fanout/format.h"
+#include "src/node/fanout/subscription.h"
 
 extern const struct format ws_format_plain;
 extern const struct format ws_format_cursors;
+
+/* Say "subscribe_success"; to one with cursors, that it begins at `at`. */
+void ws_format_subscribed(struct subscription *s, const struct vector *at);
 
 #endif

@@ -5,8 +5,10 @@
 #include "base/check.h"
 #include "proto/appsync/answer.h"
 #include "proto/ws/ws_frame.h"
+#include "proto/ws/ws_stream.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/delivery.h"
+#include "src/node/presence/connection_event.h"
 
 struct buffer *ws_output_begin(struct client *client)
 {
@@ -31,9 +33,9 @@ void ws_output_error(struct client *client,
                      const char *type,
                      struct bytes id,
                      enum problem problem,
-                     const char *detail)
+                     const struct problem_words *words)
 {
-    answer_error(ws_output_begin(client), type, id, problem, detail);
+    answer_error(ws_output_begin(client), type, id, problem, words);
     ws_output_send(client);
 }
 
@@ -45,6 +47,7 @@ void ws_output_close(struct client *client,
     if (client->state != CLIENT_WS_OPEN) {
         return;
     }
+    connection_event_goodbye(client, code, bytes_text(reason));
     ws_stream_close(&client->ws,
                     client->shard->ws_pool,
                     code,

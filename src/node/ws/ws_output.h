@@ -23,7 +23,7 @@ void ws_output_error(struct client *client,
                      const char *type,
                      struct bytes id,
                      enum problem problem,
-                     const char *detail);
+                     const struct problem_words *words);
 
 /* Say goodbye, with a code of RFC 6455, 7.4, and wait, for a bounded time, for
  * the peer to say it too. Nothing is said to one who has been told already. */

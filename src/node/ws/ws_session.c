@@ -3,16 +3,18 @@
 #include "src/node/ws/ws_session.h"
 
 #include "base/check.h"
+#include "proto/appsync/client_msg.h"
+#include "proto/ws/ws_frame.h"
+#include "proto/ws/ws_stream.h"
 #include "src/node/client/authorize.h"
+#include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/commit/publish_accept.h"
+#include "src/node/commit/publish.h"
 #include "src/node/fanout/fanout_state.h"
-#include "src/node/fanout/replay.h"
-#include "src/node/fanout/subscriber.h"
-#include "src/node/ws/ws_format.h"
+#include "src/node/handler/handler_publish.h"
+#include "src/node/presence/connection_event.h"
 #include "src/node/ws/ws_output.h"
-
-#include <stdio.h>
+#include "src/node/ws/ws_subscribe.h"
 
 /* More than a pong and a close, with their headers. */
 #define CONTROL_BYTES_MAX 512
@@ -41,6 +43,8 @@ static void refuse(struct client *c, struct moment now)
 {
     check(c->refusal != PROBLEM_NONE);
     ws_output_error(c, "connection_error", bytes_of(NULL, 0), c->refusal, NULL);
+    connection_event_goodbye(
+        c, 1000, bytes_text(problem_message_ws(c->refusal)));
     ws_output_close(c, now, 1000, "");
 }
 
@@ -60,130 +64,6 @@ static void leave(struct client *client, struct moment now)
     }
 }
 
-static struct subscription *find_subscription(const struct client *c,
-                                              struct bytes id)
-{
-    list_each(node, &c->subscriptions)
-    {
-        struct subscription *s =
-            list_entry(node, struct subscription, client_node);
-
-        if (bytes_equal(subscription_id(s), id)) {
-            return s;
-        }
-    }
-    return NULL;
-}
-
-/* What a subscription begins with: who knows no cursors is given what the
- * namespace's rules say. */
-static struct replay_request first_events(const struct shard *shard,
-                                          const struct client_msg *msg,
-                                          const struct channel_name *pattern)
-{
-    const struct namespace_rules *rules = namespace_table_find(
-        shard->options.rules.namespaces, channel_name_namespace(pattern));
-
-    if (!msg->cursors && msg->replay.kind == REPLAY_NONE && rules->history &&
-        rules->replay_ms >= 1000) {
-        return (struct replay_request){.kind = REPLAY_SECONDS,
-                                       .count = rules->replay_ms / 1000};
-    }
-    return msg->replay;
-}
-
-/* Say that it is there, and give it its first events. */
-static void begin_subscription(struct subscription *s,
-                               const struct client_msg *msg,
-                               const struct replay_request *request,
-                               const struct replay_start *start)
-{
-    struct client *c = s->client;
-
-    if (s->format->begun == NULL) {
-        answer_success(ws_output_begin(c), "subscribe_success", msg->id);
-        ws_output_send(c);
-    } else if (start->last == 0) {
-        s->format->begun(s, &start->at);
-    }
-    if (request->kind != REPLAY_NONE) {
-        replay_begin(s, start);
-    }
-}
-
-static enum problem subscribe(struct client *c,
-                              struct moment now,
-                              const struct client_msg *msg)
-{
-    struct shard *shard = c->shard;
-    struct channel_name pattern;
-    struct subscription *s;
-    struct replay_request request;
-    struct replay_start start;
-    enum problem problem;
-
-    if (find_subscription(c, msg->id) != NULL) {
-        return PROBLEM_SUBSCRIPTION_EXISTS;
-    }
-    if (channel_name_parse_pattern(msg->channel, &pattern) != 0) {
-        return PROBLEM_CHANNEL_MALFORMED;
-    }
-    problem = authorize(
-        c, now, msg->authorization.api_key, AUTHORITY_SUBSCRIBE, &pattern);
-    if (problem != PROBLEM_NONE) {
-        return problem;
-    }
-    if (c->subscription_count >=
-        shard->options.rules.limits->subscriptions_max) {
-        return PROBLEM_SUBSCRIPTIONS_TOO_MANY;
-    }
-    /* What was noted for this client is older than the subscription. */
-    delivery_render(c);
-    request = first_events(shard, msg, &pattern);
-    problem = replay_find(&shard->options, now, &pattern, 1, &request, &start);
-    if (problem != PROBLEM_NONE) {
-        return problem;
-    }
-    s = subscriber_add(c,
-                       !msg->cursors && msg->replay.kind == REPLAY_NONE
-                           ? &ws_format_plain
-                           : &ws_format_cursors,
-                       msg->id,
-                       &pattern,
-                       1,
-                       start.place - 1);
-    begin_subscription(s, msg, &request, &start);
-    return PROBLEM_NONE;
-}
-
-static void unsubscribe(struct client *c, const struct client_msg *msg)
-{
-    struct subscription *s = find_subscription(c, msg->id);
-    char detail[32 + CLIENT_MSG_ID_BYTES_MAX];
-
-    if (s == NULL) {
-        (void)snprintf(detail,
-                       sizeof(detail),
-                       "Unknown operation id %.*s",
-                       (int)msg->id.len,
-                       (const char *)msg->id.data);
-        ws_output_error(c,
-                        "unsubscribe_error",
-                        msg->id,
-                        PROBLEM_SUBSCRIPTION_UNKNOWN,
-                        detail);
-        return;
-    }
-    delivery_render(c);
-    if (s->replay != NULL && s->replay->last > 0) {
-        /* Its beginning is still looked for: it is here, with no event. */
-        s->format->begun(s, &c->shard->fanout->vector);
-    }
-    subscriber_drop(s);
-    answer_success(ws_output_begin(c), "unsubscribe_success", msg->id);
-    ws_output_send(c);
-}
-
 static enum problem publish(struct client *c,
                             struct moment now,
                             const struct client_msg *msg)
@@ -197,7 +77,7 @@ static enum problem publish(struct client *c,
     problem =
         authorize(c, now, msg->authorization.api_key, AUTHORITY_PUBLISH, &name);
     if (problem == PROBLEM_NONE) {
-        problem = publish_accept(c->shard->publishes, now, c->id, &name, msg);
+        problem = handler_publish(c, now, &name, msg);
     }
     if (problem == PROBLEM_NONE) {
         c->publishes_in_flight++;
@@ -281,9 +161,9 @@ static enum problem act(struct client *c,
             leave(c, now);
             return PROBLEM_NONE;
         }
-        return subscribe(c, now, msg);
+        return ws_subscribe(c, now, msg);
     case CLIENT_MSG_UNSUBSCRIBE:
-        unsubscribe(c, msg);
+        ws_subscribe_end(c, msg);
         return PROBLEM_NONE;
     case CLIENT_MSG_PUBLISH:
         return publish(c, now, msg);
@@ -293,6 +173,32 @@ static enum problem act(struct client *c,
         return PROBLEM_TYPE_UNKNOWN;
     }
     check_unreachable();
+}
+
+static enum problem parse(struct client *c,
+                          struct bytes message,
+                          struct client_msg *ret)
+{
+    return client_msg_parse(message,
+                            c->shard->options.rules.limits->publish_events_max,
+                            &c->shard->scratch,
+                            ret);
+}
+
+static void judged(struct client *c,
+                   struct bytes message,
+                   enum problem problem,
+                   const struct problem_words *words)
+{
+    struct client_msg msg;
+
+    check(parse(c, message, &msg) == PROBLEM_NONE);
+    if (problem == PROBLEM_NONE) {
+        problem = act(c, c->shard->now, &msg);
+    }
+    if (problem != PROBLEM_NONE) {
+        ws_output_error(c, error_type(msg.type), msg.id, problem, words);
+    }
 }
 
 static bool on_message(void *context,
@@ -316,7 +222,7 @@ static bool on_message(void *context,
         client_msg_clear(&msg);
         problem = PROBLEM_BINARY;
     } else {
-        problem = client_msg_parse(message, &c->shard->scratch, &msg);
+        problem = parse(c, message, &msg);
         if (problem == PROBLEM_NONE) {
             problem = act(c, now, &msg);
         }
@@ -369,7 +275,7 @@ static size_t receive(struct client *client, struct moment now, struct bytes in)
     struct buffer control;
     size_t used;
 
-    if (client->held) {
+    if (client->held || client->gate == CLIENT_GATE_WAITING) {
         return 0;
     }
     /* Pongs and closes go behind what the messages before them caused. A pong
@@ -383,6 +289,9 @@ static size_t receive(struct client *client, struct moment now, struct bytes in)
     if (control.overflowed) {
         client_abort(client);
     } else if (client->ws.closed && client->state == CLIENT_WS_OPEN) {
+        connection_event_goodbye(client,
+                                 client->ws.close_code,
+                                 ws_frame_close_reason(buffer_view(&control)));
         client_leave(client, now);
     }
     if (client->state == CLIENT_WS_OPEN) {
@@ -397,29 +306,15 @@ static void answer(struct client *client,
                    struct moment now,
                    const struct publish *publish)
 {
-    struct answer_outcome outcomes[CLIENT_MSG_EVENTS_MAX];
-    char detail[PUBLISH_DETAIL_BYTES];
-
     (void)now;
     check(client->publishes_in_flight > 0);
     client->publishes_in_flight--;
     if (client->state != CLIENT_WS_OPEN) {
         return;
     }
-    if (publish->problem != PROBLEM_NONE) {
-        shard_count(client->shard, publishes_refused, 1);
-        ws_output_error(client,
-                        "publish_error",
-                        publish_id(publish),
-                        publish->problem,
-                        publish_detail(publish, detail));
-        return;
-    }
-    for (size_t i = 0; i < publish->count; i++) {
-        outcomes[i] = publish->items[i].outcome;
-    }
-    answer_publish_result(
-        ws_output_begin(client), publish_id(publish), outcomes, publish->count);
+    shard_count(
+        client->shard, publishes_refused, publish->problem != PROBLEM_NONE);
+    publish_print(publish, publish_id(publish), ws_output_begin(client));
     ws_output_send(client);
 }
 
@@ -436,6 +331,8 @@ static const struct protocol protocol = {
     .expire = expire,
     .refuse = refuse_more,
     .leave = leave,
+    .judged = judged,
+    .close = connection_event_disconnected,
 };
 
 void ws_session_begin(struct client *client,
@@ -460,4 +357,5 @@ void ws_session_begin(struct client *client,
                        now.mono_ms + shard->options.rules.limits->keepalive_ms);
     lease_hold(&shard->leases, &client->lease, LEASE_CLIENT, shard->admitted);
     client->publisher = authorize_publishes(&shard->options, shard->admitted);
+    connection_event_connected(client);
 }

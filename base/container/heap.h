@@ -2,8 +2,8 @@
 /* An intrusive binary heap: of what is in it, the one that is due first. A node
  * is a member of what is due, and list_entry() leads from one to the other. Its
  * owner frees it, once it is removed; it is in one heap at most. */
-#ifndef BASE_HEAP_H
-#define BASE_HEAP_H
+#ifndef BASE_CONTAINER_HEAP_H
+#define BASE_CONTAINER_HEAP_H
 
 #include <stdbool.h>
 #include <stddef.h>

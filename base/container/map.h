@@ -6,11 +6,11 @@
  * of map_each() depends on the seed and must not reach the wire.
  *
  * A node is a member of the entry, which its owner frees once it is removed. */
-#ifndef BASE_MAP_H
-#define BASE_MAP_H
+#ifndef BASE_CONTAINER_MAP_H
+#define BASE_CONTAINER_MAP_H
 
 #include "base/bytes.h"
-#include "base/list.h"
+#include "base/container/list.h"
 
 struct map_node {
     struct map_node *next;
@@ -36,6 +36,10 @@ struct map_node *map_find(const struct map *m, struct bytes key);
 
 /* `key` must not be in the map yet. It is not copied: see above. */
 void map_insert(struct map *m, struct map_node *node, struct bytes key);
+
+/* The same with a new entry of `size` bytes, zeroed, whose first member is its
+ * node, and behind which stands a copy of `key`; for free(). */
+void *map_add(struct map *m, size_t size, struct bytes key);
 
 /* `node` must be in the map. */
 void map_remove(struct map *m, struct map_node *node);

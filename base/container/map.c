@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Chains in a table that doubles when it holds as many nodes as slots; it never
  * shrinks, so removing while walking is safe. */
-#include "base/map.h"
+#include "base/container/map.h"
 
 #include "base/alloc.h"
 #include "base/check.h"
@@ -118,4 +118,13 @@ void map_each(const struct map *m,
             visit(n, context);
         }
     }
+}
+
+void *map_add(struct map *m, size_t size, struct bytes key)
+{
+    void *entry = alloc_zero(size + key.len);
+    uint8_t *behind = (uint8_t *)entry + size;
+
+    map_insert(m, entry, bytes_keep(&behind, key));
+    return entry;
 }

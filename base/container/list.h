@@ -2,8 +2,8 @@
 /* An intrusive doubly linked list: a node is a member of what is listed, which
  * its owner frees, and is in one list at most. The head is a node of its own;
  * an empty list is a head that points at itself, so neither may be moved. */
-#ifndef BASE_LIST_H
-#define BASE_LIST_H
+#ifndef BASE_CONTAINER_LIST_H
+#define BASE_CONTAINER_LIST_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The children of slot i are 2i + 1 and 2i + 2, and due no earlier. */
-#include "base/heap.h"
+#include "base/container/heap.h"
 
 #include "base/alloc.h"
 #include "base/check.h"

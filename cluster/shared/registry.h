@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The registry: a small map from keys to values of which every node has a copy,
+ * and which any may change. Of two values of a key the one with the later stamp
+ * holds, by a hybrid logical clock; a removal is a value too. So all who have
+ * heard the same have the same, and what is written after something was heard
+ * wins over it, whatever the clocks say.
+ *
+ * Each change here, made or heard, has the next edition. A link or a file
+ * follows the registry by remembering an edition: there is no queue, and what
+ * was changed twice meanwhile is told once. Changes are told in their order.
+ *
+ * For any thread, by its guard. */
+#ifndef CLUSTER_SHARED_REGISTRY_H
+#define CLUSTER_SHARED_REGISTRY_H
+
+#include "base/buffer.h"
+#include "base/guard.h"
+
+#define REGISTRY_KEY_BYTES_MAX 128
+#define REGISTRY_VALUE_BYTES_MAX (248 * 1024)
+#define REGISTRY_NEWS_BYTES_MAX (252 * 1024)
+
+/* So many removals are remembered. What was removed before them comes back with
+ * a node that was away for all that time. */
+#define REGISTRY_REMOVALS_MAX 16384
+
+struct registry;
+
+struct registry *registry_new(uint64_t node, struct guard guard);
+void registry_free(struct registry *r); /* accepts NULL */
+
+/* Have `value`, which is copied, from now on; len 0 removes. A key that begins
+ * with '~' is fleeting: told to other nodes, and kept by no file. */
+void registry_put(struct registry *r,
+                  uint64_t wall_ms,
+                  const char *key,
+                  struct bytes value);
+
+/* Put the value in place of what `out` holds, unless that is NULL. Returns a
+ * number that is the same on all nodes and another with each change; 0: there
+ * is no value. */
+uint64_t registry_get(struct registry *r, const char *key, struct buffer *out);
+
+/* Move `name` on to the next, in the order of bytes, that is a key with a value
+ * when `prefix` stands before it; "" is before the first. False: none is. */
+bool registry_next(struct registry *r,
+                   const char *prefix,
+                   char name[REGISTRY_KEY_BYTES_MAX]);
+
+/* How many such names there are. */
+size_t registry_count(struct registry *r, const char *prefix);
+
+/* The memory that it takes, about. Who adds keys looks at it first. */
+size_t registry_bytes(struct registry *r);
+
+uint64_t registry_edition(const struct registry *r);
+
+/* Put changes behind `*edition` in place of what `out` holds, up to
+ * REGISTRY_NEWS_BYTES_MAX, and move it on; from 0, that comes to all there is.
+ * False: there are none. Each is
+ *     u64 stamp, u64 node, blob key, blob value      (buffer_blob()) */
+bool registry_news(struct registry *r,
+                   uint64_t *edition,
+                   bool fleeting,
+                   struct buffer *out);
+
+/* Take such news. RC_MALFORMED: what stood before the fault is taken. */
+int registry_merge(struct registry *r, struct bytes news);
+
+/* Whoever keeps it says up to which edition it is on disk, and anybody asks. */
+void registry_kept(struct registry *r, uint64_t edition);
+bool registry_is_kept(const struct registry *r, uint64_t edition);
+
+#endif

@@ -1,0 +1,382 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Own seats stand in the order of their numbers, and each link is somewhere in
+ * that list. A seat that is left behind a link is noted for it, and such notes
+ * go first: so they are never more than the seats that there were at once. */
+#include "cluster/shared/roster.h"
+
+#include "base/alloc.h"
+#include "base/check.h"
+#include "base/container/list.h"
+#include "base/container/map.h"
+#include "base/larger.h"
+#include "base/moment.h"
+#include "base/rc.h"
+#include "cluster/shared/seats.h"
+
+#include <stdlib.h>
+
+#define PIECE_BYTES_MAX (3 * ROSTER_TEXT_BYTES_MAX + 32)
+
+struct roster_node {
+    struct list entry;
+    uint64_t id;
+    struct map by_number;
+    struct list seats;
+    struct list doubted; /* heard of before its link opened, and not since */
+    uint64_t until_ms;   /* MOMENT_NEVER: it is linked */
+    bool heard;          /* any news, on this link */
+                         /* What it has yet to be told. */
+    struct list *told;  /* the last of our seats that it knows, or their head */
+    struct buffer left; /* numbers */
+    bool told_all;
+};
+
+struct roster {
+    struct guard guard;
+    struct seats seats;
+    struct roster_node own;
+    struct list others;
+    uint64_t last_number;
+    size_t bytes;
+};
+
+static void node_init(struct roster *r, struct roster_node *n)
+{
+    map_init(&n->by_number, r->seats.channels.seed);
+    list_init(&n->entry);
+    list_init(&n->seats);
+    list_init(&n->doubted);
+    buffer_init(&n->left, SIZE_MAX / 4);
+}
+
+static struct seat *seat_at(struct list *entry)
+{
+    return list_entry(entry, struct seat, in_node);
+}
+
+static struct seat *find_seat(const struct roster_node *n, uint64_t number)
+{
+    struct map_node *found =
+        map_find(&n->by_number, bytes_of(&number, sizeof(number)));
+
+    return found != NULL ? map_entry(found, struct seat, by_number) : NULL;
+}
+
+static void add(struct roster *r,
+                struct roster_node *n,
+                uint64_t number,
+                const struct roster_claim *claim)
+{
+    struct seat *seat = seats_add(&r->seats, claim);
+
+    seat->number = number;
+    map_insert(&n->by_number,
+               &seat->by_number,
+               bytes_of(&seat->number, sizeof(number)));
+    list_push_back(&n->seats, &seat->in_node);
+}
+
+static void drop(struct roster *r, struct roster_node *n, struct seat *seat)
+{
+    map_remove(&n->by_number, &seat->by_number);
+    list_remove(&seat->in_node);
+    seats_remove(&r->seats, seat);
+}
+
+static void drop_doubted(struct roster *r, struct roster_node *n)
+{
+    while (!list_empty(&n->doubted)) {
+        drop(r, n, seat_at(n->doubted.next));
+    }
+}
+
+static void node_done(struct roster *r, struct roster_node *n)
+{
+    list_splice_back(&n->doubted, &n->seats);
+    drop_doubted(r, n);
+    map_done(&n->by_number);
+    buffer_done(&n->left);
+    list_remove(&n->entry);
+}
+
+static struct roster_node *find_node(struct roster *r, uint64_t id)
+{
+    list_each(entry, &r->others)
+    {
+        struct roster_node *n = list_entry(entry, struct roster_node, entry);
+
+        if (n->id == id) {
+            return n;
+        }
+    }
+    return NULL;
+}
+
+struct roster *roster_new(uint64_t seed, uint64_t run, struct guard guard)
+{
+    struct roster *r = alloc_zero(sizeof(*r));
+
+    r->guard = guard;
+    r->last_number = run / 2;
+    map_init(&r->seats.channels, seed);
+    list_init(&r->others);
+    node_init(r, &r->own);
+    return r;
+}
+
+void roster_free(struct roster *r)
+{
+    if (r != NULL) {
+        roster_expire(r, MOMENT_NEVER);
+        node_done(r, &r->own);
+        map_done(&r->seats.channels);
+        free(r);
+    }
+}
+
+static bool is_bounded(const struct roster_claim *claim)
+{
+    return claim->channel.len <= ROSTER_TEXT_BYTES_MAX &&
+           claim->member.len <= ROSTER_TEXT_BYTES_MAX &&
+           claim->text.len <= ROSTER_TEXT_BYTES_MAX && claim->text.len > 0;
+}
+
+uint64_t roster_enter(struct roster *r,
+                      const struct roster_claim *claim,
+                      size_t bytes_max)
+{
+    uint64_t number = 0;
+
+    check(is_bounded(claim));
+    guard_lock(&r->guard);
+    if (r->bytes + seats_bytes(claim) <= bytes_max) {
+        r->bytes += seats_bytes(claim);
+        number = ++r->last_number;
+        add(r, &r->own, number, claim);
+    }
+    guard_unlock(&r->guard, number != 0);
+    return number;
+}
+
+void roster_leave(struct roster *r, uint64_t seat)
+{
+    struct roster_claim claim;
+    struct seat *found;
+
+    guard_lock(&r->guard);
+    found = find_seat(&r->own, seat);
+    check(found != NULL);
+    list_each(entry, &r->others)
+    {
+        struct roster_node *n = list_entry(entry, struct roster_node, entry);
+
+        if (n->told != &r->own.seats && seat_at(n->told)->number >= seat) {
+            buffer_u64(&n->left, seat);
+        }
+        if (n->told == &found->in_node) {
+            n->told = n->told->prev;
+        }
+    }
+    seats_claim(found, &claim);
+    r->bytes -= seats_bytes(&claim);
+    drop(r, &r->own, found);
+    guard_unlock(&r->guard, true);
+}
+
+size_t roster_bytes(struct roster *r)
+{
+    size_t bytes;
+
+    guard_lock(&r->guard);
+    bytes = r->bytes;
+    guard_unlock(&r->guard, false);
+    return bytes;
+}
+
+uint64_t roster_edition(const struct roster *r)
+{
+    return r->seats.edition;
+}
+
+bool roster_look(struct roster *r,
+                 struct bytes channel,
+                 uint64_t edition,
+                 size_t members_max,
+                 struct roster_view *ret)
+{
+    bool changed;
+
+    guard_lock(&r->guard);
+    changed = seats_look(&r->seats, channel, edition, members_max, ret);
+    guard_unlock(&r->guard, false);
+    return changed;
+}
+
+/* Neither side knows any more what the other has heard. */
+static void begin_anew(struct roster *r, uint64_t node, uint64_t until_ms)
+{
+    struct roster_node *n;
+
+    guard_lock(&r->guard);
+    n = find_node(r, node);
+    if (n == NULL) {
+        n = alloc_zero(sizeof(*n));
+        node_init(r, n);
+        n->id = node;
+        list_push_back(&r->others, &n->entry);
+    }
+    list_splice_back(&n->doubted, &n->seats);
+    n->until_ms = until_ms;
+    n->told = &r->own.seats;
+    n->told_all = list_empty(&r->own.seats);
+    n->heard = false;
+    buffer_done(&n->left);
+    guard_unlock(&r->guard, false);
+}
+
+void roster_linked(struct roster *r, uint64_t node)
+{
+    begin_anew(r, node, MOMENT_NEVER);
+}
+
+void roster_unlinked(struct roster *r, uint64_t node, uint64_t until_ms)
+{
+    begin_anew(r, node, until_ms);
+}
+
+void roster_limit(struct roster *r, uint64_t node, uint64_t until_ms)
+{
+    struct roster_node *n;
+
+    guard_lock(&r->guard);
+    n = find_node(r, node);
+    if (n != NULL && n->until_ms != MOMENT_NEVER) {
+        n->until_ms = smaller(n->until_ms, until_ms);
+    }
+    guard_unlock(&r->guard, false);
+}
+
+void roster_expire(struct roster *r, uint64_t now_ms)
+{
+    guard_lock(&r->guard);
+    list_each_safe(entry, &r->others)
+    {
+        struct roster_node *n = list_entry(entry, struct roster_node, entry);
+
+        if (n->until_ms <= now_ms) {
+            node_done(r, n);
+            free(n);
+        }
+    }
+    guard_unlock(&r->guard, false);
+}
+
+/* False: there is none. */
+static bool put_piece(struct roster *r,
+                      struct roster_node *n,
+                      struct buffer *out)
+{
+    struct roster_claim claim;
+
+    if (n->left.len > 0) {
+        buffer_u8(out, '-');
+        buffer_append(
+            out,
+            bytes_from(buffer_view(&n->left), n->left.len - sizeof(uint64_t)));
+        n->left.len -= sizeof(uint64_t);
+    } else if (n->told->next != &r->own.seats) {
+        n->told = n->told->next;
+        seats_claim(seat_at(n->told), &claim);
+        buffer_u8(out, '+');
+        buffer_u64(out, seat_at(n->told)->number);
+        buffer_u64(out, claim.since_ms);
+        buffer_blob(out, claim.channel);
+        buffer_blob(out, claim.member);
+        buffer_blob(out, claim.text);
+    } else if (!n->told_all) {
+        n->told_all = true;
+        buffer_u8(out, '.');
+    } else {
+        return false;
+    }
+    return true;
+}
+
+bool roster_news(struct roster *r, uint64_t node, struct buffer *out)
+{
+    struct roster_node *n;
+
+    buffer_clear(out);
+    guard_lock(&r->guard);
+    n = find_node(r, node);
+    while (out->len + PIECE_BYTES_MAX <= ROSTER_NEWS_BYTES_MAX &&
+           put_piece(r, n, out)) {
+    }
+    guard_unlock(&r->guard, false);
+    check(!out->overflowed);
+    return out->len > 0;
+}
+
+static bool take_piece(struct roster *r,
+                       struct roster_node *n,
+                       uint8_t kind,
+                       struct bytes *news)
+{
+    struct roster_claim claim;
+    struct seat *seat;
+    uint64_t number;
+
+    if (kind == '.') {
+        drop_doubted(r, n);
+        return true;
+    }
+    if (!bytes_take_u64(news, &number)) {
+        return false;
+    }
+    seat = find_seat(n, number);
+    if (kind == '-' && seat != NULL) {
+        drop(r, n, seat);
+        return true;
+    }
+    if (kind != '+' || !bytes_take_u64(news, &claim.since_ms) ||
+        !bytes_take_blob(news, &claim.channel) ||
+        !bytes_take_blob(news, &claim.member) ||
+        !bytes_take_blob(news, &claim.text) || !is_bounded(&claim)) {
+        return false;
+    }
+    if (seat == NULL) {
+        add(r, n, number, &claim);
+    } else {
+        list_remove(&seat->in_node);
+        list_push_back(&n->seats, &seat->in_node);
+    }
+    return true;
+}
+
+int roster_merge(struct roster *r, uint64_t node, struct bytes news)
+{
+    struct roster_node *n;
+    bool good = true;
+    uint8_t kind;
+
+    guard_lock(&r->guard);
+    n = find_node(r, node);
+    n->heard = true;
+    while (good && bytes_take_u8(&news, &kind)) {
+        good = take_piece(r, n, kind, &news);
+    }
+    guard_unlock(&r->guard, false);
+    return good ? 0 : RC_MALFORMED;
+}
+
+void roster_greeted(struct roster *r, uint64_t node)
+{
+    struct roster_node *n;
+
+    guard_lock(&r->guard);
+    n = find_node(r, node);
+    if (!n->heard) {
+        drop_doubted(r, n);
+    }
+    guard_unlock(&r->guard, false);
+}

@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The roster: who is on which channel, in the whole cluster. A seat is one
+ * subscription at one node; a member is there while it has a seat anywhere, and
+ * is what its newest seat says.
+ *
+ * Each node alone speaks for its seats, to each other over their link: all of
+ * them when it opens, then what changes. So there is nothing to merge, and the
+ * seats of a node go with it. Nothing is kept on disk.
+ *
+ * For any thread, by its guard. */
+#ifndef CLUSTER_SHARED_ROSTER_H
+#define CLUSTER_SHARED_ROSTER_H
+
+#include "base/buffer.h"
+#include "base/guard.h"
+
+#define ROSTER_TEXT_BYTES_MAX 2048 /* each of a seat's three */
+#define ROSTER_NEWS_BYTES_MAX (128 * 1024)
+
+struct roster;
+
+struct roster_claim {
+    struct bytes channel;
+    struct bytes member; /* tells it from the others there */
+    struct bytes text;   /* what they are told of it */
+    uint64_t since_ms;   /* Unix time */
+};
+
+/* `seed` is of its hashes; `run` is random, and another at each start. */
+struct roster *roster_new(uint64_t seed, uint64_t run, struct guard guard);
+void roster_free(struct roster *r); /* accepts NULL */
+
+/* Take a seat at this node; the claim is copied. Returns its number, for
+ * roster_leave(); 0: this node's seats would take more than `bytes_max`. */
+uint64_t roster_enter(struct roster *r,
+                      const struct roster_claim *claim,
+                      size_t bytes_max);
+void roster_leave(struct roster *r, uint64_t seat);
+
+/* What this node's seats take. */
+size_t roster_bytes(struct roster *r);
+
+/* Grows when the members of any channel change. */
+uint64_t roster_edition(const struct roster *r);
+
+struct roster_view {
+    uint64_t edition; /* of the channel's last change; 0: it is empty */
+    size_t count;
+    /* Unless there are too many: blob member, blob text (buffer_blob()) of
+     * each, in the order of the first. */
+    struct buffer members;
+};
+
+/* Write what a channel is now into `ret`, unless that is still of `edition`:
+ * false. */
+bool roster_look(struct roster *r,
+                 struct bytes channel,
+                 uint64_t edition,
+                 size_t members_max,
+                 struct roster_view *ret);
+
+/* What follows is the hub's. A link to `node` has opened, or has ended. */
+void roster_linked(struct roster *r, uint64_t node);
+void roster_unlinked(struct roster *r, uint64_t node, uint64_t until_ms);
+
+/* The seats of a node without a link count no longer than that. */
+void roster_limit(struct roster *r, uint64_t node, uint64_t until_ms);
+void roster_expire(struct roster *r, uint64_t now_ms);
+
+/* Put what a linked node has yet to be told, and must be then, in place of what
+ * `out` holds, up to ROSTER_NEWS_BYTES_MAX; false: nothing. Each piece is
+ *     '+' u64 seat, u64 since_ms, blob channel, blob member, blob text
+ *     '-' u64 seat
+ *     '.' all were told since the link opened: there are no others */
+bool roster_news(struct roster *r, uint64_t node, struct buffer *out);
+
+/* Take such news of a linked node. RC_MALFORMED. */
+int roster_merge(struct roster *r, uint64_t node, struct bytes news);
+
+/* It has said what a link begins with: if no news was among that, it has no
+ * seats. */
+void roster_greeted(struct roster *r, uint64_t node);
+
+#endif

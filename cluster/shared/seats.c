@@ -1,0 +1,181 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Channels and members are there as long as they have a seat. */
+#include "cluster/shared/seats.h"
+
+#include "base/alloc.h"
+#include "base/buffer.h"
+#include "base/cleanup.h"
+#include "cluster/shared/roster.h"
+
+#include <stdlib.h>
+
+struct seats_channel {
+    struct map_node node;
+    struct map members;
+    uint64_t edition;
+};
+
+struct seats_member {
+    struct map_node node;
+    struct seats_channel *channel;
+    struct list seats;
+};
+
+size_t seats_bytes(const struct roster_claim *claim)
+{
+    return sizeof(struct seat) + sizeof(struct seats_member) +
+           sizeof(struct seats_channel) + claim->channel.len +
+           claim->member.len + claim->text.len;
+}
+
+static struct seats_member *member_of(struct seats *all,
+                                      const struct roster_claim *claim)
+{
+    struct seats_channel *channel =
+        (void *)map_find(&all->channels, claim->channel);
+    struct seats_member *member;
+
+    if (channel == NULL) {
+        channel = map_add(&all->channels, sizeof(*channel), claim->channel);
+        map_init(&channel->members, all->channels.seed);
+    }
+    member = (void *)map_find(&channel->members, claim->member);
+    if (member == NULL) {
+        member = map_add(&channel->members, sizeof(*member), claim->member);
+        member->channel = channel;
+        list_init(&member->seats);
+    }
+    return member;
+}
+
+static struct seat *seat_at(struct list *node)
+{
+    return list_entry(node, struct seat, in_member);
+}
+
+/* len 0: it has no seat. */
+static struct bytes text_of(const struct seats_member *member)
+{
+    return list_empty(&member->seats) ? bytes_of(NULL, 0)
+                                      : seat_at(member->seats.prev)->text;
+}
+
+static void note_change(struct seats *all,
+                        struct seats_member *member,
+                        struct bytes text_before)
+{
+    if (!bytes_equal(text_before, text_of(member))) {
+        member->channel->edition = ++all->edition;
+    }
+}
+
+/* The same on all nodes, in whatever order they have heard of the two. */
+static bool is_newer(const struct seat *a, const struct seat *b)
+{
+    return a->since_ms != b->since_ms ? a->since_ms > b->since_ms
+                                      : bytes_compare(a->text, b->text) > 0;
+}
+
+struct seat *seats_add(struct seats *all, const struct roster_claim *claim)
+{
+    struct seat *seat = alloc_zero(sizeof(*seat) + claim->text.len);
+    struct seats_member *member = member_of(all, claim);
+    struct bytes before = text_of(member);
+    struct list *next = &member->seats;
+    uint8_t *behind = (uint8_t *)(seat + 1);
+
+    seat->member = member;
+    seat->since_ms = claim->since_ms;
+    seat->text = bytes_keep(&behind, claim->text);
+    while (next->prev != &member->seats &&
+           is_newer(seat_at(next->prev), seat)) {
+        next = next->prev;
+    }
+    list_push_back(next, &seat->in_member);
+    note_change(all, member, before);
+    return seat;
+}
+
+void seats_remove(struct seats *all, struct seat *seat)
+{
+    struct seats_member *member = seat->member;
+    struct seats_channel *channel = member->channel;
+    struct bytes before = text_of(member);
+
+    list_remove(&seat->in_member);
+    note_change(all, member, before);
+    free(seat);
+    if (list_empty(&member->seats)) {
+        map_remove(&channel->members, &member->node);
+        free(member);
+    }
+    if (channel->members.count == 0) {
+        map_done(&channel->members);
+        map_remove(&all->channels, &channel->node);
+        free(channel);
+    }
+}
+
+void seats_claim(const struct seat *seat, struct roster_claim *ret)
+{
+    *ret = (struct roster_claim){.channel = seat->member->channel->node.key,
+                                 .member = seat->member->node.key,
+                                 .text = seat->text,
+                                 .since_ms = seat->since_ms};
+}
+
+struct seats_row {
+    struct bytes member;
+    struct bytes text;
+};
+
+static void gather(struct map_node *node, void *context)
+{
+    struct seats_row **next = context;
+
+    *(*next)++ = (struct seats_row){
+        node->key, text_of(map_entry(node, struct seats_member, node))};
+}
+
+static int compare(const void *a, const void *b)
+{
+    return bytes_compare(((const struct seats_row *)a)->member,
+                         ((const struct seats_row *)b)->member);
+}
+
+static void list_members(const struct map *members, struct buffer *out)
+{
+    AUTO_FREE struct seats_row *rows =
+        alloc_raw(members->count * sizeof(*rows));
+    struct seats_row *next = rows;
+
+    map_each(members, gather, &next);
+    qsort(rows, members->count, sizeof(*rows), compare);
+    for (size_t i = 0; i < members->count; i++) {
+        buffer_blob(out, rows[i].member);
+        buffer_blob(out, rows[i].text);
+    }
+}
+
+bool seats_look(const struct seats *all,
+                struct bytes channel,
+                uint64_t edition,
+                size_t members_max,
+                struct roster_view *ret)
+{
+    static const struct seats_channel empty;
+    const struct seats_channel *found =
+        (void *)map_find(&all->channels, channel);
+
+    found = found != NULL ? found : &empty;
+    if (found->edition == edition) {
+        return false;
+    }
+    ret->edition = found->edition;
+    ret->count = found->members.count;
+    buffer_clear(&ret->members);
+    if (ret->count <= members_max) {
+        list_members(&found->members, &ret->members);
+    }
+    return true;
+}

@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The seats of a roster by channel and member, whichever node's they are. */
+#ifndef CLUSTER_SHARED_SEATS_H
+#define CLUSTER_SHARED_SEATS_H
+
+#include "base/bytes.h"
+#include "base/container/list.h"
+#include "base/container/map.h"
+
+#include <stdatomic.h>
+
+struct roster_claim;
+struct roster_view;
+struct seats_member;
+
+struct seat {
+    struct list in_node; /* the roster's, as the next two */
+    struct map_node by_number;
+    uint64_t number;
+    struct list in_member; /* the newest last */
+    struct seats_member *member;
+    uint64_t since_ms;
+    struct bytes text;
+};
+
+struct seats {
+    struct map channels;
+    atomic_uint_least64_t edition;
+};
+
+/* What a seat takes, with a member and a channel of its own. */
+size_t seats_bytes(const struct roster_claim *claim);
+
+struct seat *seats_add(struct seats *all, const struct roster_claim *claim);
+void seats_remove(struct seats *all, struct seat *seat); /* and free it */
+
+/* What it was added with; borrowed. */
+void seats_claim(const struct seat *seat, struct roster_claim *ret);
+
+/* As roster_look(). */
+bool seats_look(const struct seats *all,
+                struct bytes channel,
+                uint64_t edition,
+                size_t members_max,
+                struct roster_view *ret);
+
+#endif

@@ -1,0 +1,263 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* All nine members are always there: Powertools takes nothing less. */
+#include "proto/bridge/invocation.h"
+
+#include "base/alloc.h"
+#include "base/cleanup.h"
+#include "base/text.h"
+#include "proto/appsync/client_msg.h"
+#include "proto/http/http_request.h"
+#include "proto/json/json.h"
+#include "proto/json/json_value.h"
+
+#include <string.h>
+
+#define FORWARDED "x-forwarded-for"
+
+/* Cookies are hidden, as by AWS; the others are weir's to say. */
+static bool is_withheld(struct bytes name)
+{
+    struct bytes prefix;
+
+    return bytes_equal_nocase(name, "cookie") ||
+           bytes_equal_nocase(name, FORWARDED) ||
+           (bytes_take(&name, strlen("x-weir-"), &prefix) &&
+            bytes_equal_nocase(prefix, "x-weir-"));
+}
+
+static void print_name(struct bytes name, struct buffer *out)
+{
+    buffer_u8(out, '"');
+    buffer_lower(out, name);
+    buffer_text(out, "\":");
+}
+
+/* Which fields are called so, a bit each. */
+static uint64_t named(const struct http_request *request, struct bytes name)
+{
+    size_t count = http_request_field_count(request);
+    uint64_t set = 0;
+
+    _Static_assert(HTTP_REQUEST_FIELDS_MAX <= 64, "a bit each");
+    for (size_t i = 0; i < count; i++) {
+        struct bytes other;
+
+        (void)http_request_field_at(request, i, &other);
+        set |= (uint64_t)bytes_alike(name, other) << i;
+    }
+    return set;
+}
+
+/* The value of the first field in a set, which is taken out. */
+static struct bytes take_value(const struct http_request *request,
+                               uint64_t *set)
+{
+    size_t index = (size_t)__builtin_ctzll(*set);
+    struct bytes name;
+
+    *set &= *set - 1;
+    return http_request_field_at(request, index, &name);
+}
+
+/* One that is repeated is an array. */
+static void print_fields(const struct http_request *request, struct buffer *out)
+{
+    for (size_t i = 0; i < http_request_field_count(request); i++) {
+        struct bytes name;
+        uint64_t set;
+        bool many;
+
+        (void)http_request_field_at(request, i, &name);
+        set = named(request, name);
+        many = set != UINT64_C(1) << i;
+        if (is_withheld(name) || (size_t)__builtin_ctzll(set) != i) {
+            continue;
+        }
+        print_name(name, out);
+        buffer_text(out, many ? "[" : "");
+        while (set != 0) {
+            json_value_quote(take_value(request, &set), out);
+            buffer_text(out, many && set == 0 ? "]," : ",");
+        }
+    }
+}
+
+/* A name with escapes might spell one that is withheld. */
+static void print_members(struct bytes object, struct buffer *out)
+{
+    struct json_token name;
+    struct bytes value;
+    struct json j;
+
+    if (!json_value_open(&j, object, JSON_OBJECT_BEGIN)) {
+        return;
+    }
+    while (json_value_member(&j, &name, &value)) {
+        if (!name.escaped && !is_withheld(name.raw)) {
+            print_name(name.raw, out);
+            buffer_append(out, value);
+            buffer_u8(out, ',');
+        }
+    }
+}
+
+static void print_headers(const struct invocation_caller *caller,
+                          struct buffer *out)
+{
+    uint64_t forwarded = 0;
+
+    if (caller->request != NULL) {
+        print_fields(caller->request, out);
+        forwarded = named(caller->request, bytes_text(FORWARDED));
+    } else {
+        print_members(caller->authorization, out);
+    }
+    buffer_text(out, "\"" FORWARDED "\":\"");
+    while (forwarded != 0) {
+        struct bytes value = take_value(caller->request, &forwarded);
+
+        json_escape(text_utf8_valid(value) ? value : bytes_text("unknown"),
+                    out);
+        buffer_text(out, ", ");
+    }
+    buffer_text(out, caller->address);
+    buffer_text(out, "\",\"x-weir-key-id\":\"");
+    buffer_text(out, caller->key_id);
+    buffer_text(out, "\",\"x-weir-connection-id\":\"");
+    buffer_uuid(out, caller->connection_id);
+    buffer_u8(out, '"');
+}
+
+void invocation_begin(struct buffer *out,
+                      const struct invocation_caller *caller,
+                      const struct channel_name *channel,
+                      bool publish)
+{
+    struct bytes rest = bytes_from(channel_name_view(channel), 1);
+    struct bytes segment;
+
+    buffer_text(
+        out, "{\"identity\":null,\"result\":null,\"request\":{\"headers\":{");
+    print_headers(caller, out);
+    buffer_text(out,
+                "},\"domainName\":null},\"info\":{\"channel\":{\"path\":\"");
+    buffer_append(out, channel_name_view(channel));
+    buffer_text(out, "\",\"segments\":[\"");
+    while (bytes_split(&rest, '/', &segment)) {
+        buffer_append(out, segment);
+        buffer_text(out, rest.len > 0 ? "\",\"" : "\"]");
+    }
+    buffer_text(out, "},\"channelNamespace\":{\"name\":\"");
+    buffer_append(out, channel_name_namespace(channel));
+    buffer_text(out, "\"},\"operation\":\"");
+    buffer_text(out, publish ? "PUBLISH" : "SUBSCRIBE");
+    buffer_text(out,
+                "\"},\"error\":null,\"prev\":null,\"stash\":{},"
+                "\"outErrors\":[],\"events\":");
+    buffer_text(out, publish ? "[" : "null");
+}
+
+void invocation_event(struct buffer *out,
+                      const uint8_t id[16],
+                      struct bytes payload)
+{
+    if (!bytes_ends_with(buffer_view(out), bytes_text("["))) {
+        buffer_u8(out, ',');
+    }
+    buffer_text(out, "{\"payload\":");
+    buffer_append(out, payload);
+    buffer_text(out, ",\"id\":\"");
+    buffer_uuid(out, id);
+    buffer_text(out, "\"}");
+}
+
+void invocation_end(struct buffer *out, bool publish)
+{
+    buffer_text(out, publish ? "]}" : "}");
+}
+
+/* Which event it is; `count`: none. */
+static size_t index_of(struct bytes id, const char *ids, size_t count)
+{
+    size_t i = 0;
+
+    if (id.len != TEXT_UUID_LEN + 2 || id.data[0] != '"') {
+        return count;
+    }
+    while (i < count &&
+           memcmp(id.data + 1, ids + i * TEXT_UUID_LEN, TEXT_UUID_LEN) != 0) {
+        i++;
+    }
+    return i;
+}
+
+const char *invocation_entries(struct bytes events,
+                               const char *ids,
+                               size_t count,
+                               struct invocation_entry *ret)
+{
+    enum { ID, PAYLOAD, ERROR, COUNT };
+    static const char *const names[] = {"id", "payload", "error", NULL};
+    bool seen[CLIENT_MSG_EVENTS_MOST] = {false};
+    struct bytes v[COUNT];
+    struct bytes item;
+    struct json j;
+
+    memset(ret, 0, count * sizeof(*ret));
+    if (!json_value_open(&j, events, JSON_ARRAY_BEGIN)) {
+        return bytes_equal_text(events, "null")
+                   ? NULL
+                   : "the answer has no array of events";
+    }
+    while (json_value_item(&j, &item)) {
+        size_t i;
+
+        if (!json_value_given(item)) {
+            continue;
+        }
+        (void)json_value_pick(item, names, v);
+        i = index_of(v[ID], ids, count);
+        if (i == count || seen[i]) {
+            return i == count ? "the answer has an id that no event has"
+                              : "the answer has an id twice";
+        }
+        seen[i] = true;
+        if (json_value_given(v[ERROR])) {
+            ret[i].error = v[ERROR];
+        } else {
+            ret[i].payload = v[PAYLOAD];
+        }
+    }
+    return NULL;
+}
+
+/* As many whole characters as fit. */
+static void copy_message(struct bytes text, struct problem_words *ret)
+{
+    size_t len = 0;
+    size_t next;
+
+    while (len < text.len &&
+           (next = text_utf8_len(bytes_from(text, len))) > 0 &&
+           len + next < sizeof(ret->message)) {
+        memcpy(ret->message + len, text.data + len, next);
+        len += next;
+    }
+}
+
+struct problem_words *invocation_words(struct bytes error, struct bytes type)
+{
+    struct problem_words *words = alloc_zero(sizeof(*words));
+    AUTO_FREE char *message = json_value_string(error);
+    AUTO_FREE char *name = json_value_string(type);
+
+    copy_message(message != NULL ? bytes_text(message) : error, words);
+    for (size_t i = 0;
+         name != NULL && name[i] != '\0' && i + 1 < sizeof(words->name);
+         i++) {
+        char c = name[i];
+
+        words->name[i] = c < ' ' || c > '~' || c == '"' || c == '\\' ? '_' : c;
+    }
+    return words;
+}

@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a handler is given and what it answers: the JSON of a direct Lambda
+ * integration (AppSync Events guide, "direct Lambda integrations"), which is
+ * the `ctx` of code as well. */
+#ifndef PROTO_BRIDGE_INVOCATION_H
+#define PROTO_BRIDGE_INVOCATION_H
+
+#include "base/buffer.h"
+#include "proto/appsync/channel_name.h"
+#include "proto/appsync/problem.h"
+
+struct http_request;
+
+/* Who asks. */
+struct invocation_caller {
+    const struct http_request *request; /* over HTTP; else NULL, and */
+    struct bytes authorization;         /* this object of its message */
+    const char *address;                /* neither of these needs escapes */
+    const char *key_id;
+    uint8_t connection_id[16];
+};
+
+/* An invocation is begin, the events of a publish, end. */
+void invocation_begin(struct buffer *out,
+                      const struct invocation_caller *caller,
+                      const struct channel_name *channel,
+                      bool publish);
+void invocation_event(struct buffer *out,
+                      const uint8_t id[16],
+                      struct bytes payload);
+void invocation_end(struct buffer *out, bool publish);
+
+/* One entry of an answer. With neither, the event is dropped. */
+struct invocation_entry {
+    struct bytes payload; /* JSON */
+    struct bytes error;   /* a JSON value; wins */
+};
+
+/* Read the member "events" of an answer that is JSON: what is to become of each
+ * of `count` events, whose ids stand one behind the other, as text. Returns
+ * NULL, or a sentence about what is wrong. */
+const char *invocation_entries(struct bytes events,
+                               const char *ids,
+                               size_t count,
+                               struct invocation_entry *ret);
+
+/* What a client is told of an error and its type, which are JSON values; for
+ * free(). */
+struct problem_words *invocation_words(struct bytes error, struct bytes type);
+
+#endif

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* How a backend knows that a request is weir's: the three header fields of
+ * Standard Webhooks 1.0, for which there are libraries in most languages.
+ *
+ *     webhook-id: ID
+ *     webhook-timestamp: SECONDS
+ *     webhook-signature: v1,BASE64 v1,BASE64
+ *
+ * Each is HMAC-SHA256 of "ID.SECONDS.BODY" under one secret, so that a backend
+ * may know the old one or the new. */
+#ifndef PROTO_BRIDGE_SIGNATURE_H
+#define PROTO_BRIDGE_SIGNATURE_H
+
+#include "base/buffer.h"
+#include "base/texts.h"
+
+#define SIGNATURE_SECRETS_MAX 4
+#define SIGNATURE_SECRET_BYTES_MIN 16
+#define SIGNATURE_SECRET_BYTES_MAX 256
+
+/* A secret is "whsec_" and a key in base64, or any other text, which is the key
+ * itself. Whether this is one, within the bounds. */
+bool signature_secret_valid(struct bytes secret);
+
+/* Append the fields, each with a line feed; without secrets, the first two. */
+void signature_fields(const struct texts *secrets,
+                      struct bytes id,
+                      uint64_t unix_s,
+                      struct bytes body,
+                      struct buffer *out);
+
+#endif

@@ -1,0 +1,141 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Names of sinks and channels need no escapes. */
+#include "proto/bridge/webhook.h"
+
+#include "base/cleanup.h"
+#include "base/hash.h"
+#include "base/text.h"
+#include "proto/appsync/answer.h"
+#include "proto/bridge/cloudevent.h"
+
+bool webhook_batches(enum webhook_format format)
+{
+    return format != WEBHOOK_CLOUDEVENTS &&
+           format != WEBHOOK_CLOUDEVENTS_BINARY;
+}
+
+static void print_identifier(const struct event *event, struct buffer *out)
+{
+    uint8_t id[16];
+
+    event_uuid(event->origin, event->sequence, id);
+    buffer_uuid(out, id);
+}
+
+void webhook_item(const struct event *event, struct buffer *out)
+{
+    if (event->channel.len > 0) {
+        answer_event_object(
+            out,
+            &(struct answer_event){.content = event->content,
+                                   .channel = event->channel,
+                                   .origin = event->origin,
+                                   .sequence = event->sequence});
+        return;
+    }
+    buffer_text(out, "{\"gap\":");
+    buffer_append(out, event->content);
+    buffer_text(out, ",\"identifier\":\"");
+    print_identifier(event, out);
+    buffer_text(out, "\"}");
+}
+
+/* What is a CloudEvent already stays the one that it is. */
+static void print_cloudevent(const struct event *event, struct buffer *out)
+{
+    struct cloudevent own;
+    char time[TEXT_TIME_LEN];
+
+    if (cloudevent_read(event->content, &own)) {
+        buffer_append(out, event->content);
+        return;
+    }
+    buffer_text(out, "{\"specversion\":\"1.0\",\"source\":\"/weir\",\"id\":\"");
+    print_identifier(event, out);
+    if (event->channel.len > 0) {
+        buffer_text(out, "\",\"type\":\"weir.event\",\"subject\":\"");
+        buffer_append(out, event->channel);
+    } else {
+        buffer_text(out, "\",\"type\":\"weir.gap");
+    }
+    text_time(event_sequence_ms(event->sequence), time);
+    buffer_text(out, "\",\"time\":\"");
+    buffer_append(out, bytes_of(time, sizeof(time)));
+    buffer_text(out, "\",\"datacontenttype\":\"application/json\",\"data\":");
+    buffer_append(out, event->content);
+    buffer_u8(out, '}');
+}
+
+static bool print_binary(const struct event *event,
+                         struct buffer *fields,
+                         struct buffer *body)
+{
+    CLEANUP(buffer_done) struct buffer json;
+
+    buffer_init(&json, body->cap);
+    print_cloudevent(event, &json);
+    if (cloudevent_to_binary(buffer_view(&json), fields, body)) {
+        return true;
+    }
+    buffer_clear(fields);
+    buffer_clear(body);
+    return false;
+}
+
+/* What binary mode cannot say is sent structured, which tells itself apart. */
+static const struct {
+    const char *content_type;
+    void (*print)(const struct event *event, struct buffer *out);
+    const char *begin;
+    const char *between;
+    const char *end;
+} forms[] = {
+    [WEBHOOK_JSON] = {"application/json", webhook_item, "[", ",", "]}"},
+    [WEBHOOK_NDJSON] = {"application/x-ndjson", webhook_item, "", "\n", "\n"},
+    [WEBHOOK_CLOUDEVENTS] = {CLOUDEVENT_TYPE, print_cloudevent, "", "", ""},
+    [WEBHOOK_CLOUDEVENTS_BATCH] =
+        {CLOUDEVENT_BATCH_TYPE, print_cloudevent, "[", ",", "]"},
+    [WEBHOOK_CLOUDEVENTS_BINARY] =
+        {CLOUDEVENT_TYPE, print_cloudevent, "", "", ""},
+};
+
+void webhook_print(enum webhook_format format,
+                   const char *sink,
+                   const struct event *const *events,
+                   size_t count,
+                   struct buffer *fields,
+                   struct buffer *body)
+{
+    if (format == WEBHOOK_CLOUDEVENTS_BINARY &&
+        print_binary(events[0], fields, body)) {
+        return;
+    }
+    buffer_printf(fields, "content-type: %s\n", forms[format].content_type);
+    if (format == WEBHOOK_JSON) {
+        buffer_printf(body, "{\"sink\":\"%s\",\"events\":", sink);
+        if (events[0]->channel.len == 0) {
+            buffer_text(body, "[],\"gap\":");
+            buffer_append(body, events[0]->content);
+            buffer_u8(body, '}');
+            return;
+        }
+    }
+    for (size_t i = 0; i < count; i++) {
+        buffer_text(body, i == 0 ? forms[format].begin : forms[format].between);
+        forms[format].print(events[i], body);
+    }
+    buffer_text(body, forms[format].end);
+}
+
+void webhook_id(const struct event *const *events,
+                size_t count,
+                uint8_t ret[16])
+{
+    uint64_t name = events[0]->origin;
+
+    for (size_t i = 1; i < count; i++) {
+        event_uuid(events[i]->origin, events[i]->sequence, ret);
+        name = event_origin_new(hash_seeded(bytes_of(ret, 16), name));
+    }
+    event_uuid(name, events[0]->sequence, ret);
+}

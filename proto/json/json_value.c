@@ -1,0 +1,161 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A value is what the reader passes over, less what stands in front of it. */
+#include "proto/json/json_value.h"
+
+#include "base/cleanup.h"
+#include "base/text.h"
+#include "base/texts.h"
+
+#include <string.h>
+
+static struct json_token first_token(struct bytes value)
+{
+    struct json j;
+
+    json_init(&j, value);
+    return json_next(&j);
+}
+
+enum json_type json_value_type(struct bytes value)
+{
+    return first_token(value).type;
+}
+
+bool json_value_given(struct bytes value)
+{
+    return value.len > 0 && !bytes_equal_text(value, "null");
+}
+
+bool json_value_open(struct json *j, struct bytes value, enum json_type type)
+{
+    json_init(j, value);
+    return json_next(j).type == type;
+}
+
+bool json_value_item(struct json *j, struct bytes *ret)
+{
+    size_t from = json_mark(j);
+    struct json_token first = json_next(j);
+
+    if (first.type == JSON_INVALID || first.type == JSON_END ||
+        first.type == JSON_ARRAY_END || first.type == JSON_OBJECT_END ||
+        !json_skip(j, first)) {
+        return false;
+    }
+    while (j->all.data[from] <= ' ' || j->all.data[from] == ',') {
+        from++;
+    }
+    *ret = json_since(j, from);
+    return true;
+}
+
+bool json_value_member(struct json *j,
+                       struct json_token *ret_name,
+                       struct bytes *ret)
+{
+    *ret_name = json_next(j);
+    return ret_name->type == JSON_STRING && json_value_item(j, ret);
+}
+
+bool json_value_pick(struct bytes object,
+                     const char *const *names,
+                     struct bytes *ret)
+{
+    struct json_token name;
+    struct bytes value;
+    struct json j;
+
+    for (size_t i = 0; names[i] != NULL; i++) {
+        ret[i] = bytes_of(NULL, 0);
+    }
+    if (!json_value_open(&j, object, JSON_OBJECT_BEGIN)) {
+        return false;
+    }
+    while (json_value_member(&j, &name, &value)) {
+        for (size_t i = 0; names[i] != NULL; i++) {
+            if (json_equal_text(name, names[i])) {
+                ret[i] = value;
+                break;
+            }
+        }
+    }
+    return true;
+}
+
+struct bytes json_value_find(struct bytes object, const char *name)
+{
+    const char *const names[] = {name, NULL};
+    struct bytes value;
+
+    (void)json_value_pick(object, names, &value);
+    return value;
+}
+
+bool json_value_is(struct bytes value, const char *text)
+{
+    struct json_token token = first_token(value);
+
+    return token.type == JSON_STRING && json_equal_text(token, text);
+}
+
+bool json_value_text(struct bytes value, struct buffer *out)
+{
+    struct json_token token = first_token(value);
+
+    if (token.type == JSON_STRING) {
+        json_unescape(token, out);
+    }
+    return token.type == JSON_STRING;
+}
+
+char *json_value_string(struct bytes value)
+{
+    CLEANUP(buffer_done) struct buffer text;
+
+    buffer_init(&text, value.len + 1);
+    if (!json_value_text(value, &text) ||
+        (text.len > 0 && memchr(text.data, '\0', text.len) != NULL)) {
+        return NULL;
+    }
+    return texts_string(buffer_view(&text));
+}
+
+void json_value_quote(struct bytes text, struct buffer *out)
+{
+    buffer_u8(out, '"');
+    if (text_utf8_valid(text)) {
+        json_escape(text, out);
+        text.len = 0;
+    }
+    while (text.len > 0) {
+        size_t len = text_utf8_len(text);
+
+        json_escape(len > 0 ? bytes_of(text.data, len)
+                            : bytes_text("\xef\xbf\xbd"),
+                    out);
+        text = bytes_from(text, len > 0 ? len : 1);
+    }
+    buffer_u8(out, '"');
+}
+
+static void blank(uint8_t *text, size_t len, char c)
+{
+    uint8_t *at = text;
+
+    while ((at = memchr(at, c, len - (size_t)(at - text))) != NULL) {
+        *at = ' ';
+    }
+}
+
+void json_value_line(struct bytes value, struct buffer *out)
+{
+    uint8_t *at = buffer_reserve(out, value.len);
+
+    if (at == NULL || value.len == 0) {
+        return;
+    }
+    memcpy(at, value.data, value.len);
+    blank(at, value.len, '\n');
+    blank(at, value.len, '\r');
+    buffer_advance(out, value.len);
+}

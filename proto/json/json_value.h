@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* JSON by whole values, for what is handed on more than it is understood: a
+ * value is a view of its text, quotes and brackets included.
+ *
+ * What reads here takes text that json_valid() has passed; of other text it
+ * finds as much as stands before the fault. No value has len 0, which stands
+ * for one that is not there. */
+#ifndef PROTO_JSON_JSON_VALUE_H
+#define PROTO_JSON_JSON_VALUE_H
+
+#include "base/buffer.h"
+#include "proto/json/json.h"
+
+/* Of its first token; JSON_INVALID when it is not there. */
+enum json_type json_value_type(struct bytes value);
+
+/* Whether it is there, and not null. */
+bool json_value_given(struct bytes value);
+
+/* Begin to go through an object or an array; false: it is not of `type`. */
+bool json_value_open(struct json *j, struct bytes value, enum json_type type);
+
+/* The next member of the object, or item of the array; false at the end. */
+bool json_value_member(struct json *j,
+                       struct json_token *ret_name,
+                       struct bytes *ret);
+bool json_value_item(struct json *j, struct bytes *ret);
+
+/* The members that `names` lists, up to its NULL, in one pass; of two with one
+ * name the last, as JavaScript has it. False, and none: it is no object. */
+bool json_value_pick(struct bytes object,
+                     const char *const *names,
+                     struct bytes *ret);
+
+/* The same of one. */
+struct bytes json_value_find(struct bytes object, const char *name);
+
+/* Whether it is a string that stands for `text`. */
+bool json_value_is(struct bytes value, const char *text);
+
+/* Append what a string stands for; false: it is none. */
+bool json_value_text(struct bytes value, struct buffer *out);
+
+/* The same as a C string, for free(). NULL: it is none, or holds a NUL. */
+char *json_value_string(struct bytes value);
+
+/* Append any bytes as a string; what is not UTF-8 becomes U+FFFD. */
+void json_value_quote(struct bytes text, struct buffer *out);
+
+/* Append a value as it is, but on one line: JSON has line breaks only between
+ * its tokens, where a space is as good. */
+void json_value_line(struct bytes value, struct buffer *out);
+
+#endif

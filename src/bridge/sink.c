@@ -1,0 +1,309 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* `weir sink`: each of its commands is the action of that name of POST /sinks.
+ */
+#include "base/alloc.h"
+#include "base/buffer.h"
+#include "base/cleanup.h"
+#include "base/rc.h"
+#include "base/text.h"
+#include "base/texts.h"
+#include "base/why.h"
+#include "proto/appsync/replay_request.h"
+#include "proto/json/json_value.h"
+#include "src/args/commands.h"
+#include "src/args/option_number.h"
+#include "src/args/options.h"
+#include "src/args/say.h"
+#include "src/bridge/sink_print.h"
+#include "src/endpoint/endpoint.h"
+#include "src/endpoint/endpoint_ask.h"
+#include "src/node/sink/sink_options.h"
+#include "src/settings/settings_bridge.h"
+#include "src/settings/settings_find.h"
+#include "src/settings/settings_table.h"
+#include "src/settings/settings_value.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+/* Begin a request about the sink that the operands name. */
+static struct buffer begin(const struct options *o)
+{
+    struct buffer request;
+
+    buffer_init(&request, SINK_DEFINITION_BYTES_MAX);
+    buffer_printf(&request,
+                  "{\"action\":\"%s\",\"name\":",
+                  strrchr(o->command->name, ' ') + 1);
+    json_value_quote(bytes_text(o->operands[1]), &request);
+    return request;
+}
+
+static int ask(const struct options *o,
+               struct buffer *request,
+               struct buffer *ret)
+{
+    buffer_u8(request, '}');
+    return endpoint_ask(o, o->operands[0], "/sinks", buffer_view(request), ret);
+}
+
+/* Ask, and say in a word what has been done. */
+static int tell(const struct options *o,
+                struct buffer *request,
+                const char *done)
+{
+    CLEANUP(buffer_done) struct buffer answer = {0};
+    int status = ask(o, request, &answer);
+    uint64_t count;
+
+    if (status == 0 &&
+        text_decimal(json_value_find(buffer_view(&answer), "count"), &count)) {
+        printf("%s: %" PRIu64 " %s\n", o->operands[1], count, done);
+    } else if (status == 0) {
+        printf("%s: %s\n", o->operands[1], done);
+    }
+    return status;
+}
+
+static int show(const struct options *o,
+                struct bytes answer,
+                void (*print)(struct bytes answer))
+{
+    if (options_has(o, "json")) {
+        say_json(stdout, answer);
+        printf("\n");
+    } else {
+        print(answer);
+    }
+    return 0;
+}
+
+static int run_ls(const struct options *o)
+{
+    CLEANUP(buffer_done) struct buffer answer = {0};
+    int status =
+        endpoint_ask(o, o->operands[0], "/sinks", bytes_of(NULL, 0), &answer);
+
+    return status != 0 ? status
+                       : show(o, buffer_view(&answer), sink_print_table);
+}
+
+static int run_show(const struct options *o)
+{
+    CLEANUP(buffer_done) struct buffer request = begin(o);
+    CLEANUP(buffer_done) struct buffer answer = {0};
+    int status = ask(o, &request, &answer);
+
+    return status != 0 ? status : show(o, buffer_view(&answer), sink_print_one);
+}
+
+static int read_sink(const struct options *o,
+                     struct sink_options *sink,
+                     struct why *why)
+{
+    const char *text;
+    int rc = sink_options_name(sink, bytes_text(o->operands[1]), why);
+
+    settings_value_begin(&settings_table_sink, sink);
+    for (size_t i = 0; (text = options_value_at(o, "channel", i)) != NULL;
+         i++) {
+        texts_add(&sink->channels, bytes_text(text));
+    }
+    if (options_has(o, "to")) {
+        sink->backend.url = alloc_text(options_value(o, "to"));
+    }
+    for (size_t i = 0;
+         rc == 0 && (text = options_value_at(o, "set", i)) != NULL;
+         i++) {
+        rc = settings_find_set(&settings_table_sink, sink, text, NULL, why);
+    }
+    if (rc == 0 && (sink->channels.count == 0 || sink->backend.url == NULL)) {
+        rc = why_set(
+            why, RC_MALFORMED, "expects --channel PATTERN and --to URL");
+    }
+    return rc;
+}
+
+static int run_add(const struct options *o)
+{
+    CLEANUP(buffer_done) struct buffer request = begin(o);
+    CLEANUP(sink_options_done) struct sink_options sink = {0};
+    struct why why;
+
+    buffer_printf(&request,
+                  ",\"replace\":%s,\"definition\":",
+                  options_has(o, "replace") ? "true" : "false");
+    if (read_sink(o, &sink, &why) != 0 ||
+        settings_bridge_sink(&sink, &request, &why) != 0) {
+        return options_complain(o->command, "%s", why.text);
+    }
+    return tell(o, &request, "added");
+}
+
+static int run_plain(const struct options *o)
+{
+    CLEANUP(buffer_done) struct buffer request = begin(o);
+
+    return tell(o,
+                &request,
+                o->command == &sink_remove_command  ? "removed"
+                : o->command == &sink_pause_command ? "paused"
+                                                    : "resumed");
+}
+
+static int run_rewind(const struct options *o)
+{
+    CLEANUP(buffer_done) struct buffer request = begin(o);
+    uint64_t seconds = 0;
+
+    if (!option_number(o, "seconds", 1, REPLAY_SECONDS_MAX, &seconds)) {
+        return OPTIONS_EXIT_USAGE;
+    }
+    if (seconds == 0) {
+        return options_complain(o->command, "expects --seconds N");
+    }
+    buffer_printf(&request, ",\"seconds\":%" PRIu64, seconds);
+    return tell(o, &request, "rewound");
+}
+
+static int run_parked(const struct options *o)
+{
+    char after[TEXT_UUID_LEN + 1] = "";
+
+    for (;;) {
+        CLEANUP(buffer_done) struct buffer request = begin(o);
+        CLEANUP(buffer_done) struct buffer answer = {0};
+        int status;
+
+        buffer_text(&request, ",\"after\":");
+        json_value_quote(bytes_text(after), &request);
+        status = ask(o, &request, &answer);
+        if (status != 0 || !sink_print_parked(buffer_view(&answer), after)) {
+            return status;
+        }
+    }
+}
+
+static int run_mark(const struct options *o)
+{
+    CLEANUP(buffer_done) struct buffer request = begin(o);
+
+    if (options_has(o, "all") == options_has(o, "id")) {
+        return options_complain(o->command, "expects --id IDENTIFIER or --all");
+    }
+    if (options_has(o, "all")) {
+        buffer_text(&request, ",\"all\":true");
+    } else {
+        buffer_text(&request, ",\"identifier\":");
+        json_value_quote(bytes_text(options_value(o, "id")), &request);
+    }
+    return tell(o,
+                &request,
+                o->command == &sink_drop_command ? "dropped"
+                                                 : "to be tried again");
+}
+
+static const struct options_entry plain_entries[] = {ENDPOINT_OPTIONS};
+
+static const struct options_entry show_entries[] = {
+    ENDPOINT_OPTIONS,
+    {"json", NULL, "Print JSON, for programs.", false},
+};
+
+static const struct options_entry add_entries[] = {
+    ENDPOINT_OPTIONS,
+    {"channel",
+     "PATTERN",
+     "Whose events are sent; may be given more than once.",
+     true},
+    {"to", "URL", "Where they are sent.", false},
+    {"set",
+     "NAME=VALUE",
+     "Set what the section of a sink would, see weir.conf(5); may be given "
+     "more than once.",
+     true},
+    {"replace",
+     NULL,
+     "Take the place of a sink of this name, and go on where it is.",
+     false},
+};
+
+static const struct options_entry rewind_entries[] = {
+    ENDPOINT_OPTIONS,
+    {"seconds", "N", "How far back from now.", false},
+};
+
+static const struct options_entry mark_entries[] = {
+    ENDPOINT_OPTIONS,
+    {"id", "IDENTIFIER", "This one.", false},
+    {"all", NULL, "All that are parked.", false},
+};
+
+const struct command sink_command = {
+    .name = "weir sink",
+    .brief = "Have events delivered to HTTP backends.",
+    .summary =
+        "A sink delivers the events of some channels to a URL, in order and at "
+        "least once. Ask any node of its cluster, with an admin's key.",
+    .details = "Examples:\n"
+               "  weir sink add billing --channel '/orders/*' "
+               "--to https://billing.example/hook\n"
+               "  weir sink ls\n"
+               "  weir sink rewind billing --seconds 60\n",
+};
+
+#define ACTION(word, count, table, function, sentence, more) \
+    const struct command sink_##word##_command = {           \
+        .name = "weir sink " #word,                          \
+        .brief = sentence,                                   \
+        .summary = sentence more,                            \
+        .operands = count == 1 ? "[URL]" : "[URL] NAME",     \
+        .operands_min = count,                               \
+        .operands_max = count,                               \
+        .url_operand = 1,                                    \
+        .entries = table,                                    \
+        .entry_count = sizeof(table) / sizeof(table[0]),     \
+        .run = function,                                     \
+    }
+
+ACTION(ls, 1, show_entries, run_ls, "List the sinks, and how each is.", "");
+ACTION(show, 2, show_entries, run_show, "Show all about one sink.", "");
+ACTION(add,
+       2,
+       add_entries,
+       run_add,
+       "Add a sink to the cluster.",
+       " It is sent the events from now on.");
+ACTION(remove,
+       2,
+       plain_entries,
+       run_plain,
+       "Remove a sink.",
+       " Its cursor and its parked events go with it.");
+ACTION(pause,
+       2,
+       plain_entries,
+       run_plain,
+       "Have a sink send nothing.",
+       " Its events wait in the log, as long as their window holds them.");
+ACTION(resume, 2, plain_entries, run_plain, "Have a paused sink go on.", "");
+ACTION(rewind,
+       2,
+       rewind_entries,
+       run_rewind,
+       "Have a sink send events again.",
+       " One that is further behind stays where it is.");
+ACTION(parked,
+       2,
+       plain_entries,
+       run_parked,
+       "List the events that a backend would not take.",
+       " Each is a line of JSON.");
+ACTION(retry,
+       2,
+       mark_entries,
+       run_mark,
+       "Have parked events sent again.",
+       " They stay parked until they are taken.");
+ACTION(drop, 2, mark_entries, run_mark, "Give parked events up.", "");

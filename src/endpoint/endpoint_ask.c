@@ -1,0 +1,122 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* On a loop that ends with the answer. */
+#include "src/endpoint/endpoint_ask.h"
+
+#include "base/check.h"
+#include "base/cleanup.h"
+#include "base/why.h"
+#include "proto/appsync/server_msg.h"
+#include "src/args/commands.h"
+#include "src/args/say.h"
+#include "src/endpoint/endpoint.h"
+#include "src/io/net/http_client.h"
+
+#define REFUSAL_BYTES_MAX 4096
+/* A node that hangs is one of the things to be seen. */
+#define TIMEOUT_MS 10000
+
+struct endpoint_request {
+    const struct command *command;
+    struct http_client *http;
+    uv_timer_t timeout;
+    struct buffer *answer;
+    int status; /* to exit with */
+};
+
+static void end(struct endpoint_request *r)
+{
+    http_client_close(r->http);
+    uv_close((uv_handle_t *)&r->timeout, NULL);
+}
+
+/* A refusal, as a sentence. */
+static void complain(const struct endpoint_request *r,
+                     int status,
+                     struct bytes body)
+{
+    CLEANUP(buffer_done) struct buffer scratch;
+    struct server_msg msg;
+
+    buffer_init(&scratch, REFUSAL_BYTES_MAX);
+    if (server_msg_parse(body, &scratch, &msg) == 0 && msg.error_count > 0) {
+        say_line(r->command->name,
+                 "%.*s: %.*s",
+                 (int)msg.error_type.len,
+                 (const char *)msg.error_type.data,
+                 (int)msg.error_message.len,
+                 (const char *)msg.error_message.data);
+    } else {
+        say_line(r->command->name,
+                 "the server answered with HTTP status %d",
+                 status);
+    }
+}
+
+static void on_answer(void *context, int status, struct bytes body)
+{
+    struct endpoint_request *r = context;
+
+    r->status = status == 200 ? 0 : 1;
+    if (status != 200) {
+        complain(r, status, body);
+    } else {
+        buffer_append(r->answer, body);
+    }
+    end(r);
+}
+
+static void on_closed(void *context, int rc, const struct why *why)
+{
+    struct endpoint_request *r = context;
+
+    (void)rc;
+    say_line(r->command->name, "%s", why->text);
+    uv_close((uv_handle_t *)&r->timeout, NULL);
+}
+
+static void on_timeout(uv_timer_t *timer)
+{
+    struct endpoint_request *r = timer->data;
+
+    say_line(
+        r->command->name, "no answer within %d seconds", TIMEOUT_MS / 1000);
+    end(r);
+}
+
+static const struct http_client_events events = {
+    .answered = on_answer,
+    .closed = on_closed,
+};
+
+int endpoint_ask(const struct options *o,
+                 const char *url,
+                 const char *path,
+                 struct bytes body,
+                 struct buffer *ret)
+{
+    struct endpoint_request r = {
+        .command = o->command, .answer = ret, .status = 1};
+    struct endpoint_arguments arguments = endpoint_arguments(o, url);
+    struct http_client_options options;
+    struct endpoint endpoint;
+    struct why why;
+    uv_loop_t loop;
+
+    buffer_init(ret, HTTP_CLIENT_ANSWER_BYTES_MAX);
+    if (endpoint_init(&endpoint, &arguments, &why) != 0) {
+        return options_complain(o->command, "%s", why.text);
+    }
+    options = endpoint_http_options(&endpoint);
+    options.path = path;
+    options.get = body.len == 0;
+    check(uv_loop_init(&loop) == 0);
+    check(uv_timer_init(&loop, &r.timeout) == 0);
+    r.timeout.data = &r;
+    check(uv_timer_start(&r.timeout, on_timeout, TIMEOUT_MS, 0) == 0);
+    r.http = http_client_open(&loop, &options, &events, &r);
+    check(http_client_post(r.http, body) == 0);
+    uv_run(&loop, UV_RUN_DEFAULT);
+    check(uv_loop_close(&loop) == 0);
+    endpoint_done(&endpoint);
+    return r.status;
+}

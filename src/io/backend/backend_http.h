@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Calls as HTTP requests, by libcurl: connections are kept, HTTP/2 is spoken
+ * where TLS agrees on it, every request is signed. No redirect is followed and
+ * no proxy is used, as either would lead around backend_reach.
+ *
+ * A call has a second try when it cannot have reached the backend, or when that
+ * is idempotent. */
+#ifndef IO_BACKEND_BACKEND_HTTP_H
+#define IO_BACKEND_BACKEND_HTTP_H
+
+#include "src/io/backend/backend_line.h"
+#include "src/io/backend/backend_reach.h"
+#include "src/node/control/call.h"
+
+#include <uv.h>
+
+struct backend_http;
+
+struct backend_http_options {
+    struct backend_reach reach;
+    const char *ca_file; /* NULL: the system's */
+};
+
+/* `options` are borrowed. */
+struct backend_http *backend_http_new(
+    uv_loop_t *uv, const struct backend_http_options *options);
+
+/* Forget all calls; for free() when the loop has ended. Accepts NULL. */
+void backend_http_close(struct backend_http *http);
+
+/* Of a call that has begun in its line, where it ends. */
+void backend_http_send(struct backend_http *http,
+                       struct backend_line *line,
+                       struct call *call);
+
+#endif

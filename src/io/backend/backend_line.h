@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The line in front of each backend: calls wait here while as many are under
+ * way as it takes, and fail here while it seems to be down (a circuit breaker):
+ * after BACKEND_LINE_FAILURES_MAX in a row without an answer, one call is let
+ * through every BACKEND_LINE_BREAK_MS, until one has an answer. */
+#ifndef IO_BACKEND_BACKEND_LINE_H
+#define IO_BACKEND_BACKEND_LINE_H
+
+#include "base/container/list.h"
+#include "base/container/map.h"
+#include "src/node/control/call.h"
+#include "src/node/control/metrics.h"
+
+#include <uv.h>
+
+#define BACKEND_LINE_FAILURES_MAX 5
+#define BACKEND_LINE_BREAK_MS 1000
+
+struct backend_lines {
+    uv_loop_t *uv; /* for its time */
+    struct metrics *metrics;
+    struct map by_name;
+    struct list busy;  /* lines in which calls may wait */
+    struct list ended; /* calls that are to go back */
+    size_t open_count;
+};
+
+struct backend_line {
+    struct map_node node;
+    struct backend_lines *all;
+    struct list in_busy;
+    struct list waiting;
+    size_t open_count;
+    unsigned failures;
+    uint64_t probe_ms;
+    bool multiplexes; /* its last answer came by HTTP/2 */
+};
+
+void backend_line_init_all(struct backend_lines *all,
+                           uv_loop_t *uv,
+                           struct metrics *metrics);
+void backend_line_free_all(struct backend_lines *all);
+
+/* Its time runs from now. */
+void backend_line_add(struct backend_lines *all, struct call *call);
+
+/* The one whose turn it is, or NULL; those before it that have none are ended.
+ */
+struct call *backend_line_next(struct backend_line *line);
+
+/* That one is under way. It ends, with an answer or a failure, or is the first
+ * in line again. */
+void backend_line_begin(struct backend_line *line, struct call *call);
+void backend_line_end(struct backend_line *line, struct call *call);
+void backend_line_return(struct backend_line *line, struct call *call);
+
+#endif

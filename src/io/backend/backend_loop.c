@@ -1,0 +1,163 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a turn has brought is begun, and what it has ended is sent back, before
+ * the loop sleeps: so workers and shards are woken once for many calls. */
+#include "src/io/backend/backend_loop.h"
+
+#include "base/alloc.h"
+#include "base/check.h"
+#include "src/io/backend/backend_line.h"
+#include "src/io/backend/worker_pool.h"
+#include "src/node/control/call.h"
+
+#include <stdlib.h>
+
+#define LETTERS_MAX 128
+
+struct backend_loop {
+    struct backend_loop_options options;
+    pthread_t thread;
+    uv_loop_t uv;
+    uv_prepare_t turn_end;
+    struct mailbox mailbox;
+    struct backend_lines lines;
+    struct backend_http *http; /* NULL until it is needed */
+    struct worker_pool *workers;
+};
+
+/* Those of the first one's shard, or some of them. */
+static void post_some(struct mailbox *to, struct list *calls)
+{
+    uint32_t shard = list_entry(calls->next, struct call, node)->shard;
+    struct mail mail[LETTERS_MAX];
+    size_t count = 0;
+
+    list_each_safe(node, calls)
+    {
+        struct call *call = list_entry(node, struct call, node);
+
+        if (count == LETTERS_MAX) {
+            break;
+        }
+        if (call->shard == shard) {
+            list_remove(node);
+            mail[count++] = (struct mail){.kind = MAIL_CALL, .content = call};
+        }
+    }
+    mailbox_post(to, mail, count);
+}
+
+void backend_loop_call(struct backend_loop *loop, struct list *calls)
+{
+    while (!list_empty(calls)) {
+        post_some(&loop->mailbox, calls);
+    }
+}
+
+/* Whether it has had a worker. */
+static bool serve(struct backend_loop *loop, struct backend_line *line)
+{
+    struct call *call;
+
+    while ((call = backend_line_next(line)) != NULL) {
+        if (call->backend->options.code != NULL) {
+            return worker_pool_serve(loop->workers, line);
+        }
+        if (loop->http == NULL) {
+            loop->http = backend_http_new(&loop->uv, &loop->options.http);
+        }
+        backend_line_begin(line, call);
+        backend_http_send(loop->http, line, call);
+    }
+    return false;
+}
+
+/* Who has had a worker stands behind those who wait for one. */
+static void on_turn_end(uv_prepare_t *handle)
+{
+    struct backend_loop *loop = handle->data;
+    struct list *ended = &loop->lines.ended;
+    struct list served;
+
+    list_init(&served);
+    list_each_safe(node, &loop->lines.busy)
+    {
+        struct backend_line *line =
+            list_entry(node, struct backend_line, in_busy);
+        bool had_worker = serve(loop, line);
+
+        if (had_worker || list_empty(&line->waiting)) {
+            list_remove(node);
+        }
+        if (had_worker) {
+            list_push_back(&served, node);
+        }
+    }
+    list_splice_back(&loop->lines.busy, &served);
+    metrics_set(
+        loop->options.metrics, backend_requests_open, loop->lines.open_count);
+    while (!list_empty(ended)) {
+        uint32_t shard = list_entry(ended->next, struct call, node)->shard;
+
+        post_some(loop->options.shards[shard], ended);
+    }
+}
+
+static void on_mail(void *context)
+{
+    struct backend_loop *loop = context;
+    const struct mail *mail;
+    size_t count = mailbox_take(&loop->mailbox, &mail);
+
+    for (size_t i = 0; i < count; i++) {
+        if (mail[i].kind == MAIL_CALL) {
+            backend_line_add(&loop->lines, mail[i].content);
+            continue;
+        }
+        check(mail[i].kind == MAIL_LEAVE);
+        backend_http_close(loop->http);
+        worker_pool_close(loop->workers);
+        uv_close((uv_handle_t *)&loop->turn_end, NULL);
+        mailbox_close(&loop->mailbox);
+    }
+}
+
+static void *run(void *argument)
+{
+    struct backend_loop *loop = argument;
+
+    uv_run(&loop->uv, UV_RUN_DEFAULT);
+    return NULL;
+}
+
+struct backend_loop *backend_loop_start(
+    const struct backend_loop_options *options)
+{
+    struct backend_loop *loop = alloc_zero(sizeof(*loop));
+
+    loop->options = *options;
+    check(uv_loop_init(&loop->uv) == 0);
+    check(uv_prepare_init(&loop->uv, &loop->turn_end) == 0);
+    loop->turn_end.data = loop;
+    check(uv_prepare_start(&loop->turn_end, on_turn_end) == 0);
+    check(mailbox_init(&loop->mailbox, &loop->uv, on_mail, loop) == 0);
+    backend_line_init_all(&loop->lines, &loop->uv, options->metrics);
+    loop->workers =
+        worker_pool_new(&loop->uv, &loop->options.workers, options->metrics);
+    check(pthread_create(&loop->thread, NULL, run, loop) == 0);
+    (void)pthread_setname_np(loop->thread, "weir backends");
+    return loop;
+}
+
+void backend_loop_stop(struct backend_loop *loop)
+{
+    if (loop == NULL) {
+        return;
+    }
+    mailbox_post(&loop->mailbox, &(struct mail){.kind = MAIL_LEAVE}, 1);
+    check(pthread_join(loop->thread, NULL) == 0);
+    check(uv_loop_close(&loop->uv) == 0);
+    mailbox_done(&loop->mailbox);
+    backend_line_free_all(&loop->lines);
+    free(loop->http);
+    free(loop);
+}

@@ -1,0 +1,219 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* posix_spawn(), since uv_spawn() forks, which stops a large node for long. */
+#include "src/io/backend/worker.h"
+
+#include "base/check.h"
+#include "base/cleanup.h"
+#include "base/rc.h"
+#include "base/texts.h"
+#include "proto/json/json_value.h"
+#include "src/io/os/file.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <spawn.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#define READ_BYTES 65536
+
+static void find_program(char ret[FILE_PATH_BYTES_MAX])
+{
+    char own[FILE_PATH_BYTES_MAX] = "";
+    char *slash = readlink("/proc/self/exe", own, sizeof(own) - 1) > 0
+                      ? strrchr(own, '/')
+                      : NULL;
+
+    if (slash != NULL) {
+        *slash = '\0';
+    }
+    if (slash == NULL || file_join(own, WORKER_FRAME_PROGRAM, ret, NULL) != 0 ||
+        !file_exists(ret)) {
+        memcpy(ret, WORKER_FRAME_PROGRAM, sizeof(WORKER_FRAME_PROGRAM));
+    }
+}
+
+/* Returns an errno. */
+static int spawn(const struct worker_options *options, int fd, pid_t *ret)
+{
+    posix_spawn_file_actions_t actions;
+    char program[FILE_PATH_BYTES_MAX];
+    char time[24];
+    char memory[24];
+    char *const words[] = {program, time, memory, NULL};
+    int error;
+
+    find_program(program);
+    (void)snprintf(time, sizeof(time), "%" PRIu64, options->time_ms_max);
+    (void)snprintf(
+        memory, sizeof(memory), "%" PRIu64, options->memory_bytes_max);
+    check(posix_spawn_file_actions_init(&actions) == 0 &&
+          posix_spawn_file_actions_adddup2(&actions, fd, STDIN_FILENO) == 0 &&
+          posix_spawn_file_actions_adddup2(&actions, fd, STDOUT_FILENO) == 0 &&
+          posix_spawn_file_actions_addclosefrom_np(&actions,
+                                                   STDERR_FILENO + 1) == 0);
+    error = posix_spawnp(ret, program, &actions, NULL, words, (char *[]){NULL});
+    posix_spawn_file_actions_destroy(&actions);
+    return error;
+}
+
+int worker_start(const struct worker_options *options,
+                 struct worker *ret,
+                 struct why *why)
+{
+    const struct timeval patience = {
+        .tv_sec =
+            (time_t)(options->time_ms_max + 3 * WORKER_SILENCE_MS) / 1000};
+    int fds[2];
+    int error;
+
+    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds) != 0) {
+        return file_failed(why, "start", WORKER_FRAME_PROGRAM);
+    }
+    (void)setsockopt(
+        fds[0], SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience));
+    (void)setsockopt(
+        fds[0], SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof(patience));
+    error = spawn(options, fds[1], &ret->pid);
+    close(fds[1]);
+    ret->fd = fds[0];
+    if (error == 0) {
+        return 0;
+    }
+    close(fds[0]);
+    ret->pid = 0;
+    errno = error;
+    return error != ENOENT
+               ? file_failed(why, "start", WORKER_FRAME_PROGRAM)
+               : why_set(why,
+                         RC_NOT_FOUND,
+                         "code is run by the program weir-js, which is not "
+                         "here: install the package weir-js, or build again "
+                         "after contrib/setup --js");
+}
+
+void worker_end(struct worker *w)
+{
+    if (w->pid == 0) {
+        return;
+    }
+    (void)kill(w->pid, SIGKILL);
+    while (waitpid(w->pid, NULL, 0) < 0 && errno == EINTR) {
+    }
+    if (w->fd >= 0) {
+        close(w->fd);
+    }
+    w->pid = 0;
+}
+
+/* What is not taken shows as an answer that does not come. */
+static void send_frame(int fd, enum worker_frame_kind kind, struct bytes text)
+{
+    CLEANUP(buffer_done) struct buffer out;
+    ssize_t n;
+
+    buffer_init(&out, 2 * WORKER_FRAME_BYTES_MAX);
+    worker_frame_put(&out, kind, text);
+    worker_frame_put(&out, WORKER_FRAME_END, bytes_of(NULL, 0));
+    while (out.len > 0 &&
+           (n = TEMP_FAILURE_RETRY(send(fd, out.data, out.len, MSG_NOSIGNAL))) >
+               0) {
+        buffer_consume(&out, (size_t)n);
+    }
+}
+
+static bool read_more(int fd, struct buffer *in)
+{
+    uint8_t *at = buffer_reserve(in, READ_BYTES);
+    ssize_t n = at != NULL ? TEMP_FAILURE_RETRY(read(fd, at, READ_BYTES)) : 0;
+
+    if (n > 0) {
+        buffer_advance(in, (size_t)n);
+    }
+    return n > 0;
+}
+
+int worker_ask(const struct worker *w,
+               enum worker_frame_kind kind,
+               struct bytes text,
+               void (*log)(struct bytes line),
+               struct buffer *ret,
+               struct why *why)
+{
+    CLEANUP(buffer_done) struct buffer in;
+    AUTO_FREE char *failed = NULL;
+    uint8_t got = WORKER_FRAME_LOG;
+    size_t used = 0;
+
+    buffer_init(&in, WORKER_FRAME_BYTES_MAX);
+    send_frame(w->fd, kind, text);
+    while (got == WORKER_FRAME_LOG) {
+        struct bytes rest = bytes_from(buffer_view(&in), used);
+
+        if (worker_frame_take(&rest, &got, &text)) {
+            used = in.len - rest.len;
+            if (got == WORKER_FRAME_LOG && log != NULL) {
+                log(text);
+            }
+        } else if (!read_more(w->fd, &in)) {
+            return why_set(why, RC_IO, "weir-js has not answered");
+        }
+    }
+    if (got != WORKER_FRAME_ANSWER) {
+        return why_set(
+            why, RC_IO, "%.*s", (int)text.len, (const char *)text.data);
+    }
+    buffer_clear(ret);
+    buffer_append(ret, text);
+    failed = json_value_string(json_value_find(text, "failed"));
+    return failed == NULL ? 0 : why_set(why, RC_MALFORMED, "%s", failed);
+}
+
+static enum handler_kind kind_of(struct bytes answer, const char *name)
+{
+    struct bytes kind = json_value_find(answer, name);
+
+    return json_value_is(kind, "function") ? HANDLER_FUNCTION
+           : json_value_is(kind, "object") ? HANDLER_SOURCE
+                                           : HANDLER_NONE;
+}
+
+int worker_load(const struct worker *w,
+                const char *name,
+                const char *path,
+                bool any_syntax,
+                struct worker_code *ret,
+                struct why *why)
+{
+    CLEANUP(buffer_done) struct buffer text;
+    CLEANUP(buffer_done) struct buffer use;
+    int rc;
+
+    buffer_init(&text,
+                any_syntax ? WORKER_ANY_CODE_BYTES_MAX : WORKER_CODE_BYTES_MAX);
+    buffer_init(&use, WORKER_FRAME_BYTES_MAX);
+    rc = file_read(path, &text, why);
+    if (rc != 0) {
+        return rc;
+    }
+    buffer_printf(&use,
+                  "{\"name\":\"%s\",\"any\":%s,\"file\":",
+                  name,
+                  any_syntax ? "true" : "false");
+    json_value_quote(bytes_text(path), &use);
+    buffer_text(&use, ",\"code\":");
+    json_value_quote(buffer_view(&text), &use);
+    buffer_u8(&use, '}');
+    rc = worker_ask(w, WORKER_FRAME_USE, buffer_view(&use), NULL, &text, why);
+    if (rc == 0) {
+        ret->use = texts_string(buffer_view(&use));
+        ret->kinds[HANDLER_PUBLISH] = kind_of(buffer_view(&text), "onPublish");
+        ret->kinds[HANDLER_SUBSCRIBE] =
+            kind_of(buffer_view(&text), "onSubscribe");
+    }
+    return rc;
+}

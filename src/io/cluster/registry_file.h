@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The registry on this node's disk: its news, appended as they come, and all of
+ * it anew when that is much shorter. There is no file until there is something
+ * to keep. Behind the line "weir registry 1" stand pieces:
+ *
+ *     u32  the length of its news, with all bits turned
+ *     u32  that length
+ *          registry_news()
+ *     u64  hash_checksum() of those
+ *
+ * A piece that a crash has cut short was never said to be kept, and is passed
+ * over. */
+#ifndef IO_CLUSTER_REGISTRY_FILE_H
+#define IO_CLUSTER_REGISTRY_FILE_H
+
+#include "base/why.h"
+#include "cluster/shared/registry.h"
+#include "src/io/os/file.h"
+
+#define REGISTRY_FILE_NAME "registry" /* in the data directory */
+
+struct registry_file {
+    char path[FILE_PATH_BYTES_MAX];
+    struct registry *registry;
+    uint64_t edition; /* up to which it is there */
+    size_t bytes;     /* 0: it is to be written anew */
+};
+
+/* Merge what it has into the registry. RC_CORRUPT, or as file_read(). */
+int registry_file_open(struct registry_file *f,
+                       const char *data_dir,
+                       struct registry *registry,
+                       struct why *why);
+
+/* Write and sync what has changed, and tell the registry. As file_write(). */
+int registry_file_save(struct registry_file *f, struct why *why);
+
+#endif

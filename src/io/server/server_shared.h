@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The registry and the roster of a node, their locks, and who is woken when
+ * they change. The main thread, which may stand still, keeps the registry on
+ * disk. */
+#ifndef IO_SERVER_SERVER_SHARED_H
+#define IO_SERVER_SERVER_SHARED_H
+
+#include "base/why.h"
+#include "src/io/cluster/registry_file.h"
+#include "src/io/os/mailbox.h"
+
+#include <pthread.h>
+#include <stdatomic.h>
+#include <uv.h>
+
+struct cluster_loop;
+
+struct server_shared {
+    struct registry *registry;
+    struct roster *roster;
+    pthread_mutex_t registry_lock;
+    pthread_mutex_t roster_lock;
+    struct registry_file file;
+    uv_timer_t again; /* after a save that failed */
+    atomic_bool told; /* MAIL_SHARED is on its way */
+    /* Set while no other thread runs; NULL: nobody. */
+    struct mailbox *server;
+    struct cluster_loop *cluster;
+};
+
+/* Fails as registry_file_open(); server_shared_close() follows either way, and
+ * accepts a zeroed one. */
+int server_shared_open(struct server_shared *s,
+                       uint64_t node,
+                       const char *data_dir,
+                       struct why *why);
+void server_shared_close(struct server_shared *s);
+
+/* From now on `server` gets MAIL_SHARED, on which it is to call
+ * server_shared_save(); until server_shared_unwatch(), from its loop. */
+void server_shared_watch(struct server_shared *s,
+                         uv_loop_t *loop,
+                         struct mailbox *server);
+void server_shared_unwatch(struct server_shared *s);
+
+/* What fails is logged, and tried again. */
+void server_shared_save(struct server_shared *s);
+
+#endif

@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: Apache-2.0
+// What main.c gives of the world, and the invocation that is under way.
+const hostLog = (text) => host(0, JSON.stringify(text));
+const hostEvaluate = (text) => host(1, text);
+const randomHex = (words) =>
+  Array.from({ length: words }, () =>
+    host().toString(16).padStart(8, '0')).join('');
+
+// { ctx, lines, ending }; `ending` is { answer } or { value }.
+let invocation = null;
+
+// The ending is noted before it is thrown, so that no `catch` undoes it.
+function endWith(ending) {
+  invocation.ending ??= ending;
+  throw new Error('the handler has ended');
+}

@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+// What a worker does with a frame. All texts are JSON.
+//
+//   USE  {name, file, code, any}  >  {onPublish, onSubscribe}: what each is
+//   RUN  an invocation            >  what a direct Lambda handler would answer,
+//                                    or {ask or put, state} of request()
+//   RUN  the same with that `state` and the node's `reply`, for response()
+//
+// Either may be answered by {failed: SENTENCE}.
+const modules = new Map(); // by the names of namespaces
+let current = null;
+
+// Code that merges a payload with "__proto__" into an object would change these
+// for all invocations after it.
+for (const type of [Object, Array, String, Number, Boolean, Function]) {
+  Object.freeze(Object.freeze(type).prototype);
+}
+
+function kindOf(handler, name) {
+  if (handler !== undefined && typeof handler !== 'function' &&
+      (typeof handler?.request !== 'function' ||
+       typeof handler.response !== 'function')) {
+    throw new TypeError(
+      `${name} is neither a function nor has it request() and response()`);
+  }
+  return typeof handler;
+}
+
+function use(text) {
+  const { name, file, code, any } = JSON.parse(text);
+  current = modules.get(name);
+  if (current?.text === text) return current.kinds;
+
+  current = { text, file };
+  current.make = compile(code, any);
+  const { onPublish, onSubscribe } = current.make();
+  if (!onPublish && !onSubscribe) {
+    throw new TypeError('it exports neither onPublish nor onSubscribe');
+  }
+  current.kinds = {
+    onPublish: kindOf(onPublish, 'onPublish'),
+    onSubscribe: kindOf(onSubscribe, 'onSubscribe'),
+  };
+  modules.set(name, current);
+  return current.kinds;
+}
+
+// A promise would be a yes before the code has said no.
+function settled(value) {
+  if (value instanceof Promise) throw new TypeError('a handler cannot wait');
+  return value;
+}
+
+// An error that was appended is told when nothing else is.
+function verdict(value) {
+  const { ctx, publishes } = invocation;
+  const appended = ctx.outErrors[0];
+  if ((settled(value) ?? null) === null && appended) {
+    return { error: appended.message, errorType: appended.errorType };
+  }
+  if (!publishes) return {};
+  if (!Array.isArray(value ?? [])) {
+    throw new TypeError('onPublish returns an array of events, or null');
+  }
+  return { events: value ?? null };
+}
+
+// `pretended` is the result that `weir handler test` was given.
+function runWithSource(handler, { state, reply, pretended, ...ctx }) {
+  invocation.ctx = ctx;
+  if (state) {
+    Object.assign(ctx, state.kept, SOURCES[state.source].outcome(reply, state));
+    return verdict(handler.response(ctx));
+  }
+  const request = settled(handler.request(ctx)) ?? {};
+  const source = sourceOf(request);
+  if (!source || pretended !== undefined) {
+    ctx.result = source ? pretended : request.payload ?? null;
+    return verdict(handler.response(ctx));
+  }
+  const next = { source, kept: { stash: ctx.stash, outErrors: ctx.outErrors } };
+  return { ...SOURCES[source].question(request, next), state: next };
+}
+
+function run(text) {
+  const ctx = JSON.parse(text);
+  const publishes = ctx.info.operation !== 'SUBSCRIBE';
+  const name = publishes ? 'onPublish' : 'onSubscribe';
+  let answer;
+
+  invocation.ctx = ctx;
+  invocation.publishes = publishes;
+  try {
+    const handler = current.make()[name];
+    if (!handler) throw new TypeError(`it exports no ${name}`);
+    answer = typeof handler === 'function'
+      ? verdict(handler(ctx)) : runWithSource(handler, ctx);
+  } catch (error) {
+    if (!invocation.ending) throw error;
+  }
+  const { ending } = invocation;
+  return ending ? ending.answer ?? verdict(ending.value) : answer;
+}
+
+// "FILE:LINE:COLUMN: what"; compile() has put one line in front of the code.
+function describe(error) {
+  if (error?.loc) {
+    return `${current.file}:${error.loc.line}:${error.loc.column + 1}: ` +
+      error.message.replace(/ \(\d+:\d+\)$/, '');
+  }
+  const at = /handler:(\d+):(\d+)/.exec(error?.stack);
+  return `${current.file}${at ? `:${at[1] - 1}:${at[2]}` : ''}: ` +
+    String(error).slice(0, 300);
+}
+
+function serve(isUse, text) {
+  invocation = { ctx: null, publishes: false, lines: 0, ending: null };
+  try {
+    return JSON.stringify(isUse ? use(text) : run(text));
+  } catch (error) {
+    return JSON.stringify({ failed: describe(error) });
+  }
+}

@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+// What code imports from @aws-appsync/utils, which on npm is types alone.
+const DIGITS = '0123456789';
+const UPPER = 'ABCDEFGHIJKLMNOPQRSTUVWXYZ';
+const BASE64 = `${UPPER}${UPPER.toLowerCase()}${DIGITS}+/`;
+const KSUID_EPOCH_S = 1400000000;
+const CONSOLE_LINES_MAX = 100; // of one invocation
+const CONSOLE_LINE_MAX = 1000;
+
+// Java has flags in front, as in "(?i)yes"; `form` is what stands around it.
+function javaPattern(text, flags, form = (source) => source) {
+  const [, own = '', source] = /^(?:\(\?([ims]+)\))?([^]*)$/.exec(text);
+  return new RegExp(form(source),
+    flags + own + (/\\p\{/i.test(source) ? 'u' : ''));
+}
+
+function spell(hex, alphabet, length) {
+  const base = BigInt(alphabet.length);
+  let text = '';
+  for (let rest = BigInt(`0x${hex}`); text.length < length; rest /= base) {
+    text = alphabet[rest % base] + text;
+  }
+  return text;
+}
+
+// In both, escape() and unescape() stand between UTF-8 and one byte a letter.
+const base64Encode = (text) => unescape(encodeURIComponent(text))
+  .replace(/[^]{1,3}/g, (three) => {
+    const bits = three.charCodeAt(0) << 16 | three.charCodeAt(1) << 8 |
+      three.charCodeAt(2);
+    return [18, 12, 6, 0].map((shift, i) =>
+      (i > three.length ? '=' : BASE64[bits >> shift & 63])).join('');
+  });
+
+const base64Decode = (text) => decodeURIComponent(escape(
+  text.replace(/-/g, '+').replace(/_/g, '/').replace(/[^\w+/]/g, '')
+    .replace(/.{1,4}/g, (four) => {
+      const bits = [...four.padEnd(4, 'A')]
+        .reduce((sum, letter) => sum << 6 | BASE64.indexOf(letter), 0);
+      return String.fromCharCode(bits >> 16, bits >> 8 & 255, bits & 255)
+        .slice(0, four.length - 1);
+    })));
+
+const hexOf = (letter, width) =>
+  padded(letter.charCodeAt(0).toString(16).toUpperCase(), width);
+const mapValues = (object, change) => Object.fromEntries(
+  Object.entries(object).map(([name, value]) => [name, change(value)]));
+
+function toDynamoDB(value) {
+  if (value === null || value === undefined) return { NULL: null };
+  if (Array.isArray(value)) return { L: value.map(toDynamoDB) };
+  const type = { string: 'S', number: 'N', boolean: 'BOOL' }[typeof value];
+  return type ? { [type]: value } : { M: mapValues(value, toDynamoDB) };
+}
+
+const util = {
+  error: (message, errorType) =>
+    endWith({ answer: { error: String(message), errorType } }),
+  unauthorized: () =>
+    endWith({ answer: { errorType: 'UnauthorizedException' } }),
+  appendError(message, errorType) {
+    invocation.ctx.outErrors.push({ message: String(message), errorType });
+  },
+  authType: () => 'API Key Authorization',
+  autoId: () => randomHex(4).replace(/(.{8})(.{4}).(.{3})(.)(.{3})/,
+    (_, a, b, c, d, e) =>
+      `${a}-${b}-4${c}-${'89ab'[parseInt(d, 16) & 3]}${e}-`),
+  autoUlid: () => spell(Date.now().toString(16) + randomHex(3).slice(4),
+    DIGITS + UPPER.replace(/[ILOU]/g, ''), 26),
+  autoKsuid: () => spell(
+    (time.nowEpochSeconds() - KSUID_EPOCH_S).toString(16) + randomHex(4),
+    DIGITS + UPPER + UPPER.toLowerCase(), 27),
+  urlEncode: (text) => encodeURIComponent(text)
+    .replace(/[!'()~]/g, (letter) => `%${hexOf(letter, 2)}`)
+    .replace(/%20/g, '+'),
+  urlDecode: (text) => decodeURIComponent(text.replace(/\+/g, ' ')),
+  base64Encode,
+  base64Decode,
+  escapeJavaScript: (text) => JSON.stringify(text).slice(1, -1)
+    .replace(/['/]/g, '\\$&')
+    .replace(/[^ -\x7f]/g, (letter) => `\\u${hexOf(letter, 4)}`),
+  matches: (pattern, text) =>
+    javaPattern(pattern, 'y', (source) => `(?:${source})(?![^])`).test(text),
+  time,
+  str: { normalize: (text, form) => text.normalize(form.toUpperCase()) },
+  math: {
+    roundNum: Math.round,
+    minVal: Math.min,
+    maxVal: Math.max,
+    randomDouble: Math.random,
+    randomWithinRange: (least, most) =>
+      least + Math.floor(Math.random() * (most - least + 1)),
+  },
+  http: {
+    copyHeaders: (headers) => Object.fromEntries(Object.entries(headers)
+      .filter(([name]) => !OWN_FIELDS.test(name) &&
+        !/^(x-api-key|authorization|content-type)$/i.test(name))),
+  },
+  dynamodb: {
+    toDynamoDB,
+    toList: toDynamoDB,
+    toMap: toDynamoDB,
+    toMapValues: (object) => mapValues(object, toDynamoDB),
+    toNull: () => toDynamoDB(null),
+    ...mapValues({
+      toString: 'S', toStringSet: 'SS', toNumber: 'N', toNumberSet: 'NS',
+      toBinary: 'B', toBinarySet: 'BS', toBoolean: 'BOOL',
+    }, (type) => (value) => ({ [type]: value })),
+  },
+};
+
+function frozen(object) {
+  Object.values(object).forEach(frozen);
+  return Object.freeze(object);
+}
+
+const library = frozen({
+  util,
+  runtime: { earlyReturn: (value) => endWith({ value }) },
+  extensions: { // are GraphQL's, and do nothing for events
+    evictFromApiCache() {},
+    invalidateSubscriptions() {},
+    setSubscriptionFilter() {},
+    setSubscriptionInvalidationFilter() {},
+  },
+});
+
+const console = frozen(mapValues(
+  { log: '', info: '', debug: '', warn: 'warning: ', error: 'error: ' },
+  (prefix) => (...values) => {
+    if (invocation.lines++ >= CONSOLE_LINES_MAX) return;
+    hostLog(prefix + values.map((value) =>
+      (typeof value === 'object' ? JSON.stringify(value) : String(value)))
+      .join(' ').slice(0, CONSOLE_LINE_MAX));
+  }));
+
+// Code has no `try`, so what is no JSON is an empty text.
+const lenientJson = frozen({
+  stringify: JSON.stringify,
+  parse(text) {
+    try {
+      return JSON.parse(text);
+    } catch {
+      return '';
+    }
+  },
+});

@@ -1,0 +1,345 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The parser is given no more than a line at a time, so what cannot be used yet
+ * waits where any client's bytes do. The id of a publish is its line's number.
+ */
+#include "src/node/api/http_lines.h"
+
+#include "base/larger.h"
+#include "proto/appsync/answer.h"
+#include "proto/appsync/channel_name.h"
+#include "proto/appsync/client_msg.h"
+#include "proto/http/http_body.h"
+#include "proto/http/http_head.h"
+#include "proto/http/http_reply.h"
+#include "proto/http/http_request.h"
+#include "src/node/client/authorize.h"
+#include "src/node/client/client.h"
+#include "src/node/client/errand.h"
+#include "src/node/client/protocol.h"
+#include "src/node/client/shard_state.h"
+#include "src/node/client/unfinished.h"
+#include "src/node/commit/publish.h"
+#include "src/node/handler/handler_publish.h"
+#include "src/node/http/http_answer.h"
+#include "src/node/http/http_query.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define TYPE "application/x-ndjson"
+
+/* Of lines that are not answered yet. */
+#define AWAITED_MAX 256
+#define AWAITED_BYTES_MAX ((size_t)2 << 20)
+
+#define ANSWER_BYTES_MAX ((size_t)1 << 20)
+#define BUSY_MS 10 /* before a line is offered again that found no room */
+
+struct lines_slot {
+    size_t line_bytes;
+    struct buffer answer; /* len 0: there is none yet */
+};
+
+struct lines_errand {
+    struct errand errand;
+    struct channel_name channel; /* len 0: each line says */
+    bool busy;                   /* a whole line waits for room */
+    bool ended;                  /* no more is read */
+    uint64_t read_count;
+    uint64_t answered_count;
+    size_t awaited_bytes;
+    struct lines_slot slots[AWAITED_MAX + 1]; /* and why it has ended */
+};
+
+bool http_lines_asked(const struct http_request *request)
+{
+    return bytes_equal_nocase(http_head_media_type(
+                                  http_request_field(request, "content-type")),
+                              TYPE) &&
+           http_request_method(request) == HTTP_REQUEST_POST &&
+           bytes_equal_text(http_request_path(request), "/event");
+}
+
+static struct lines_slot *slot_of(struct lines_errand *e, uint64_t number)
+{
+    return &e->slots[number % (AWAITED_MAX + 1)];
+}
+
+static struct buffer *next_slot(struct lines_errand *e, size_t line_bytes)
+{
+    struct lines_slot *slot = slot_of(e, e->read_count++);
+
+    slot->line_bytes = line_bytes;
+    e->awaited_bytes += line_bytes;
+    buffer_init(&slot->answer, ANSWER_BYTES_MAX);
+    return &slot->answer;
+}
+
+static void close_errand(struct client *c)
+{
+    struct lines_errand *e = errand_of(c);
+
+    while (e->answered_count < e->read_count) {
+        buffer_done(&slot_of(e, e->answered_count++)->answer);
+    }
+    errand_end(c);
+}
+
+/* An empty one is the last. HTTP/1.0 has none, and ends with its connection. */
+static void send_chunk(struct client *c, struct bytes bytes)
+{
+    struct buffer *out = client_output(c);
+    bool chunked = !http_request_1_0(c->request);
+
+    if (chunked) {
+        buffer_printf(out, "%zx\r\n", bytes.len);
+    }
+    buffer_append(out, bytes);
+    buffer_text(out, chunked ? "\r\n" : "");
+}
+
+/* Send the answers whose turn has come; the last one ends the errand. */
+static void flush(struct client *c, struct moment now)
+{
+    struct lines_errand *e = errand_of(c);
+    struct lines_slot *slot;
+
+    while (e->answered_count < e->read_count &&
+           (slot = slot_of(e, e->answered_count))->answer.len > 0) {
+        buffer_u8(&slot->answer, '\n');
+        send_chunk(c, buffer_view(&slot->answer));
+        buffer_done(&slot->answer);
+        e->awaited_bytes -= slot->line_bytes;
+        e->answered_count++;
+    }
+    if (c->out.overflowed) {
+        client_abort(c);
+    } else if (e->ended && !e->busy && e->answered_count == e->read_count) {
+        send_chunk(c, bytes_of(NULL, 0));
+        close_errand(c);
+        c->keep_alive = c->keep_alive && !c->shard->draining;
+        http_answer_done(c, now);
+    }
+}
+
+static void end_reading(struct client *c)
+{
+    struct lines_errand *e = errand_of(c);
+
+    e->ended = true;
+    c->state = CLIENT_HTTP_WAITING;
+    client_wait_stop(c);
+}
+
+/* The rest is not read, and a last line says why. */
+static void cut(struct client *c, enum problem problem, const char *reason)
+{
+    struct lines_errand *e = errand_of(c);
+    struct problem_words words = {0};
+
+    c->keep_alive = false;
+    if (!e->ended || e->busy) {
+        (void)snprintf(words.message,
+                       sizeof(words.message),
+                       "Nothing more was read: %s",
+                       reason);
+        answer_http_error(next_slot(e, 0), problem, &words);
+        e->busy = false;
+        client_timer_stop(c);
+        end_reading(c);
+    }
+}
+
+static enum problem publish_line(struct client *c,
+                                 struct moment now,
+                                 struct bytes line)
+{
+    struct lines_errand *e = errand_of(c);
+    struct channel_name name = e->channel;
+    enum problem problem = PROBLEM_NONE;
+    struct client_msg msg;
+
+    if (name.len > 0) {
+        client_msg_clear(&msg);
+        msg.events[msg.event_count++] = line;
+    } else {
+        problem = client_msg_parse_publish(
+            line,
+            c->shard->options.rules.limits->publish_events_max,
+            &c->shard->scratch,
+            &msg);
+        if (problem == PROBLEM_NONE &&
+            channel_name_parse(msg.channel, &name) != 0) {
+            problem = PROBLEM_CHANNEL_MALFORMED;
+        }
+    }
+    if (problem == PROBLEM_NONE) {
+        problem = authorize(
+            c, now, authorize_shown(c->request), AUTHORITY_PUBLISH, &name);
+    }
+    msg.id = bytes_of(&e->read_count, sizeof(e->read_count));
+    return problem != PROBLEM_NONE ? problem
+                                   : handler_publish(c, now, &name, &msg);
+}
+
+/* The body holds a whole line. An empty one only shows that its sender lives.
+ */
+static void take_line(struct client *c, struct moment now)
+{
+    struct buffer *kept = &http_request_incoming(c->request)->kept;
+    struct lines_errand *e = errand_of(c);
+    struct bytes line = buffer_view(kept);
+    enum problem problem;
+
+    while (line.len > 0 && line.data[line.len - 1] <= ' ') {
+        line.len--;
+    }
+    problem = line.len > 0 ? publish_line(c, now, line) : PROBLEM_NONE;
+    e->busy = problem == PROBLEM_BUSY;
+    if (e->busy) {
+        client_wait_start(c, CLIENT_WAIT_REQUEST, now);
+        client_timer_start(c, now.mono_ms + BUSY_MS);
+        return;
+    }
+    if (problem == PROBLEM_UNAUTHORIZED && !e->ended) {
+        cut(c, problem, "the key is no longer good");
+    } else if (problem != PROBLEM_NONE) {
+        shard_count(c->shard, publishes_refused, 1);
+        answer_http_error(next_slot(e, 0), problem, NULL);
+    } else if (line.len > 0) {
+        (void)next_slot(e, line.len);
+    }
+    buffer_trim(kept, UNFINISHED_SMALL_BYTES / 2);
+    client_wait_stop(c);
+    if (!e->ended) {
+        client_wait_start(c, CLIENT_WAIT_IDLE, now);
+    }
+}
+
+static size_t receive_some(struct client *c, struct moment now, struct bytes in)
+{
+    const struct buffer *kept = &http_request_incoming(c->request)->kept;
+    const uint8_t *end = memchr(in.data, '\n', in.len);
+    enum http_request_event event;
+    size_t used;
+
+    in.len = smaller(end != NULL ? (size_t)(end + 1 - in.data) : in.len,
+                     kept->cap - kept->len);
+    event = http_request_receive(c->request, in, &used);
+    if (event == HTTP_REQUEST_FAILED) {
+        cut(c, PROBLEM_MESSAGE_MALFORMED, http_request_reason(c->request));
+    } else if (event == HTTP_REQUEST_READY) {
+        end_reading(c);
+        take_line(c, now);
+    } else if (bytes_ends_with(buffer_view(kept), bytes_text("\n"))) {
+        take_line(c, now);
+    } else if (kept->len == kept->cap) {
+        cut(c, PROBLEM_BODY_TOO_LARGE, "a line is over the size limit");
+    } else if (kept->len > 0) {
+        client_wait_start(c, CLIENT_WAIT_REQUEST, now);
+    }
+    return used;
+}
+
+static size_t receive(struct client *c, struct moment now, struct bytes in)
+{
+    const struct lines_errand *e = errand_of(c);
+    size_t used = 0;
+
+    while (used < in.len && !e->ended && !e->busy &&
+           e->read_count - e->answered_count < AWAITED_MAX &&
+           e->awaited_bytes < AWAITED_BYTES_MAX &&
+           c->out.len <= c->shard->options.rules.limits->send_buffer_max) {
+        used += receive_some(c, now, bytes_from(in, used));
+    }
+    flush(c, now);
+    return used;
+}
+
+static void answer(struct client *c,
+                   struct moment now,
+                   const struct publish *publish)
+{
+    uint64_t number;
+
+    if (c->state != CLIENT_CLOSING) {
+        memcpy(&number, publish->id, sizeof(number));
+        shard_count(
+            c->shard, publishes_refused, publish->problem != PROBLEM_NONE);
+        publish_print(
+            publish, bytes_of(NULL, 0), &slot_of(errand_of(c), number)->answer);
+        flush(c, now);
+    }
+}
+
+static void try_again(struct client *c, struct moment now)
+{
+    take_line(c, now);
+    flush(c, now);
+    client_resume(c);
+}
+
+static void timeout(struct client *c, struct moment now)
+{
+    shard_count(c->shard, timeouts, 1);
+    cut(c, PROBLEM_BUSY, "a line took too long to arrive, or to find room");
+    flush(c, now);
+}
+
+static void refuse(struct client *c, struct moment now)
+{
+    cut(c, PROBLEM_BUSY, "too much at once");
+    buffer_done(&c->in);
+    flush(c, now);
+}
+
+static void leave(struct client *c, struct moment now)
+{
+    cut(c, PROBLEM_BUSY, "the node stops");
+    flush(c, now);
+}
+
+static const struct protocol protocol = {
+    .receive = receive,
+    .answer = answer,
+    .timeout = timeout,
+    .timer = try_again,
+    .refuse = refuse,
+    .leave = leave,
+    .close = close_errand,
+};
+
+enum problem http_lines(struct client *client, struct moment now)
+{
+    bool chunked = !http_request_1_0(client->request);
+    struct channel_name channel;
+    struct lines_errand *e;
+    struct buffer *out;
+    enum problem problem = http_query_channel(client, &channel);
+
+    if (problem == PROBLEM_NONE && channel.len > 0) {
+        problem = authorize(client,
+                            now,
+                            authorize_shown(client->request),
+                            AUTHORITY_PUBLISH,
+                            &channel);
+    }
+    if (problem != PROBLEM_NONE) {
+        return problem;
+    }
+    http_answer_continue(client);
+    client->keep_alive = chunked && http_request_keep_alive(client->request);
+    out = http_answer_begin(client, now, 200, "no-store, no-transform");
+    http_reply_field(out, "content-type", bytes_text(TYPE));
+    http_reply_field(out, "x-accel-buffering", bytes_text("no"));
+    if (chunked) {
+        http_reply_field(out, "transfer-encoding", bytes_text("chunked"));
+    }
+    http_reply_end(out);
+    http_body_stream(http_request_incoming(client->request));
+    e = errand_begin(client, sizeof(*e), close_errand);
+    e->errand.protocol = protocol;
+    e->channel = channel;
+    client_wait_start(client, CLIENT_WAIT_IDLE, now);
+    return PROBLEM_NONE;
+}

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* POST /event with NDJSON: a body of any length, published line by line while
+ * it comes, and answered line by line, in their order (doc/backends). When the
+ * log, a handler or the reader of the answers is slow, the sender is not read.
+ */
+#ifndef NODE_API_HTTP_LINES_H
+#define NODE_API_HTTP_LINES_H
+
+#include "base/moment.h"
+#include "proto/appsync/problem.h"
+
+#include <stdbool.h>
+
+struct client;
+struct http_request;
+
+/* By a head that stands. */
+bool http_lines_asked(const struct http_request *request);
+
+/* Take over a request that was admitted and whose body is to come, and begin
+ * its answer; or return what is wrong with its query. */
+enum problem http_lines(struct client *client, struct moment now);
+
+#endif

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Asking takes no seat. */
+#include "src/node/api/presence_api.h"
+
+#include "cluster/shared/roster.h"
+#include "proto/appsync/channel_name.h"
+#include "src/node/client/authorize.h"
+#include "src/node/client/client.h"
+#include "src/node/client/shard_state.h"
+#include "src/node/handler/handler_gate.h"
+#include "src/node/http/http_answer.h"
+#include "src/node/http/http_query.h"
+#include "src/node/presence/presence_text.h"
+
+enum problem presence_api(struct client *client, struct moment now)
+{
+    struct shard *shard = client->shard;
+    struct channel_name name;
+    struct roster_view view;
+    enum problem problem = http_query_channel(client, &name);
+
+    if (problem == PROBLEM_NONE && name.len == 0) {
+        problem = PROBLEM_CHANNEL_MALFORMED;
+    }
+    if (problem == PROBLEM_NONE) {
+        problem = authorize(client,
+                            now,
+                            authorize_shown(client->request),
+                            AUTHORITY_SUBSCRIBE,
+                            &name);
+    }
+    if (problem == PROBLEM_NONE && !shard->admitted_rules->presence) {
+        problem = PROBLEM_PRESENCE_OFF;
+    }
+    if (problem != PROBLEM_NONE ||
+        !handler_gate(client, &name, 1, NULL, &problem)) {
+        return problem;
+    }
+    (void)presence_text_look(
+        &shard->options, channel_name_view(&name), 0, &view);
+    presence_text_whole(channel_name_view(&name), &view, &shard->text);
+    buffer_done(&view.members);
+    http_answer(
+        client, now, 200, "application/json", buffer_view(&shard->text));
+    return PROBLEM_NONE;
+}

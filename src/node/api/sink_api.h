@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* GET /sinks and POST /sinks, for admins: what `weir sink` asks. A change is
+ * answered once this node has it on disk. */
+#ifndef NODE_API_SINK_API_H
+#define NODE_API_SINK_API_H
+
+#include "base/moment.h"
+#include "proto/appsync/problem.h"
+
+struct client;
+
+enum problem sink_api_list(struct client *client, struct moment now);
+
+/* The key was admitted before the body was read. */
+enum problem sink_api_act(struct client *client, struct moment now);
+
+#endif

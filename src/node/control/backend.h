@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A backend: somebody outside whom the node calls, at a URL or as code in a
+ * worker. It does not change once it is made, and is shared by count between
+ * threads; calls that are under way keep the one that they began with. */
+#ifndef NODE_CONTROL_BACKEND_H
+#define NODE_CONTROL_BACKEND_H
+
+#include "base/texts.h"
+#include "base/why.h"
+
+#include <stdatomic.h>
+
+#define BACKEND_NAME_BYTES_MAX 80
+#define BACKEND_TIMEOUT_MS_MAX 60000
+#define BACKEND_CONCURRENCY_MAX 4096
+#define BACKEND_HEADERS_MAX 16
+
+struct backend_options {
+    const char *url;     /* or NULL, and */
+    const char *code;    /* the text of a WORKER_FRAME_USE */
+    uint64_t timeout_ms; /* of a call, its wait for a turn included */
+    uint64_t concurrency_max;
+    struct texts headers;      /* "name: value" */
+    struct texts secret_files; /* as settings name them; read into */
+    struct texts secrets;      /* see signature.h */
+    bool idempotent; /* a call that may have reached it may be made again */
+    bool breaks;     /* calls fail at once while it seems to be down */
+};
+
+struct backend {
+    atomic_uint refs;
+    char name[BACKEND_NAME_BYTES_MAX]; /* for logs; the same after a reload */
+    struct backend_options options;
+};
+
+/* Whether the URL, headers and secrets can be used. RC_MALFORMED. */
+int backend_check(const struct backend_options *options, struct why *why);
+
+/* With one reference, and the name "OWNER.ROLE". All is copied. */
+struct backend *backend_new(const char *owner,
+                            const char *role,
+                            const struct backend_options *options);
+struct backend *backend_ref(struct backend *b);
+void backend_unref(struct backend *b); /* accepts NULL */
+
+/* Free all that options point to, which own it. */
+void backend_options_done(struct backend_options *options);
+
+#endif

@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* While the world has a call, its shard touches nothing but its own part. */
+#include "src/node/control/call.h"
+
+#include "base/alloc.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+void call_table_init(struct call_table *t, uint32_t shard)
+{
+    t->shard = shard;
+    list_init(&t->all);
+    list_init(&t->fresh);
+}
+
+static void free_call(struct call *call)
+{
+    list_remove(&call->in_shard);
+    backend_unref(call->backend);
+    free(call->method);
+    free(call->path);
+    buffer_done(&call->fields);
+    buffer_done(&call->body);
+    buffer_done(&call->answer_fields);
+    buffer_done(&call->answer);
+    free(call);
+}
+
+void call_table_done(struct call_table *t)
+{
+    list_each_safe(node, &t->all)
+    {
+        free_call(list_entry(node, struct call, in_shard));
+    }
+}
+
+struct call *call_new(struct call_table *t,
+                      struct backend *backend,
+                      call_done *done,
+                      void *owner)
+{
+    struct call *call = alloc_zero(sizeof(*call));
+
+    call->shard = t->shard;
+    call->backend = backend_ref(backend);
+    call->done = done;
+    call->owner = owner;
+    buffer_init(&call->fields, CALL_FIELDS_BYTES_MAX);
+    buffer_init(&call->body, CALL_BODY_BYTES_MAX);
+    buffer_init(&call->answer_fields, CALL_FIELDS_BYTES_MAX);
+    buffer_init(&call->answer, CALL_ANSWER_BYTES_MAX);
+    list_push_back(&t->all, &call->in_shard);
+    list_push_back(&t->fresh, &call->node);
+    return call;
+}
+
+void call_fail(struct call *call, const char *reason)
+{
+    call->status = 0;
+    (void)snprintf(call->failure, sizeof(call->failure), "%s", reason);
+    buffer_done(&call->answer_fields);
+    buffer_done(&call->answer);
+}
+
+void call_end(struct call *call)
+{
+    call->done(call->owner, call);
+    free_call(call);
+}
+
+bool call_succeeded(const struct call *call, char ret[CALL_FAILURE_BYTES_MAX])
+{
+    if (call->status == 0) {
+        memcpy(ret, call->failure, CALL_FAILURE_BYTES_MAX);
+    } else if (call->status / 100 != 2) {
+        (void)snprintf(ret,
+                       CALL_FAILURE_BYTES_MAX,
+                       "the answer has status %d%s",
+                       call->status,
+                       call->status / 100 == 3 ? ", and no redirect is followed"
+                                               : "");
+    }
+    return call->status / 100 == 2;
+}

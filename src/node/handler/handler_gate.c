@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A stream has several channels, and the first no is the answer. */
+#include "src/node/handler/handler_gate.h"
+
+#include "base/alloc.h"
+#include "src/node/client/client.h"
+#include "src/node/client/client_table.h"
+#include "src/node/client/shard_state.h"
+#include "src/node/control/handler.h"
+#include "src/node/handler/handler_run.h"
+#include "src/node/handler/handler_state.h"
+
+#include <stdlib.h>
+
+struct handler_gate {
+    struct shard *shard;
+    uint64_t client_id;
+    size_t awaited;
+    enum problem problem;
+    struct problem_words *words;
+    struct bytes message; /* behind this */
+};
+
+static void open_gate(const struct handler_gate *gate)
+{
+    struct shard *shard = gate->shard;
+    struct client *c = client_table_find(&shard->clients, gate->client_id);
+
+    if (c == NULL || c->state == CLIENT_CLOSING) {
+        return;
+    }
+    c->gate = CLIENT_GATE_PASSING;
+    c->protocol->judged(c, gate->message, gate->problem, gate->words);
+    c->gate = CLIENT_GATE_NONE;
+    if (!c->aborted) {
+        client_send(c); /* after which the world asks whether to read */
+        client_resume(c);
+    }
+}
+
+static void on_verdict(void *owner, const struct handler_verdict *verdict)
+{
+    struct handler_gate *gate = owner;
+
+    if (verdict != NULL && gate->problem == PROBLEM_NONE) {
+        gate->problem = verdict->problem;
+        gate->words = verdict->words;
+    } else if (verdict != NULL) {
+        free(verdict->words);
+    }
+    if (--gate->awaited > 0) {
+        return;
+    }
+    if (verdict != NULL) {
+        open_gate(gate);
+    }
+    free(gate->words);
+    free(gate);
+}
+
+static struct handler_gate *close_gate(struct client *c, struct bytes message)
+{
+    struct handler_gate *gate = alloc_zero(sizeof(*gate) + message.len);
+    uint8_t *behind = (uint8_t *)(gate + 1);
+
+    gate->shard = c->shard;
+    gate->client_id = c->id;
+    gate->message = bytes_keep(&behind, message);
+    c->gate = CLIENT_GATE_WAITING;
+    if (!c->websocket) {
+        c->state = CLIENT_HTTP_WAITING;
+        client_wait_stop(c);
+    }
+    return gate;
+}
+
+bool handler_gate(struct client *client,
+                  const struct channel_name *patterns,
+                  size_t pattern_count,
+                  const struct client_msg *msg,
+                  enum problem *ret_problem)
+{
+    const struct bytes none = {0};
+    struct bytes message = msg != NULL ? msg->text : none;
+    struct handler_gate *gate = NULL;
+    bool busy = false;
+
+    for (size_t i = 0;
+         client->gate != CLIENT_GATE_PASSING && !busy && i < pattern_count;
+         i++) {
+        struct handler *handler =
+            shard_rules_of(client->shard, &patterns[i])->handler;
+        struct handler_run *run;
+        bool waits;
+
+        if (!handler_has(handler, HANDLER_SUBSCRIBE)) {
+            continue;
+        }
+        waits = handler->hooks[HANDLER_SUBSCRIBE].invoke != HANDLER_EVENT;
+        run = handler_run_new(client,
+                              handler,
+                              HANDLER_SUBSCRIBE,
+                              &patterns[i],
+                              msg != NULL ? msg->authorization_text : none);
+        if (!handler_run_admit(run, message.len)) {
+            busy = waits;
+        } else if (!waits) {
+            handler_run_start(run, NULL, NULL);
+        } else {
+            gate = gate != NULL ? gate : close_gate(client, message);
+            gate->awaited++;
+            handler_run_start(run, on_verdict, gate);
+        }
+    }
+    if (gate != NULL && busy) {
+        gate->problem = PROBLEM_BUSY;
+    }
+    *ret_problem = gate == NULL && busy ? PROBLEM_BUSY : PROBLEM_NONE;
+    return gate == NULL && !busy;
+}

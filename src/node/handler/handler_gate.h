@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* onSubscribe, before every way to read a channel: WebSockets, event streams,
+ * history, presence. While handlers are asked the client is not read. Then its
+ * protocol is told (`judged`) and does what was asked for once more, from the
+ * beginning: keys and settings may be others by then. */
+#ifndef NODE_HANDLER_HANDLER_GATE_H
+#define NODE_HANDLER_HANDLER_GATE_H
+
+#include "proto/appsync/channel_name.h"
+#include "proto/appsync/client_msg.h"
+#include "proto/appsync/problem.h"
+
+struct client;
+
+/* For a client that has just been authorized for these patterns; `msg` is what
+ * it asks with on a WebSocket, or NULL. Whether it may go on now. If not,
+ * `ret_problem` is PROBLEM_NONE when it waits, or PROBLEM_BUSY. */
+bool handler_gate(struct client *client,
+                  const struct channel_name *patterns,
+                  size_t pattern_count,
+                  const struct client_msg *msg,
+                  enum problem *ret_problem);
+
+#endif

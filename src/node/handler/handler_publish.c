@@ -1,0 +1,246 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A lane outlives its client: what was taken goes on, answered or not. */
+#include "src/node/handler/handler_publish.h"
+
+#include "base/alloc.h"
+#include "base/container/map.h"
+#include "proto/appsync/answer.h"
+#include "proto/bridge/invocation.h"
+#include "src/node/client/client.h"
+#include "src/node/client/client_table.h"
+#include "src/node/client/shard_state.h"
+#include "src/node/commit/publish.h"
+#include "src/node/commit/publish_accept.h"
+#include "src/node/control/handler.h"
+#include "src/node/control/intake.h"
+#include "src/node/control/namespace.h"
+#include "src/node/handler/handler_run.h"
+#include "src/node/handler/handler_state.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* The publishes of one connection on one channel. */
+struct handler_lane {
+    struct map_node node;
+    struct shard *shard;
+    struct list held;
+};
+
+struct handler_held {
+    struct list node;
+    struct handler_lane *lane;
+    struct publish *publish;
+    struct handler *handler; /* which it is charged to once it is decided */
+    size_t charged;
+    bool decided;
+};
+
+static void take_entry(struct shard *shard,
+                       struct publish *p,
+                       size_t index,
+                       const struct invocation_entry *entry)
+{
+    struct answer_outcome *outcome = &p->items[index].outcome;
+
+    if (entry->error.len > 0) {
+        outcome->problem = PROBLEM_HANDLER_REFUSED;
+        outcome->words = invocation_words(entry->error, bytes_of(NULL, 0));
+    } else if (entry->payload.len > CLIENT_MSG_EVENT_BYTES_MAX) {
+        outcome->problem = PROBLEM_EVENT_TOO_LARGE;
+    }
+    shard_count(shard, handler_events_failed, outcome->problem != PROBLEM_NONE);
+    shard_count(shard,
+                handler_events_dropped,
+                outcome->problem == PROBLEM_NONE && entry->payload.len == 0);
+    publish_change(p,
+                   index,
+                   outcome->problem == PROBLEM_NONE ? entry->payload
+                                                    : bytes_of(NULL, 0));
+}
+
+static void take_verdict(struct shard *shard,
+                         struct publish *p,
+                         const struct handler_verdict *verdict)
+{
+    const struct invocation_entry *entry = verdict->entries;
+
+    p->problem = verdict->problem;
+    p->words = verdict->words;
+    for (size_t i = 0; entry != NULL && i < p->count; i++) {
+        if (p->items[i].event != NULL) {
+            take_entry(shard, p, i, entry++);
+        }
+    }
+}
+
+/* To the log or, with nothing for that, straight back to its client. */
+static void pass_on(struct shard *shard, struct publish *p)
+{
+    struct client *client = client_table_find(&shard->clients, p->client_id);
+
+    if (p->problem == PROBLEM_NONE && publish_event_count(p) > 0) {
+        p->problem = publish_accept_queue(shard->publishes, p);
+        if (p->problem == PROBLEM_NONE) {
+            return;
+        }
+    }
+    if (client != NULL) {
+        client->protocol->answer(client, shard->now, p);
+        client_resume(client);
+    }
+    publish_free(p);
+}
+
+static void release(struct handler_lane *lane, bool shard_ends)
+{
+    list_each_safe(node, &lane->held)
+    {
+        struct handler_held *held = list_entry(node, struct handler_held, node);
+
+        if (!held->decided) {
+            return;
+        }
+        if (shard_ends) {
+            publish_free(held->publish);
+        } else {
+            pass_on(lane->shard, held->publish);
+        }
+        if (held->handler != NULL) {
+            intake_release(&held->handler->waiting, held->charged);
+        }
+        handler_unref(held->handler);
+        list_remove(node);
+        free(held);
+    }
+    map_remove(&lane->shard->handlers->lanes, &lane->node);
+    free(lane);
+}
+
+static void on_verdict(void *owner, const struct handler_verdict *verdict)
+{
+    struct handler_held *held = owner;
+
+    if (verdict != NULL) {
+        take_verdict(held->lane->shard, held->publish, verdict);
+    }
+    held->decided = true;
+    held->charged = held->publish->bytes;
+    intake_add(&held->handler->waiting, held->charged);
+    release(held->lane, verdict == NULL);
+}
+
+/* NULL: there is none, and none was to be made. */
+static struct handler_lane *lane_of(const struct client *client,
+                                    const struct channel_name *name,
+                                    bool make)
+{
+    struct map *lanes = &client->shard->handlers->lanes;
+    uint8_t text[sizeof(client->id) + CHANNEL_NAME_BYTES_MAX];
+    struct bytes key = bytes_of(text, sizeof(client->id) + name->len);
+    struct handler_lane *lane;
+
+    memcpy(text, &client->id, sizeof(client->id));
+    memcpy(text + sizeof(client->id), name->text, name->len);
+    lane = (void *)map_find(lanes, key);
+    if (lane == NULL && make) {
+        lane = map_add(lanes, sizeof(*lane), key);
+        lane->shard = client->shard;
+        list_init(&lane->held);
+    }
+    return lane;
+}
+
+/* Without a handler it waits only for those before it. */
+static struct handler_held *hold(struct handler_lane *lane,
+                                 struct publish *p,
+                                 struct handler *handler)
+{
+    struct handler_held *held = alloc_zero(sizeof(*held));
+
+    held->lane = lane;
+    held->publish = p;
+    held->handler = handler_ref(handler);
+    held->decided = handler == NULL;
+    list_push_back(&lane->held, &held->node);
+    return held;
+}
+
+/* Others may still be with a handler that the namespace had before. */
+static enum problem pass_by(struct client *client,
+                            const struct channel_name *name,
+                            struct publish *p)
+{
+    struct shard *shard = client->shard;
+    struct handler_lane *lane =
+        shard->handlers->lanes.count > 0 ? lane_of(client, name, false) : NULL;
+
+    if (lane == NULL) {
+        return publish_accept_queue(shard->publishes, p);
+    }
+    (void)hold(lane, p, NULL);
+    return PROBLEM_NONE;
+}
+
+static enum problem invoke(struct client *client,
+                           struct handler *handler,
+                           const struct channel_name *name,
+                           struct bytes authorization,
+                           struct publish *p)
+{
+    const struct handler_hook *hook = &handler->hooks[HANDLER_PUBLISH];
+    bool waits = hook->invoke == HANDLER_REQUEST_RESPONSE;
+    struct handler_run *run =
+        handler_run_new(client, handler, HANDLER_PUBLISH, name, authorization);
+    enum problem problem;
+
+    for (size_t i = 0; i < p->count; i++) {
+        struct publish_item *item = &p->items[i];
+
+        if (item->event != NULL) {
+            handler_run_add(
+                run, item->event->content, item->outcome.identifier);
+        }
+    }
+    if (!handler_run_admit(run, waits ? p->bytes : 0)) {
+        return waits ? PROBLEM_BUSY : pass_by(client, name, p);
+    }
+    if (waits) {
+        handler_run_start(
+            run, on_verdict, hold(lane_of(client, name, true), p, handler));
+        return PROBLEM_NONE;
+    }
+    problem = pass_by(client, name, p);
+    if (problem == PROBLEM_NONE) {
+        handler_run_start(run, NULL, NULL);
+    } else {
+        handler_run_cancel(run);
+    }
+    return problem;
+}
+
+enum problem handler_publish(struct client *client,
+                             struct moment now,
+                             const struct channel_name *name,
+                             const struct client_msg *msg)
+{
+    struct shard *shard = client->shard;
+    const struct namespace_rules *rules = shard->admitted_rules;
+    struct publish *p = NULL;
+    enum problem problem =
+        publish_accept_make(shard->publishes, now, name, rules, msg, &p);
+
+    if (problem == PROBLEM_NONE) {
+        p->client_id = client->id;
+        problem =
+            handler_has(rules->handler, HANDLER_PUBLISH) &&
+                    publish_event_count(p) > 0
+                ? invoke(
+                      client, rules->handler, name, msg->authorization_text, p)
+                : pass_by(client, name, p);
+    }
+    if (problem != PROBLEM_NONE) {
+        publish_free(p);
+    }
+    return problem;
+}

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Publishes on their way past a namespace's onPublish. Those of one connection
+ * are with the handler at the same time, and go on to the log in the order in
+ * which they came, each channel's by themselves. */
+#ifndef NODE_HANDLER_HANDLER_PUBLISH_H
+#define NODE_HANDLER_HANDLER_PUBLISH_H
+
+#include "base/moment.h"
+#include "proto/appsync/channel_name.h"
+#include "proto/appsync/client_msg.h"
+#include "proto/appsync/problem.h"
+
+struct client;
+
+/* Make and queue a publish (publish_accept.h) of a client that has just been
+ * authorized: it is answered by its protocol, later, whatever the handler says.
+ */
+enum problem handler_publish(struct client *client,
+                             struct moment now,
+                             const struct channel_name *name,
+                             const struct client_msg *msg);
+
+#endif

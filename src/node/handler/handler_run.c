@@ -1,0 +1,405 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A refusal is a verdict and holds whatever `fail` says; a failure is none. */
+#include "src/node/handler/handler_run.h"
+
+#include "base/alloc.h"
+#include "base/check.h"
+#include "base/cleanup.h"
+#include "base/container/map.h"
+#include "base/hash.h"
+#include "base/splitmix.h"
+#include "base/text.h"
+#include "proto/appsync/client_msg.h"
+#include "proto/bridge/invocation.h"
+#include "proto/json/json.h"
+#include "proto/json/json_value.h"
+#include "src/node/auth/refusals.h"
+#include "src/node/client/client.h"
+#include "src/node/client/shard_state.h"
+#include "src/node/commit/publish.h"
+#include "src/node/control/backend.h"
+#include "src/node/control/call.h"
+#include "src/node/control/intake.h"
+#include "src/node/handler/handler_source.h"
+
+#include <stdlib.h>
+
+struct handlers *handler_run_table_new(uint64_t seed)
+{
+    struct handlers *all = alloc_zero(sizeof(*all));
+
+    list_init(&all->runs);
+    map_init(&all->lanes, seed);
+    all->random = hash_seeded(bytes_text("ids"), seed);
+    return all;
+}
+
+void handler_run_cancel(struct handler_run *run)
+{
+    list_remove(&run->node);
+    intake_release(&run->handler->waiting, run->charged);
+    shard_count(run->shard, handler_queue_bytes, -run->charged);
+    handler_unref(run->handler);
+    buffer_done(&run->invocation);
+    buffer_done(&run->ids);
+    free(run);
+}
+
+static void finish(struct handler_run *run,
+                   const struct handler_verdict *verdict)
+{
+    if (run->done != NULL) {
+        run->done(run->owner, verdict);
+    }
+    handler_run_cancel(run);
+}
+
+void handler_run_table_free(struct handlers *all)
+{
+    list_each_safe(node, &all->runs)
+    {
+        finish(list_entry(node, struct handler_run, node), NULL);
+    }
+    check(all->lanes.count == 0);
+    map_done(&all->lanes);
+    free(all);
+}
+
+struct handler_run *handler_run_new(struct client *client,
+                                    struct handler *handler,
+                                    enum handler_operation operation,
+                                    const struct channel_name *channel,
+                                    struct bytes authorization)
+{
+    struct handler_run *run = alloc_zero(sizeof(*run));
+    char address[REFUSALS_ADDRESS_TEXT_BYTES];
+    struct invocation_caller caller = {.request = client->request,
+                                       .authorization = authorization,
+                                       .address = address,
+                                       .key_id = client->shard->admitted->id};
+
+    refusals_address_print(&client->address, address);
+    client_uuid(client, caller.connection_id);
+    run->shard = client->shard;
+    run->handler = handler_ref(handler);
+    run->operation = operation;
+    buffer_init(&run->invocation, CALL_BODY_BYTES_MAX);
+    buffer_init(&run->ids, CLIENT_MSG_EVENTS_MOST * TEXT_UUID_LEN);
+    list_push_back(&run->shard->handlers->runs, &run->node);
+    invocation_begin(
+        &run->invocation, &caller, channel, operation == HANDLER_PUBLISH);
+    return run;
+}
+
+void handler_run_add(struct handler_run *run,
+                     struct bytes content,
+                     uint8_t ret_id[16])
+{
+    splitmix_uuid(&run->shard->handlers->random, ret_id);
+    buffer_uuid(&run->ids, ret_id);
+    invocation_event(&run->invocation, ret_id, content);
+}
+
+bool handler_run_admit(struct handler_run *run, size_t held_bytes)
+{
+    size_t bytes = sizeof(*run) + sizeof(struct call) +
+                   run->invocation.capacity + held_bytes;
+
+    invocation_end(&run->invocation, run->operation == HANDLER_PUBLISH);
+    if (run->invocation.overflowed ||
+        !intake_charge(&run->handler->waiting, bytes)) {
+        shard_count(run->shard, handler_busy, 1);
+        shard_tell(run->shard,
+                   SHARD_HANDLER_FAILED,
+                   run->handler->name,
+                   "as much waits for it as handler_queue_bytes_max allows");
+        handler_run_cancel(run);
+        return false;
+    }
+    run->charged = bytes;
+    shard_count(run->shard, handler_queue_bytes, bytes);
+    return true;
+}
+
+static void fail(struct handler_run *run,
+                 enum handler_fail how,
+                 const char *reason)
+{
+    shard_count(run->shard, handler_failures, 1);
+    shard_tell(run->shard, SHARD_HANDLER_FAILED, run->handler->name, reason);
+    finish(run,
+           &(struct handler_verdict){.problem = how == HANDLER_OPEN
+                                                    ? PROBLEM_NONE
+                                                    : PROBLEM_HANDLER_FAILED});
+}
+
+static const struct handler_hook *hook_of(const struct handler_run *run)
+{
+    return &run->handler->hooks[run->operation];
+}
+
+/* The members of an answer; those from FAILED on are believed of code alone. */
+enum { EVENTS, ERROR, ERROR_TYPE, FAILED, ASK, PUT, STATE, MEMBER_COUNT };
+static const char *const members[] = {
+    "events", "error", "errorType", "failed", "ask", "put", "state", NULL};
+
+/* Whether the answer says no; the run has ended then. */
+static bool refuse(struct handler_run *run, const struct bytes *answer)
+{
+    struct handler_verdict verdict = {.problem = PROBLEM_HANDLER_REFUSED};
+
+    if (json_value_given(answer[ERROR])) {
+        verdict.words = invocation_words(answer[ERROR], answer[ERROR_TYPE]);
+    } else if (json_value_is(answer[ERROR_TYPE], "UnauthorizedException")) {
+        verdict.problem = run->operation == HANDLER_PUBLISH
+                              ? PROBLEM_UNAUTHORIZED
+                              : PROBLEM_HANDLER_DENIED;
+    } else {
+        return false;
+    }
+    shard_count(run->shard, handler_refusals, 1);
+    finish(run, &verdict);
+    return true;
+}
+
+/* Nothing, null, or an object in which all is null. */
+static bool says_nothing(struct bytes text)
+{
+    struct json_token name;
+    struct bytes value;
+    struct json j;
+
+    if (!json_value_open(&j, text, JSON_OBJECT_BEGIN)) {
+        return text.len == 0 || json_value_type(text) == JSON_NULL;
+    }
+    while (json_value_member(&j, &name, &value)) {
+        if (json_value_given(value)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+static void judge(struct handler_run *run,
+                  struct bytes text,
+                  const struct bytes *answer)
+{
+    struct invocation_entry entries[CLIENT_MSG_EVENTS_MOST];
+    const char *wrong = NULL;
+
+    if (refuse(run, answer)) {
+        return;
+    }
+    if (run->operation == HANDLER_PUBLISH) {
+        wrong = invocation_entries(answer[EVENTS],
+                                   (const char *)run->ids.data,
+                                   run->ids.len / TEXT_UUID_LEN,
+                                   entries);
+    } else if (!says_nothing(text)) {
+        wrong = "the answer to a subscription is neither empty nor an error";
+    }
+    if (wrong != NULL) {
+        fail(run, hook_of(run)->fail, wrong);
+    } else {
+        finish(run, &(struct handler_verdict){.entries = entries});
+    }
+}
+
+/* False: the call has brought no answer to go on with, and the run has ended.
+ * Who says 401 or 403 is there, and is not passed by. */
+static bool read_answer(struct handler_run *run,
+                        const struct call *call,
+                        struct bytes *ret)
+{
+    struct bytes text = buffer_view(&call->answer);
+    char failure[CALL_FAILURE_BYTES_MAX];
+    bool json = json_valid(text);
+
+    (void)json_value_pick(json ? text : bytes_of(NULL, 0), members, ret);
+    if (!call_succeeded(call, failure)) {
+        bool denies = call->status == 401 || call->status == 403;
+
+        ret[ERROR] = bytes_of(NULL, 0); /* any framework's, and no reason */
+        if (!refuse(run, ret)) {
+            fail(run, denies ? HANDLER_CLOSED : hook_of(run)->fail, failure);
+        }
+        return false;
+    }
+    if (!json && text.len > 0) {
+        fail(run, hook_of(run)->fail, "the answer is not JSON");
+        return false;
+    }
+    return true;
+}
+
+static void on_direct(void *owner, const struct call *call)
+{
+    struct bytes answer[MEMBER_COUNT];
+
+    if (read_answer(owner, call, answer)) {
+        judge(owner, buffer_view(&call->answer), answer);
+    }
+}
+
+/* Of a call that nobody waits for. */
+static void on_unawaited(void *owner, const struct call *call)
+{
+    char failure[CALL_FAILURE_BYTES_MAX];
+
+    if (call_succeeded(call, failure)) {
+        handler_run_cancel(owner);
+    } else {
+        fail(owner, HANDLER_CLOSED, failure);
+    }
+}
+
+static struct call *ask(struct handler_run *run,
+                        struct backend *backend,
+                        call_done *done)
+{
+    struct call *call = call_new(&run->shard->calls, backend, done, run);
+
+    splitmix_uuid(&run->shard->handlers->random, call->id);
+    return call;
+}
+
+static void hand_over(struct handler_run *run, struct call *call)
+{
+    call->body = run->invocation;
+    buffer_init(&run->invocation, CALL_BODY_BYTES_MAX);
+}
+
+/* What it has come to hold cannot be refused any more, but keeps others out. */
+static void charge(struct handler_run *run, size_t bytes)
+{
+    run->charged += bytes;
+    intake_add(&run->handler->waiting, bytes);
+    shard_count(run->shard, handler_queue_bytes, bytes);
+}
+
+static call_done on_code;
+
+/* The invocation ends with the reply of the data source: on to response(). */
+static void respond(struct handler_run *run)
+{
+    buffer_u8(&run->invocation, '}');
+    if (run->invocation.overflowed) {
+        fail(run, hook_of(run)->fail, "the data source's answer is too long");
+    } else {
+        hand_over(run, ask(run, run->handler->code, on_code));
+    }
+}
+
+static void on_source(void *owner, const struct call *call)
+{
+    struct handler_run *run = owner;
+
+    if (call->status == 0) {
+        shard_count(run->shard, handler_failures, 1);
+        shard_tell(run->shard,
+                   SHARD_HANDLER_FAILED,
+                   run->handler->name,
+                   call->failure);
+    }
+    charge(run, call->answer.len);
+    handler_source_reply(call, &run->invocation);
+    respond(run);
+}
+
+static void on_put(void *owner, const struct publish *publish)
+{
+    struct handler_run *run = owner;
+
+    handler_source_put_reply(publish, &run->invocation);
+    respond(run);
+}
+
+/* A run that is only there to hold a call which nobody waits for. */
+static struct handler_run *branch(const struct handler_run *run)
+{
+    struct handler_run *other = alloc_zero(sizeof(*other));
+
+    other->shard = run->shard;
+    other->handler = handler_ref(run->handler);
+    list_push_back(&run->shard->handlers->runs, &other->node);
+    charge(other, run->charged);
+    return other;
+}
+
+/* Do what request() has asked for. Returns NULL, or why not. */
+static const char *use_source(struct handler_run *run,
+                              const struct bytes *answer)
+{
+    const struct handler_hook *hook = hook_of(run);
+
+    if (run->invocation.len == 0) {
+        return "only request() can ask for a data source";
+    }
+    run->invocation.len--;
+    buffer_text(&run->invocation, ",\"state\":");
+    buffer_append(&run->invocation, answer[STATE]);
+    buffer_text(&run->invocation, ",\"reply\":");
+    charge(run, answer[STATE].len + answer[ASK].len);
+    if (answer[PUT].len > 0) {
+        return handler_source_put(run, answer[PUT], on_put);
+    }
+    if (hook->backend == NULL) {
+        return "its code asks a data source, and no url is set";
+    }
+    if (!handler_source_valid(answer[ASK])) {
+        return "its request has a method, path or header that HTTP has not";
+    }
+    if (handler_source_waits(answer[ASK])) {
+        handler_source_ask(answer[ASK], ask(run, hook->backend, on_source));
+    } else {
+        handler_source_ask(answer[ASK],
+                           ask(branch(run), hook->backend, on_unawaited));
+        buffer_text(&run->invocation, "null");
+        respond(run);
+    }
+    return NULL;
+}
+
+static void on_code(void *owner, const struct call *call)
+{
+    struct handler_run *run = owner;
+    struct bytes answer[MEMBER_COUNT];
+    AUTO_FREE char *failed = NULL;
+    const char *wrong = NULL;
+
+    if (!read_answer(run, call, answer)) {
+        return;
+    }
+    if (answer[FAILED].len > 0) {
+        failed = json_value_string(answer[FAILED]);
+        wrong = failed != NULL ? failed : "its code has failed";
+    } else if (answer[STATE].len > 0) {
+        wrong = use_source(run, answer);
+    } else {
+        judge(run, buffer_view(&call->answer), answer);
+    }
+    if (wrong != NULL) {
+        fail(run, hook_of(run)->fail, wrong);
+    }
+}
+
+void handler_run_start(struct handler_run *run, handler_done *done, void *owner)
+{
+    const struct handler_hook *hook = hook_of(run);
+    struct call *call;
+
+    run->done = done;
+    run->owner = owner;
+    shard_count(run->shard, handler_invocations, 1);
+    if (hook->kind == HANDLER_DIRECT) {
+        call = ask(run, hook->backend, done != NULL ? on_direct : on_unawaited);
+        buffer_text(&call->fields, "content-type: application/json\n");
+    } else {
+        call = ask(run, run->handler->code, on_code);
+    }
+    if (hook->kind == HANDLER_SOURCE) {
+        buffer_append(&call->body, buffer_view(&run->invocation));
+    } else {
+        hand_over(run, call);
+    }
+}

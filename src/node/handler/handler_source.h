@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Data sources. The worker turns what request() returns into one of two things,
+ * and the reply into `ctx.result` (src/js/sources.js):
+ *
+ *     ask   {"method","path","fields","body","wait"}
+ *           > {"status","fields","body"} or {"failure"}
+ *     put   [EVENT, ...]
+ *           > what POST /event would answer */
+#ifndef NODE_HANDLER_HANDLER_SOURCE_H
+#define NODE_HANDLER_HANDLER_SOURCE_H
+
+#include "base/buffer.h"
+#include "src/node/commit/publish.h"
+#include "src/node/control/call.h"
+#include "src/node/handler/handler_state.h"
+
+/* Whether it can be sent, and whether response() waits for its answer. */
+bool handler_source_valid(struct bytes ask);
+bool handler_source_waits(struct bytes ask);
+
+/* Make the call's question of one that is valid; append its reply. */
+void handler_source_ask(struct bytes ask, struct call *call);
+void handler_source_reply(const struct call *call, struct buffer *out);
+
+/* Publish on the bus of the run's hook; `done` is given the run. Returns NULL,
+ * or a sentence why not. */
+const char *handler_source_put(struct handler_run *run,
+                               struct bytes put,
+                               publish_done *done);
+void handler_source_put_reply(const struct publish *publish,
+                              struct buffer *out);
+
+#endif

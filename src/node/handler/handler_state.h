@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a shard holds for handlers, and one invocation under way: what the files
+ * of this room share. */
+#ifndef NODE_HANDLER_HANDLER_STATE_H
+#define NODE_HANDLER_HANDLER_STATE_H
+
+#include "base/buffer.h"
+#include "base/container/list.h"
+#include "base/container/map.h"
+#include "proto/appsync/problem.h"
+#include "proto/bridge/invocation.h"
+#include "src/node/control/handler.h"
+
+struct shard;
+
+struct handlers {
+    struct list runs;
+    struct map lanes; /* handler_publish.c */
+    uint64_t random;
+};
+
+struct handler_verdict {
+    enum problem problem;
+    struct problem_words *words; /* its receiver's, to free; may be NULL */
+    /* Without a problem, what becomes of each event; NULL: all stay. */
+    const struct invocation_entry *entries;
+};
+
+/* Called once, and never by the step that began the run. `verdict` is NULL when
+ * the shard is freed before. */
+typedef void handler_done(void *owner, const struct handler_verdict *verdict);
+
+struct handler_run {
+    struct list node;
+    struct shard *shard;
+    struct handler *handler;
+    enum handler_operation operation;
+    struct buffer invocation;
+    struct buffer ids;  /* of its events, as text */
+    size_t charged;     /* to the handler */
+    handler_done *done; /* NULL: nobody waits */
+    void *owner;
+};
+
+#endif

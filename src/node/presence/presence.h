@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Presence at a shard: its subscriptions have seats in the roster, and those
+ * who asked are told who else has (doc/presence). The roster is looked at every
+ * PRESENCE_LOOK_MS while somebody watches, so a crowd that comes is few frames;
+ * and who is slow is told the whole when it has room again, so nothing queues.
+ */
+#ifndef NODE_PRESENCE_PRESENCE_H
+#define NODE_PRESENCE_PRESENCE_H
+
+#include "base/bytes.h"
+#include "proto/appsync/channel_name.h"
+#include "proto/appsync/problem.h"
+
+struct client;
+struct presence;  /* of one subscription */
+struct presences; /* of one shard */
+struct shard;
+struct subscription;
+
+#define PRESENCE_LOOK_MS 100
+
+struct presences *presence_table_new(uint64_t seed);
+void presence_table_free(struct shard *shard); /* nobody subscribes any more */
+
+/* Take seats for a subscription that is about to be made, by the key that was
+ * admitted last, where its namespaces keep presence. `wish` is the JSON that it
+ * has sent as "presence"; len 0: none. `*ret` may be NULL.
+ * PROBLEM_PRESENCE_OFF, PROBLEM_PRESENCE_MALFORMED, PROBLEM_BUSY. */
+enum problem presence_enter(struct client *client,
+                            const struct channel_name *patterns,
+                            size_t pattern_count,
+                            struct bytes wish,
+                            struct presence **ret);
+
+/* They are this subscription's. If it watches, it is told the whole soon. */
+void presence_attach(struct subscription *s, struct presence *p);
+
+/* The whole of its one channel, for its "subscribe_success" in place of that;
+ * len 0: it does not watch. Valid until the next call here. */
+struct bytes presence_greeting(struct subscription *s);
+
+/* The subscription ends. */
+void presence_leave(struct subscription *s);
+
+/* Tell those who watch, and give up seats whose grace is over. */
+void presence_tick(struct shard *shard);
+uint64_t presence_due_ms(const struct shard *shard);
+
+#endif

@@ -1,0 +1,193 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A member's object is made once, at its own node, and only copied after. */
+#include "src/node/presence/presence_text.h"
+
+#include "base/cleanup.h"
+#include "base/event/event.h"
+#include "base/text.h"
+#include "proto/json/json.h"
+#include "proto/json/json_value.h"
+#include "src/node/client/shard_state.h"
+#include "src/node/control/shard_options.h"
+
+#include <string.h>
+
+/* Others are to read it, inside of a frame. */
+#define INFO_DEPTH_MAX 32
+
+static bool is_shallow(struct bytes value)
+{
+    enum json_type type;
+    struct json j;
+    int depth = 0;
+
+    json_init(&j, value);
+    do {
+        type = json_next(&j).type;
+        depth += type == JSON_OBJECT_BEGIN || type == JSON_ARRAY_BEGIN;
+        depth -= type == JSON_OBJECT_END || type == JSON_ARRAY_END;
+    } while (depth > 0 && depth <= INFO_DEPTH_MAX);
+    return depth == 0;
+}
+
+static bool take_id(struct bytes value, struct presence_wish *ret)
+{
+    AUTO_FREE char *id = json_value_string(value);
+
+    if (id == NULL || id[0] == '\0' || strlen(id) >= sizeof(ret->id)) {
+        return false;
+    }
+    memcpy(ret->id, id, strlen(id) + 1);
+    return text_utf8_valid(bytes_text(id));
+}
+
+bool presence_text_wish(struct bytes json, struct presence_wish *ret)
+{
+    enum { ID, INFO, WATCH, COUNT };
+    static const char *const names[] = {"id", "info", "watch", NULL};
+    struct bytes v[COUNT];
+
+    *ret = (struct presence_wish){0};
+    if (json.len == 0 || !json_valid(json)) {
+        return json.len == 0;
+    }
+    if (!json_value_pick(json, names, v)) {
+        ret->given = ret->watch = json_value_type(json) == JSON_TRUE;
+        return ret->given || json_value_type(json) == JSON_FALSE;
+    }
+    ret->given = true;
+    ret->watch = v[WATCH].len == 0 || bytes_equal_text(v[WATCH], "true");
+    if (v[INFO].len >= sizeof(ret->info)) {
+        return false;
+    }
+    if (v[INFO].len > 0) {
+        memcpy(ret->info, v[INFO].data, v[INFO].len);
+    }
+    return (ret->watch || bytes_equal_text(v[WATCH], "false")) &&
+           (v[ID].len == 0 || take_id(v[ID], ret)) && is_shallow(v[INFO]);
+}
+
+void presence_text_member(const struct presence_wish *wish,
+                          const char *key_id,
+                          const uint8_t connection_id[16],
+                          struct buffer *out,
+                          struct roster_claim *ret)
+{
+    size_t member_len;
+
+    buffer_clear(out);
+    buffer_text(out, "{\"id\":\"");
+    if (wish->id[0] != '\0') {
+        json_escape(bytes_text(wish->id), out);
+    } else {
+        buffer_uuid(out, connection_id);
+    }
+    buffer_printf(out, "\",\"key\":\"%s\"", key_id);
+    member_len = out->len;
+    if (wish->info[0] != '\0') {
+        buffer_text(out, ",\"info\":");
+        json_value_line(bytes_text(wish->info), out);
+    }
+    buffer_u8(out, '}');
+    ret->member = bytes_of(out->data, member_len);
+    ret->text = buffer_view(out);
+}
+
+bool presence_text_look(const struct shard_options *options,
+                        struct bytes channel,
+                        uint64_t edition,
+                        struct roster_view *ret)
+{
+    const struct namespace_rules *rules = namespace_table_find(
+        options->rules.namespaces, event_namespace(channel));
+
+    *ret = (struct roster_view){0};
+    buffer_init(&ret->members, 2 * PRESENCE_TEXT_BYTES_MAX);
+    return roster_look(options->roster,
+                       channel,
+                       edition,
+                       rules != NULL ? rules->presence_members_max : 0,
+                       ret);
+}
+
+bool presence_text_listed(const struct roster_view *view)
+{
+    return view->count == 0 || view->members.len > 0;
+}
+
+static void begin(struct bytes channel, size_t count, struct buffer *out)
+{
+    buffer_clear(out);
+    buffer_text(out, "{\"channel\":\"");
+    buffer_append(out, channel);
+    buffer_printf(out, "\",\"count\":%zu", count);
+}
+
+static bool take_row(struct bytes *rows, struct roster_claim *ret)
+{
+    return bytes_take_blob(rows, &ret->member) &&
+           bytes_take_blob(rows, &ret->text);
+}
+
+/* An array of those in `rows` who are not among `others` or, with `changed`,
+ * say something else there. Returns how many they are. */
+static size_t print_apart(const char *name,
+                          struct bytes rows,
+                          struct bytes others,
+                          bool changed,
+                          struct buffer *out)
+{
+    struct roster_claim row;
+    struct roster_claim other;
+    bool more = take_row(&others, &other);
+    size_t count = 0;
+
+    buffer_printf(out, ",\"%s\":[", name);
+    while (take_row(&rows, &row)) {
+        while (more && bytes_compare(other.member, row.member) < 0) {
+            more = take_row(&others, &other);
+        }
+        if (!more || !bytes_equal(other.member, row.member) ||
+            (changed && !bytes_equal(other.text, row.text))) {
+            buffer_text(out, count++ > 0 ? "," : "");
+            buffer_append(out, row.text);
+        }
+    }
+    buffer_u8(out, ']');
+    return count;
+}
+
+void presence_text_whole(struct bytes channel,
+                         const struct roster_view *view,
+                         struct buffer *out)
+{
+    begin(channel, view->count, out);
+    if (presence_text_listed(view)) {
+        (void)print_apart("members",
+                          buffer_view(&view->members),
+                          bytes_of(NULL, 0),
+                          false,
+                          out);
+    }
+    buffer_u8(out, '}');
+}
+
+bool presence_text_change(struct bytes channel,
+                          const struct roster_view *before,
+                          const struct roster_view *after,
+                          struct buffer *out)
+{
+    struct bytes were = buffer_view(&before->members);
+    struct bytes are = buffer_view(&after->members);
+    size_t count;
+
+    if (!presence_text_listed(before) || !presence_text_listed(after)) {
+        presence_text_whole(channel, after, out);
+        return before->count != after->count || were.len != are.len;
+    }
+    begin(channel, after->count, out);
+    count = print_apart("joined", are, were, true, out);
+    count += print_apart("left", were, are, false, out);
+    buffer_u8(out, '}');
+    return count > 0;
+}

@@ -1,0 +1,330 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A function and a row for each action. */
+#include "src/node/sink/sink_admin.h"
+
+#include "base/cleanup.h"
+#include "base/event/event.h"
+#include "base/event/vector.h"
+#include "base/text.h"
+#include "base/why.h"
+#include "cluster/shared/registry.h"
+#include "proto/appsync/channel_name.h"
+#include "proto/appsync/replay_request.h"
+#include "proto/json/json.h"
+#include "proto/json/json_value.h"
+#include "src/node/client/shard_state.h"
+#include "src/node/fanout/replay_find.h"
+#include "src/node/fanout/subscription.h"
+#include "src/node/sink/sink_options.h"
+#include "src/node/sink/sink_record.h"
+#include "src/node/sink/sink_status.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#define PARKED_PAGE_BYTES ((size_t)256 << 10)
+
+struct sink_request {
+    struct sink_record record;
+    struct bytes json;
+    struct buffer *out; /* left empty: {} */
+    struct problem_words *words;
+};
+
+static enum problem say(const struct sink_request *r,
+                        enum problem problem,
+                        const char *sentence)
+{
+    (void)snprintf(
+        r->words->message, sizeof(r->words->message), "%s", sentence);
+    return problem;
+}
+
+static bool has(const struct sink_request *r, const char *kind, const char *id)
+{
+    return sink_record_get(&r->record, kind, id, NULL) != 0;
+}
+
+static enum problem show(const struct sink_request *r)
+{
+    sink_status_print(r->record.shard, r->record.name, r->out);
+    return PROBLEM_NONE;
+}
+
+static enum problem find(const struct sink_request *r,
+                         const struct sink_options *o,
+                         const struct replay_request *from,
+                         struct replay_start *ret)
+{
+    struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
+    const struct shard *shard = r->record.shard;
+
+    sink_options_patterns(o, patterns);
+    return replay_find(
+        &shard->options, shard->now, patterns, o->channels.count, from, ret);
+}
+
+static enum problem admit(const struct sink_request *r,
+                          const struct sink_options *o)
+{
+    struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
+    const struct shard *shard = r->record.shard;
+    bool replaces =
+        json_value_type(json_value_find(r->json, "replace")) == JSON_TRUE;
+
+    sink_options_patterns(o, patterns);
+    for (size_t i = 0; i < o->channels.count; i++) {
+        if (shard_rules_of(shard, &patterns[i]) == NULL) {
+            return say(
+                r,
+                PROBLEM_SINK_MALFORMED,
+                "One of its channels is of a namespace that is not there");
+        }
+    }
+    if (strcmp(o->name, r->record.name) != 0) {
+        return PROBLEM_SINK_MALFORMED;
+    }
+    if (sink_record_filed(&r->record).len > 0) {
+        return PROBLEM_SINK_CONFLICT;
+    }
+    if (has(r, SINK_RECORD_DEFINITION, "")) {
+        return replaces
+                   ? PROBLEM_NONE
+                   : say(r,
+                         PROBLEM_SINK_CONFLICT,
+                         "There is a sink of this name: replace or remove it");
+    }
+    return registry_count(shard->options.registry, SINK_RECORD_DEFINITION "/") <
+                   SINK_COUNT_MAX
+               ? PROBLEM_NONE
+               : say(r,
+                     PROBLEM_SINK_CONFLICT,
+                     "There are as many sinks as there may be");
+}
+
+/* One that takes the place of another, also of a file's, goes on from there. */
+static enum problem add(const struct sink_request *r)
+{
+    CLEANUP(sink_options_done) struct sink_options o = {0};
+    struct bytes definition = json_value_find(r->json, "definition");
+    struct replay_request from = {.kind = REPLAY_NONE};
+    struct replay_start start;
+    struct sink_cursor cursor;
+    enum problem problem;
+    struct why why;
+
+    if (sink_options_parse(definition, &o, &why) != 0) {
+        return say(r, PROBLEM_SINK_MALFORMED, why.text);
+    }
+    if (sink_options_since(&o, &from.count)) {
+        from.kind = REPLAY_SINCE;
+    }
+    problem = admit(r, &o);
+    if (problem == PROBLEM_NONE) {
+        problem = find(r, &o, &from, &start);
+    }
+    if (problem != PROBLEM_NONE) {
+        return problem;
+    }
+    if (!has(r, SINK_RECORD_BEGIN, "")) {
+        sink_record_put_begin(
+            &r->record,
+            sink_record_cursor(&r->record, &cursor) ? &cursor.at : &start.at);
+    }
+    sink_record_put(&r->record, SINK_RECORD_DEFINITION, "", definition);
+    return PROBLEM_NONE;
+}
+
+/* Also what is left of one that was taken out of the files. */
+static enum problem remove_all(const struct sink_request *r)
+{
+    static const char *const kinds[] = {SINK_RECORD_DEFINITION,
+                                        SINK_RECORD_CURSOR,
+                                        SINK_RECORD_BEGIN,
+                                        SINK_RECORD_PAUSED,
+                                        SINK_RECORD_RETRY,
+                                        SINK_RECORD_PARKED};
+
+    if (sink_record_filed(&r->record).len > 0) {
+        return PROBLEM_SINK_CONFLICT;
+    }
+    if (!has(r, SINK_RECORD_DEFINITION, "") &&
+        !has(r, SINK_RECORD_CURSOR, "")) {
+        return PROBLEM_SINK_UNKNOWN;
+    }
+    for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+        char id[REGISTRY_KEY_BYTES_MAX] = "";
+
+        do {
+            sink_record_remove(&r->record, kinds[i], id);
+        } while (sink_record_next(&r->record, kinds[i], id));
+    }
+    return PROBLEM_NONE;
+}
+
+static enum problem pause_sink(const struct sink_request *r)
+{
+    sink_record_put(&r->record,
+                    SINK_RECORD_PAUSED,
+                    "",
+                    bytes_text("an operator has paused it"));
+    return PROBLEM_NONE;
+}
+
+static enum problem resume(const struct sink_request *r)
+{
+    sink_record_remove(&r->record, SINK_RECORD_PAUSED, "");
+    return PROBLEM_NONE;
+}
+
+/* Never forward: one that is further behind stays where it is. */
+static enum problem rewind_sink(const struct sink_request *r)
+{
+    CLEANUP(sink_options_done) struct sink_options o = {0};
+    CLEANUP(buffer_done) struct buffer added;
+    struct bytes filed = sink_record_filed(&r->record);
+    struct replay_request from = {.kind = REPLAY_SECONDS};
+    struct replay_start start;
+    struct sink_cursor cursor;
+    enum problem problem;
+
+    buffer_init(&added, REGISTRY_VALUE_BYTES_MAX);
+    (void)sink_record_get(&r->record, SINK_RECORD_DEFINITION, "", &added);
+    if (!text_decimal(json_value_find(r->json, "seconds"), &from.count) ||
+        from.count > REPLAY_SECONDS_MAX ||
+        sink_options_parse(
+            filed.len > 0 ? filed : buffer_view(&added), &o, NULL) != 0) {
+        return PROBLEM_SINK_MALFORMED;
+    }
+    if (!sink_record_cursor(&r->record, &cursor)) {
+        return say(r, PROBLEM_SINK_CONFLICT, "The sink has not begun yet");
+    }
+    problem = find(r, &o, &from, &start);
+    if (problem == PROBLEM_NONE) {
+        vector_limit(&cursor.at, &start.at);
+        sink_record_put_begin(&r->record, &cursor.at);
+    }
+    return problem;
+}
+
+/* A page of them, behind the identifier "after"; an empty one is the last. */
+static enum problem list_parked(const struct sink_request *r)
+{
+    AUTO_FREE char *after =
+        json_value_string(json_value_find(r->json, "after"));
+    char id[REGISTRY_KEY_BYTES_MAX];
+    const char *comma = "";
+    uint16_t status;
+
+    (void)snprintf(id, sizeof(id), "%s", after != NULL ? after : "");
+    buffer_text(r->out, "{\"parked\":[");
+    while (r->out->len < PARKED_PAGE_BYTES &&
+           sink_record_next(&r->record, SINK_RECORD_PARKED, id)) {
+        struct event *event = sink_record_parked(&r->record, id, &status);
+
+        if (event != NULL) {
+            buffer_printf(r->out,
+                          "%s{\"identifier\":\"%s\",\"status\":%u,\"channel\":",
+                          comma,
+                          id,
+                          status);
+            json_value_quote(event->channel, r->out);
+            buffer_text(r->out,
+                        event->channel.len > 0 ? ",\"event\":" : ",\"gap\":");
+            json_value_quote(event->content, r->out);
+            buffer_u8(r->out, '}');
+            event_unref(event);
+            comma = ",";
+        }
+    }
+    buffer_text(r->out, "]}");
+    return PROBLEM_NONE;
+}
+
+/* Put a record for the parked event "identifier", or for "all". */
+static enum problem mark(const struct sink_request *r,
+                         const char *kind,
+                         const char *value)
+{
+    struct bytes wanted = json_value_find(r->json, "identifier");
+    bool all = json_value_type(json_value_find(r->json, "all")) == JSON_TRUE;
+    char id[REGISTRY_KEY_BYTES_MAX] = "";
+    size_t count = 0;
+
+    if (all == (wanted.len > 0) || wanted.len > REGISTRY_KEY_BYTES_MAX) {
+        return PROBLEM_SINK_MALFORMED;
+    }
+    while (sink_record_next(&r->record, SINK_RECORD_PARKED, id)) {
+        if (all || json_value_is(wanted, id)) {
+            sink_record_put(&r->record, kind, id, bytes_text(value));
+            count++;
+        }
+    }
+    buffer_printf(r->out, "{\"count\":%zu}", count);
+    return all || count > 0
+               ? PROBLEM_NONE
+               : say(r, PROBLEM_SINK_UNKNOWN, "No such event is parked");
+}
+
+static enum problem retry(const struct sink_request *r)
+{
+    return mark(r, SINK_RECORD_RETRY, "yes");
+}
+
+static enum problem drop(const struct sink_request *r)
+{
+    return mark(r, SINK_RECORD_PARKED, "");
+}
+
+static const struct sink_action {
+    const char *name;
+    enum problem (*act)(const struct sink_request *r);
+    bool asks_only;
+    bool of_any; /* name, be it that of no sink */
+} actions[] = {
+    {"add", add, .of_any = true},
+    {"drop", .act = drop},
+    {"parked", list_parked, .asks_only = true},
+    {"pause", .act = pause_sink},
+    {"remove", remove_all, .of_any = true},
+    {"resume", .act = resume},
+    {"retry", .act = retry},
+    {"rewind", .act = rewind_sink},
+    {"show", show, .asks_only = true},
+    {0},
+};
+
+enum problem sink_admin(struct shard *shard,
+                        struct bytes request,
+                        struct buffer *out,
+                        bool *ret_changed,
+                        struct problem_words *ret_words)
+{
+    AUTO_FREE char *name = json_value_string(json_value_find(request, "name"));
+    struct bytes action = json_value_find(request, "action");
+    struct sink_request r = {{.shard = shard}, request, out, ret_words};
+    const struct sink_action *a = actions;
+    struct sink_options named = {0};
+    enum problem problem;
+    struct why why;
+
+    while (a->name != NULL && !json_value_is(action, a->name)) {
+        a++;
+    }
+    if (request.len > SINK_DEFINITION_BYTES_MAX || !json_valid(request) ||
+        a->name == NULL || name == NULL) {
+        return PROBLEM_SINK_MALFORMED;
+    }
+    if (sink_options_name(&named, bytes_text(name), &why) != 0) {
+        return say(&r, PROBLEM_SINK_MALFORMED, why.text);
+    }
+    memcpy(r.record.name, named.name, sizeof(named.name));
+    if (!a->of_any && sink_record_filed(&r.record).len == 0 &&
+        !has(&r, SINK_RECORD_DEFINITION, "")) {
+        return PROBLEM_SINK_UNKNOWN;
+    }
+    *ret_changed = !a->asks_only;
+    problem = a->act(&r);
+    buffer_text(out, out->len == 0 ? "{}" : "");
+    return problem;
+}

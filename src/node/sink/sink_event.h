@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Events as sinks hold them. A gap is one too, without a channel (webhook.h),
+ * so that it is sent, tried again and parked like any other. */
+#ifndef NODE_SINK_SINK_EVENT_H
+#define NODE_SINK_SINK_EVENT_H
+
+#include "base/buffer.h"
+#include "base/event/event.h"
+#include "proto/appsync/answer.h"
+
+/* As bytes, in a page of the log and when it is parked; and back, or NULL. */
+void sink_event_print(struct buffer *out, const struct answer_event *event);
+struct event *sink_event_parse(struct bytes text);
+
+/* Its name follows from what it says, and has the time of its end. */
+struct event *sink_event_of_gap(const struct answer_gap *gap);
+
+#endif

@@ -1,0 +1,243 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Values are integers and blobs; what a later weir puts behind them is let be.
+ */
+#include "src/node/sink/sink_record.h"
+
+#include "base/check.h"
+#include "base/cleanup.h"
+#include "base/larger.h"
+#include "proto/appsync/answer.h"
+#include "proto/appsync/cursor.h"
+#include "src/node/client/shard_state.h"
+#include "src/node/sink/sink_event.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static const char *key_of(const struct sink_record *r,
+                          const char *kind,
+                          const char *id,
+                          char ret[REGISTRY_KEY_BYTES_MAX])
+{
+    (void)snprintf(
+        ret, REGISTRY_KEY_BYTES_MAX, "%.8s/%s/%.64s", kind, r->name, id);
+    return ret;
+}
+
+uint64_t sink_record_get(const struct sink_record *r,
+                         const char *kind,
+                         const char *id,
+                         struct buffer *out)
+{
+    char key[REGISTRY_KEY_BYTES_MAX];
+
+    return registry_get(
+        r->shard->options.registry, key_of(r, kind, id, key), out);
+}
+
+void sink_record_put(const struct sink_record *r,
+                     const char *kind,
+                     const char *id,
+                     struct bytes value)
+{
+    char key[REGISTRY_KEY_BYTES_MAX];
+
+    registry_put(r->shard->options.registry,
+                 r->shard->now.wall_ms,
+                 key_of(r, kind, id, key),
+                 value);
+}
+
+void sink_record_remove(const struct sink_record *r,
+                        const char *kind,
+                        const char *id)
+{
+    sink_record_put(r, kind, id, bytes_of(NULL, 0));
+}
+
+bool sink_record_next(const struct sink_record *r,
+                      const char *kind,
+                      char id[REGISTRY_KEY_BYTES_MAX])
+{
+    char key[REGISTRY_KEY_BYTES_MAX];
+
+    return registry_next(
+        r->shard->options.registry, key_of(r, kind, "", key), id);
+}
+
+size_t sink_record_count(const struct sink_record *r, const char *kind)
+{
+    char key[REGISTRY_KEY_BYTES_MAX];
+
+    return registry_count(r->shard->options.registry, key_of(r, kind, "", key));
+}
+
+static struct buffer new_value(void)
+{
+    struct buffer value;
+
+    buffer_init(&value, REGISTRY_VALUE_BYTES_MAX);
+    return value;
+}
+
+struct bytes sink_record_filed(const struct sink_record *r)
+{
+    struct bytes rest = r->shard->options.rules.sinks;
+    struct bytes definition;
+    struct bytes name;
+
+    while (bytes_take_blob(&rest, &name) &&
+           bytes_take_blob(&rest, &definition)) {
+        if (bytes_equal_text(name, r->name)) {
+            return definition;
+        }
+    }
+    return bytes_of(NULL, 0);
+}
+
+static struct sink_record record_of(struct shard *shard, struct bytes name)
+{
+    struct sink_record r = {.shard = shard};
+
+    memcpy(r.name, name.data, smaller(name.len, SINK_NAME_BYTES_MAX));
+    return r;
+}
+
+/* Of one that was added, where it begins may still be on its way. */
+void sink_record_each(struct shard *shard,
+                      sink_record_visit *visit,
+                      void *context)
+{
+    CLEANUP(buffer_done) struct buffer value = new_value();
+    struct bytes rest = shard->options.rules.sinks;
+    char next[REGISTRY_KEY_BYTES_MAX] = "";
+    struct bytes definition;
+    struct sink_record r;
+    struct bytes name;
+
+    while (bytes_take_blob(&rest, &name) &&
+           bytes_take_blob(&rest, &definition)) {
+        r = record_of(shard, name);
+        visit(context, &r, definition);
+    }
+    while (registry_next(
+        shard->options.registry, SINK_RECORD_DEFINITION "/", next)) {
+        r = record_of(shard, bytes_of(next, strlen(next) - 1));
+        if (sink_record_filed(&r).len == 0 &&
+            sink_record_get(&r, SINK_RECORD_BEGIN, "", NULL) != 0 &&
+            sink_record_get(&r, SINK_RECORD_DEFINITION, "", &value) != 0) {
+            visit(context, &r, buffer_view(&value));
+        }
+    }
+}
+
+bool sink_record_cursor(const struct sink_record *r, struct sink_cursor *ret)
+{
+    CLEANUP(buffer_done) struct buffer begin = new_value();
+    CLEANUP(buffer_done) struct buffer value = new_value();
+    struct bytes rest;
+    struct bytes at;
+    uint64_t from;
+
+    ret->begin = sink_record_get(r, SINK_RECORD_BEGIN, "", &begin);
+    ret->delivered = ret->gaps = 0;
+    (void)sink_record_get(r, SINK_RECORD_CURSOR, "", &value);
+    rest = buffer_view(&value);
+    if (!bytes_take_u64(&rest, &from) ||
+        !bytes_take_u64(&rest, &ret->delivered) ||
+        !bytes_take_u64(&rest, &ret->gaps) || !bytes_take_blob(&rest, &at) ||
+        from != ret->begin) {
+        at = buffer_view(&begin);
+    }
+    return cursor_parse(at, &ret->at) == 0;
+}
+
+void sink_record_put_cursor(const struct sink_record *r,
+                            const struct sink_cursor *cursor)
+{
+    CLEANUP(buffer_done) struct buffer value = new_value();
+    CLEANUP(buffer_done) struct buffer at = new_value();
+
+    cursor_print(&cursor->at, &at);
+    buffer_u64(&value, cursor->begin);
+    buffer_u64(&value, cursor->delivered);
+    buffer_u64(&value, cursor->gaps);
+    buffer_blob(&value, buffer_view(&at));
+    sink_record_put(r, SINK_RECORD_CURSOR, "", buffer_view(&value));
+}
+
+void sink_record_put_begin(const struct sink_record *r, const struct vector *at)
+{
+    CLEANUP(buffer_done) struct buffer value = new_value();
+
+    cursor_print(at, &value);
+    sink_record_put(r, SINK_RECORD_BEGIN, "", buffer_view(&value));
+}
+
+uint64_t sink_record_lease(const struct sink_record *r, struct sink_lease *ret)
+{
+    CLEANUP(buffer_done) struct buffer value = new_value();
+    uint64_t version = sink_record_get(r, SINK_RECORD_LEASE, "", &value);
+    struct bytes rest = buffer_view(&value);
+    struct bytes failure;
+
+    *ret = (struct sink_lease){0};
+    if (bytes_take_u64(&rest, &ret->node) &&
+        bytes_take_u64(&rest, &ret->lag_ms) &&
+        bytes_take_blob(&rest, &failure)) {
+        memcpy(ret->failure,
+               failure.data,
+               smaller(failure.len, sizeof(ret->failure) - 1));
+    }
+    return version;
+}
+
+void sink_record_put_lease(const struct sink_record *r,
+                           const struct sink_lease *lease)
+{
+    CLEANUP(buffer_done) struct buffer value = new_value();
+
+    buffer_u64(&value, lease->node);
+    buffer_u64(&value, lease->lag_ms);
+    buffer_blob(&value, bytes_text(lease->failure));
+    sink_record_put(r, SINK_RECORD_LEASE, "", buffer_view(&value));
+}
+
+void sink_record_id(const struct event *event, char ret[TEXT_UUID_LEN + 1])
+{
+    uint8_t id[16];
+
+    event_uuid(event->origin, event->sequence, id);
+    text_uuid(id, ret);
+    ret[TEXT_UUID_LEN] = '\0';
+}
+
+struct event *sink_record_parked(const struct sink_record *r,
+                                 const char *id,
+                                 uint16_t *ret_status)
+{
+    CLEANUP(buffer_done) struct buffer value = new_value();
+    struct bytes rest;
+
+    (void)sink_record_get(r, SINK_RECORD_PARKED, id, &value);
+    rest = buffer_view(&value);
+    return bytes_take_u16(&rest, ret_status) ? sink_event_parse(rest) : NULL;
+}
+
+void sink_record_put_parked(const struct sink_record *r,
+                            const struct event *event,
+                            uint16_t status)
+{
+    CLEANUP(buffer_done) struct buffer value = new_value();
+    char id[TEXT_UUID_LEN + 1];
+
+    buffer_u16(&value, status);
+    sink_event_print(&value,
+                     &(struct answer_event){.content = event->content,
+                                            .channel = event->channel,
+                                            .origin = event->origin,
+                                            .sequence = event->sequence});
+    check(!value.overflowed);
+    sink_record_id(event, id);
+    sink_record_put(r, SINK_RECORD_PARKED, id, buffer_view(&value));
+}

@@ -1,0 +1,109 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What the cluster keeps of a sink, in the registry:
+ *
+ *     sink/NAME/        its definition, unless a node's file has that
+ *     begin/NAME/       a cursor: where an operator has told it to begin
+ *     cursor/NAME/      how far it has come from there
+ *     paused/NAME/      why it is
+ *     parked/NAME/ID    an event that its backend would not take
+ *     retry/NAME/ID     that is to be tried again
+ *     ~lease/NAME/      who works it, and how that goes
+ *
+ * What operators say and what workers say has keys apart, so that neither
+ * undoes the other. Of two workers' cursors either may win: both are true. */
+#ifndef NODE_SINK_SINK_RECORD_H
+#define NODE_SINK_SINK_RECORD_H
+
+#include "base/buffer.h"
+#include "base/event/event.h"
+#include "base/event/vector.h"
+#include "base/text.h"
+#include "cluster/shared/registry.h"
+#include "src/node/control/call.h"
+#include "src/node/sink/sink_options.h"
+
+struct shard;
+
+#define SINK_RECORD_DEFINITION "sink"
+#define SINK_RECORD_BEGIN "begin"
+#define SINK_RECORD_CURSOR "cursor"
+#define SINK_RECORD_PAUSED "paused"
+#define SINK_RECORD_PARKED "parked"
+#define SINK_RECORD_RETRY "retry"
+#define SINK_RECORD_LEASE "~lease"
+
+/* Above this size of the registry nothing is parked. */
+#define SINK_RECORD_BYTES_MAX ((size_t)32 << 20)
+
+/* One sink's records. */
+struct sink_record {
+    struct shard *shard;
+    char name[SINK_NAME_BYTES_MAX + 1];
+};
+
+/* As the registry's functions; `id` is "" where there is one of a kind. */
+uint64_t sink_record_get(const struct sink_record *r,
+                         const char *kind,
+                         const char *id,
+                         struct buffer *out);
+void sink_record_put(const struct sink_record *r,
+                     const char *kind,
+                     const char *id,
+                     struct bytes value);
+void sink_record_remove(const struct sink_record *r,
+                        const char *kind,
+                        const char *id);
+bool sink_record_next(const struct sink_record *r,
+                      const char *kind,
+                      char id[REGISTRY_KEY_BYTES_MAX]);
+size_t sink_record_count(const struct sink_record *r, const char *kind);
+
+/* The definition that the node's own file has; len 0: none. */
+struct bytes sink_record_filed(const struct sink_record *r);
+
+/* Visit all sinks that the node knows: those of its file, then the others. */
+typedef void sink_record_visit(void *context,
+                               const struct sink_record *r,
+                               struct bytes definition);
+void sink_record_each(struct shard *shard,
+                      sink_record_visit *visit,
+                      void *context);
+
+struct sink_cursor {
+    uint64_t begin; /* which "begin" it has come from; 0: none */
+    uint64_t delivered;
+    uint64_t gaps;
+    struct vector at; /* all up to here is delivered, parked, or told lost */
+};
+
+/* Where the sink is to go on. False: it has no place yet. */
+bool sink_record_cursor(const struct sink_record *r, struct sink_cursor *ret);
+void sink_record_put_cursor(const struct sink_record *r,
+                            const struct sink_cursor *cursor);
+void sink_record_put_begin(const struct sink_record *r,
+                           const struct vector *at);
+
+struct sink_lease {
+    uint64_t node; /* 0: nobody has it */
+    uint64_t lag_ms;
+    char failure[CALL_FAILURE_BYTES_MAX]; /* "": it is well */
+};
+
+/* Returns what registry_get() does. */
+uint64_t sink_record_lease(const struct sink_record *r, struct sink_lease *ret);
+void sink_record_put_lease(const struct sink_record *r,
+                           const struct sink_lease *lease);
+
+/* The id under which an event is parked: its identifier, with a NUL. */
+void sink_record_id(const struct event *event, char ret[TEXT_UUID_LEN + 1]);
+
+/* `status` is what its backend said last. The event is the caller's; NULL: none
+ * is parked so. */
+struct event *sink_record_parked(const struct sink_record *r,
+                                 const char *id,
+                                 uint16_t *ret_status);
+void sink_record_put_parked(const struct sink_record *r,
+                            const struct event *event,
+                            uint16_t status);
+
+#endif

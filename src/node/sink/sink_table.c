@@ -1,0 +1,249 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* All sinks are tended at once, a few times a second; what they send does not
+ * wait for that. */
+#include "src/node/sink/sink_table.h"
+
+#include "base/alloc.h"
+#include "base/container/map.h"
+#include "base/larger.h"
+#include "base/why.h"
+#include "cluster/shared/registry.h"
+#include "src/node/client/shard_state.h"
+#include "src/node/sink/sink_record.h"
+#include "src/node/sink/sink_work.h"
+
+#include <stdlib.h>
+
+#define TEND_MS 200
+#define RENEW_MS 1000
+#define CLAIM_MS 600      /* for the claims of others to be heard */
+#define UNUSABLE_MS 60000 /* before another try of what could not be begun */
+
+struct sink {
+    struct map_node node;
+    struct list entry;
+    struct sink_record record;
+    struct buffer definition;
+    bool defined; /* still */
+    bool holds;
+    uint64_t lease;    /* the version that was seen last, */
+    uint64_t lease_ms; /* and since when */
+    uint64_t begin_ms; /* not before */
+    struct sink_work *work;
+};
+
+struct sinks {
+    struct map by_name;
+    struct list all;
+    uint64_t tend_ms;
+};
+
+static struct sink *sink_at(struct list *entry)
+{
+    return list_entry(entry, struct sink, entry);
+}
+
+void sink_table_begin(struct shard *shard)
+{
+    shard->sinks = alloc_zero(sizeof(*shard->sinks));
+    map_init(&shard->sinks->by_name, shard->options.seed);
+    list_init(&shard->sinks->all);
+}
+
+static void forget(struct sinks *table, struct sink *s)
+{
+    sink_work_free(s->work);
+    map_remove(&table->by_name, &s->node);
+    list_remove(&s->entry);
+    buffer_done(&s->definition);
+    free(s);
+}
+
+void sink_table_free(struct shard *shard)
+{
+    if (shard->sinks != NULL) {
+        list_each_safe(entry, &shard->sinks->all)
+        {
+            forget(shard->sinks, sink_at(entry));
+        }
+        map_done(&shard->sinks->by_name);
+        free(shard->sinks);
+    }
+}
+
+static void define(void *context,
+                   const struct sink_record *record,
+                   struct bytes definition)
+{
+    struct sinks *table = context;
+    struct sink *s =
+        (void *)map_find(&table->by_name, bytes_text(record->name));
+
+    if (s == NULL) {
+        s = map_add(&table->by_name, sizeof(*s), bytes_text(record->name));
+        s->record = *record;
+        buffer_init(&s->definition, REGISTRY_VALUE_BYTES_MAX);
+        list_push_back(&table->all, &s->entry);
+    }
+    s->defined = true;
+    if (!bytes_equal(definition, buffer_view(&s->definition))) {
+        buffer_clear(&s->definition);
+        buffer_append(&s->definition, definition);
+        if (s->work != NULL) {
+            sink_work_stop(s->work, true);
+        }
+    }
+}
+
+static void renew(struct sink *s)
+{
+    struct shard *shard = s->record.shard;
+    struct sink_lease lease = {.node = shard->options.node};
+
+    if (s->work != NULL) {
+        sink_work_report(s->work, &lease);
+    }
+    sink_record_put_lease(&s->record, &lease);
+    s->lease = sink_record_lease(&s->record, &lease);
+    s->lease_ms = shard->now.mono_ms;
+}
+
+/* A holder that has stood still for a whole lease first hears what has become
+ * of it meanwhile. One whose lease was removed has another's goodbye to thank.
+ */
+static void tend_lease(struct sink *s, bool wanted)
+{
+    const struct shard *shard = s->record.shard;
+    uint64_t now_ms = shard->now.mono_ms;
+    struct sink_lease lease;
+    uint64_t version = sink_record_lease(&s->record, &lease);
+    bool others = lease.node != 0 && lease.node != shard->options.node;
+    bool over;
+
+    if (version != s->lease) {
+        s->lease = version;
+        s->lease_ms = now_ms;
+    }
+    over =
+        shard->options.clustered && now_ms - s->lease_ms >= SINK_TABLE_LEASE_MS;
+    if (s->holds && (others || over)) {
+        s->holds = false;
+        s->begin_ms = now_ms + RENEW_MS;
+    } else if (s->holds && (version == 0 || now_ms - s->lease_ms >= RENEW_MS)) {
+        renew(s);
+    } else if (!s->holds && wanted && (!others || over) &&
+               now_ms >= s->begin_ms) {
+        s->holds = true;
+        s->begin_ms = now_ms + (shard->options.clustered ? CLAIM_MS : 0);
+        renew(s);
+    }
+}
+
+static void hand_back(struct sink *s)
+{
+    s->holds = false;
+    sink_record_remove(&s->record, SINK_RECORD_LEASE, "");
+}
+
+static void begin(struct sink *s)
+{
+    struct shard *shard = s->record.shard;
+    struct why why;
+
+    s->work = sink_work_new(&s->record, buffer_view(&s->definition), &why);
+    if (s->work != NULL) {
+        shard_tell(
+            shard, SHARD_SINK_BEGUN, s->record.name, "this node has its lease");
+        return;
+    }
+    shard_tell(shard, SHARD_SINK_FAILED, s->record.name, why.text);
+    s->begin_ms = shard->now.mono_ms + UNUSABLE_MS;
+    hand_back(s);
+}
+
+static void tend(struct sinks *table, struct sink *s)
+{
+    const struct shard *shard = s->record.shard;
+    bool wanted = s->defined && !shard->draining;
+
+    tend_lease(s, wanted);
+    if (s->work != NULL) {
+        bool removed =
+            !s->defined &&
+            sink_record_get(&s->record, SINK_RECORD_CURSOR, "", NULL) == 0;
+
+        if (!wanted || !s->holds) {
+            sink_work_stop(s->work, s->holds && !removed);
+        }
+        if (sink_work_tend(s->work, !removed)) {
+            return;
+        }
+        sink_work_free(s->work);
+        s->work = NULL;
+    }
+    if (s->holds && !wanted) {
+        hand_back(s);
+    } else if (s->holds && shard->now.mono_ms >= s->begin_ms) {
+        begin(s);
+    }
+    if (!s->defined) {
+        forget(table, s);
+    }
+}
+
+void sink_table_tick(struct shard *shard)
+{
+    struct sinks *table = shard->sinks;
+
+    if (table == NULL) {
+        return;
+    }
+    if (list_empty(&table->all) || shard->now.mono_ms >= table->tend_ms) {
+        table->tend_ms = shard->now.mono_ms + TEND_MS;
+        list_each(entry, &table->all)
+        {
+            sink_at(entry)->defined = false;
+        }
+        sink_record_each(shard, define, table);
+        list_each_safe(entry, &table->all)
+        {
+            tend(table, sink_at(entry));
+        }
+    }
+    list_each(entry, &table->all)
+    {
+        if (sink_at(entry)->work != NULL) {
+            sink_work_pump(sink_at(entry)->work);
+        }
+    }
+}
+
+uint64_t sink_table_due_ms(const struct shard *shard)
+{
+    uint64_t due_ms;
+
+    if (shard->sinks == NULL || list_empty(&shard->sinks->all)) {
+        return MOMENT_NEVER;
+    }
+    due_ms = shard->sinks->tend_ms;
+    list_each(entry, &shard->sinks->all)
+    {
+        if (sink_at(entry)->work != NULL) {
+            due_ms = smaller(due_ms, sink_work_due_ms(sink_at(entry)->work));
+        }
+    }
+    return due_ms;
+}
+
+bool sink_table_idle(const struct shard *shard)
+{
+    if (shard->sinks != NULL) {
+        list_each(entry, &shard->sinks->all)
+        {
+            if (sink_at(entry)->holds) {
+                return false;
+            }
+        }
+    }
+    return true;
+}

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The sinks that a node knows, and which of them it works: those whose lease it
+ * has. A lease is a record that its holder writes anew every second; when it
+ * has not changed for SINK_TABLE_LEASE_MS, by their own clocks, others write
+ * theirs, and the one that the registry lets win goes on. There is no vote:
+ * nodes that do not hear each other may both work a sink, and never neither.
+ *
+ * One shard of a node has a table; for the others all of this does nothing. */
+#ifndef NODE_SINK_SINK_TABLE_H
+#define NODE_SINK_SINK_TABLE_H
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct shard;
+
+#define SINK_TABLE_LEASE_MS 4000
+
+/* The node has heard what the others know. */
+void sink_table_begin(struct shard *shard);
+void sink_table_free(struct shard *shard);
+
+/* At sink_table_due_ms(), and when the registry or the rules have changed. */
+void sink_table_tick(struct shard *shard);
+uint64_t sink_table_due_ms(const struct shard *shard);
+
+/* Whether it has no lease: a node that drains hands them back. */
+bool sink_table_idle(const struct shard *shard);
+
+#endif

@@ -1,0 +1,302 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Its client is in no table, and its "socket" is the work. */
+#include "src/node/sink/sink_work.h"
+
+#include "base/alloc.h"
+#include "base/event/event.h"
+#include "base/event/vector.h"
+#include "base/larger.h"
+#include "base/rc.h"
+#include "cluster/shared/registry.h"
+#include "proto/appsync/answer.h"
+#include "proto/appsync/channel_name.h"
+#include "proto/appsync/replay_request.h"
+#include "src/node/client/client.h"
+#include "src/node/client/shard_state.h"
+#include "src/node/control/shard_options.h"
+#include "src/node/fanout/fanout_state.h"
+#include "src/node/fanout/format.h"
+#include "src/node/fanout/replay.h"
+#include "src/node/fanout/replay_find.h"
+#include "src/node/fanout/replay_queue.h"
+#include "src/node/fanout/subscriber.h"
+#include "src/node/fanout/subscription.h"
+#include "src/node/sink/sink_event.h"
+#include "src/node/sink/sink_options.h"
+#include "src/node/sink/sink_queue.h"
+#include "src/node/sink/sink_sender.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* How often a cursor is kept that only events of other channels have moved. */
+#define QUIET_MS 5000
+
+/* Of parked events that are tried again, in the queue at once. */
+#define AGAIN_BYTES_MAX ((size_t)1 << 20)
+
+struct sink_work {
+    struct sink_options options;
+    struct sink_sender sender;
+    struct client *client;
+    struct subscription *subscription; /* NULL: it stops */
+    bool halted;                       /* and not gently */
+    uint64_t begin;
+    uint64_t quiet_ms;
+};
+
+/* What an operator has said holds for the next request, not the next tending.
+ */
+void sink_work_pump(struct sink_work *w)
+{
+    const struct sink_record *r = w->sender.record;
+
+    sink_sender_pause(
+        &w->sender,
+        w->halted || sink_record_get(r, SINK_RECORD_PAUSED, "", NULL) != 0 ||
+            sink_record_get(r, SINK_RECORD_BEGIN, "", NULL) != w->begin);
+    sink_sender_pump(&w->sender);
+    w->client->sated = w->sender.queue.bytes >= SINK_QUEUE_BYTES_MAX;
+}
+
+static void on_answered(struct sink_sender *sender)
+{
+    struct sink_work *w = list_entry(sender, struct sink_work, sender);
+
+    sink_work_pump(w);
+    replay_queue_offer(w->client);
+}
+
+void sink_work_stop(struct sink_work *w, bool gently)
+{
+    subscriber_drop_all(w->client);
+    w->subscription = NULL;
+    w->sender.queue.closing = true;
+    w->halted |= !gently;
+}
+
+static void enqueue(struct client *client,
+                    struct event *event,
+                    const struct vector *at)
+{
+    struct sink_work *w = client->socket;
+
+    sink_queue_add(&w->sender.queue, client->shard->now.mono_ms, event, at);
+}
+
+static void add(struct client *client, struct bytes text)
+{
+    enqueue(client, sink_event_parse(text), NULL);
+}
+
+static bool gap(struct subscription *s,
+                struct moment now,
+                const struct answer_gap *gap)
+{
+    struct sink_work *w = s->client->socket;
+
+    (void)now;
+    shard_count(s->client->shard, sink_gaps, 1);
+    shard_tell(s->client->shard, SHARD_SINK_GAP, w->options.name, gap->reason);
+    enqueue(s->client, sink_event_of_gap(gap), &gap->to);
+    return true;
+}
+
+static bool page_end(struct subscription *s,
+                     struct moment now,
+                     const struct vector *at,
+                     bool present)
+{
+    (void)now;
+    (void)present;
+    enqueue(s->client, NULL, at);
+    sink_work_pump(s->client->socket);
+    return true;
+}
+
+/* The log cannot be read, and has said so: it is tried again from the cursor.
+ */
+static void end(struct subscription *s, struct moment now, enum problem problem)
+{
+    (void)now;
+    (void)problem;
+    sink_work_stop(s->client->socket, true);
+}
+
+static const struct format format = {
+    .print = sink_event_print,
+    .cursors = true,
+    .add = add,
+    .gap = gap,
+    .page_end = page_end,
+    .end = end,
+};
+
+/* Without a cursor it begins with what the windows hold: that is the same on
+ * every node that may come to begin it, which "now" would not be. */
+static int find_start(const struct sink_record *record,
+                      const struct sink_options *options,
+                      const struct channel_name *patterns,
+                      struct sink_cursor *ret_cursor,
+                      struct replay_start *ret)
+{
+    const struct shard *shard = record->shard;
+    const struct shard_lookup *lookup = &shard->options.lookup;
+    struct replay_request request = {.kind = REPLAY_ALL};
+
+    if (sink_record_cursor(record, ret_cursor)) {
+        *ret = (struct replay_start){
+            .place = lookup->seek(lookup->context, &ret_cursor->at)};
+        vector_copy(&ret->at, &ret_cursor->at);
+        return 0;
+    }
+    if (sink_options_since(options, &request.count)) {
+        request.kind = REPLAY_SINCE;
+    }
+    if (replay_find(&shard->options,
+                    shard->now,
+                    patterns,
+                    options->channels.count,
+                    &request,
+                    ret) != PROBLEM_NONE) {
+        return RC_IO;
+    }
+    vector_copy(&ret_cursor->at, &ret->at);
+    sink_record_put_cursor(record, ret_cursor);
+    return 0;
+}
+
+struct sink_work *sink_work_new(const struct sink_record *record,
+                                struct bytes definition,
+                                struct why *why)
+{
+    struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
+    struct sink_work *w = alloc_zero(sizeof(*w));
+    struct shard *shard = record->shard;
+    struct replay_start start;
+    struct sink_cursor cursor;
+    int rc = sink_options_parse(definition, &w->options, why);
+
+    if (rc == 0) {
+        sink_options_patterns(&w->options, patterns);
+        if (find_start(record, &w->options, patterns, &cursor, &start) != 0) {
+            rc = why_set(why, RC_IO, "the log cannot be read");
+        }
+    }
+    if (rc != 0) {
+        sink_options_done(&w->options);
+        free(w);
+        return NULL;
+    }
+    w->begin = cursor.begin;
+    sink_sender_init(&w->sender, record, &w->options, &cursor);
+    w->sender.answered = on_answered;
+    w->client = client_new(shard, 0, w);
+    w->client->state = CLIENT_STREAM;
+    shard->admitted = NULL;
+    w->subscription = subscriber_add(w->client,
+                                     &format,
+                                     bytes_of(NULL, 0),
+                                     patterns,
+                                     w->options.channels.count,
+                                     shard->fanout->place);
+    replay_begin(w->subscription, &start);
+    return w;
+}
+
+void sink_work_free(struct sink_work *w)
+{
+    if (w != NULL) {
+        subscriber_drop_all(w->client);
+        client_free(w->client);
+        sink_sender_done(&w->sender);
+        sink_options_done(&w->options);
+        free(w);
+    }
+}
+
+static void take_retries(struct sink_work *w)
+{
+    const struct sink_record *record = w->sender.record;
+    struct sink_queue *q = &w->sender.queue;
+    size_t bytes_max = q->bytes + AGAIN_BYTES_MAX;
+    char id[REGISTRY_KEY_BYTES_MAX] = "";
+    uint16_t status;
+
+    while (q->bytes < bytes_max &&
+           sink_record_next(record, SINK_RECORD_RETRY, id)) {
+        struct event *event = sink_record_parked(record, id, &status);
+
+        if (event != NULL) {
+            sink_queue_add_again(q, event);
+        } else {
+            sink_record_remove(record, SINK_RECORD_RETRY, id);
+        }
+    }
+}
+
+static void keep_cursor(struct sink_work *w)
+{
+    const struct sink_sender *s = &w->sender;
+    const struct vector *mine = &s->queue.cursor;
+    uint64_t now_ms = w->client->shard->now.mono_ms;
+    struct sink_cursor kept;
+
+    if (!sink_record_cursor(s->record, &kept)) {
+        kept.at.count = 0;
+    }
+    if (kept.begin != w->begin || !vector_covers(mine, &kept.at)) {
+        sink_work_stop(w, false);
+    }
+    if (kept.begin != w->begin ||
+        (s->delivered <= kept.delivered && s->gaps <= kept.gaps &&
+         (vector_covers(&kept.at, mine) ||
+          (now_ms < w->quiet_ms && w->subscription != NULL)))) {
+        return;
+    }
+    if (vector_covers(mine, &kept.at)) {
+        kept.at.count = 0; /* with origins that the log has forgotten */
+    }
+    vector_merge(&kept.at, mine);
+    kept.delivered = larger(kept.delivered, s->delivered);
+    kept.gaps = larger(kept.gaps, s->gaps);
+    sink_record_put_cursor(s->record, &kept);
+    w->quiet_ms = now_ms + QUIET_MS;
+}
+
+bool sink_work_tend(struct sink_work *w, bool keeps_cursor)
+{
+    struct sink_sender *s = &w->sender;
+
+    if (w->subscription != NULL && w->subscription->replay == NULL &&
+        sink_queue_oldest(&s->queue) == NULL) {
+        vector_copy(&s->queue.cursor, &w->client->shard->fanout->vector);
+    }
+    if (keeps_cursor) {
+        keep_cursor(w);
+    }
+    if (w->subscription != NULL && list_empty(&s->queue.again)) {
+        take_retries(w);
+    }
+    sink_work_pump(w);
+    return w->subscription != NULL || s->call_count > 0;
+}
+
+uint64_t sink_work_due_ms(const struct sink_work *w)
+{
+    return w->sender.due_ms;
+}
+
+void sink_work_report(const struct sink_work *w, struct sink_lease *ret)
+{
+    const struct sink_item *oldest = sink_queue_oldest(&w->sender.queue);
+    struct moment now = w->client->shard->now;
+
+    if (oldest != NULL) {
+        uint64_t made_ms = event_sequence_ms(oldest->event->sequence);
+
+        ret->lag_ms = larger(now.wall_ms - smaller(made_ms, now.wall_ms),
+                             now.mono_ms - oldest->read_ms);
+    }
+    memcpy(ret->failure, w->sender.failure, sizeof(ret->failure));
+}

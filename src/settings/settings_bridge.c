@@ -1,0 +1,259 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What code exports says what a hook's URL is: the handler itself, or the data
+ * source of request() and response(). */
+#include "src/settings/settings_bridge.h"
+
+#include "base/cleanup.h"
+#include "base/larger.h"
+#include "base/rc.h"
+#include "proto/appsync/channel_name.h"
+#include "proto/bridge/signature.h"
+#include "src/io/backend/backend_http.h"
+#include "src/io/backend/backend_reach.h"
+#include "src/io/backend/worker.h"
+#include "src/io/os/file.h"
+#include "src/io/server/server.h"
+#include "src/node/control/backend.h"
+#include "src/node/control/handler.h"
+#include "src/node/control/namespace.h"
+#include "src/node/fanout/subscription.h"
+
+static const char *const hook_names[] = {"on_publish", "on_subscribe"};
+
+static int read_secrets(struct backend_options *o, struct why *why)
+{
+    for (size_t i = 0; i < o->secret_files.count; i++) {
+        CLEANUP(buffer_done) struct buffer text;
+        int rc;
+
+        buffer_init(&text, 2 * SIGNATURE_SECRET_BYTES_MAX);
+        rc = file_read(o->secret_files.items[i], &text, why);
+        if (rc != 0) {
+            return rc;
+        }
+        while (text.len > 0 && text.data[text.len - 1] <= ' ') {
+            text.len--;
+        }
+        texts_add(&o->secrets, buffer_view(&text));
+    }
+    return 0;
+}
+
+/* NULL: they go together. */
+static const char *contradiction(const struct server_hook *said,
+                                 enum handler_kind coded)
+{
+    bool has_url = said->backend.url != NULL;
+
+    if (coded == HANDLER_FUNCTION && has_url) {
+        return "url: the code has a function for this, which asks nobody";
+    }
+    if (coded != HANDLER_SOURCE && said->channel != NULL) {
+        return "channel: needs code with request() and response()";
+    }
+    if (said->invoke == HANDLER_EVENT && (coded != HANDLER_NONE || !has_url)) {
+        return "invoke: event needs a url, and no code for this";
+    }
+    if (!has_url &&
+        said->backend.headers.count + said->backend.secret_files.count > 0) {
+        return "needs a url";
+    }
+    return NULL;
+}
+
+static int make_hook(const struct settings *s,
+                     struct server_hook *said,
+                     struct handler *h,
+                     enum handler_operation operation,
+                     struct why *why)
+{
+    struct handler_hook *hook = &h->hooks[operation];
+    const char *wrong = contradiction(said, hook->kind);
+    int rc;
+
+    if (said->channel != NULL &&
+        (channel_name_parse(bytes_text(said->channel), &hook->bus) != 0 ||
+         settings_namespace(s, channel_name_namespace(&hook->bus)) == NULL)) {
+        wrong = "channel: expects a channel of one of the namespaces";
+    }
+    if (wrong != NULL) {
+        return why_set(why, RC_MALFORMED, "%s", wrong);
+    }
+    hook->invoke = said->invoke;
+    hook->fail = said->fail;
+    if (said->backend.url == NULL) {
+        return 0;
+    }
+    rc = read_secrets(&said->backend, why);
+    said->backend.breaks = true;
+    hook->backend = backend_new(h->name, hook_names[operation], &said->backend);
+    hook->kind = hook->kind == HANDLER_NONE ? HANDLER_DIRECT : hook->kind;
+    return rc != 0 ? rc : backend_check(&said->backend, why);
+}
+
+static int load_code(const struct server_namespace *n,
+                     const struct worker *worker,
+                     struct why *why)
+{
+    struct worker_code code;
+    struct handler *h = n->rules.handler;
+    struct backend_options o = {.concurrency_max = UINT64_MAX};
+    AUTO_FREE char *use = NULL;
+    int rc =
+        worker_load(worker, h->name, n->code_file, n->any_syntax, &code, why);
+
+    if (rc != 0) {
+        return rc;
+    }
+    for (int i = 0; i < HANDLER_OPERATIONS; i++) {
+        h->hooks[i].kind = code.kinds[i];
+        o.timeout_ms = larger(o.timeout_ms, n->hooks[i].backend.timeout_ms);
+    }
+    o.code = use = code.use;
+    h->code = backend_new(h->name, "code", &o);
+    return 0;
+}
+
+static int make_handler(const struct settings *s,
+                        struct server_namespace *n,
+                        struct worker *worker,
+                        struct why *why)
+{
+    struct handler *h =
+        handler_new(n->window.name_space, n->handler_queue_bytes_max);
+    int rc = 0;
+
+    n->rules.handler = h;
+    if (n->code_file != NULL && worker->pid == 0) {
+        rc = worker_start(&s->server.backends.workers, worker, why);
+    }
+    if (rc == 0 && n->code_file != NULL) {
+        rc = load_code(n, worker, why);
+    }
+    for (int i = 0; rc == 0 && i < HANDLER_OPERATIONS; i++) {
+        rc = make_hook(s, &n->hooks[i], h, i, why);
+        if (rc != 0) {
+            (void)why_wrap(why, rc, "%s", hook_names[i]);
+        }
+    }
+    return rc == 0 ? 0 : why_wrap(why, rc, "namespace \"%s\"", h->name);
+}
+
+int settings_bridge_sink(struct sink_options *sink,
+                         struct buffer *out,
+                         struct why *why)
+{
+    int rc = read_secrets(&sink->backend, why);
+
+    if (rc == 0) {
+        rc = sink_options_check(sink, why);
+    }
+    if (rc == 0) {
+        sink_options_print(sink, false, out);
+    }
+    return rc == 0 && out->overflowed
+               ? why_set(why, RC_TOO_LARGE, "its headers are too long")
+               : rc;
+}
+
+/* Who has connection events sent somewhere wants them made. */
+static int find_namespaces(struct settings *s,
+                           const struct sink_options *sink,
+                           struct why *why)
+{
+    struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
+    struct server_namespace *added;
+    int rc = 0;
+
+    sink_options_patterns(sink, patterns);
+    for (size_t i = 0; rc == 0 && i < sink->channels.count; i++) {
+        struct bytes name = channel_name_namespace(&patterns[i]);
+
+        if (settings_namespace(s, name) != NULL) {
+            continue;
+        }
+        if (bytes_equal_text(name, NAMESPACE_SYSTEM)) {
+            rc = settings_add_namespace(s, name, &added, why);
+        } else if (!s->server.any_namespace) {
+            rc = why_set(why,
+                         RC_NOT_FOUND,
+                         "channels: there is no namespace \"%.*s\"",
+                         (int)name.len,
+                         (const char *)name.data);
+        }
+    }
+    return rc;
+}
+
+static int make_sink(struct settings *s,
+                     struct sink_options *sink,
+                     struct why *why)
+{
+    CLEANUP(buffer_done) struct buffer definition;
+    int rc;
+
+    buffer_init(&definition, SINK_DEFINITION_BYTES_MAX - 256);
+    rc = settings_bridge_sink(sink, &definition, why);
+    if (rc == 0) {
+        rc = find_namespaces(s, sink, why);
+    }
+    buffer_blob(&s->sink_definitions, bytes_text(sink->name));
+    buffer_blob(&s->sink_definitions, buffer_view(&definition));
+    return rc == 0 ? 0 : why_wrap(why, rc, "sink \"%s\"", sink->name);
+}
+
+static int check_http(const struct backend_http_options *o, struct why *why)
+{
+    const struct texts *lists[] = {&o->reach.allow, &o->reach.deny};
+
+    for (size_t k = 0; k < 2; k++) {
+        for (size_t i = 0; i < lists[k]->count; i++) {
+            if (!backend_reach_valid(lists[k]->items[i])) {
+                return why_set(why,
+                               RC_MALFORMED,
+                               "backends: '%s' is no address, or network such "
+                               "as 10.0.0.0/8",
+                               lists[k]->items[i]);
+            }
+        }
+    }
+    return o->ca_file == NULL || file_exists(o->ca_file)
+               ? 0
+               : why_set(why,
+                         RC_NOT_FOUND,
+                         "backends.ca_file: there is no '%s'",
+                         o->ca_file);
+}
+
+int settings_bridge_make(struct settings *s, struct why *why)
+{
+    CLEANUP(worker_end) struct worker worker = {0};
+    int rc = check_http(&s->server.backends.http, why);
+
+    buffer_init(&s->sink_definitions, SETTINGS_BRIDGE_SINKS_BYTES_MAX);
+    for (size_t i = 0; rc == 0 && i < s->sink_count; i++) {
+        rc = make_sink(s, &s->sinks[i], why);
+    }
+    s->server.sinks = buffer_view(&s->sink_definitions);
+    for (size_t i = 0; rc == 0 && i < s->namespace_count; i++) {
+        rc = make_handler(s, &s->namespaces[i], &worker, why);
+    }
+    return rc;
+}
+
+void settings_bridge_files(const struct settings *s, struct texts *files)
+{
+    for (size_t i = 0; i < s->namespace_count; i++) {
+        const struct server_namespace *n = &s->namespaces[i];
+
+        if (n->code_file != NULL) {
+            texts_add(files, bytes_text(n->code_file));
+        }
+        for (int k = 0; k < HANDLER_OPERATIONS; k++) {
+            texts_add_all(files, &n->hooks[k].backend.secret_files);
+        }
+    }
+    for (size_t i = 0; i < s->sink_count; i++) {
+        texts_add_all(files, &s->sinks[i].backend.secret_files);
+    }
+}

@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* From the settings of handlers and sinks to what a node works with: secrets
+ * are read, and code is read and checked, so that nothing of it is found out at
+ * the first event. */
+#ifndef SETTINGS_SETTINGS_BRIDGE_H
+#define SETTINGS_SETTINGS_BRIDGE_H
+
+#include "base/buffer.h"
+#include "base/texts.h"
+#include "base/why.h"
+#include "src/node/sink/sink_options.h"
+#include "src/settings/settings.h"
+
+#define SETTINGS_BRIDGE_SINKS_BYTES_MAX \
+    (SINK_COUNT_MAX * SINK_DEFINITION_BYTES_MAX)
+
+/* Give the namespaces their handlers, and the server its sinks; all of it is
+ * the settings' own. Once. The sentence names the namespace or the sink. */
+int settings_bridge_make(struct settings *s, struct why *why);
+
+/* Read the secrets of one sink, check it, and append its definition. */
+int settings_bridge_sink(struct sink_options *sink,
+                         struct buffer *out,
+                         struct why *why);
+
+/* Add the files that are read for it. */
+void settings_bridge_files(const struct settings *s, struct texts *files);
+
+#endif

@@ -1,0 +1,195 @@
+# SPDX-License-Identifier: Apache-2.0
+"""An HTTP backend for handlers and sinks, as good or as bad as a case wants."""
+import contextlib
+import http.server
+import json
+import os
+import pathlib
+import socket
+import socketserver
+import subprocess
+import sys
+import threading
+
+from lib import tap
+from lib.http import Http
+from lib.node import directory, weir
+from lib.ports import free_port
+
+E2E = pathlib.Path(__file__).resolve().parent.parent
+PATIENCE_S = 60
+RAW = object()  # an answer that was written by hand; the connection ends
+sys.path.append(str(E2E.parent.parent / "contrib" / "python"))
+
+
+class Request(http.server.BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+    disable_nagle_algorithm = True
+
+    def serve(self):
+        backend = self.server
+        length = int(self.headers["content-length"] or 0)
+        self.body = self.rfile.read(length)
+        if len(self.body) < length:
+            raise OSError("its sender has died")
+        backend.requests.append(Seen(self))
+        answer = backend.answer(self)
+        if answer is RAW:
+            self.close_connection = True
+            return
+        status, body, *fields = (answer if isinstance(answer, tuple)
+                                 else (200, answer))
+        body = body if isinstance(body, bytes) else json.dumps(body).encode()
+        self.send_response(status)
+        for name, value in [*fields, ("content-length", len(body))]:
+            self.send_header(name, value)
+        self.end_headers()
+        self.wfile.write(body)
+
+    do_GET = do_POST = do_PUT = serve
+
+    @property
+    def json(self):
+        return json.loads(self.body)
+
+    def handle(self):
+        self.server.connections.append(self.connection)
+        with contextlib.suppress(OSError):
+            super().handle()
+
+    def log_message(self, *_):
+        pass
+
+
+class Seen:
+    json = Request.json
+
+    def __init__(self, request):
+        self.method, self.path = request.command, request.path
+        self.headers, self.body = request.headers, request.body
+
+
+class Backend(socketserver.ThreadingTCPServer):
+    """`answer(request)` returns what becomes JSON, bytes, RAW, or (status, one
+    of the first two, fields...)."""
+    allow_reuse_address = daemon_threads = True
+    request_queue_size = 512
+
+    def __init__(self, answer=None, host="127.0.0.1"):
+        self.host, self.port = host, free_port(host)
+        self.url = f"http://{host}:{self.port}"
+        self.answer = answer or self.take
+        self.requests, self.connections, self.taken = [], [], []
+        self.up()
+
+    def up(self):
+        super().__init__((self.host, self.port), Request)
+        threading.Thread(target=self.serve_forever, args=(0.05,),
+                         daemon=True).start()
+
+    def down(self):
+        self.shutdown()
+        self.socket.close()
+        for connection in self.connections:
+            with contextlib.suppress(OSError):
+                connection.shutdown(socket.SHUT_RDWR)
+
+    def take(self, request):
+        """As the backend of a sink that is well."""
+        self.taken.extend(request.json["events"])
+
+    def events(self, channel=None):
+        return [item["event"] for item in self.taken
+                if channel in (None, item["channel"])]
+
+    def await_events(self, count):
+        until(lambda: len({i["identifier"] for i in self.taken}) >= count,
+              f"{count} events at the backend")
+
+    def await_requests(self, count):
+        until(lambda: len(self.requests) >= count, f"{count} requests")
+
+
+def hangs(request):
+    request.rfile.read(1)
+    return RAW
+
+
+def endless(head, piece):
+    def answer(request):
+        request.wfile.write(b"HTTP/1.1 200 OK\r\n" + head)
+        for _ in range(10000):
+            request.wfile.write(piece * 8000)
+        return RAW
+    return answer
+
+
+def says(text):
+    return lambda request: (request.wfile.write(text), RAW)[1]
+
+
+# What is no answer, for a handler or a sink.
+MISCHIEF = {
+    "hangs": hangs,
+    "closes": says(b""),
+    "talks nonsense": says(b"SSH-2.0\r\n\r\n"),
+    "half a head": says(b"HTTP/1.1 200 OK\r\ncontent-le"),
+    "half a body": says(b"HTTP/1.1 200 OK\r\ncontent-length: 9\r\n\r\n{}"),
+    "an endless body": endless(b"\r\n", b"        "),
+    "an endless head": endless(b"", b"a: b\r\n"),
+    "redirects to itself": lambda r: (307, b"", ("location", r.path)),
+    "redirects to metadata": lambda _: (
+        302, b"", ("location", "http://169.254.169.254/")),
+    "is unavailable": lambda _: (503, b""),
+}
+
+
+def until(condition, about):
+    return tap.wait_until(condition, about, PATIENCE_S)
+
+
+def file_of(text, name="file"):
+    path = directory() / name
+    path.write_text(text)
+    return path
+
+
+def post(node, channel, *values, fields=()):
+    with Http(node, timeout_s=PATIENCE_S) as connection:
+        return connection.post(node.key(), {
+            "channel": channel, "events": [json.dumps(v) for v in values]},
+            fields)
+
+
+def get(node, path, key=None):
+    with Http(node, timeout_s=PATIENCE_S) as connection:
+        return connection.ask("GET", path, [("x-api-key", key or node.key())])
+
+
+def stored(node, channel):
+    return [json.loads(e["content"]) if isinstance(e["content"], str)
+            else e["content"] for e in node.events(channel)]
+
+
+def sink(node, action, *words, status=0):
+    return weir("sink", action, f"http://{node.host}:{node.port}", *words,
+                "--key", node.key(), status=status)
+
+
+def status_of(node, name="s"):
+    return next((s for s in get(node, "/sinks").json()["sinks"]
+                 if s["name"] == name), {})
+
+
+@contextlib.contextmanager
+def with_npm(script, *words):
+    """A program in clients/, with the packages that it needs; its output."""
+    clients = subprocess.check_output([E2E / "clients" / "install"], text=True)
+    with subprocess.Popen(
+            ["node", E2E / "clients" / script, *map(str, words)], text=True,
+            env={**os.environ, "clients": clients.strip()},
+            stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
+        try:
+            yield process.stdout
+        finally:
+            process.kill()

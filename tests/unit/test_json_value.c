@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Values as views of their text. */
+#include "base/buffer.h"
+#include "base/cleanup.h"
+#include "proto/json/json_value.h"
+#include "tests/lib/tap.h"
+
+TAP_CASE(members_are_their_text_and_the_last_of_a_name_holds)
+{
+    static const char *const names[] = {"a", "b", "c", NULL};
+    struct bytes v[3];
+
+    tap_check(json_value_pick(
+        bytes_text(" {\"a\":1, \"b\" :\n[ {\"c\":2} ] ,\"\\u0061\":\"x\"}"),
+        names,
+        v));
+    tap_equal_text(v[0], "\"x\"");
+    tap_equal_text(v[1], "[ {\"c\":2} ]");
+    tap_equal(json_value_type(v[2]), JSON_INVALID);
+    tap_check(!json_value_pick(bytes_text("[\"a\",1]"), names, v));
+    tap_equal(v[0].len, 0);
+}
+
+TAP_CASE(a_string_with_a_nul_is_no_c_string)
+{
+    AUTO_FREE char *empty = json_value_string(bytes_text("\"\""));
+
+    tap_equal_text(bytes_text(empty), "");
+    tap_check(json_value_string(bytes_text("\"a\\u0000b\"")) == NULL);
+    tap_check(json_value_string(bytes_text("7")) == NULL);
+}
+
+TAP_CASE(any_bytes_can_be_quoted)
+{
+    CLEANUP(buffer_done) struct buffer out;
+
+    buffer_init(&out, 64);
+    json_value_quote(bytes_text("\xc3\xa9\"\xc3"), &out);
+    tap_equal_text(buffer_view(&out), "\"\xc3\xa9\\\"\xef\xbf\xbd\"");
+}
+
+TAP_MAIN()

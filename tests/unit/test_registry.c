@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Copies of a registry that are changed apart, and tell each other. */
+#include "base/buffer.h"
+#include "base/cleanup.h"
+#include "base/guard.h"
+#include "base/splitmix.h"
+#include "cluster/shared/registry.h"
+#include "tests/lib/tap.h"
+
+#include <stdio.h>
+#include <string.h>
+
+static struct registry *new_registry(uint64_t node)
+{
+    return registry_new(node, (struct guard){0});
+}
+
+/* Returns how many frames it took. */
+static size_t tell(struct registry *from,
+                   uint64_t *edition,
+                   struct registry *to)
+{
+    CLEANUP(buffer_done) struct buffer news;
+    size_t count = 0;
+
+    buffer_init(&news, REGISTRY_NEWS_BYTES_MAX);
+    for (; registry_news(from, edition, true, &news); count++) {
+        tap_equal(registry_merge(to, buffer_view(&news)), 0);
+    }
+    return count;
+}
+
+TAP_CASE(all_come_to_the_same_by_way_of_each_other_and_then_fall_silent)
+{
+    struct registry *r[3] = {
+        new_registry(8), new_registry(16), new_registry(24)};
+    uint64_t told[3] = {0};
+    uint64_t random = 1;
+    char key[2] = "";
+
+    for (size_t i = 0; i < 3000; i++) {
+        size_t n = splitmix_below(&random, 3);
+
+        key[0] = (char)('a' + splitmix_below(&random, 26));
+        registry_put(
+            r[n], splitmix_below(&random, 5), key, bytes_of(&random, i % 3));
+        if (i % 17 == 0) {
+            (void)tell(r[n], &told[n], r[(n + 1) % 3]);
+        }
+    }
+    for (size_t i = 0; i < 9; i++) {
+        tap_check(tell(r[i % 3], &told[i % 3], r[(i + 1) % 3]) == 0 || i < 6);
+    }
+    for (key[0] = 'a'; key[0] <= 'z'; key[0]++) {
+        tap_equal(registry_get(r[0], key, NULL), registry_get(r[1], key, NULL));
+        tap_equal(registry_get(r[0], key, NULL), registry_get(r[2], key, NULL));
+    }
+    for (size_t i = 0; i < 3; i++) {
+        registry_free(r[i]);
+    }
+}
+
+TAP_CASE(who_has_heard_has_the_last_word_although_its_clock_is_behind)
+{
+    struct registry *ahead = new_registry(16);
+    struct registry *behind = new_registry(8);
+
+    registry_put(ahead, 9000, "k", bytes_text("v"));
+    (void)tell(ahead, &(uint64_t){0}, behind);
+    registry_put(behind, 1, "k", bytes_text(""));
+    (void)tell(ahead, &(uint64_t){0}, behind);
+    (void)tell(behind, &(uint64_t){0}, ahead);
+    tap_equal(registry_count(ahead, "") + registry_count(behind, ""), 0);
+    registry_free(ahead);
+    registry_free(behind);
+}
+
+TAP_CASE(names_come_in_order_and_the_largest_values_one_a_frame)
+{
+    static const char *const keys[] = {"p/b", "q/a", "p/ab", "p/a", "o"};
+    static const uint8_t large[REGISTRY_VALUE_BYTES_MAX];
+    struct registry *r = new_registry(8);
+    struct registry *other = new_registry(16);
+    char name[REGISTRY_KEY_BYTES_MAX] = "a";
+
+    for (size_t i = 0; i < 10; i++) {
+        registry_put(r, 1, keys[i % 5], bytes_of(large, sizeof(large)));
+    }
+    tap_equal(tell(r, &(uint64_t){0}, other), 5);
+    tap_check(registry_next(other, "p/", name) && strcmp(name, "ab") == 0);
+    tap_check(registry_next(other, "p/", name) && strcmp(name, "b") == 0);
+    tap_check(!registry_next(other, "p/", name));
+    registry_free(r);
+    registry_free(other);
+}
+
+TAP_CASE(removals_are_bounded_and_those_forgotten_do_not_return)
+{
+    struct registry *r = new_registry(8);
+    struct registry *away = new_registry(16);
+    uint64_t edition;
+    char key[16];
+
+    for (unsigned i = 0; i < REGISTRY_REMOVALS_MAX + 100; i++) {
+        (void)snprintf(key, sizeof(key), "%06u", i);
+        registry_put(r, i, key, bytes_text("v"));
+        registry_put(r, i, key, bytes_text(""));
+        if (i == 0) {
+            (void)tell(r, &(uint64_t){0}, away);
+        }
+    }
+    tap_equal(registry_bytes(r), REGISTRY_REMOVALS_MAX * registry_bytes(away));
+    edition = registry_edition(r);
+    (void)tell(away, &(uint64_t){0}, r);
+    tap_equal(registry_edition(r), edition);
+    registry_free(r);
+    registry_free(away);
+}
+
+TAP_MAIN()

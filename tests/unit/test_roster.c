@@ -1,0 +1,121 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Two nodes' rosters, and a link between them that is slow and breaks. */
+#include "base/buffer.h"
+#include "base/cleanup.h"
+#include "base/guard.h"
+#include "base/splitmix.h"
+#include "cluster/shared/roster.h"
+#include "tests/lib/tap.h"
+
+enum { HERE = 8, THERE = 16 };
+
+static struct roster *here;
+static struct roster *there;
+
+static bool tell_some(void)
+{
+    CLEANUP(buffer_done) struct buffer news;
+
+    buffer_init(&news, ROSTER_NEWS_BYTES_MAX);
+    if (roster_news(here, THERE, &news)) {
+        tap_equal(roster_merge(there, HERE, buffer_view(&news)), 0);
+    }
+    return news.len > 0;
+}
+
+static void link_anew(void)
+{
+    roster_linked(here, THERE);
+    roster_linked(there, HERE);
+    (void)tell_some();
+    roster_greeted(there, HERE);
+}
+
+static void begin(void)
+{
+    roster_free(here);
+    roster_free(there);
+    here = roster_new(1, 1000, (struct guard){0});
+    there = roster_new(2, 2000, (struct guard){0});
+    link_anew();
+}
+
+static uint64_t enter(struct roster *r, uint64_t member)
+{
+    static const uint8_t text[ROSTER_TEXT_BYTES_MAX];
+
+    return roster_enter(
+        r,
+        &(struct roster_claim){.channel = bytes_text("/a"),
+                               .member = bytes_of(&member, sizeof(member)),
+                               .text = bytes_of(text, sizeof(text))},
+        SIZE_MAX);
+}
+
+static size_t count(struct roster *r)
+{
+    struct roster_view view = {0};
+
+    (void)roster_look(r, bytes_text("/a"), 0, 0, &view);
+    return view.count;
+}
+
+TAP_CASE(seats_come_and_go_before_behind_and_at_what_is_being_told)
+{
+    uint64_t seats[600] = {0};
+    uint64_t random = 1;
+
+    begin();
+    for (size_t i = 1; i <= 30000; i++) {
+        size_t n = splitmix_below(&random, 600);
+
+        if (seats[n] != 0) {
+            roster_leave(here, seats[n]);
+        }
+        seats[n] = seats[n] == 0 ? enter(here, n) : 0;
+        if (i % 700 == 0) {
+            link_anew();
+        } else if (i % 90 == 0) {
+            (void)tell_some();
+        }
+        if (i % 1000 == 0) {
+            while (tell_some()) {
+            }
+            tap_equal(count(there), count(here));
+        }
+    }
+}
+
+TAP_CASE(neither_a_new_link_nor_another_node_is_a_change_of_members)
+{
+    uint64_t edition;
+    uint64_t seat;
+
+    begin();
+    seat = enter(here, 1);
+    (void)tell_some();
+    edition = roster_edition(there);
+    link_anew();
+    (void)enter(there, 1);
+    roster_leave(here, seat);
+    (void)tell_some();
+    tap_equal(roster_edition(there), edition);
+    tap_equal(roster_bytes(here), 0);
+}
+
+TAP_CASE(seats_outlast_their_link_for_a_while)
+{
+    begin();
+    (void)enter(here, 1);
+    (void)tell_some();
+    roster_limit(there, HERE, 0); /* it is heard from */
+    roster_expire(there, 10);
+    roster_unlinked(there, HERE, 100);
+    roster_limit(there, HERE, 50);
+    roster_expire(there, 49);
+    tap_equal(count(there), 1);
+    roster_expire(there, 50);
+    tap_equal(count(there), 0);
+}
+
+TAP_MAIN()
