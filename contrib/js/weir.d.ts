@@ -78,8 +78,18 @@ export interface Gap {
     error?: WeirError;
 }
 
+export interface Presence {
+    count: number;
+    /** null: too many to list. `key` is the id of a member's API key. */
+    members: {id: string; key: string; info?: Json}[] | null;
+}
+
 export interface SubscribeOptions<T = any> {
     replay?: Replay;
+    /** Who this is, to others on the channel. */
+    presence?: {id?: string; info?: Json};
+    /** Who is there: at first, after each change, and after a reconnect. */
+    onPresence?(presence: Presence): void;
     onEvent?(event: T, meta: Meta): void;
     onGap?(gap: Gap): void;
     onError?(error: WeirError): void;

@@ -18,6 +18,7 @@ const PUBLISHES_WAITING_MAX = 1000;
 const PUBLISHES_WAITING_BYTES_MAX = 16 << 20;
 const QUEUE_MAX = 1000; // events that an iterator has not taken yet
 
+const HANDLER_FAILED = 'Unable to process request'; // neither yes nor no
 const CURSOR_ERRORS = ['UnknownCursorError', 'InvalidCursorError'];
 const BUSY_ERRORS = ['LimitExceededError', 'InternalFailure',
     'ServiceUnavailable', 'ServiceUnavailableException'];
@@ -211,6 +212,7 @@ class Flow {
     queue = null; // for an iterator
     taker = null; // an iterator that waits: {resolve, reject}
     error = null;
+    members = null; // of the channel, by key and id; null: too many to tell
 
     constructor(channel, options) {
         this.channel = channel;
@@ -231,6 +233,30 @@ class Flow {
             return {replay: {after: this.cursor}};
         }
         return replay && !this.began ? {replay} : {cursor: true};
+    }
+
+    wish() {
+        const {presence, onPresence} = this.options;
+
+        return (presence || onPresence) &&
+            {presence: {...presence, watch: Boolean(onPresence)}};
+    }
+
+    // The whole, what has changed, or the count alone.
+    presence({count, members, joined, left = []}) {
+        const name = ({key, id}) => JSON.stringify([key, id]);
+
+        if (!joined) {
+            this.members = members ? new Map() : null;
+        }
+        for (const member of members ?? joined ?? []) {
+            this.members.set(name(member), member);
+        }
+        for (const member of left) {
+            this.members.delete(name(member));
+        }
+        this.call('onPresence',
+            {count, members: this.members && [...this.members.values()]});
     }
 
     // A handler's own error must not end the connection it is called from.
@@ -725,6 +751,12 @@ export class Weir {
             if (flow) {
                 this.#subscribed(flow, message.cursor ?? null);
             }
+            if (message.presence) {
+                flow?.presence(message.presence);
+            }
+            break;
+        case 'presence':
+            flow?.presence(message);
             break;
         case 'subscribe_error':
             if (flow) {
@@ -760,7 +792,7 @@ export class Weir {
             flow.id = id;
             this.#byId.set(id, flow);
             this.#connection.send({type: 'subscribe', id,
-                channel: flow.channel, ...flow.start(),
+                channel: flow.channel, ...flow.start(), ...flow.wish(),
                 authorization: this.#connection.authorization});
         }
     }
@@ -832,7 +864,8 @@ export class Weir {
     #subscribeFailed(flow, error) {
         const connection = this.#connection;
 
-        if (!BUSY_ERRORS.includes(error.errorType)) {
+        if (!BUSY_ERRORS.includes(error.errorType) &&
+            !(flow.began && error.message === HANDLER_FAILED)) {
             this.#endFlow(flow, error);
             return;
         }
