@@ -365,6 +365,7 @@ E2E_TESTS = \
 	%D%/e2e/rfc_9112.test \
 	%D%/e2e/sinks.test \
 	%D%/e2e/sinks_cluster.test \
+	%D%/e2e/bridge_storm.test \
 	%D%/e2e/slow.test \
 	%D%/e2e/status.test \
 	%D%/e2e/supervisor.test \
