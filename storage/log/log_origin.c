@@ -250,6 +250,16 @@ void log_origin_rewind(struct log *log, const struct event *first)
                                 .place = first->place - 1};
 }
 
+void log_origin_moved(struct log *log, uint64_t origin)
+{
+    HOLD(&log->known_lock);
+    struct log_origin *o = log_origin_get(log, origin);
+
+    if (o->sequence > o->last.sequence) {
+        log_origin_miss(o, o->sequence);
+    }
+}
+
 static void lose(struct log_origin *o, uint64_t sequence)
 {
     if (!o->low_known || o->low < sequence) {

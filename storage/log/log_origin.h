@@ -87,6 +87,10 @@ void log_origin_join(struct log *log,
 /* The events from `first` on are about to be added again, at other places. */
 void log_origin_rewind(struct log *log, const struct event *first);
 
+/* They have been. Later ones that are damaged now stand before them, where no
+ * reader comes by: they count as gone, as they would after a start. */
+void log_origin_moved(struct log *log, uint64_t origin);
+
 /* An event that is about to leave. */
 struct log_left {
     uint64_t origin;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Events that take a new place, because others were visible before them. */
 #include "base/check.h"
+#include "storage/log/log_origin.h"
 #include "storage/log/log_state.h"
 
 int log_move(struct log *log,
@@ -25,5 +26,6 @@ int log_move(struct log *log,
         log_table_remove(log, events[n]->place, &record);
     }
     log_append_settle(log, events, count);
+    log_origin_moved(log, events[0]->origin);
     return 0;
 }

@@ -4,6 +4,8 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/event/event.h"
+#include "base/event/vector.h"
 #include "base/splitmix.h"
 
 #include <stdlib.h>
@@ -288,6 +290,8 @@ static int move(void *context,
                 struct why *why)
 {
     struct disk *d = context;
+    const struct event *last = events[count - 1];
+    uint64_t had = vector_get(&d->have, last->origin);
     int rc = fails(d, why);
 
     if (rc != 0) {
@@ -306,6 +310,9 @@ static int move(void *context,
             drop(d, at, 1);
         }
         add(d, events[i]);
+    }
+    if (had > last->sequence) {
+        know_low(d, last->origin, had);
     }
     keep_visible(d);
     return synced(d, why);

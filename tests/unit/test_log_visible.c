@@ -1,6 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What is on disk and not to be seen yet, and what takes new places. */
+#include "base/event/event.h"
+#include "base/event/vector.h"
+#include "storage/log/log.h"
+#include "storage/log/log_seek.h"
+#include "storage/log/log_window.h"
+#include "tests/lib/damage.h"
 #include "tests/lib/log_fixture.h"
+#include "tests/lib/tap.h"
 
 #define OTHER (FIXTURE_ORIGIN ^ 1)
 
@@ -210,6 +217,37 @@ TAP_CASE(log_moves_what_was_trimmed_and_it_is_no_longer_gone)
     for (int n = 0; n < 3; n++) {
         event_unref(events[n]);
     }
+    fixture_close(log);
+}
+
+/* Who goes on from the event that was moved no longer comes by the damage. */
+TAP_CASE(log_move_past_a_damaged_last_event_counts_that_as_gone)
+{
+    const char *dir = fixture_dir();
+    struct log *log = fixture_open(dir);
+    struct event *pending = event_of(OTHER, 1);
+    struct event *last =
+        event_new(bytes_text("/default/a"), bytes_text("\"the last\""));
+    struct vector has = {0};
+
+    last->origin = OTHER;
+    last->sequence = 2;
+    last->predecessor = 1;
+    fixture_append(log, 1, 1, 30);
+    append(log, pending);
+    append(log, last);
+    tap_equal(log_trim(log, 1, 1, NULL), 1); /* which saves what was had */
+    fixture_close(log);
+    tap_check(damage_flip(dir, "the last", 1) > 0);
+    log = fixture_open(dir);
+    tap_check(vector_raise(&has, FIXTURE_ORIGIN, 1));
+    tap_check(vector_raise(&has, OTHER, 1));
+    tap_check(log_seek(log, &has) <= last->place);
+    tap_check(!log_window_gone(log, last->channel, &has));
+    tap_equal(log_move(log, &pending, 1, NULL), 0);
+    tap_check(log_window_gone(log, last->channel, &has));
+    event_unref(pending);
+    event_unref(last);
     fixture_close(log);
 }
 
