@@ -7,7 +7,9 @@
 #include "src/io/cluster/cluster_status.h"
 #include "src/io/log/log_thread.h"
 #include "src/io/os/file.h"
+#include "src/io/os/mailbox.h"
 #include "tests/lib/log_fixture.h"
+#include "tests/lib/tap.h"
 
 #include <errno.h>
 #include <stdatomic.h>
@@ -60,7 +62,8 @@ static void sleep_ms(long ms)
     (void)nanosleep(&t, NULL);
 }
 
-static void node_init(struct node *n, const char *table_file)
+/* All but the thread of its log. */
+static void node_open(struct node *n, const char *table_file)
 {
     static const uint8_t secret[CLUSTER_SECRET_BYTES] = {1};
     struct log_thread_options thread_options = {
@@ -83,7 +86,7 @@ static void node_init(struct node *n, const char *table_file)
     n->log = thread_options.log = options.log = fixture_open(fixture_dir());
     n->log_thread = log_thread_new(&thread_options);
     options.log_inbox = log_thread_inbox(n->log_thread);
-    log_thread_start(n->log_thread, NULL);
+
     cluster_status_init(&n->status);
     options.roster = n->roster = roster_new(1, 1, (struct guard){0});
     tap_equal(uv_loop_init(&n->uv), 0);
@@ -94,6 +97,12 @@ static void node_init(struct node *n, const char *table_file)
         tap_fail(__FILE__, __LINE__, why.text);
     }
     cluster_loop_start(n->cluster);
+}
+
+static void node_init(struct node *n, const char *table_file)
+{
+    node_open(n, table_file);
+    log_thread_start(n->log_thread, NULL);
 }
 
 /* Wait for a letter of this kind, and pass over others. */
@@ -117,9 +126,9 @@ static void node_done(struct node *n)
 {
     cluster_loop_leave(n->cluster, 0);
     await(n, MAIL_STOPPED);
+    log_thread_stop(n->log_thread);
     cluster_loop_free(n->cluster);
     roster_free(n->roster);
-    log_thread_stop(n->log_thread);
     log_close(n->log);
     cluster_status_done(&n->status);
     mailbox_close(&n->mailbox);
@@ -172,6 +181,20 @@ TAP_CASE(a_node_that_nobody_answers_is_ready_when_it_has_waited)
 
     write_table();
     node_init(&n, table_path());
+    await(&n, MAIL_READY);
+    node_done(&n);
+}
+
+TAP_CASE(a_node_is_not_ready_before_its_log_has_heard_what_is_safe)
+{
+    const struct mail *mail;
+    struct node n;
+
+    write_table();
+    node_open(&n, table_path());
+    sleep_ms(500);
+    tap_equal(mailbox_take(&n.mailbox, &mail), 0);
+    log_thread_start(n.log_thread, NULL);
     await(&n, MAIL_READY);
     node_done(&n);
 }

@@ -131,8 +131,8 @@ static void take_event(struct cluster_loop *c, const struct hub_event *event)
     case HUB_DUPLICATE:
         post(c, MAIL_DUPLICATE);
         break;
-    case HUB_READY:
-        post(c, MAIL_READY);
+    case HUB_READY: /* what it has caught up with may not be visible yet */
+        log_inbox_flush(c->options.log_inbox, &c->mailbox);
         break;
     case HUB_HANDED_ON:
     case HUB_GONE:
@@ -296,6 +296,8 @@ static void on_mail(void *context)
         if (mail[i].kind == MAIL_COMMITTED) {
             atomic_store(&c->committed, false);
             step(c, &(struct hub_input){.kind = HUB_INPUT_COMMITTED});
+        } else if (mail[i].kind == MAIL_SHOWN) {
+            post(c, MAIL_READY);
         } else if (mail[i].kind == MAIL_FORGET) {
             forget(c, mail[i].number);
         } else if (mail[i].kind == MAIL_NAMED) {

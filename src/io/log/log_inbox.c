@@ -152,6 +152,13 @@ void log_inbox_cluster(struct log_inbox *in, const struct log_cluster *cluster)
     unlock_and_wake(in);
 }
 
+void log_inbox_flush(struct log_inbox *in, struct mailbox *shown)
+{
+    pthread_mutex_lock(&in->mutex);
+    in->work.shown = shown;
+    unlock_and_wake(in);
+}
+
 void log_inbox_stop(struct log_inbox *in)
 {
     pthread_mutex_lock(&in->mutex);
@@ -174,7 +181,7 @@ static bool is_idle(const struct log_inbox *in, size_t under_way)
     return (list_empty(&w->publishes) || gathers(in, under_way)) &&
            list_empty(&w->batches) && list_empty(&w->mends) &&
            w->windows == NULL && w->nodes == NULL && !w->cluster_changed &&
-           !in->stopping;
+           w->shown == NULL && !in->stopping;
 }
 
 static void wait_idle(struct log_inbox *in, size_t under_way, uint64_t until_ms)
@@ -225,6 +232,8 @@ bool log_inbox_take(struct log_inbox *in,
         ret->node_count = w->node_count;
         w->nodes = NULL;
     }
+    ret->shown = w->shown;
+    w->shown = NULL;
     ret->cluster_changed = w->cluster_changed;
     if (w->cluster_changed) {
         *ret_cluster = in->cluster;

@@ -11,6 +11,7 @@
  * any thread. */
 #ifndef IO_LOG_LOG_INBOX_H
 #define IO_LOG_LOG_INBOX_H
+#include "src/io/os/mailbox.h"
 
 #include "base/container/list.h"
 #include "base/event/vector.h"
@@ -38,6 +39,7 @@ struct log_work {
     uint64_t *nodes; /* see log_inbox_prune(); NULL: nothing to prune */
     size_t node_count;
     bool cluster_changed;
+    struct mailbox *shown; /* see log_inbox_flush(); NULL: nobody waits */
 };
 
 struct log_inbox {
@@ -84,6 +86,9 @@ void log_inbox_windows(struct log_inbox *in,
 
 /* In place of what was said before. */
 void log_inbox_cluster(struct log_inbox *in, const struct log_cluster *cluster);
+
+/* Post MAIL_SHOWN there, once the shards have been sent what is safe by now. */
+void log_inbox_flush(struct log_inbox *in, struct mailbox *shown);
 
 /* Nothing more will come: finish what is there. */
 void log_inbox_stop(struct log_inbox *in);

@@ -164,6 +164,9 @@ static void commit(struct log_thread *t, bool appends)
     }
     tell_lost(commit_take_lost(t->commit));
     deliver(t);
+    if (t->work.shown != NULL) {
+        mailbox_post(t->work.shown, &(struct mail){.kind = MAIL_SHOWN}, 1);
+    }
     t->appended += appended;
     if (appended > 0 && t->on_append != NULL) {
         t->on_append(t->on_append_context);

@@ -28,6 +28,7 @@ enum mail_kind {
 
     /* For the cluster's. */
     MAIL_COMMITTED, /* the log has grown, or what nodes share changed */
+    MAIL_SHOWN,     /* the answer to log_inbox_flush() */
     MAIL_FORGET,    /* a member: number, its identity */
     MAIL_NAMED,     /* the configuration names these issuers: struct buffer */
     MAIL_LEAVE,     /* number: within so many ms */

@@ -369,6 +369,7 @@ static void take_mail(struct shard_loop *loop, const struct mail *mail)
         take_rules(loop, mail->content);
         break;
     case MAIL_STOPPED:
+    case MAIL_SHOWN:
     case MAIL_READY:
     case MAIL_DUPLICATE:
     case MAIL_COMMITTED:
