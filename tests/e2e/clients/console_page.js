@@ -9,10 +9,21 @@ const {createRequire} = require('module');
 const chromium = require('./browser');
 const tap = require('./tap');
 
+const LATE_MS = 100;
+
 const client = createRequire(path.join(process.env.clients, 'x.js'));
 
 function launch() {
     return client('playwright-core').chromium.launch(chromium.options());
+}
+
+// In the page, which draws by a timer: as late as on a busy machine, so that a
+// test which looks before it has waited fails on every machine.
+function delayTimers(leastMs) {
+    const punctual = window.setTimeout;
+
+    window.setTimeout = (body, ms = 0, ...args) =>
+        punctual(body, Math.max(ms, leastMs), ...args);
 }
 
 // A page and what its browser complained about.
@@ -25,6 +36,7 @@ async function open(browser, node, options = {}) {
     page.complaints = [];
     page.on('pageerror', (error) => page.complaints.push(String(error)));
     page.on('console', (message) => page.complaints.push(message.text()));
+    await page.addInitScript(delayTimers, LATE_MS);
     await page.goto(`${node.url}/console`);
     return page;
 }
@@ -37,7 +49,7 @@ function forgive(page, words) {
 async function connect(page, node) {
     await page.getByLabel('API key').fill(node.key);
     await page.getByRole('button', {name: 'Connect', exact: true}).click();
-    await page.locator('#state', {hasText: 'Connected'}).waitFor();
+    await page.locator('#state', {hasText: /^Connected$/}).waitFor();
 }
 
 async function connected(browser, node, options) {
