@@ -15,7 +15,7 @@ struct hole {
     uint64_t after; /* sequences */
     uint64_t until;
     uint64_t after_place;
-    uint64_t until_place;
+    uint64_t until_place; /* UINT64_MAX: it is at the origin's end */
     uint64_t whole_place; /* where the event stands whole; 0: it is missing */
 };
 

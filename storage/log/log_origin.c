@@ -10,6 +10,7 @@
 #include "storage/log/log_state.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 /* A mark for every so many places, where the origin has events. */
 #define MARK_PLACES (LOG_SEEK_SLACK / 2)
@@ -102,17 +103,23 @@ static void add_mark(struct log_origin *o, struct log_mark mark)
     o->marks[o->mark_end++] = mark;
 }
 
+static void mark_last(struct log_origin *o)
+{
+    if (o->mark_begin < o->mark_end &&
+        o->last.sequence > o->marks[o->mark_end - 1].sequence) {
+        add_mark(o, o->last);
+    }
+}
+
 static void mark(struct log_origin *o, struct log_mark event)
 {
     if (o->mark_begin < o->mark_end) {
-        struct log_mark last = o->marks[o->mark_end - 1];
-
-        if (event.place - last.place < MARK_PLACES) {
+        event.adjacent = event.predecessor > o->last.sequence;
+        if (event.adjacent || event.place - o->last.place >= MARK_PLACES) {
+            mark_last(o);
+        } else if (event.place - o->marks[o->mark_end - 1].place <
+                   MARK_PLACES) {
             return;
-        }
-        if (o->last.sequence > last.sequence &&
-            event.place - o->last.place >= MARK_PLACES) {
-            add_mark(o, o->last);
         }
     }
     add_mark(o, event);
@@ -133,6 +140,18 @@ void log_origin_raise(struct log *log, uint64_t origin, uint64_t sequence)
     o->sequence = larger(o->sequence, sequence);
 }
 
+static void settle_break(const struct log *log,
+                         struct log_origin *o,
+                         const struct log_mark *before,
+                         const struct log_mark *behind)
+{
+    if (!o->low_known ||
+        (behind->predecessor > before->sequence &&
+         !log_corrupt_between(log, before->place, behind->place))) {
+        log_origin_miss(o, behind->predecessor);
+    }
+}
+
 void log_origin_add(struct log *log,
                     uint64_t origin,
                     const struct log_mark *event)
@@ -140,28 +159,69 @@ void log_origin_add(struct log *log,
     HOLD(&log->known_lock);
     struct log_origin *o = log_origin_get(log, origin);
 
-    if (!o->low_known ||
-        (event->predecessor > o->last.sequence &&
-         !log_corrupt_between(log, o->last.place, event->place))) {
-        log_origin_miss(o, event->predecessor);
-    }
+    settle_break(log, o, &o->last, event);
     o->set_back |= event->predecessor < o->last.sequence;
     mark(o, *event);
     o->last = *event;
     o->sequence = larger(o->sequence, event->sequence);
 }
 
-void log_origin_scanned(struct log *log)
+void log_origin_settle(struct log *log)
 {
+    HOLD(&log->known_lock);
+
     for (size_t n = 0; n < log->origin_count; n++) {
         struct log_origin *o = &log->origins[n];
+        const struct log_mark next = {.predecessor = o->sequence,
+                                      .place = UINT64_MAX};
 
-        if (!o->low_known ||
-            (o->sequence > o->last.sequence &&
-             !log_corrupt_between(log, o->last.place, UINT64_MAX))) {
-            log_origin_miss(o, o->sequence);
+        for (size_t at = o->mark_begin + 1; at < o->mark_end; at++) {
+            if (o->marks[at].adjacent) {
+                settle_break(log, o, &o->marks[at - 1], &o->marks[at]);
+            }
         }
+        settle_break(log, o, &o->last, &next);
     }
+}
+
+bool log_origin_fits(struct log *log,
+                     uint64_t origin,
+                     uint64_t sequence,
+                     uint64_t place)
+{
+    HOLD(&log->known_lock);
+    const struct log_origin *o = log_origin_find(log, origin);
+    const struct log_mark *older;
+    const struct log_mark *before;
+
+    if (o == NULL) {
+        return false;
+    }
+    older = o->last.sequence < sequence
+                ? &o->last
+                : log_origin_mark(o, sequence - 1, false);
+    before =
+        o->last.place <= place ? &o->last : log_origin_mark(o, place, true);
+    return (older == NULL || older->place < place) &&
+           (before == NULL || before->sequence <= sequence);
+}
+
+static void insert_mark(struct log_origin *o, struct log_mark event)
+{
+    size_t at;
+
+    make_room(o);
+    at = o->mark_end;
+    while (at > o->mark_begin && o->marks[at - 1].sequence >= event.sequence) {
+        at--;
+    }
+    event.adjacent = at < o->mark_end && o->marks[at].adjacent;
+    if (at == o->mark_end || o->marks[at].sequence != event.sequence) {
+        memmove(o->marks + at + 1,
+                o->marks + at,
+                (o->mark_end++ - at) * sizeof(o->marks[0]));
+    }
+    o->marks[at] = event;
 }
 
 /* Where the oldest event of an origin was missing, it is no longer gone. A mark
@@ -172,7 +232,6 @@ void log_origin_insert(struct log *log,
 {
     HOLD(&log->known_lock);
     struct log_origin *o = log_origin_get(log, origin);
-    size_t at;
 
     if (o->nameless == event->sequence) {
         o->nameless = event->predecessor;
@@ -180,14 +239,12 @@ void log_origin_insert(struct log *log,
     if (o->low == event->sequence) {
         o->low = event->predecessor;
     }
-    make_room(o);
-    for (at = o->mark_end++;
-         at > o->mark_begin && o->marks[at - 1].sequence > event->sequence;
-         at--) {
-        o->marks[at] = o->marks[at - 1];
-    }
-    o->marks[at] = *event;
     if (event->sequence > o->last.sequence) {
+        mark(o, *event);
+    } else {
+        insert_mark(o, *event);
+    }
+    if (event->sequence >= o->last.sequence) {
         o->last = *event;
     }
 }
@@ -213,12 +270,14 @@ void log_origin_join(struct log *log,
     }
     if (end > begin) {
         size_t shift = end - begin - 1;
+        bool adjacent = o->marks[begin].adjacent;
 
         memmove(o->marks + o->mark_begin + shift,
                 o->marks + o->mark_begin,
                 (begin - o->mark_begin) * sizeof(o->marks[0]));
         o->mark_begin += shift;
         o->marks[end - 1] = *joined;
+        o->marks[end - 1].adjacent = adjacent;
     }
     if (o->last.sequence == joined->sequence) {
         o->last = *joined;
@@ -239,24 +298,20 @@ void log_origin_rewind(struct log *log, const struct event *first)
 {
     HOLD(&log->known_lock);
     struct log_origin *o = log_origin_get(log, first->origin);
+    bool behind_break = false;
 
     while (o->mark_end > o->mark_begin &&
            o->marks[o->mark_end - 1].sequence >= first->sequence) {
-        o->mark_end--;
+        const struct log_mark *gone = &o->marks[--o->mark_end];
+
+        behind_break = gone->adjacent && gone->sequence == first->sequence;
     }
     rewind_low(o, first);
     o->last = (struct log_mark){.sequence = first->predecessor,
                                 .predecessor = first->predecessor,
                                 .place = first->place - 1};
-}
-
-void log_origin_moved(struct log *log, uint64_t origin)
-{
-    HOLD(&log->known_lock);
-    struct log_origin *o = log_origin_get(log, origin);
-
-    if (o->sequence > o->last.sequence) {
-        log_origin_miss(o, o->sequence);
+    if (behind_break && o->mark_begin < o->mark_end) {
+        o->last = o->marks[o->mark_end - 1];
     }
 }
 

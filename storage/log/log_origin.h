@@ -6,7 +6,8 @@
  * between two of them is near enough to be passed over by who reads on. An
  * origin that pauses for longer has its events before and behind the pause
  * marked, and a mark says what its event came after, so that nobody reads
- * through the pause.
+ * through the pause. So are those on both sides of a break, where events are
+ * missing: these are either damaged records between the two, or gone.
  *
  * The log thread writes what events tell; other threads make origins known. A
  * function that takes the log holds its known_lock; the others are called with
@@ -24,6 +25,7 @@ struct log_mark {
     uint64_t sequence;
     uint64_t predecessor;
     uint64_t place;
+    bool adjacent; /* no event is known between the mark before and this */
 };
 
 struct log_origin {
@@ -68,12 +70,19 @@ void log_origin_add(struct log *log,
                     uint64_t origin,
                     const struct log_mark *event);
 
-/* All that was there when the log opened has been added. What log_append_skip()
- * skipped is known again then: the next event has a predecessor that is not
- * there, or meta a sequence beyond the last. */
-void log_origin_scanned(struct log *log);
+/* What is missing in a break or behind an origin's last event, with nothing
+ * damaged there that a reader would come by, counts as gone: it was skipped, or
+ * left behind by a move. For when the log has opened, and whenever what is
+ * damaged has become less or was moved past. */
+void log_origin_settle(struct log *log);
 
-/* A damaged record is whole again, somewhere between others. */
+/* Whether an event at this place would be in its origin's order. */
+bool log_origin_fits(struct log *log,
+                     uint64_t origin,
+                     uint64_t sequence,
+                     uint64_t place);
+
+/* A damaged record is whole again, at a place where it fits. */
 void log_origin_insert(struct log *log,
                        uint64_t origin,
                        const struct log_mark *event);
@@ -86,10 +95,6 @@ void log_origin_join(struct log *log,
 
 /* The events from `first` on are about to be added again, at other places. */
 void log_origin_rewind(struct log *log, const struct event *first);
-
-/* They have been. Later ones that are damaged now stand before them, where no
- * reader comes by: they count as gone, as they would after a start. */
-void log_origin_moved(struct log *log, uint64_t origin);
 
 /* An event that is about to leave. */
 struct log_left {

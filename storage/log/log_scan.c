@@ -2,7 +2,10 @@
 /* The scan at the start: every record is read once, and what is kept in memory
  * of each event is made anew. */
 #include "base/check.h"
+#include "base/event/vector.h"
 #include "base/larger.h"
+#include "storage/log/log_origin.h"
+#include "storage/log/log_seek.h"
 #include "storage/log/log_state.h"
 #include "storage/log/log_txn.h"
 
@@ -66,6 +69,20 @@ static int measure(struct log *log, MDB_cursor *cursor, void *context)
     return 0;
 }
 
+/* What was shown was had, although its record may be damaged by now. An origin
+ * may have been pruned since that was saved. */
+static void raise_to_visible(struct log *log)
+{
+    for (size_t n = 0; n < log->visible.vector.count; n++) {
+        const struct vector_entry *e = &log->visible.vector.entries[n];
+
+        if (e->origin != VECTOR_FLOOR &&
+            e->sequence > log_seek_last(log, e->origin)) {
+            log_origin_raise(log, e->origin, e->sequence);
+        }
+    }
+}
+
 int log_scan(struct log *log,
              const struct log_options *options,
              struct why *why)
@@ -88,7 +105,8 @@ int log_scan(struct log *log,
         }
         tell_progress(&scan);
     } while (scan.done > done_before);
-    log_origin_scanned(log);
+    raise_to_visible(log);
+    log_origin_settle(log);
     log->visible.place = log->last_place;
     if (log->visible.all) {
         log_seek_vector(log, &log->visible.vector);

@@ -22,8 +22,7 @@ static bool ends_damaged(const struct log *log,
                          uint64_t sequence)
 {
     return log_corrupt_between(log, o->last.place, UINT64_MAX) &&
-           larger(sequence, o->low) <
-               larger(o->sequence, vector_get(&log->visible.vector, o->origin));
+           larger(sequence, o->low) < o->sequence;
 }
 
 static uint64_t seek(const struct log *log,

@@ -83,6 +83,7 @@ struct log {
     struct log_taken taken; /* the log thread's to write */
     struct log_corrupt *corrupt; /* ascending places */
     size_t corrupt_count;
+    size_t corrupt_left_count; /* that were trimmed; the log thread's */
     MDB_txn *idle[LOG_IDLE_READERS_MAX];
     size_t idle_count;
 };

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/cleanup.h"
 #include "storage/hold.h"
+#include "storage/index/index.h"
 #include "storage/log/log_state.h"
 
 struct checking {
@@ -78,14 +79,16 @@ static bool check_record(uint64_t place,
     return true;
 }
 
-/* What went bad while the log was open is still in its tables. */
+/* What went bad while the log was open is still in its tables, and when it
+ * leaves it does not say in which channel. */
 static void check_counts(const struct checking *c)
 {
     const struct log *log = c->log;
     uint64_t events = index_count(log->index);
+    size_t bad = log->corrupt_count + log->corrupt_left_count;
 
-    check(events >= c->events && events <= c->events + log->corrupt_count);
-    check(index_bytes(log->index) == c->bytes || log->corrupt_count > 0);
+    check(events >= c->events && events <= c->events + bad);
+    check(index_bytes(log->index) == c->bytes || bad > 0);
     check(log->keys.count >= c->keys || log->read_only);
 }
 

@@ -2,7 +2,10 @@
 /* Finding holes: a walk over the log from each damaged place until every origin
  * has been met behind it. */
 #include "base/check.h"
+#include "base/event/hole.h"
+#include "base/larger.h"
 #include "storage/hold.h"
+#include "storage/log/log_origin.h"
 #include "storage/log/log_state.h"
 #include "storage/log/log_txn.h"
 #include "storage/upkeep/log_repair.h"
@@ -64,7 +67,8 @@ static void pass_damaged(struct finding *f, uint64_t place, MDB_val value)
     }
     named.after = named.until - 1;
     if (vector_get(&w->after, named.origin) == named.until &&
-        log_origin_low(f->log, named.origin) == named.until) {
+        log_origin_low(f->log, named.origin) == named.until &&
+        log_origin_fits(f->log, named.origin, named.until, place)) {
         add(f, &named); /* what the origin's first record comes after */
     }
     if (w->named_count < LOG_HOLE_NAMED_MAX) {
@@ -145,6 +149,31 @@ static bool met_all(struct log *log, const struct log_hole_walk *w)
     return all;
 }
 
+/* What the log knows to have had behind each origin's last whole record. */
+static void add_ends(struct finding *f)
+{
+    HOLD(&f->log->known_lock);
+
+    for (size_t n = 0; n < f->log->origin_count; n++) {
+        const struct log_origin *o = &f->log->origins[n];
+        uint64_t place = o->last.place;
+        bool went_bad =
+            place > 0 && log_corrupt_between(f->log, place - 1, place + 1);
+        const struct hole hole = {
+            .origin = o->origin,
+            .after = larger(went_bad ? o->last.predecessor : o->last.sequence,
+                            o->low),
+            .until = o->sequence,
+            .after_place = place - went_bad,
+            .until_place = UINT64_MAX};
+
+        if (hole.until > hole.after &&
+            log_corrupt_between(f->log, hole.after_place, hole.until_place)) {
+            add(f, &hole);
+        }
+    }
+}
+
 /* Begin a stretch at the next damaged place. 0: there is none. */
 static int begin(struct log *log, struct log_hole_walk *w, struct why *why)
 {
@@ -192,6 +221,9 @@ int log_hole_find(struct log *log,
             log_error_why(log, error, "cannot read the log", why);
             rc = RC_IO;
         }
+    }
+    if (rc == 0) {
+        add_ends(&f);
     }
     *ret_count = f.count;
     return rc;

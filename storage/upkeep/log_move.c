@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Events that take a new place, because others were visible before them. */
 #include "base/check.h"
+#include "storage/log/log.h"
 #include "storage/log/log_origin.h"
 #include "storage/log/log_state.h"
 
@@ -9,6 +10,7 @@ int log_move(struct log *log,
              size_t count,
              struct why *why)
 {
+    bool any_damaged = log_corrupt_next(log, 0, false) != UINT64_MAX;
     int rc;
 
     check(!log->read_only && count > 0);
@@ -24,8 +26,11 @@ int log_move(struct log *log,
         const struct record record = record_of(events[n]);
 
         log_table_remove(log, events[n]->place, &record);
+        log_corrupt_forget(log, events[n]->place);
     }
     log_append_settle(log, events, count);
-    log_origin_moved(log, events[0]->origin);
+    if (any_damaged) {
+        log_origin_settle(log);
+    }
     return 0;
 }

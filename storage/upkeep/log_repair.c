@@ -4,6 +4,8 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "storage/log/log_origin.h"
+#include "storage/log/log_seek.h"
 #include "storage/log/log_state.h"
 #include "storage/log/log_txn.h"
 
@@ -45,6 +47,9 @@ static bool is_there(const struct repairing *r)
         return get(r, hole->whole_place, &value) &&
                log_read_record(value, &record) == 0 &&
                record.origin == hole->origin && record.sequence == hole->until;
+    }
+    if (hole->until_place == UINT64_MAX) {
+        return log_seek_last(r->log, hole->origin) == hole->until;
     }
     if (get(r, hole->until_place, &value) &&
         log_read_record(value, &record) == 0 && record.origin == hole->origin &&
@@ -194,6 +199,7 @@ static int mend_all(struct repairing *r,
         }
         at = find_place(r, place, &record);
         if (at != 0 &&
+            log_origin_fits(r->log, record.origin, record.sequence, at) &&
             !is_anothers(r, at, &record, records + n + 1, count - n - 1)) {
             error = mend(r, at, &record);
             place = at;
@@ -308,6 +314,7 @@ int log_repair(struct log *log,
     }
     free(r.mended);
     if (error == 0 && r.count > 0) {
+        log_origin_settle(log);
         error = log_read_events(log, log_lost_mended, NULL);
     }
     return error == 0 ? (int)r.count

@@ -8,9 +8,9 @@
  * missing. An origin's first record has none before it: there the head of a
  * damaged record is believed, if it names just the event that is missed.
  *
- * What is missing at an origin's end is no hole: it comes again as what is new
- * comes. Then a damaged record may name an event that stands, whole, further
- * on: it is needed no more. */
+ * What is missing at an origin's end is a hole where the log knows that it had
+ * it. Else it comes again as what is new comes. Then a damaged record may name
+ * an event that stands, whole, further on: it is needed no more. */
 #ifndef STORAGE_UPKEEP_LOG_REPAIR_H
 #define STORAGE_UPKEEP_LOG_REPAIR_H
 

@@ -79,6 +79,8 @@ static void forget_gone(struct log *log, const struct step *step)
                 log_origin_forget(log, origin, place);
             }
             log_find_forget(log, channel, key, place);
+        } else {
+            log->corrupt_left_count++;
         }
         log_corrupt_forget(log, place);
     }

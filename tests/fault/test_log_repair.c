@@ -1,10 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Damaged records are found out from what stands around them, and made whole
  * where they are. */
+#include "base/event/event.h"
+#include "base/event/hole.h"
+#include "base/event/vector.h"
+#include "storage/log/log.h"
+#include "storage/log/log_seek.h"
+#include "storage/log/log_visible.h"
+#include "storage/log/log_window.h"
 #include "storage/upkeep/log_repair.h"
-
 #include "tests/lib/damage.h"
 #include "tests/lib/log_fixture.h"
+#include "tests/lib/tap.h"
 
 #include <fcntl.h>
 #include <lmdb.h>
@@ -293,7 +300,6 @@ TAP_CASE(what_goes_bad_while_the_log_is_open_is_put_back)
 
     flip(dir, 1010);
     tap_equal(fixture_read_all(log).count, 9);
-    tap_equal(find_holes(log).count, 0);
     fixture_append(log, 1011, 1, 100);
     flip(dir, 1005);
     tap_equal(fixture_read_all(log).count, 9);
@@ -493,6 +499,89 @@ TAP_CASE(a_damaged_record_that_leaves_is_told_although_another_stays)
 TAP_CASE(a_damaged_record_that_leaves_is_told_however_far_the_next_one_is)
 {
     expect_told(5000, false);
+}
+
+/* 1009 stays behind when its neighbours move. */
+TAP_CASE(an_event_is_not_put_back_before_an_older_one)
+{
+    const char *dir = fixture_of_ten();
+    struct event *pending[] = {fixture_event(1008, 100),
+                               fixture_event(1010, 100)};
+    const struct hole stale = {.origin = FIXTURE_ORIGIN,
+                               .after = 1008,
+                               .until = 1009,
+                               .after_place = 8,
+                               .until_place = 10};
+    struct log *log;
+
+    flip(dir, 1009);
+    log = fixture_open(dir);
+    pending[0]->place = 8;
+    pending[1]->place = 10;
+    tap_equal(log_move(log, pending, 2, NULL), 0);
+    tap_equal(find_holes(log).count, 0);
+    tap_equal(repair_with(log, &stale, 1009, 1, 100), 0);
+    event_unref(pending[0]);
+    event_unref(pending[1]);
+    fixture_close(log);
+}
+
+TAP_CASE(what_was_skipped_is_gone_again_when_damage_beside_it_is_repaired)
+{
+    const char *dir = fixture_dir();
+    struct log *log = fixture_open(dir);
+    struct vector has = {0};
+    struct holes holes;
+
+    fixture_put_of(log, OTHER_ORIGIN, 0, 1, 50);
+    fixture_append(log, 1001, 3, 100);
+    tap_equal(log_append_skip(log, OTHER_ORIGIN, 5, NULL), 0);
+    fixture_put_of(log, OTHER_ORIGIN, 5, 6, 50);
+    fixture_close(log);
+    flip(dir, 1002);
+    log = fixture_open(dir);
+    holes = find_holes(log);
+    tap_equal(repair_with(log, &holes.all[0], 1002, 1, 100), 1);
+    (void)vector_raise(&has, FIXTURE_ORIGIN, 1003);
+    (void)vector_raise(&has, OTHER_ORIGIN, 1);
+    tap_check(log_window_gone(log, fixture_channel(2), &has));
+    fixture_close(log);
+}
+
+TAP_CASE(a_last_event_that_was_shown_is_known_and_put_back)
+{
+    const char *dir = fixture_of_ten();
+    struct log_visible visible = {.place = 10};
+    struct log *log = fixture_open(dir);
+    struct holes holes;
+
+    (void)vector_raise(&visible.vector, FIXTURE_ORIGIN, 1010);
+    log_visible_set(log, &visible);
+    tap_equal(log_visible_save(log, NULL), 0);
+    fixture_close(log);
+    flip_name(dir, 1010);
+    log = fixture_open(dir);
+    tap_equal(log_seek_last(log, FIXTURE_ORIGIN), 1010);
+    holes = find_holes(log);
+    tap_equal(holes.count, 1);
+    tap_equal(repair_with(log, &holes.all[0], 1010, 1, 100), 1);
+    expect_whole(log, 10);
+    fixture_close(log);
+}
+
+TAP_CASE(a_last_record_that_goes_bad_does_not_wait_for_the_next)
+{
+    const char *dir = fixture_of_ten();
+    struct log *log = fixture_open(dir);
+    struct holes holes;
+
+    flip(dir, 1010);
+    tap_equal(fixture_read_all(log).count, 9);
+    holes = find_holes(log);
+    tap_equal(holes.count, 1);
+    tap_equal(repair_with(log, &holes.all[0], 1010, 1, 100), 1);
+    expect_whole(log, 10);
+    fixture_close(log);
 }
 
 TAP_CASE(a_key_is_found_again)

@@ -27,7 +27,8 @@ static bool is_pending(const struct disk *d, const struct hole *hole)
 
 /* The oldest event of an origin is missed by nobody but the mark: there what
  * its head says is believed. Where older ones stand behind it, it was damaged
- * while it was pending, and they have been moved. */
+ * while it was pending, and they have been moved; the log remembers that, also
+ * when they are damaged since. */
 static bool is_first(const struct disk *d, size_t at)
 {
     const struct disk_record *r = &d->records[at];
@@ -39,7 +40,7 @@ static bool is_first(const struct disk *d, size_t at)
     for (size_t i = at + 1; i < d->count; i++) {
         const struct disk_record *next = &d->records[i];
 
-        if (!next->damaged && next->origin == r->origin) {
+        if (!next->nameless && next->origin == r->origin) {
             return next->predecessor == r->sequence;
         }
     }
