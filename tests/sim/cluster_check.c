@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/event/vector.h"
 #include "tests/sim/cluster_view.h"
 
 #include <inttypes.h>
@@ -690,9 +691,10 @@ void check_damaged(struct check *c, size_t node)
     for (size_t i = 0; i < c->event_count; i++) {
         struct check_event *e = &c->events[i];
         bool back = e->sequence > vector_get(&d->have, e->origin);
+        bool kept = e->sequence > vector_get(&d->low, e->origin) ||
+                    disk_place(d, e->origin, e->sequence) != 0;
 
-        if (back || (e->sequence > vector_get(&d->low, e->origin) &&
-                     !disk_holds(d, e->origin, e->sequence))) {
+        if (back || (kept && !disk_holds(d, e->origin, e->sequence))) {
             e->holders &= ~(1u << node);
             e->broken |= (e->had >> node & 1) != 0;
             e->not_visible |= e->sequence > vector_get(&n->walked, e->origin);
