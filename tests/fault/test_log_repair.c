@@ -526,6 +526,38 @@ TAP_CASE(an_event_is_not_put_back_before_an_older_one)
     fixture_close(log);
 }
 
+/* Both were damaged when the log opened, and the later one is put back first.
+ */
+TAP_CASE(an_event_is_not_put_back_behind_a_later_one)
+{
+    const char *dir = fixture_dir();
+    struct log *log = fixture_open(dir);
+    struct event *pending = fixture_event(1001, 100);
+    const struct hole behind = {.origin = FIXTURE_ORIGIN,
+                                .after = 1000,
+                                .until = 1001,
+                                .after_place = 2,
+                                .until_place = 4};
+    struct holes holes;
+
+    tap_equal(log_append(log, &pending, 1, NULL), 0);
+    fixture_append(log, 1002, 1, 100);
+    tap_equal(log_append_skip(log, OTHER_ORIGIN, 1, NULL), 0); /* saves all */
+    fixture_close(log);
+    flip(dir, 1002);
+    log = fixture_open(dir);
+    tap_equal(log_move(log, &pending, 1, NULL), 0);
+    fixture_close(log);
+    flip(dir, 1001);
+    log = fixture_open(dir);
+    holes = find_holes(log);
+    tap_equal(repair_with(log, &holes.all[0], 1002, 1, 100), 1);
+    tap_equal(find_holes(log).count, 0);
+    tap_equal(repair_with(log, &behind, 1001, 1, 100), 0);
+    event_unref(pending);
+    fixture_close(log);
+}
+
 TAP_CASE(what_was_skipped_is_gone_again_when_damage_beside_it_is_repaired)
 {
     const char *dir = fixture_dir();

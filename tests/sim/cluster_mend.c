@@ -3,6 +3,7 @@
 #include "tests/sim/cluster_mend.h"
 
 #include "base/check.h"
+#include "storage/log/record.h"
 
 static bool is_damaged_in(const struct disk *d,
                           uint64_t after_place,
@@ -99,6 +100,23 @@ static bool is_there(const struct disk *d, const struct hole *hole)
            vector_get(&d->low, hole->origin) == hole->until;
 }
 
+/* As log_origin_fits(). */
+static bool is_in_order(const struct disk *d,
+                        uint64_t place,
+                        const struct record *record)
+{
+    for (size_t i = 0; i < d->count; i++) {
+        const struct disk_record *r = &d->records[i];
+
+        if (!r->nameless && r->origin == record->origin &&
+            (r->place < place ? r->sequence > record->sequence
+                              : r->sequence < record->sequence)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* Where one as long is damaged that is most like it. */
 static struct disk_record *find_room(struct disk *d,
                                      const struct hole *hole,
@@ -124,7 +142,7 @@ static struct disk_record *find_room(struct disk *d,
             best_apart = apart;
         }
     }
-    return best;
+    return best != NULL && is_in_order(d, best->place, record) ? best : NULL;
 }
 
 bool mend_fits(struct disk *d,
