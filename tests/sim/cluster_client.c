@@ -229,6 +229,7 @@ void sim_client_asks(struct sim_client *c, struct sim_subscription *s)
 {
     s->asked = true;
     s->view->asked_place = c->all->world->nodes[c->node].disk.last_place;
+    s->view->asked_identity = c->all->world->nodes[c->node].disk.identity;
     s->known = view_knows(s->view, c->node);
     if (s->cursor_len > 0 && !s->view->on) {
         c->all->moved++;

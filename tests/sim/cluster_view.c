@@ -400,7 +400,8 @@ static void tell(struct check_view *v,
 }
 
 /* A damaged record says nothing of its origin, so the cursor that it is told
- * with may be short of it. It may have been mended while that was on its way.
+ * with may be short of it. It may have been mended while that was on its way,
+ * or its machine replaced.
  */
 static void tell_damaged(struct check_view *v)
 {
@@ -412,7 +413,8 @@ static void tell_damaged(struct check_view *v)
 
         if (e->broken && v->seen[i] == UNSEEN && (e->had >> v->node & 1) != 0 &&
             matches(v, fact_of(v, e)->channel) &&
-            !disk_held_at(d, e->origin, e->sequence, v->asked_place)) {
+            (d->identity != v->asked_identity ||
+             !disk_held_at(d, e->origin, e->sequence, v->asked_place))) {
             v->seen[i] = TOLD;
         }
     }

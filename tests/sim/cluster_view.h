@@ -22,8 +22,9 @@ struct check_view {
     bool on;
     bool begun;
     size_t node;
-    uint64_t asked_place; /* the last of that node when it was asked */
-    size_t event_then;    /* so many events were known when it began */
+    uint64_t asked_place;    /* the last of that node when it was asked */
+    uint64_t asked_identity; /* of that disk */
+    size_t event_then;       /* so many events were known when it began */
     uint64_t fact_then;
     struct vector start;
     struct vector at;
