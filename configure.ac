@@ -101,6 +101,9 @@ WEIR_MODULE([CRYPTO], [libcrypto >= 3.0], [OpenSSL], [libssl-dev])
 WEIR_MODULE([SSL], [libssl >= 3.0], [OpenSSL], [libssl-dev])
 WEIR_MODULE([CURL], [libcurl >= 7.87], [libcurl, which calls backends,],
     [libcurl4-openssl-dev])
+WEIR_MODULE([PCRE2], [libpcre2-8 >= 10.30], [PCRE2], [libpcre2-dev])
+PCRE2_CFLAGS="$PCRE2_CFLAGS -DPCRE2_CODE_UNIT_WIDTH=8"
+WEIR_MODULE([SECCOMP], [libseccomp >= 2.5], [libseccomp], [libseccomp-dev])
 WEIR_MODULE([ZLIB], [zlib >= 1.2.11], [zlib], [zlib1g-dev])
 WEIR_LIBRARY([THREAD], [pthread.h], [pthread], [pthread_create],
     [the thread library], [libc6-dev])
@@ -186,6 +189,7 @@ AS_IF([test "x$enable_coverage" = xyes], [
     WEIR_FLAG([BUILD_CFLAGS], [--coverage], [],
         [AC_MSG_ERROR([$CC cannot count coverage])])
     BUILD_LDFLAGS="$BUILD_LDFLAGS --coverage"
+    BUILD_CFLAGS="$BUILD_CFLAGS -DCOVERAGE"
 ])
 
 AS_IF([test "x$enable_fuzzer" = xyes], [

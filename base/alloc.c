@@ -3,6 +3,7 @@
  * byte, so that the result is never NULL. */
 #include "base/alloc.h"
 
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -36,4 +37,14 @@ char *alloc_text(const char *text)
     size_t size = strlen(text) + 1;
 
     return memcpy(alloc_raw(size), text, size);
+}
+
+void *alloc_secret(size_t size)
+{
+    return not_null(sodium_malloc(size), size);
+}
+
+void alloc_secret_free(void *secret)
+{
+    sodium_free(secret);
 }

@@ -18,4 +18,10 @@ void *alloc_resize(void *old, size_t size);
 
 char *alloc_text(const char *text); /* a copy */
 
+/* For secrets, after sodium_init(): pages of their own, which are not swapped
+ * as far as the system allows, not dumped, and wiped when they are given back.
+ */
+void *alloc_secret(size_t size);
+void alloc_secret_free(void *secret); /* accepts NULL */
+
 #endif

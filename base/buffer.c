@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/text.h"
 
+#include <sodium.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -26,6 +27,14 @@ void buffer_done(struct buffer *b)
         free(b->data);
         *b = (struct buffer){.cap = b->cap};
     }
+}
+
+void buffer_wipe(struct buffer *b)
+{
+    if (b->data != NULL) {
+        sodium_memzero(b->data, b->capacity);
+    }
+    buffer_done(b);
 }
 
 void buffer_clear(struct buffer *b)

@@ -26,6 +26,9 @@ void buffer_init(struct buffer *b, size_t cap); /* allocates nothing yet */
  * used on. */
 void buffer_done(struct buffer *b);
 
+/* The same of one that has held a secret. */
+void buffer_wipe(struct buffer *b);
+
 /* Empty, not `overflowed`, and the memory kept for what comes next. */
 void buffer_clear(struct buffer *b);
 

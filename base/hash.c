@@ -33,3 +33,15 @@ uint64_t hash_checksum(struct bytes bytes)
 {
     return hash_seeded(bytes, HASH_CHECKSUM_SEED);
 }
+
+uint64_t hash_name(struct bytes bytes)
+{
+    uint8_t hash[crypto_generichash_BYTES_MIN];
+    struct bytes all = bytes_of(hash, sizeof(hash));
+    uint64_t name = 0;
+
+    (void)crypto_generichash(
+        hash, sizeof(hash), bytes.data, bytes.len, NULL, 0);
+    (void)bytes_take_u64(&all, &name);
+    return name;
+}

@@ -14,4 +14,8 @@ uint64_t hash_seeded(struct bytes bytes, uint64_t seed);
  * Records on disk and cursors hold it, so it never changes. */
 uint64_t hash_checksum(struct bytes bytes);
 
+/* A name for bytes that is the same everywhere and for ever: 64 bits of their
+ * BLAKE2b. Nobody finds other bytes for a name that is given. */
+uint64_t hash_name(struct bytes bytes);
+
 #endif

@@ -388,3 +388,15 @@ bool text_size(struct bytes text, uint64_t *ret)
     *ret = (whole << unit_bits) + (part << unit_bits) / part_of;
     return true;
 }
+
+bool text_base64url_strict(struct bytes text)
+{
+    for (size_t i = 0; i < text.len; i++) {
+        uint8_t byte = text.data[i];
+
+        if (byte == '=' || byte == '+' || byte == '/') {
+            return false;
+        }
+    }
+    return true;
+}

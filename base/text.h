@@ -28,6 +28,10 @@ size_t text_base64url_bytes_max(size_t text_len);
  * text_base64url_bytes_max(); on failure, anything may stand there. */
 bool text_base64url_decode(struct bytes text, uint8_t *out, size_t *ret_len);
 
+/* Whether it has none of those three, and so is the one spelling of its bytes.
+ */
+bool text_base64url_strict(struct bytes text);
+
 /* Well-formed UTF-8 (RFC 3629, 4: no surrogates, no overlong forms). */
 bool text_utf8_valid(struct bytes text);
 

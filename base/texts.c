@@ -33,10 +33,20 @@ void texts_add_all(struct texts *list, const struct texts *more)
     }
 }
 
+void texts_give(struct texts *list)
+{
+    if (list->items == NULL) {
+        list->items = alloc_zero(sizeof(list->items[0]));
+    }
+}
+
 struct texts texts_copy(const struct texts *list)
 {
     struct texts copy = {0};
 
+    if (texts_given(list)) {
+        texts_give(&copy);
+    }
     texts_add_all(&copy, list);
     return copy;
 }

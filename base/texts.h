@@ -18,4 +18,13 @@ void texts_add_all(struct texts *list, const struct texts *more);
 struct texts texts_copy(const struct texts *list);
 void texts_done(struct texts *list); /* it is empty then */
 
+/* A list that was said to be empty is another thing than one of which nothing
+ * was said; copies keep that. */
+void texts_give(struct texts *list);
+
+static inline bool texts_given(const struct texts *list)
+{
+    return list->items != NULL;
+}
+
 #endif

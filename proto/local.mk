@@ -22,6 +22,18 @@ libproto_a_SOURCES = \
 	%D%/appsync/replay_request.h \
 	%D%/appsync/server_msg.c \
 	%D%/appsync/server_msg.h \
+	%D%/auth/claim_pattern.c \
+	%D%/auth/claim_pattern.h \
+	%D%/auth/jwks.c \
+	%D%/auth/jwks.h \
+	%D%/auth/jwt.c \
+	%D%/auth/jwt.h \
+	%D%/auth/regex.c \
+	%D%/auth/regex.h \
+	%D%/auth/sigv4.c \
+	%D%/auth/sigv4.h \
+	%D%/bridge/authorizer.c \
+	%D%/bridge/authorizer.h \
 	%D%/bridge/cloudevent.c \
 	%D%/bridge/cloudevent.h \
 	%D%/bridge/invocation.c \
@@ -53,6 +65,8 @@ libproto_a_SOURCES = \
 	%D%/json/json_value.h \
 	%D%/key/api_key.c \
 	%D%/key/api_key.h \
+	%D%/key/rights.c \
+	%D%/key/rights.h \
 	%D%/peer/cluster_secret.c \
 	%D%/peer/cluster_secret.h \
 	%D%/peer/gossip.c \
@@ -65,6 +79,12 @@ libproto_a_SOURCES = \
 	%D%/peer/peer_events.h \
 	%D%/peer/seal.c \
 	%D%/peer/seal.h \
+	%D%/proxy/forwarded.c \
+	%D%/proxy/forwarded.h \
+	%D%/proxy/ip.c \
+	%D%/proxy/ip.h \
+	%D%/proxy/proxy_preface.c \
+	%D%/proxy/proxy_preface.h \
 	%D%/ws/ws_accept.c \
 	%D%/ws/ws_accept.h \
 	%D%/ws/ws_deflate.c \

@@ -50,11 +50,6 @@ libprogram_a_SOURCES = \
 	%D%/command/dev.c \
 	%D%/command/dev.h \
 	%D%/command/dev_trust.c \
-	%D%/command/key.c \
-	%D%/command/key_issue.c \
-	%D%/command/key_issuer.c \
-	%D%/command/key_secret.c \
-	%D%/command/key_show.c \
 	%D%/command/line_input.c \
 	%D%/command/line_input.h \
 	%D%/command/pub.c \
@@ -83,6 +78,15 @@ libprogram_a_SOURCES = \
 	%D%/endpoint/endpoint_ask.h \
 	%D%/endpoint/endpoint_list.c \
 	%D%/endpoint/endpoint_list.h \
+	%D%/key/key.c \
+	%D%/key/key_can.c \
+	%D%/key/key_issue.c \
+	%D%/key/key_issuer.c \
+	%D%/key/key_revoke.c \
+	%D%/key/key_secret.c \
+	%D%/key/key_show.c \
+	%D%/key/key_text.c \
+	%D%/key/key_text.h \
 	%D%/log/backup_dir.c \
 	%D%/log/backup_dir.h \
 	%D%/log/backup_file.c \
@@ -94,12 +98,16 @@ libprogram_a_SOURCES = \
 	%D%/log/log_restore.c \
 	%D%/log/log_walk.c \
 	%D%/log/log_walk.h \
+	%D%/settings/access_keys.c \
+	%D%/settings/access_keys.h \
 	%D%/settings/config_text.c \
 	%D%/settings/config_text.h \
 	%D%/settings/config_variable.c \
 	%D%/settings/config_variable.h \
 	%D%/settings/settings.c \
 	%D%/settings/settings.h \
+	%D%/settings/settings_auth.c \
+	%D%/settings/settings_auth.h \
 	%D%/settings/settings_bridge.c \
 	%D%/settings/settings_bridge.h \
 	%D%/settings/settings_doubts.c \
@@ -110,8 +118,10 @@ libprogram_a_SOURCES = \
 	%D%/settings/settings_find.h \
 	%D%/settings/settings_print.c \
 	%D%/settings/settings_print.h \
+	%D%/settings/settings_rows.h \
 	%D%/settings/settings_table.c \
 	%D%/settings/settings_table.h \
+	%D%/settings/settings_titled.c \
 	%D%/settings/settings_value.c \
 	%D%/settings/settings_value.h \
 	%D%/setup/init.c \

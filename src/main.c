@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The program begins with what every command relies on. */
+#include "base/texts.h"
+#include "proto/key/api_key.h"
 #include "src/args/commands.h"
 
 #include <errno.h>
@@ -7,6 +9,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
+#include <string.h>
 #include <unistd.h>
 
 const struct command main_command = {
@@ -57,8 +60,28 @@ static int end(int status)
     return 1;
 }
 
+/* Other users see a command line for as long as its process runs. The copies
+ * that take the place of keys there are needed until it ends. */
+static void hide_keys(int argc, char **argv)
+{
+    static struct texts copies;
+
+    for (int i = 1; i < argc; i++) {
+        char *word = argv[i];
+
+        if (strstr(word, API_KEY_TEXT_PREFIX) != NULL ||
+            strncmp(word, "--key=", strlen("--key=")) == 0 ||
+            strcmp(argv[i - 1], "--key") == 0) {
+            texts_add(&copies, bytes_text(word));
+            argv[i] = copies.items[copies.count - 1];
+            memset(word, '*', strlen(word));
+        }
+    }
+}
+
 int main(int argc, char **argv)
 {
+    hide_keys(argc, argv);
     open_standard();
     /* A reader that went away is an error of its write, not our end. */
     signal(SIGPIPE, SIG_IGN);

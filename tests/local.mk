@@ -2,16 +2,30 @@
 # FUZZ_TARGETS; a new script one in LINT_TESTS or E2E_TESTS.
 
 check_LIBRARIES += libtap.a libreplay.a
-libtap_a_SOURCES = %D%/lib/tap.c %D%/lib/tap.h %D%/lib/log_fixture.h \
-	%D%/lib/child.h %D%/lib/damage.h %D%/lib/replay_world.h \
-	%D%/lib/http_bench.h %D%/lib/http_world.h %D%/lib/ws_bench.h \
-	%D%/lib/membership_bench.h %D%/lib/no_log.h \
+libtap_a_SOURCES = \
+	%D%/lib/auth_world.h \
+	%D%/lib/tap.c \
+	%D%/lib/tap.h \
+	%D%/lib/log_fixture.h \
+	%D%/lib/child.h \
+	%D%/lib/damage.h \
+	%D%/lib/replay_world.h \
+	%D%/lib/http_bench.h \
+	%D%/lib/http_world.h \
+	%D%/lib/ws_bench.h \
+	%D%/lib/membership_bench.h \
+	%D%/lib/no_log.h \
 	%D%/lib/publishes.h \
 	%D%/lib/replication_world.h \
-	%D%/lib/peer.c %D%/lib/peer.h \
-	%D%/lib/shard_peer.c %D%/lib/shard_peer.h %D%/lib/shard_talk.h \
-	%D%/lib/shard_world.c %D%/lib/shard_world.h \
-	%D%/lib/replay_told.h %D%/lib/tls_files.h
+	%D%/lib/peer.c \
+	%D%/lib/peer.h \
+	%D%/lib/shard_peer.c \
+	%D%/lib/shard_peer.h \
+	%D%/lib/shard_talk.h \
+	%D%/lib/shard_world.c \
+	%D%/lib/shard_world.h \
+	%D%/lib/replay_told.h \
+	%D%/lib/tls_files.h
 libreplay_a_SOURCES = %D%/fuzz/replay.c
 
 UNIT_BASE = \
@@ -175,6 +189,7 @@ UNIT_NODE = \
 	%D%/unit/test_deadline \
 	%D%/unit/test_delivery \
 	%D%/unit/test_event_stream \
+	%D%/unit/test_grant_cache \
 	%D%/unit/test_history \
 	%D%/unit/test_http_answer \
 	%D%/unit/test_http_api \
@@ -182,6 +197,7 @@ UNIT_NODE = \
 	%D%/unit/test_http_publish \
 	%D%/unit/test_intake \
 	%D%/unit/test_lease \
+	%D%/unit/test_limiter \
 	%D%/unit/test_log_page \
 	%D%/unit/test_metrics \
 	%D%/unit/test_namespace \
@@ -193,6 +209,7 @@ UNIT_NODE = \
 	%D%/unit/test_repeats \
 	%D%/unit/test_replay \
 	%D%/unit/test_replay_gap \
+	%D%/unit/test_revocation \
 	%D%/unit/test_rules \
 	%D%/unit/test_sequencer \
 	%D%/unit/test_shard \
@@ -225,6 +242,7 @@ UNIT_IO = \
 	%D%/unit/test_process \
 	%D%/unit/test_outbound \
 	%D%/unit/test_registry_file \
+	%D%/unit/test_sandbox \
 	%D%/unit/test_server_limits \
 	%D%/unit/test_server_supervisor \
 	%D%/unit/test_signals \
@@ -253,6 +271,7 @@ UNIT_PROGRAM = \
 	%D%/unit/test_line_input \
 	%D%/unit/test_log_walk \
 	%D%/unit/test_meant \
+	%D%/unit/test_modes \
 	%D%/unit/test_option_number \
 	%D%/unit/test_options \
 	%D%/unit/test_pub_batch \
@@ -271,6 +290,7 @@ UNIT_PROGRAM = \
 
 FUZZ_TARGETS = \
 	%D%/fuzz/fuzz_api_key \
+	%D%/fuzz/fuzz_auth \
 	%D%/fuzz/fuzz_bridge \
 	%D%/fuzz/fuzz_channel_name \
 	%D%/fuzz/fuzz_client_msg \
@@ -281,6 +301,7 @@ FUZZ_TARGETS = \
 	%D%/fuzz/fuzz_http_request \
 	%D%/fuzz/fuzz_http_response \
 	%D%/fuzz/fuzz_json \
+	%D%/fuzz/fuzz_jwt \
 	%D%/fuzz/fuzz_peer \
 	%D%/fuzz/fuzz_query \
 	%D%/fuzz/fuzz_record \
@@ -323,6 +344,9 @@ E2E_TESTS = \
 	%D%/e2e/console.test \
 	%D%/e2e/replay_checker.test \
 	%D%/e2e/amplify.test \
+	%D%/e2e/arrival.test \
+	%D%/e2e/auth_clients.test \
+	%D%/e2e/authorizer.test \
 	%D%/e2e/backup.test \
 	%D%/e2e/bad_input.test \
 	%D%/e2e/bench.test \
@@ -367,6 +391,11 @@ E2E_TESTS = \
 	%D%/e2e/sinks.test \
 	%D%/e2e/sinks_cluster.test \
 	%D%/e2e/bridge_storm.test \
+	%D%/e2e/jwt.test \
+	%D%/e2e/limits.test \
+	%D%/e2e/modes.test \
+	%D%/e2e/privilege.test \
+	%D%/e2e/sigv4.test \
 	%D%/e2e/slow.test \
 	%D%/e2e/status.test \
 	%D%/e2e/supervisor.test \
@@ -377,6 +406,7 @@ UNIT_TESTS = $(UNIT_BASE) $(UNIT_PROTO) $(UNIT_STORAGE) $(UNIT_CLUSTER) \
 	$(UNIT_NODE) $(SIM_CLUSTER) $(UNIT_IO) $(UNIT_PROGRAM)
 # What `make bench` builds for %D%/bench/ratios to measure weir against.
 BENCH_TARGETS = \
+	%D%/bench/bench_auth \
 	%D%/bench/floor \
 	%D%/bench/lmdb_floor
 EXTRA_DIST += %D%/bench/ratios %D%/bench/slow_subscribers \

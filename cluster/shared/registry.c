@@ -269,6 +269,24 @@ static const struct registry_entry *entry_at(struct list *node)
     return list_entry(node, struct registry_entry, by_edition);
 }
 
+bool registry_changed(struct registry *r, const char *prefix, uint64_t *edition)
+{
+    bool changed = false;
+
+    if (*edition == r->edition) {
+        return false;
+    }
+    guard_lock(&r->guard);
+    for (struct list *node = r->editions.prev;
+         !changed && node != &r->editions && entry_at(node)->edition > *edition;
+         node = node->prev) {
+        changed = bytes_starts_with(entry_at(node)->key, bytes_text(prefix));
+    }
+    *edition = r->edition;
+    guard_unlock(&r->guard, false);
+    return changed;
+}
+
 bool registry_news(struct registry *r,
                    uint64_t *edition,
                    bool fleeting,

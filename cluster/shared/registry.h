@@ -64,6 +64,12 @@ bool registry_news(struct registry *r,
                    bool fleeting,
                    struct buffer *out);
 
+/* Whether a key that begins with `prefix` has changed behind `*edition`, which
+ * is moved on. */
+bool registry_changed(struct registry *r,
+                      const char *prefix,
+                      uint64_t *edition);
+
 /* Take such news. RC_MALFORMED: what stood before the fault is taken. */
 int registry_merge(struct registry *r, struct bytes news);
 

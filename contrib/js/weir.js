@@ -74,6 +74,12 @@ function uuid() {
     return Array.from(random, (n) => n.toString(16).padStart(2, '0')).join('');
 }
 
+// A JWT, and what says that it is a bearer's, is no API key.
+function shown(key) {
+    return /^(eyJ|Bearer )/.test(key) ? {'authorization': key}
+        : {'x-api-key': key};
+}
+
 // One socket, from its opening to its end, which is told once. Nothing that
 // comes from the socket afterwards is heard.
 class Connection {
@@ -89,7 +95,7 @@ class Connection {
 
     constructor({url, key, WebSocket, on}) {
         this.url = url;
-        this.authorization = {'host': new URL(url).host, 'x-api-key': key};
+        this.authorization = {'host': new URL(url).host, ...shown(key)};
         this.#on = on;
         this.#timer = setTimeout(() => this.end(new WeirError(
             'ConnectionTimeout', `${url} does not answer`, {silent: true})),
@@ -98,7 +104,7 @@ class Connection {
             `${url.replace(/^http/, 'ws')}/event/realtime`, [PROTOCOL,
                 `header-${base64url(JSON.stringify(this.authorization))}`]);
 
-        socket.onopen = () => this.send({type: 'connection_init'});
+        socket.onopen = () => this.send({type: 'connection_init', pace: true});
         socket.onmessage = ({data}) => this.#take(data);
         socket.onclose = ({code, reason}) => this.end(new WeirError(
             'ConnectionLost', `${url}: closed with ${code} ${reason}`.trim(),
@@ -169,13 +175,13 @@ class Connection {
             this.#probe = setTimeout(() => this.end(new WeirError(
                 'ConnectionLost', `${this.url} went silent`, {silent: true})),
             Math.min(PROBE_TIMEOUT_MS, this.#timeoutMs));
-            this.send({type: 'connection_init'});
+            this.send({type: 'connection_init', pace: true});
         }
     }
 
     // Another key takes the place of the one that it was opened with.
     renew(key) {
-        this.authorization = {...this.authorization, 'x-api-key': key};
+        this.authorization = {'host': this.authorization.host, ...shown(key)};
         if (this.open) {
             this.send({type: 'connection_init',
                 authorization: this.authorization});
@@ -665,7 +671,8 @@ export class Weir {
         if (this.#state === 'closed') {
             return;
         }
-        if (error.refused && !this.#openedOnce) {
+        if (error.refused && !this.#openedOnce &&
+            !BUSY_ERRORS.includes(error.errorType)) {
             this.#shut(error);
             return;
         }
@@ -988,7 +995,7 @@ export class Weir {
             const key = await this.#key();
             const response = await this.#options.fetch(url, {
                 method: body ? 'POST' : 'GET',
-                headers: {'x-api-key': key,
+                headers: {...shown(key),
                     ...body && {'content-type': 'application/json'}},
                 ...body && {body: JSON.stringify(body)},
                 signal: abort.signal,

@@ -142,13 +142,10 @@ struct bytes channel_name_prefix(const struct channel_name *name)
     return bytes_of(name->text, name->len - (name->wildcard ? 1u : 0u));
 }
 
-bool channel_name_covers(const struct channel_name *pattern,
-                         const struct channel_name *name)
+bool channel_name_covers(struct bytes pattern, struct bytes name)
 {
-    check(pattern->len > 1 && name->len > 1);
-    if (pattern->wildcard) {
-        return bytes_starts_with(channel_name_view(name),
-                                 channel_name_prefix(pattern));
-    }
-    return bytes_equal(channel_name_view(name), channel_name_view(pattern));
+    return pattern.data[pattern.len - 1] == '*'
+               ? bytes_starts_with(name,
+                                   bytes_of(pattern.data, pattern.len - 1))
+               : bytes_equal(pattern, name);
 }

@@ -46,7 +46,6 @@ struct bytes channel_name_prefix(const struct channel_name *name);
 
 /* Whether every channel that `name` (a channel or pattern, canonical) stands
  * for is covered by `pattern`. A wildcard is never covered by an exact name. */
-bool channel_name_covers(const struct channel_name *pattern,
-                         const struct channel_name *name);
+bool channel_name_covers(struct bytes pattern, struct bytes name);
 
 #endif

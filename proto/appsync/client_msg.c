@@ -19,6 +19,7 @@ enum member {
     MEMBER_CURSOR = 1 << 6,
     MEMBER_KEYS = 1 << 7,
     MEMBER_PRESENCE = 1 << 8,
+    MEMBER_PACE = 1 << 9,
     MEMBER_UNKNOWN = 0,
 };
 
@@ -38,6 +39,7 @@ static const struct {
     {BYTES_LITERAL("cursor"), MEMBER_CURSOR},
     {BYTES_LITERAL("idempotencyKeys"), MEMBER_KEYS},
     {BYTES_LITERAL("presence"), MEMBER_PRESENCE},
+    {BYTES_LITERAL("pace"), MEMBER_PACE},
 };
 
 static const struct {
@@ -142,13 +144,15 @@ static void take_authorization(struct msg_reading *r, struct json_token first)
     r->msg->has_authorization = true;
 }
 
-static void take_cursor(struct msg_reading *r, struct json_token value)
+static bool take_flag(struct msg_reading *r,
+                      enum member member,
+                      struct json_token value)
 {
-    r->msg->cursors = value.type == JSON_TRUE;
     if (value.type != JSON_TRUE && value.type != JSON_FALSE) {
-        r->mistyped |= MEMBER_CURSOR;
+        r->mistyped |= member;
         (void)json_skip(&r->json, value);
     }
+    return value.type == JSON_TRUE;
 }
 
 static void take_string(struct msg_reading *r,
@@ -196,7 +200,6 @@ static void take_member(struct msg_reading *r, struct json_token name)
         break;
     case MEMBER_AUTHORIZATION:
         take_authorization(r, value);
-        r->msg->authorization_text = json_since(&r->json, from);
         break;
     case MEMBER_PRESENCE:
         (void)json_skip(&r->json, value);
@@ -207,7 +210,10 @@ static void take_member(struct msg_reading *r, struct json_token name)
             replay_request_read(&r->json, value, r->scratch, &r->msg->replay);
         break;
     case MEMBER_CURSOR:
-        take_cursor(r, value);
+        r->msg->cursors = take_flag(r, member, value);
+        break;
+    case MEMBER_PACE:
+        r->msg->pace = take_flag(r, member, value);
         break;
     case MEMBER_KEYS:
         (void)idempotency_read(

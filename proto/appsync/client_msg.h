@@ -32,10 +32,10 @@ struct client_msg {
     struct bytes channel;   /* as sent; not yet checked */
     bool has_authorization; /* a well-formed one */
     struct credentials authorization;
-    struct bytes authorization_text; /* the object */
-    struct bytes presence;           /* of a subscribe: JSON; len 0: none */
-    bool cursors;                    /* of a subscribe: with them, please */
-    size_t event_count;              /* as sent, also when over the limit */
+    struct bytes presence; /* of a subscribe: JSON; len 0: none */
+    bool cursors;          /* of a subscribe: with them, please */
+    bool pace; /* of a connection_init: slow me down, rather than refuse */
+    size_t event_count; /* as sent, also when over the limit */
     /* What follows is mostly room, which is not cleared for each message. */
     struct bytes events[CLIENT_MSG_EVENTS_MOST]; /* unescaped JSON texts */
     struct idempotency idempotency; /* none, or a key for each event */

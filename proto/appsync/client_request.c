@@ -28,7 +28,7 @@ static void identity_write(const struct client_request_identity *who,
     buffer_text(out, "{\"host\":");
     string_write(who->host, out);
     if (who->api_key.len > 0) {
-        member_write("x-api-key", who->api_key, out);
+        member_write(credentials_name(who->api_key), who->api_key, out);
     }
     buffer_u8(out, '}');
 }
@@ -82,7 +82,7 @@ void client_request_subprotocols(const struct client_request_identity *who,
 
 void client_request_connection_init(struct buffer *out)
 {
-    buffer_text(out, "{\"type\":\"connection_init\"}");
+    buffer_text(out, "{\"type\":\"connection_init\",\"pace\":true}");
 }
 
 void client_request_subscribe(const struct client_request_identity *who,

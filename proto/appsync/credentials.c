@@ -7,6 +7,8 @@
 #include "base/rc.h"
 #include "base/text.h"
 
+#include <string.h>
+
 /* Keep one pair; false when it was kept before. */
 static bool keep(struct bytes name,
                  struct json_token value,
@@ -62,6 +64,7 @@ int credentials_read(struct json *reader,
     if (!good || reader->offset - begin >= CREDENTIALS_BYTES_MAX) {
         return RC_MALFORMED;
     }
+    pairs.text = json_since(reader, begin - 1);
     *ret = pairs;
     return RC_OK;
 }
@@ -146,4 +149,25 @@ int credentials_from_subprotocols(struct bytes list,
     }
     *ret = pairs;
     return RC_OK;
+}
+
+struct bytes credentials_bearer(struct bytes authorization)
+{
+    struct bytes rest = authorization;
+    struct bytes scheme;
+
+    return bytes_take(&rest, strlen("bearer "), &scheme) &&
+                   bytes_equal_nocase(scheme, "bearer ")
+               ? bytes_trim(rest)
+               : authorization;
+}
+
+bool credentials_like_jwt(struct bytes text)
+{
+    return bytes_starts_with(text, bytes_text("eyJ"));
+}
+
+const char *credentials_name(struct bytes text)
+{
+    return credentials_like_jwt(text) ? "authorization" : "x-api-key";
 }

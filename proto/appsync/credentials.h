@@ -14,7 +14,8 @@
 
 struct credentials {
     struct bytes api_key;       /* x-api-key; len 0: none */
-    struct bytes authorization; /* for the modes to come */
+    struct bytes authorization; /* of all other modes */
+    struct bytes text;          /* the object, with all of its pairs */
 };
 
 /* The functions append to `scratch` what has escapes or was encoded, after
@@ -42,5 +43,14 @@ int credentials_from_subprotocols(struct bytes list,
                                   struct buffer *scratch,
                                   bool *ret_offered,
                                   struct credentials *ret);
+
+/* Without "Bearer " in front, if that is there (RFC 6750, 2.1). */
+struct bytes credentials_bearer(struct bytes authorization);
+
+/* Whether it begins as a JSON Web Token does. */
+bool credentials_like_jwt(struct bytes text);
+
+/* For clients: the name by which a key, or such a token, is sent. */
+const char *credentials_name(struct bytes text);
 
 #endif

@@ -221,6 +221,61 @@ static const struct problem_row table[PROBLEM_COUNT] = {
         409,
         "ConflictException",
         "The sink stands in the node's configuration file: change it there"),
+    [PROBLEM_TOKEN_ENDED] =
+        ALIKE(401, "UnauthorizedException", "Token has expired."),
+    [PROBLEM_REVOKED] =
+        ALIKE(401,
+              "UnauthorizedException",
+              "The credential was revoked, or is no longer accepted here"),
+    [PROBLEM_ACCESS_DENIED] = APART(
+        403, "Forbidden", "AccessDeniedException", "Forbidden", "Forbidden"),
+    [PROBLEM_SIGNATURE] =
+        ALIKE(400,
+              "BadRequestException",
+              "The signature does not match: check the access key, and sign "
+              "POST /event with the body {} for the service appsync"),
+    [PROBLEM_WILDCARD] =
+        ALIKE(403,
+              "UnauthorizedException",
+              "A wildcard is not allowed here: name one channel"),
+    [PROBLEM_ORIGIN] = ALIKE(403,
+                             "UnauthorizedException",
+                             "Pages of this origin are not allowed here"),
+    [PROBLEM_HOST] =
+        ALIKE(421,
+              "BadRequestException",
+              "This host name is not served here: see the setting hosts"),
+    [PROBLEM_AUTHORIZER] = ALIKE(
+        503,
+        "ServiceUnavailable",
+        "The authorizer or identity provider gives no answer: try again later"),
+    [PROBLEM_PENDING] =
+        ALIKE(503,
+              "ServiceUnavailable",
+              "The credential is being checked: try again later"),
+    [PROBLEM_REVOCATION_MALFORMED] =
+        ALIKE(400,
+              "BadRequestException",
+              "A revocation has one of credential (a whole one) and id, and "
+              "may have until (Unix seconds, yet to come) or undo"),
+    [PROBLEM_REVOCATION_UNKNOWN] =
+        ALIKE(404, "NotFoundException", "This was not revoked"),
+    [PROBLEM_QUESTION_MALFORMED] =
+        ALIKE(400,
+              "BadRequestException",
+              "The query needs operation: connect or admin; or, with channel, "
+              "publish, subscribe, history or presence"),
+    [PROBLEM_REVOCATIONS_TOO_MANY] =
+        ALIKE(409,
+              "ConflictException",
+              "There are as many revocations as there may be: undo some, or "
+              "withdraw their issuer"),
+#define X(name, setting)     \
+    [PROBLEM_LIMIT_##name] = \
+        ALIKE(429, "LimitExceededError", "Limit exceeded: " setting),
+    PROBLEM_LIMIT_MAP(X)
+#undef X
+
 };
 
 static const struct problem_row *entry_of(enum problem problem)

@@ -5,6 +5,21 @@
 #ifndef PROTO_APPSYNC_PROBLEM_H
 #define PROTO_APPSYNC_PROBLEM_H
 
+/* X(name, the setting that its refusal names) */
+#define PROBLEM_LIMIT_MAP(X)                                          \
+    X(CONNECTION_PUBLISHES, "limits.connection_publishes_per_second") \
+    X(KEY_EVENTS, "limits.key_events_per_second, or the key's own")   \
+    X(KEY_BYTES, "limits.key_bytes_per_second, or the key's own")     \
+    X(ADDRESS_EVENTS, "limits.address_events_per_second")             \
+    X(ADDRESS_BYTES, "limits.address_bytes_per_second")               \
+    X(NAMESPACE_EVENTS, "the namespace's events_per_second")          \
+    X(NAMESPACE_BYTES, "the namespace's bytes_per_second")            \
+    X(NAMESPACE_LOG, "the namespace's log_bytes_max")                 \
+    X(NAMESPACE_CHANNELS, "the namespace's channels_max")             \
+    X(ADDRESS_CONNECTIONS, "limits.address_connections_max")          \
+    X(ADDRESS_CONNECTS, "limits.address_connections_per_second")      \
+    X(WEBSOCKETS, "limits.websockets_per_second")
+
 enum problem {
     PROBLEM_NONE,
     PROBLEM_UNAUTHORIZED,      /* key missing, wrong, expired, foreign */
@@ -56,7 +71,23 @@ enum problem {
     PROBLEM_SINK_MALFORMED,
     PROBLEM_SINK_UNKNOWN,
     PROBLEM_SINK_CONFLICT,
-    PROBLEM_COUNT,
+    PROBLEM_TOKEN_ENDED, /* PROBLEM_KEY_ENDED of the other modes */
+    PROBLEM_REVOKED,
+    PROBLEM_ACCESS_DENIED, /* PROBLEM_FORBIDDEN of AWS_IAM */
+    PROBLEM_SIGNATURE,     /* a wrong one, on connect */
+    PROBLEM_WILDCARD,
+    PROBLEM_ORIGIN,
+    PROBLEM_HOST,
+    PROBLEM_AUTHORIZER, /* who would know cannot be asked */
+    PROBLEM_PENDING,    /* is being asked: not an answer, see authorize.h */
+    PROBLEM_REVOCATION_MALFORMED,
+    PROBLEM_REVOCATIONS_TOO_MANY,
+    PROBLEM_REVOCATION_UNKNOWN,
+    PROBLEM_QUESTION_MALFORMED,
+#define X(name, setting) PROBLEM_LIMIT_##name,
+    PROBLEM_LIMIT_MAP(X)
+#undef X
+        PROBLEM_COUNT,
 };
 
 /* What is said of one case in place of what the table has; "": that. */

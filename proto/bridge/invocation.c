@@ -101,8 +101,8 @@ static void print_members(struct bytes object, struct buffer *out)
     }
 }
 
-static void print_headers(const struct invocation_caller *caller,
-                          struct buffer *out)
+void invocation_headers(const struct invocation_caller *caller,
+                        struct buffer *out)
 {
     uint64_t forwarded = 0;
 
@@ -121,11 +121,28 @@ static void print_headers(const struct invocation_caller *caller,
         buffer_text(out, ", ");
     }
     buffer_text(out, caller->address);
-    buffer_text(out, "\",\"x-weir-key-id\":\"");
-    buffer_text(out, caller->key_id);
-    buffer_text(out, "\",\"x-weir-connection-id\":\"");
-    buffer_uuid(out, caller->connection_id);
+    if (caller->key_id != NULL) {
+        buffer_text(out, "\",\"x-weir-key-id\":\"");
+        buffer_text(out, caller->key_id);
+        buffer_text(out, "\",\"x-weir-connection-id\":\"");
+        buffer_uuid(out, caller->connection_id);
+    }
     buffer_u8(out, '"');
+}
+
+static void print_identity(const struct invocation_caller *caller,
+                           struct buffer *out)
+{
+    if (caller->identity.len == 0) {
+        buffer_text(out, "null");
+        return;
+    }
+    buffer_u8(out, '{');
+    buffer_append(out, caller->identity);
+    if (caller->source_ip) {
+        buffer_printf(out, ",\"sourceIp\":[\"%s\"]", caller->address);
+    }
+    buffer_u8(out, '}');
 }
 
 void invocation_begin(struct buffer *out,
@@ -136,9 +153,10 @@ void invocation_begin(struct buffer *out,
     struct bytes rest = bytes_from(channel_name_view(channel), 1);
     struct bytes segment;
 
-    buffer_text(
-        out, "{\"identity\":null,\"result\":null,\"request\":{\"headers\":{");
-    print_headers(caller, out);
+    buffer_text(out, "{\"identity\":");
+    print_identity(caller, out);
+    buffer_text(out, ",\"result\":null,\"request\":{\"headers\":{");
+    invocation_headers(caller, out);
     buffer_text(out,
                 "},\"domainName\":null},\"info\":{\"channel\":{\"path\":\"");
     buffer_append(out, channel_name_view(channel));

@@ -16,9 +16,15 @@ struct invocation_caller {
     const struct http_request *request; /* over HTTP; else NULL, and */
     struct bytes authorization;         /* this object of its message */
     const char *address;                /* neither of these needs escapes */
-    const char *key_id;
+    const char *key_id;    /* NULL: it is not known yet, nor are the next */
+    struct bytes identity; /* the members of that object; len 0: null */
+    bool source_ip;        /* is one more of them */
     uint8_t connection_id[16];
 };
+
+/* Append the members of an object of its header fields. */
+void invocation_headers(const struct invocation_caller *caller,
+                        struct buffer *out);
 
 /* An invocation is begin, the events of a publish, end. */
 void invocation_begin(struct buffer *out,

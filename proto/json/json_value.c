@@ -98,6 +98,19 @@ bool json_value_is(struct bytes value, const char *text)
     return token.type == JSON_STRING && json_equal_text(token, text);
 }
 
+bool json_value_has(struct bytes value, const char *text)
+{
+    struct json j;
+    bool array = json_value_open(&j, value, JSON_ARRAY_BEGIN);
+
+    while (!json_value_is(value, text)) {
+        if (!array || !json_value_item(&j, &value)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 bool json_value_text(struct bytes value, struct buffer *out)
 {
     struct json_token token = first_token(value);

@@ -38,6 +38,9 @@ struct bytes json_value_find(struct bytes object, const char *name);
 /* Whether it is a string that stands for `text`. */
 bool json_value_is(struct bytes value, const char *text);
 
+/* Whether it is such a string, or an array with one. */
+bool json_value_has(struct bytes value, const char *text);
+
 /* Append what a string stands for; false: it is none. */
 bool json_value_text(struct bytes value, struct buffer *out);
 

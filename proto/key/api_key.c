@@ -4,10 +4,13 @@
 #include "proto/key/api_key.h"
 
 #include "base/check.h"
+#include "base/hash.h"
 #include "base/rc.h"
 #include "base/text.h"
 #include "proto/key/keys.pb-c.h"
 #include "proto/peer/pack.h"
+
+#include <string.h>
 
 static bool is_id(struct bytes id)
 {
@@ -26,62 +29,115 @@ static bool is_id(struct bytes id)
     return true;
 }
 
-void api_key_signed_bytes(struct bytes payload, struct buffer *out)
+const struct api_key_grants *api_key_grants(const struct api_key *key,
+                                            enum right right)
 {
-    static const char context[] = "weir api key 1";
+    return &key->grants[right == RIGHT_PUBLISH || key->grants[right].own
+                            ? right
+                            : RIGHT_SUBSCRIBE];
+}
 
-    /* With its NUL: no other text that weir signs begins like this. */
-    buffer_append(out, bytes_of(context, sizeof(context)));
+void api_key_signed_bytes(const struct api_key *key,
+                          struct bytes payload,
+                          struct buffer *out)
+{
+    bool more = key->grants[RIGHT_HISTORY].own ||
+                key->grants[RIGHT_PRESENCE].own || key->wildcard_denied ||
+                key->events_per_s > 0 || key->bytes_per_s > 0 ||
+                key->is_warrant || key->warrant[0] != '\0';
+
+    /* With a NUL: no other text that weir signs begins like this. */
+    buffer_text(out, more ? "weir api key 2" : "weir api key 1");
+    buffer_u8(out, 0);
     buffer_append(out, payload);
 }
 
-static void fields_of(const struct channel_name *grants,
-                      size_t count,
-                      ProtobufCBinaryData *fields)
+static Weir__Patterns fields_of(const struct api_key_grants *grants,
+                                ProtobufCBinaryData *fields)
 {
-    check(count <= API_KEY_GRANTS_MAX);
-    for (size_t i = 0; i < count; i++) {
-        fields[i] = pack_field(grants[i].text, grants[i].len);
+    Weir__Patterns list = WEIR__PATTERNS__INIT;
+
+    check(grants->count <= API_KEY_GRANTS_MAX);
+    for (size_t i = 0; i < grants->count; i++) {
+        fields[i] =
+            pack_field(grants->patterns[i].text, grants->patterns[i].len);
     }
+    list.n_patterns = grants->count;
+    list.patterns = fields;
+    return list;
 }
 
 void api_key_encode(const struct api_key *key, struct buffer *payload)
 {
-    ProtobufCBinaryData publish[API_KEY_GRANTS_MAX];
-    ProtobufCBinaryData subscribe[API_KEY_GRANTS_MAX];
-    Weir__ApiKey message = WEIR__API_KEY__INIT;
+    ProtobufCBinaryData fields[RIGHTS_OF_CHANNELS][API_KEY_GRANTS_MAX];
+    Weir__Patterns lists[RIGHTS_OF_CHANNELS];
+    Weir__ApiKey m = WEIR__API_KEY__INIT;
 
     check(is_id(bytes_text(key->id)));
-    fields_of(key->publish, key->publish_count, publish);
-    fields_of(key->subscribe, key->subscribe_count, subscribe);
-    message.issuer = pack_field(key->issuer, sizeof(key->issuer));
-    message.id = pack_field(key->id, strlen(key->id));
-    message.n_publish = key->publish_count;
-    message.publish = publish;
-    message.n_subscribe = key->subscribe_count;
-    message.subscribe = subscribe;
-    message.admin = key->admin;
-    message.not_before_s = key->not_before_s;
-    message.expires_s = key->expires_s;
-    pack_append(&message.base, payload);
+    for (size_t i = 0; i < RIGHTS_OF_CHANNELS; i++) {
+        lists[i] = fields_of(&key->grants[i], fields[i]);
+    }
+    m.issuer = pack_field(key->issuer, sizeof(key->issuer));
+    m.id = pack_field(key->id, strlen(key->id));
+    m.n_publish = lists[RIGHT_PUBLISH].n_patterns;
+    m.publish = fields[RIGHT_PUBLISH];
+    m.n_subscribe = lists[RIGHT_SUBSCRIBE].n_patterns;
+    m.subscribe = fields[RIGHT_SUBSCRIBE];
+    m.history = key->grants[RIGHT_HISTORY].own ? &lists[RIGHT_HISTORY] : NULL;
+    m.presence =
+        key->grants[RIGHT_PRESENCE].own ? &lists[RIGHT_PRESENCE] : NULL;
+    m.admin = key->admin;
+    m.not_before_s = key->not_before_s;
+    m.expires_s = key->expires_s;
+    m.wildcard_denied = key->wildcard_denied;
+    m.events_per_s = key->events_per_s;
+    m.bytes_per_s = key->bytes_per_s;
+    m.delegate =
+        pack_field(key->delegate, key->is_warrant ? sizeof(key->delegate) : 0);
+    m.warrant = pack_field(key->warrant, strlen(key->warrant));
+    pack_append(&m.base, payload);
 }
 
 static bool read_grants(const ProtobufCBinaryData *fields,
                         size_t count,
-                        struct channel_name *grants)
+                        struct api_key_grants *ret)
 {
+    ret->count = count;
     if (count > API_KEY_GRANTS_MAX) {
         return false;
     }
     for (size_t i = 0; i < count; i++) {
         struct bytes text = pack_view(fields[i]);
 
-        if (channel_name_parse_grant(text, &grants[i]) != RC_OK ||
-            !bytes_equal(text, channel_name_view(&grants[i]))) {
+        if (channel_name_parse_grant(text, &ret->patterns[i]) != RC_OK ||
+            !bytes_equal(text, channel_name_view(&ret->patterns[i]))) {
             return false;
         }
     }
     return true;
+}
+
+static bool read_own(const Weir__Patterns *list, struct api_key_grants *ret)
+{
+    ret->own = list != NULL;
+    return list == NULL || read_grants(list->patterns, list->n_patterns, ret);
+}
+
+/* A delegate has no delegates. */
+static bool read_delegation(const Weir__ApiKey *message, struct api_key *key)
+{
+    struct bytes delegate = pack_view(message->delegate);
+    struct bytes warrant = pack_view(message->warrant);
+
+    key->is_warrant = delegate.len == sizeof(key->delegate);
+    if (key->is_warrant) {
+        memcpy(key->delegate, delegate.data, delegate.len);
+        return warrant.len == 0;
+    }
+    if (warrant.len > 0 && warrant.len < sizeof(key->warrant)) {
+        memcpy(key->warrant, warrant.data, warrant.len);
+    }
+    return delegate.len == 0 && strlen(key->warrant) == warrant.len;
 }
 
 static bool read_message(const Weir__ApiKey *message, struct api_key *key)
@@ -95,11 +151,18 @@ static bool read_message(const Weir__ApiKey *message, struct api_key *key)
     key->admin = message->admin != 0;
     key->not_before_s = message->not_before_s;
     key->expires_s = message->expires_s;
-    key->publish_count = message->n_publish;
-    key->subscribe_count = message->n_subscribe;
-    return read_grants(message->publish, message->n_publish, key->publish) &&
-           read_grants(
-               message->subscribe, message->n_subscribe, key->subscribe);
+    key->wildcard_denied = message->wildcard_denied != 0;
+    key->events_per_s = message->events_per_s;
+    key->bytes_per_s = message->bytes_per_s;
+    return read_grants(message->publish,
+                       message->n_publish,
+                       &key->grants[RIGHT_PUBLISH]) &&
+           read_grants(message->subscribe,
+                       message->n_subscribe,
+                       &key->grants[RIGHT_SUBSCRIBE]) &&
+           read_own(message->history, &key->grants[RIGHT_HISTORY]) &&
+           read_own(message->presence, &key->grants[RIGHT_PRESENCE]) &&
+           read_delegation(message, key);
 }
 
 int api_key_decode(struct bytes payload, struct api_key *ret)
@@ -121,6 +184,7 @@ int api_key_decode(struct bytes payload, struct api_key *ret)
         return RC_MALFORMED;
     }
     *ret = key;
+    ret->name = hash_name(payload);
     return RC_OK;
 }
 
@@ -151,20 +215,6 @@ void api_key_print(struct bytes payload,
     }
 }
 
-/* The decoder also takes padding and the alphabet of plain base64; a key has
- * one spelling. */
-static bool is_base64url(struct bytes text)
-{
-    for (size_t i = 0; i < text.len; i++) {
-        uint8_t byte = text.data[i];
-
-        if (byte == '=' || byte == '+' || byte == '/') {
-            return false;
-        }
-    }
-    return true;
-}
-
 int api_key_parse(struct bytes text, struct api_key_signed *ret)
 {
     static const struct bytes prefix = BYTES_LITERAL(API_KEY_TEXT_PREFIX);
@@ -181,7 +231,7 @@ int api_key_parse(struct bytes text, struct api_key_signed *ret)
     }
     text = bytes_from(text, prefix.len);
     check(text_base64url_bytes_max(text.len) <= sizeof(packed));
-    if (!is_base64url(text) ||
+    if (!text_base64url_strict(text) ||
         !text_base64url_decode(text, packed, &packed_len)) {
         return RC_MALFORMED;
     }
@@ -199,4 +249,16 @@ int api_key_parse(struct bytes text, struct api_key_signed *ret)
     }
     pack_free(&message->base);
     return good ? RC_OK : RC_MALFORMED;
+}
+
+int api_key_read(struct bytes text, struct api_key *ret)
+{
+    struct api_key_signed parts;
+    int rc = api_key_parse(text, &parts);
+
+    if (rc == 0) {
+        rc = api_key_decode(buffer_view(&parts.payload), ret);
+        buffer_done(&parts.payload);
+    }
+    return rc;
 }

@@ -12,6 +12,7 @@
 #include "base/buffer.h"
 #include "base/bytes.h"
 #include "proto/appsync/channel_name.h"
+#include "proto/key/rights.h"
 
 #define API_KEY_TEXT_PREFIX "weir1_"
 #define API_KEY_TEXT_BYTES_MAX 8192
@@ -20,16 +21,30 @@
 #define API_KEY_ID_BYTES_MAX 64 /* [A-Za-z0-9._-]+ */
 #define API_KEY_GRANTS_MAX 32   /* patterns for each right */
 
+#define API_KEY_WARRANT_BYTES_MAX 4096
+
+struct api_key_grants {
+    bool own; /* of history and presence: else they are those of subscribe */
+    size_t count;
+    struct channel_name patterns[API_KEY_GRANTS_MAX];
+};
+
+/* A warrant has the same form. It opens nothing itself, and lets another
+ * issuer, its delegate, sign keys within what it says; those carry it. */
 struct api_key {
     uint8_t issuer[API_KEY_ISSUER_BYTES];
     char id[API_KEY_ID_BYTES_MAX + 1];
     bool admin;
     uint64_t not_before_s; /* Unix time; 0: from ever */
     uint64_t expires_s;    /* first second it is invalid; 0: never */
-    size_t publish_count;
-    size_t subscribe_count;
-    struct channel_name publish[API_KEY_GRANTS_MAX];
-    struct channel_name subscribe[API_KEY_GRANTS_MAX];
+    bool wildcard_denied;
+    uint64_t events_per_s; /* 0: no limit of its own */
+    uint64_t bytes_per_s;
+    struct api_key_grants grants[RIGHTS_OF_CHANNELS];
+    bool is_warrant;
+    uint8_t delegate[API_KEY_ISSUER_BYTES];
+    char warrant[API_KEY_WARRANT_BYTES_MAX + 1]; /* "": it needs none */
+    uint64_t name; /* of one that was read: hash_name() of its payload */
 };
 
 struct api_key_signed {
@@ -37,8 +52,16 @@ struct api_key_signed {
     uint8_t signature[API_KEY_SIGNATURE_BYTES];
 };
 
-/* The bytes to sign for a payload: context and payload. */
-void api_key_signed_bytes(struct bytes payload, struct buffer *out);
+/* Those that count for a right of channels. */
+const struct api_key_grants *api_key_grants(const struct api_key *key,
+                                            enum right right);
+
+/* The bytes to sign for the payload of `key`: context and payload. A key that
+ * has fields from 8 on has a 2 in its context, so that a node which knows none
+ * of them refuses it rather than allow too much. */
+void api_key_signed_bytes(const struct api_key *key,
+                          struct bytes payload,
+                          struct buffer *out);
 
 /* Append the payload's protobuf encoding, to be signed. The key must be within
  * the limits above. */
@@ -59,5 +82,9 @@ void api_key_print(struct bytes payload,
  * base64 are refused. RC_MALFORMED, RC_TOO_LARGE; on success `ret->payload`
  * must be freed with buffer_done(). */
 int api_key_parse(struct bytes text, struct api_key_signed *ret);
+
+/* What a text says, signed well or not: api_key_parse() and api_key_decode().
+ */
+int api_key_read(struct bytes text, struct api_key *ret);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The program's commands: what one is, and which there are. A new one is a file
- * that defines it (src/command/key_secret.c is a short one), its name in the
+ * that defines it (src/key/key_secret.c is a short one), its name in the
  * list here, and its section in weir(1).
  *
  * A name is a path: "weir key issue" is found below "weir key", which runs
@@ -35,38 +35,41 @@ struct command {
 };
 
 /* The program itself, then the commands in the order of --help. */
-#define COMMANDS(X)           \
-    X(main_command)           \
-    X(init_command)           \
-    X(serve_command)          \
-    X(dev_command)            \
-    X(dev_trust_command)      \
-    X(dev_trust_undo_command) \
-    X(pub_command)            \
-    X(sub_command)            \
-    X(status_command)         \
-    X(status_cluster_command) \
-    X(sink_command)           \
-    X(sink_ls_command)        \
-    X(sink_show_command)      \
-    X(sink_add_command)       \
-    X(sink_remove_command)    \
-    X(sink_pause_command)     \
-    X(sink_resume_command)    \
-    X(sink_rewind_command)    \
-    X(sink_parked_command)    \
-    X(sink_retry_command)     \
-    X(sink_drop_command)      \
-    X(handler_command)        \
-    X(handler_test_command)   \
-    X(key_command)            \
-    X(key_issuer_command)     \
-    X(key_issue_command)      \
-    X(key_show_command)       \
-    X(key_secret_command)     \
-    X(log_command)            \
-    X(log_backup_command)     \
-    X(log_restore_command)    \
+#define COMMANDS(X)            \
+    X(main_command)            \
+    X(init_command)            \
+    X(serve_command)           \
+    X(dev_command)             \
+    X(dev_trust_command)       \
+    X(dev_trust_undo_command)  \
+    X(pub_command)             \
+    X(sub_command)             \
+    X(status_command)          \
+    X(status_cluster_command)  \
+    X(sink_command)            \
+    X(sink_ls_command)         \
+    X(sink_show_command)       \
+    X(sink_add_command)        \
+    X(sink_remove_command)     \
+    X(sink_pause_command)      \
+    X(sink_resume_command)     \
+    X(sink_rewind_command)     \
+    X(sink_parked_command)     \
+    X(sink_retry_command)      \
+    X(sink_drop_command)       \
+    X(handler_command)         \
+    X(handler_test_command)    \
+    X(key_command)             \
+    X(key_issuer_command)      \
+    X(key_issue_command)       \
+    X(key_show_command)        \
+    X(key_can_command)         \
+    X(key_revoke_command)      \
+    X(key_revoke_list_command) \
+    X(key_secret_command)      \
+    X(log_command)             \
+    X(log_backup_command)      \
+    X(log_restore_command)     \
     X(bench_command)
 
 #define COMMANDS_DECLARE(name) extern const struct command name;

@@ -105,7 +105,7 @@ static int read_sink(const struct options *o,
     const char *text;
     int rc = sink_options_name(sink, bytes_text(o->operands[1]), why);
 
-    settings_value_begin(&settings_table_sink, sink);
+    settings_value_begin(&settings_titled_sink, sink);
     for (size_t i = 0; (text = options_value_at(o, "channel", i)) != NULL;
          i++) {
         texts_add(&sink->channels, bytes_text(text));
@@ -116,7 +116,7 @@ static int read_sink(const struct options *o,
     for (size_t i = 0;
          rc == 0 && (text = options_value_at(o, "set", i)) != NULL;
          i++) {
-        rc = settings_find_set(&settings_table_sink, sink, text, NULL, why);
+        rc = settings_find_set(&settings_titled_sink, sink, text, NULL, why);
     }
     if (rc == 0 && (sink->channels.count == 0 || sink->backend.url == NULL)) {
         rc = why_set(

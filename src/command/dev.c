@@ -3,11 +3,12 @@
  * leaves nothing that the next start would take for good. */
 #include "src/command/dev.h"
 
+#include "base/buffer.h"
 #include "base/check.h"
 #include "base/cleanup.h"
 #include "src/args/commands.h"
-#include "src/io/net/certificate.h"
 #include "src/io/os/issuer.h"
+#include "src/io/tls/certificate.h"
 #include "src/setup/key_file.h"
 
 #include <inttypes.h>
@@ -39,6 +40,7 @@ int dev_paths(const char *dir, struct dev *ret, struct why *why)
         {"dev/issuer", ret->issuer},
         {"dev/issuer.pub", ret->issuer_public},
         {"dev/api-key", ret->api_key},
+        {"dev/aws-credentials", ret->aws_credentials},
         {"dev/ca.pem", ret->ca},
         {"dev/ca-key.pem", ret->ca_key},
         {"dev/server.pem", ret->certificate},
@@ -93,6 +95,24 @@ static int make_api_key(const struct dev *dev, struct why *why)
     return file_exists(dev->api_key)
                ? 0
                : key_file_make(dev->api_key, dev->issuer, true, &key, why);
+}
+
+static int make_access_key(const char *path, struct why *why)
+{
+    CLEANUP(buffer_wipe) struct buffer text;
+    uint8_t secret[30];
+
+    buffer_init(&text, 256);
+    randombytes_buf(secret, sizeof(secret));
+    buffer_printf(&text,
+                  "[default]\naws_access_key_id = WEIR%08" PRIX32 "%08" PRIX32
+                  "\naws_secret_access_key = ",
+                  randombytes_random(),
+                  randombytes_random());
+    buffer_base64(&text, bytes_of(secret, sizeof(secret)));
+    buffer_text(&text, "\nweir_admin = true\n");
+    sodium_memzero(secret, sizeof(secret));
+    return file_write(path, 0600, buffer_view(&text), why);
 }
 
 static int write_pair(const char *path,
@@ -258,6 +278,9 @@ int dev_prepare(const struct dev *dev,
     }
     if (rc == 0) {
         rc = make_api_key(dev, why);
+    }
+    if (rc == 0 && !file_exists(dev->aws_credentials)) {
+        rc = make_access_key(dev->aws_credentials, why);
     }
     if (rc == 0) {
         rc = make_certificates(dev, tls_host, now_s, why);

@@ -5,6 +5,7 @@
  *     DIR/data                     the log
  *     DIR/dev/issuer, issuer.pub   who signs its API keys
  *     DIR/dev/api-key              a key with every right that never expires
+ *     DIR/dev/aws-credentials      an access key with the same
  *     DIR/dev/ca.pem, ca-key.pem   its own certificate authority, 10 years, for
  *                                  private networks and one more host
  *     DIR/dev/server.pem, server-key.pem
@@ -23,6 +24,7 @@ struct dev {
     char issuer[FILE_PATH_BYTES_MAX];
     char issuer_public[FILE_PATH_BYTES_MAX];
     char api_key[FILE_PATH_BYTES_MAX];
+    char aws_credentials[FILE_PATH_BYTES_MAX];
     char ca[FILE_PATH_BYTES_MAX];
     char ca_key[FILE_PATH_BYTES_MAX];
     char certificate[FILE_PATH_BYTES_MAX];

@@ -5,7 +5,7 @@
 #include "base/cleanup.h"
 #include "src/args/options.h"
 #include "src/command/dev.h"
-#include "src/io/net/certificate.h"
+#include "src/io/tls/certificate.h"
 #include "src/setup/trust.h"
 
 #include <stdio.h>

@@ -17,7 +17,8 @@ static const struct options_entry entries[] = {
     {"dev",
      "DIR",
      "Run for development with all data in DIR, which is made when absent: an "
-     "API key with every right in DIR/dev/api-key, a CA in DIR/dev/ca.pem, "
+     "API key with every right in DIR/dev/api-key, an access key in "
+     "DIR/dev/aws-credentials, a CA in DIR/dev/ca.pem, "
      "every namespace, a console at /console. With --config as well, the file "
      "says the rest.",
      false},

@@ -2,6 +2,7 @@
 /* From settings to a server's cluster. */
 #include "src/command/serve_cluster.h"
 
+#include "base/alloc.h"
 #include "base/texts.h"
 #include "src/io/cluster/cluster_table.h"
 #include "src/io/net/service.h"
@@ -108,7 +109,7 @@ int serve_cluster_read(const struct settings *s,
     memset(ret, 0, sizeof(*ret));
     ret->server = s->cluster;
     ret->server.seeds = ret->seeds;
-    ret->server.secret = ret->secret;
+    ret->server.secret = ret->secret = alloc_secret(CLUSTER_SECRET_BYTES);
     rc = read_secret(s->cluster_secret_file, ret->secret, why);
     if (rc == 0) {
         rc = read_seeds(&s->cluster_join, ret, why);
@@ -127,5 +128,5 @@ int serve_cluster_read(const struct settings *s,
 
 void serve_cluster_done(struct serve_cluster *c)
 {
-    sodium_memzero(c->secret, sizeof(c->secret));
+    alloc_secret_free(c->secret);
 }

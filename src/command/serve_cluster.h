@@ -13,7 +13,7 @@
 struct serve_cluster {
     struct server_cluster server; /* points to what stands below */
     struct address seeds[CLUSTER_SEEDS_MAX];
-    uint8_t secret[CLUSTER_SECRET_BYTES];
+    uint8_t *secret; /* alloc_secret() */
     char urls[GOSSIP_URLS_BYTES_MAX + 1];
     char table_file[FILE_PATH_BYTES_MAX];
 };

@@ -8,12 +8,16 @@
 #include "src/args/say.h"
 #include "src/command/serve_cluster.h"
 #include "src/io/cluster/cluster_address.h"
-#include "src/io/net/tls.h"
 #include "src/io/os/issuer.h"
+#include "src/io/tls/tls.h"
+#include "src/io/tls/tls_context.h"
+#include "src/node/control/auth_rules.h"
+#include "src/settings/settings_auth.h"
 #include "src/settings/settings_bridge.h"
 #include "src/settings/settings_doubts.h"
 #include "src/settings/settings_file.h"
 #include "src/settings/settings_print.h"
+#include "src/settings/settings_table.h"
 #include "src/settings/settings_value.h"
 
 #include <time.h>
@@ -82,7 +86,7 @@ static int take(const struct options *o,
 static int take_replay(const struct options *o, struct settings *s)
 {
     const struct settings_entry *entry =
-        settings_table_find(&settings_table_namespace, "replay");
+        settings_table_find(&settings_titled_namespace, "replay");
     struct bytes usual = bytes_text(SERVE_OPTIONS_REPLAY);
     struct bytes name = bytes_text("default");
     struct server_namespace *others = settings_namespace(s, name);
@@ -185,6 +189,9 @@ static int read_dev(const struct options *o, struct serve_options *ret)
         return options_fail(o, &why);
     }
     set(s, "tls.listen", SERVE_OPTIONS_TLS_LISTEN);
+    set(s, "auth.iam.credentials_file", ret->dev.aws_credentials);
+    s->auth.connect_modes |= AUTH_BIT(AUTH_AWS_IAM);
+    s->auth.publish_modes = s->auth.subscribe_modes = s->auth.connect_modes;
     own_files(&ret->dev, s);
     if (config != NULL && settings_file_read(s, config, NULL, &why) != 0) {
         return options_fail(o, &why);
@@ -245,8 +252,7 @@ static int check_files(const struct settings *s, struct why *why)
         serve_cluster_done(&cluster);
     }
     if (rc == 0 && s->tls.listen.host[0] != 0) {
-        rc = tls_context_new_server(
-            s->tls.certificate_file, s->tls.key_file, &tls, why);
+        rc = tls_context_new_server(&s->tls.context, &tls, why);
         tls_context_unref(tls);
     }
     return rc;
@@ -265,7 +271,8 @@ static int read_config(const struct options *o, struct settings *s)
     if (status != 0 || !options_has(o, "check")) {
         return status;
     }
-    if (check_files(s, &why) != 0 || settings_bridge_make(s, &why) != 0) {
+    if (check_files(s, &why) != 0 || settings_bridge_make(s, &why) != 0 ||
+        settings_auth_make(s, &why) != 0) {
         return options_fail(o, &why);
     }
     settings_doubts_tell(s, say_doubt);

@@ -6,11 +6,13 @@
 #include "base/alloc.h"
 #include "base/cleanup.h"
 #include "base/texts.h"
+#include "proto/peer/cluster_secret.h"
 #include "src/command/serve_cluster.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/machine.h"
 #include "src/io/server/server.h"
 #include "src/settings/settings.h"
+#include "src/settings/settings_auth.h"
 #include "src/settings/settings_bridge.h"
 #include "src/settings/settings_doubts.h"
 
@@ -22,16 +24,6 @@
 #define CLOSE_TIMEOUT_MS 5000
 
 #define NAMES_BYTES_MAX 2048
-
-static struct bytes *views(const struct texts *list)
-{
-    struct bytes *ret = alloc_zero((list->count + 1) * sizeof(*ret));
-
-    for (size_t i = 0; i < list->count; i++) {
-        ret[i] = bytes_text(list->items[i]);
-    }
-    return ret;
-}
 
 /* What keeps none has no history; and a bound that the log's own is within is
  * none. */
@@ -67,8 +59,9 @@ static size_t connections_max(const struct server_options *wanted)
 static struct texts watched(const char *config, const struct settings *s)
 {
     const char *others[] = {config,
-                            s->tls.certificate_file,
-                            s->tls.key_file,
+                            s->tls.context.certificate_file,
+                            s->tls.context.key_file,
+                            s->tls.context.client_ca_file,
                             s->cluster_secret_file};
     struct texts files = {0};
 
@@ -79,6 +72,7 @@ static struct texts watched(const char *config, const struct settings *s)
     }
     texts_add_all(&files, &s->issuer_files);
     settings_bridge_files(s, &files);
+    settings_auth_files(s, &files);
     return files;
 }
 
@@ -90,8 +84,11 @@ int serve_server_make(const char *config,
     struct server_options *options = &ret->options;
     int rc = settings_bridge_make(s, why);
 
+    if (rc == 0) {
+        rc = settings_auth_make(s, why);
+    }
     *ret = (struct serve_server){.options = s->server,
-                                 .origins = views(&s->allowed_origins),
+
                                  .files = watched(config, s)};
     for (size_t i = 0; i < s->namespace_count; i++) {
         settle(&s->namespaces[i], options);
@@ -100,8 +97,7 @@ int serve_server_make(const char *config,
     options->limits.close_timeout_ms = CLOSE_TIMEOUT_MS;
     options->connections_max = connections_max(options);
     options->socket_limits.unsent_bytes_max = options->limits.send_buffer_max;
-    options->allowed_origins = ret->origins;
-    options->allowed_origins_count = s->allowed_origins.count;
+    options->origins = s->allowed_origins;
     options->files = config != NULL && s->watch_files
                          ? (const char *const *)ret->files.items
                          : NULL;
@@ -117,7 +113,6 @@ int serve_server_make(const char *config,
 
 void serve_server_done(struct serve_server *s)
 {
-    free(s->origins);
     texts_done(&s->files);
     buffer_done(&s->issuers);
 }
@@ -151,7 +146,7 @@ static int look_at_cluster(const struct serve_reload *r,
     rc = serve_cluster_read(s, &cluster, why);
     if (rc == 0 && sodium_memcmp(cluster.secret,
                                  r->cluster->secret,
-                                 sizeof(cluster.secret)) != 0) {
+                                 CLUSTER_SECRET_BYTES) != 0) {
         buffer_text(names, "cluster.secret_file ");
     }
     serve_cluster_done(&cluster);

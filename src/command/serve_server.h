@@ -9,7 +9,6 @@
 
 struct serve_server {
     struct server_options options; /* points to what stands below */
-    struct bytes *origins;
     struct texts files;
     struct buffer issuers;
 };

@@ -88,23 +88,22 @@ static const struct http_client_events events = {
     .closed = on_closed,
 };
 
-int endpoint_ask(const struct options *o,
-                 const char *url,
-                 const char *path,
-                 struct bytes body,
-                 struct buffer *ret)
+int endpoint_ask_as(const struct command *command,
+                    const struct endpoint_arguments *arguments,
+                    const char *path,
+                    struct bytes body,
+                    struct buffer *ret)
 {
     struct endpoint_request r = {
-        .command = o->command, .answer = ret, .status = 1};
-    struct endpoint_arguments arguments = endpoint_arguments(o, url);
+        .command = command, .answer = ret, .status = 1};
     struct http_client_options options;
     struct endpoint endpoint;
     struct why why;
     uv_loop_t loop;
 
     buffer_init(ret, HTTP_CLIENT_ANSWER_BYTES_MAX);
-    if (endpoint_init(&endpoint, &arguments, &why) != 0) {
-        return options_complain(o->command, "%s", why.text);
+    if (endpoint_init(&endpoint, arguments, &why) != 0) {
+        return options_complain(command, "%s", why.text);
     }
     options = endpoint_http_options(&endpoint);
     options.path = path;
@@ -119,4 +118,15 @@ int endpoint_ask(const struct options *o,
     check(uv_loop_close(&loop) == 0);
     endpoint_done(&endpoint);
     return r.status;
+}
+
+int endpoint_ask(const struct options *o,
+                 const char *url,
+                 const char *path,
+                 struct bytes body,
+                 struct buffer *ret)
+{
+    struct endpoint_arguments arguments = endpoint_arguments(o, url);
+
+    return endpoint_ask_as(o->command, &arguments, path, body, ret);
 }

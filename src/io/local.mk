@@ -8,6 +8,8 @@ libio_a_SOURCES = \
 	%D%/backend/backend_loop.h \
 	%D%/backend/backend_reach.c \
 	%D%/backend/backend_reach.h \
+	%D%/backend/backend_share.c \
+	%D%/backend/backend_share.h \
 	%D%/backend/worker.c \
 	%D%/backend/worker.h \
 	%D%/backend/worker_pool.c \
@@ -55,8 +57,6 @@ libio_a_SOURCES = \
 	%D%/log/peer_batch.h \
 	%D%/net/acceptor.c \
 	%D%/net/acceptor.h \
-	%D%/net/certificate.c \
-	%D%/net/certificate.h \
 	%D%/net/http_client.c \
 	%D%/net/http_client.h \
 	%D%/net/listener.c \
@@ -75,10 +75,6 @@ libio_a_SOURCES = \
 	%D%/net/socket_watch.h \
 	%D%/net/stream.c \
 	%D%/net/stream.h \
-	%D%/net/tls.c \
-	%D%/net/tls.h \
-	%D%/net/tls_context.c \
-	%D%/net/tls_context.h \
 	%D%/net/ws_client.c \
 	%D%/net/ws_client.h \
 	%D%/os/clock.c \
@@ -110,6 +106,14 @@ libio_a_SOURCES = \
 	%D%/os/supervisor.h \
 	%D%/os/token_secret.c \
 	%D%/os/token_secret.h \
+	%D%/sandbox/sandbox.c \
+	%D%/sandbox/sandbox.h \
+	%D%/sandbox/sandbox_calls.c \
+	%D%/sandbox/sandbox_calls.h \
+	%D%/sandbox/sandbox_files.c \
+	%D%/sandbox/sandbox_files.h \
+	%D%/server/audit_log.c \
+	%D%/server/audit_log.h \
 	%D%/server/loop_rules.c \
 	%D%/server/loop_rules.h \
 	%D%/server/server.c \
@@ -137,4 +141,12 @@ libio_a_SOURCES = \
 	%D%/server/shard_mail.c \
 	%D%/server/shard_mail.h \
 	%D%/server/shard_turn.c \
-	%D%/server/shard_turn.h
+	%D%/server/shard_turn.h \
+	%D%/tls/certificate.c \
+	%D%/tls/certificate.h \
+	%D%/tls/tls.c \
+	%D%/tls/tls.h \
+	%D%/tls/tls_context.c \
+	%D%/tls/tls_context.h \
+	%D%/tls/tls_tickets.c \
+	%D%/tls/tls_tickets.h

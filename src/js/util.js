@@ -14,6 +14,14 @@ function javaPattern(text, flags, form = (source) => source) {
     flags + own + (/\\p\{/i.test(source) ? 'u' : ''));
 }
 
+function modeOf(identity) {
+  if (!identity) return 'API Key';
+  if ('handlerContext' in identity) return 'Lambda';
+  if ('userArn' in identity) return 'IAM';
+  if ('defaultAuthStrategy' in identity) return 'User Pool';
+  return 'claims' in identity ? 'Open ID Connect' : 'Client Certificate';
+}
+
 function spell(hex, alphabet, length) {
   const base = BigInt(alphabet.length);
   let text = '';
@@ -61,7 +69,7 @@ const util = {
   appendError(message, errorType) {
     invocation.ctx.outErrors.push({ message: String(message), errorType });
   },
-  authType: () => 'API Key Authorization',
+  authType: () => `${modeOf(invocation.ctx?.identity)} Authorization`,
   autoId: () => randomHex(4).replace(/(.{8})(.{4}).(.{3})(.)(.{3})/,
     (_, a, b, c, d, e) =>
       `${a}-${b}-4${c}-${'89ab'[parseInt(d, 16) & 3]}${e}-`),

@@ -1,5 +1,7 @@
 noinst_LIBRARIES += libnode.a
 libnode_a_SOURCES = \
+	%D%/api/auth_api.c \
+	%D%/api/auth_api.h \
 	%D%/api/cluster_api.c \
 	%D%/api/cluster_api.h \
 	%D%/api/http_admin.c \
@@ -20,14 +22,24 @@ libnode_a_SOURCES = \
 	%D%/api/sink_api.h \
 	%D%/auth/authority.c \
 	%D%/auth/authority.h \
+	%D%/auth/grant.c \
+	%D%/auth/grant.h \
+	%D%/auth/grant_cache.c \
+	%D%/auth/grant_cache.h \
 	%D%/auth/lease.c \
 	%D%/auth/lease.h \
 	%D%/auth/recall.c \
 	%D%/auth/recall.h \
 	%D%/auth/refusals.c \
 	%D%/auth/refusals.h \
+	%D%/auth/revocation.c \
+	%D%/auth/revocation.h \
 	%D%/auth/token.c \
 	%D%/auth/token.h \
+	%D%/client/arrival.c \
+	%D%/client/arrival.h \
+	%D%/client/audit.c \
+	%D%/client/audit.h \
 	%D%/client/authorize.c \
 	%D%/client/authorize.h \
 	%D%/client/client.c \
@@ -35,6 +47,8 @@ libnode_a_SOURCES = \
 	%D%/client/client_table.c \
 	%D%/client/client_table.h \
 	%D%/client/errand.h \
+	%D%/client/limit.c \
+	%D%/client/limit.h \
 	%D%/client/protocol.h \
 	%D%/client/shard_state.h \
 	%D%/client/unfinished.c \
@@ -53,6 +67,8 @@ libnode_a_SOURCES = \
 	%D%/commit/repeats.h \
 	%D%/commit/sequencer.c \
 	%D%/commit/sequencer.h \
+	%D%/control/auth_rules.c \
+	%D%/control/auth_rules.h \
 	%D%/control/backend.c \
 	%D%/control/backend.h \
 	%D%/control/call.c \
@@ -61,6 +77,8 @@ libnode_a_SOURCES = \
 	%D%/control/handler.h \
 	%D%/control/intake.c \
 	%D%/control/intake.h \
+	%D%/control/limiter.c \
+	%D%/control/limiter.h \
 	%D%/control/metrics.c \
 	%D%/control/metrics.h \
 	%D%/control/namespace.c \
@@ -109,12 +127,25 @@ libnode_a_SOURCES = \
 	%D%/http/history.h \
 	%D%/http/http_answer.c \
 	%D%/http/http_answer.h \
+	%D%/http/http_kept.c \
+	%D%/http/http_kept.h \
 	%D%/http/http_parser.c \
 	%D%/http/http_parser.h \
 	%D%/http/http_query.c \
 	%D%/http/http_query.h \
 	%D%/http/upgrade.c \
 	%D%/http/upgrade.h \
+	%D%/mode/key_set.c \
+	%D%/mode/key_set.h \
+	%D%/mode/mode.h \
+	%D%/mode/mode_certificate.c \
+	%D%/mode/mode_iam.c \
+	%D%/mode/mode_jwt.c \
+	%D%/mode/mode_key.c \
+	%D%/mode/mode_lambda.c \
+	%D%/mode/mode_lambda.h \
+	%D%/mode/modes.c \
+	%D%/mode/modes.h \
 	%D%/presence/connection_event.c \
 	%D%/presence/connection_event.h \
 	%D%/presence/presence.c \
@@ -155,6 +186,8 @@ libnode_a_SOURCES = \
 	%D%/ws/ws_format.h \
 	%D%/ws/ws_output.c \
 	%D%/ws/ws_output.h \
+	%D%/ws/ws_renew.c \
+	%D%/ws/ws_renew.h \
 	%D%/ws/ws_session.c \
 	%D%/ws/ws_session.h \
 	%D%/ws/ws_subscribe.c \

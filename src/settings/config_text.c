@@ -86,11 +86,10 @@ static int take_quoted(struct config_text *t,
             return why_set(
                 why, RC_MALFORMED, "a quoted text does not end in its line");
         }
-        if (peek(t) == '\\' || peek(t) < ' ' || peek(t) == 0x7f) {
+        if (peek(t) < ' ' || peek(t) == 0x7f) {
             return why_set(why,
                            RC_MALFORMED,
-                           "a quoted text cannot hold a backslash or a control "
-                           "character");
+                           "a quoted text cannot hold a control character");
         }
         step(t);
         len++;

@@ -15,6 +15,7 @@ void settings_init(struct settings *s)
 {
     memset(s, 0, sizeof(*s));
     settings_value_begin(&settings_table_node, s);
+    s->server.auth = auth_rules_new();
 }
 
 void settings_done(struct settings *s)
@@ -23,7 +24,7 @@ void settings_done(struct settings *s)
     for (size_t i = 0; i < s->namespace_count; i++) {
         struct server_namespace *n = &s->namespaces[i];
 
-        settings_value_free(&settings_table_namespace, n);
+        settings_value_free(&settings_titled_namespace, n);
         for (int k = 0; k < HANDLER_OPERATIONS; k++) {
             texts_done(&n->hooks[k].backend.secrets);
         }
@@ -33,6 +34,8 @@ void settings_done(struct settings *s)
     for (size_t i = 0; i < s->sink_count; i++) {
         sink_options_done(&s->sinks[i]);
     }
+    auth_rules_unref(s->server.auth);
+    texts_done(&s->lambda.secrets);
     free(s->sinks);
     buffer_done(&s->sink_definitions);
     free(s->namespaces);
@@ -104,7 +107,7 @@ int settings_add_namespace(struct settings *s,
     text = alloc_raw(name.len);
     memcpy(text, name.data, name.len);
     added->window.name_space = bytes_of(text, name.len);
-    settings_value_begin(&settings_table_namespace, added);
+    settings_value_begin(&settings_titled_namespace, added);
     *ret = added;
     return 0;
 }
@@ -126,7 +129,7 @@ int settings_add_sink(struct settings *s,
         rc = why_set(why, RC_TOO_LARGE, "more than %d sinks", SINK_COUNT_MAX);
     }
     if (rc == 0) {
-        settings_value_begin(&settings_table_sink, &sink);
+        settings_value_begin(&settings_titled_sink, &sink);
         s->sinks = alloc_resize(s->sinks, (s->sink_count + 1) * sizeof(sink));
         *ret = &s->sinks[s->sink_count++];
         **ret = sink;

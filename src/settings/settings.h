@@ -10,6 +10,8 @@
 #include "base/why.h"
 #include "src/io/os/logger.h"
 #include "src/io/server/server.h"
+#include "src/node/control/auth_rules.h"
+#include "src/node/control/backend.h"
 #include "src/node/sink/sink_options.h"
 #include "src/settings/settings_table.h"
 
@@ -20,6 +22,12 @@ struct settings {
     enum logger_level log_level;
     bool watch_files;
     struct texts allowed_origins;
+    struct texts hosts;
+    struct texts proxies;
+    struct auth_options auth; /* these make `server.auth` (settings_auth.h) */
+    struct backend_options lambda;
+    const char *lambda_token;
+    const char *credentials_file;
     struct texts issuers;      /* checked: issuer_parse() */
     struct texts issuer_files; /* not read yet */
     struct texts cluster_join; /* HOST:PORT, not read yet */

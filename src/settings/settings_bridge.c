@@ -20,10 +20,10 @@
 
 static const char *const hook_names[] = {"on_publish", "on_subscribe"};
 
-static int read_secrets(struct backend_options *o, struct why *why)
+int settings_bridge_secrets(struct backend_options *o, struct why *why)
 {
     for (size_t i = 0; i < o->secret_files.count; i++) {
-        CLEANUP(buffer_done) struct buffer text;
+        CLEANUP(buffer_wipe) struct buffer text;
         int rc;
 
         buffer_init(&text, 2 * SIGNATURE_SECRET_BYTES_MAX);
@@ -84,7 +84,7 @@ static int make_hook(const struct settings *s,
     if (said->backend.url == NULL) {
         return 0;
     }
-    rc = read_secrets(&said->backend, why);
+    rc = settings_bridge_secrets(&said->backend, why);
     said->backend.breaks = true;
     hook->backend = backend_new(h->name, hook_names[operation], &said->backend);
     hook->kind = hook->kind == HANDLER_NONE ? HANDLER_DIRECT : hook->kind;
@@ -143,7 +143,7 @@ int settings_bridge_sink(struct sink_options *sink,
                          struct buffer *out,
                          struct why *why)
 {
-    int rc = read_secrets(&sink->backend, why);
+    int rc = settings_bridge_secrets(&sink->backend, why);
 
     if (rc == 0) {
         rc = sink_options_check(sink, why);

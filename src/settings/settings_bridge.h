@@ -8,6 +8,7 @@
 #include "base/buffer.h"
 #include "base/texts.h"
 #include "base/why.h"
+#include "src/node/control/backend.h"
 #include "src/node/sink/sink_options.h"
 #include "src/settings/settings.h"
 
@@ -25,5 +26,8 @@ int settings_bridge_sink(struct sink_options *sink,
 
 /* Add the files that are read for it. */
 void settings_bridge_files(const struct settings *s, struct texts *files);
+
+/* Read the files of a backend's secrets. */
+int settings_bridge_secrets(struct backend_options *o, struct why *why);
 
 #endif

@@ -4,7 +4,10 @@
  * serialisation"). */
 #include "src/settings/settings_doubts.h"
 
+#include "base/texts.h"
+#include "src/io/os/file.h"
 #include "src/io/os/machine.h"
+#include "src/node/control/auth_rules.h"
 
 #include <stdio.h>
 
@@ -41,6 +44,64 @@ static const char *origin_fault(const char *origin)
     return NULL;
 }
 
+typedef void doubt_teller(const char *setting, const char *reason);
+
+static void doubt_origins(const char *setting,
+                          const struct texts *origins,
+                          doubt_teller *tell)
+{
+    char reason[REASON_BYTES_MAX];
+
+    for (size_t i = 0; i < origins->count; i++) {
+        const char *fault = origin_fault(origins->items[i]);
+
+        if (fault != NULL) {
+            (void)snprintf(reason,
+                           sizeof(reason),
+                           "no page has the origin '%.200s': %s",
+                           origins->items[i],
+                           fault);
+            tell(setting, reason);
+        }
+    }
+}
+
+static void doubt_modes(const struct settings *s, doubt_teller *tell)
+{
+    const struct auth_rules *r = s->server.auth;
+    unsigned named = s->auth.connect_modes | s->auth.publish_modes |
+                     s->auth.subscribe_modes | AUTH_BIT(AUTH_API_KEY);
+    unsigned set_up =
+        AUTH_BIT(AUTH_API_KEY) |
+        (s->credentials_file != NULL ? AUTH_BIT(AUTH_AWS_IAM) : 0) |
+        (s->lambda.url != NULL ? AUTH_BIT(AUTH_AWS_LAMBDA) : 0) |
+        (r->certificates.count > 0 ? AUTH_BIT(AUTH_CLIENT_CERTIFICATE) : 0);
+    char reason[REASON_BYTES_MAX];
+
+    for (size_t i = 0; i < s->namespace_count; i++) {
+        named |= s->namespaces[i].rules.publish_modes |
+                 s->namespaces[i].rules.subscribe_modes;
+    }
+    for (size_t i = 0; i < r->provider_count; i++) {
+        set_up |= AUTH_BIT(r->providers[i].mode);
+    }
+    for (enum auth_mode mode = 0; mode < AUTH_MODE_COUNT; mode++) {
+        if (((named ^ set_up) & AUTH_BIT(mode)) != 0) {
+            (void)snprintf(reason,
+                           sizeof(reason),
+                           "%s %s",
+                           auth_rules_mode_name(mode),
+                           (named & AUTH_BIT(mode)) != 0
+                               ? "is in a list of modes, but has no section"
+                               : "has a section, but is in no list of modes");
+            tell("auth", reason);
+        }
+    }
+    if (s->credentials_file != NULL && file_permits(s->credentials_file, 007)) {
+        tell("auth.iam.credentials_file", "everybody can read it; chmod o= it");
+    }
+}
+
 void settings_doubts_tell(const struct settings *s,
                           void (*tell)(const char *setting, const char *reason))
 {
@@ -55,19 +116,11 @@ void settings_doubts_tell(const struct settings *s,
              "there is none, so no API key opens anything; 'weir key issuer' "
              "makes one");
     }
-    for (size_t i = 0; i < s->allowed_origins.count; i++) {
-        const char *origin = s->allowed_origins.items[i];
-        const char *fault = origin_fault(origin);
-
-        if (fault != NULL) {
-            (void)snprintf(reason,
-                           sizeof(reason),
-                           "no page has the origin '%.200s': %s",
-                           origin,
-                           fault);
-            tell("cors.allowed_origins", reason);
-        }
+    doubt_origins("cors.allowed_origins", &s->allowed_origins, tell);
+    for (size_t i = 0; i < s->namespace_count; i++) {
+        doubt_origins("origins", &s->namespaces[i].rules.origins, tell);
     }
+    doubt_modes(s, tell);
     if (s->server.connections_max > most) {
         (void)snprintf(reason,
                        sizeof(reason),

@@ -15,6 +15,7 @@
 #include "src/node/sink/sink_options.h"
 #include "src/settings/config_text.h"
 #include "src/settings/config_variable.h"
+#include "src/settings/settings_auth.h"
 #include "src/settings/settings_find.h"
 #include "src/settings/settings_table.h"
 #include "src/settings/settings_value.h"
@@ -23,12 +24,21 @@
 #include <stdio.h>
 #include <string.h>
 
-#define ENTRIES_MAX 64
+#define ENTRIES_MAX 128
 #define NAME_BYTES_MAX 128
 #define LINE_OF_SET UINT_MAX /* the command line's */
 
+/* What a section has interrupted. */
+struct load_outside {
+    const struct settings_table *table;
+    void *target;
+    char section[NAME_BYTES_MAX];
+};
+
 struct load {
     struct settings *settings;
+    struct load_outside outside[CONFIG_TEXT_DEPTH_MAX];
+    size_t depth;
     const struct settings_table *table; /* of where the reader is, */
     void *target;                       /* and what that fills */
     char section[NAME_BYTES_MAX];       /* "limits." while inside limits */
@@ -83,7 +93,9 @@ static int assign(const struct settings_entry *entry,
     int rc;
 
     buffer_init(&texts, CONFIG_VARIABLE_BYTES_MAX);
-    rc = config_variable_replace(item->values, item->value_count, &texts, why);
+    rc = entry->patterns ? 0
+                         : config_variable_replace(
+                               item->values, item->value_count, &texts, why);
     if (rc != 0) {
         return rc;
     }
@@ -116,19 +128,18 @@ static int take_setting(struct load *l,
             why, RC_EXISTS, "%s: already set in line %u", name, *line);
     }
     *line = item->line;
-    if (item->is_list && entry->type != SETTINGS_LIST) {
+    if (item->is_list && !settings_table_is_list(entry)) {
         return why_set(
             why, RC_MALFORMED, "%s: expects one value, not a list", name);
     }
     rc = assign(entry, l->target, item, why);
-    if (table == &settings_table_namespace && l->copies_line == 0 &&
+    if (table == &settings_titled_namespace && l->copies_line == 0 &&
         ((struct server_namespace *)l->target)->rules.copies > 1) {
         l->copies_line = item->line;
     }
     return rc == 0 ? 0 : why_wrap(why, rc, "%s", name);
 }
 
-/* A namespace or a sink. */
 static int open_titled(struct load *l,
                        const struct settings_table *table,
                        const struct config_text_item *item,
@@ -145,13 +156,19 @@ static int open_titled(struct load *l,
                        table->of,
                        table->of);
     }
-    rc = table == &settings_table_sink
-             ? settings_add_sink(l->settings, item->title, &sink, why)
-             : settings_add_namespace(
-                   l->settings, item->title, &name_space, why);
+    if (table == &settings_titled_sink) {
+        rc = settings_add_sink(l->settings, item->title, &sink, why);
+        l->target = sink;
+    } else if (table == &settings_titled_namespace) {
+        rc = settings_add_namespace(l->settings, item->title, &name_space, why);
+        l->target = name_space;
+    } else {
+        rc =
+            settings_auth_add(l->settings, table, item->title, &l->target, why);
+    }
     memset(l->titled_lines, 0, sizeof(l->titled_lines));
     l->table = table;
-    l->target = sink != NULL ? (void *)sink : name_space;
+    l->section[0] = '\0';
     return rc;
 }
 
@@ -159,40 +176,36 @@ static int open_section(struct load *l,
                         const struct config_text_item *item,
                         struct why *why)
 {
-    static const struct settings_table *const titled[] = {
-        &settings_table_namespace, &settings_table_sink};
-    bool nested = l->section[0] != '\0';
-    int rc;
+    struct load_outside *outside = &l->outside[l->depth++];
+    char name[NAME_BYTES_MAX];
+    int rc = full_name(l, item->name, name, why);
 
-    for (size_t i = 0; i < sizeof(titled) / sizeof(titled[0]); i++) {
-        if (l->table == &settings_table_node && !nested &&
-            bytes_equal_text(item->name, titled[i]->of)) {
-            return open_titled(l, titled[i], item, why);
+    check(l->depth <= CONFIG_TEXT_DEPTH_MAX);
+    *outside = (struct load_outside){.table = l->table, .target = l->target};
+    memcpy(outside->section, l->section, sizeof(l->section));
+    if (rc != 0) {
+        return rc;
+    }
+    for (size_t i = 0; settings_titled_all[i] != NULL; i++) {
+        if (l->table == &settings_table_node &&
+            strcmp(name, settings_titled_all[i]->of) == 0) {
+            return open_titled(l, settings_titled_all[i], item, why);
         }
     }
-    rc = settings_find_section(l->table,
-                               item->name,
-                               item->has_title ? " with a title"
-                               : nested        ? " in a section"
-                                               : "",
-                               why);
-    if (rc == 0) {
-        (void)snprintf(l->section,
-                       sizeof(l->section),
-                       "%.*s.",
-                       (int)item->name.len,
-                       (const char *)item->name.data);
-    }
-    return rc;
+    (void)snprintf(l->section, sizeof(l->section), "%.100s.", name);
+    return settings_find_section(l->table,
+                                 bytes_text(name),
+                                 item->has_title ? " with a title" : "",
+                                 why);
 }
 
 static void close_section(struct load *l)
 {
-    if (l->section[0] == '\0') {
-        l->table = &settings_table_node;
-        l->target = l->settings;
-    }
-    l->section[0] = '\0';
+    const struct load_outside *outside = &l->outside[--l->depth];
+
+    l->table = outside->table;
+    l->target = outside->target;
+    memcpy(l->section, outside->section, sizeof(l->section));
 }
 
 static int take_items(struct load *l, struct bytes text, struct why *why)
@@ -308,7 +321,8 @@ static int check_together(struct load *l, struct why *why)
 
     l->line = line_of(l, "tls.listen");
     if (s->tls.listen.host[0] != 0 &&
-        (s->tls.certificate_file == NULL || s->tls.key_file == NULL)) {
+        (s->tls.context.certificate_file == NULL ||
+         s->tls.context.key_file == NULL)) {
         return why_set(
             why, RC_MALFORMED, "tls.listen: needs tls.certificate and tls.key");
     }
@@ -361,7 +375,7 @@ int settings_file_parse(struct settings *s,
     int rc;
 
     check(settings_table_node.count <= ENTRIES_MAX);
-    check(settings_table_namespace.count <= ENTRIES_MAX);
+    check(settings_titled_namespace.count <= ENTRIES_MAX);
     if (!text_utf8_valid(text)) {
         load.line = line_of_bad_byte(text);
         rc = why_set(&fault, RC_MALFORMED, "not UTF-8 text");

@@ -47,15 +47,18 @@ int settings_find_section(const struct settings_table *table,
     struct meant m;
 
     meant_begin(&m, name);
-    if (table == &settings_table_node) {
-        meant_offer(&m, bytes_text(settings_table_namespace.of));
-        meant_offer(&m, bytes_text(settings_table_sink.of));
+    for (size_t i = 0;
+         table == &settings_table_node && settings_titled_all[i] != NULL;
+         i++) {
+        meant_offer(&m, bytes_text(settings_titled_all[i]->of));
     }
     for (size_t i = 0; i < table->count; i++) {
-        struct bytes rest = bytes_text(table->entries[i].name);
-        struct bytes section;
+        const char *whole = table->entries[i].name;
+        const char *dot = strrchr(whole, '.');
 
-        if (bytes_split(&rest, '.', &section) && rest.len > 0) {
+        if (dot != NULL) {
+            struct bytes section = bytes_of(whole, (size_t)(dot - whole));
+
             if (may_be && bytes_equal(section, name)) {
                 return 0;
             }
@@ -98,7 +101,7 @@ int settings_find_set(const struct settings_table *table,
         *ret = entry;
     }
     value = bytes_text(text + len + 1);
-    rc = entry->type == SETTINGS_LIST && value.len == 0
+    rc = settings_table_is_list(entry) && value.len == 0
              ? settings_value_assign(entry, target, NULL, 0, why)
              : settings_value_assign_text(entry, target, value, why);
     return rc == 0 ? 0 : why_wrap(why, rc, "%s", name);

@@ -12,7 +12,7 @@
 #include <string.h>
 
 #define COLUMNS 78
-#define NAME_COLUMNS 33
+#define NAME_COLUMNS 38
 
 static struct bytes section_of(const struct settings_entry *entry)
 {
@@ -44,14 +44,27 @@ static void print_comment(const char *indent,
     buffer_u8(out, '\n');
 }
 
-static const char *placeholder(const struct settings_entry *entry,
-                               const char *name)
+/* What stands for a value that is not set: by the end of its name. */
+static const char *placeholder(const struct settings_entry *entry)
 {
-    return entry->type == SETTINGS_ADDRESS ? "HOST:PORT"
-           : strcmp(name, "url") == 0      ? "URL"
-           : strcmp(name, "channel") == 0  ? "CHANNEL"
-           : strcmp(name, "since") == 0    ? "TIME"
-                                           : "FILE";
+    static const char *const words[][2] = {{"url", "URL"},
+                                           {"issuer", "URL"},
+                                           {"channel", "CHANNEL"},
+                                           {"since", "TIME"},
+                                           {"claim", "NAME"},
+                                           {"user", "NAME"},
+                                           {"suites", "NAMES"},
+                                           {"token", "REGEX"},
+                                           {"client_id", "REGEX"}};
+
+    for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
+        if (bytes_ends_with(bytes_text(entry->name), bytes_text(words[i][0]))) {
+            return words[i][1];
+        }
+    }
+    return entry->optional                   ? "[...]"
+           : entry->type == SETTINGS_ADDRESS ? "HOST:PORT"
+                                             : "FILE";
 }
 
 static void print_entry(const struct settings_entry *entry,
@@ -61,7 +74,7 @@ static void print_entry(const struct settings_entry *entry,
 {
     CLEANUP(buffer_done) struct buffer bounds;
     bool set = entry->initial[0] != 0;
-    bool list = entry->type == SETTINGS_LIST;
+    bool list = settings_table_is_list(entry);
     const char *quote =
         set && (list || entry->type == SETTINGS_TEXT) ? "\"" : "";
 
@@ -71,9 +84,8 @@ static void print_entry(const struct settings_entry *entry,
     settings_value_print_bounds(entry, &bounds);
     buffer_text(&bounds, entry->again ? "; read again on SIGHUP)" : ")");
     print_comment(indent, buffer_view(&bounds), out);
-    if (!set && !list) {
-        buffer_printf(
-            out, "%s#%s = %s\n", indent, name, placeholder(entry, name));
+    if (!set && (!list || entry->optional)) {
+        buffer_printf(out, "%s#%s = %s\n", indent, name, placeholder(entry));
         return;
     }
     buffer_printf(out,
@@ -133,11 +145,20 @@ void settings_print_sample(struct buffer *out)
                 "\n# A namespace for each first part of a channel's name; "
                 "without any there is\n# one, \"default\".\n"
                 "namespace \"default\" {\n");
-    print_table(&settings_table_namespace, "    ", out);
+    print_table(&settings_titled_namespace, "    ", out);
     buffer_text(out,
                 "}\n\n# A sink for each backend that is sent events.\n"
                 "#sink \"NAME\" {\n");
-    print_table(&settings_table_sink, "#    ", out);
+    print_table(&settings_titled_sink, "#    ", out);
+    buffer_text(out,
+                "#}\n\n# Each who signs JSON Web Tokens; user_pool has the "
+                "same settings.\n"
+                "#auth.oidc \"NAME\" {\n");
+    print_table(&settings_titled_oidc, "#    ", out);
+    buffer_text(out,
+                "#}\n\n# Each name in the certificates of clients.\n"
+                "#auth.certificate \"NAME\" {\n");
+    print_table(&settings_titled_certificate, "#    ", out);
     buffer_text(out, "#}\n");
     check(!out->overflowed);
 }
@@ -166,9 +187,11 @@ void settings_print_help(struct buffer *out)
                 "does not say, and\nwhat they may be; weir.conf(5) explains "
                 "them. Those with * are read again on\nSIGHUP:\n");
     print_help_of(&settings_table_node, out);
-    buffer_text(out, "\nSettings of each namespace \"NAME\" { }:\n");
-    print_help_of(&settings_table_namespace, out);
-    buffer_text(out, "\nSettings of each sink \"NAME\" { }:\n");
-    print_help_of(&settings_table_sink, out);
+    for (size_t i = 0; settings_titled_all[i] != NULL; i++) {
+        buffer_printf(out,
+                      "\nSettings of each %s \"NAME\" { }:\n",
+                      settings_titled_all[i]->of);
+        print_help_of(settings_titled_all[i], out);
+    }
     check(!out->overflowed);
 }

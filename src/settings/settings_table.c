@@ -1,51 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The rows, and what each type of setting leaves out of its own. */
+/* The rows of the node's own settings. */
 #include "src/settings/settings_table.h"
 
+#include "base/event/event.h"
 #include "proto/appsync/client_msg.h"
-#include "proto/bridge/signature.h"
-#include "proto/bridge/webhook.h"
-#include "src/node/control/backend.h"
-#include "src/node/control/namespace.h"
-#include "src/node/fanout/subscription.h"
-#include "src/node/sink/sink_options.h"
+#include "proto/bridge/authorizer.h"
+#include "src/io/tls/tls_context.h"
+#include "src/node/control/auth_rules.h"
 #include "src/settings/settings.h"
+#include "src/settings/settings_rows.h"
 
 #include <string.h>
 
-#define K UINT64_C(1024)
-#define M (1024 * K)
-#define G (1024 * M)
-#define SECOND UINT64_C(1000)
-#define MINUTE (60 * SECOND)
-#define HOUR (60 * MINUTE)
-#define DAY (24 * HOUR)
-
 /* clang-format off */
-/* `...` is the sentence and, where it is so, AGAIN: it is read again while the
- * node runs. */
-#define AGAIN .again = true
-#define ENTRY(type, name, field, initial, least, most, choices, ...) \
-    {name, type, offsetof(OWNER, field), sizeof(((OWNER *)NULL)->field), \
-     initial, least, most, choices, .help = __VA_ARGS__}
-#define BOOL(name, field, initial, ...) \
-    ENTRY(SETTINGS_BOOL, name, field, initial, 0, 0, NULL, __VA_ARGS__)
-#define NUMBER(name, field, initial, least, most, ...) \
-    ENTRY(SETTINGS_NUMBER, name, field, initial, least, most, NULL, __VA_ARGS__)
-#define SIZE(name, field, initial, least, most, ...) \
-    ENTRY(SETTINGS_SIZE, name, field, initial, least, most, NULL, __VA_ARGS__)
-#define DURATION(name, field, initial, least, most, ...) \
-    ENTRY(SETTINGS_DURATION, name, field, initial, least, most, NULL, \
-          __VA_ARGS__)
-#define CHOICE(name, field, initial, choices, ...) \
-    ENTRY(SETTINGS_CHOICE, name, field, initial, 0, 0, choices, __VA_ARGS__)
-#define TEXT(name, field, initial, ...) \
-    ENTRY(SETTINGS_TEXT, name, field, initial, 0, 0, NULL, __VA_ARGS__)
-#define LIST(name, field, initial, most, ...) \
-    ENTRY(SETTINGS_LIST, name, field, initial, 0, most, NULL, __VA_ARGS__)
-#define ADDRESS(name, field, initial, ...) \
-    ENTRY(SETTINGS_ADDRESS, name, field, initial, 0, 0, NULL, __VA_ARGS__)
-
 #define OWNER struct settings
 static const struct settings_entry node_entries[] = {
     TEXT("data_dir", server.log.dir, "/var/lib/weir",
@@ -65,17 +32,48 @@ static const struct settings_entry node_entries[] = {
          "Whether a change to this file, or to one that it names, is taken "
          "without SIGHUP, once it has been the same for some seconds."),
 
+    LIST("hosts", hosts, "", SETTINGS_LIST_MAX,
+         "The names that clients may call the node by, such as "
+         "events.example.org or *.example.org, besides IP addresses; without "
+         "any, all.", AGAIN),
     ADDRESS("tls.listen", tls.listen, "",
             "Where to listen for HTTPS and secure WebSocket; needs a "
             "certificate and its key."),
-    TEXT("tls.certificate", tls.certificate_file, "",
+    TEXT("tls.certificate", tls.context.certificate_file, "",
          "PEM file with the server's certificate and those between it and its "
          "authority; the file is read again on SIGHUP."),
-    TEXT("tls.key", tls.key_file, "",
+    TEXT("tls.key", tls.context.key_file, "",
          "PEM file with the certificate's private key, without a passphrase."),
 
+    CHOICE("tls.version_min", tls.context.version_min, "1.2", "1.2 1.3",
+           "The oldest TLS that clients may speak."),
+    TEXT("tls.ciphers", tls.context.ciphers, TLS_CIPHERS_12,
+         "The ciphers of TLS 1.2, as OpenSSL writes them."),
+    TEXT("tls.ciphersuites", tls.context.ciphersuites, "",
+         "Those of TLS 1.3, in place of OpenSSL's three."),
+    DURATION("tls.ticket_rotation", tls.context.ticket_ms, "1h", 0, 1 * DAY,
+             "How long one key seals session tickets; it opens them for as "
+             "long again. 0 is no tickets."),
+    TEXT("tls.client_ca", tls.context.client_ca_file, "",
+         "PEM file with the authorities of clients' certificates, which are "
+         "asked for then; see auth.certificate."),
+    BOOL("tls.client_required", tls.context.client_required, "false",
+         "Whether a client without such a certificate is refused in the "
+         "handshake."),
+    DURATION("tls.hsts", auth.hsts_ms, "0", 0, 3650 * DAY,
+             "How long browsers are told to come by TLS only; 0 tells them "
+             "nothing.", AGAIN),
+    LIST("proxies.trusted", proxies, "", AUTH_PROXIES_MAX,
+         "Addresses, and networks such as 10.0.0.0/8, of the proxies whose "
+         "word about a client's address is taken.", AGAIN),
+    BOOL("proxies.protocol", auth.proxy_protocol, "false",
+         "Whether their connections begin with the PROXY protocol, version 1 "
+         "or 2.", AGAIN),
+    CHOICE("proxies.header", auth.forwarded, "x-forwarded-for",
+           "x-forwarded-for forwarded none",
+           "The one header field to which they add it.", AGAIN),
     LIST("cors.allowed_origins", allowed_origins, "*", SETTINGS_LIST_MAX,
-         "Origins of the web pages that may publish, such as "
+         "Origins of the web pages that may use the node, such as "
          "https://app.example.org; * is every page.",
          AGAIN),
 
@@ -88,6 +86,26 @@ static const struct settings_entry node_entries[] = {
          "Files that hold such a public key each.",
          AGAIN),
 
+    MODES("auth.connect", auth.connect_modes, "API_KEY",
+          "The modes by which a WebSocket may be opened.", AGAIN),
+    MODES("auth.publish", auth.publish_modes, "API_KEY",
+          "Those for publishing, where a namespace does not say.", AGAIN),
+    MODES("auth.subscribe", auth.subscribe_modes, "API_KEY",
+          "Those for subscribing, history and presence, where a namespace "
+          "does not say.", AGAIN),
+    BACKEND("auth.lambda.", lambda, "256"),
+    DURATION("auth.lambda.ttl", auth.lambda_ttl_ms, "5min", 0,
+             AUTHORIZER_TTL_MS_MAX,
+             "How long the authorizer's verdict holds, unless it says; then "
+             "it is asked again about what is open.", AGAIN),
+    TEXT("auth.lambda.token", lambda_token, "",
+         "A regular expression for the tokens that it is asked about.", AGAIN),
+    CHOICE("auth.lambda.fail", auth.lambda_fail, "closed", "closed keep",
+           "Without a verdict nobody comes in; whether what is open ends "
+           "then, too, or is kept.", AGAIN),
+    TEXT("auth.iam.credentials_file", credentials_file, "",
+         "An AWS shared credentials file, each profile of which is an access "
+         "key for AWS_IAM.", AGAIN),
     NUMBER("limits.connections_max", server.connections_max,
            "100000", 1, 10000000,
            "Connections at once; more are told to come again later.",
@@ -157,6 +175,41 @@ static const struct settings_entry node_entries[] = {
          "publish.",
          AGAIN),
 
+    NUMBER("limits.connection_publishes_per_second",
+           server.limits.connection_publishes_per_s, "25", 0, 1000000000,
+           "Publishes of one WebSocket, 25 at AWS; 0 is no limit.", AGAIN),
+    NUMBER("limits.key_events_per_second", server.limits.key.events_per_s, "0",
+           0, 1000000000,
+           "Events that one key, user or access key may publish at this "
+           "node; 0 is no limit.", AGAIN),
+    SIZE("limits.key_bytes_per_second", server.limits.key.bytes_per_s, "0", 0, 8
+         * G,
+         "Their bytes; 0 is no limit.", AGAIN),
+    NUMBER("limits.address_events_per_second",
+           server.limits.address.events_per_s, "0", 0, 1000000000,
+           "Events from one IPv4 address, or one /64 of IPv6; 0 is no limit.",
+           AGAIN),
+    SIZE("limits.address_bytes_per_second", server.limits.address.bytes_per_s,
+         "0", 0, 8 * G,
+         "Their bytes; 0 is no limit.", AGAIN),
+    NUMBER("limits.address_connections_max",
+           server.limits.address_connections_max, "0", 0, 1000000000,
+           "Connections of one address at once; 0 is no limit.", AGAIN),
+    NUMBER("limits.address_connections_per_second",
+           server.limits.address_connections_per_s, "0", 0, 1000000000,
+           "New ones; 0 is no limit.", AGAIN),
+    NUMBER("limits.address_failures_per_minute",
+           server.limits.address_failures_per_min, "200", 0, 1000000,
+           "Bad credentials from one address, at one shard, after which each "
+           "further one is answered a second late; 0 is no limit.", AGAIN),
+    NUMBER("limits.websockets_per_second", server.limits.websockets_per_s,
+           "2000", 0, 1000000000,
+           "New WebSockets of the whole node, 2000 at AWS; 0 is no limit.",
+           AGAIN),
+    NUMBER("limits.websockets_burst", server.limits.websockets_burst, "100000",
+           1, 10000000,
+           "How many may come at once nevertheless, as when another node has "
+           "died.", AGAIN),
     BOOL("websocket.compression", server.loop.shard.compression, "false",
          "Whether clients may have their messages compressed "
          "(permessage-deflate)."),
@@ -201,6 +254,22 @@ static const struct settings_entry node_entries[] = {
          "256M", 64 * M, 3 * G,
          "Memory of one worker."),
 
+    TEXT("audit.file", server.audit_file, "",
+         "Where to append a line of JSON for what is granted, refused, "
+         "revoked and administered; opened again on SIGHUP."),
+    TEXT("sandbox.user", server.sandbox.user, "",
+         "Whom a node becomes that is started as root; without it, the owner "
+         "of data_dir, and without capabilities even if that is root."),
+    BOOL("sandbox.seccomp", server.sandbox.seccomp, "true",
+         "Whether system calls that a node does not need are forbidden."),
+    BOOL("sandbox.landlock", server.sandbox.landlock, "true",
+         "Whether it may write only in data_dir and beside audit.file."),
+    LIST("sandbox.readable", server.sandbox.readable, "", SETTINGS_LIST_MAX,
+         "Directories that it may read, besides data_dir and the system's "
+         "libraries: those of its configuration; without it, all.", OPTIONAL),
+    BOOL("sandbox.core_files", server.sandbox.core_files, "false",
+         "Whether a crash may leave its memory, with keys and events, in a "
+         "core file."),
     ADDRESS("cluster.listen", cluster.listen, "",
             "Where to listen for the cluster's other nodes, over UDP and TCP; "
             "without it, the node is on its own."),
@@ -237,153 +306,9 @@ static const struct settings_entry node_entries[] = {
 };
 #undef OWNER
 
-/* What handlers and sinks have alike; `in` stands before each name. */
-#define BACKEND(in, b, concurrency) \
-    TEXT(in "url", b.url, "", \
-         "Where its backend is, by http or https.", AGAIN), \
-    DURATION(in "timeout", b.timeout_ms, "10s", 10, BACKEND_TIMEOUT_MS_MAX, \
-             "Time for a request and all of its answer.", AGAIN), \
-    NUMBER(in "concurrency_max", b.concurrency_max, concurrency, 1, \
-           BACKEND_CONCURRENCY_MAX, \
-           "Requests under way at once.", AGAIN), \
-    LIST(in "headers", b.headers, "", BACKEND_HEADERS_MAX, \
-         "Header fields of each request, as Name: value.", AGAIN), \
-    LIST(in "secret_files", b.secret_files, "", SIGNATURE_SECRETS_MAX, \
-         "Files with a secret each, by all of which requests are signed, " \
-         "as Standard Webhooks says.", AGAIN)
-
-#define HOOK(in, h) \
-    BACKEND(in, h.backend, "256"), \
-    CHOICE(in "invoke", h.invoke, "request_response", \
-           "request_response event", \
-           "Whether the backend's answer decides, or it is only told.", \
-           AGAIN), \
-    CHOICE(in "fail", h.fail, "closed", "closed open", \
-           "Whether a client is refused or let through when the handler " \
-           "gives no answer that is of use.", AGAIN), \
-    BOOL(in "idempotent", h.backend.idempotent, "false", \
-         "Whether a request is sent once more whose connection broke after " \
-         "it may have reached the backend.", AGAIN), \
-    TEXT(in "channel", h.channel, "", \
-         "Where what code gives to PutEvents is published, as CloudEvents, " \
-         "for a sink to deliver.", AGAIN)
-
-#define OWNER struct server_namespace
-static const struct settings_entry namespace_entries[] = {
-    CHOICE("durability", rules.durability, "quorum", "quorum disk memory",
-           "When a publish is answered: quorum is once it is synced to the "
-           "disks of as many nodes as copies says; disk, of this one, which is "
-           "the same for a node on its own; memory is before that, so that a "
-           "crash may lose events that were answered but that nobody has "
-           "seen.",
-           AGAIN),
-    NUMBER("copies", rules.copies, "0", 0, EVENT_COPIES_MAX,
-           "How many nodes a quorum is; 0 is as cluster.copies says.",
-           AGAIN),
-    BOOL("history", rules.history, "true",
-         "Whether events can be had later; without it they are kept for "
-         "delivery only, and a subscriber that is slow is told of a gap.",
-         AGAIN),
-    DURATION("age_max", window.age_max_ms, "24h", 0, 3650 * DAY,
-             "How long an event can be had, at most; log.age_max bounds it as "
-             "well. 0 is not at all, like history = false.",
-             AGAIN),
-    NUMBER("events_max", window.channel.events_max, "1000000", 0, 1000000000,
-           "How many of a channel's newest events can be had; 0 is none, like "
-           "history = false.",
-           AGAIN),
-    SIZE("bytes_max", window.channel.bytes_max, "1G", 0, 16 * 1024 * G,
-         "Bytes of a channel's newest events, as they are on disk, that can be "
-         "had; 0 is none, like history = false.",
-         AGAIN),
-    NUMBER("log_share", window.channel.share, "1", 1, 1000,
-           "Its part of a full log beside the others' parts; who holds most "
-           "for its part loses its oldest events first, and the others lose "
-           "nothing.",
-           AGAIN),
-    DURATION("replay", rules.replay_ms, "0", 0, 1 * DAY,
-             "Events of so many whole seconds that a new WebSocket "
-             "subscription is given first, when it asks for no replay and no "
-             "cursors, as AWS's clients do; 0 is none.",
-             AGAIN),
-    BOOL("presence", rules.presence, "false",
-         "Whether subscribers of a channel can ask who else is there.",
-         AGAIN),
-    DURATION("presence_grace", rules.presence_grace_ms, "5s", 0,
-             10 * MINUTE,
-             "How long one who has given an id is still there after its "
-             "connection has ended.", AGAIN),
-    NUMBER("presence_members_max", rules.presence_members_max, "100", 0,
-           NAMESPACE_MEMBERS_MAX,
-           "Of a channel with more members only their count is told.",
-           AGAIN),
-    TEXT("code", code_file, "",
-         "File of APPSYNC_JS that exports onPublish, onSubscribe or both; "
-         "needs the program weir-js.", AGAIN),
-    BOOL("any_syntax", any_syntax, "false",
-         "Whether that may be JavaScript which AWS would refuse, of up to "
-         "1M in place of 32K.", AGAIN),
-    SIZE("handler_queue_bytes_max", handler_queue_bytes_max, "32M", 64 * K,
-         64 * G,
-         "Bytes of requests that wait for its handlers; more are refused "
-         "as busy.", AGAIN),
-    HOOK("on_publish.", hooks[HANDLER_PUBLISH]),
-    HOOK("on_subscribe.", hooks[HANDLER_SUBSCRIBE]),
-};
-#undef OWNER
-
-#define OWNER struct sink_options
-static const struct settings_entry sink_entries[] = {
-    LIST("channels", channels, "", SUBSCRIPTION_PATTERNS_MAX,
-         "Channels, and patterns of them, whose events it is sent.", AGAIN),
-    BACKEND("", backend, "8"),
-    CHOICE("format", format, "json", WEBHOOK_FORMATS,
-           "What a request looks like; cloudevents and cloudevents_binary "
-           "have one event each.", AGAIN),
-    TEXT("since", since, "",
-         "Where a new sink begins, such as 2026-01-31T12:00:00Z; without "
-         "it, one of a file is first sent all that the windows hold.",
-         AGAIN),
-    NUMBER("batch_events_max", batch_events_max, "100", 1,
-           SINK_BATCH_EVENTS_MAX,
-           "Events of one request.", AGAIN),
-    SIZE("batch_bytes_max", batch_bytes_max, "96K", 1 * K,
-         SINK_BATCH_BYTES_MAX,
-         "Bytes of its body, unless one event has more.", AGAIN),
-    DURATION("batch_wait", batch_wait_ms, "10ms", 0, SINK_WAIT_MS_MAX,
-             "How long an event waits for others to fill a request.", AGAIN),
-    DURATION("retry_min", retry_min_ms, "250ms", 1, SINK_WAIT_MS_MAX,
-             "Time before a request is sent again; doubled each time, and "
-             "less by up to a half, by chance.", AGAIN),
-    DURATION("retry_max", retry_max_ms, "30s", 1, SINK_WAIT_MS_MAX,
-             "What that time grows to.", AGAIN),
-    NUMBER("tries_max", tries_max, "10", 1, SINK_TRIES_MAX,
-           "How often one event alone is answered by 400, 409, 413, 422 or "
-           "500 before it is parked.", AGAIN),
-    NUMBER("parked_max", parked_max, "1000", 0, SINK_PARKED_MAX,
-           "Events that may be parked; one more is tried for ever, and "
-           "holds up its channel.", AGAIN),
-};
-#undef OWNER
 /* clang-format on */
 
-const struct settings_table settings_table_node = {
-    .of = "",
-    .entries = node_entries,
-    .count = sizeof(node_entries) / sizeof(node_entries[0]),
-};
-
-const struct settings_table settings_table_namespace = {
-    .of = "namespace",
-    .entries = namespace_entries,
-    .count = sizeof(namespace_entries) / sizeof(namespace_entries[0]),
-};
-
-const struct settings_table settings_table_sink = {
-    .of = "sink",
-    .entries = sink_entries,
-    .count = sizeof(sink_entries) / sizeof(sink_entries[0]),
-};
+const struct settings_table settings_table_node = TABLE("", node_entries);
 
 const struct settings_entry *settings_table_find(
     const struct settings_table *table, const char *name)

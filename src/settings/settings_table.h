@@ -27,9 +27,10 @@ enum settings_type {
     SETTINGS_SIZE,     /* bytes */
     SETTINGS_DURATION, /* ms */
     SETTINGS_CHOICE,   /* an enum whose values are in the order of `choices` */
-    SETTINGS_TEXT,     /* const char *, owned; NULL: not set */
-    SETTINGS_LIST,     /* struct texts */
-    SETTINGS_ADDRESS,  /* struct address; host "": not set */
+    SETTINGS_SET, /* unsigned: a bit for each of `choices`; written as a list */
+    SETTINGS_TEXT,    /* const char *, owned; NULL: not set */
+    SETTINGS_LIST,    /* struct texts */
+    SETTINGS_ADDRESS, /* struct address; host "": not set */
 };
 
 #define SETTINGS_LIST_MAX 64 /* items of the longest */
@@ -45,6 +46,8 @@ struct settings_entry {
     const char *choices; /* "debug info": separated by a space */
     const char *help;    /* one sentence */
     bool again;          /* read again while the node runs, on SIGHUP */
+    bool optional;       /* a list that is not set is not an empty one */
+    bool patterns; /* of claim_pattern.h: ${NAME} is not the environment's */
 };
 
 /* In the order in which they are explained: a section's stand together. */
@@ -57,8 +60,21 @@ struct settings_table {
 extern const struct settings_table settings_table_node; /* struct settings */
 
 /* Of each namespace: struct server_namespace. */
-extern const struct settings_table settings_table_namespace;
-extern const struct settings_table settings_table_sink; /* sink_options */
+extern const struct settings_table settings_titled_namespace;
+extern const struct settings_table settings_titled_sink; /* sink_options */
+
+/* struct auth_provider twice, and struct auth_account. */
+extern const struct settings_table settings_titled_oidc;
+extern const struct settings_table settings_titled_user_pool;
+extern const struct settings_table settings_titled_certificate;
+
+/* All but the node's, and a NULL. */
+extern const struct settings_table *const settings_titled_all[];
+
+static inline bool settings_table_is_list(const struct settings_entry *entry)
+{
+    return entry->type == SETTINGS_LIST || entry->type == SETTINGS_SET;
+}
 
 /* NULL: there is no such setting. */
 const struct settings_entry *settings_table_find(

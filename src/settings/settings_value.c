@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "base/texts.h"
+#include "proto/auth/claim_pattern.h"
 #include "src/args/duration.h"
 
 #include <inttypes.h>
@@ -85,11 +86,12 @@ void settings_value_print_bounds(const struct settings_entry *entry,
     case SETTINGS_ADDRESS:
         buffer_text(out, "HOST:PORT");
         return;
+    case SETTINGS_SET:
     case SETTINGS_CHOICE:
         break;
     }
     rest = bytes_text(entry->choices);
-    buffer_text(out, "one of");
+    buffer_text(out, entry->type == SETTINGS_SET ? "list of" : "one of");
     while (bytes_split(&rest, ' ', &choice)) {
         buffer_u8(out, ' ');
         buffer_append(out, choice);
@@ -193,17 +195,17 @@ static int assign_bool(struct bytes text, bool *ret, struct why *why)
     return malformed(text, "true or false", why);
 }
 
-static int assign_choice(const struct settings_entry *entry,
-                         void *target,
-                         struct bytes text,
-                         struct why *why)
+static int find_choice(const struct settings_entry *entry,
+                       struct bytes text,
+                       uint64_t *ret,
+                       struct why *why)
 {
     struct bytes rest = bytes_text(entry->choices);
     struct bytes choice;
 
     for (uint64_t i = 0; bytes_split(&rest, ' ', &choice); i++) {
         if (bytes_equal(text, choice)) {
-            number_store(entry, target, i);
+            *ret = i;
             return 0;
         }
     }
@@ -213,6 +215,27 @@ static int assign_choice(const struct settings_entry *entry,
                    (int)(text.len > 100 ? 100 : text.len),
                    (const char *)text.data,
                    entry->choices);
+}
+
+static int assign_choices(const struct settings_entry *entry,
+                          void *target,
+                          const struct bytes *values,
+                          size_t count,
+                          struct why *why)
+{
+    uint64_t index = 0;
+    uint64_t set = 0;
+
+    for (size_t i = 0; i < count; i++) {
+        int rc = find_choice(entry, values[i], &index, why);
+
+        if (rc != 0) {
+            return rc;
+        }
+        set |= UINT64_C(1) << index;
+    }
+    number_store(entry, target, entry->type == SETTINGS_SET ? set : index);
+    return 0;
 }
 
 static int assign_text(struct bytes text, const char **ret, struct why *why)
@@ -253,8 +276,15 @@ static int assign_list(const struct settings_entry *entry,
                            i + 1,
                            SETTINGS_VALUE_TEXT_BYTES_MAX);
         }
+        if (entry->patterns && !claim_pattern_valid(values[i])) {
+            return malformed(
+                values[i],
+                "a channel or pattern, with one ${CLAIM} in a segment at most",
+                why);
+        }
     }
     texts_done(ret);
+    texts_give(ret);
     for (size_t i = 0; i < count; i++) {
         texts_add(ret, values[i]);
     }
@@ -272,6 +302,9 @@ int settings_value_assign(const struct settings_entry *entry,
     if (entry->type == SETTINGS_LIST) {
         return assign_list(entry, values, value_count, field, why);
     }
+    if (entry->type == SETTINGS_SET) {
+        return assign_choices(entry, target, values, value_count, why);
+    }
     if (value_count != 1) {
         return why_set(why, RC_MALFORMED, "expects one value, not a list");
     }
@@ -283,11 +316,12 @@ int settings_value_assign(const struct settings_entry *entry,
     case SETTINGS_DURATION:
         return assign_number(entry, target, values[0], why);
     case SETTINGS_CHOICE:
-        return assign_choice(entry, target, values[0], why);
+        return assign_choices(entry, target, values, 1, why);
     case SETTINGS_TEXT:
         return assign_text(values[0], field, why);
     case SETTINGS_ADDRESS:
         return address_parse(values[0], field, why);
+    case SETTINGS_SET:
     case SETTINGS_LIST:
         break;
     }
@@ -304,7 +338,7 @@ int settings_value_assign_text(const struct settings_entry *entry,
 
     /* One too many is left to the setting to refuse. */
     for (bool more = true; more && count <= SETTINGS_LIST_MAX;) {
-        const uint8_t *comma = entry->type != SETTINGS_LIST || text.len == 0
+        const uint8_t *comma = !settings_table_is_list(entry) || text.len == 0
                                    ? NULL
                                    : memchr(text.data, ',', text.len);
 

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/cleanup.h"
+#include "proto/appsync/channel_name.h"
 #include "src/io/os/file.h"
 #include "src/io/os/issuer.h"
 #include "src/node/auth/authority.h"
@@ -26,11 +27,13 @@ int key_file_make(const char *path,
         return rc;
     }
     if (all) {
-        key->publish_count = 1;
-        key->subscribe_count = 1;
-        check(channel_name_parse_grant(bytes_text("/*"), &key->publish[0]) ==
+        key->grants[RIGHT_PUBLISH].count = 1;
+        key->grants[RIGHT_SUBSCRIBE].count = 1;
+        check(channel_name_parse_grant(
+                  bytes_text("/*"), &key->grants[RIGHT_PUBLISH].patterns[0]) ==
               0);
-        key->subscribe[0] = key->publish[0];
+        key->grants[RIGHT_SUBSCRIBE].patterns[0] =
+            key->grants[RIGHT_PUBLISH].patterns[0];
     }
     authority_sign(key, secret, &text);
     sodium_memzero(secret, sizeof(secret));

@@ -179,6 +179,12 @@ void index_share_walked(struct index *i,
                         struct bytes name_space,
                         uint64_t place);
 
+/* The bytes that the namespace of `channel` has on disk; and how many channels
+ * it would have with this one, 0 if that is one of them. */
+uint64_t index_share_held(struct index *i,
+                          struct bytes channel,
+                          uint64_t *ret_channels);
+
 struct index_channel_stat {
     struct bytes channel; /* borrowed for the call */
     uint64_t count;       /* in the window, at least one */

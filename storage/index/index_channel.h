@@ -20,7 +20,8 @@ struct index_space {
     uint64_t expired_before; /* lower places are too old */
     uint64_t bytes;          /* of its records on disk */
     uint64_t memory;         /* of its channels here */
-    uint64_t from;           /* no event of it has a lower place */
+    uint64_t channel_count;
+    uint64_t from; /* no event of it has a lower place */
     char name[];
 };
 

@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What the namespaces hold of the log, and which holds most for its share. */
+#include "base/container/map.h"
+#include "base/event/event.h"
 #include "base/larger.h"
 #include "storage/hold.h"
+#include "storage/index/index.h"
 #include "storage/index/index_channel.h"
 
 void index_share_ring(struct index *i, struct index_channel *c, uint32_t before)
@@ -19,6 +22,7 @@ void index_share_channel(struct index *i, struct index_channel *c, bool comes)
 
     i->memory += comes ? bytes : -bytes;
     c->space->memory += comes ? bytes : -bytes;
+    c->space->channel_count += comes ? 1 : -UINT64_C(1);
 }
 
 struct heaviest {
@@ -64,4 +68,18 @@ void index_share_walked(struct index *i,
 
         s->from = larger(s->from, place);
     }
+}
+
+uint64_t index_share_held(struct index *i,
+                          struct bytes channel,
+                          uint64_t *ret_channels)
+{
+    HOLD(&i->lock);
+    const struct index_channel *c = (void *)map_find(&i->channels, channel);
+    const struct index_space *s =
+        c != NULL ? c->space
+                  : (void *)map_find(&i->spaces, event_namespace(channel));
+
+    *ret_channels = c != NULL ? 0 : s != NULL ? s->channel_count + 1 : 1;
+    return s != NULL ? s->bytes : 0;
 }

@@ -17,8 +17,8 @@ static void as_payload(struct bytes payload)
     if (api_key_decode(payload, &key) != RC_OK) {
         return;
     }
-    check(key.publish_count <= API_KEY_GRANTS_MAX);
-    check(key.subscribe_count <= API_KEY_GRANTS_MAX);
+    check(key.grants[RIGHT_PUBLISH].count <= API_KEY_GRANTS_MAX);
+    check(key.grants[RIGHT_SUBSCRIBE].count <= API_KEY_GRANTS_MAX);
     buffer_init(&encoded, 2 * API_KEY_TEXT_BYTES_MAX);
     buffer_init(&encoded_again, 2 * API_KEY_TEXT_BYTES_MAX);
     api_key_encode(&key, &encoded);

@@ -24,9 +24,11 @@ static bool parses(parser *parse, struct bytes text)
     check(parse(channel_name_view(&name), &again) == RC_OK);
     check(bytes_equal(channel_name_view(&name), channel_name_view(&again)));
     check(name.namespace_len == again.namespace_len);
-    check(channel_name_covers(&name, &again));
+    check(channel_name_covers(channel_name_view(&name),
+                              channel_name_view(&again)));
     check(channel_name_parse_grant(bytes_text("*"), &star) == RC_OK);
-    check(channel_name_covers(&star, &name));
+    check(channel_name_covers(channel_name_view(&star),
+                              channel_name_view(&name)));
     return true;
 }
 

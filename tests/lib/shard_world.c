@@ -9,6 +9,7 @@
 #include "proto/appsync/client_msg.h"
 #include "proto/ws/ws_deflate.h"
 #include "src/node/commit/publish.h"
+#include "src/node/control/limiter.h"
 #include "src/node/control/shard_options.h"
 
 #include <sodium.h>
@@ -25,6 +26,7 @@ struct shard_world_options shard_world_defaults(void)
                    .body_bytes_max = 2 << 20,
                    .message_bytes_max = 8 << 20,
                    .send_buffer_max = 64 * 1024,
+                   .address_failures_per_min = SHARD_WORLD_FAILURES_MAX,
                    .subscriptions_max = 200,
                    .publishes_in_flight_max = 64,
                    .presence_bytes_max = 1 << 20,
@@ -35,6 +37,7 @@ struct shard_world_options shard_world_defaults(void)
                    .close_timeout_ms = 5000,
                    .keepalive_ms = 60000,
                    .connection_timeout_ms = 300000},
+        .auth = &auth_rules_initial,
         .intake_bytes_max = 64 << 20,
         .unfinished_bytes_max = 64 << 20};
 }
@@ -187,9 +190,8 @@ struct shard_rules shard_world_rules(const struct shard_world *w)
 {
     return (struct shard_rules){.limits = &w->options.limits,
                                 .namespaces = &w->namespaces,
-                                .allowed_origins = w->options.allowed_origins,
-                                .allowed_origins_count =
-                                    w->options.allowed_origins_count};
+                                .auth = w->options.auth,
+                                .origins = w->options.origins};
 }
 
 static void make_shard(struct shard_world *w)
@@ -215,6 +217,8 @@ static void make_shard(struct shard_world *w)
                                     .console = w->options.console};
 
     options.node = 8;
+    options.token_secret = w->secret;
+    options.limiter = w->limiter = limiter_new(1, (struct guard){0});
     options.registry = w->registry = registry_new(8, (struct guard){0});
     options.roster = w->roster = roster_new(1, 1, (struct guard){0});
     w->shard = shard_new(&options);
@@ -264,6 +268,7 @@ void shard_world_free(struct shard_world *w)
 
     shard_free(w->shard);
     registry_free(w->registry);
+    limiter_free(w->limiter);
     roster_free(w->roster);
     while ((node = list_pop_front(&w->waiting)) != NULL) {
         struct publish *publish = list_entry(node, struct publish, node);
@@ -309,8 +314,12 @@ const char *shard_world_key(struct shard_world *w,
     char *copy;
 
     snprintf(key.id, sizeof(key.id), "key-%zu", w->key_count);
-    grant(publish, key.publish, &key.publish_count);
-    grant(subscribe, key.subscribe, &key.subscribe_count);
+    grant(publish,
+          key.grants[RIGHT_PUBLISH].patterns,
+          &key.grants[RIGHT_PUBLISH].count);
+    grant(subscribe,
+          key.grants[RIGHT_SUBSCRIBE].patterns,
+          &key.grants[RIGHT_SUBSCRIBE].count);
     buffer_init(&text, API_KEY_TEXT_BYTES_MAX);
     authority_sign(&key, w->secret, &text);
     tap_check(!text.overflowed && w->key_count < 64);

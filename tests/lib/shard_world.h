@@ -9,12 +9,16 @@
 #ifndef TESTS_LIB_SHARD_WORLD_H
 #define TESTS_LIB_SHARD_WORLD_H
 
+#include "base/texts.h"
+#include "proto/proxy/ip.h"
 #include "src/node/commit/sequencer.h"
+#include "src/node/control/auth_rules.h"
 #include "src/node/shard/shard.h"
 #include "tests/lib/shard_peer.h"
 #include "tests/lib/tap.h"
 
 #define SHARD_WORLD_PEERS_MAX 256
+#define SHARD_WORLD_FAILURES_MAX 200 /* in a minute */
 #define SHARD_WORLD_WALL_MS UINT64_C(1700000000000)
 
 /* A case with a world `w`, made for it and freed behind it:
@@ -42,8 +46,8 @@ struct shard_world_options {
     size_t intake_bytes_max;
     size_t unfinished_bytes_max;
     bool compression;
-    const struct bytes *allowed_origins;
-    size_t allowed_origins_count;
+    const struct auth_rules *auth;
+    struct texts origins;
     bool console;
     bool clustered;
 };
@@ -55,14 +59,15 @@ struct shard_world {
     struct authority *authority;
     struct registry *registry;
     struct roster *roster;
+    struct limiter *limiter;
     struct namespace_table namespaces;
     struct intake intake;
     struct intake unfinished;
     struct metrics metrics;
     struct metrics *all_metrics[1];
     uint8_t secret[64];
-    struct refusals_address address; /* of whoever connects next */
-    const char *key;                 /* may do everything but administer */
+    struct ip address; /* of whoever connects next */
+    const char *key;   /* may do everything but administer */
     char *keys[64];
     size_t key_count;
     struct shard_peer *peers[SHARD_WORLD_PEERS_MAX];

@@ -4,8 +4,8 @@
 #ifndef TESTS_LIB_TLS_FILES_H
 #define TESTS_LIB_TLS_FILES_H
 
-#include "src/io/net/certificate.h"
 #include "src/io/os/file.h"
+#include "src/io/tls/certificate.h"
 #include "tests/lib/tap.h"
 
 struct tls_files {

@@ -3,7 +3,9 @@
  * whom to believe. */
 #include "base/check.h"
 #include "base/splitmix.h"
+#include "proto/appsync/channel_name.h"
 #include "proto/appsync/client_msg.h"
+#include "proto/key/api_key.h"
 #include "tests/sim/cluster_world.h"
 
 #include <sodium.h>
@@ -45,7 +47,8 @@ static const struct shard_limits limits = {
 
 static void make_key(struct world *w)
 {
-    struct api_key key = {.publish_count = 1, .subscribe_count = 1};
+    struct api_key key = {.grants[RIGHT_PUBLISH].count = 1,
+                          .grants[RIGHT_SUBSCRIBE].count = 1};
     uint8_t seed[crypto_sign_SEEDBYTES] = {7};
     uint8_t secret[crypto_sign_SECRETKEYBYTES];
     uint8_t issuer[crypto_sign_PUBLICKEYBYTES];
@@ -56,8 +59,10 @@ static void make_key(struct world *w)
     w->authority = authority_new(1);
     check(authority_trust(w->authority, issuer) == 0);
     memcpy(key.id, "sim", sizeof("sim"));
-    check(channel_name_parse_grant(all, &key.publish[0]) == 0);
-    check(channel_name_parse_grant(all, &key.subscribe[0]) == 0);
+    check(channel_name_parse_grant(
+              all, &key.grants[RIGHT_PUBLISH].patterns[0]) == 0);
+    check(channel_name_parse_grant(
+              all, &key.grants[RIGHT_SUBSCRIBE].patterns[0]) == 0);
     buffer_init(&text, API_KEY_TEXT_BYTES_MAX);
     authority_sign(&key, secret, &text);
     check(!text.overflowed);

@@ -2,6 +2,7 @@
 /* A key survives its encodings, and every limit is kept on the way in. */
 #include "base/rc.h"
 #include "base/text.h"
+#include "proto/appsync/channel_name.h"
 #include "proto/key/api_key.h"
 #include "tests/lib/tap.h"
 
@@ -14,15 +15,21 @@ static struct api_key made(void)
         .admin = true,
         .not_before_s = 1700000000,
         .expires_s = 1800000000,
-        .publish_count = 2,
-        .subscribe_count = 1,
+        .grants[RIGHT_PUBLISH].count = 2,
+        .grants[RIGHT_SUBSCRIBE].count = 1,
     };
 
     memset(key.issuer, 0xA5, sizeof(key.issuer));
     key.issuer[3] = 0;
-    tap_equal(channel_name_parse_grant(bytes_text("/a/*"), &key.publish[0]), 0);
-    tap_equal(channel_name_parse_grant(bytes_text("/b/c"), &key.publish[1]), 0);
-    tap_equal(channel_name_parse_grant(bytes_text("/*"), &key.subscribe[0]), 0);
+    tap_equal(channel_name_parse_grant(bytes_text("/a/*"),
+                                       &key.grants[RIGHT_PUBLISH].patterns[0]),
+              0);
+    tap_equal(channel_name_parse_grant(bytes_text("/b/c"),
+                                       &key.grants[RIGHT_PUBLISH].patterns[1]),
+              0);
+    tap_equal(channel_name_parse_grant(
+                  bytes_text("/*"), &key.grants[RIGHT_SUBSCRIBE].patterns[0]),
+              0);
     return key;
 }
 
@@ -33,15 +40,18 @@ static void check_same(const struct api_key *a, const struct api_key *b)
     tap_equal(a->admin, b->admin);
     tap_equal(a->not_before_s, b->not_before_s);
     tap_equal(a->expires_s, b->expires_s);
-    tap_equal(a->publish_count, b->publish_count);
-    tap_equal(a->subscribe_count, b->subscribe_count);
-    for (size_t i = 0; i < a->publish_count; i++) {
-        tap_check(bytes_equal(channel_name_view(&a->publish[i]),
-                              channel_name_view(&b->publish[i])));
+    tap_equal(a->grants[RIGHT_PUBLISH].count, b->grants[RIGHT_PUBLISH].count);
+    tap_equal(a->grants[RIGHT_SUBSCRIBE].count,
+              b->grants[RIGHT_SUBSCRIBE].count);
+    for (size_t i = 0; i < a->grants[RIGHT_PUBLISH].count; i++) {
+        tap_check(bytes_equal(
+            channel_name_view(&a->grants[RIGHT_PUBLISH].patterns[i]),
+            channel_name_view(&b->grants[RIGHT_PUBLISH].patterns[i])));
     }
-    for (size_t i = 0; i < a->subscribe_count; i++) {
-        tap_check(bytes_equal(channel_name_view(&a->subscribe[i]),
-                              channel_name_view(&b->subscribe[i])));
+    for (size_t i = 0; i < a->grants[RIGHT_SUBSCRIBE].count; i++) {
+        tap_check(bytes_equal(
+            channel_name_view(&a->grants[RIGHT_SUBSCRIBE].patterns[i]),
+            channel_name_view(&b->grants[RIGHT_SUBSCRIBE].patterns[i])));
     }
 }
 
@@ -64,9 +74,9 @@ TAP_CASE(api_key_decode_gives_back_what_was_encoded)
 
     tap_equal(round_trip(&key, &back), RC_OK);
     check_same(&key, &back);
-    tap_equal(back.publish[0].wildcard, true);
-    tap_equal(back.publish[0].namespace_len, 1);
-    tap_equal(back.subscribe[0].namespace_len, 0);
+    tap_equal(back.grants[RIGHT_PUBLISH].patterns[0].wildcard, true);
+    tap_equal(back.grants[RIGHT_PUBLISH].patterns[0].namespace_len, 1);
+    tap_equal(back.grants[RIGHT_SUBSCRIBE].patterns[0].namespace_len, 0);
 }
 
 TAP_CASE(api_key_decode_gives_back_a_key_without_rights_and_times)
@@ -261,7 +271,7 @@ TAP_CASE(api_key_signed_bytes_are_the_context_with_its_nul_and_the_payload)
     struct buffer out;
 
     buffer_init(&out, 100);
-    api_key_signed_bytes(bytes_text("PAYLOAD"), &out);
+    api_key_signed_bytes(&(struct api_key){0}, bytes_text("PAYLOAD"), &out);
     tap_check(bytes_equal(buffer_view(&out),
                           bytes_of("weir api key 1\0PAYLOAD", 22)));
     buffer_done(&out);

@@ -1,15 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Keys are believed when an issuer we trust signed them, they hold now and not
  * a bit was changed; the cache changes none of that. */
+#include "base/cleanup.h"
+#include "base/rc.h"
+#include "proto/appsync/channel_name.h"
+#include "proto/key/api_key.h"
+#include "proto/key/rights.h"
 #include "src/node/auth/authority.h"
+#include "src/node/auth/grant.h"
 #include "tests/lib/tap.h"
 
 #include <sodium.h>
 #include <stdio.h>
+#include <string.h>
 
 #define NOW_S 1700000000
-
-static const struct moment now = {.wall_ms = NOW_S * UINT64_C(1000)};
 
 struct issuer {
     uint8_t public_key[32];
@@ -43,12 +48,13 @@ static struct channel_name channel_of(const char *text)
 
 static struct api_key key_named(const char *id)
 {
-    struct api_key key = {.publish_count = 1, .subscribe_count = 2};
+    struct api_key key = {.grants[RIGHT_PUBLISH].count = 1,
+                          .grants[RIGHT_SUBSCRIBE].count = 2};
 
     snprintf(key.id, sizeof(key.id), "%s", id);
-    key.publish[0] = grant_of("/default/orders/*");
-    key.subscribe[0] = grant_of("/default/a");
-    key.subscribe[1] = grant_of("/default/b/*");
+    key.grants[RIGHT_PUBLISH].patterns[0] = grant_of("/default/orders/*");
+    key.grants[RIGHT_SUBSCRIBE].patterns[0] = grant_of("/default/a");
+    key.grants[RIGHT_SUBSCRIBE].patterns[1] = grant_of("/default/b/*");
     return key;
 }
 
@@ -66,10 +72,25 @@ static struct bytes text_of(struct api_key *key, const struct issuer *issuer)
 
 static int check_at(struct authority *a, uint64_t wall_s, struct bytes text)
 {
-    struct moment moment = {.wall_ms = wall_s * 1000};
-    const struct api_key *key;
+    CLEANUP(grant_done) struct grant grant = {0};
+    struct authority_key found;
+    int rc = authority_check(a, text, &(struct authority_cost){0}, &found);
 
-    return authority_check(a, moment, text, &key);
+    if (rc != 0) {
+        return rc;
+    }
+    grant_of_key(&grant, found.key, found.warrant);
+    return grant_untimely(&grant, wall_s * 1000) != NULL ? RC_EXPIRED : 0;
+}
+
+static bool covers(const struct api_key *key,
+                   enum right right,
+                   const struct channel_name *name)
+{
+    CLEANUP(grant_done) struct grant grant;
+
+    grant_of_key(&grant, key, NULL);
+    return grant_lacks(&grant, right, name) == NULL;
 }
 
 static struct authority *trusting(const struct issuer *issuer)
@@ -85,16 +106,19 @@ TAP_CASE(a_key_of_a_trusted_issuer_is_believed_and_read)
     struct issuer issuer = issuer_of(1);
     struct authority *a = trusting(&issuer);
     struct api_key key = key_named("backend-1");
-    const struct api_key *read = NULL;
+    struct authority_key read = {0};
 
     key.admin = true;
-    tap_equal(authority_check(a, now, text_of(&key, &issuer), &read), RC_OK);
+    tap_equal(
+        authority_check(
+            a, text_of(&key, &issuer), &(struct authority_cost){0}, &read),
+        RC_OK);
 
-    tap_equal_text(bytes_text(read->id), "backend-1");
-    tap_check(read->admin);
-    tap_equal(read->publish_count, 1);
-    tap_equal(read->subscribe_count, 2);
-    tap_equal(memcmp(read->issuer, issuer.public_key, 32), 0);
+    tap_equal_text(bytes_text(read.key->id), "backend-1");
+    tap_check(read.key->admin);
+    tap_equal(read.key->grants[RIGHT_PUBLISH].count, 1);
+    tap_equal(read.key->grants[RIGHT_SUBSCRIBE].count, 2);
+    tap_equal(memcmp(read.key->issuer, issuer.public_key, 32), 0);
     authority_free(a);
 }
 
@@ -194,10 +218,12 @@ TAP_CASE(what_is_no_key_is_malformed)
 TAP_CASE(a_failed_check_leaves_the_result_alone)
 {
     struct authority *a = authority_new(1);
-    const struct api_key *read = NULL;
+    struct authority_key read = {0};
 
-    tap_equal(authority_check(a, now, bytes_text("no"), &read), RC_MALFORMED);
-    tap_check(read == NULL);
+    tap_equal(authority_check(
+                  a, bytes_text("no"), &(struct authority_cost){0}, &read),
+              RC_MALFORMED);
+    tap_check(read.key == NULL);
     authority_free(a);
 }
 
@@ -296,10 +322,10 @@ static int check_within(struct authority *a,
                         bool limited,
                         struct authority_cost *ret)
 {
-    const struct api_key *key;
+    struct authority_key key;
 
     *ret = (struct authority_cost){.limited = limited};
-    return authority_check_within(a, now, text, ret, &key);
+    return authority_check(a, text, ret, &key);
 }
 
 TAP_CASE(a_bad_key_is_checked_once)
@@ -370,24 +396,24 @@ TAP_CASE(rights_are_apart_and_cover_what_their_patterns_do)
     struct channel_name below_a = channel_of("/default/a/1");
     struct channel_name below_b = channel_of("/default/b/1");
 
-    tap_check(authority_covers(&key, AUTHORITY_PUBLISH, &order));
-    tap_check(!authority_covers(&key, AUTHORITY_SUBSCRIBE, &order));
-    tap_check(authority_covers(&key, AUTHORITY_PUBLISH, &orders));
-    tap_check(!authority_covers(&key, AUTHORITY_PUBLISH, &all));
-    tap_check(authority_covers(&key, AUTHORITY_SUBSCRIBE, &a));
-    tap_check(!authority_covers(&key, AUTHORITY_PUBLISH, &a));
-    tap_check(!authority_covers(&key, AUTHORITY_SUBSCRIBE, &below_a));
-    tap_check(authority_covers(&key, AUTHORITY_SUBSCRIBE, &below_b));
+    tap_check(covers(&key, RIGHT_PUBLISH, &order));
+    tap_check(!covers(&key, RIGHT_SUBSCRIBE, &order));
+    tap_check(covers(&key, RIGHT_PUBLISH, &orders));
+    tap_check(!covers(&key, RIGHT_PUBLISH, &all));
+    tap_check(covers(&key, RIGHT_SUBSCRIBE, &a));
+    tap_check(!covers(&key, RIGHT_PUBLISH, &a));
+    tap_check(!covers(&key, RIGHT_SUBSCRIBE, &below_a));
+    tap_check(covers(&key, RIGHT_SUBSCRIBE, &below_b));
 }
 
 TAP_CASE(the_star_alone_covers_every_channel)
 {
-    struct api_key key = {.publish_count = 1};
+    struct api_key key = {.grants[RIGHT_PUBLISH].count = 1};
     struct channel_name all = channel_of("/other/*");
 
-    key.publish[0] = grant_of("/*");
-    tap_check(authority_covers(&key, AUTHORITY_PUBLISH, &all));
-    tap_check(!authority_covers(&key, AUTHORITY_SUBSCRIBE, &all));
+    key.grants[RIGHT_PUBLISH].patterns[0] = grant_of("/*");
+    tap_check(covers(&key, RIGHT_PUBLISH, &all));
+    tap_check(!covers(&key, RIGHT_SUBSCRIBE, &all));
 }
 
 TAP_CASE(being_an_admin_is_not_a_right_to_channels)
@@ -395,15 +421,15 @@ TAP_CASE(being_an_admin_is_not_a_right_to_channels)
     struct api_key key = {.admin = true};
     struct channel_name name = channel_of("/default/a");
 
-    tap_check(!authority_covers(&key, AUTHORITY_PUBLISH, &name));
-    tap_check(!authority_covers(&key, AUTHORITY_SUBSCRIBE, &name));
+    tap_check(!covers(&key, RIGHT_PUBLISH, &name));
+    tap_check(!covers(&key, RIGHT_SUBSCRIBE, &name));
 }
 
 TAP_CASE(a_key_too_large_for_its_text_is_not_signed)
 {
     struct issuer issuer = issuer_of(1);
-    struct api_key key = {.publish_count = API_KEY_GRANTS_MAX,
-                          .subscribe_count = API_KEY_GRANTS_MAX};
+    struct api_key key = {.grants[RIGHT_PUBLISH].count = API_KEY_GRANTS_MAX,
+                          .grants[RIGHT_SUBSCRIBE].count = API_KEY_GRANTS_MAX};
     char long_name[CHANNEL_NAME_BYTES_MAX + 1] = "";
     struct buffer text;
 
@@ -411,8 +437,8 @@ TAP_CASE(a_key_too_large_for_its_text_is_not_signed)
         snprintf(long_name + 51 * i, 52, "/%050d", i);
     }
     for (size_t i = 0; i < API_KEY_GRANTS_MAX; i++) {
-        key.publish[i] = grant_of(long_name);
-        key.subscribe[i] = grant_of(long_name);
+        key.grants[RIGHT_PUBLISH].patterns[i] = grant_of(long_name);
+        key.grants[RIGHT_SUBSCRIBE].patterns[i] = grant_of(long_name);
     }
     snprintf(key.id, sizeof(key.id), "large");
     buffer_init(&text, API_KEY_TEXT_BYTES_MAX);
@@ -421,6 +447,36 @@ TAP_CASE(a_key_too_large_for_its_text_is_not_signed)
     tap_check(text.overflowed);
     tap_equal(text.len, 0);
     buffer_done(&text);
+}
+
+/* A key that `signer` has signed, and that carries `warrant` as `by` has. */
+static int check_carried(struct api_key warrant, uint8_t by, uint8_t signer)
+{
+    struct issuer all[] = {issuer_of(0), issuer_of(1), issuer_of(2)};
+    struct authority *a = trusting(&all[0]);
+    struct api_key key = key_named("x");
+    struct bytes text;
+    int rc;
+
+    memcpy(warrant.delegate, all[1].public_key, sizeof(warrant.delegate));
+    text = text_of(&warrant, &all[by]);
+    memcpy(key.warrant, text.data, text.len);
+    rc = check_at(a, NOW_S, text_of(&key, &all[signer]));
+    authority_free(a);
+    return rc;
+}
+
+TAP_CASE(a_warrant_is_of_a_trusted_issuer_for_one_delegate_and_for_its_time)
+{
+    struct api_key warrant = key_named("w");
+
+    tap_equal(check_carried(warrant, 0, 1), RC_DENIED); /* a key is none */
+    warrant.is_warrant = true;
+    tap_equal(check_carried(warrant, 0, 1), 0);
+    tap_equal(check_carried(warrant, 0, 2), RC_DENIED);
+    tap_equal(check_carried(warrant, 1, 1), RC_DENIED);
+    warrant.expires_s = NOW_S;
+    tap_equal(check_carried(warrant, 0, 1), RC_EXPIRED);
 }
 
 TAP_CASE(free_accepts_null)

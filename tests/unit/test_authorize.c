@@ -1,21 +1,28 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Who may do what: key, namespace, right. */
+#include "proto/appsync/channel_name.h"
+#include "proto/appsync/client_msg.h"
+#include "proto/appsync/problem.h"
+#include "proto/key/rights.h"
 #include "src/node/client/authorize.h"
+#include "src/node/mode/mode.h"
 #include "tests/lib/shard_world.h"
+#include "tests/lib/tap.h"
 
 static enum problem check_right(struct shard_world *w,
                                 const char *key,
-                                enum authority_right right,
+                                enum right right,
                                 const char *channel)
 {
-    struct client *client = shard_world_connect(w)->client;
+    const struct client_msg msg = {.authorization.api_key = bytes_text(key)};
+    struct mode_ask ask = {.right = right, .msg = &msg};
     struct channel_name name;
 
-    if (channel == NULL) {
-        return authorize(client, w->now, bytes_text(key), right, NULL);
+    if (channel != NULL) {
+        tap_equal(channel_name_parse_pattern(bytes_text(channel), &name), 0);
+        ask.channel = &name;
     }
-    tap_equal(channel_name_parse_pattern(bytes_text(channel), &name), 0);
-    return authorize(client, w->now, bytes_text(key), right, &name);
+    return authorize_ask(shard_world_connect(w)->client, &ask);
 }
 
 TAP_CASE(a_key_that_covers_the_channel_may)
@@ -24,9 +31,9 @@ TAP_CASE(a_key_that_covers_the_channel_may)
     const char *key =
         shard_world_key(w, "/default/a", "/default/b/*", false, 0);
 
-    tap_equal(check_right(w, key, AUTHORITY_PUBLISH, "/default/a"), 0);
-    tap_equal(check_right(w, key, AUTHORITY_SUBSCRIBE, "/default/b/c"), 0);
-    tap_equal(check_right(w, key, AUTHORITY_SUBSCRIBE, "/default/b/*"), 0);
+    tap_equal(check_right(w, key, RIGHT_PUBLISH, "/default/a"), 0);
+    tap_equal(check_right(w, key, RIGHT_SUBSCRIBE, "/default/b/c"), 0);
+    tap_equal(check_right(w, key, RIGHT_SUBSCRIBE, "/default/b/*"), 0);
     shard_world_free(w);
 }
 
@@ -36,11 +43,11 @@ TAP_CASE(a_right_to_publish_is_none_to_subscribe_nor_the_other_way_round)
     const char *key =
         shard_world_key(w, "/default/a", "/default/b/*", false, 0);
 
-    tap_equal(check_right(w, key, AUTHORITY_SUBSCRIBE, "/default/a"),
+    tap_equal(check_right(w, key, RIGHT_SUBSCRIBE, "/default/a"),
               PROBLEM_FORBIDDEN);
-    tap_equal(check_right(w, key, AUTHORITY_PUBLISH, "/default/b/c"),
+    tap_equal(check_right(w, key, RIGHT_PUBLISH, "/default/b/c"),
               PROBLEM_FORBIDDEN);
-    tap_equal(check_right(w, key, AUTHORITY_SUBSCRIBE, "/default/*"),
+    tap_equal(check_right(w, key, RIGHT_SUBSCRIBE, "/default/*"),
               PROBLEM_FORBIDDEN);
     shard_world_free(w);
 }
@@ -50,9 +57,9 @@ TAP_CASE(being_an_admin_is_no_right_over_channels)
     struct shard_world *w = shard_world_new(NULL);
     const char *key = shard_world_key(w, NULL, NULL, true, 0);
 
-    tap_equal(check_right(w, key, AUTHORITY_PUBLISH, "/default/a"),
+    tap_equal(check_right(w, key, RIGHT_PUBLISH, "/default/a"),
               PROBLEM_FORBIDDEN);
-    tap_equal(check_right(w, key, AUTHORITY_PUBLISH, NULL), 0);
+    tap_equal(check_right(w, key, RIGHT_PUBLISH, NULL), 0);
     shard_world_free(w);
 }
 
@@ -60,11 +67,11 @@ TAP_CASE(a_namespace_that_is_not_there_is_told_apart_from_a_right_that_is_not)
 {
     struct shard_world *w = shard_world_new(NULL);
 
-    tap_equal(check_right(w, w->key, AUTHORITY_PUBLISH, "/none/a"),
+    tap_equal(check_right(w, w->key, RIGHT_PUBLISH, "/none/a"),
               PROBLEM_NAMESPACE_UNKNOWN);
-    tap_equal(check_right(w, w->key, AUTHORITY_SUBSCRIBE, "/none/*"),
+    tap_equal(check_right(w, w->key, RIGHT_SUBSCRIBE, "/none/*"),
               PROBLEM_NAMESPACE_UNKNOWN);
-    tap_equal(check_right(w, w->key, AUTHORITY_PUBLISH, "/other/a"), 0);
+    tap_equal(check_right(w, w->key, RIGHT_PUBLISH, "/other/a"), 0);
     shard_world_free(w);
 }
 
@@ -72,12 +79,11 @@ TAP_CASE(a_bad_key_learns_nothing_about_namespaces)
 {
     struct shard_world *w = shard_world_new(NULL);
 
-    tap_equal(check_right(w, "weir1_none", AUTHORITY_PUBLISH, "/none/a"),
+    tap_equal(check_right(w, "weir1_none", RIGHT_PUBLISH, "/none/a"),
               PROBLEM_UNAUTHORIZED);
-    tap_equal(check_right(w, "weir1_none", AUTHORITY_PUBLISH, "/default/a"),
+    tap_equal(check_right(w, "weir1_none", RIGHT_PUBLISH, "/default/a"),
               PROBLEM_UNAUTHORIZED);
-    tap_equal(check_right(w, "", AUTHORITY_PUBLISH, NULL),
-              PROBLEM_UNAUTHORIZED);
+    tap_equal(check_right(w, "", RIGHT_PUBLISH, NULL), PROBLEM_UNAUTHORIZED);
     tap_equal(w->metrics.keys_refused, 3);
     shard_world_free(w);
 }
@@ -89,9 +95,9 @@ TAP_CASE(a_key_holds_up_to_its_last_second)
     const char *key = shard_world_key(w, "/*", "/*", false, now_s + 10);
 
     w->now.wall_ms = (now_s + 10) * 1000 - 1;
-    tap_equal(check_right(w, key, AUTHORITY_PUBLISH, "/default/a"), 0);
+    tap_equal(check_right(w, key, RIGHT_PUBLISH, "/default/a"), 0);
     w->now.wall_ms++;
-    tap_equal(check_right(w, key, AUTHORITY_PUBLISH, "/default/a"),
+    tap_equal(check_right(w, key, RIGHT_PUBLISH, "/default/a"),
               PROBLEM_UNAUTHORIZED);
     shard_world_free(w);
 }

@@ -2,13 +2,15 @@
 /* What a shard does about those who send keys that were never signed: their
  * answers come later, and in a flood they are not looked at; everybody else,
  * also behind the same address, is served as ever. */
-#include "tests/lib/shard_world.h"
-
+#include "proto/proxy/ip.h"
+#include "src/node/auth/refusals.h"
 #include "src/node/client/shard_state.h"
+#include "tests/lib/shard_world.h"
+#include "tests/lib/tap.h"
 
 #include <stdio.h>
 
-static const struct refusals_address elsewhere = {.bytes = {9}};
+static const struct ip elsewhere = {.bytes = {9}};
 
 /* The world's key with a signature that `number` made bad. */
 static const char *bad_key(const struct shard_world *w, unsigned number)
@@ -38,7 +40,7 @@ static void ask(struct shard_peer *p, const char *key)
 static void refuse(struct shard_world *w, unsigned count)
 {
     while (count-- > 0) {
-        refusals_add(&w->shard->refusals, &w->address, w->now);
+        refusals_add(&w->shard->refusals, &w->address, w->now, true);
     }
 }
 
@@ -47,12 +49,12 @@ TAP_CASE(a_few_bad_keys_are_answered_at_once)
     struct shard_world *w = shard_world_new(NULL);
     struct shard_peer *p = shard_world_connect(w);
 
-    for (unsigned i = 0; i < REFUSALS_SLOW_AFTER; i++) {
+    for (unsigned i = 0; i < SHARD_WORLD_FAILURES_MAX; i++) {
         ask(p, bad_key(w, i));
         tap_equal(shard_peer_answer(p, NULL), 401);
     }
     tap_equal(w->metrics.answers_held, 0);
-    tap_equal(w->metrics.keys_refused, REFUSALS_SLOW_AFTER);
+    tap_equal(w->metrics.keys_refused, SHARD_WORLD_FAILURES_MAX);
     shard_world_free(w);
 }
 
@@ -61,7 +63,7 @@ TAP_CASE(after_many_the_answer_is_held_back_and_nothing_is_read)
     struct shard_world *w = shard_world_new(NULL);
     struct shard_peer *p = shard_world_connect(w);
 
-    refuse(w, 2 * REFUSALS_SLOW_AFTER);
+    refuse(w, 2 * SHARD_WORLD_FAILURES_MAX);
     ask(p, bad_key(w, 1));
     ask(p, bad_key(w, 2));
     shard_world_wait(w, CLIENT_HOLD_MS - 1);
@@ -99,7 +101,7 @@ static struct shard_peer *publish(struct shard_world *w,
 TAP_CASE(publishes_with_bad_keys_count_as_well)
 {
     struct shard_world *w = shard_world_new(NULL);
-    unsigned n = REFUSALS_SLOW_AFTER;
+    unsigned n = SHARD_WORLD_FAILURES_MAX;
     struct shard_peer *p;
 
     for (unsigned i = 0; i < n; i++) {
@@ -129,7 +131,7 @@ TAP_CASE(what_is_sent_ahead_in_one_go_is_not_looked_at_either)
     struct shard_world *w = shard_world_new(NULL);
     struct shard_peer *p = shard_world_connect(w);
 
-    refuse(w, 2 * REFUSALS_SLOW_AFTER);
+    refuse(w, 2 * SHARD_WORLD_FAILURES_MAX);
     for (unsigned i = 0; i < 50; i++) {
         shard_peer_send(p, "GET /event?channel=/default/a HTTP/1.1\r\n");
         shard_peer_send(p, "Host: h\r\nx-api-key: ");
@@ -148,11 +150,11 @@ TAP_CASE(one_bad_key_again_and_again_costs_a_hash)
     struct shard_world *w = shard_world_new(NULL);
     struct shard_peer *p = shard_world_connect(w);
 
-    for (unsigned i = 0; i < 5 * REFUSALS_SLOW_AFTER; i++) {
+    for (unsigned i = 0; i < SHARD_WORLD_FAILURES_MAX; i++) {
         ask(p, bad_key(w, 1));
         tap_equal(shard_peer_answer(p, NULL), 401);
     }
-    tap_equal(w->metrics.keys_refused_again, 5 * REFUSALS_SLOW_AFTER - 1);
+    tap_equal(w->metrics.keys_refused_again, SHARD_WORLD_FAILURES_MAX - 1);
     tap_equal(w->metrics.answers_held, 0);
     shard_world_free(w);
 }
@@ -161,7 +163,7 @@ TAP_CASE(one_bad_key_again_and_again_costs_a_hash)
 static void fill(struct shard_world *w)
 {
     while (refusals_allow(&w->shard->refusals, &w->address, w->now)) {
-        refusals_add(&w->shard->refusals, &w->address, w->now);
+        refusals_add(&w->shard->refusals, &w->address, w->now, true);
     }
 }
 
@@ -226,7 +228,7 @@ TAP_CASE(what_waits_behind_a_held_answer_may_be_too_much)
     options.unfinished_bytes_max = 16 * 1024;
     w = shard_world_new(&options);
     p = shard_world_connect(w);
-    refuse(w, 2 * REFUSALS_SLOW_AFTER);
+    refuse(w, 2 * SHARD_WORLD_FAILURES_MAX);
     shard_peer_send(p,
                     "GET /event?channel=/default/a HTTP/1.1\r\n"
                     "Host: h\r\nx-api-key: ");

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Whether what is made here is what OpenSSL's own verification accepts is for
  * test_tls; these cases are about which certificates still serve. */
-#include "src/io/net/certificate.h"
+#include "src/io/tls/certificate.h"
 
 #include "tests/lib/tap.h"
 

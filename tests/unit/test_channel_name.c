@@ -193,7 +193,8 @@ static bool covers(const char *pattern, const char *text)
 
     tap_equal(channel_name_parse_grant(bytes_text(pattern), &grant), RC_OK);
     tap_equal(channel_name_parse_grant(bytes_text(text), &name), RC_OK);
-    return channel_name_covers(&grant, &name);
+    return channel_name_covers(channel_name_view(&grant),
+                               channel_name_view(&name));
 }
 
 TAP_CASE(channel_name_wildcard_covers_every_depth_below_and_not_itself)

@@ -148,7 +148,7 @@ TAP_CASE(config_text_refuses_a_name_alone)
 
 TAP_CASE(config_text_refuses_bytes_that_have_no_meaning)
 {
-    expect_refused("a = \"b\\n\"", 1, "backslash");
+    expect_refused("a = \"b\t\"", 1, "control");
     expect_refused("a = \"b\tc\"", 1, "control character");
     expect_refused("a = 'b'", 1, "a value");
     expect_refused("a = \xc3\xa9", 1, "a value");

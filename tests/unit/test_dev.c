@@ -1,11 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A directory that is made, kept, and mended; never a socket. */
+#include "base/moment.h"
 #include "src/command/dev.h"
-
-#include "src/io/net/certificate.h"
-#include "src/io/net/tls.h"
 #include "src/io/os/issuer.h"
+#include "src/io/tls/certificate.h"
+#include "src/io/tls/tls.h"
+#include "src/io/tls/tls_context.h"
 #include "src/node/auth/authority.h"
+#include "src/node/auth/grant.h"
 #include "tests/lib/tap.h"
 
 #include <stdio.h>
@@ -102,8 +104,8 @@ TAP_CASE(dev_keeps_what_it_made)
 TAP_CASE(dev_key_grants_every_right_and_never_expires)
 {
     struct authority *authority = authority_new(1);
-    struct moment late = {.wall_ms = UINT64_C(250000000000) * 1000};
-    const struct api_key *key;
+    struct authority_key found;
+    struct grant grant;
     struct channel_name channel;
     uint8_t issuer[ISSUER_PUBLIC_BYTES];
     struct buffer text;
@@ -114,13 +116,17 @@ TAP_CASE(dev_key_grants_every_right_and_never_expires)
     tap_equal(file_read(dev.api_key, &text, NULL), 0);
     tap_equal(issuer_read_public(dev.issuer_public, issuer, NULL), 0);
     tap_equal(authority_trust(authority, issuer), 0);
-    tap_equal(authority_check(
-                  authority, late, bytes_of(text.data, text.len - 1), &key),
+    tap_equal(authority_check(authority,
+                              bytes_of(text.data, text.len - 1),
+                              &(struct authority_cost){0},
+                              &found),
               0);
-    tap_check(key->admin);
+    grant_of_key(&grant, found.key, NULL);
+    tap_check(grant.admin && grant.terms.end_ms == MOMENT_NEVER);
     tap_equal(channel_name_parse(bytes_text("/any/where"), &channel), 0);
-    tap_check(authority_covers(key, AUTHORITY_PUBLISH, &channel));
-    tap_check(authority_covers(key, AUTHORITY_SUBSCRIBE, &channel));
+    tap_check(grant_lacks(&grant, RIGHT_PUBLISH, &channel) == NULL);
+    tap_check(grant_lacks(&grant, RIGHT_SUBSCRIBE, &channel) == NULL);
+    grant_done(&grant);
     authority_free(authority);
     buffer_done(&text);
 }
@@ -196,9 +202,13 @@ TAP_CASE(dev_makes_certificates_that_tls_can_use)
     struct why why;
 
     prepare_at("used", "127.0.0.1", NOW_S, &dev);
-    tap_equal(tls_context_new_server(
-                  dev.certificate, dev.certificate_key, &server, &why),
-              0);
+    tap_equal(
+        tls_context_new_server(
+            &(struct tls_context_options){.certificate_file = dev.certificate,
+                                          .key_file = dev.certificate_key},
+            &server,
+            &why),
+        0);
     tap_equal(tls_context_new_client(dev.ca, &client, &why), 0);
     tls_context_unref(server);
     tls_context_unref(client);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What every answer over HTTP says beside what was asked for. */
+#include "base/texts.h"
 #include "src/node/http/http_answer.h"
-
 #include "tests/lib/http_world.h"
 
 /* RFC 9110, 6.6.1 */
@@ -111,11 +111,11 @@ SHARD_CASE(a_body_in_a_coding_is_refused_with_415)
 /* A world whose pages may be of any origin. */
 static struct shard_world *open_world(void)
 {
-    static const struct bytes origins[] = {BYTES_LITERAL("*")};
+    static char origin[] = "*";
+    static char *origins[] = {origin};
     struct shard_world_options options = shard_world_defaults();
 
-    options.allowed_origins = origins;
-    options.allowed_origins_count = 1;
+    options.origins = (struct texts){origins, 1};
     options.limits.head_bytes_max = 400;
     return shard_world_new(&options);
 }

@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What each request is answered, when, and in what order. */
+#include "base/texts.h"
 #include "src/node/client/client.h"
 #include "tests/lib/http_world.h"
+
+#include <stdio.h>
 
 #define CLOSE "Connection: close\r\n"
 
@@ -339,12 +342,12 @@ SHARD_CASE(each_fault_of_a_publish_has_its_status)
 /* A world whose answers the pages of that origin may read. */
 static struct shard_world *world_open_to(const char *origin)
 {
-    static struct bytes origins[1];
+    static char text[64];
+    static char *origins[] = {text};
     struct shard_world_options options = shard_world_defaults();
 
-    origins[0] = bytes_text(origin);
-    options.allowed_origins = origins;
-    options.allowed_origins_count = 1;
+    (void)snprintf(text, sizeof(text), "%s", origin);
+    options.origins = (struct texts){origins, 1};
     return shard_world_new(&options);
 }
 
@@ -605,7 +608,7 @@ SHARD_CASE(an_answer_that_the_socket_takes_in_pieces_arrives_whole)
     shard_peer_block(p);
     request(p, "GET /metrics", key_field(admin), "");
     shard_peer_send(p, GET("/healthz"));
-    for (int i = 0; i < 500; i++) {
+    for (int i = 0; i < 2000; i++) {
         shard_world_turn(w);
         shard_peer_allow(p, 31);
     }

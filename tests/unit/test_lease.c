@@ -1,22 +1,26 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What was begun with a key ends with the key, and not before. */
+#include "base/container/list.h"
+#include "src/node/auth/grant.h"
 #include "src/node/auth/lease.h"
-
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/subscription.h"
 #include "tests/lib/shard_world.h"
+#include "tests/lib/tap.h"
 
 #include <sodium.h>
 #include <stdio.h>
 
 #define NOW_S (SHARD_WORLD_WALL_MS / 1000)
 
-static struct api_key key_of(const char *id, uint64_t expires_s)
+static struct grant key_of(const char *id, uint64_t expires_s)
 {
     struct api_key key = {.expires_s = expires_s};
+    struct grant grant;
 
     (void)snprintf(key.id, sizeof(key.id), "%s", id);
-    return key;
+    grant_of_key(&grant, &key, NULL);
+    return grant;
 }
 
 static struct moment at(uint64_t wall_s)
@@ -28,9 +32,10 @@ TAP_CASE(those_that_hold_what_has_ended_are_named_once_clients_first)
 {
     struct lease_table t;
     struct lease_holder holders[3];
-    struct api_key ends = key_of("a", 100);
-    struct api_key later = key_of("a", 101);
+    struct grant ends = key_of("a", 100);
+    struct grant later = key_of("a", 101);
     enum lease_kind kind;
+    enum problem problem;
 
     lease_table_init(&t, 1);
     for (int i = 0; i < 3; i++) {
@@ -40,13 +45,14 @@ TAP_CASE(those_that_hold_what_has_ended_are_named_once_clients_first)
     lease_hold(&t, &holders[1], LEASE_CLIENT, &ends);
     lease_hold(&t, &holders[2], LEASE_CLIENT, &later);
     tap_equal(lease_next_ms(&t), 100000);
-    tap_check(lease_take_ended(&t, (struct moment){.wall_ms = 99999}, &kind) ==
+    tap_check(lease_take_ended(
+                  &t, (struct moment){.wall_ms = 99999}, &kind, &problem) ==
               NULL);
-    tap_check(lease_take_ended(&t, at(100), &kind) == &holders[1]);
+    tap_check(lease_take_ended(&t, at(100), &kind, &problem) == &holders[1]);
     tap_equal(kind, LEASE_CLIENT);
-    tap_check(lease_take_ended(&t, at(100), &kind) == &holders[0]);
+    tap_check(lease_take_ended(&t, at(100), &kind, &problem) == &holders[0]);
     tap_equal(kind, LEASE_SUBSCRIPTION);
-    tap_check(lease_take_ended(&t, at(100), &kind) == NULL);
+    tap_check(lease_take_ended(&t, at(100), &kind, &problem) == NULL);
     tap_equal(lease_next_ms(&t), 101000);
     lease_release(&t, &holders[2]);
     tap_check(lease_next_ms(&t) == MOMENT_NEVER);
@@ -57,18 +63,21 @@ TAP_CASE(a_key_without_an_end_never_ends)
 {
     struct lease_table t;
     struct lease_holder h;
-    struct api_key forever = key_of("a", 0);
-    struct api_key absurd = key_of("b", UINT64_MAX);
+    struct grant forever = key_of("a", 0);
+    struct grant absurd = key_of("b", UINT64_MAX);
     enum lease_kind kind;
+    enum problem problem;
 
     lease_table_init(&t, 1);
     lease_holder_init(&h);
     lease_hold(&t, &h, LEASE_CLIENT, &forever);
-    tap_check(lease_end_s(&h) == UINT64_MAX);
+    tap_check(lease_terms(&h)->end_ms == MOMENT_NEVER);
     lease_hold(&t, &h, LEASE_CLIENT, &absurd);
     tap_check(lease_next_ms(&t) == MOMENT_NEVER);
-    tap_check(lease_take_ended(
-                  &t, (struct moment){.wall_ms = UINT64_MAX}, &kind) == NULL);
+    tap_check(lease_take_ended(&t,
+                               (struct moment){.wall_ms = UINT64_MAX},
+                               &kind,
+                               &problem) == NULL);
     lease_release(&t, &h);
     lease_release(&t, &h);
     lease_table_done(&t);
@@ -226,10 +235,11 @@ TAP_CASE(a_shorter_renewal_does_not_shorten_what_lasts_longer)
     shard_peer_subscribe(p, "s", "/default/a");
     renew(p, short_key(w, 5));
     shard_world_settle(w);
-    tap_check(lease_end_s(&list_entry(p->client->subscriptions.next,
+    tap_check(lease_terms(&list_entry(p->client->subscriptions.next,
                                       struct subscription,
                                       client_node)
-                               ->lease) == UINT64_MAX);
+                               ->lease)
+                  ->end_ms == UINT64_MAX);
     shard_world_wait(w, 5000); /* the connection's key was given up for it */
     tap_check(has(shard_peer_lines(p), error));
     shard_world_free(w);
@@ -314,7 +324,8 @@ TAP_CASE(what_was_begun_with_keys_ends_when_their_issuer_is_withdrawn)
     shard_world_publish(w, "/default/a", "1");
     shard_world_settle(w);
     lines = shard_peer_lines(refused);
-    tap_check(has(lines, error) && has(lines, "close 1000"));
+    tap_check(has(lines, "\"connection_error") && has(lines, "was revoked") &&
+              has(lines, "close 1000"));
     lines = shard_peer_lines(kept);
     tap_check(has(lines, "{\"type\":\"subscribe_error\",\"id\":\"goes\""));
     tap_check(has(lines, "\"id\":\"stays\",\"event\":\"1\""));

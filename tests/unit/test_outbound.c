@@ -2,7 +2,7 @@
 /* src/io/net/outbound: connections that open, fail, carry much and end, plain
  * and with TLS, against servers on the same loop. */
 #include "src/io/net/outbound.h"
-
+#include "src/io/tls/tls_context.h"
 #include "tests/lib/peer.h"
 #include "tests/lib/tls_files.h"
 
@@ -311,7 +311,11 @@ static struct outbound *open_tls(const char *host)
 
     tls_files_make(&files, hosts, 1);
     tap_equal(
-        tls_context_new_server(files.certificate, files.key, &context, &reason),
+        tls_context_new_server(
+            &(struct tls_context_options){.certificate_file = files.certificate,
+                                          .key_file = files.key},
+            &context,
+            &reason),
         RC_OK);
     server = tls_new(context, NULL);
     tls_context_unref(context);

@@ -15,7 +15,7 @@ TAP_CASE(settings_begin_with_their_defaults)
     tap_equal_text(bytes_text(s.server.listen.host), "127.0.0.1");
     tap_equal(s.server.listen.port, 8080);
     tap_equal(s.tls.listen.host[0], 0);
-    tap_check(s.tls.certificate_file == NULL);
+    tap_check(s.tls.context.certificate_file == NULL);
     tap_equal(s.log_level, 1);
     tap_equal(s.server.shards, 0);
     tap_equal(s.allowed_origins.count, 1);

@@ -98,11 +98,12 @@ TAP_CASE(settings_file_refuses_sections_that_there_are_not)
     expect_refused("limits x { }",
                    "weir.conf:1: there is no section 'limits' with a title");
     expect_refused("limits { limits { } }",
-                   "weir.conf:1: there is no section 'limits' in a section");
+                   "weir.conf:1: there is no section 'limits.limits'");
     expect_refused("namespace a { limits { } }",
                    "weir.conf:1: there is no section 'limits' in a namespace");
-    expect_refused("limits { namespace a { } }",
-                   "weir.conf:1: there is no section 'namespace' with a title");
+    expect_refused(
+        "limits { namespace a { } }",
+        "weir.conf:1: there is no section 'limits.namespace' with a title");
 }
 
 TAP_CASE(settings_file_refuses_a_setting_twice)

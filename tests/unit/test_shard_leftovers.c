@@ -3,6 +3,7 @@
  * have gone nothing of theirs is left, in no list and no count; before that,
  * nobody who is owed an end is without a deadline. Random, from seeds. */
 #include "base/splitmix.h"
+#include "src/node/auth/refusals.h"
 #include "src/node/client/shard_state.h"
 #include "tests/lib/shard_world.h"
 
@@ -311,8 +312,9 @@ static void begin(struct run *r, uint64_t seed)
     r->keys[2] = shard_world_key(r->w, "/other/x", "/*", false, now_s + 40);
     r->keys[3] = shard_world_key(r->w, "/*", "/*", true, 0);
     /* As if the address had sent many bad keys. */
-    for (int n = below(r, 2) == 0 ? 2 * REFUSALS_SLOW_AFTER : 0; n > 0; n--) {
-        refusals_add(&r->w->shard->refusals, &r->w->address, r->w->now);
+    for (int n = below(r, 2) == 0 ? 2 * SHARD_WORLD_FAILURES_MAX : 0; n > 0;
+         n--) {
+        refusals_add(&r->w->shard->refusals, &r->w->address, r->w->now, true);
     }
 }
 

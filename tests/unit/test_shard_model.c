@@ -4,6 +4,7 @@
  * and each publish is answered once and truthfully.
  *
  * A run follows from its seed: `test_shard_model --seed N` repeats one. */
+#include "proto/appsync/channel_name.h"
 #include "tests/lib/shard_world.h"
 
 #include <stdio.h>
@@ -97,7 +98,8 @@ static void fill_covers(struct model *m)
                 channel_name_parse_pattern(bytes_text(patterns[p]), &pattern),
                 0);
             tap_equal(channel_name_parse(bytes_text(channels[c]), &channel), 0);
-            m->covers[p][c] = channel_name_covers(&pattern, &channel);
+            m->covers[p][c] = channel_name_covers(channel_name_view(&pattern),
+                                                  channel_name_view(&channel));
         }
     }
 }

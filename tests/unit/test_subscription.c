@@ -2,6 +2,7 @@
 /* Which subscriptions an event finds: by its exact name and by every wildcard
  * above it, and nothing else. */
 #include "base/alloc.h"
+#include "proto/appsync/channel_name.h"
 #include "proto/appsync/client_msg.h"
 #include "src/node/fanout/replay.h"
 #include "src/node/fanout/subscription.h"
@@ -298,7 +299,8 @@ TAP_CASE(what_is_found_is_what_a_pattern_covers_for_random_names)
             tap_equal(
                 channel_name_parse_pattern(bytes_text(patterns[i]), &pattern),
                 0);
-            expected += channel_name_covers(&pattern, &channel);
+            expected += channel_name_covers(channel_name_view(&pattern),
+                                            channel_name_view(&channel));
         }
         tap_equal(matches(&t, text), expected);
     }

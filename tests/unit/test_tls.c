@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A client and a server joined in memory, byte by byte where it matters. */
-#include "src/io/net/tls.h"
-
 #include "base/alloc.h"
+#include "src/io/tls/tls.h"
+#include "src/io/tls/tls_context.h"
+#include "tests/lib/tap.h"
 #include "tests/lib/tls_files.h"
 
 #include <openssl/ssl.h>
@@ -40,7 +41,12 @@ static void pair_init(struct pair *p, const char *ca, const char *host)
     make_files();
     memset(p, 0, sizeof(*p));
     tap_equal(
-        tls_context_new_server(files.certificate, files.key, &server, &why), 0);
+        tls_context_new_server(
+            &(struct tls_context_options){.certificate_file = files.certificate,
+                                          .key_file = files.key},
+            &server,
+            &why),
+        0);
     tap_equal(tls_context_new_client(ca, &client, &why), 0);
     p->server = tls_new(server, NULL);
     p->client = tls_new(client, host);
@@ -555,7 +561,12 @@ TAP_CASE(tls_context_reloads_without_touching_open_connections)
     pair_init(&p, files.ca, "localhost");
     pump(&p, SIZE_MAX);
     tap_equal(
-        tls_context_new_server(files.certificate, files.key, &fresh, NULL), 0);
+        tls_context_new_server(
+            &(struct tls_context_options){.certificate_file = files.certificate,
+                                          .key_file = files.key},
+            &fresh,
+            NULL),
+        0);
     next = tls_new(tls_context_ref(fresh), NULL);
     tls_context_unref(fresh);
     tls_context_unref(fresh);
@@ -573,7 +584,12 @@ static void expect_context_failure(const char *certificate,
     struct tls_context *c = NULL;
     struct why why;
 
-    tap_equal(tls_context_new_server(certificate, key, &c, &why), rc);
+    tap_equal(tls_context_new_server(
+                  &(struct tls_context_options){.certificate_file = certificate,
+                                                .key_file = key},
+                  &c,
+                  &why),
+              rc);
     tap_check(c == NULL);
     tap_check(strstr(why.text, words) != NULL);
 }

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* src/io/net/ws_client: from the handshake to the end, against a server that
  * says what each case wants. */
-#include "src/io/net/ws_client.h"
-
+#include "base/buffer.h"
 #include "proto/appsync/credentials.h"
 #include "proto/ws/ws_accept.h"
 #include "proto/ws/ws_frame.h"
+#include "src/io/net/ws_client.h"
 #include "tests/lib/peer.h"
 #include "tests/lib/tap.h"
 
@@ -220,7 +220,8 @@ TAP_CASE(ws_client_opens_with_connection_init)
     connect_with(&events);
 
     tap_check(peer_await(&loop, &opened));
-    tap_equal_text(buffer_view(&asked), "{\"type\":\"connection_init\"}|");
+    tap_equal_text(buffer_view(&asked),
+                   "{\"type\":\"connection_init\",\"pace\":true}|");
     ws_client_close(client);
     end();
 }
@@ -266,8 +267,9 @@ TAP_CASE(ws_client_sends_and_receives_messages)
 
     tap_equal(ws_client_send(client, bytes_text("{\"type\":\"x\"}")), RC_OK);
     tap_check(peer_await(&loop, &heard));
-    tap_equal_text(buffer_view(&asked),
-                   "{\"type\":\"connection_init\"}|{\"type\":\"x\"}|");
+    tap_equal_text(
+        buffer_view(&asked),
+        "{\"type\":\"connection_init\",\"pace\":true}|{\"type\":\"x\"}|");
     say_text("{\"type\":\"data\",\"id\":\"s\",\"event\":\"[1]\"}");
     tap_check(peer_await(&loop, &told));
     tap_equal_text(buffer_view(&got), "[1]|");

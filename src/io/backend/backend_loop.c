@@ -6,9 +6,11 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "src/io/backend/backend_line.h"
+#include "src/io/backend/backend_share.h"
 #include "src/io/backend/worker_pool.h"
 #include "src/node/control/call.h"
 
+#include <sodium.h>
 #include <stdlib.h>
 
 #define LETTERS_MAX 128
@@ -20,6 +22,8 @@ struct backend_loop {
     uv_prepare_t turn_end;
     struct mailbox mailbox;
     struct backend_lines lines;
+    struct backend_share share;
+    struct list answered;      /* calls, for their shards */
     struct backend_http *http; /* NULL until it is needed */
     struct worker_pool *workers;
 };
@@ -75,7 +79,7 @@ static bool serve(struct backend_loop *loop, struct backend_line *line)
 static void on_turn_end(uv_prepare_t *handle)
 {
     struct backend_loop *loop = handle->data;
-    struct list *ended = &loop->lines.ended;
+    struct list *ended = &loop->answered;
     struct list served;
 
     list_init(&served);
@@ -95,6 +99,14 @@ static void on_turn_end(uv_prepare_t *handle)
     list_splice_back(&loop->lines.busy, &served);
     metrics_set(
         loop->options.metrics, backend_requests_open, loop->lines.open_count);
+    list_each_safe(node, &loop->lines.ended)
+    {
+        list_remove(node);
+        backend_share_end(&loop->share,
+                          list_entry(node, struct call, node),
+                          uv_now(&loop->uv),
+                          ended);
+    }
     while (!list_empty(ended)) {
         uint32_t shard = list_entry(ended->next, struct call, node)->shard;
 
@@ -110,7 +122,12 @@ static void on_mail(void *context)
 
     for (size_t i = 0; i < count; i++) {
         if (mail[i].kind == MAIL_CALL) {
-            backend_line_add(&loop->lines, mail[i].content);
+            if (!backend_share_take(&loop->share,
+                                    mail[i].content,
+                                    uv_now(&loop->uv),
+                                    &loop->answered)) {
+                backend_line_add(&loop->lines, mail[i].content);
+            }
             continue;
         }
         check(mail[i].kind == MAIL_LEAVE);
@@ -141,6 +158,8 @@ struct backend_loop *backend_loop_start(
     check(uv_prepare_start(&loop->turn_end, on_turn_end) == 0);
     check(mailbox_init(&loop->mailbox, &loop->uv, on_mail, loop) == 0);
     backend_line_init_all(&loop->lines, &loop->uv, options->metrics);
+    backend_share_init(&loop->share, randombytes_random());
+    list_init(&loop->answered);
     loop->workers =
         worker_pool_new(&loop->uv, &loop->options.workers, options->metrics);
     check(pthread_create(&loop->thread, NULL, run, loop) == 0);
@@ -158,6 +177,7 @@ void backend_loop_stop(struct backend_loop *loop)
     check(uv_loop_close(&loop->uv) == 0);
     mailbox_done(&loop->mailbox);
     backend_line_free_all(&loop->lines);
+    backend_share_done(&loop->share);
     free(loop->http);
     free(loop);
 }

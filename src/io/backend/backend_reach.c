@@ -3,8 +3,7 @@
 #include "src/io/backend/backend_reach.h"
 
 #include "base/check.h"
-#include "base/cleanup.h"
-#include "base/text.h"
+#include "proto/proxy/ip.h"
 
 #include <arpa/inet.h>
 #include <string.h>
@@ -23,58 +22,31 @@ static const char *const denied[] = {
     "192.0.0.192",     /* Oracle */
 };
 
-static const uint8_t mapped[12] = {[10] = 0xff, [11] = 0xff};
 static const uint8_t nat64[12] = {0, 0x64, 0xff, 0x9b}; /* RFC 6052 */
-
-static bool parse(const char *network, uint8_t ret[16], uint64_t *ret_bits)
-{
-    size_t len = strcspn(network, "/");
-    AUTO_FREE char *host = texts_string(bytes_of(network, len));
-    bool six = inet_pton(AF_INET6, host, ret) == 1;
-    uint64_t most = six ? 128 : 32;
-    uint64_t bits = most;
-
-    if (!six) {
-        memcpy(ret, mapped, sizeof(mapped));
-    }
-    if ((!six && inet_pton(AF_INET, host, ret + sizeof(mapped)) != 1) ||
-        (network[len] == '/' &&
-         !text_decimal(bytes_text(network + len + 1), &bits))) {
-        return false;
-    }
-    *ret_bits = 128 - most + bits;
-    return bits <= most;
-}
 
 bool backend_reach_valid(const char *network)
 {
-    uint8_t address[16];
-    uint64_t bits;
-
-    return parse(network, address, &bits);
+    return ip_network_parse(bytes_text(network), &(struct ip_network){0});
 }
 
-static bool is_in(const uint8_t address[16],
+static bool is_in(const struct ip *ip,
                   const char *const *networks,
                   size_t count)
 {
     for (size_t i = 0; i < count; i++) {
-        uint8_t first[16];
-        uint64_t bits;
+        struct ip_network network;
 
-        check(parse(networks[i], first, &bits));
-        if (memcmp(address, first, bits / 8) == 0 &&
-            (bits % 8 == 0 ||
-             (address[bits / 8] ^ first[bits / 8]) >> (8 - bits % 8) == 0)) {
+        check(ip_network_parse(bytes_text(networks[i]), &network));
+        if (ip_within(ip, &network, 1)) {
             return true;
         }
     }
     return false;
 }
 
-static bool is_listed(const uint8_t address[16], const struct texts *list)
+static bool is_listed(const struct ip *ip, const struct texts *list)
 {
-    return is_in(address, (const char *const *)list->items, list->count);
+    return is_in(ip, (const char *const *)list->items, list->count);
 }
 
 bool backend_reach_allows(const struct backend_reach *reach,
@@ -82,18 +54,14 @@ bool backend_reach_allows(const struct backend_reach *reach,
 {
     const struct sockaddr_in6 *six = (const void *)address;
     const struct sockaddr_in *four = (const void *)address;
-    uint8_t ip[16];
+    struct ip ip =
+        ip_of(address->sa_family == AF_INET6 ? bytes_of(&six->sin6_addr, 16)
+                                             : bytes_of(&four->sin_addr, 4));
 
-    if (address->sa_family == AF_INET6) {
-        memcpy(ip, &six->sin6_addr, sizeof(ip));
-    } else {
-        memcpy(ip + sizeof(mapped), &four->sin_addr, 4);
+    if (memcmp(ip.bytes, nat64, sizeof(nat64)) == 0) {
+        ip = ip_of(bytes_of(ip.bytes + sizeof(nat64), 4));
     }
-    if (address->sa_family != AF_INET6 ||
-        memcmp(ip, nat64, sizeof(nat64)) == 0) {
-        memcpy(ip, mapped, sizeof(mapped));
-    }
-    return is_listed(ip, &reach->allow) ||
-           (!is_listed(ip, &reach->deny) &&
-            !is_in(ip, denied, sizeof(denied) / sizeof(denied[0])));
+    return is_listed(&ip, &reach->allow) ||
+           (!is_listed(&ip, &reach->deny) &&
+            !is_in(&ip, denied, sizeof(denied) / sizeof(denied[0])));
 }

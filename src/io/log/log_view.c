@@ -3,6 +3,7 @@
 #include "src/io/log/log_view.h"
 
 #include "src/io/os/logger_flood.h"
+#include "storage/index/index.h"
 
 static uint64_t vector(void *context, struct vector *ret)
 {
@@ -114,6 +115,13 @@ static bool gone(void *context,
     return log_window_gone(context, channel, after);
 }
 
+static uint64_t holds(void *context,
+                      struct bytes channel,
+                      uint64_t *ret_channels)
+{
+    return index_share_held(log_index(context), channel, ret_channels);
+}
+
 struct shard_lookup log_view_lookup(struct log *log)
 {
     return (struct shard_lookup){
@@ -127,6 +135,7 @@ struct shard_lookup log_view_lookup(struct log *log)
         .vector_at = vector_at,
         .retained_from = retained_from,
         .gone = gone,
+        .holds = holds,
     };
 }
 

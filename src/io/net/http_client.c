@@ -3,7 +3,9 @@
 #include "src/io/net/http_client.h"
 
 #include "base/alloc.h"
+#include "base/buffer.h"
 #include "base/check.h"
+#include "proto/appsync/credentials.h"
 #include "proto/http/http_response.h"
 
 #include <stdlib.h>
@@ -34,7 +36,7 @@ void http_client_request(const struct http_client_options *options,
         buffer_text(out, "content-type: application/json\r\n");
     }
     if (options->api_key.len > 0) {
-        buffer_text(out, "x-api-key: ");
+        buffer_printf(out, "%s: ", credentials_name(options->api_key));
         buffer_append(out, options->api_key);
         buffer_text(out, "\r\n");
     }

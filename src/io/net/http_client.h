@@ -6,7 +6,7 @@
 
 #include "src/io/net/outbound.h"
 
-#define HTTP_CLIENT_ANSWER_BYTES_MAX (1024 * 1024)
+#define HTTP_CLIENT_ANSWER_BYTES_MAX (2 * 1024 * 1024)
 
 struct http_client; /* one connection */
 

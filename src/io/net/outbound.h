@@ -9,7 +9,7 @@
 
 #include "base/bytes.h"
 #include "base/why.h"
-#include "src/io/net/tls.h"
+#include "src/io/tls/tls.h"
 
 #include <uv.h>
 

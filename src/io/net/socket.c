@@ -57,7 +57,7 @@ void socket_close(struct socket *s)
     stream_close(&s->stream);
 }
 
-struct refusals_address socket_address(const struct socket *s)
+struct ip socket_address(const struct socket *s)
 {
     struct sockaddr_storage at = {.ss_family = AF_UNSPEC};
     socklen_t len = sizeof(at);
@@ -69,5 +69,5 @@ struct refusals_address socket_address(const struct socket *s)
     } else if (at.ss_family == AF_INET6) {
         ip = bytes_of(&((struct sockaddr_in6 *)&at)->sin6_addr, 16);
     }
-    return refusals_address_of(ip);
+    return ip_of(ip);
 }

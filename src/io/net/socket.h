@@ -5,9 +5,9 @@
 #define IO_NET_SOCKET_H
 
 #include "base/container/list.h"
+#include "proto/proxy/ip.h"
 #include "src/io/net/liveness.h"
 #include "src/io/net/stream.h"
-#include "src/node/auth/refusals.h"
 
 struct client;
 
@@ -41,7 +41,7 @@ void socket_free(struct stream *s);
 /* Close, and be looked at no more; frees when the loop lets go of it. */
 void socket_close(struct socket *s);
 
-/* Of the peer, as those who were refused are counted by it. */
-struct refusals_address socket_address(const struct socket *s);
+/* Of the peer. */
+struct ip socket_address(const struct socket *s);
 
 #endif

@@ -6,6 +6,8 @@
 
 #include "base/check.h"
 #include "base/container/list.h"
+#include "base/rc.h"
+#include "proto/proxy/proxy_preface.h"
 
 #include <errno.h>
 #include <netinet/in.h>
@@ -161,6 +163,39 @@ static void receive_tls(struct stream *s, struct bytes cipher)
     }
 }
 
+/* It is left with the kernel until it is whole, which wakes us for more of it,
+ * or for the end. */
+static void receive_preface(struct stream *s)
+{
+    ssize_t n = recv(s->fd, input, PROXY_PREFACE_BYTES_MAX, MSG_PEEK);
+    struct proxy_preface preface;
+    int wanted;
+    int rc;
+
+    if (n < 0 && (errno == EAGAIN || errno == EINTR)) {
+        return;
+    }
+    rc = n < s->preface_min
+             ? RC_CLOSED
+             : proxy_preface_parse(bytes_of(input, (size_t)n), &preface);
+    wanted = rc == RC_AGAIN ? (int)n + 1 : 1;
+    if (wanted != s->preface_min) {
+        (void)setsockopt(
+            s->fd, SOL_SOCKET, SO_RCVLOWAT, &wanted, sizeof(wanted));
+    }
+    if (rc == RC_AGAIN) {
+        s->preface_min = (uint16_t)wanted;
+    } else if (rc != 0 ||
+               recv(s->fd, input, preface.len, 0) != (ssize_t)preface.len) {
+        fail(s, RC_IO, EPROTO);
+    } else {
+        s->preface_min = 0;
+        if (preface.relayed) {
+            s->events->relayed(s, &preface.source);
+        }
+    }
+}
+
 static void receive(struct stream *s)
 {
     ssize_t n = recv(s->fd, input, s->events->read_bytes, 0);
@@ -228,7 +263,9 @@ static void read_on(struct stream *s, bool broken)
     bool wants = !s->peer_done &&
                  (s->events->wants_read == NULL || s->events->wants_read(s));
 
-    if (wants) {
+    if (wants && s->preface_min > 0) {
+        receive_preface(s);
+    } else if (wants) {
         receive(s);
     } else if (broken) {
         fail(s, RC_IO, find_error(s));
@@ -317,6 +354,11 @@ int stream_connect(struct stream *s,
         set_poll(s);
     }
     return error;
+}
+
+void stream_expect_preface(struct stream *s)
+{
+    s->preface_min = 1;
 }
 
 void stream_encrypt(struct stream *s,

@@ -12,7 +12,8 @@
 #define IO_NET_STREAM_H
 
 #include "base/buffer.h"
-#include "src/io/net/tls.h"
+#include "proto/proxy/ip.h"
+#include "src/io/tls/tls.h"
 
 #include <sys/socket.h>
 #include <uv.h>
@@ -32,6 +33,9 @@ struct stream_events {
     /* What stream_connect() began is done; with TLS, the server has proved who
      * it is. Not for accepted ones: may be NULL. */
     void (*opened)(struct stream *s);
+
+    /* Its proxy says whose it is, see stream_expect_preface(). */
+    void (*relayed)(struct stream *s, const struct ip *source);
 
     /* Borrowed for the call. */
     void (*received)(struct stream *s, struct bytes bytes);
@@ -59,10 +63,11 @@ struct stream {
     struct tls *tls; /* NULL: plain */
     struct buffer cipher;
     int fd;
-    int error;       /* errno of what broke it; 0: it is whole */
-    int polled;      /* for these events */
-    bool connecting; /* no answer from the peer yet */
-    bool opening;    /* `opened` is to come */
+    int error;            /* errno of what broke it; 0: it is whole */
+    int polled;           /* for these events */
+    uint16_t preface_min; /* bytes that it has; 0: none is to come */
+    bool connecting;      /* no answer from the peer yet */
+    bool opening;         /* `opened` is to come */
     bool reading;
     bool blocked;  /* `writable` is to come */
     bool shutting; /* our half, once the cipher is out */
@@ -85,6 +90,10 @@ int stream_connect(struct stream *s,
                    const struct sockaddr *to,
                    socklen_t to_len,
                    const struct stream_events *events);
+
+/* Read a proxy's preface (proxy_preface.h) before all else; without one, the
+ * connection is broken. */
+void stream_expect_preface(struct stream *s);
 
 /* Speak TLS, before anything was sent or received; see tls_new(). */
 void stream_encrypt(struct stream *s,

@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/rc.h"
 #include "proto/http/http_response.h"
 #include "proto/ws/ws_accept.h"
 
@@ -160,7 +161,9 @@ static void opening_message(struct ws_client *c, const struct server_msg *msg)
     } else if (msg->type == SERVER_MSG_CONNECTION_ERROR ||
                msg->type == SERVER_MSG_ERROR) {
         rc = why_set(&why,
-                     RC_DENIED,
+                     bytes_equal_text(msg->error_type, "ServiceUnavailable")
+                         ? RC_BUSY
+                         : RC_DENIED,
                      "%.*s: %.*s",
                      (int)msg->error_type.len,
                      (const char *)msg->error_type.data,

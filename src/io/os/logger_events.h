@@ -18,6 +18,16 @@
       "accept.refused",                                                        \
       "Connections were turned away: there are limits.connections_max of "     \
       "them. Raise it, or find out who opens so many.")                        \
+    X(AUDIT_FAILED,                                                            \
+      ERROR,                                                                   \
+      "audit.failed",                                                          \
+      "The audit log cannot be written, or opened again. Clients are served "  \
+      "on; lines wait, and those without room are counted as lost.")           \
+    X(AUTH_FAILED,                                                             \
+      WARN,                                                                    \
+      "auth.failed",                                                           \
+      "The keys of that provider could not be fetched, and the old ones "      \
+      "stay; or the authorizer gave no verdict, and a client was refused.")    \
     X(CLUSTER_ACCEPTS,                                                         \
       INFO,                                                                    \
       "cluster.accepts",                                                       \
@@ -275,6 +285,11 @@
       "log.unrepaired",                                                        \
       "Records are damaged here, and no node in reach has them whole. They "   \
       "are asked for again: start the nodes that are away.")                   \
+    X(NODE_SANDBOX,                                                            \
+      INFO,                                                                    \
+      "node.sandbox",                                                          \
+      "As whom the node runs and what confines it, see doc/security. With "    \
+      "uid=0 it still owns root's files: set sandbox.user.")                   \
     X(NODE_STARTED,                                                            \
       INFO,                                                                    \
       "node.started",                                                          \

@@ -29,6 +29,8 @@ enum logger_flood_kind {
     LOGGER_FLOOD_SINK_GAPS,   /* events that sinks came too late for */
     LOGGER_FLOOD_PARKED,      /* events that backends refuse */
     LOGGER_FLOOD_REGISTRY,    /* writes of its file that fail */
+    LOGGER_FLOOD_AUTH,        /* providers and authorizers that fail */
+    LOGGER_FLOOD_AUDIT,       /* writes of the audit log that do */
     LOGGER_FLOOD_COUNT,
 };
 

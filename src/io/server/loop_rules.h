@@ -5,7 +5,9 @@
 #ifndef IO_SERVER_LOOP_RULES_H
 #define IO_SERVER_LOOP_RULES_H
 
+#include "base/texts.h"
 #include "src/io/net/socket.h"
+#include "src/node/control/auth_rules.h"
 #include "src/node/control/shard_options.h"
 
 #include <stdatomic.h>
@@ -15,8 +17,7 @@ struct loop_rules {
     struct shard_rules shard; /* points to the next three */
     struct shard_limits limits;
     struct namespace_table namespaces;
-    struct bytes *origins;
-    struct buffer origin_text;
+    struct auth_rules *auth;
     char *sinks;            /* owned; what `shard` has of them */
     size_t connections_max; /* of all shards */
     struct socket_limits socket_limits;
@@ -26,8 +27,8 @@ struct loop_rules {
  * empty, the caller's to fill before anybody else has the rules. `seed` is of
  * its hashes. */
 struct loop_rules *loop_rules_new(const struct shard_limits *limits,
-                                  const struct bytes *origins,
-                                  size_t origin_count,
+                                  struct auth_rules *auth,
+                                  const struct texts *origins,
                                   uint64_t seed);
 
 /* From any thread. */

@@ -3,7 +3,9 @@
  * started them hears meanwhile. */
 #include "src/io/server/server.h"
 
+#include "base/address.h"
 #include "base/check.h"
+#include "cluster/shared/registry.h"
 #include "config.h"
 #include "src/io/cluster/cluster_loop.h"
 #include "src/io/os/file_watch.h"
@@ -13,13 +15,17 @@
 #include "src/io/os/memory.h"
 #include "src/io/os/process.h"
 #include "src/io/os/signals.h"
+#include "src/io/server/audit_log.h"
 #include "src/io/server/server_cluster.h"
+#include "src/io/server/server_common.h"
 #include "src/io/server/server_limits.h"
 #include "src/io/server/server_ports.h"
 #include "src/io/server/server_reload.h"
+#include "src/io/server/server_shards.h"
 #include "src/io/server/server_shared.h"
 #include "src/io/server/server_supervisor.h"
 #include "src/io/server/server_tls.h"
+#include "src/node/auth/revocation.h"
 
 #include <signal.h>
 #include <sodium.h>
@@ -39,6 +45,7 @@ struct server {
     struct backend_loop *backends;
     struct tls_context *tls_context; /* of the start; NULL: none */
     unsigned shards_running;
+    uint64_t revocations; /* the edition of the registry that shards know of */
     uv_loop_t uv;
     struct mailbox mailbox;
     struct signals signals;
@@ -58,6 +65,7 @@ static void close_handles(struct server *server)
     file_watch_close(&server->files);
     server_shared_unwatch(&server->common.shared);
     mailbox_close(&server->mailbox);
+    audit_log_unwatch(&server->common.audit);
     memory_close(&server->memory);
     process_close(&server->process);
     server_limits_close(&server->limits);
@@ -128,6 +136,7 @@ static void serve_clients(struct server *server)
     }
     server_ports_hand_over(ports, &server->shards);
     tell_started(server);
+    audit_log_note(&server->common.audit, "start");
     options->on_ready(
         &ports->listen, server_ports_tls(ports), options->context);
     server_supervisor_ready(&server->supervisor);
@@ -160,6 +169,15 @@ static void take_stopped(struct server *server, const void *who)
     close_handles(server);
 }
 
+static void tell_revocations(struct server *server)
+{
+    if (registry_changed(server->common.shared.registry,
+                         REVOCATION_PREFIX,
+                         &server->revocations)) {
+        server_shards_tell(&server->shards, MAIL_SHARED);
+    }
+}
+
 static void on_mail(void *context)
 {
     struct server *server = context;
@@ -174,7 +192,10 @@ static void on_mail(void *context)
         } else if (mail[i].kind == MAIL_ALIVE) {
             server_supervisor_alive(&server->supervisor);
         } else if (mail[i].kind == MAIL_SHARED) {
+            /* They do not wait for the disk; and more may come meanwhile. */
+            tell_revocations(server);
             server_shared_save(&server->common.shared);
+            tell_revocations(server);
             mailbox_post(
                 server->shards.mailboxes[SHARD_LOOP_OF_SINKS], &mail[i], 1);
         } else if (mail[i].kind == MAIL_DUPLICATE) {
@@ -205,12 +226,14 @@ static void reload(struct server *server)
         return;
     }
     file_watch_read(&server->files);
+    audit_log_reopen(&server->common.audit);
     if (options->on_reload != NULL) {
         next = options->on_reload(options->context);
     }
     if (next != NULL) {
         server_reload(&server->threads, &server->ports, next);
         watch_files(server, next);
+        audit_log_note(&server->common.audit, "reload");
     }
     server_tls_reload(&server->common, &server->shards);
 }
@@ -247,6 +270,8 @@ static void begin_loop(struct server *server)
                  &server->common.intake,
                  &server->common.unfinished);
     process_watch(&server->process, &server->uv, server->common.server_metrics);
+    audit_log_watch(
+        &server->common.audit, &server->uv, server->common.server_metrics);
     server_limits_watch(&server->limits, &server->uv, &server->common);
     server_supervisor_init(&server->supervisor, &server->uv, &server->shards);
 }
@@ -286,13 +311,7 @@ static int prepare(struct server *server)
                       tls != NULL ? &tls->listen : NULL,
                       server->common.shard_count);
     rc = server_ports_open(ports, server->why);
-    if (rc == 0 && tls != NULL) {
-        rc = tls_context_new_server(tls->certificate_file,
-                                    tls->key_file,
-                                    &server->tls_context,
-                                    server->why);
-        server_tls_count(&server->common, server->tls_context);
-    }
+    server_tls_count(&server->common, server->tls_context);
     if (rc != 0) {
         return rc;
     }
@@ -346,7 +365,6 @@ static void take_apart(struct server *server)
     cluster_loop_free(server->threads.cluster);
     server->common.shared.cluster = NULL;
     server_ports_close(&server->ports);
-    tls_context_unref(server->tls_context);
     server_shards_free(&server->shards);
 }
 
@@ -366,6 +384,29 @@ static int run(struct server *server)
     return rc == RC_CLOSED ? 0 : rc; /* somebody did not want to wait */
 }
 
+static bool is_low(const struct address *address)
+{
+    return address->port > 0 && address->port < IPPORT_RESERVED;
+}
+
+/* The certificate's key may be for root alone to read. */
+static int confine(struct server *server, const struct server_options *o)
+{
+    const struct sandbox_needs needs = {
+        .data_dir = o->log.dir,
+        .audit_file = o->audit_file,
+        .files = o->files,
+        .low_ports = is_low(&o->listen) ||
+                     (o->tls != NULL && is_low(&o->tls->listen)) ||
+                     (o->cluster != NULL && is_low(&o->cluster->listen))};
+    int rc = o->tls == NULL ? 0
+                            : tls_context_new_server(&o->tls->context,
+                                                     &server->tls_context,
+                                                     server->why);
+
+    return rc != 0 ? rc : sandbox_enter(&o->sandbox, &needs, server->why);
+}
+
 int server_run(const struct server_options *options, struct why *why)
 {
     struct server server = {.why = why};
@@ -376,12 +417,16 @@ int server_run(const struct server_options *options, struct why *why)
     (void)signal(SIGXFSZ, SIG_IGN); /* write() fails, as on a full disk */
     machine_raise_descriptors();
     memory_prepare();
-    rc = server_common_open(&server.common, options, why);
+    rc = confine(&server, options);
     if (rc == 0) {
-        begin_loop(&server);
-        rc = run(&server);
-        end_loop(&server);
+        rc = server_common_open(&server.common, options, why);
+        if (rc == 0) {
+            begin_loop(&server);
+            rc = run(&server);
+            end_loop(&server);
+        }
+        server_common_close(&server.common);
     }
-    server_common_close(&server.common);
+    tls_context_unref(server.tls_context);
     return rc;
 }

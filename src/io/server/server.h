@@ -4,11 +4,15 @@
 #ifndef IO_SERVER_SERVER_H
 #define IO_SERVER_SERVER_H
 
+#include "base/texts.h"
 #include "base/why.h"
 #include "src/io/backend/backend_loop.h"
 #include "src/io/log/log_thread.h"
 #include "src/io/net/listener.h"
+#include "src/io/sandbox/sandbox.h"
 #include "src/io/server/shard_loop.h"
+#include "src/io/tls/tls_context.h"
+#include "src/node/control/auth_rules.h"
 #include "src/node/control/backend.h"
 #include "src/node/control/handler.h"
 #include "src/node/shard/shard.h"
@@ -16,8 +20,7 @@
 
 struct server_tls {
     struct address listen;
-    const char *certificate_file;
-    const char *key_file;
+    struct tls_context_options context;
 };
 
 /* The node's part in a cluster. */
@@ -62,8 +65,10 @@ struct server_options {
     struct shard_limits limits;     /* of all shards, as what follows */
     size_t connections_max;
     struct socket_limits socket_limits;
-    const struct bytes *allowed_origins; /* for browsers; "*": any */
-    size_t allowed_origins_count;
+    struct auth_rules *auth;
+    struct texts origins;
+    struct sandbox_options sandbox;
+    const char *audit_file; /* NULL: none */
     struct address listen;
     const struct server_tls *tls; /* NULL: none */
     unsigned shards;              /* 0: one a core */

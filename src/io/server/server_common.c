@@ -116,10 +116,8 @@ void server_common_rule(struct server_common *c,
                         const struct server_options *next)
 {
     const struct server_cluster *cluster = c->options->cluster;
-    struct loop_rules *r = loop_rules_new(&next->limits,
-                                          next->allowed_origins,
-                                          next->allowed_origins_count,
-                                          server_common_random());
+    struct loop_rules *r = loop_rules_new(
+        &next->limits, next->auth, &next->origins, server_common_random());
     uint64_t copies = 1;
 
     r->connections_max = next->connections_max;
@@ -172,7 +170,11 @@ int server_common_open(struct server_common *c,
     for (unsigned i = 0; i < c->shard_count; i++) {
         c->shard_metrics[i] = new_metrics(c);
     }
-    rc = open_log(c, why);
+    c->token_secret = alloc_secret(TOKEN_SECRET_BYTES);
+    rc = audit_log_open(&c->audit, options->audit_file, why);
+    if (rc == 0) {
+        rc = open_log(c, why);
+    }
     if (rc == 0) {
         rc = make_authorities(c, why);
     }
@@ -194,6 +196,8 @@ int server_common_open(struct server_common *c,
 
 void server_common_close(struct server_common *c)
 {
+    audit_log_done(&c->audit);
+    alloc_secret_free(c->token_secret);
     server_shared_close(&c->shared);
     log_close(c->log);
     for (unsigned i = 0; i < c->shard_count; i++) {

@@ -7,6 +7,7 @@
 #include "src/io/cluster/cluster_issuers.h"
 #include "src/io/cluster/cluster_status.h"
 #include "src/io/os/token_secret.h"
+#include "src/io/server/audit_log.h"
 #include "src/io/server/server.h"
 #include "src/io/server/server_shared.h"
 #include "src/node/auth/token.h"
@@ -25,7 +26,8 @@ struct server_common {
     struct cluster_issuers issuers;
     struct server_shared shared;
     uint64_t node; /* its identity */
-    uint8_t token_secret[TOKEN_SECRET_BYTES];
+    uint8_t *token_secret;
+    struct audit_log audit;
 
     struct intake intake;      /* of what clients publish */
     struct intake unfinished;  /* of what has not wholly come from them */

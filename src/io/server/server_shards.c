@@ -2,10 +2,14 @@
 /* What a shard's options are made of. */
 #include "src/io/server/server_shards.h"
 
+#include "proto/proxy/ip.h"
 #include "src/io/log/log_view.h"
-#include "src/io/net/tls_context.h"
+#include "src/io/net/socket.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/logger_flood.h"
+#include "src/io/server/audit_log.h"
+#include "src/io/tls/tls.h"
+#include "src/io/tls/tls_context.h"
 #include "src/node/auth/refusals.h"
 #include "src/node/control/shard_options.h"
 
@@ -14,9 +18,9 @@
 static void tell_refused(const struct shard_refusal *refusal)
 {
     struct bytes channel = refusal->channel;
-    char address[REFUSALS_ADDRESS_TEXT_BYTES];
+    char address[IP_TEXT_BYTES_MAX];
 
-    refusals_address_print(refusal->address, address);
+    ip_print(refusal->address, address);
     if (channel.len == 0) {
         logger_flood(LOGGER_FLOOD_KEYS,
                      1,
@@ -41,6 +45,9 @@ static void tell_news(enum shard_news news,
                       const char *reason)
 {
     switch (news) {
+    case SHARD_AUTH_FAILED:
+        logger_flood(LOGGER_FLOOD_AUTH, 1, NEWS);
+        break;
     case SHARD_HANDLER_FAILED:
         logger_flood(LOGGER_FLOOD_HANDLERS, 1, NEWS);
         break;
@@ -68,6 +75,13 @@ static void tell_news(enum shard_news news,
     }
 }
 
+static struct bytes certified(void *socket)
+{
+    struct tls *tls = ((struct socket *)socket)->stream.tls;
+
+    return tls != NULL ? tls_certified(tls) : bytes_of(NULL, 0);
+}
+
 /* Fill in what is the node's, and what is this shard's own. */
 static void complete(struct shard_options *o,
                      struct server_common *common,
@@ -86,7 +100,10 @@ static void complete(struct shard_options *o,
     o->node = common->node;
     o->registry = common->shared.registry;
     o->roster = common->shared.roster;
-    memcpy(o->token_secret, common->token_secret, sizeof(o->token_secret));
+    o->limiter = common->shared.limiter;
+    o->audit = audit_log_view(&common->audit);
+    o->certified = certified;
+    o->token_secret = common->token_secret;
     o->authority = common->authorities[index];
     o->intake = &common->intake;
     o->unfinished = &common->unfinished;

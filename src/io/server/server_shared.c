@@ -8,6 +8,7 @@
 #include "cluster/shared/roster.h"
 #include "src/io/cluster/cluster_loop.h"
 #include "src/io/os/logger_flood.h"
+#include "src/node/control/limiter.h"
 
 #include <sodium.h>
 
@@ -46,20 +47,35 @@ static void unlock_roster(void *context, bool changed)
     }
 }
 
+static void lock_limiter(void *lock)
+{
+    pthread_mutex_lock(lock);
+}
+
+static void unlock_limiter(void *lock, bool changed)
+{
+    (void)changed;
+    pthread_mutex_unlock(lock);
+}
+
 int server_shared_open(struct server_shared *s,
                        uint64_t node,
                        const char *data_dir,
                        struct why *why)
 {
-    uint64_t random[2];
+    uint64_t random[3];
 
     randombytes_buf(random, sizeof(random));
     check(pthread_mutex_init(&s->registry_lock, NULL) == 0 &&
-          pthread_mutex_init(&s->roster_lock, NULL) == 0);
+          pthread_mutex_init(&s->roster_lock, NULL) == 0 &&
+          pthread_mutex_init(&s->limiter_lock, NULL) == 0);
     s->registry =
         registry_new(node, (struct guard){s, lock_registry, unlock_registry});
     s->roster = roster_new(
         random[0], random[1], (struct guard){s, lock_roster, unlock_roster});
+    s->limiter = limiter_new(
+        random[2],
+        (struct guard){&s->limiter_lock, lock_limiter, unlock_limiter});
     return registry_file_open(&s->file, data_dir, s->registry, why);
 }
 
@@ -68,6 +84,8 @@ void server_shared_close(struct server_shared *s)
     if (s->registry != NULL) {
         registry_free(s->registry);
         roster_free(s->roster);
+        limiter_free(s->limiter);
+        pthread_mutex_destroy(&s->limiter_lock);
         pthread_mutex_destroy(&s->registry_lock);
         pthread_mutex_destroy(&s->roster_lock);
     }

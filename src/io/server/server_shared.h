@@ -18,6 +18,8 @@ struct cluster_loop;
 struct server_shared {
     struct registry *registry;
     struct roster *roster;
+    struct limiter *limiter;
+    pthread_mutex_t limiter_lock;
     pthread_mutex_t registry_lock;
     pthread_mutex_t roster_lock;
     struct registry_file file;

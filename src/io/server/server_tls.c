@@ -2,8 +2,8 @@
 /* From files to shards. */
 #include "src/io/server/server_tls.h"
 
-#include "src/io/net/tls_context.h"
 #include "src/io/os/logger.h"
+#include "src/io/tls/tls_context.h"
 
 void server_tls_count(const struct server_common *common,
                       const struct tls_context *context)
@@ -25,8 +25,7 @@ void server_tls_reload(const struct server_common *common,
     if (tls == NULL) {
         return;
     }
-    if (tls_context_new_server(
-            tls->certificate_file, tls->key_file, &context, &why) != 0) {
+    if (tls_context_new_server(&tls->context, &context, &why) != 0) {
         logger_line(LOGGER_TLS_RELOAD,
                     "reason=\"%s\" action=\"the old certificate stays\"",
                     why.text);
@@ -40,5 +39,6 @@ void server_tls_reload(const struct server_common *common,
     }
     server_tls_count(common, context);
     tls_context_unref(context);
-    logger_line(LOGGER_TLS_RELOADED, "file=\"%s\"", tls->certificate_file);
+    logger_line(
+        LOGGER_TLS_RELOADED, "file=\"%s\"", tls->context.certificate_file);
 }

@@ -4,12 +4,15 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "proto/proxy/ip.h"
 #include "src/io/net/acceptor.h"
 #include "src/io/net/socket_watch.h"
+#include "src/io/net/stream.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/server/shard_mail.h"
 #include "src/io/server/shard_turn.h"
+#include "src/node/control/auth_rules.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -87,6 +90,13 @@ static void on_received(struct stream *s, struct bytes bytes)
         &(struct shard_input){.kind = SHARD_INPUT_BYTES, .bytes = bytes});
 }
 
+static void on_relayed(struct stream *s, const struct ip *source)
+{
+    step_socket(
+        socket_of(s),
+        &(struct shard_input){.kind = SHARD_INPUT_RELAYED, .address = *source});
+}
+
 static bool wants_read(struct stream *s)
 {
     return shard_wants_read(socket_of(s)->client);
@@ -107,6 +117,7 @@ static void on_ended(struct stream *s, int rc)
 
 static const struct stream_events socket_events = {
     .read_bytes = READ_BYTES,
+    .relayed = on_relayed,
     .received = on_received,
     .wants_read = wants_read,
     .writable = on_writable,
@@ -263,6 +274,7 @@ static void on_accepted(void *context, struct acceptor *acceptor, int fd)
 {
     struct shard_loop *loop = context;
     struct shard_input in = {.kind = SHARD_INPUT_OPENED};
+    const struct auth_rules *auth = loop->options.rules->auth;
     bool tls = acceptor == &loop->tls_acceptor;
     struct socket *s;
 
@@ -283,6 +295,10 @@ static void on_accepted(void *context, struct acceptor *acceptor, int fd)
     }
     in.socket = s;
     in.address = socket_address(s);
+    in.secure = tls;
+    if (auth->options.proxy_protocol && auth_rules_trust(auth, &in.address)) {
+        stream_expect_preface(&s->stream);
+    }
     step(loop, &in);
     s->client = in.client;
     stream_read(&s->stream, true);

@@ -3,8 +3,8 @@
 #include "src/io/server/shard_mail.h"
 
 #include "base/buffer.h"
-#include "src/io/net/tls_context.h"
 #include "src/io/server/loop_rules.h"
+#include "src/io/tls/tls_context.h"
 #include "src/node/commit/batch.h"
 
 #include <stdlib.h>

@@ -5,10 +5,12 @@
 #include "base/rc.h"
 #include "base/text.h"
 #include "proto/json/json.h"
-#include "src/node/api/http_admin.h"
-#include "src/node/client/authorize.h"
+#include "src/node/client/audit.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/http/http_answer.h"
+
+#include <inttypes.h>
+#include <stdio.h>
 
 static enum problem show(struct client *c,
                          struct moment now,
@@ -26,31 +28,17 @@ static enum problem show(struct client *c,
 
 enum problem cluster_api_json(struct client *client, struct moment now)
 {
-    enum problem problem = http_admin_admit(client, now);
-
-    return problem != PROBLEM_NONE
-               ? problem
-               : show(client, now, SHARD_CLUSTER_JSON, "application/json");
+    return show(client, now, SHARD_CLUSTER_JSON, "application/json");
 }
 
 enum problem cluster_api_text(struct client *client, struct moment now)
 {
-    enum problem problem = http_admin_admit(client, now);
-
-    return problem != PROBLEM_NONE
-               ? problem
-               : show(client, now, SHARD_CLUSTER_TEXT, "text/plain");
+    return show(client, now, SHARD_CLUSTER_TEXT, "text/plain");
 }
 
 enum problem cluster_api_urls(struct client *client, struct moment now)
 {
-    struct bytes key = authorize_shown(client->request);
-    enum problem problem =
-        authorize(client, now, key, AUTHORITY_SUBSCRIBE, NULL);
-
-    return problem != PROBLEM_NONE
-               ? problem
-               : show(client, now, SHARD_CLUSTER_URLS, "application/json");
+    return show(client, now, SHARD_CLUSTER_URLS, "application/json");
 }
 
 /* {"node":"0123456789abcdef"} and nothing else. */
@@ -84,6 +72,14 @@ enum problem cluster_api_forget(struct client *client, struct moment now)
     }
     problem = cluster->forget(cluster->context, node);
     if (problem == PROBLEM_NONE) {
+        char name[17];
+
+        (void)snprintf(name, sizeof(name), "%016" PRIx64, node);
+        audit(client,
+              &(struct audit_entry){.kind = AUDIT_ADMINISTERED,
+                                    .operation = "forget",
+                                    .grant = client->shard->admitted,
+                                    .target = name});
         http_answer(client, now, 200, "application/json", bytes_text("{}"));
     }
     return problem;

@@ -5,25 +5,12 @@
 #include "cluster/shared/registry.h"
 #include "cluster/shared/roster.h"
 #include "config.h"
-#include "src/node/client/authorize.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/control/metrics.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/sink/sink_status.h"
 
 #include <stddef.h>
-
-enum problem http_admin_admit(struct client *client, struct moment now)
-{
-    struct bytes key = authorize_shown(client->request);
-    const struct api_key *checked;
-    enum problem problem = authorize_key(client, now, key, &checked);
-
-    if (problem == PROBLEM_NONE && !checked->admin) {
-        problem = PROBLEM_UNAUTHORIZED;
-    }
-    return problem;
-}
 
 static bool is_ready(const struct client *client)
 {
@@ -42,11 +29,7 @@ enum problem http_admin_metrics(struct client *client, struct moment now)
 {
     const struct shard_options *options = &client->shard->options;
     struct buffer *text = &client->shard->text;
-    enum problem problem = http_admin_admit(client, now);
 
-    if (problem != PROBLEM_NONE) {
-        return problem;
-    }
     buffer_clear(text);
     metrics_print(options->all_metrics, options->all_metrics_count, text);
     metrics_family(text, METRICS_TOLD_build_info);

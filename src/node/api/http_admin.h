@@ -9,10 +9,6 @@
 
 struct client;
 
-/* Whether the request's key is an admin's. Any other good key is answered like
- * a bad one: PROBLEM_UNAUTHORIZED. */
-enum problem http_admin_admit(struct client *client, struct moment now);
-
 /* Answer with the metrics of all threads (metrics.h). */
 enum problem http_admin_metrics(struct client *client, struct moment now);
 

@@ -3,10 +3,13 @@
 #include "src/node/api/http_api.h"
 
 #include "base/check.h"
+#include "proto/auth/jwt.h"
 #include "proto/http/http_body.h"
 #include "proto/http/http_reply.h"
 #include "proto/http/http_request.h"
+#include "proto/key/rights.h"
 #include "proto/ws/ws_accept.h"
+#include "src/node/api/auth_api.h"
 #include "src/node/api/cluster_api.h"
 #include "src/node/api/http_admin.h"
 #include "src/node/api/http_cloudevents.h"
@@ -15,6 +18,8 @@
 #include "src/node/api/http_token.h"
 #include "src/node/api/presence_api.h"
 #include "src/node/api/sink_api.h"
+#include "src/node/client/arrival.h"
+#include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/client/unfinished.h"
@@ -78,8 +83,7 @@ static enum problem realtime(struct client *c, struct moment now)
                                "Sec-WebSocket-Version are needed once each\n"));
         return PROBLEM_NONE;
     }
-    upgrade_accept(c, now);
-    return PROBLEM_NONE;
+    return upgrade_accept(c, now);
 }
 
 /* The console's file of this path, where it is served. */
@@ -128,37 +132,38 @@ static const struct http_route {
     const char *path;
     enum problem (*act)(struct client *c, struct moment now);
 
-    /* Not NULL: POST rather than GET and HEAD. What it takes to have its body
-     * read, by the head alone; `act` need not ask again. */
-    enum problem (*admit)(struct client *c, struct moment now);
-    size_t body_bytes_max; /* beside the setting's; 0: that alone */
+    /* RIGHT_ADMIN and RIGHT_ANY are seen to before `act`; what has a channel,
+     * by that. */
+    enum right right;
+    size_t body_bytes_max; /* beside the setting's; not 0: POST, else GET and
+                              HEAD */
 } routes[] = {
-    {"/cluster", cluster_api_json, NULL, 0},
-    {"/cluster.txt", cluster_api_text, NULL, 0},
-    {"/cluster/forget",
-     cluster_api_forget,
-     http_admin_admit,
-     SHORT_BODY_BYTES_MAX},
-    {"/cluster/urls", cluster_api_urls, NULL, 0},
-    {"/event", publish, http_publish_admit, 0},
-    {"/event", history_open, NULL, 0},
-    {"/event/presence", presence_api, NULL, 0},
-    {"/event/realtime", realtime, NULL, 0},
-    {"/event/stream", event_stream_open, NULL, 0},
-    {"/event/token", http_token, http_token_admit, SHORT_BODY_BYTES_MAX},
-    {"/healthz", http_admin_ready, NULL, 0},
-    {"/livez", http_admin_live, NULL, 0},
-    {"/metrics", http_admin_metrics, NULL, 0},
-    {"/readyz", http_admin_ready, NULL, 0},
-    {"/readyz/publish", http_admin_publishes, NULL, 0},
-    {"/sinks", sink_api_list, NULL, 0},
-    {"/sinks", sink_api_act, http_admin_admit, SINK_DEFINITION_BYTES_MAX},
+    {"/cluster", cluster_api_json, RIGHT_ADMIN, 0},
+    {"/cluster.txt", cluster_api_text, RIGHT_ADMIN, 0},
+    {"/cluster/forget", cluster_api_forget, RIGHT_ADMIN, SHORT_BODY_BYTES_MAX},
+    {"/cluster/urls", cluster_api_urls, RIGHT_ANY, 0},
+    {"/event", publish, RIGHT_PUBLISH, SIZE_MAX},
+    {"/event", history_open, RIGHT_HISTORY, 0},
+    {"/event/can", auth_api_can, RIGHT_NONE, 0},
+    {"/event/presence", presence_api, RIGHT_PRESENCE, 0},
+    {"/event/realtime", realtime, RIGHT_CONNECT, 0},
+    {"/event/stream", event_stream_open, RIGHT_SUBSCRIBE, 0},
+    {"/event/token", http_token, RIGHT_ANY, SHORT_BODY_BYTES_MAX},
+    {"/healthz", http_admin_ready, RIGHT_NONE, 0},
+    {"/livez", http_admin_live, RIGHT_NONE, 0},
+    {"/metrics", http_admin_metrics, RIGHT_ADMIN, 0},
+    {"/readyz", http_admin_ready, RIGHT_NONE, 0},
+    {"/readyz/publish", http_admin_publishes, RIGHT_NONE, 0},
+    {"/revocations", auth_api_list, RIGHT_ADMIN, 0},
+    {"/revocations", auth_api_revoke, RIGHT_ADMIN, 2 * JWT_BYTES_MAX},
+    {"/sinks", sink_api_list, RIGHT_ADMIN, 0},
+    {"/sinks", sink_api_act, RIGHT_ADMIN, SINK_DEFINITION_BYTES_MAX},
 };
 
 static const struct http_route *find_route(struct bytes path, bool post)
 {
     for (size_t i = 0; i < sizeof(routes) / sizeof(routes[0]); i++) {
-        bool is_post = routes[i].admit != NULL;
+        bool is_post = routes[i].body_bytes_max > 0;
 
         if (is_post == post && bytes_equal_text(path, routes[i].path)) {
             return &routes[i];
@@ -187,7 +192,8 @@ static const char *methods(const struct client *c)
                                                      : NULL;
 }
 
-/* RFC 9110, 8.4: whether the body is in a coding, none of which is known. */
+/* RFC 9110, 8.4: whether the body is in a coding, none of which is known. What
+ * AWS's signers call amz-1.0 is none. */
 static bool is_coded(const struct http_request *request)
 {
     if (http_request_field(request, "content-encoding").data == NULL) {
@@ -198,7 +204,8 @@ static bool is_coded(const struct http_request *request)
         struct bytes value = http_request_field_at(request, i, &name);
 
         if (bytes_equal_nocase(name, "content-encoding") && value.len > 0 &&
-            !bytes_equal_nocase(value, "identity")) {
+            !bytes_equal_nocase(value, "identity") &&
+            !bytes_equal_nocase(value, "amz-1.0")) {
             return true;
         }
     }
@@ -207,10 +214,11 @@ static bool is_coded(const struct http_request *request)
 
 /* What a POST is refused for by its head. */
 static enum problem admit(struct client *c,
-                          struct moment now,
-                          const struct http_route *found)
+                          const struct http_route *found,
+                          bool streamed)
 {
-    return is_coded(c->request) ? PROBLEM_CODING : found->admit(c, now);
+    return is_coded(c->request) ? PROBLEM_CODING
+                                : authorize_head(c, found->right, streamed);
 }
 
 /* A request whose body was another matter than its head was judged before. */
@@ -222,8 +230,12 @@ static enum problem act(struct client *c,
 
     if (found == c->route) {
         problem = c->refusal;
-    } else if (found->admit != NULL) {
-        problem = admit(c, now, found);
+    } else if (found->body_bytes_max > 0) {
+        problem = admit(c, found, false);
+    }
+    if (problem == PROBLEM_NONE &&
+        (found->right == RIGHT_ADMIN || found->right == RIGHT_ANY)) {
+        problem = authorize(c, found->right, NULL);
     }
     return problem == PROBLEM_NONE ? found->act(c, now) : problem;
 }
@@ -254,17 +266,15 @@ static void route(struct client *c, struct moment now, bool whole)
     } else if ((allow = methods(c)) != NULL) {
         problem = PROBLEM_METHOD;
     }
-    if (problem != PROBLEM_NONE) {
-        if (post) {
-            shard_count(c->shard, publishes_refused, 1);
-        }
+    if (problem != PROBLEM_NONE && problem != PROBLEM_PENDING) {
+        shard_count(c->shard, publishes_refused, post);
         http_answer_problem(c, now, problem, NULL, allow);
     }
 }
 
 /* Whether its head lets the body be held: that has somewhere to go, and its
  * sender may send it there. */
-static bool wants_body(struct client *c, struct moment now)
+static bool wants_body(struct client *c)
 {
     struct http_body *body = http_request_incoming(c->request);
     bool post = http_request_method(c->request) == HTTP_REQUEST_POST;
@@ -273,11 +283,12 @@ static bool wants_body(struct client *c, struct moment now)
     if (c->route == NULL) {
         return false;
     }
-    c->refusal = admit(c, now, c->route);
+    c->refusal = admit(c, c->route, false);
     if (c->refusal == PROBLEM_FORBIDDEN &&
         http_body_limit(body, SMALL_BODY_BYTES_MAX)) {
         c->refusal = PROBLEM_NONE;
-    } else if (c->refusal == PROBLEM_NONE && c->route->body_bytes_max > 0 &&
+    } else if (c->refusal == PROBLEM_NONE &&
+               c->route->body_bytes_max < SIZE_MAX &&
                !http_body_limit(body, c->route->body_bytes_max)) {
         c->refusal = PROBLEM_BODY_TOO_LARGE;
     }
@@ -287,7 +298,7 @@ static bool wants_body(struct client *c, struct moment now)
 static void judge_lines(struct client *c, struct moment now)
 {
     c->route = find_route(http_request_path(c->request), true);
-    c->refusal = admit(c, now, c->route);
+    c->refusal = admit(c, c->route, true);
     if (c->refusal == PROBLEM_NONE) {
         c->refusal = http_lines(c, now);
     }
@@ -303,7 +314,7 @@ static void judge(struct client *c, struct moment now)
 
     if (http_lines_asked(c->request)) {
         judge_lines(c, now);
-    } else if (wants_body(c, now)) {
+    } else if (wants_body(c)) {
         http_answer_continue(c);
     } else if (!http_request_expects_continue(c->request) &&
                http_body_within(body, SMALL_BODY_BYTES_MAX)) {
@@ -319,17 +330,19 @@ static void judged(struct client *c,
                    enum problem problem,
                    const struct problem_words *words)
 {
+    bool post = http_request_method(c->request) == HTTP_REQUEST_POST;
     const struct http_route *found =
-        find_route(http_request_path(c->request), false);
+        find_route(http_request_path(c->request), post);
     struct moment now = c->shard->now;
 
     (void)message;
     if (problem == PROBLEM_NONE) {
-        problem = c->shard->draining ? PROBLEM_BUSY : found->act(c, now);
+        problem = c->shard->draining ? PROBLEM_BUSY : act(c, now, found);
     }
-    if (problem != PROBLEM_NONE) {
+    if (problem != PROBLEM_NONE && problem != PROBLEM_PENDING) {
+        shard_count(c->shard, publishes_refused, post);
         http_answer_finish(c, now, problem, words, bytes_of(NULL, 0));
-    } else if (c->state == CLIENT_STREAM && c->peer_done) {
+    } else if ((c->state == CLIENT_STREAM || c->websocket) && c->peer_done) {
         client_abort(c);
     }
 }
@@ -346,6 +359,19 @@ static void timeout(struct client *client, struct moment now)
     http_answer_fault(client, now, 408, "The request took too long to arrive");
 }
 
+/* A head has come. False: it is answered already. */
+static bool is_welcome(struct client *c, struct moment now)
+{
+    enum problem problem = arrival_request(c);
+
+    if (problem != PROBLEM_NONE) {
+        c->keep_alive = false;
+        c->head_only = http_request_method(c->request) == HTTP_REQUEST_HEAD;
+        http_answer_problem(c, now, problem, NULL, NULL);
+    }
+    return problem == PROBLEM_NONE;
+}
+
 static size_t receive_some(struct client *c, struct moment now, struct bytes in)
 {
     size_t used = 0;
@@ -358,10 +384,14 @@ static size_t receive_some(struct client *c, struct moment now, struct bytes in)
         break;
     case HTTP_REQUEST_BODY:
         client_wait_start(c, CLIENT_WAIT_REQUEST, now);
-        judge(c, now);
+        if (is_welcome(c, now)) {
+            judge(c, now);
+        }
         break;
     case HTTP_REQUEST_READY:
-        route(c, now, true);
+        if (c->route != NULL || is_welcome(c, now)) {
+            route(c, now, true);
+        }
         break;
     case HTTP_REQUEST_FAILED:
         shard_count(c->shard, http_faults, 1);

@@ -16,11 +16,13 @@
 #include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
 #include "src/node/client/errand.h"
+#include "src/node/client/limit.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/commit/publish.h"
 #include "src/node/handler/handler_publish.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/http/http_query.h"
+#include "src/node/mode/mode.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -134,10 +136,28 @@ static enum problem split(struct client *c,
     return PROBLEM_NONE;
 }
 
+/* A signature is of the whole body, and is checked for the first event. */
+static enum problem admit(struct client *c,
+                          struct mode_ask *ask,
+                          const struct channel_name *name)
+{
+    enum problem problem;
+
+    ask->channel = name;
+    problem = authorize_ask(c, ask);
+    ask->channel = NULL;
+    if (problem == PROBLEM_NONE &&
+        c->shard->admitted->terms.mode == AUTH_AWS_IAM) {
+        ask->proven_source = c->shard->admitted->terms.source;
+    }
+    return problem;
+}
+
 /* Publish one as `*index`; with NULL, only find out whether it may be. A sender
  * of CloudEvents looks at the status alone, so one that is too large is told by
  * that. */
 static enum problem take(struct client *c,
+                         struct mode_ask *ask,
                          struct channel_name name,
                          struct bytes json,
                          const size_t *index)
@@ -162,15 +182,18 @@ static enum problem take(struct client *c,
             return PROBLEM_CLOUDEVENT_CHANNEL;
         }
     }
-    problem = authorize(
-        c, now, authorize_shown(c->request), AUTHORITY_PUBLISH, &name);
+    client_msg_clear(&msg);
+    msg.events[msg.event_count++] = json;
+    problem = admit(c, ask, &name);
+    if (problem == PROBLEM_NONE) {
+        problem = limit_publish(
+            c, &name, &msg, index == NULL ? LIMITER_LOOK : LIMITER_OWE);
+    }
     if (problem != PROBLEM_NONE || index == NULL) {
         return problem;
     }
     cloudevent_key(&event, key);
-    client_msg_clear(&msg);
     msg.id = bytes_of(index, sizeof(*index));
-    msg.events[msg.event_count++] = json;
     msg.idempotency.keys[msg.idempotency.count++] = bytes_of(key, sizeof(key));
     return handler_publish(c, now, &name, &msg);
 }
@@ -180,14 +203,18 @@ enum problem http_cloudevents(struct client *client, struct moment now)
     struct bytes events[HTTP_CLOUDEVENTS_MAX];
     struct cloudevents_errand *e;
     struct channel_name name;
+    struct mode_ask ask = {.right = RIGHT_PUBLISH};
     size_t count = 0;
     enum problem problem = http_query_channel(client, &name);
 
     if (problem == PROBLEM_NONE) {
         problem = split(client, events, &count);
     }
+    if (problem == PROBLEM_NONE && count == 0) {
+        problem = authorize(client, RIGHT_ANY, NULL);
+    }
     for (size_t i = 0; problem == PROBLEM_NONE && i < count; i++) {
-        problem = take(client, name, events[i], NULL);
+        problem = take(client, &ask, name, events[i], NULL);
     }
     if (problem != PROBLEM_NONE) {
         return problem;
@@ -197,7 +224,7 @@ enum problem http_cloudevents(struct client *client, struct moment now)
     e->errand.protocol.answer = answer;
     e->count = count;
     for (size_t i = 0; e->problem == PROBLEM_NONE && i < count; i++) {
-        e->problem = take(client, name, events[i], &i);
+        e->problem = take(client, &ask, name, events[i], &i);
         e->awaited += e->problem == PROBLEM_NONE;
     }
     http_answer_later(client);

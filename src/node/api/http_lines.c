@@ -15,6 +15,7 @@
 #include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
 #include "src/node/client/errand.h"
+#include "src/node/client/limit.h"
 #include "src/node/client/protocol.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/client/unfinished.h"
@@ -22,6 +23,7 @@
 #include "src/node/handler/handler_publish.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/http/http_query.h"
+#include "src/node/mode/mode.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -174,8 +176,13 @@ static enum problem publish_line(struct client *c,
         }
     }
     if (problem == PROBLEM_NONE) {
-        problem = authorize(
-            c, now, authorize_shown(c->request), AUTHORITY_PUBLISH, &name);
+        problem = authorize_ask(c,
+                                &(struct mode_ask){.right = RIGHT_PUBLISH,
+                                                   .channel = &name,
+                                                   .streamed = true});
+    }
+    if (problem == PROBLEM_NONE) {
+        problem = limit_publish(c, &name, &msg, LIMITER_TRY);
     }
     msg.id = bytes_of(&e->read_count, sizeof(e->read_count));
     return problem != PROBLEM_NONE ? problem
@@ -195,12 +202,14 @@ static void take_line(struct client *c, struct moment now)
         line.len--;
     }
     problem = line.len > 0 ? publish_line(c, now, line) : PROBLEM_NONE;
-    e->busy = problem == PROBLEM_BUSY;
+    e->busy = problem == PROBLEM_BUSY || problem == PROBLEM_PENDING ||
+              limit_is_rate(problem);
     if (e->busy) {
         client_wait_start(c, CLIENT_WAIT_REQUEST, now);
         client_timer_start(c, now.mono_ms + BUSY_MS);
         return;
     }
+    c->pauses = 0;
     if (problem == PROBLEM_UNAUTHORIZED && !e->ended) {
         cut(c, problem, "the key is no longer good");
     } else if (problem != PROBLEM_NONE) {
@@ -318,11 +327,10 @@ enum problem http_lines(struct client *client, struct moment now)
     enum problem problem = http_query_channel(client, &channel);
 
     if (problem == PROBLEM_NONE && channel.len > 0) {
-        problem = authorize(client,
-                            now,
-                            authorize_shown(client->request),
-                            AUTHORITY_PUBLISH,
-                            &channel);
+        problem = authorize_ask(client,
+                                &(struct mode_ask){.right = RIGHT_PUBLISH,
+                                                   .channel = &channel,
+                                                   .early = true});
     }
     if (problem != PROBLEM_NONE) {
         return problem;

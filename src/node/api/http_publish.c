@@ -5,22 +5,10 @@
 
 #include "proto/http/http_request.h"
 #include "src/node/client/authorize.h"
+#include "src/node/client/limit.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/handler/handler_publish.h"
 #include "src/node/http/http_answer.h"
-
-enum problem http_publish_admit(struct client *client, struct moment now)
-{
-    struct bytes text = authorize_shown(client->request);
-    const struct api_key *key;
-    enum problem problem = authorize_key(client, now, text, &key);
-
-    if (problem == PROBLEM_NONE &&
-        !authorize_publishes(&client->shard->options, key)) {
-        problem = PROBLEM_FORBIDDEN;
-    }
-    return problem;
-}
 
 /* The value of Idempotency-Key; false when the field comes twice, which cannot
  * be one key. Data NULL: there is none. */
@@ -67,7 +55,6 @@ enum problem http_publish(struct client *client, struct moment now)
     struct shard *shard = client->shard;
     struct channel_name name;
     struct client_msg msg;
-    struct bytes key = authorize_shown(client->request);
     enum problem problem = client_msg_parse_publish(
         http_request_body(client->request),
         shard->options.rules.limits->publish_events_max,
@@ -82,7 +69,10 @@ enum problem http_publish(struct client *client, struct moment now)
         problem = PROBLEM_CHANNEL_MALFORMED;
     }
     if (problem == PROBLEM_NONE) {
-        problem = authorize(client, now, key, AUTHORITY_PUBLISH, &name);
+        problem = authorize(client, RIGHT_PUBLISH, &name);
+    }
+    if (problem == PROBLEM_NONE) {
+        problem = limit_publish(client, &name, &msg, LIMITER_TRY);
     }
     if (problem == PROBLEM_NONE) {
         problem = handler_publish(client, now, &name, &msg);

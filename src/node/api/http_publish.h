@@ -9,11 +9,6 @@
 
 struct client;
 
-/* Whether the request's key is good and may publish anything at all here: what
- * it takes to have a publish read. PROBLEM_FORBIDDEN: it is good for nothing
- * of that kind. */
-enum problem http_publish_admit(struct client *client, struct moment now);
-
 /* Queue what the client's request publishes; the client waits then, and is
  * answered by its protocol when the publish comes back. What is wrong with the
  * body, the key or the Idempotency-Key is returned (http_api.h), and so is

@@ -3,28 +3,33 @@
 #include "src/node/api/http_token.h"
 
 #include "base/check.h"
+#include "proto/appsync/credentials.h"
+#include "proto/key/api_key.h"
 #include "src/node/auth/token.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/http/http_answer.h"
 
-enum problem http_token_admit(struct client *client, struct moment now)
-{
-    struct bytes key = authorize_shown(client->request);
-
-    return authorize(client, now, key, AUTHORITY_SUBSCRIBE, NULL);
-}
-
 enum problem http_token(struct client *client, struct moment now)
 {
     struct shard *shard = client->shard;
     struct buffer *text = &shard->text;
-    struct bytes key = authorize_shown(client->request);
+    struct credentials shown = authorize_shown(client->request);
+    struct bytes key =
+        shown.api_key.len > 0 ? shown.api_key : shown.authorization;
     uint64_t seconds;
     uint64_t expires_s;
 
     if (token_read_request(http_request_body(client->request), &seconds) != 0) {
         return PROBLEM_TOKEN_MALFORMED;
+    }
+    if (shard->admitted->terms.mode == AUTH_AWS_IAM) {
+        buffer_clear(&shard->scratch);
+        token_pack_source(shard->admitted->terms.source, &shard->scratch);
+        key = buffer_view(&shard->scratch);
+    }
+    if (key.len == 0 || key.len > API_KEY_TEXT_BYTES_MAX) {
+        return PROBLEM_FORBIDDEN; /* a certificate, which needs none */
     }
     expires_s = now.wall_ms / 1000 + seconds;
     buffer_clear(text);

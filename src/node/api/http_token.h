@@ -9,9 +9,6 @@
 
 struct client;
 
-/* Whether the request's key is good: any may be put into a token. */
-enum problem http_token_admit(struct client *client, struct moment now);
-
 /* Answer with a token of the key, which was admitted. PROBLEM_TOKEN_MALFORMED:
  * the body does not say for how long. */
 enum problem http_token(struct client *client, struct moment now);

@@ -23,11 +23,7 @@ enum problem presence_api(struct client *client, struct moment now)
         problem = PROBLEM_CHANNEL_MALFORMED;
     }
     if (problem == PROBLEM_NONE) {
-        problem = authorize(client,
-                            now,
-                            authorize_shown(client->request),
-                            AUTHORITY_SUBSCRIBE,
-                            &name);
+        problem = authorize(client, RIGHT_PRESENCE, &name);
     }
     if (problem == PROBLEM_NONE && !shard->admitted_rules->presence) {
         problem = PROBLEM_PRESENCE_OFF;

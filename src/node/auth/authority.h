@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Whom to believe: the public keys of issuers, and whether an API key is signed
- * by one, holds now, and covers a channel. Needs no other party.
+ * by one, or by its delegate. Needs no other party.
  *
  * A signature check costs 35 us, so a key that passed is remembered by the hash
  * of its text, up to AUTHORITY_CACHE_MAX of them (the one least recently used
- * makes room). Its times are looked at on every use. As many texts whose
+ * makes room). As many texts whose
  * signature was bad are remembered apart, so that sending one again costs no
  * more than its hash.
  *
@@ -21,11 +21,6 @@
 
 struct authority;
 
-enum authority_right {
-    AUTHORITY_PUBLISH,
-    AUTHORITY_SUBSCRIBE,
-};
-
 /* It believes nobody yet. `seed` is of the hashes that find keys again. */
 struct authority *authority_new(uint64_t seed);
 void authority_free(struct authority *a); /* accepts NULL */
@@ -41,16 +36,9 @@ void authority_trust_only(struct authority *a, struct bytes issuers);
 bool authority_trusts(const struct authority *a,
                       const uint8_t issuer[API_KEY_ISSUER_BYTES]);
 
-/* The key behind a text, when it is whole, signed by an issuer we believe and
- * valid at `now`. Borrowed until the next check.
- *     RC_MALFORMED  no key, or too long for one
- *     RC_DENIED     not signed by the issuer that it names, or by one whom we
- *                   do not believe
- *     RC_EXPIRED    it has ended, or has yet to begin */
-int authority_check(struct authority *a,
-                    struct moment now,
-                    struct bytes text,
-                    const struct api_key **ret);
+/* What a grant calls an issuer, and whether one of that name is believed. */
+uint64_t authority_name(const uint8_t issuer[API_KEY_ISSUER_BYTES]);
+bool authority_vouches(const struct authority *a, uint64_t name);
 
 /* What finding out about a key may cost, and did. */
 struct authority_cost {
@@ -59,19 +47,19 @@ struct authority_cost {
     bool known;   /* set when the text is remembered as bad */
 };
 
-/* The same for whoever may not cost us more than `cost` allows; says there what
- * was found out. A key that is remembered as good is always answered. */
-int authority_check_within(struct authority *a,
-                           struct moment now,
-                           struct bytes text,
-                           struct authority_cost *cost,
-                           const struct api_key **ret);
+/* Borrowed until the next check. */
+struct authority_key {
+    const struct api_key *key;
+    const struct api_key *warrant; /* NULL: its issuer needs none */
+};
 
-/* Whether a checked key covers a channel, or all channels of a pattern. Those
- * of NAMESPACE_SYSTEM it must name, or be an admin's, and may only read. */
-bool authority_covers(const struct api_key *key,
-                      enum authority_right right,
-                      const struct channel_name *name);
+/* The key behind a text, when it is whole and signed by an issuer we believe,
+ * whatever its times. RC_MALFORMED  no key, or too long for one RC_DENIED not
+ * signed by the issuer that it names, or by one whom we do not believe */
+int authority_check(struct authority *a,
+                    struct bytes text,
+                    struct authority_cost *cost,
+                    struct authority_key *ret);
 
 /* For whoever issues keys. `secret` is libsodium's 64-byte Ed25519 secret key;
  * key->issuer is filled in from it. Appends the text, or marks the buffer

@@ -1,26 +1,33 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Leases by the names of their keys, and in the order of their ends. */
+/* Leases by their terms, and in the order of their ends. */
 #include "src/node/auth/lease.h"
 
 #include "base/alloc.h"
+#include "base/buffer.h"
 #include "base/check.h"
-#include "src/node/auth/authority.h"
 
 #include <stdlib.h>
 
-#define NAME_BYTES_MAX (API_KEY_ISSUER_BYTES + 8 + API_KEY_ID_BYTES_MAX)
+struct lease_doubt {
+    struct heap_node due;
+    struct lease *lease;
+    struct buffer question;
+};
 
 struct lease {
     struct map_node node;
-    struct heap_node end; /* due: milliseconds of wall time */
+    struct heap_node end;
     struct list holders[LEASE_KIND_COUNT];
-    uint8_t name[NAME_BYTES_MAX];
+    struct grant_terms terms;
+    struct lease_doubt *doubt; /* may be NULL */
+    enum problem problem;      /* of its end */
 };
 
 void lease_table_init(struct lease_table *t, uint64_t seed)
 {
     map_init(&t->leases, seed);
     heap_init(&t->ends);
+    heap_init(&t->doubts);
 }
 
 void lease_table_done(struct lease_table *t)
@@ -28,6 +35,7 @@ void lease_table_done(struct lease_table *t)
     check(t->leases.count == 0);
     map_done(&t->leases);
     heap_done(&t->ends);
+    heap_done(&t->doubts);
 }
 
 void lease_holder_init(struct lease_holder *h)
@@ -36,37 +44,41 @@ void lease_holder_init(struct lease_holder *h)
     h->lease = NULL;
 }
 
-/* Two keys with the same name end together and are withdrawn together. */
-static struct bytes name_of(const struct api_key *key,
-                            uint8_t out[NAME_BYTES_MAX])
+static struct lease *find(const struct lease_table *t,
+                          const struct grant_terms *terms)
 {
-    size_t id_len = strlen(key->id);
-
-    memcpy(out, key->issuer, API_KEY_ISSUER_BYTES);
-    memcpy(out + API_KEY_ISSUER_BYTES, &key->expires_s, 8);
-    memcpy(out + API_KEY_ISSUER_BYTES + 8, key->id, id_len);
-    return bytes_of(out, API_KEY_ISSUER_BYTES + 8 + id_len);
+    return (void *)map_find(&t->leases, bytes_of(terms, sizeof(*terms)));
 }
 
-static struct lease *lease_of(struct lease_table *t, const struct api_key *key)
+static struct lease *lease_of(struct lease_table *t, const struct grant *grant)
 {
-    uint8_t text[NAME_BYTES_MAX];
-    struct bytes name = name_of(key, text);
-    struct map_node *node = map_find(&t->leases, name);
-    struct lease *lease;
+    struct lease *lease = find(t, &grant->terms);
 
-    if (node != NULL) {
-        return map_entry(node, struct lease, node);
+    if (lease != NULL) {
+        return lease;
     }
     lease = alloc_zero(sizeof(*lease));
-    memcpy(lease->name, name.data, name.len);
-    map_insert(&t->leases, &lease->node, bytes_of(lease->name, name.len));
+    lease->terms = grant->terms;
+    lease->problem = grant->terms.mode == AUTH_API_KEY ? PROBLEM_KEY_ENDED
+                                                       : PROBLEM_TOKEN_ENDED;
+    map_insert(&t->leases,
+               &lease->node,
+               bytes_of(&lease->terms, sizeof(lease->terms)));
     for (int i = 0; i < LEASE_KIND_COUNT; i++) {
         list_init(&lease->holders[i]);
     }
     heap_node_init(&lease->end);
-    if (key->expires_s > 0 && key->expires_s < UINT64_MAX / 1000) {
-        heap_insert(&t->ends, &lease->end, key->expires_s * 1000);
+    if (grant->terms.end_ms != MOMENT_NEVER) {
+        heap_insert(&t->ends, &lease->end, grant->terms.end_ms);
+    }
+    if (grant->question.len > 0) {
+        struct lease_doubt *doubt = lease->doubt = alloc_raw(sizeof(*doubt));
+
+        doubt->lease = lease;
+        buffer_init(&doubt->question, grant->question.len);
+        buffer_append(&doubt->question, buffer_view(&grant->question));
+        heap_node_init(&doubt->due);
+        heap_insert(&t->doubts, &doubt->due, grant->doubt_ms);
     }
     return lease;
 }
@@ -85,6 +97,11 @@ void lease_release(struct lease_table *t, struct lease_holder *h)
             return;
         }
     }
+    if (lease->doubt != NULL) {
+        heap_remove(&t->doubts, &lease->doubt->due);
+        buffer_wipe(&lease->doubt->question);
+        free(lease->doubt);
+    }
     map_remove(&t->leases, &lease->node);
     heap_remove(&t->ends, &lease->end);
     free(lease);
@@ -93,9 +110,9 @@ void lease_release(struct lease_table *t, struct lease_holder *h)
 void lease_hold(struct lease_table *t,
                 struct lease_holder *h,
                 enum lease_kind kind,
-                const struct api_key *key)
+                const struct grant *grant)
 {
-    struct lease *lease = lease_of(t, key);
+    struct lease *lease = lease_of(t, grant);
 
     if (h->lease == lease) {
         return;
@@ -105,63 +122,105 @@ void lease_hold(struct lease_table *t,
     list_push_back(&lease->holders[kind], &h->node);
 }
 
-uint64_t lease_end_s(const struct lease_holder *h)
+const struct grant_terms *lease_terms(const struct lease_holder *h)
 {
-    return h->lease == NULL || h->lease->end.slot == HEAP_NO_SLOT
-               ? UINT64_MAX
-               : h->lease->end.due / 1000;
+    return h->lease != NULL ? &h->lease->terms : NULL;
+}
+
+static uint64_t first_ms(const struct heap *heap)
+{
+    return heap->count == 0 ? MOMENT_NEVER : heap_first(heap)->due;
 }
 
 uint64_t lease_next_ms(const struct lease_table *t)
 {
-    const struct heap_node *first = heap_first(&t->ends);
-
-    return first == NULL ? MOMENT_NEVER : first->due;
+    return first_ms(&t->ends);
 }
 
-struct withdrawal {
-    struct heap *ends;
-    const struct authority *authority;
+uint64_t lease_next_doubt_ms(const struct lease_table *t)
+{
+    return first_ms(&t->doubts);
+}
+
+static void end_now(struct lease_table *t,
+                    struct lease *lease,
+                    enum problem problem)
+{
+    lease->problem = problem;
+    heap_remove(&t->ends, &lease->end);
+    heap_insert(&t->ends, &lease->end, 0);
+}
+
+struct lease_reviewer {
+    struct lease_table *table;
+    bool (*stands)(void *context, const struct grant_terms *terms);
+    void *context;
 };
 
-static void withdraw(struct map_node *node, void *context)
+static void review(struct map_node *node, void *context)
 {
-    struct withdrawal *w = context;
     struct lease *lease = map_entry(node, struct lease, node);
+    const struct lease_reviewer *r = context;
 
-    /* Its name begins with the issuer. */
-    if (!authority_trusts(w->authority, lease->name)) {
-        heap_remove(w->ends, &lease->end);
-        heap_insert(w->ends, &lease->end, 0);
+    if (!r->stands(r->context, &lease->terms)) {
+        end_now(r->table, lease, PROBLEM_REVOKED);
     }
 }
 
-void lease_withdraw(struct lease_table *t, const struct authority *authority)
+void lease_review(struct lease_table *t,
+                  bool (*stands)(void *context,
+                                 const struct grant_terms *terms),
+                  void *context)
 {
-    struct withdrawal w = {.ends = &t->ends, .authority = authority};
+    map_each(&t->leases, review, &(struct lease_reviewer){t, stands, context});
+}
 
-    map_each(&t->leases, withdraw, &w);
+const struct grant_terms *lease_take_doubt(struct lease_table *t,
+                                           struct moment now,
+                                           struct bytes *ret_question)
+{
+    struct lease_doubt *doubt = (void *)heap_first(&t->doubts);
+
+    if (doubt == NULL || doubt->due.due > now.wall_ms) {
+        return NULL;
+    }
+    heap_remove(&t->doubts, &doubt->due);
+    *ret_question = buffer_view(&doubt->question);
+    return &doubt->lease->terms;
+}
+
+void lease_settle(struct lease_table *t,
+                  const struct grant_terms *terms,
+                  enum problem problem,
+                  uint64_t doubt_ms)
+{
+    struct lease *lease = find(t, terms);
+
+    if (lease != NULL && problem != PROBLEM_NONE) {
+        end_now(t, lease, problem);
+    } else if (lease != NULL) {
+        heap_remove(&t->doubts, &lease->doubt->due);
+        heap_insert(&t->doubts, &lease->doubt->due, doubt_ms);
+    }
 }
 
 struct lease_holder *lease_take_ended(struct lease_table *t,
                                       struct moment now,
-                                      enum lease_kind *ret_kind)
+                                      enum lease_kind *ret_kind,
+                                      enum problem *ret_problem)
 {
     struct heap_node *first = heap_first(&t->ends);
+    struct lease_holder *h;
     struct lease *lease;
-    int kind = 0;
 
     if (first == NULL || first->due > now.wall_ms) {
         return NULL;
     }
     lease = list_entry(first, struct lease, end);
-    while (kind < LEASE_KIND_COUNT && list_empty(&lease->holders[kind])) {
-        kind++;
-    }
-    check(kind < LEASE_KIND_COUNT); /* or it would not be there */
-    struct lease_holder *h =
-        list_entry(lease->holders[kind].next, struct lease_holder, node);
-    *ret_kind = (enum lease_kind)kind;
+    *ret_kind = list_empty(&lease->holders[LEASE_CLIENT]) ? LEASE_SUBSCRIPTION
+                                                          : LEASE_CLIENT;
+    *ret_problem = lease->problem;
+    h = list_entry(lease->holders[*ret_kind].next, struct lease_holder, node);
     lease_release(t, h);
     return h;
 }

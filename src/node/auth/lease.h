@@ -1,21 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a key allowed, for as long as the key does: every open connection and
- * every subscription holds the lease of the key that it was begun with. When
- * that key ends, so does all that holds its lease.
- *
- * A shard has a lease for each key of which it holds something; who knows the
- * issuer and the id of a key finds all that was begun with it. Private to
- * src/node. */
+/* What a credential allowed, for as long as it does: every open connection and
+ * every subscription holds the lease of the grant that it was begun with. When
+ * that ends, so does all that holds it. A shard has one lease for all grants of
+ * the same terms. */
 #ifndef NODE_AUTH_LEASE_H
 #define NODE_AUTH_LEASE_H
 
+#include "base/bytes.h"
 #include "base/container/heap.h"
 #include "base/container/list.h"
 #include "base/container/map.h"
 #include "base/moment.h"
-#include "proto/key/api_key.h"
+#include "proto/appsync/problem.h"
+#include "src/node/auth/grant.h"
 
-struct authority;
 struct lease;
 
 /* One that holds a lease, or none; part of a client or a subscription. */
@@ -31,42 +29,57 @@ enum lease_kind {
 };
 
 struct lease_table {
-    struct map leases; /* by issuer, end and id */
-    struct heap ends;  /* of those that end */
+    struct map leases;  /* by their terms */
+    struct heap ends;   /* of those that end */
+    struct heap doubts; /* of those that are asked about again */
 };
 
-/* `seed` is of the hashes, as issuers choose the ids. */
 void lease_table_init(struct lease_table *t, uint64_t seed);
 void lease_table_done(struct lease_table *t); /* nobody holds any more */
 
 void lease_holder_init(struct lease_holder *h);
 
-/* Hold the lease of `key`, and no other any more. What is needed of the key is
+/* Hold the lease of `grant`, and no other any more. What is needed of it is
  * copied. `kind` says where the holder is, and is the same each time. */
 void lease_hold(struct lease_table *t,
                 struct lease_holder *h,
                 enum lease_kind kind,
-                const struct api_key *key);
+                const struct grant *grant);
 
 /* Hold none any more, before the holder's memory goes. One that holds none may
  * be given. */
 void lease_release(struct lease_table *t, struct lease_holder *h);
 
-/* The second, of Unix time, with which the holder's key ends; UINT64_MAX: with
- * none. */
-uint64_t lease_end_s(const struct lease_holder *h);
+/* While it holds them; NULL: it holds none. */
+const struct grant_terms *lease_terms(const struct lease_holder *h);
 
-/* When the next ends, in milliseconds of wall time; MOMENT_NEVER. */
+/* When the next ends, or is in doubt, in wall time; MOMENT_NEVER. */
 uint64_t lease_next_ms(const struct lease_table *t);
+uint64_t lease_next_doubt_ms(const struct lease_table *t);
 
-/* All leases of keys whose issuer is not believed any more end now. */
-void lease_withdraw(struct lease_table *t, const struct authority *authority);
+/* All whose terms no longer stand end now, as PROBLEM_REVOKED. */
+void lease_review(struct lease_table *t,
+                  bool (*stands)(void *context,
+                                 const struct grant_terms *terms),
+                  void *context);
+
+/* The terms of one whose grant's question is due, both borrowed; NULL: none is.
+ * It goes on until lease_settle() says what has come of that: a problem, with
+ * which it ends, or when it is in doubt again. */
+const struct grant_terms *lease_take_doubt(struct lease_table *t,
+                                           struct moment now,
+                                           struct bytes *ret_question);
+void lease_settle(struct lease_table *t,
+                  const struct grant_terms *terms,
+                  enum problem problem,
+                  uint64_t doubt_ms);
 
 /* One that holds what has ended, by the wall clock, clients before
- * subscriptions, and holds it no more; NULL: nobody does. What the key allowed
- * is the caller's to end. */
+ * subscriptions, and holds it no more; NULL: nobody does. What was allowed is
+ * the caller's to end, with that problem. */
 struct lease_holder *lease_take_ended(struct lease_table *t,
                                       struct moment now,
-                                      enum lease_kind *ret_kind);
+                                      enum lease_kind *ret_kind,
+                                      enum problem *ret_problem);
 
 #endif

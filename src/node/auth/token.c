@@ -100,3 +100,20 @@ int token_open(const uint8_t secret[TOKEN_SECRET_BYTES],
     buffer_append(out, rest);
     return out->overflowed ? RC_MALFORMED : 0;
 }
+
+void token_pack_source(uint64_t source, struct buffer *out)
+{
+    buffer_u8(out, 0);
+    buffer_u64(out, source);
+}
+
+struct bytes token_unpack(struct bytes inside, uint64_t *ret_source)
+{
+    struct bytes rest = inside;
+    uint8_t first;
+
+    return bytes_take_u8(&rest, &first) && first == 0 &&
+                   bytes_take_u64(&rest, ret_source)
+               ? rest
+               : inside;
+}

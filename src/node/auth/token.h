@@ -34,4 +34,10 @@ int token_open(const uint8_t secret[TOKEN_SECRET_BYTES],
                struct moment now,
                struct buffer *out);
 
+/* What is sealed is the credential as it was shown. A signature is of one
+ * request, so for that it is the source of its access key, behind a NUL, which
+ * no header field has. */
+void token_pack_source(uint64_t source, struct buffer *out);
+struct bytes token_unpack(struct bytes inside, uint64_t *ret_source);
+
 #endif

@@ -1,119 +1,384 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Deciding about keys. */
+/* One way for every mode, operation and protocol. */
 #include "src/node/client/authorize.h"
 
+#include "base/alloc.h"
+#include "base/check.h"
+#include "base/cleanup.h"
+#include "base/container/list.h"
+#include "base/event/event.h"
+#include "base/hash.h"
+#include "base/texts.h"
+#include "proto/http/http_request.h"
+#include "proto/json/json_value.h"
+#include "proto/key/api_key.h"
+#include "src/node/auth/refusals.h"
+#include "src/node/client/arrival.h"
+#include "src/node/client/audit.h"
+#include "src/node/client/client.h"
+#include "src/node/client/client_table.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/control/auth_rules.h"
+#include "src/node/control/intake.h"
+#include "src/node/control/namespace.h"
+#include "src/node/mode/modes.h"
 
-struct bytes authorize_shown(const struct http_request *request)
+#include "proto/appsync/client_msg.h"
+#include <stdlib.h>
+
+/* Of one request, which may name many channels. */
+#define PAUSES_MAX 40
+
+/* One who publishes on and on has a line in so much time. */
+#define AUDITED_MS 60000
+
+struct authorize_waiter {
+    struct list node;
+    uint64_t client_id;
+    struct bytes message; /* behind this */
+};
+
+/* A key as a bearer token is what many programs can send (RFC 6750, 2.1). */
+static void find_key(struct credentials *shown)
 {
-    struct bytes key = http_request_field(request, "x-api-key");
-    struct bytes bearer = http_request_field(request, "authorization");
-
-    return key.len == 0 && bytes_starts_with(bearer, bytes_text("Bearer "))
-               ? bytes_trim(bytes_from(bearer, strlen("Bearer ")))
-               : key;
+    if (shown->api_key.len == 0 &&
+        bytes_starts_with(credentials_bearer(shown->authorization),
+                          bytes_text(API_KEY_TEXT_PREFIX))) {
+        shown->api_key = credentials_bearer(shown->authorization);
+    }
 }
 
-static void tell(const struct client *client,
-                 const char *reason,
-                 const struct channel_name *name)
+struct credentials authorize_shown(const struct http_request *request)
 {
-    const struct shard_options *options = &client->shard->options;
+    struct credentials shown = {.api_key =
+                                    http_request_field(request, "x-api-key")};
 
+    if (shown.api_key.len == 0) {
+        shown.authorization = http_request_field(request, "authorization");
+        find_key(&shown);
+    }
+    return shown;
+}
+
+unsigned authorize_more(const struct replay_request *replay,
+                        struct bytes presence)
+{
+    return (replay->kind != REPLAY_NONE ? 1U << RIGHT_HISTORY : 0) |
+           (presence.len > 0 && json_value_type(presence) != JSON_FALSE
+                ? 1U << RIGHT_PRESENCE
+                : 0);
+}
+
+static bool shows(const struct mode_ask *ask)
+{
+    return ask->shown.api_key.len > 0 || ask->shown.authorization.len > 0 ||
+           ask->proven_source != 0;
+}
+
+static void complete(const struct client *c, struct mode_ask *ask)
+{
+    if (ask->msg != NULL) {
+        ask->shown = ask->msg->authorization;
+    } else if (!shows(ask)) {
+        ask->shown = authorize_shown(c->request);
+    }
+    find_key(&ask->shown);
+    ask->request = c->request;
+    ask->socket = c->socket;
+    ask->address = &c->address;
+    ask->limited =
+        !refusals_allow(&c->shard->refusals, &c->address, c->shard->now);
+    ask->waited = c->pauses > 0;
+    ask->verdicts = c->verdicts;
+}
+
+/* Other modes are tried too, to tell a good credential in the wrong place from
+ * a bad one; no authorizer is asked for that. */
+static void identify(struct shard *shard,
+                     struct mode_ask *ask,
+                     unsigned allowed,
+                     struct mode_answer *ret)
+{
+    ask->modes = allowed;
+    if (modes_check(&shard->modes, ask, ret)) {
+        return;
+    }
+    ask->modes = ~allowed & ~AUTH_BIT(AUTH_AWS_LAMBDA);
+    if (!modes_check(&shard->modes, ask, ret)) {
+        (void)mode_refuse(
+            ret,
+            PROBLEM_UNAUTHORIZED,
+            shows(ask)
+                ? "no mode, issuer or authorizer here takes what is shown"
+                : "no credential is shown");
+    }
+}
+
+/* A browser sends these by itself, whichever page asks. */
+static bool is_standing(const struct mode_ask *ask, const struct grant *g)
+{
+    struct bytes shown = ask->shown.authorization;
+
+    return g->terms.mode == AUTH_CLIENT_CERTIFICATE ||
+           (g->terms.mode == AUTH_AWS_LAMBDA && ask->shown.text.len == 0 &&
+            (bytes_starts_with(shown, bytes_text("Basic ")) ||
+             bytes_starts_with(shown, bytes_text("Negotiate "))));
+}
+
+/* Whether who it is may not do that. */
+static bool forbids(const struct client *c,
+                    const struct mode_ask *ask,
+                    unsigned allowed,
+                    struct mode_answer *a)
+{
+    const struct namespace_rules *rules = c->shard->admitted_rules;
+    const struct channel_name *channel = ask->channel;
+    const struct grant *g = a->grant;
+    enum problem no =
+        channel != NULL ? PROBLEM_FORBIDDEN : PROBLEM_UNAUTHORIZED;
+    const char *lack = grant_lacks(g, ask->right, channel);
+
+    if (channel != NULL && rules == NULL) {
+        return mode_refuse(
+            a, PROBLEM_NAMESPACE_UNKNOWN, "there is no such namespace");
+    }
+    if ((allowed & AUTH_BIT(g->terms.mode)) == 0) {
+        return mode_refuse(a, no, "its mode is not allowed for that");
+    }
+    if (c->origin != 0 &&
+        arrival_origin(c->shard, c->origin, rules) <
+            (is_standing(ask, g) ? ARRIVAL_NAMED : ARRIVAL_ANY)) {
+        return mode_refuse(
+            a, PROBLEM_ORIGIN, "its page's origin is not allowed");
+    }
+    if (channel != NULL && channel->wildcard &&
+        (g->wildcard_denied || rules->wildcard == NAMESPACE_DENY)) {
+        return mode_refuse(a, PROBLEM_WILDCARD, "wildcards are denied");
+    }
+    for (unsigned more = ask->more_rights; lack == NULL && more != 0;
+         more &= more - 1) {
+        lack = grant_lacks(g, (enum right)__builtin_ctz(more), channel);
+    }
+    return lack != NULL &&
+           mode_refuse(a,
+                       g->terms.mode == AUTH_AWS_IAM ? PROBLEM_ACCESS_DENIED
+                                                     : no,
+                       lack);
+}
+
+/* What waits is a stranger's, and has a stranger's part of the room. */
+static enum problem pause(struct client *c,
+                          const struct mode_ask *ask,
+                          struct list *waiters)
+{
+    struct intake *budget = c->shard->options.unfinished;
+    struct bytes message =
+        ask->msg != NULL ? ask->msg->text : bytes_of(NULL, 0);
+    struct authorize_waiter *w;
+    uint8_t *behind;
+
+    if (c->pauses == PAUSES_MAX) {
+        return PROBLEM_BUSY;
+    }
+    if (c->pauses++ == 0) {
+        c->verdicts = c->shard->modes.verdicts;
+    }
+    if (ask->streamed) {
+        return PROBLEM_PENDING;
+    }
+    if (!intake_charge_within(
+            budget, sizeof(*w) + message.len, budget->bytes_max / 4)) {
+        return PROBLEM_BUSY;
+    }
+    w = alloc_raw(sizeof(*w) + message.len);
+    behind = (uint8_t *)(w + 1);
+    w->client_id = c->id;
+    w->message = bytes_keep(&behind, message);
+    list_push_back(waiters, &w->node);
+    client_pause(c);
+    return PROBLEM_PENDING;
+}
+
+void authorize_wake(struct shard *shard, bool shard_ends)
+{
+    struct list *node;
+
+    while ((node = list_pop_front(&shard->modes.woken)) != NULL) {
+        struct authorize_waiter *w =
+            list_entry(node, struct authorize_waiter, node);
+        struct client *c = client_table_find(&shard->clients, w->client_id);
+
+        intake_release(shard->options.unfinished, sizeof(*w) + w->message.len);
+        if (c != NULL && !shard_ends) {
+            client_go_on(c, CLIENT_GATE_NONE, w->message, PROBLEM_NONE, NULL);
+        }
+        free(w);
+    }
+}
+
+static void count_failure(struct client *c, const struct mode_answer *a)
+{
+    struct shard *shard = c->shard;
+
+    shard_count(shard, keys_refused, 1);
+    shard_count(shard, keys_refused_again, a->known);
+    shard_count(shard, keys_unchecked, a->problem == PROBLEM_BUSY);
+    if (a->problem == PROBLEM_AUTHORIZER) {
+        return; /* no fault of the client's */
+    }
+    refusals_add(&shard->refusals, &c->address, shard->now, a->checked);
+    if (refusals_slow(&shard->refusals, &c->address, shard->now)) {
+        client_hold(c, shard->now);
+    }
+}
+
+static void tell_refused(const struct client *c,
+                         const struct mode_ask *ask,
+                         const struct mode_answer *a,
+                         bool identified)
+{
+    const struct shard_options *options = &c->shard->options;
+    struct shard_refusal refusal = {.address = &c->address,
+                                    .reason = a->reason};
+
+    if (identified && ask->channel != NULL) {
+        refusal.channel = channel_name_view(ask->channel);
+    }
     if (options->refused != NULL) {
-        options->refused(&(struct shard_refusal){
-            .address = &client->address,
-            .reason = reason,
-            .channel =
-                name == NULL ? bytes_of(NULL, 0) : channel_name_view(name)});
+        options->refused(&refusal);
     }
+    audit(c,
+          &(struct audit_entry){.kind = AUDIT_REFUSED,
+                                .operation = rights_name(ask->right),
+                                .grant = a->grant,
+                                .channel = ask->channel,
+                                .reason = a->reason});
 }
 
-static const char *reason_of(int rc)
+static void tell_granted(const struct client *c,
+                         const struct mode_ask *ask,
+                         struct grant *g)
 {
-    switch (rc) {
-    case RC_EXPIRED:
-        return "the key has ended, or has yet to begin";
-    case RC_DENIED:
-        return "no issuer that is believed here has signed the key";
-    case RC_BUSY:
-        return "too many bad keys came from there";
-    default:
-        return "there is no key, or what is there is none";
+    const struct shard *shard = c->shard;
+    AUTO_FREE char *path = NULL;
+
+    if (ask->right == RIGHT_PUBLISH) {
+        uint64_t mark =
+            hash_seeded(channel_name_view(ask->channel),
+                        hash_seeded(bytes_of(&c->address, sizeof(c->address)),
+                                    shard->options.seed)) +
+            shard->now.mono_ms / AUDITED_MS;
+
+        if (g->audited == mark) {
+            return;
+        }
+        g->audited = mark;
     }
+    if (c->request != NULL) {
+        path = texts_string(http_request_path(c->request));
+    }
+    audit(c,
+          &(struct audit_entry){.kind = AUDIT_GRANTED,
+                                .operation = rights_name(ask->right),
+                                .grant = g,
+                                .channel = ask->channel,
+                                .target = path});
 }
 
-enum problem authorize_key(struct client *client,
-                           struct moment now,
-                           struct bytes key_text,
-                           const struct api_key **ret)
+/* Before its channel is known, a publish may be of any mode; and what an
+ * authorizer may turn out to be asked about, no provider refuses. */
+static unsigned allowed_for(const struct shard *shard,
+                            const struct mode_ask *ask)
+{
+    bool vague = ask->right == RIGHT_PUBLISH && ask->channel == NULL;
+    unsigned modes = modes_allowed(&shard->options.rules,
+                                   vague ? RIGHT_ANY : ask->right,
+                                   shard->admitted_rules);
+
+    if (vague && (modes & AUTH_BIT(AUTH_AWS_LAMBDA)) != 0 &&
+        shard->options.rules.auth->lambda != NULL) {
+        modes &= ~AUTH_JWT_MODES;
+    }
+    return modes;
+}
+
+enum problem authorize_ask(struct client *client, struct mode_ask *ask)
 {
     struct shard *shard = client->shard;
-    struct refusals *refusals = &shard->refusals;
-    struct authority_cost cost = {
-        .limited = !refusals_allow(refusals, &client->address, now)};
-    int rc = authority_check_within(
-        shard->options.authority, now, key_text, &cost, ret);
+    struct mode_answer answer = {0};
+    unsigned allowed;
+    bool identified;
 
-    if (rc == 0) {
+    complete(client, ask);
+    shard->admitted = NULL;
+    shard->refused_for = "too much waits to be authorized";
+    shard->admitted_rules =
+        ask->channel != NULL ? shard_rules_of(shard, ask->channel) : NULL;
+    allowed = allowed_for(shard, ask);
+    identify(shard, ask, allowed, &answer);
+    if (answer.problem == PROBLEM_PENDING) {
+        return pause(client, ask, answer.waiters);
+    }
+    identified = answer.problem == PROBLEM_NONE;
+    if (identified && answer.grant == NULL) {
+        check(ask->early);
         return PROBLEM_NONE;
     }
-    tell(client, reason_of(rc), NULL);
-    shard_count(shard, keys_refused, 1);
-    shard_count(shard, keys_refused_again, cost.known ? 1 : 0);
-    shard_count(shard, keys_unchecked, rc == RC_BUSY ? 1 : 0);
-    if (rc == RC_DENIED && cost.checked) {
-        refusals_add(refusals, &client->address, now);
+    if (!identified) {
+        count_failure(client, &answer);
+    } else if (!forbids(client,
+                        ask,
+                        ask->early && ask->channel == NULL ? ~0U : allowed,
+                        &answer)) {
+        shard->admitted = answer.grant;
+        if (shard->options.audit.write != NULL && !ask->early &&
+            client->gate != CLIENT_GATE_PASSING) {
+            tell_granted(client, ask, answer.grant);
+        }
+        return PROBLEM_NONE;
     }
-    if ((cost.checked || cost.known || rc == RC_BUSY) &&
-        refusals_slow(refusals, &client->address, now)) {
-        client_hold(client, now);
-    }
-    return rc == RC_BUSY ? PROBLEM_BUSY : PROBLEM_UNAUTHORIZED;
+    shard->refused_for = answer.reason;
+    tell_refused(client, ask, &answer, identified);
+    return answer.problem;
 }
 
 enum problem authorize(struct client *client,
-                       struct moment now,
-                       struct bytes key_text,
-                       enum authority_right right,
-                       const struct channel_name *name)
+                       enum right right,
+                       const struct channel_name *channel)
 {
-    struct shard *shard = client->shard;
-    const struct api_key *key;
-    enum problem problem;
+    return authorize_ask(
+        client, &(struct mode_ask){.right = right, .channel = channel});
+}
 
-    shard->admitted = NULL;
-    problem = authorize_key(client, now, key_text, &key);
-    if (problem != PROBLEM_NONE) {
-        return problem;
-    }
-    shard->admitted = key;
-    if (name == NULL) {
-        return PROBLEM_NONE;
-    }
-    shard->admitted_rules = shard_rules_of(shard, name);
-    if (shard->admitted_rules == NULL) {
-        tell(client, "there is no such namespace", name);
-        return PROBLEM_NAMESPACE_UNKNOWN;
-    }
-    if (!authority_covers(key, right, name)) {
-        tell(client, "the key does not allow it", name);
-        return PROBLEM_FORBIDDEN;
-    }
-    return PROBLEM_NONE;
+enum problem authorize_head(struct client *client,
+                            enum right right,
+                            bool streamed)
+{
+    struct mode_ask ask = {.right = right, .early = true, .streamed = streamed};
+    enum problem problem = authorize_ask(client, &ask);
+    const struct grant *grant = client->shard->admitted;
+
+    client->publisher = grant != NULL || problem != PROBLEM_NONE;
+    return grant != NULL && right == RIGHT_PUBLISH &&
+                   !authorize_publishes(&client->shard->options, grant)
+               ? PROBLEM_FORBIDDEN
+               : problem;
 }
 
 bool authorize_publishes(const struct shard_options *options,
-                         const struct api_key *key)
+                         const struct grant *grant)
 {
-    for (size_t i = 0; i < key->publish_count; i++) {
-        struct bytes name_space = channel_name_namespace(&key->publish[i]);
+    struct bytes rest = buffer_view(&grant->rights);
+    struct bytes pattern;
+    enum right right;
 
-        if (name_space.len == 0 ||
-            namespace_table_find(options->rules.namespaces, name_space) !=
-                NULL) {
+    while (rights_next(&rest, &right, &pattern)) {
+        if (right == RIGHT_PUBLISH &&
+            (pattern.data[1] == '*' ||
+             namespace_table_find(options->rules.namespaces,
+                                  event_namespace(pattern)) != NULL)) {
             return true;
         }
     }
-    return false;
+    return grant->terms.mode == AUTH_AWS_LAMBDA; /* nobody knows yet */
 }

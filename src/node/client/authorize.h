@@ -1,47 +1,60 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the key that a client shows is worth: is it good, does the namespace
- * exist, does it cover the channel. What its bad keys cost is the client's: its
- * answers are held back when there were many (refusals.h). */
+/* May a client do that? Who it is, is found out first, so that a stranger
+ * learns nothing of what exists; then whether the namespace is there, and takes
+ * its mode and its page, and whether it has the right. What bad credentials
+ * cost is the client's: its answers are held back when there were many
+ * (refusals.h).
+ *
+ * PROBLEM_PENDING is no answer: somebody is being asked. The client is not read
+ * meanwhile; then its protocol is told (`judged`), and does what was asked for
+ * once more, from the beginning. */
 #ifndef NODE_CLIENT_AUTHORIZE_H
 #define NODE_CLIENT_AUTHORIZE_H
 
+#include "base/bytes.h"
+#include "proto/appsync/channel_name.h"
+#include "proto/appsync/credentials.h"
 #include "proto/appsync/problem.h"
-#include "src/node/auth/authority.h"
+#include "proto/appsync/replay_request.h"
+#include "proto/key/rights.h"
+#include "src/node/auth/grant.h"
+#include "src/node/control/shard_options.h"
+#include "src/node/mode/mode.h"
 
 struct client;
-struct http_request;
-struct shard_options;
+struct shard;
 
-/* The key that a request shows: as x-api-key or, where that is not there, as a
- * bearer token, which is what many programs can send (RFC 6750, 2.1). A view of
- * the request; len 0: none. */
-struct bytes authorize_shown(const struct http_request *request);
+/* With PROBLEM_NONE the shard has the grant as `admitted`, and the rules of the
+ * namespace; else `refused_for` says why not. Of `ask` the caller fills in what
+ * for, and `msg`; where nothing is `shown` there, the request's fields are.
+ * With `streamed` the client is not paused, and asks again by itself. */
+enum problem authorize_ask(struct client *client, struct mode_ask *ask);
 
-/* Check the key, that the namespace exists, and the key's right over `name`;
- * with a NULL name, only that the key is good. In that order, so that who has
- * no good key learns nothing of what exists. If the key is good, the shard has
- * it as `admitted`, whatever else is wrong:
- *     PROBLEM_UNAUTHORIZED       it is not good, or has ended
- *     PROBLEM_BUSY               not looked at: too many bad ones came from
- *                                the client's address (refusals.h)
- *     PROBLEM_NAMESPACE_UNKNOWN  there is none of that name
- *     PROBLEM_FORBIDDEN          it is good, and not for `name` */
+/* The same of a whole request; `channel` is NULL with rights that are of none.
+ */
 enum problem authorize(struct client *client,
-                       struct moment now,
-                       struct bytes key_text,
-                       enum authority_right right,
-                       const struct channel_name *name);
+                       enum right right,
+                       const struct channel_name *channel);
 
-/* The key alone, where it is good; borrowed until the next is checked. Neither
- * `admitted` nor a lease comes of it. PROBLEM_UNAUTHORIZED, PROBLEM_BUSY. */
-enum problem authorize_key(struct client *client,
-                           struct moment now,
-                           struct bytes key_text,
-                           const struct api_key **ret);
+/* Whether the body of a request is worth reading. It has to be authorized all
+ * the same when it is whole. */
+enum problem authorize_head(struct client *client,
+                            enum right right,
+                            bool streamed);
 
-/* Whether a checked key may publish to any of this node's namespaces: who may
- * not has little to say, and is given little room (unfinished.h). */
+/* What a request shows, as views of it. */
+struct credentials authorize_shown(const struct http_request *request);
+
+/* The bits of `more_rights` for a subscription that asks for these. */
+unsigned authorize_more(const struct replay_request *replay,
+                        struct bytes presence);
+
+/* Whether a grant may publish to any of this node's namespaces: who may not has
+ * little to say, and is given little room (unfinished.h). */
 bool authorize_publishes(const struct shard_options *options,
-                         const struct api_key *key);
+                         const struct grant *grant);
+
+/* Let those go on whose answers have come, if they are still there. */
+void authorize_wake(struct shard *shard, bool shard_ends);
 
 #endif

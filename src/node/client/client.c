@@ -45,6 +45,7 @@ struct client *client_new(struct shard *shard, uint64_t id, void *socket)
     c->socket = socket;
     c->shard = shard;
     c->state = CLIENT_HTTP_IDLE;
+    c->publisher = true;
     buffer_init(&c->in, INPUT_BYTES_MAX);
     buffer_init(&c->out,
                 shard->options.rules.limits->send_buffer_max +
@@ -203,7 +204,8 @@ void client_wait_start(struct client *c,
     };
 
     check(wait != CLIENT_WAIT_NONE);
-    if (c->wait == wait) {
+    /* One too many has its moment, and gets no other. */
+    if (c->wait == wait || (c->unwelcome && c->wait == CLIENT_WAIT_REFUSED)) {
         return;
     }
     c->wait = wait;
@@ -300,4 +302,33 @@ bool client_wants_read(const struct client *c)
         return true; /* to notice the peer's end; the bytes are dropped */
     }
     check_unreachable();
+}
+
+void client_pause(struct client *c)
+{
+    c->gate = CLIENT_GATE_WAITING;
+    if (!c->websocket) {
+        c->state = CLIENT_HTTP_WAITING;
+        client_wait_stop(c);
+    }
+}
+
+void client_go_on(struct client *c,
+                  enum client_gate gate,
+                  struct bytes message,
+                  enum problem problem,
+                  const struct problem_words *words)
+{
+    if (c->state == CLIENT_CLOSING) {
+        return;
+    }
+    c->gate = (uint8_t)gate;
+    c->protocol->judged(c, message, problem, words);
+    if (c->gate == CLIENT_GATE_PASSING) {
+        c->gate = CLIENT_GATE_NONE;
+    }
+    if (!c->aborted) {
+        client_send(c); /* after which the world asks whether to read */
+        client_resume(c);
+    }
 }

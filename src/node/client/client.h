@@ -19,6 +19,7 @@
 #include "base/moment.h"
 #include "proto/appsync/problem.h"
 #include "proto/http/http_request.h"
+#include "proto/proxy/ip.h"
 #include "proto/ws/ws_stream.h"
 #include "src/node/auth/lease.h"
 #include "src/node/auth/refusals.h"
@@ -51,7 +52,8 @@ enum client_wait {
     CLIENT_WAIT_COUNT,
 };
 
-/* Where it is with the handlers of what it wants to read (handler_gate.h). */
+/* Whether it waits for a verdict (authorize.h, handler_gate.h), or has just had
+ * that of its handlers. */
 enum client_gate {
     CLIENT_GATE_NONE,
     CLIENT_GATE_WAITING,
@@ -79,31 +81,42 @@ struct client {
     uint64_t write_deadline_ms;
     struct list write_node; /* with those blocked, while bytes wait */
     uint64_t hold_deadline_ms;
-    struct list hold_node;           /* with those held, while it is */
-    struct refusals_address address; /* of the peer */
+    struct list hold_node;      /* with those held, while it is */
+    struct ip address;          /* of the peer */
+    uint64_t origin;            /* of its page (arrival.h); 0: none */
+    uint64_t publishes_paid_ns; /* limiter.h */
 
     struct http_request *request;   /* NULL while idle or a WebSocket */
     const struct http_route *route; /* of a request judged by its head */
     struct ws_stream ws;
-    struct buffer in;        /* bytes that came before they could be used */
-    struct buffer out;       /* bytes that the socket has not taken */
-    size_t unsent_bytes;     /* of it, as counted; 0 while it is not blocked */
-    size_t unfinished_bytes; /* of it, when that was last settled */
-    size_t charged;          /* of that, to the node's budget (unfinished.h) */
+    struct buffer in;      /* bytes that came before they could be used */
+    struct buffer out;     /* bytes that the socket has not taken */
+    uint32_t unsent_bytes; /* of it, as counted; 0 while it is not blocked */
+    uint32_t unfinished_bytes; /* of it, when that was last settled */
+    uint32_t charged; /* of that, to the node's budget (unfinished.h) */
     struct list unfinished_node; /* while it is charged */
-    bool blocked;                /* the socket took less than it was given */
-    bool held;       /* is sent nothing, and not read, for a moment */
-    bool keep_alive; /* of the request being answered */
-    bool head_only;
-    bool websocket;       /* speaks, or spoke, WebSocket */
-    bool publisher;       /* a WebSocket whose key may publish something here */
-    bool sated;           /* a sink's: takes no page now */
+    bool blocked : 1;            /* the socket took less than it was given */
+    bool held : 1;       /* is sent nothing, and not read, for a moment */
+    bool keep_alive : 1; /* of the request being answered */
+    bool head_only : 1;
+    bool websocket : 1;   /* speaks, or spoke, WebSocket */
+    bool publisher : 1;   /* has all the room for what it says (unfinished.h) */
+    bool paced : 1;       /* is read no faster than it may publish, */
+    bool resting : 1;     /* and so not until its timer */
+    bool secure : 1;      /* it speaks TLS */
+    bool proxied : 1;     /* its peer is a proxy that is trusted */
+    bool forwarded : 1;   /* which has said what `address` is */
+    bool counted : 1;     /* as a connection of its address */
+    bool unwelcome : 1;   /* one too many of those: `refusal` */
+    bool sated : 1;       /* a sink's: takes no page now */
+    bool aborted : 1;     /* to be closed without waiting for the peer */
+    bool half_closed : 1; /* our half of the connection is shut */
+    bool peer_done : 1;   /* the peer sends nothing more */
+    bool leaving : 1;     /* sent away, once it has its answers */
     uint8_t gate;         /* enum client_gate */
+    uint8_t pauses;       /* of this request, to be authorized */
+    uint32_t verdicts;    /* that the shard had before the first of those */
     enum problem refusal; /* the request's, or the WebSocket's: to be told */
-    bool aborted;         /* to be closed without waiting for the peer */
-    bool half_closed;     /* our half of the connection is shut */
-    bool peer_done;       /* the peer sends nothing more */
-    bool leaving;         /* sent away, once it has its answers */
     uint16_t publishes_in_flight;
     uint16_t subscription_count;
     struct list subscriptions;
@@ -212,5 +225,14 @@ void client_read_past(struct client *c, struct bytes in);
 /* Whether the world should read from this client's socket: not while it owes
  * us a drained buffer or waits for an answer. */
 bool client_wants_read(const struct client *c);
+
+/* Read no more until somebody has been asked; then tell its protocol
+ * (`judged`), unless it closes. It may be paused again by that. */
+void client_pause(struct client *c);
+void client_go_on(struct client *c,
+                  enum client_gate gate,
+                  struct bytes message,
+                  enum problem problem,
+                  const struct problem_words *words);
 
 #endif

@@ -36,7 +36,9 @@ struct protocol {
 
     /* The key that it was let in by has ended. NULL: only its subscriptions
      * hold a key. */
-    void (*expire)(struct client *client, struct moment now);
+    void (*expire)(struct client *client,
+                   struct moment now,
+                   enum problem problem);
 
     /* What it says is more than the node has room for (unfinished.h). NULL: it
      * says nothing. */
@@ -45,8 +47,8 @@ struct protocol {
     /* The node stops: it is to go as soon as it has the answers that it waits
      * for. Called again when its output is out, until it closes. */
     void (*leave)(struct client *client, struct moment now);
-    /* Handlers have said whether it may read what it asked for, on a WebSocket
-     * with `message`. NULL: it asks for nothing. */
+    /* Those who were asked have said whether it may do what it asked for, on a
+     * WebSocket with `message`. NULL: it asks for nothing. */
     void (*judged)(struct client *client,
                    struct bytes message,
                    enum problem problem,

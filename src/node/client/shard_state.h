@@ -7,10 +7,13 @@
 
 #include "proto/appsync/channel_name.h"
 #include "proto/http/http_date.h"
+#include "src/node/auth/grant.h"
+#include "src/node/client/authorize.h"
 #include "src/node/client/client_table.h"
 #include "src/node/control/call.h"
 #include "src/node/control/namespace.h"
 #include "src/node/control/shard_options.h"
+#include "src/node/mode/mode.h"
 
 struct handlers;
 
@@ -30,8 +33,11 @@ struct shard {
 
     struct refusals refusals;
     struct lease_table leases;
-    const struct api_key *admitted; /* found good last, by authorize(); valid
-                                       until it looks at the next */
+    struct modes modes;
+    uint64_t told_paid_ns;        /* arrival.c */
+    const char *refused_for;      /* by authorize(), last */
+    const struct grant *admitted; /* found good last, by authorize(); valid
+                                           until it looks at the next */
     const struct namespace_rules *admitted_rules; /* of its channel */
     struct call_table calls;
     uint64_t connection_events_lost; /* that no event has told of */
@@ -55,9 +61,7 @@ static inline void shard_tell(const struct shard *shard,
                               const char *name,
                               const char *reason)
 {
-    if (shard->options.told != NULL) {
-        shard->options.told(news, name, reason);
-    }
+    shard_options_tell(&shard->options, news, name, reason);
 }
 
 /* Of the channel's namespace; NULL: there is none. */

@@ -4,6 +4,7 @@
 #include "src/node/client/unfinished.h"
 
 #include "base/check.h"
+#include "base/container/list.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/control/intake.h"
 
@@ -14,11 +15,6 @@ static size_t held_by(const struct client *c)
     size_t request = c->request == NULL ? 0 : http_request_held(c->request);
 
     return request + ws_stream_held(&c->ws) + c->in.capacity;
-}
-
-static bool publishes(const struct client *c)
-{
-    return !c->websocket || c->publisher;
 }
 
 /* What is charged for so many bytes. */
@@ -35,7 +31,7 @@ static bool charge(struct client *c)
 {
     struct shard *shard = c->shard;
     struct intake *budget = shard->options.unfinished;
-    size_t max = publishes(c) ? budget->bytes_max : budget->bytes_max / 4;
+    size_t max = c->publisher ? budget->bytes_max : budget->bytes_max / 4;
     size_t wanted = price(c->unfinished_bytes);
 
     if (wanted > c->charged &&
@@ -50,14 +46,14 @@ static bool charge(struct client *c)
     } else if (c->charged == 0) {
         list_push_back(&shard->queues.unfinished, &c->unfinished_node);
     }
-    c->charged = wanted;
+    c->charged = (uint32_t)wanted;
     return true;
 }
 
 static void count(struct client *c, size_t held)
 {
     shard_count(c->shard, unfinished_bytes, held - c->unfinished_bytes);
-    c->unfinished_bytes = held;
+    c->unfinished_bytes = (uint32_t)held;
 }
 
 /* What is left of it is charged whether there is room or not. */
@@ -75,7 +71,7 @@ static void refuse(struct client *c, struct moment now)
     if (price(c->unfinished_bytes) > c->charged) {
         intake_add(c->shard->options.unfinished,
                    price(c->unfinished_bytes) - c->charged);
-        c->charged = price(c->unfinished_bytes);
+        c->charged = (uint32_t)price(c->unfinished_bytes);
     }
     check(charge(c));
 }
@@ -94,7 +90,7 @@ void unfinished_settle(struct client *client, struct moment now)
     }
     while (!charge(client)) {
         bool newest =
-            client->charged == 0 || !publishes(client) || list_empty(charged);
+            client->charged == 0 || !client->publisher || list_empty(charged);
 
         refuse(newest
                    ? client

@@ -8,6 +8,7 @@
 #include "proto/bridge/signature.h"
 #include "proto/http/http_head.h"
 
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -82,6 +83,10 @@ void backend_options_done(struct backend_options *options)
     free((void *)(uintptr_t)options->code);
     texts_done(&options->headers);
     texts_done(&options->secret_files);
+    for (size_t i = 0; i < options->secrets.count; i++) {
+        sodium_memzero(options->secrets.items[i],
+                       strlen(options->secrets.items[i]));
+    }
     texts_done(&options->secrets);
 }
 

@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 
+#include <sodium.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -54,6 +55,22 @@ struct call *call_new(struct call_table *t,
     list_push_back(&t->all, &call->in_shard);
     list_push_back(&t->fresh, &call->node);
     return call;
+}
+
+void call_share(struct call *call,
+                struct bytes subject,
+                uint64_t lasts_ms,
+                call_lasts *lasts)
+{
+    (void)crypto_generichash(call->subject,
+                             sizeof(call->subject),
+                             subject.data,
+                             subject.len,
+                             NULL,
+                             0);
+    call->shared = true;
+    call->lasts_ms = lasts_ms;
+    call->lasts = lasts;
 }
 
 void call_fail(struct call *call, const char *reason)

@@ -16,10 +16,12 @@
 #define CALL_BODY_BYTES_MAX WORKER_FRAME_BYTES_MAX
 #define CALL_ANSWER_BYTES_MAX ((size_t)2 << 20)
 #define CALL_FIELDS_BYTES_MAX ((size_t)32 << 10)
+#define CALL_SUBJECT_BYTES 32
 #define CALL_FAILURE_BYTES_MAX 256
 
 struct call;
 typedef void call_done(void *owner, const struct call *call);
+typedef uint64_t call_lasts(const struct call *call);
 
 struct call {
     /* The question. Code is given the body alone. */
@@ -30,6 +32,13 @@ struct call {
     char *path;           /* owned; stands behind the URL; may be NULL */
     struct buffer fields; /* "name: value\n" each */
     struct buffer body;
+
+    /* See call_share(). */
+    bool shared;
+    uint8_t subject[CALL_SUBJECT_BYTES];
+    uint64_t lasts_ms;
+    call_lasts *lasts;
+    uint64_t age_ms; /* of the answer, which lasts that much less */
 
     /* The answer. That of code has status 200. */
     int status; /* 0: there is none, because of */
@@ -64,6 +73,14 @@ struct call *call_new(struct call_table *t,
                       struct backend *backend,
                       call_done *done,
                       void *owner);
+
+/* Let calls about the same subject, of any shard, have one answer: those that
+ * are under way together, and those within `lasts_ms` after it. With `lasts`,
+ * which any thread may call, the answer itself says what that time is. */
+void call_share(struct call *call,
+                struct bytes subject,
+                uint64_t lasts_ms,
+                call_lasts *lasts);
 
 /* For the world: there is no answer, for that reason. */
 void call_fail(struct call *call, const char *reason);

@@ -66,10 +66,28 @@
     X(queue_bytes_max, "gauge", "How many there may be")                     \
     X(cluster_queue_bytes, "gauge", "The same, of what other nodes sent")    \
     X(timeouts, "counter", "Connections closed because of a time limit")     \
-    X(keys_refused, "counter", "API keys refused")                           \
+    X(keys_refused, "counter", "Credentials refused, of every mode")         \
     X(keys_refused_again, "counter", "Of these, known to be bad")            \
     X(keys_unchecked, "counter", "Of these, not checked: bad ones before")   \
     X(answers_held, "counter", "Answers to bad keys that were held back")    \
+    X(leases_ended, "counter", "Connections and subscriptions cut short")    \
+    X(provider_failures, "counter", "Times that keys could not be had")      \
+    X(authorizer_inquiries, "counter", "Verdicts that shards waited for")    \
+    X(authorizer_failures, "counter", "Of these, without an answer of use")  \
+    X(audit_lines_lost, "counter", "Lines that the audit log lacks")         \
+    X(limited_connection_publishes, "counter", "Refused: its rate")          \
+    X(limited_key_events, "counter", "Refused: a key's rate of events")      \
+    X(limited_key_bytes, "counter", "Refused: a key's rate of bytes")        \
+    X(limited_address_events, "counter", "Refused: its rate of events")      \
+    X(limited_address_bytes, "counter", "Refused: its rate of bytes")        \
+    X(limited_namespace_events, "counter", "Refused: its rate of events")    \
+    X(limited_namespace_bytes, "counter", "Refused: its rate of bytes")      \
+    X(limited_namespace_log, "counter", "Refused: log_bytes_max")            \
+    X(limited_namespace_channels, "counter", "Refused: channels_max")        \
+    X(limited_address_connections, "counter", "Refused: too many at once")   \
+    X(limited_address_connects, "counter", "Refused: too many a second")     \
+    X(limited_subscriptions, "counter", "Refused: subscriptions_max")        \
+    X(limited_websockets, "counter", "Refused: websockets_per_second")       \
     X(handler_invocations, "counter", "Times that a handler was invoked")    \
     X(handler_refusals, "counter", "Of these, answered by no")               \
     X(handler_failures, "counter", "Of these, without an answer of use")     \

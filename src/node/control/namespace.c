@@ -4,8 +4,10 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/hash.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 struct namespace
 {
@@ -26,6 +28,7 @@ static void free_namespace(struct map_node *node, void *context)
 
     map_remove(&t->by_name, node);
     handler_unref(map_entry(node, struct namespace, node)->rules.handler);
+    texts_done(&map_entry(node, struct namespace, node)->rules.origins);
     free(map_entry(node, struct namespace, node));
 }
 
@@ -33,6 +36,25 @@ void namespace_table_done(struct namespace_table *t)
 {
     map_each(&t->by_name, free_namespace, t);
     map_done(&t->by_name);
+    texts_done(&t->origins);
+    texts_done(&t->others.origins);
+}
+
+static void gather(struct namespace_table *t,
+                   const struct namespace_rules *rules)
+{
+    t->modes |= rules->publish_modes | rules->subscribe_modes;
+    for (size_t i = 0; i < rules->origins.count; i++) {
+        size_t k = 0;
+
+        while (k < t->origins.count &&
+               strcmp(t->origins.items[k], rules->origins.items[i]) != 0) {
+            k++;
+        }
+        if (k == t->origins.count) {
+            texts_add(&t->origins, bytes_text(rules->origins.items[i]));
+        }
+    }
 }
 
 void namespace_table_add(struct namespace_table *t,
@@ -48,6 +70,9 @@ void namespace_table_add(struct namespace_table *t,
     struct namespace *n = alloc_raw(sizeof(*n) + name.len);
     n->rules = rules != NULL ? *rules : initial;
     (void)handler_ref(n->rules.handler);
+    n->rules.origins = texts_copy(&n->rules.origins);
+    n->rules.name = hash_checksum(name);
+    gather(t, &n->rules);
     memcpy(n->name, name.data, name.len);
     map_insert(&t->by_name, &n->node, bytes_of(n->name, name.len));
 }
@@ -58,6 +83,7 @@ void namespace_table_add_all(struct namespace_table *t,
     t->any = true;
     t->others = *rules;
     t->others.handler = NULL;
+    t->others.origins = texts_copy(&rules->origins);
 }
 
 unsigned namespace_copies(const struct namespace_rules *rules)
@@ -78,25 +104,4 @@ const struct namespace_rules *namespace_table_find(
     return t->any && name.len > 0 && !bytes_equal_text(name, NAMESPACE_SYSTEM)
                ? &t->others
                : NULL;
-}
-
-struct comparison {
-    const struct namespace_table *table;
-    bool has_all;
-};
-
-static void compare(struct map_node *node, void *context)
-{
-    struct comparison *c = context;
-
-    c->has_all &= namespace_table_find(c->table, node->key) != NULL;
-}
-
-bool namespace_table_has_all(const struct namespace_table *t,
-                             const struct namespace_table *other)
-{
-    struct comparison c = {.table = t, .has_all = t->any || !other->any};
-
-    map_each(&other->by_name, compare, &c);
-    return c.has_all;
 }

@@ -9,7 +9,9 @@
 #define NODE_CONTROL_NAMESPACE_H
 
 #include "base/container/map.h"
+#include "base/texts.h"
 #include "src/node/control/handler.h"
+#include "src/node/control/limiter.h"
 
 #define NAMESPACE_COUNT_MAX 1024 /* one more ends the process */
 
@@ -25,6 +27,11 @@ enum namespace_durability {
     NAMESPACE_MEMORY, /* named, in order, on its way there */
 };
 
+enum namespace_wildcard {
+    NAMESPACE_ALLOW,
+    NAMESPACE_DENY,
+};
+
 struct namespace_rules {
     enum namespace_durability durability;
     unsigned copies;    /* of a quorum, to EVENT_COPIES_MAX; 0 is 1 */
@@ -35,12 +42,23 @@ struct namespace_rules {
     uint64_t presence_grace_ms;
     size_t presence_members_max;
     struct handler *handler; /* NULL: none; a table holds a reference */
+    unsigned
+        publish_modes; /* AUTH_BIT() of each; 0: the API's, as with the next */
+    unsigned subscribe_modes;
+    enum namespace_wildcard wildcard;
+    struct texts origins; /* not given: the API's; a table has a copy */
+    struct limiter_rates rates;
+    uint64_t log_bytes_max; /* 0: no limit, as with the next */
+    uint64_t channels_max;
+    uint64_t name; /* a hash of it, which a table sets */
 };
 
 struct namespace_table {
     struct map by_name;
     bool any; /* all others are there, too */
     struct namespace_rules others;
+    unsigned modes; /* that any of them names, as the next */
+    struct texts origins;
 };
 
 /* `seed` is of the hashes, which clients must not foresee. */
@@ -57,10 +75,6 @@ void namespace_table_add(struct namespace_table *t,
  * not added. */
 void namespace_table_add_all(struct namespace_table *t,
                              const struct namespace_rules *rules);
-
-/* Whether all namespaces of `other` are there as well. */
-bool namespace_table_has_all(const struct namespace_table *t,
-                             const struct namespace_table *other);
 
 /* How many copies an event needs before it is acknowledged. */
 unsigned namespace_copies(const struct namespace_rules *rules);

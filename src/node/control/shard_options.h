@@ -10,15 +10,18 @@
 
 #include "base/buffer.h"
 #include "base/event/vector.h"
+#include "base/texts.h"
 #include "proto/appsync/channel_name.h"
 #include "proto/appsync/problem.h"
 #include "proto/peer/cluster_secret.h"
+#include "proto/proxy/ip.h"
+#include "src/node/control/auth_rules.h"
+#include "src/node/control/limiter.h"
 #include "src/node/control/metrics.h"
 #include "src/node/control/namespace.h"
 
 struct authority;
 struct intake;
-struct refusals_address;
 struct registry;
 struct roster;
 
@@ -39,6 +42,16 @@ struct shard_limits {
     uint64_t close_timeout_ms;
     uint64_t keepalive_ms;          /* between two ka */
     uint64_t connection_timeout_ms; /* told in connection_ack */
+
+    /* See limit.h; 0 is no limit. */
+    uint64_t connection_publishes_per_s;
+    struct limiter_rates key;
+    struct limiter_rates address;
+    size_t address_connections_max;
+    uint64_t address_connections_per_s;
+    uint64_t address_failures_per_min;
+    uint64_t websockets_per_s;
+    uint64_t websockets_burst;
 };
 
 /* What settings say for all clients. Another set may take its place while the
@@ -46,9 +59,9 @@ struct shard_limits {
 struct shard_rules {
     const struct shard_limits *limits;
     const struct namespace_table *namespaces;
-    const struct bytes *allowed_origins; /* for browsers; "*": any */
-    size_t allowed_origins_count;
-    struct bytes sinks; /* of the file: blob name, blob definition, of each */
+    const struct auth_rules *auth;
+    struct texts origins; /* of the pages that are allowed; "*": any */
+    struct bytes sinks;   /* of the file: blob name, blob definition, of each */
 };
 
 /* What the shard may ask of the log at once: all of it is in memory or a few
@@ -93,6 +106,12 @@ struct shard_lookup {
     bool (*gone)(void *context,
                  struct bytes channel,
                  const struct vector *after);
+
+    /* The bytes that the namespace of `channel` has on disk; and how many
+     * channels it would have there with this one, 0 if that is one of them. */
+    uint64_t (*holds)(void *context,
+                      struct bytes channel,
+                      uint64_t *ret_channels);
 };
 
 /* The node's cluster, be it the node alone; asked in the shard's thread. */
@@ -119,13 +138,14 @@ struct shard_cluster {
 
 /* A request that its key did not open. */
 struct shard_refusal {
-    const struct refusals_address *address; /* whose it was */
-    const char *reason;                     /* for who runs the node */
-    struct bytes channel;                   /* len 0: it did not come to that */
+    const struct ip *address; /* whose it was */
+    const char *reason;       /* for who runs the node */
+    struct bytes channel;     /* len 0: it did not come to that */
 };
 
 /* What those who run the node are to hear of, with a name and a reason. */
 enum shard_news {
+    SHARD_AUTH_FAILED,
     SHARD_HANDLER_FAILED,
     SHARD_CONNECTION_LOST,
     SHARD_SINK_BEGUN,
@@ -134,6 +154,22 @@ enum shard_news {
     SHARD_SINK_PAUSED,
     SHARD_SINK_PARKED,
     SHARD_SINK_GAP,
+};
+
+/* Who can bring a line about: where there is no room for all, the later stay.
+ */
+enum shard_audit_cause {
+    SHARD_AUDIT_STRANGER,
+    SHARD_AUDIT_CLIENT,
+    SHARD_AUDIT_ADMIN,
+};
+
+struct shard_audit {
+    void *context;
+    /* NULL: there is no audit log. */
+    void (*write)(void *context,
+                  struct bytes line,
+                  enum shard_audit_cause cause);
 };
 
 struct shard_options {
@@ -145,10 +181,17 @@ struct shard_options {
     struct shard_lookup lookup;
     struct shard_cluster cluster;
     void (*refused)(const struct shard_refusal *refusal); /* NULL: not told */
-    uint8_t token_secret[CLUSTER_SECRET_KEY_BYTES];       /* the node's */
+    const uint8_t *token_secret;                          /* the node's */
     void (*told)(enum shard_news news, const char *name, const char *reason);
     struct registry *registry;
     struct roster *roster;
+    struct limiter *limiter;
+    struct shard_audit audit;
+
+    /* What the certificate of a socket's peer says, if TLS has found it good:
+     * u64 end in Unix milliseconds, and a blob for each name. Else len 0. */
+    struct bytes (*certified)(void *socket);
+
     struct shard_rules rules;
     struct authority *authority; /* this shard's own: it holds a cache */
     struct intake *intake;
@@ -160,5 +203,15 @@ struct shard_options {
     bool compression; /* take permessage-deflate when it is offered */
     bool console;     /* serve the page of console.h */
 };
+
+static inline void shard_options_tell(const struct shard_options *options,
+                                      enum shard_news news,
+                                      const char *name,
+                                      const char *reason)
+{
+    if (options->told != NULL) {
+        options->told(news, name, reason);
+    }
+}
 
 #endif

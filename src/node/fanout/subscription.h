@@ -51,6 +51,8 @@ struct subscription {
     uint8_t link_count;
     uint8_t id_len;
     uint8_t begin_len;
+    uint8_t more_rights; /* that it needs besides, a bit each */
+    bool renewed;        /* along with something else (ws_renew.h) */
     struct topic_link links[];
 };
 

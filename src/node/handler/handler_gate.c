@@ -26,15 +26,9 @@ static void open_gate(const struct handler_gate *gate)
     struct shard *shard = gate->shard;
     struct client *c = client_table_find(&shard->clients, gate->client_id);
 
-    if (c == NULL || c->state == CLIENT_CLOSING) {
-        return;
-    }
-    c->gate = CLIENT_GATE_PASSING;
-    c->protocol->judged(c, gate->message, gate->problem, gate->words);
-    c->gate = CLIENT_GATE_NONE;
-    if (!c->aborted) {
-        client_send(c); /* after which the world asks whether to read */
-        client_resume(c);
+    if (c != NULL) {
+        client_go_on(
+            c, CLIENT_GATE_PASSING, gate->message, gate->problem, gate->words);
     }
 }
 
@@ -66,11 +60,7 @@ static struct handler_gate *close_gate(struct client *c, struct bytes message)
     gate->shard = c->shard;
     gate->client_id = c->id;
     gate->message = bytes_keep(&behind, message);
-    c->gate = CLIENT_GATE_WAITING;
-    if (!c->websocket) {
-        c->state = CLIENT_HTTP_WAITING;
-        client_wait_stop(c);
-    }
+    client_pause(c);
     return gate;
 }
 
@@ -101,7 +91,7 @@ bool handler_gate(struct client *client,
                               handler,
                               HANDLER_SUBSCRIBE,
                               &patterns[i],
-                              msg != NULL ? msg->authorization_text : none);
+                              msg != NULL ? msg->authorization.text : none);
         if (!handler_run_admit(run, message.len)) {
             busy = waits;
         } else if (!waits) {

@@ -236,7 +236,7 @@ enum problem handler_publish(struct client *client,
             handler_has(rules->handler, HANDLER_PUBLISH) &&
                     publish_event_count(p) > 0
                 ? invoke(
-                      client, rules->handler, name, msg->authorization_text, p)
+                      client, rules->handler, name, msg->authorization.text, p)
                 : pass_by(client, name, p);
     }
     if (problem != PROBLEM_NONE) {

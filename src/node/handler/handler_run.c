@@ -13,6 +13,8 @@
 #include "proto/bridge/invocation.h"
 #include "proto/json/json.h"
 #include "proto/json/json_value.h"
+#include "proto/proxy/ip.h"
+#include "src/node/auth/grant.h"
 #include "src/node/auth/refusals.h"
 #include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
@@ -72,13 +74,17 @@ struct handler_run *handler_run_new(struct client *client,
                                     struct bytes authorization)
 {
     struct handler_run *run = alloc_zero(sizeof(*run));
-    char address[REFUSALS_ADDRESS_TEXT_BYTES];
-    struct invocation_caller caller = {.request = client->request,
-                                       .authorization = authorization,
-                                       .address = address,
-                                       .key_id = client->shard->admitted->id};
+    const struct grant *grant = client->shard->admitted;
+    char address[IP_TEXT_BYTES_MAX];
+    struct invocation_caller caller = {
+        .request = client->request,
+        .authorization = authorization,
+        .address = address,
+        .key_id = grant->id,
+        .identity = buffer_view(&grant->identity),
+        .source_ip = grant->terms.mode != AUTH_AWS_LAMBDA};
 
-    refusals_address_print(&client->address, address);
+    ip_print(&client->address, address);
     client_uuid(client, caller.connection_id);
     run->shard = client->shard;
     run->handler = handler_ref(handler);

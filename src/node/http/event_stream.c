@@ -18,6 +18,7 @@
 #include "src/node/handler/handler_gate.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/http/http_query.h"
+#include "src/node/mode/mode.h"
 #include "src/node/presence/connection_event.h"
 #include "src/node/presence/presence.h"
 
@@ -134,25 +135,26 @@ static enum problem admit(struct client *c,
                           struct moment now,
                           const struct stream_request *request)
 {
-    const struct shard_options *options = &c->shard->options;
-    struct bytes key = authorize_shown(c->request);
+    struct mode_ask ask = {
+        .right = RIGHT_SUBSCRIBE,
+        .more_rights = authorize_more(&request->begin, request->presence)};
+    struct buffer *inside = &c->shard->scratch;
     enum problem problem = PROBLEM_NONE;
 
-    buffer_clear(&c->shard->scratch);
+    buffer_clear(inside);
     if (request->token.len > 0) {
-        if (token_open(options->token_secret,
-                       request->token,
-                       now,
-                       &c->shard->scratch) != 0) {
+        if (token_open(
+                c->shard->options.token_secret, request->token, now, inside) !=
+            0) {
             return PROBLEM_UNAUTHORIZED;
         }
-        key = buffer_view(&c->shard->scratch);
+        ask.shown.authorization =
+            token_unpack(buffer_view(inside), &ask.proven_source);
     }
-
     for (size_t i = 0; problem == PROBLEM_NONE && i < request->pattern_count;
          i++) {
-        problem =
-            authorize(c, now, key, AUTHORITY_SUBSCRIBE, &request->patterns[i]);
+        ask.channel = &request->patterns[i];
+        problem = authorize_ask(c, &ask);
     }
     return problem;
 }

@@ -269,15 +269,13 @@ static const struct format format = {
 enum problem history_open(struct client *client, struct moment now)
 {
     struct shard *shard = client->shard;
-    struct bytes key = authorize_shown(client->request);
     struct history_request request = {.limit = EVENTS_INITIAL};
     struct replay_start start;
     struct subscription *s;
     enum problem problem = read_query(client, &request);
 
     if (problem == PROBLEM_NONE) {
-        problem =
-            authorize(client, now, key, AUTHORITY_SUBSCRIBE, &request.pattern);
+        problem = authorize(client, RIGHT_HISTORY, &request.pattern);
     }
     if (problem == PROBLEM_NONE &&
         !handler_gate(client, &request.pattern, 1, NULL, &problem)) {

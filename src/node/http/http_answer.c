@@ -7,9 +7,13 @@
 #include "proto/http/http_body.h"
 #include "proto/http/http_reply.h"
 #include "proto/http/http_request.h"
+#include "src/node/client/arrival.h"
 #include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/control/shard_options.h"
 #include "src/node/http/http_parser.h"
+
+#include <inttypes.h>
 
 /* Headers that clients send; a browser asks before it sends them. */
 #define ALLOW_HEADERS                                                   \
@@ -32,33 +36,31 @@ static bool plain(struct bytes text)
     return text.len > 0;
 }
 
-static bool origin_allowed(const struct shard *shard, struct bytes origin)
-{
-    for (size_t i = 0; i < shard->options.rules.allowed_origins_count; i++) {
-        struct bytes allowed = shard->options.rules.allowed_origins[i];
-
-        if (bytes_equal_text(allowed, "*") || bytes_equal(allowed, origin)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* Fetch standard, "HTTP extensions": a page may read the answer when its own
- * origin is named. Keys are in headers of the page's own making, never in
- * cookies, so naming it gives nothing away. */
+ * origin is named. With a client certificate it may only where settings name
+ * it, too. */
 static void origin_fields(struct client *c, struct buffer *out)
 {
+    const struct shard_rules *rules = &c->shard->options.rules;
     struct bytes origin = http_request_field(c->request, "origin");
+    enum arrival_origin welcome =
+        plain(origin) ? arrival_origin(c->shard,
+                                       arrival_origin_name(c->shard, origin),
+                                       NULL)
+                      : ARRIVAL_FOREIGN;
 
-    if (c->shard->options.rules.allowed_origins_count == 0) {
+    if (rules->origins.count + rules->namespaces->origins.count == 0) {
         return;
     }
     /* Also of an answer without: another page's differs from it (RFC 9110,
      * 12.5.5). */
     http_reply_field(out, "vary", bytes_text("origin"));
-    if (!plain(origin) || !origin_allowed(c->shard, origin)) {
+    if (welcome == ARRIVAL_FOREIGN) {
         return;
+    }
+    if (welcome == ARRIVAL_NAMED && rules->auth->certificates.count > 0) {
+        http_reply_field(
+            out, "access-control-allow-credentials", bytes_text("true"));
     }
     http_reply_field(out, "access-control-allow-origin", origin);
     http_reply_field(
@@ -96,6 +98,7 @@ struct buffer *http_answer_begin(struct client *client,
                                  int status,
                                  const char *cache)
 {
+    uint64_t hsts_ms = client->shard->options.rules.auth->options.hsts_ms;
     struct buffer *out = client_output(client);
 
     http_reply_begin(out, status);
@@ -103,6 +106,11 @@ struct buffer *http_answer_begin(struct client *client,
     http_reply_field(out, "cache-control", bytes_text(cache));
     connection_field(client, out);
     origin_fields(client, out);
+    if (hsts_ms > 0 && (client->secure || client->forwarded)) { /* RFC 6797 */
+        buffer_printf(out,
+                      "strict-transport-security: max-age=%" PRIu64 "\r\n",
+                      hsts_ms / 1000);
+    }
     return out;
 }
 

@@ -8,7 +8,10 @@
 #include "proto/ws/ws_accept.h"
 #include "proto/ws/ws_deflate.h"
 #include "src/node/client/authorize.h"
+#include "src/node/client/client.h"
+#include "src/node/client/limit.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/mode/mode.h"
 #include "src/node/ws/ws_session.h"
 
 /* Our answer to an offer to compress. */
@@ -35,27 +38,20 @@ static struct bytes field_list(struct client *c, const char *name)
 }
 
 /* What the credentials of an upgrade are worth. */
-static enum problem admit(struct client *c,
-                          struct moment now,
-                          bool *ret_offered)
+static enum problem admit(struct client *c, bool *ret_offered)
 {
     struct bytes offers = field_list(c, "sec-websocket-protocol");
-    struct bytes key = authorize_shown(c->request);
-    struct credentials given = {0};
+    struct mode_ask ask = {.right = RIGHT_CONNECT};
 
     buffer_clear(&c->shard->scratch);
     if (credentials_from_subprotocols(
-            offers, &c->shard->scratch, ret_offered, &given) != 0) {
+            offers, &c->shard->scratch, ret_offered, &ask.shown) != 0) {
         return PROBLEM_UNAUTHORIZED;
     }
     if (!*ret_offered) {
         return PROBLEM_SUBPROTOCOL;
     }
-    return authorize(c,
-                     now,
-                     given.api_key.len > 0 ? given.api_key : key,
-                     AUTHORITY_SUBSCRIBE,
-                     NULL);
+    return authorize_ask(c, &ask);
 }
 
 /* Whether to compress; the answer to the offer is in the shard's text. */
@@ -79,16 +75,22 @@ static bool choose_deflate(struct client *c)
 
 /* GET /event/realtime: RFC 6455, 4.2, and the credentials, whose fault is told
  * on the WebSocket. */
-void upgrade_accept(struct client *c, struct moment now)
+enum problem upgrade_accept(struct client *c, struct moment now)
 {
     struct shard *shard = c->shard;
     struct bytes key = http_request_field(c->request, "sec-websocket-key");
     char accept[WS_ACCEPT_LEN];
     bool offered = false;
-    enum problem problem = admit(c, now, &offered);
+    enum problem problem = admit(c, &offered);
     bool deflate = choose_deflate(c);
     struct buffer *out;
 
+    if (problem == PROBLEM_PENDING) {
+        return problem;
+    }
+    if (problem == PROBLEM_NONE && limit_websocket(c) != PROBLEM_NONE) {
+        return PROBLEM_LIMIT_WEBSOCKETS;
+    }
     ws_accept_reply(key, accept);
     out = client_output(c);
     http_reply_begin(out, 101);
@@ -110,4 +112,5 @@ void upgrade_accept(struct client *c, struct moment now)
     c->request = NULL;
     ws_stream_init(&c->ws, deflate);
     ws_session_begin(c, now, problem);
+    return PROBLEM_NONE;
 }

@@ -9,6 +9,7 @@
 #include "proto/appsync/client_msg.h"
 #include "proto/json/json_value.h"
 #include "proto/key/api_key.h"
+#include "proto/proxy/ip.h"
 #include "src/node/auth/refusals.h"
 #include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
@@ -54,10 +55,10 @@ static void begin(const struct client *client,
                   const char *type,
                   struct buffer *out)
 {
-    char address[REFUSALS_ADDRESS_TEXT_BYTES];
+    char address[IP_TEXT_BYTES_MAX];
     uint8_t id[16];
 
-    refusals_address_print(&client->address, address);
+    ip_print(&client->address, address);
     client_uuid(client, id);
     buffer_init(out, EVENT_BYTES_MAX);
     buffer_printf(out, "{\"type\":\"%s\",\"connection\":\"", type);

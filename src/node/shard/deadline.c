@@ -2,9 +2,12 @@
 /* Lists in the order of their deadlines, each looked at from its front. */
 #include "src/node/shard/deadline.h"
 
+#include "src/node/auth/lease.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/format.h"
 #include "src/node/fanout/subscription.h"
+#include "src/node/mode/modes.h"
+#include "src/node/shard/rules.h"
 
 static void expire_waits(struct shard *shard,
                          struct moment now,
@@ -32,19 +35,21 @@ static void expire_leases(struct shard *shard, struct moment now)
 {
     struct lease_holder *h;
     enum lease_kind kind;
+    enum problem problem;
 
-    while ((h = lease_take_ended(&shard->leases, now, &kind)) != NULL) {
+    while ((h = lease_take_ended(&shard->leases, now, &kind, &problem)) !=
+           NULL) {
         if (kind == LEASE_CLIENT) {
             struct client *c = list_entry(h, struct client, lease);
 
             if (c->state != CLIENT_CLOSING) {
-                c->protocol->expire(c, now);
+                rules_end_client(c, problem);
             }
         } else {
             struct subscription *s = list_entry(h, struct subscription, lease);
 
             if (client_subscribes(s->client)) {
-                s->format->end(s, now, PROBLEM_KEY_ENDED);
+                rules_end_subscription(s, problem);
             }
         }
     }
@@ -108,23 +113,11 @@ void deadline_expire(struct shard *shard, struct moment now)
     }
 }
 
-/* Keys end by the wall's clock: where that stands on the other one now. */
-static uint64_t next_lease_ms(const struct shard *shard)
-{
-    uint64_t wall_ms = lease_next_ms(&shard->leases);
-
-    if (wall_ms == MOMENT_NEVER) {
-        return MOMENT_NEVER;
-    }
-    return wall_ms <= shard->now.wall_ms
-               ? shard->now.mono_ms
-               : shard->now.mono_ms + (wall_ms - shard->now.wall_ms);
-}
-
 uint64_t deadline_next_ms(const struct shard *shard)
 {
-    uint64_t deadline_ms = MOMENT_NEVER;
-    uint64_t lease_ms = next_lease_ms(shard);
+    uint64_t deadline_ms = modes_due_ms(&shard->modes);
+    uint64_t lease_ms =
+        moment_mono_ms(shard->now, lease_next_ms(&shard->leases));
     const struct heap_node *timer = heap_first(&shard->queues.timers);
 
 #define EARLIER(list, node, field)                                          \

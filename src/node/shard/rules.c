@@ -2,50 +2,128 @@
 /* Subscriptions know their namespaces by the names of their topics. */
 #include "src/node/shard/rules.h"
 
+#include "base/container/list.h"
 #include "base/event/event.h"
+#include "proto/appsync/channel_name.h"
+#include "proto/key/rights.h"
+#include "src/node/auth/lease.h"
+#include "src/node/client/arrival.h"
+#include "src/node/client/audit.h"
+#include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/control/auth_rules.h"
+#include "src/node/control/namespace.h"
 #include "src/node/fanout/format.h"
 #include "src/node/fanout/subscription.h"
+#include "src/node/mode/modes.h"
 
-static bool lacks_namespace(const struct subscription *s)
+static void tell(const struct client *c,
+                 enum right right,
+                 const struct channel_name *channel,
+                 enum problem problem)
 {
-    const struct shard *shard = s->client->shard;
+    const char *reason = problem_message_ws(problem);
 
-    for (size_t i = 0; i < s->link_count; i++) {
-        struct bytes topic = s->links[i].topic->node.key;
-
-        if (namespace_table_find(shard->options.rules.namespaces,
-                                 event_namespace(topic)) == NULL) {
-            return true;
-        }
-    }
-    return false;
+    shard_count(c->shard, leases_ended, 1);
+    audit(c,
+          &(struct audit_entry){.kind = AUDIT_ENDED,
+                                .operation = rights_name(right),
+                                .channel = channel,
+                                .reason = reason[0] != '\0'
+                                              ? reason
+                                              : "There is no such namespace"});
 }
 
-static void end_lost(struct client *c, struct moment now)
+void rules_end_client(struct client *c, enum problem problem)
 {
+    tell(c, RIGHT_CONNECT, NULL, problem);
+    c->protocol->expire(c, c->shard->now, problem);
+}
+
+void rules_end_subscription(struct subscription *s, enum problem problem)
+{
+    struct channel_name pattern;
+
+    if (s->link_count == 1) {
+        subscription_pattern(s, &pattern);
+    }
+    tell(s->client,
+         RIGHT_SUBSCRIBE,
+         s->link_count == 1 ? &pattern : NULL,
+         problem);
+    s->format->end(s, s->client->shard->now, problem);
+}
+
+static enum problem objection(const struct client *c,
+                              const struct lease_holder *h,
+                              const struct namespace_rules *rules)
+{
+    uint64_t mode = lease_terms(h)->mode;
+    unsigned allowed =
+        modes_allowed(&c->shard->options.rules,
+                      rules != NULL ? RIGHT_SUBSCRIBE : RIGHT_CONNECT,
+                      rules);
+
+    if ((allowed & AUTH_BIT(mode)) == 0) {
+        return PROBLEM_REVOKED;
+    }
+    return arrival_origin(c->shard, c->origin, rules) <
+                   (mode == AUTH_CLIENT_CERTIFICATE ? ARRIVAL_NAMED
+                                                    : ARRIVAL_ANY)
+               ? PROBLEM_ORIGIN
+               : PROBLEM_NONE;
+}
+
+static enum problem review_subscription(const struct subscription *s)
+{
+    const struct shard *shard = s->client->shard;
+    enum problem problem = PROBLEM_NONE;
+
+    for (size_t i = 0; problem == PROBLEM_NONE && i < s->link_count; i++) {
+        struct bytes topic = s->links[i].topic->node.key;
+        const struct namespace_rules *rules = namespace_table_find(
+            shard->options.rules.namespaces, event_namespace(topic));
+
+        if (rules == NULL) {
+            return PROBLEM_NAMESPACE_UNKNOWN;
+        }
+        if (rules->wildcard == NAMESPACE_DENY &&
+            bytes_ends_with(topic, bytes_text("/"))) {
+            return PROBLEM_WILDCARD;
+        }
+        problem = objection(s->client, &s->lease, rules);
+    }
+    return problem;
+}
+
+static void review(struct client *c)
+{
+    enum problem problem;
+
+    if (client_subscribes(c) && lease_terms(&c->lease) != NULL &&
+        (problem = objection(c, &c->lease, NULL)) != PROBLEM_NONE) {
+        rules_end_client(c, problem);
+    }
     list_each_safe(node, &c->subscriptions)
     {
         struct subscription *s =
             list_entry(node, struct subscription, client_node);
 
-        if (client_subscribes(c) && lacks_namespace(s)) {
-            s->format->end(s, now, PROBLEM_NAMESPACE_UNKNOWN);
+        if (client_subscribes(c) &&
+            (problem = review_subscription(s)) != PROBLEM_NONE) {
+            rules_end_subscription(s, problem);
         }
     }
 }
 
-void rules_change(struct shard *shard,
-                  struct moment now,
-                  const struct shard_rules *rules)
+void rules_change(struct shard *shard, const struct shard_rules *rules)
 {
-    bool lost = !namespace_table_has_all(rules->namespaces,
-                                         shard->options.rules.namespaces);
-
     shard->options.rules = *rules;
-    for (uint32_t i = 0; lost && i < shard->clients.slot_count; i++) {
+    shard->refusals.per_minute = rules->limits->address_failures_per_min;
+    modes_change(&shard->modes);
+    for (uint32_t i = 0; i < shard->clients.slot_count; i++) {
         if (shard->clients.slots[i] != NULL) {
-            end_lost(shard->clients.slots[i], now);
+            review(shard->clients.slots[i]);
         }
     }
 }

@@ -7,14 +7,21 @@
 #define NODE_SHARD_RULES_H
 
 #include "base/moment.h"
+#include "proto/appsync/problem.h"
 #include "src/node/control/shard_options.h"
 
 struct shard;
 
 /* From now on these hold. Looks at all subscriptions where a namespace is gone,
  * and costs nothing else. */
-void rules_change(struct shard *shard,
-                  struct moment now,
-                  const struct shard_rules *rules);
+void rules_change(struct shard *shard, const struct shard_rules *rules);
+
+struct client;
+struct subscription;
+
+/* What is open is no longer allowed, for whatever reason: end it, and say so in
+ * the audit log. */
+void rules_end_client(struct client *c, enum problem problem);
+void rules_end_subscription(struct subscription *s, enum problem problem);
 
 #endif

@@ -8,8 +8,12 @@
 #include "base/larger.h"
 #include "src/node/api/http_api.h"
 #include "src/node/api/http_lines.h"
+#include "src/node/auth/lease.h"
+#include "src/node/client/arrival.h"
+#include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
 #include "src/node/client/client_table.h"
+#include "src/node/client/limit.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/client/unfinished.h"
 #include "src/node/commit/publish_accept.h"
@@ -19,6 +23,7 @@
 #include "src/node/fanout/subscriber.h"
 #include "src/node/handler/handler_run.h"
 #include "src/node/http/http_parser.h"
+#include "src/node/mode/modes.h"
 #include "src/node/presence/presence.h"
 #include "src/node/presence/presence_text.h"
 #include "src/node/shard/deadline.h"
@@ -51,7 +56,13 @@ struct shard *shard_new(const struct shard_options *options)
     shard->ws_pool = ws_stream_pool_new(
         WS_STREAM_SERVER, limits->message_bytes_max, options->seed);
     refusals_init(&shard->refusals, options->seed);
+    shard->refusals.per_minute = limits->address_failures_per_min;
     lease_table_init(&shard->leases, options->seed);
+    modes_init(&shard->modes,
+               &shard->options,
+               &shard->now,
+               &shard->calls,
+               &shard->leases);
     shard->publishes = publish_accept_new(&shard->options);
     shard->fanout = fanout_new(options);
     shard->parsers = http_parser_pool_new(limits);
@@ -71,6 +82,7 @@ static void empty(struct client *c)
         c->protocol->close(c);
     }
     unfinished_release(c);
+    limit_leave(c);
 }
 
 void shard_free(struct shard *shard)
@@ -86,6 +98,8 @@ void shard_free(struct shard *shard)
     sink_table_free(shard);
     presence_table_free(shard);
     handler_run_table_free(shard->handlers);
+    modes_done(&shard->modes);
+    authorize_wake(shard, true);
     call_table_done(&shard->calls);
     client_table_done(&shard->clients);
     drain_free(shard->drain);
@@ -103,14 +117,13 @@ void shard_free(struct shard *shard)
 }
 
 static struct client *open_client(struct shard *shard,
-                                  struct moment now,
                                   const struct shard_input *in)
 {
     struct client *c = client_table_add(&shard->clients, shard, in->socket);
 
     c->protocol = &http_api_protocol;
-    c->address = in->address;
-    client_wait_start(c, CLIENT_WAIT_REQUEST, now);
+    c->secure = in->secure;
+    arrival_open(c, &in->address);
     shard_count(shard, connections_opened, 1);
     shard_count(shard, connections_open, 1);
     return c;
@@ -144,7 +157,7 @@ static void end_of_input(struct client *c, bool reset)
 static void count_unsent(struct client *c, size_t bytes)
 {
     shard_count(c->shard, unsent_bytes, bytes - c->unsent_bytes);
-    c->unsent_bytes = bytes;
+    c->unsent_bytes = (uint32_t)bytes;
 }
 
 uint64_t shard_deadline_ms(const struct shard *shard)
@@ -156,6 +169,7 @@ uint64_t shard_deadline_ms(const struct shard *shard)
 static void tick(struct shard *shard, struct moment now)
 {
     drain_on(shard, now);
+    modes_tick(&shard->modes);
     deadline_expire(shard, now);
     presence_tick(shard);
     sink_table_tick(shard);
@@ -176,7 +190,10 @@ void shard_step(struct shard *shard, struct moment now, struct shard_input *in)
     shard->now = now;
     switch (in->kind) {
     case SHARD_INPUT_OPENED:
-        in->client = open_client(shard, now, in);
+        in->client = open_client(shard, in);
+        break;
+    case SHARD_INPUT_RELAYED:
+        arrival_open(in->client, &in->address);
         break;
     case SHARD_INPUT_BYTES:
         receive_bytes(in->client, now, in->bytes);
@@ -195,15 +212,16 @@ void shard_step(struct shard *shard, struct moment now, struct shard_input *in)
         break;
     case SHARD_INPUT_ISSUERS:
         authority_trust_only(shard->options.authority, in->bytes);
-        lease_withdraw(&shard->leases, shard->options.authority);
+        modes_change(&shard->modes);
         deadline_expire(shard, now);
         break;
     case SHARD_INPUT_RULES:
-        rules_change(shard, now, in->rules);
+        rules_change(shard, in->rules);
         sink_table_tick(shard);
         break;
     case SHARD_INPUT_CALL:
         call_end(in->call);
+        authorize_wake(shard, false);
         break;
     case SHARD_INPUT_SINKS:
         sink_table_begin(shard);

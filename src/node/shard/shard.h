@@ -24,6 +24,7 @@
 
 #include "base/container/list.h"
 #include "base/moment.h"
+#include "proto/proxy/ip.h"
 #include "src/node/auth/authority.h"
 #include "src/node/auth/refusals.h"
 #include "src/node/commit/batch.h"
@@ -36,6 +37,7 @@ struct client;
 
 enum shard_input_kind {
     SHARD_INPUT_OPENED,   /* a connection; `client` is set by the step */
+    SHARD_INPUT_RELAYED,  /* it is from `address`, its proxy's preface says */
     SHARD_INPUT_BYTES,    /* from its peer */
     SHARD_INPUT_EOF,      /* the peer sends no more, or the socket failed */
     SHARD_INPUT_WRITABLE, /* a blocked socket takes bytes again */
@@ -55,11 +57,12 @@ struct shard_input {
     union {
         struct {
             void *socket;
-            struct refusals_address address; /* of the peer */
-        };                                   /* OPENED */
-        struct bytes bytes; /* BYTES, ISSUERS (authority_trust_only()):
-                               borrowed */
-        bool reset;         /* EOF: nothing can be sent either */
+            struct ip address; /* of the peer */
+            bool secure;       /* it speaks TLS */
+        };                     /* OPENED */
+        struct bytes bytes;    /* BYTES, ISSUERS (authority_trust_only()):
+                                  borrowed */
+        bool reset;            /* EOF: nothing can be sent either */
         struct {
             struct batch *const *list; /* borrowed for the step */
             size_t count;

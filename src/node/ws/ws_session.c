@@ -3,21 +3,29 @@
 #include "src/node/ws/ws_session.h"
 
 #include "base/check.h"
+#include "base/larger.h"
+#include "proto/appsync/answer.h"
 #include "proto/appsync/client_msg.h"
 #include "proto/ws/ws_frame.h"
 #include "proto/ws/ws_stream.h"
+#include "src/node/auth/authority.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
+#include "src/node/client/limit.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/commit/publish.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/handler/handler_publish.h"
+#include "src/node/mode/mode.h"
 #include "src/node/presence/connection_event.h"
 #include "src/node/ws/ws_output.h"
+#include "src/node/ws/ws_renew.h"
 #include "src/node/ws/ws_subscribe.h"
 
 /* More than a pong and a close, with their headers. */
 #define CONTROL_BYTES_MAX 512
+
+#define REST_MS_MIN 100
 
 static void send_keepalive(struct client *c, struct moment now)
 {
@@ -27,9 +35,15 @@ static void send_keepalive(struct client *c, struct moment now)
         c, now.mono_ms + c->shard->options.rules.limits->keepalive_ms);
 }
 
-/* Time for a "ka", which is left out while older output waits. */
+/* Time for a "ka", which is left out while older output waits; a rest ends with
+ * one. */
 static void keep_alive(struct client *client, struct moment now)
 {
+    if (client->resting) {
+        client->resting = false;
+        client->gate = CLIENT_GATE_NONE;
+        client_resume(client);
+    }
     if (client->out.len == 0) {
         send_keepalive(client, now);
         return;
@@ -50,9 +64,11 @@ static void refuse(struct client *c, struct moment now)
 
 /* A key that is given in time, in the authorization of another connection_init,
  * takes the place of the one that has ended. */
-static void expire(struct client *client, struct moment now)
+static void expire(struct client *client,
+                   struct moment now,
+                   enum problem problem)
 {
-    client->refusal = PROBLEM_KEY_ENDED;
+    client->refusal = problem;
     refuse(client, now);
 }
 
@@ -61,6 +77,17 @@ static void leave(struct client *client, struct moment now)
     client->leaving = true;
     if (client->publishes_in_flight == 0) {
         ws_output_close(client, now, 1001, "the node stops");
+    }
+}
+
+static void pace(struct client *c, struct moment now)
+{
+    uint64_t rest_ms = c->paced ? limit_rest_ms(c) : 0;
+
+    if (rest_ms > 0) {
+        c->resting = true;
+        client_pause(c);
+        client_timer_start(c, now.mono_ms + larger(rest_ms, REST_MS_MIN));
     }
 }
 
@@ -74,8 +101,14 @@ static enum problem publish(struct client *c,
     if (channel_name_parse(msg->channel, &name) != 0) {
         return PROBLEM_CHANNEL_MALFORMED;
     }
-    problem =
-        authorize(c, now, msg->authorization.api_key, AUTHORITY_PUBLISH, &name);
+    problem = authorize_ask(c,
+                            &(struct mode_ask){.right = RIGHT_PUBLISH,
+                                               .channel = &name,
+                                               .msg = msg});
+    if (problem == PROBLEM_NONE) {
+        problem = limit_publish(c, &name, msg, LIMITER_TRY);
+        pace(c, now);
+    }
     if (problem == PROBLEM_NONE) {
         problem = handler_publish(c, now, &name, msg);
     }
@@ -85,44 +118,23 @@ static enum problem publish(struct client *c,
     return problem;
 }
 
-/* A key that is renewed in time takes the place of the one that opened the
- * connection, and of those of the subscriptions that it allows as well, unless
- * they last longer. */
-static void renew(struct client *c, const struct api_key *key)
-{
-    struct lease_table *leases = &c->shard->leases;
-
-    lease_hold(leases, &c->lease, LEASE_CLIENT, key);
-    c->publisher = authorize_publishes(&c->shard->options, key);
-    list_each(node, &c->subscriptions)
-    {
-        struct subscription *s =
-            list_entry(node, struct subscription, client_node);
-        struct channel_name pattern;
-
-        subscription_pattern(s, &pattern);
-        if (authority_covers(key, AUTHORITY_SUBSCRIBE, &pattern) &&
-            lease_end_s(&s->lease) < lease_end_s(&c->lease)) {
-            lease_hold(leases, &s->lease, LEASE_SUBSCRIPTION, key);
-        }
-    }
-}
-
 static enum problem connection_init(struct client *c,
                                     struct moment now,
                                     const struct client_msg *msg)
 {
     struct shard *shard = c->shard;
 
-    if (msg->authorization.api_key.len > 0) {
-        enum problem problem = authorize(
-            c, now, msg->authorization.api_key, AUTHORITY_SUBSCRIBE, NULL);
+    if (msg->authorization.api_key.len > 0 ||
+        msg->authorization.authorization.len > 0) {
+        enum problem problem = authorize_ask(
+            c, &(struct mode_ask){.right = RIGHT_CONNECT, .msg = msg});
 
         if (problem != PROBLEM_NONE) {
             return problem;
         }
-        renew(c, shard->admitted);
+        ws_renew_connection(c);
     }
+    c->paced |= msg->pace;
     answer_connection_ack(ws_output_begin(c),
                           shard->options.rules.limits->connection_timeout_ms);
     ws_output_send(c);
@@ -161,7 +173,7 @@ static enum problem act(struct client *c,
             leave(c, now);
             return PROBLEM_NONE;
         }
-        return ws_subscribe(c, now, msg);
+        return ws_subscribe(c, msg);
     case CLIENT_MSG_UNSUBSCRIBE:
         ws_subscribe_end(c, msg);
         return PROBLEM_NONE;
@@ -185,6 +197,18 @@ static enum problem parse(struct client *c,
                             ret);
 }
 
+static void tell(struct client *c,
+                 const struct client_msg *msg,
+                 enum problem problem,
+                 const struct problem_words *words)
+{
+    if (problem != PROBLEM_NONE && problem != PROBLEM_PENDING) {
+        shard_count(
+            c->shard, publishes_refused, msg->type == CLIENT_MSG_PUBLISH);
+        ws_output_error(c, error_type(msg->type), msg->id, problem, words);
+    }
+}
+
 static void judged(struct client *c,
                    struct bytes message,
                    enum problem problem,
@@ -196,9 +220,7 @@ static void judged(struct client *c,
     if (problem == PROBLEM_NONE) {
         problem = act(c, c->shard->now, &msg);
     }
-    if (problem != PROBLEM_NONE) {
-        ws_output_error(c, error_type(msg.type), msg.id, problem, words);
-    }
+    tell(c, &msg, problem, words);
 }
 
 static bool on_message(void *context,
@@ -214,6 +236,7 @@ static bool on_message(void *context,
         return true; /* after our goodbye, only the peer's matters */
     }
     shard_count(c->shard, messages_in, 1);
+    c->pauses = 0;
     if (c->refusal != PROBLEM_NONE) {
         refuse(c, now);
         return false;
@@ -227,12 +250,7 @@ static bool on_message(void *context,
             problem = act(c, now, &msg);
         }
     }
-    if (problem != PROBLEM_NONE) {
-        if (msg.type == CLIENT_MSG_PUBLISH) {
-            shard_count(c->shard, publishes_refused, 1);
-        }
-        ws_output_error(c, error_type(msg.type), msg.id, problem, NULL);
-    }
+    tell(c, &msg, problem, NULL);
     return client_wants_read(c);
 }
 
@@ -346,6 +364,7 @@ void ws_session_begin(struct client *client,
     client->websocket = true;
     client_wait_stop(client);
     shard_count(shard, websockets_open, 1);
+    client->publisher = false;
     client->refusal = problem;
     if (problem != PROBLEM_NONE) {
         if (!client->held) {
@@ -355,7 +374,6 @@ void ws_session_begin(struct client *client,
     }
     client_timer_start(client,
                        now.mono_ms + shard->options.rules.limits->keepalive_ms);
-    lease_hold(&shard->leases, &client->lease, LEASE_CLIENT, shard->admitted);
-    client->publisher = authorize_publishes(&shard->options, shard->admitted);
+    ws_renew_connection(client);
     connection_event_connected(client);
 }

@@ -5,6 +5,7 @@
 #include "proto/appsync/answer.h"
 #include "proto/appsync/channel_name.h"
 #include "proto/appsync/replay_request.h"
+#include "src/node/auth/grant.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
@@ -17,10 +18,12 @@
 #include "src/node/fanout/subscriber.h"
 #include "src/node/fanout/subscription.h"
 #include "src/node/handler/handler_gate.h"
+#include "src/node/mode/mode.h"
 #include "src/node/presence/connection_event.h"
 #include "src/node/presence/presence.h"
 #include "src/node/ws/ws_format.h"
 #include "src/node/ws/ws_output.h"
+#include "src/node/ws/ws_renew.h"
 
 #include <stdio.h>
 
@@ -42,12 +45,14 @@ static struct subscription *find_subscription(const struct client *c,
 /* What a subscription begins with: who knows no cursors is given what the
  * namespace's rules say. */
 static struct replay_request first_events(const struct shard *shard,
-                                          const struct client_msg *msg)
+                                          const struct client_msg *msg,
+                                          const struct channel_name *pattern)
 {
     const struct namespace_rules *rules = shard->admitted_rules;
 
     if (!msg->cursors && msg->replay.kind == REPLAY_NONE && rules->history &&
-        rules->replay_ms >= 1000) {
+        rules->replay_ms >= 1000 &&
+        grant_lacks(shard->admitted, RIGHT_HISTORY, pattern) == NULL) {
         return (struct replay_request){.kind = REPLAY_SECONDS,
                                        .count = rules->replay_ms / 1000};
     }
@@ -61,7 +66,7 @@ static enum problem begin(struct client *c,
 {
     struct shard *shard = c->shard;
     bool plain = !msg->cursors && msg->replay.kind == REPLAY_NONE;
-    struct replay_request request = first_events(shard, msg);
+    struct replay_request request = first_events(shard, msg, pattern);
     struct replay_start start;
     struct presence *presence = NULL;
     struct subscription *s;
@@ -82,6 +87,8 @@ static enum problem begin(struct client *c,
                        pattern,
                        1,
                        start.place - 1);
+    s->more_rights = (uint8_t)authorize_more(&msg->replay, msg->presence);
+    ws_renew_own(c);
     presence_attach(s, presence);
     connection_event_subscription(s, "subscribed");
     if (start.last == 0) {
@@ -93,33 +100,57 @@ static enum problem begin(struct client *c,
     return PROBLEM_NONE;
 }
 
-enum problem ws_subscribe(struct client *c,
-                          struct moment now,
-                          const struct client_msg *msg)
+static bool is_for(const struct subscription *s, struct bytes channel)
 {
-    struct shard *shard = c->shard;
+    struct channel_name asked;
+    struct channel_name own;
+
+    subscription_pattern(s, &own);
+    return channel_name_parse_pattern(channel, &asked) == 0 &&
+           bytes_equal(channel_name_view(&own), channel_name_view(&asked));
+}
+
+static enum problem renew(struct subscription *s)
+{
+    if (!ws_renew_subscription(s)) {
+        return PROBLEM_SUBSCRIPTION_EXISTS;
+    }
+    ws_renew_own(s->client);
+    answer_success(
+        ws_output_begin(s->client), "subscribe_success", subscription_id(s));
+    ws_output_send(s->client);
+    return PROBLEM_NONE;
+}
+
+enum problem ws_subscribe(struct client *c, const struct client_msg *msg)
+{
+    struct subscription *s = find_subscription(c, msg->id);
     struct channel_name pattern;
+    struct mode_ask ask = {
+        .right = RIGHT_SUBSCRIBE, .channel = &pattern, .msg = msg};
     enum problem problem;
 
-    if (find_subscription(c, msg->id) != NULL) {
+    if (s != NULL && !is_for(s, msg->channel)) {
         return PROBLEM_SUBSCRIPTION_EXISTS;
     }
     if (channel_name_parse_pattern(msg->channel, &pattern) != 0) {
         return PROBLEM_CHANNEL_MALFORMED;
     }
-    problem = authorize(
-        c, now, msg->authorization.api_key, AUTHORITY_SUBSCRIBE, &pattern);
+    ask.more_rights = s != NULL ? s->more_rights
+                                : authorize_more(&msg->replay, msg->presence);
+    problem = authorize_ask(c, &ask);
     if (problem != PROBLEM_NONE) {
         return problem;
     }
-    if (c->subscription_count >=
-        shard->options.rules.limits->subscriptions_max) {
+    if (s == NULL && c->subscription_count >=
+                         c->shard->options.rules.limits->subscriptions_max) {
+        shard_count(c->shard, limited_subscriptions, 1);
         return PROBLEM_SUBSCRIPTIONS_TOO_MANY;
     }
     if (!handler_gate(c, &pattern, 1, msg, &problem)) {
         return problem;
     }
-    return begin(c, msg, &pattern);
+    return s != NULL ? renew(s) : begin(c, msg, &pattern);
 }
 
 void ws_subscribe_end(struct client *c, const struct client_msg *msg)

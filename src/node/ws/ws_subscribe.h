@@ -10,9 +10,7 @@
 struct client;
 
 /* PROBLEM_NONE: it is answered, or will be; else nothing was said. */
-enum problem ws_subscribe(struct client *c,
-                          struct moment now,
-                          const struct client_msg *msg);
+enum problem ws_subscribe(struct client *c, const struct client_msg *msg);
 
 /* Answers, either way. */
 void ws_subscribe_end(struct client *c, const struct client_msg *msg);

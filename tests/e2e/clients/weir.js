@@ -27,6 +27,7 @@ class Weir {
         // Of --dev: a subscriber's first event is one that is published then.
         // []: as for people.
         this.replay = ['--replay', '0'];
+        this.limits = ['--set', 'limits.connection_publishes_per_second=0'];
         this.errors = '';
         this.process = null;
         all.add(this);
@@ -85,7 +86,7 @@ class Weir {
     }
 
     spawn(options) {
-        const child = spawn(program, ['serve', ...options],
+        const child = spawn(program, ['serve', ...options, ...this.limits],
             {stdio: ['ignore', 'pipe', 'pipe']});
 
         this.process = child;

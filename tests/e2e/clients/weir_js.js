@@ -497,6 +497,31 @@ async function keyEnds(node) {
     });
 }
 
+// At a node with AWS's limit, and by a JWT.
+async function paced() {
+    const jose = client('jose');
+    const pair = await jose.generateKeyPair('ES256');
+    const apiKey = await new jose.SignJWT({iss: 'me'}).setExpirationTime('1h')
+        .setProtectedHeader({alg: 'ES256'}).sign(pair.privateKey);
+    const node = new Node('');
+
+    require('fs').writeFileSync(`${node.dir}/jwks`,
+        JSON.stringify({keys: [await jose.exportJWK(pair.publicKey)]}));
+    node.limits = [];
+    node.config = `auth { oidc "me" { issuer = me; jwks = "${node.dir}/jwks" }
+        connect = [OPENID_CONNECT]; publish = [OPENID_CONNECT]
+        subscribe = [OPENID_CONNECT] }`;
+    await using(await node.start(), {apiKey}, async (weir) => {
+        const got = listen(weir, '/default/paced');
+
+        await got.sub.ready;
+        await Promise.all(numbers(0, 60).map(
+            (event) => weir.publish('/default/paced', [event])));
+        await arrived(got, 60);
+        assert.deepStrictEqual(got.events, numbers(0, 60));
+    });
+}
+
 async function main() {
     const node = await new Node('namespace "default" {}').start();
     const bodies = {
@@ -511,6 +536,7 @@ async function main() {
         'what is published again is stored once': lostAnswers,
         'what is missed in a sleep comes after it': sleeps,
         'what has left the window is told as a gap': gaps,
+        'a burst keeps its order under a limit': paced,
         'a bad cursor is refused': badCursor,
         'the next server is tried': severalUrls,
         'a server that knows no cursor is left, then believed': strangers,

@@ -79,6 +79,7 @@ class Node:
     before = ()         # words of the command line before its own
     replay = ("--replay", "0")  # of --dev: a subscriber's first event is one
                                 # that is published then; (): as for people
+    limits = ("--set", "limits.connection_publishes_per_second=0")  # (): AWS's
     unavailable = ()    # what a proxy in its place says while nodes are away
 
     def __init__(self, config=None, path=None, listen=None, tls=False):
@@ -139,7 +140,8 @@ class Node:
 
     def spawn(self, preexec=None):
         self.process = subprocess.Popen(
-            [*self.before, self.program, "serve", *self.arguments()], text=True,
+            [*self.before, self.program, "serve", *self.arguments(),
+             *self.limits], text=True,
             bufsize=1, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
             preexec_fn=preexec)
         self.errors = Output(self.process.stderr)

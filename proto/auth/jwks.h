@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The public keys of a provider (RFC 7517), and whether one of them has signed
+ * a token: RS, PS and ES of 256, 384 and 512 (RFC 7518, 3), and EdDSA, also
+ * called Ed25519 (RFC 8037, RFC 9864). There is no code for "none" or for HMAC,
+ * and a key is only used with the algorithms of its own type. */
+#ifndef PROTO_AUTH_JWKS_H
+#define PROTO_AUTH_JWKS_H
+
+#include "base/bytes.h"
+#include "proto/auth/jwt.h"
+
+#define JWKS_BYTES_MAX ((size_t)256 << 10)
+#define JWKS_KEYS_MAX 64
+
+struct jwks;
+
+/* Keys that are for something else, of other types, or RSA below 2048 bits are
+ * passed over. NULL: it is no set of keys. */
+struct jwks *jwks_parse(struct bytes text);
+void jwks_free(struct jwks *set); /* accepts NULL */
+
+size_t jwks_count(const struct jwks *set);
+
+/* `ret_signer` names the key by its numbers, not by its id.
+ *   RC_UNSUPPORTED  no such algorithm
+ *   RC_NOT_FOUND    no such key, or the set is NULL: a newer one may have it
+ *   RC_DENIED       the signature is wrong */
+int jwks_verify(const struct jwks *set,
+                const struct jwt *token,
+                uint64_t *ret_signer);
+
+bool jwks_has(const struct jwks *set, uint64_t signer); /* accepts NULL */
+
+#endif

@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a node gives up before it reads a stranger's byte (doc/security). None
+ * of it can be taken back, and weir-js inherits it. */
+#ifndef IO_SANDBOX_SANDBOX_H
+#define IO_SANDBOX_SANDBOX_H
+
+#include "base/texts.h"
+#include "base/why.h"
+
+struct sandbox_options {
+    const char *user; /* NULL: the owner of the data directory */
+    bool seccomp;
+    bool landlock;
+    bool core_files;
+    struct texts readable; /* not given: everything is */
+};
+
+struct sandbox_needs {
+    const char *data_dir;     /* made, if it is not there */
+    const char *audit_file;   /* may be NULL */
+    const char *const *files; /* to be read again, up to a NULL; may be NULL */
+    bool low_ports;
+};
+
+/* While the process has one thread. What the system has not, is logged and done
+ * without; a user that cannot be become is an error, with a sentence. */
+int sandbox_enter(const struct sandbox_options *options,
+                  const struct sandbox_needs *needs,
+                  struct why *why);
+
+#endif

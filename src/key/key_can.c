@@ -1,0 +1,149 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* `weir key can`: by the very code that a node decides with, or by a node. */
+#include "base/buffer.h"
+#include "base/cleanup.h"
+#include "base/rc.h"
+#include "base/texts.h"
+#include "proto/appsync/channel_name.h"
+#include "proto/json/json_value.h"
+#include "proto/key/api_key.h"
+#include "proto/key/rights.h"
+#include "src/args/commands.h"
+#include "src/args/options.h"
+#include "src/args/say.h"
+#include "src/endpoint/endpoint.h"
+#include "src/endpoint/endpoint_ask.h"
+#include "src/key/key_text.h"
+#include "src/node/auth/grant.h"
+
+#include <stdio.h>
+#include <time.h>
+
+static const struct options_entry entries[] = {
+    {"url",
+     "URL",
+     "Ask the node there, which knows its issuers, namespaces and revocations; "
+     "KEY may be a JWT then.",
+     false},
+    {"ca",
+     "FILE",
+     "With https, the certificate authorities to believe.",
+     false},
+};
+
+static int run(const struct options *o);
+
+const struct command key_can_command = {
+    .name = "weir key can",
+    .brief = "Say whether a key may do something, and why not.",
+    .operands = "KEY|- OPERATION [CHANNEL]",
+    .operands_min = 2,
+    .operands_max = 3,
+    .summary =
+        "Say yes, or no and why, and exit with 1 then. OPERATION is publish, "
+        "subscribe, history or presence, with a channel; or connect or admin. "
+        "Without --url it is what the key itself says.",
+    .entries = entries,
+    .entry_count = sizeof(entries) / sizeof(entries[0]),
+    .run = run,
+};
+
+static int say_no(const char *reason)
+{
+    printf("no: ");
+    say_text(stdout, bytes_text(reason));
+    printf("\n");
+    return 1;
+}
+
+static int ask_key(struct bytes text,
+                   enum right right,
+                   const struct channel_name *channel)
+{
+    CLEANUP(grant_done) struct grant grant = {0};
+    struct api_key warrant;
+    struct api_key key;
+    const char *reason;
+    int rc = key_text_check(text, &key, &warrant);
+
+    if (rc != 0) {
+        return say_no(rc == RC_DENIED
+                          ? "it is not signed by the issuer that it names"
+                          : "it is not a whole API key");
+    }
+    grant_of_key(&grant, &key, key.warrant[0] != '\0' ? &warrant : NULL);
+    reason = key.is_warrant
+                 ? "it is a warrant, which only issues keys"
+                 : grant_untimely(&grant, (uint64_t)time(NULL) * 1000);
+    reason = reason != NULL ? reason : grant_lacks(&grant, right, channel);
+    if (reason != NULL) {
+        return say_no(reason);
+    }
+    printf("yes: %s is valid, and has the right %s%s\n",
+           grant.id,
+           rights_name(right),
+           channel != NULL ? " there" : "");
+    return 0;
+}
+
+static int ask_node(const struct options *o,
+                    struct bytes text,
+                    enum right right,
+                    const struct channel_name *channel)
+{
+    AUTO_FREE char *key = texts_string(text);
+    const struct endpoint_arguments node = {.url = options_value(o, "url"),
+                                            .key = key,
+                                            .ca_file = options_value(o, "ca")};
+    CLEANUP(buffer_done) struct buffer answer = {0};
+    char path[64 + CHANNEL_NAME_BYTES_MAX];
+    AUTO_FREE char *reason = NULL;
+    int status;
+
+    (void)snprintf(path,
+                   sizeof(path),
+                   "/event/can?operation=%s%s%.*s",
+                   rights_name(right),
+                   channel->len > 0 ? "&channel=" : "",
+                   channel->len,
+                   channel->text);
+    status =
+        endpoint_ask_as(o->command, &node, path, bytes_of(NULL, 0), &answer);
+    if (status != 0) {
+        return status;
+    }
+    if (bytes_equal_text(json_value_find(buffer_view(&answer), "allowed"),
+                         "true")) {
+        printf("yes: the node allows it\n");
+        return 0;
+    }
+    reason = json_value_string(json_value_find(buffer_view(&answer), "reason"));
+    return say_no(reason != NULL ? reason : "the server does not say why");
+}
+
+static int run(const struct options *o)
+{
+    CLEANUP(buffer_wipe) struct buffer room = {0};
+    bool has_channel = o->operand_count == 3;
+    struct channel_name channel = {0};
+    struct bytes text;
+    enum right right;
+
+    if (!rights_parse(bytes_text(o->operands[1]), &right) ||
+        (right < RIGHTS_OF_CHANNELS && !has_channel)) {
+        return options_complain(o->command,
+                                "expects publish, subscribe, history or "
+                                "presence and a channel; or connect or admin");
+    }
+    if (right < RIGHTS_OF_CHANNELS &&
+        (channel_name_parse_pattern(bytes_text(o->operands[2]), &channel) !=
+             0 ||
+         (right == RIGHT_PUBLISH && channel.wildcard))) {
+        return options_complain(
+            o->command, "'%s' is no channel", o->operands[2]);
+    }
+    text = key_text_read(o->operands[0], &room);
+    return options_has(o, "url")
+               ? ask_node(o, text, right, &channel)
+               : ask_key(text, right, channel.len > 0 ? &channel : NULL);
+}

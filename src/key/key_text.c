@@ -1,0 +1,54 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Checked by an authority that believes whomever the key names. */
+#include "src/key/key_text.h"
+
+#include "base/check.h"
+#include "base/rc.h"
+#include "proto/auth/jwt.h"
+#include "src/node/auth/authority.h"
+
+#include <stdio.h>
+#include <string.h>
+
+struct bytes key_text_trim(struct bytes text)
+{
+    while (text.len > 0 && text.data[text.len - 1] <= ' ') {
+        text.len--;
+    }
+    return text;
+}
+
+struct bytes key_text_read(const char *word, struct buffer *ret)
+{
+    buffer_init(ret, JWT_BYTES_MAX + 3);
+    if (strcmp(word, "-") != 0) {
+        buffer_text(ret, word);
+    } else {
+        buffer_advance(
+            ret, fread(buffer_reserve(ret, ret->cap), 1, ret->cap, stdin));
+    }
+    return ret->len < ret->cap ? key_text_trim(buffer_view(ret))
+                               : bytes_of(NULL, 0);
+}
+
+int key_text_check(struct bytes text,
+                   struct api_key *ret,
+                   struct api_key *ret_warrant)
+{
+    struct authority *authority;
+    struct authority_key found;
+    int rc;
+
+    if (api_key_read(text, ret) != 0 ||
+        (ret->warrant[0] != '\0' &&
+         api_key_read(bytes_text(ret->warrant), ret_warrant) != 0)) {
+        return RC_MALFORMED;
+    }
+    authority = authority_new(0);
+    check(authority_trust(
+              authority,
+              (ret->warrant[0] != '\0' ? ret_warrant : ret)->issuer) == 0);
+    rc = authority_check(authority, text, &(struct authority_cost){0}, &found);
+    authority_free(authority);
+    return rc;
+}

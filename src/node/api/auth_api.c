@@ -1,0 +1,182 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Ended revocations are swept when an admin adds one: a node that wakes with
+ * its clock years ahead does not free all that was revoked. */
+#include "src/node/api/auth_api.h"
+
+#include "base/cleanup.h"
+#include "base/hash.h"
+#include "base/text.h"
+#include "proto/appsync/channel_name.h"
+#include "proto/appsync/replay_request.h"
+#include "proto/http/http_request.h"
+#include "proto/json/json.h"
+#include "proto/json/json_value.h"
+#include "proto/key/rights.h"
+#include "src/node/auth/revocation.h"
+#include "src/node/client/audit.h"
+#include "src/node/client/authorize.h"
+#include "src/node/client/client.h"
+#include "src/node/client/shard_state.h"
+#include "src/node/control/metrics.h"
+#include "src/node/control/shard_options.h"
+#include "src/node/http/http_answer.h"
+#include "src/node/http/http_kept.h"
+#include "src/node/http/http_query.h"
+
+#include <inttypes.h>
+
+#define LIST_BYTES_MAX ((size_t)16 << 20)
+
+static void print(const struct revocation *r, struct buffer *out)
+{
+    buffer_text(out, "{\"id\":");
+    json_value_quote(bytes_text(r->id), out);
+    buffer_printf(out,
+                  ",\"all\":%s,\"until\":",
+                  r->name == hash_name(bytes_text(r->id)) ? "true" : "false");
+    if (r->end_ms == MOMENT_NEVER) {
+        buffer_text(out, "null}");
+    } else {
+        buffer_printf(out, "%" PRIu64 "}", r->end_ms / 1000);
+    }
+}
+
+static bool read_request(struct bytes body,
+                         struct moment now,
+                         struct revocation *ret,
+                         bool *ret_undo)
+{
+    enum { CREDENTIAL, ID, UNTIL, UNDO, COUNT };
+    static const char *const names[] = {
+        "credential", "id", "until", "undo", NULL};
+    AUTO_FREE char *text = NULL;
+    struct bytes v[COUNT];
+    uint64_t until_s;
+
+    if (!json_valid(body) || !json_value_pick(body, names, v) ||
+        (v[ID].len > 0) == (v[CREDENTIAL].len > 0)) {
+        return false;
+    }
+    text = json_value_string(v[v[ID].len > 0 ? ID : CREDENTIAL]);
+    if (text == NULL || text[0] == '\0') {
+        return false;
+    }
+    if (v[ID].len > 0) {
+        revocation_of_id(bytes_text(text), ret);
+    } else if (!revocation_of_credential(bytes_text(text), ret)) {
+        return false;
+    }
+    *ret_undo = bytes_equal_text(v[UNDO], "true");
+    if (!json_value_given(v[UNTIL])) {
+        return true;
+    }
+    if (!text_decimal(v[UNTIL], &until_s) || until_s >= UINT64_MAX / 1000) {
+        return false;
+    }
+    ret->end_ms = until_s * 1000;
+    return ret->end_ms > now.wall_ms;
+}
+
+enum problem auth_api_revoke(struct client *client, struct moment now)
+{
+    struct shard *shard = client->shard;
+    const struct shard_options *o = &shard->options;
+    struct revocation r;
+    bool undo;
+
+    if (!read_request(http_request_body(client->request), now, &r, &undo)) {
+        return PROBLEM_REVOCATION_MALFORMED;
+    }
+    if (METRICS_SUM(
+            o->all_metrics, o->all_metrics_count, cluster_clock_wrong) == 0) {
+        revocation_sweep(o->registry, now.wall_ms);
+    }
+    if (undo && !revocation_undo(o->registry, now.wall_ms, r.name)) {
+        return PROBLEM_REVOCATION_UNKNOWN;
+    }
+    if (!undo && revocation_put(o->registry, now.wall_ms, &r) != 0) {
+        return PROBLEM_REVOCATIONS_TOO_MANY;
+    }
+    audit(
+        client,
+        &(struct audit_entry){.kind = undo ? AUDIT_ADMINISTERED : AUDIT_REVOKED,
+                              .operation = undo ? "undo" : "revoke",
+                              .grant = shard->admitted,
+                              .target = r.id});
+    buffer_clear(&shard->text);
+    print(&r, &shard->text);
+    http_kept_answer(client, now, buffer_view(&shard->text));
+    return PROBLEM_NONE;
+}
+
+enum problem auth_api_list(struct client *client, struct moment now)
+{
+    CLEANUP(buffer_done) struct buffer out;
+    const char *comma = "";
+
+    buffer_init(&out, LIST_BYTES_MAX);
+    buffer_text(&out, "{\"revocations\":[");
+    for (struct revocation r = {0};
+         revocation_next(client->shard->options.registry, &r);) {
+        if (r.end_ms > now.wall_ms) {
+            buffer_text(&out, comma);
+            print(&r, &out);
+            comma = ",";
+        }
+    }
+    buffer_text(&out, "]}");
+    if (out.overflowed) {
+        return PROBLEM_REVOCATIONS_TOO_MANY;
+    }
+    http_answer(client, now, 200, "application/json", buffer_view(&out));
+    return PROBLEM_NONE;
+}
+
+struct auth_question {
+    enum right right;
+    struct channel_name channel;
+};
+
+static enum problem take(void *context, struct bytes name, struct bytes value)
+{
+    struct auth_question *q = context;
+
+    if (bytes_equal_text(name, "operation")) {
+        (void)rights_parse(value, &q->right);
+    }
+    return bytes_equal_text(name, "channel") &&
+                   channel_name_parse_pattern(value, &q->channel) != 0
+               ? PROBLEM_CHANNEL_MALFORMED
+               : PROBLEM_NONE;
+}
+
+enum problem auth_api_can(struct client *client, struct moment now)
+{
+    struct replay_request unused = {.kind = REPLAY_NONE};
+    struct auth_question q = {.right = RIGHT_ANY};
+    struct buffer *text = &client->shard->text;
+    enum problem problem = http_query_read(client, &unused, take, &q);
+    bool of_channel = q.right < RIGHTS_OF_CHANNELS;
+
+    if (problem != PROBLEM_NONE) {
+        return problem;
+    }
+    if (q.right == RIGHT_ANY || of_channel != (q.channel.len > 0) ||
+        (q.right == RIGHT_PUBLISH && q.channel.wildcard)) {
+        return PROBLEM_QUESTION_MALFORMED;
+    }
+    problem = authorize(client, q.right, of_channel ? &q.channel : NULL);
+    if (problem == PROBLEM_PENDING) {
+        return problem;
+    }
+    buffer_clear(text);
+    if (problem == PROBLEM_NONE) {
+        buffer_text(text, "{\"allowed\":true}");
+    } else {
+        buffer_printf(text,
+                      "{\"allowed\":false,\"reason\":\"%s\"}",
+                      client->shard->refused_for);
+    }
+    http_answer(client, now, 200, "application/json", buffer_view(text));
+    return PROBLEM_NONE;
+}

@@ -1,0 +1,293 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Identities have the members that AWS's have ("resolver context reference").
+ */
+#include "src/node/auth/grant.h"
+
+#include "base/check.h"
+#include "base/cleanup.h"
+#include "base/hash.h"
+#include "base/larger.h"
+#include "base/moment.h"
+#include "base/texts.h"
+#include "proto/auth/claim_pattern.h"
+#include "proto/json/json.h"
+#include "proto/json/json_value.h"
+#include "src/node/auth/authority.h"
+#include "src/node/control/namespace.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+static bool is_plain(struct bytes id)
+{
+    for (size_t i = 0; i < id.len; i++) {
+        uint8_t c = id.data[i];
+
+        if (c <= ' ' || c > '~' || c == '"' || c == '\\') {
+            return false;
+        }
+    }
+    return id.len > 0 && id.len <= GRANT_ID_BYTES_MAX;
+}
+
+struct bytes grant_id_of(const char *kind,
+                         uint64_t name,
+                         char ret[GRANT_ID_BYTES_MAX + 1])
+{
+    (void)snprintf(ret, GRANT_ID_BYTES_MAX + 1, "%s-%016" PRIx64, kind, name);
+    return bytes_text(ret);
+}
+
+void grant_init(struct grant *g,
+                enum auth_mode mode,
+                uint64_t source,
+                struct bytes id)
+{
+    uint64_t name = hash_name(id);
+
+    *g = (struct grant){.terms = {.mode = mode,
+                                  .end_ms = MOMENT_NEVER,
+                                  .source = source,
+                                  .principal = source ^ name}};
+    if (is_plain(id)) {
+        memcpy(g->id, id.data, id.len);
+    } else {
+        g->terms.names[GRANT_SUBJECT] = name;
+        name = hash_name(grant_id_of("id", name, g->id));
+    }
+    g->terms.names[GRANT_ID] = name;
+    buffer_init(&g->rights, RIGHTS_BYTES_MAX);
+    buffer_init(&g->identity, GRANT_IDENTITY_BYTES_MAX);
+}
+
+void grant_done(struct grant *g)
+{
+    buffer_done(&g->rights);
+    buffer_done(&g->identity);
+    buffer_wipe(&g->question);
+}
+
+static uint64_t ms_of(uint64_t s)
+{
+    return s < UINT64_MAX / 1000 ? s * 1000 : MOMENT_NEVER;
+}
+
+/* Narrow `g` by all that a key says but its patterns, which go to `rights`. */
+static void take_key(struct grant *g,
+                     const struct api_key *key,
+                     struct buffer *rights)
+{
+    for (enum right right = 0; right < RIGHTS_OF_CHANNELS; right++) {
+        const struct api_key_grants *grants = api_key_grants(key, right);
+
+        for (size_t i = 0; i < grants->count; i++) {
+            rights_add(rights, right, &grants->patterns[i]);
+        }
+    }
+    g->begin_ms = larger(g->begin_ms, ms_of(key->not_before_s));
+    g->terms.end_ms = limiter_stricter(g->terms.end_ms, ms_of(key->expires_s));
+    g->admin &= key->admin;
+    g->wildcard_denied |= key->wildcard_denied;
+    g->rates.events_per_s =
+        limiter_stricter(g->rates.events_per_s, key->events_per_s);
+    g->rates.bytes_per_s =
+        limiter_stricter(g->rates.bytes_per_s, key->bytes_per_s);
+}
+
+void grant_of_key(struct grant *g,
+                  const struct api_key *key,
+                  const struct api_key *warrant)
+{
+    CLEANUP(buffer_done) struct buffer bounds;
+
+    buffer_init(&bounds, RIGHTS_BYTES_MAX);
+    grant_init(
+        g, AUTH_API_KEY, authority_name(key->issuer), bytes_text(key->id));
+    g->terms.names[GRANT_CREDENTIAL] = key->name;
+    g->admin = g->system = true;
+    take_key(g, key, &g->rights);
+    if (warrant != NULL) {
+        take_key(g, warrant, &bounds);
+        rights_narrow(&g->rights, buffer_view(&bounds));
+        g->system = warrant->admin;
+        g->terms.source = authority_name(warrant->issuer);
+        g->terms.names[GRANT_SUBJECT] = hash_name(bytes_text(warrant->id));
+        g->terms.names[GRANT_OTHER] = warrant->name;
+    }
+}
+
+static void fill(const struct texts *patterns,
+                 struct bytes claims,
+                 enum right right,
+                 struct buffer *rights)
+{
+    for (size_t i = 0; i < patterns->count; i++) {
+        claim_pattern_fill(
+            bytes_text(patterns->items[i]), claims, right, rights);
+    }
+}
+
+/* Where nothing is said of any right, all is allowed, as at AWS. History and
+ * presence of which nothing is said go with subscribing. */
+static void take_patterns(struct grant *g,
+                          const struct texts *patterns,
+                          char *const *listing,
+                          struct bytes claims)
+{
+    bool said[RIGHTS_OF_CHANNELS];
+    bool any = false;
+
+    for (enum right right = 0; right < RIGHTS_OF_CHANNELS; right++) {
+        said[right] = texts_given(&patterns[right]) || listing[right] != NULL;
+        any |= said[right];
+    }
+    for (enum right right = 0; right < RIGHTS_OF_CHANNELS; right++) {
+        enum right as =
+            said[right] || right == RIGHT_PUBLISH ? right : RIGHT_SUBSCRIBE;
+
+        if (!any) {
+            claim_pattern_fill(bytes_text("*"), claims, right, &g->rights);
+        }
+        fill(&patterns[as], claims, right, &g->rights);
+        if (listing[as] != NULL) {
+            claim_pattern_list(
+                json_value_find(claims, listing[as]), right, &g->rights);
+        }
+    }
+}
+
+void grant_of_account(struct grant *g,
+                      enum auth_mode mode,
+                      const struct auth_account *account)
+{
+    static char *const none[RIGHTS_OF_CHANNELS];
+    struct buffer *out = &g->identity;
+
+    grant_init(g, mode, account->source, bytes_text(account->id));
+    g->terms.end_ms = limiter_stricter(MOMENT_NEVER, account->expires_ms);
+    g->admin = account->admin;
+    g->system = true;
+    take_patterns(g, account->patterns, none, bytes_of(NULL, 0));
+    buffer_text(out, "\"username\":");
+    json_value_quote(bytes_text(account->id), out);
+    if (mode == AUTH_AWS_IAM) {
+        buffer_text(out,
+                    ",\"accountId\":\"000000000000\","
+                    "\"userArn\":\"arn:aws:iam::000000000000:user/");
+        json_escape(bytes_text(account->profile), out);
+        buffer_text(out,
+                    "\",\"cognitoIdentityPoolId\":null,"
+                    "\"cognitoIdentityId\":null,"
+                    "\"cognitoIdentityAuthType\":null,"
+                    "\"cognitoIdentityAuthProvider\":null");
+    }
+}
+
+static void print_member(const char *before,
+                         struct bytes value,
+                         struct buffer *out)
+{
+    buffer_text(out, before);
+    buffer_append(out, value.len > 0 ? value : bytes_text("null"));
+}
+
+static void print_identity(enum auth_mode mode,
+                           const struct jwt *t,
+                           struct buffer *out)
+{
+    static const char *const names[] = {"cognito:username", "username", NULL};
+    struct bytes user[2];
+
+    print_member("\"sub\":", t->sub, out);
+    print_member(",\"issuer\":", t->iss, out);
+    print_member(",\"claims\":", t->claims, out);
+    if (mode == AUTH_AMAZON_COGNITO_USER_POOLS) {
+        (void)json_value_pick(t->claims, names, user);
+        print_member(",\"username\":", user[user[0].len == 0], out);
+        print_member(",\"groups\":", t->groups, out);
+        buffer_text(out, ",\"defaultAuthStrategy\":\"ALLOW\"");
+    }
+}
+
+/* A time that is missing is 1970, and a token that needs it has ended. */
+static void take_times(struct grant *g,
+                       const struct auth_provider *p,
+                       const struct jwt *t)
+{
+    uint64_t begin_ms = larger(t->nbf_ms, t->iat_ms);
+    uint64_t end_ms = t->exp_ms;
+
+    if (p->iat_ttl_ms > 0) {
+        end_ms = smaller(end_ms, t->iat_ms + p->iat_ttl_ms);
+    }
+    if (p->auth_ttl_ms > 0) {
+        end_ms = smaller(end_ms, t->auth_time_ms + p->auth_ttl_ms);
+    }
+    g->begin_ms = begin_ms - smaller(begin_ms, p->leeway_ms);
+    g->terms.end_ms = end_ms + p->expiry_leeway_ms;
+}
+
+void grant_of_token(struct grant *g,
+                    const struct auth_provider *provider,
+                    const struct jwt *token)
+{
+    AUTO_FREE char *sub = json_value_string(token->sub);
+    AUTO_FREE char *jti = json_value_string(token->jti);
+    uint64_t name = hash_name(token->signed_text);
+    CLEANUP(buffer_done) struct buffer bounds;
+    char id[GRANT_ID_BYTES_MAX + 1];
+
+    buffer_init(&bounds, RIGHTS_BYTES_MAX);
+    grant_init(g,
+               provider->mode,
+               provider->source,
+               sub != NULL ? bytes_text(sub) : grant_id_of("token", name, id));
+    g->terms.names[GRANT_CREDENTIAL] = name;
+    g->terms.names[GRANT_OTHER] = jti != NULL ? hash_name(bytes_text(jti)) : 0;
+    take_times(g, provider, token);
+    take_patterns(g, provider->patterns, provider->claims, token->claims);
+    for (enum right right = 0; right < RIGHTS_OF_CHANNELS; right++) {
+        fill(&provider->within, token->claims, right, &bounds);
+    }
+    rights_narrow(&g->rights, buffer_view(&bounds));
+    print_identity(provider->mode, token, &g->identity);
+}
+
+const char *grant_untimely(const struct grant *g, uint64_t wall_ms)
+{
+    if (wall_ms >= g->terms.end_ms) {
+        return "it has expired";
+    }
+    return wall_ms < g->begin_ms ? "it is not valid yet" : NULL;
+}
+
+const char *grant_lacks(const struct grant *g,
+                        enum right right,
+                        const struct channel_name *channel)
+{
+    static const char *const lacks[RIGHTS_OF_CHANNELS] = {
+        "it may not publish there",
+        "it may not subscribe there",
+        "it may not read history there",
+        "it may not use presence there",
+    };
+    size_t len;
+
+    if (channel == NULL) {
+        return right == RIGHT_ADMIN && !g->admin ? "it is not an admin's"
+                                                 : NULL;
+    }
+    check(right < RIGHTS_OF_CHANNELS);
+    len = rights_cover(buffer_view(&g->rights), right, channel);
+    if (len == 0) {
+        return lacks[right];
+    }
+    if (bytes_equal_text(channel_name_namespace(channel), NAMESPACE_SYSTEM) &&
+        (right == RIGHT_PUBLISH || !g->system ||
+         (!g->admin && len <= strlen(NAMESPACE_SYSTEM)))) {
+        return "that namespace is only read, by admins and keys that name it";
+    }
+    return channel->wildcard && g->wildcard_denied ? "it may not use wildcards"
+                                                   : NULL;
+}

@@ -1,0 +1,60 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Grants by the texts that they were made of, so that a signature is checked
+ * and an authorizer is asked once. The one used least lately makes room. */
+#ifndef NODE_AUTH_GRANT_CACHE_H
+#define NODE_AUTH_GRANT_CACHE_H
+
+#include "base/bytes.h"
+#include "base/container/list.h"
+#include "base/container/map.h"
+#include "src/node/auth/grant.h"
+
+#define GRANT_CACHE_BYTES_MAX ((size_t)8 << 20)
+
+struct grant_cache_key {
+    uint64_t hash; /* of two with the same, the later stays */
+    uint64_t kind; /* whose text it is */
+    struct bytes text;
+};
+
+/* A mode that remembers more has it as the first member of its own. */
+struct grant_cache_entry {
+    struct map_node node;
+    struct list recency;
+    struct grant_cache_key key;
+    size_t size;
+    struct grant grant;
+};
+
+struct grant_cache {
+    struct map map;
+    struct list recency; /* the one used last is last */
+    size_t bytes;
+};
+
+void grant_cache_init(struct grant_cache *c, uint64_t seed);
+void grant_cache_done(struct grant_cache *c);
+
+struct grant_cache_key grant_cache_key(const struct grant_cache *c,
+                                       uint64_t kind,
+                                       struct bytes text);
+
+/* The same of a text that ends in a signature: only that is hashed. */
+struct grant_cache_key grant_cache_key_signed(const struct grant_cache *c,
+                                              uint64_t kind,
+                                              struct bytes text);
+
+/* An entry, until the next is added; NULL: there is none. */
+void *grant_cache_find(struct grant_cache *c,
+                       const struct grant_cache_key *key);
+
+/* A new entry of `size` bytes, which takes the grant over. */
+void *grant_cache_add(struct grant_cache *c,
+                      const struct grant_cache_key *key,
+                      const struct grant *grant,
+                      size_t size);
+
+void grant_cache_remove(struct grant_cache *c,
+                        const struct grant_cache_key *key);
+
+#endif

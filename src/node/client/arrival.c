@@ -1,0 +1,148 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A proxy's own connections are not counted; its clients' are, once they ask
+ * for something that stays. */
+#include "src/node/client/arrival.h"
+
+#include "base/hash.h"
+#include "base/larger.h"
+#include "base/texts.h"
+#include "proto/http/http_request.h"
+#include "proto/proxy/forwarded.h"
+#include "src/node/client/client.h"
+#include "src/node/client/limit.h"
+#include "src/node/client/shard_state.h"
+#include "src/node/control/auth_rules.h"
+#include "src/node/control/limiter.h"
+#include "src/node/control/shard_options.h"
+
+#include <string.h>
+
+/* Telling why costs a request, and perhaps a handshake. */
+#define TOLD_PER_S 100
+
+void arrival_open(struct client *client, const struct ip *address)
+{
+    static const struct limiter_cost told = {.amount = 1, .per_s = TOLD_PER_S};
+    struct shard *shard = client->shard;
+
+    limit_leave(client);
+    client->address = *address;
+    client->proxied = auth_rules_trust(shard->options.rules.auth, address);
+    client->refusal = client->proxied ? PROBLEM_NONE : limit_enter(client);
+    client->unwelcome = client->refusal != PROBLEM_NONE;
+    if (!client->unwelcome) {
+        client_wait_start(client, CLIENT_WAIT_REQUEST, shard->now);
+    } else if (limiter_spend_own(&shard->told_paid_ns, shard->now, &told)) {
+        client_wait_start(client, CLIENT_WAIT_REFUSED, shard->now);
+    } else {
+        client_abort(client);
+    }
+}
+
+/* A request that names nobody is not the last one's. */
+static enum problem take_forwarded(struct client *c)
+{
+    const struct auth_rules *rules = c->shard->options.rules.auth;
+    enum forwarded_field field = rules->options.forwarded;
+    struct bytes path = http_request_path(c->request);
+    bool further = field != FORWARDED_NONE;
+
+    limit_leave(c);
+    if (c->forwarded) {
+        c->address = (struct ip){{0}};
+        c->forwarded = false;
+    }
+    for (size_t i = http_request_field_count(c->request); further && i > 0;
+         i--) {
+        struct bytes name;
+        struct bytes value = http_request_field_at(c->request, i - 1, &name);
+
+        if (bytes_equal_nocase(
+                name, field == FORWARDED_X ? "x-forwarded-for" : "forwarded")) {
+            c->forwarded = true;
+            further = forwarded_walk(
+                field, value, rules->proxies, rules->proxy_count, &c->address);
+        }
+    }
+    return c->forwarded && (bytes_equal_text(path, "/event/realtime") ||
+                            bytes_equal_text(path, "/event/stream"))
+               ? limit_enter(c)
+               : PROBLEM_NONE;
+}
+
+uint64_t arrival_origin_name(const struct shard *shard, struct bytes origin)
+{
+    return hash_seeded(origin, shard->options.seed) | 1;
+}
+
+/* Also what many libraries send that are no browsers. A page without TLS is
+ * anybody's who is on the way, and not that of a node with it. */
+static bool is_own(const struct client *c, struct bytes origin)
+{
+    struct bytes scheme;
+
+    return bytes_split(&origin, ':', &scheme) &&
+           bytes_starts_with(origin, bytes_text("//")) &&
+           (!c->secure || bytes_equal_text(scheme, "https")) &&
+           bytes_alike(bytes_from(origin, 2),
+                       http_request_field(c->request, "host"));
+}
+
+enum problem arrival_request(struct client *client)
+{
+    const struct auth_rules *rules = client->shard->options.rules.auth;
+    struct bytes origin = http_request_field(client->request, "origin");
+
+    if (client->unwelcome) {
+        return client->refusal;
+    }
+    client->pauses = 0;
+    client->origin = origin.len == 0 || is_own(client, origin)
+                         ? 0
+                         : arrival_origin_name(client->shard, origin);
+    if (rules->hosts.count > 0) {
+        struct bytes host = http_request_field(client->request, "host");
+
+        if (host.data != NULL && !auth_rules_serve(rules, host)) {
+            return PROBLEM_HOST;
+        }
+    }
+    return client->proxied ? take_forwarded(client) : PROBLEM_NONE;
+}
+
+static enum arrival_origin among(const struct shard *shard,
+                                 uint64_t name,
+                                 const struct texts *origins)
+{
+    enum arrival_origin found = ARRIVAL_FOREIGN;
+
+    for (size_t i = 0; i < origins->count; i++) {
+        if (strcmp(origins->items[i], "*") == 0) {
+            found = ARRIVAL_ANY;
+        } else if (arrival_origin_name(shard, bytes_text(origins->items[i])) ==
+                   name) {
+            return ARRIVAL_NAMED;
+        }
+    }
+    return found;
+}
+
+enum arrival_origin arrival_origin(const struct shard *shard,
+                                   uint64_t name,
+                                   const struct namespace_rules *rules)
+{
+    const struct shard_rules *all = &shard->options.rules;
+
+    if (name == 0) {
+        return ARRIVAL_NAMED;
+    }
+    if (rules == NULL) {
+        return (enum arrival_origin)larger(
+            among(shard, name, &all->origins),
+            among(shard, name, &all->namespaces->origins));
+    }
+    return among(shard,
+                 name,
+                 texts_given(&rules->origins) ? &rules->origins
+                                              : &all->origins);
+}

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Where a client comes from, before it is asked who it is: its address, behind
+ * proxies too, the name that it calls the node by, and the page that it is. */
+#ifndef NODE_CLIENT_ARRIVAL_H
+#define NODE_CLIENT_ARRIVAL_H
+
+#include "base/bytes.h"
+#include "proto/appsync/problem.h"
+#include "proto/proxy/ip.h"
+#include "src/node/control/namespace.h"
+
+struct client;
+struct shard;
+
+/* It has connected from there, or a proxy's preface has said so. One too many
+ * from there is told so if it asks at once; in a flood, it is closed. */
+void arrival_open(struct client *client, const struct ip *address);
+
+/* The head of a request has come. With a problem, its connection is to end. */
+enum problem arrival_request(struct client *client);
+
+enum arrival_origin {
+    ARRIVAL_FOREIGN,
+    ARRIVAL_ANY,   /* allowed as every page is */
+    ARRIVAL_NAMED, /* by name; or it is no page, or the node's own */
+};
+
+/* What a client keeps of an Origin. */
+uint64_t arrival_origin_name(const struct shard *shard, struct bytes origin);
+
+/* How welcome it is in a namespace; with NULL, where it is most. */
+enum arrival_origin arrival_origin(const struct shard *shard,
+                                   uint64_t name,
+                                   const struct namespace_rules *rules);
+
+#endif

@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A client's lines have the id that handlers and connection events know it by.
+ */
+#include "src/node/client/audit.h"
+
+#include "base/check.h"
+#include "base/larger.h"
+#include "base/text.h"
+#include "proto/json/json_value.h"
+#include "proto/proxy/ip.h"
+#include "src/node/client/client.h"
+#include "src/node/client/shard_state.h"
+#include "src/node/control/auth_rules.h"
+#include "src/node/control/shard_options.h"
+
+#define LINE_BYTES_MAX 8192
+#define VALUE_BYTES_MAX 300
+
+static void print(const char *name, struct bytes value, struct buffer *out)
+{
+    buffer_printf(out, ",\"%s\":", name);
+    json_value_quote(bytes_of(value.data, smaller(value.len, VALUE_BYTES_MAX)),
+                     out);
+}
+
+static void print_text(const char *name, const char *value, struct buffer *out)
+{
+    if (value != NULL) {
+        print(name, bytes_text(value), out);
+    }
+}
+
+void audit(const struct client *client, const struct audit_entry *entry)
+{
+    static const char *const kinds[] = {
+        "granted", "refused", "ended", "revoked", "administered"};
+    const struct shard_audit *log = &client->shard->options.audit;
+    char address[IP_TEXT_BYTES_MAX];
+    char time[TEXT_TIME_LEN];
+    struct buffer out;
+    uint8_t id[16];
+
+    if (log->write == NULL) {
+        return;
+    }
+    text_time(client->shard->now.wall_ms, time);
+    ip_print(&client->address, address);
+    client_uuid(client, id);
+    buffer_init(&out, LINE_BYTES_MAX);
+    buffer_printf(&out, "{\"time\":\"%.*s\"", TEXT_TIME_LEN, time);
+    print_text("event", kinds[entry->kind], &out);
+    print_text("operation", entry->operation, &out);
+    if (entry->grant != NULL) {
+        print_text(
+            "mode",
+            auth_rules_mode_name((enum auth_mode)entry->grant->terms.mode),
+            &out);
+        print_text("id", entry->grant->id, &out);
+    }
+    if (entry->channel != NULL) {
+        print("channel", channel_name_view(entry->channel), &out);
+    }
+    print_text("target", entry->target, &out);
+    print_text("reason", entry->reason, &out);
+    print_text("address", address, &out);
+    buffer_text(&out, ",\"connection\":\"");
+    buffer_uuid(&out, id);
+    buffer_text(&out, "\"}\n");
+    check(!out.overflowed);
+    log->write(log->context,
+               buffer_view(&out),
+               entry->kind == AUDIT_REFUSED   ? SHARD_AUDIT_STRANGER
+               : entry->kind >= AUDIT_REVOKED ? SHARD_AUDIT_ADMIN
+                                              : SHARD_AUDIT_CLIENT);
+    buffer_done(&out);
+}

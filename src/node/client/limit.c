@@ -1,0 +1,214 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A limit that is not set costs a comparison. */
+#include "src/node/client/limit.h"
+
+#include "src/node/client/client.h"
+#include "src/node/client/shard_state.h"
+#include "src/node/control/namespace.h"
+#include "src/node/control/shard_options.h"
+
+struct limit_bill {
+    size_t count;
+    struct limiter_cost costs[LIMITER_COSTS_MAX];
+    enum problem problems[LIMITER_COSTS_MAX];
+};
+
+static enum problem refuse(const struct client *c, enum problem problem)
+{
+#define COUNT(limit, metric) \
+    shard_count(c->shard, limited_##metric, problem == PROBLEM_LIMIT_##limit)
+    COUNT(CONNECTION_PUBLISHES, connection_publishes);
+    COUNT(KEY_EVENTS, key_events);
+    COUNT(KEY_BYTES, key_bytes);
+    COUNT(ADDRESS_EVENTS, address_events);
+    COUNT(ADDRESS_BYTES, address_bytes);
+    COUNT(NAMESPACE_EVENTS, namespace_events);
+    COUNT(NAMESPACE_BYTES, namespace_bytes);
+    COUNT(NAMESPACE_LOG, namespace_log);
+    COUNT(NAMESPACE_CHANNELS, namespace_channels);
+    COUNT(ADDRESS_CONNECTIONS, address_connections);
+    COUNT(ADDRESS_CONNECTS, address_connects);
+    COUNT(WEBSOCKETS, websockets);
+#undef COUNT
+    return problem;
+}
+
+bool limit_is_rate(enum problem problem)
+{
+    return problem >= PROBLEM_LIMIT_CONNECTION_PUBLISHES &&
+           problem <= PROBLEM_LIMIT_NAMESPACE_BYTES;
+}
+
+static void add(struct limit_bill *bill,
+                enum problem problem,
+                uint64_t whose,
+                uint64_t amount,
+                uint64_t per_s)
+{
+    if (per_s > 0) {
+        bill->costs[bill->count] = (struct limiter_cost){
+            .whose = whose + problem, .amount = amount, .per_s = per_s};
+        bill->problems[bill->count++] = problem;
+    }
+}
+
+static enum problem pay(const struct client *c,
+                        const struct limit_bill *bill,
+                        enum limiter_use use)
+{
+    size_t paid = bill->count == 0 ? 0
+                                   : limiter_spend(c->shard->options.limiter,
+                                                   c->shard->now,
+                                                   bill->costs,
+                                                   bill->count,
+                                                   use);
+
+    return paid == bill->count ? PROBLEM_NONE : refuse(c, bill->problems[paid]);
+}
+
+static enum problem pay_rates(const struct client *c,
+                              const struct client_msg *msg,
+                              enum limiter_use use)
+{
+    const struct shard *shard = c->shard;
+    const struct shard_limits *limits = shard->options.rules.limits;
+    const struct limiter_rates *own = &shard->admitted->rates;
+    const struct limiter_rates *rates = &limits->key;
+    uint64_t whose = shard->admitted->terms.principal;
+    uint64_t events = msg->event_count;
+    struct limit_bill bill;
+    uint64_t bytes = 0;
+
+    bill.count = 0;
+    for (size_t i = 0; i < events; i++) {
+        bytes += msg->events[i].len;
+    }
+    add(&bill,
+        PROBLEM_LIMIT_KEY_EVENTS,
+        whose,
+        events,
+        limiter_stricter(rates->events_per_s, own->events_per_s));
+    add(&bill,
+        PROBLEM_LIMIT_KEY_BYTES,
+        whose,
+        bytes,
+        limiter_stricter(rates->bytes_per_s, own->bytes_per_s));
+    rates = &limits->address;
+    if (rates->events_per_s > 0 || rates->bytes_per_s > 0) {
+        whose = limiter_whose(shard->options.limiter, &c->address);
+        add(&bill,
+            PROBLEM_LIMIT_ADDRESS_EVENTS,
+            whose,
+            events,
+            rates->events_per_s);
+        add(&bill,
+            PROBLEM_LIMIT_ADDRESS_BYTES,
+            whose,
+            bytes,
+            rates->bytes_per_s);
+    }
+    rates = &shard->admitted_rules->rates;
+    whose = shard->admitted_rules->name;
+    add(&bill,
+        PROBLEM_LIMIT_NAMESPACE_EVENTS,
+        whose,
+        events,
+        rates->events_per_s);
+    add(&bill, PROBLEM_LIMIT_NAMESPACE_BYTES, whose, bytes, rates->bytes_per_s);
+    return pay(c, &bill, use);
+}
+
+/* By what is in the log: publishes on their way there are not counted. */
+static enum problem find_room(const struct client *c,
+                              const struct channel_name *channel)
+{
+    const struct namespace_rules *rules = c->shard->admitted_rules;
+    const struct shard_lookup *log = &c->shard->options.lookup;
+    uint64_t channels;
+    uint64_t bytes;
+
+    if (rules->log_bytes_max == 0 && rules->channels_max == 0) {
+        return PROBLEM_NONE;
+    }
+    bytes = log->holds(log->context, channel_name_view(channel), &channels);
+    if (rules->log_bytes_max > 0 && bytes >= rules->log_bytes_max) {
+        return refuse(c, PROBLEM_LIMIT_NAMESPACE_LOG);
+    }
+    return rules->channels_max > 0 && channels > rules->channels_max
+               ? refuse(c, PROBLEM_LIMIT_NAMESPACE_CHANNELS)
+               : PROBLEM_NONE;
+}
+
+enum problem limit_publish(struct client *client,
+                           const struct channel_name *channel,
+                           const struct client_msg *msg,
+                           enum limiter_use use)
+{
+    const struct shard *shard = client->shard;
+    const struct limiter_cost one = {
+        .amount = 1,
+        .per_s = shard->options.rules.limits->connection_publishes_per_s};
+    enum problem problem;
+
+    if (client->websocket && one.per_s > 0 &&
+        !limiter_spend_own(&client->publishes_paid_ns, shard->now, &one)) {
+        return refuse(client, PROBLEM_LIMIT_CONNECTION_PUBLISHES);
+    }
+    problem = use == LIMITER_OWE ? PROBLEM_NONE : find_room(client, channel);
+    return problem != PROBLEM_NONE ? problem : pay_rates(client, msg, use);
+}
+
+enum problem limit_enter(struct client *client)
+{
+    const struct shard_options *options = &client->shard->options;
+    const struct shard_limits *limits = options->rules.limits;
+    struct limit_bill bill = {0};
+    enum problem problem;
+
+    if (limits->address_connections_per_s > 0) {
+        add(&bill,
+            PROBLEM_LIMIT_ADDRESS_CONNECTS,
+            limiter_whose(options->limiter, &client->address),
+            1,
+            limits->address_connections_per_s);
+    }
+    problem = pay(client, &bill, LIMITER_TRY);
+    if (problem != PROBLEM_NONE || limits->address_connections_max == 0) {
+        return problem;
+    }
+    client->counted = limiter_enter(
+        options->limiter, &client->address, limits->address_connections_max);
+    return client->counted ? PROBLEM_NONE
+                           : refuse(client, PROBLEM_LIMIT_ADDRESS_CONNECTIONS);
+}
+
+void limit_leave(struct client *client)
+{
+    if (client->counted) {
+        limiter_leave(client->shard->options.limiter, &client->address);
+        client->counted = false;
+    }
+}
+
+enum problem limit_websocket(struct client *client)
+{
+    const struct shard_limits *limits = client->shard->options.rules.limits;
+    struct limit_bill bill = {0};
+
+    add(&bill, PROBLEM_LIMIT_WEBSOCKETS, 0, 1, limits->websockets_per_s);
+    bill.costs[0].burst = limits->websockets_burst;
+    return pay(client, &bill, LIMITER_TRY);
+}
+
+uint64_t limit_rest_ms(const struct client *client)
+{
+    const struct shard *shard = client->shard;
+    const struct limiter_cost one = {
+        .amount = 1,
+        .per_s = shard->options.rules.limits->connection_publishes_per_s};
+    uint64_t paid_ns = client->publishes_paid_ns;
+
+    return one.per_s == 0 || limiter_spend_own(&paid_ns, shard->now, &one)
+               ? 0
+               : 1000 / one.per_s + 1;
+}

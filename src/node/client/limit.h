@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* How much a client may do: each limit has a problem that names its setting,
+ * and a metric. All are of one node. */
+#ifndef NODE_CLIENT_LIMIT_H
+#define NODE_CLIENT_LIMIT_H
+
+#include "proto/appsync/channel_name.h"
+#include "proto/appsync/client_msg.h"
+#include "proto/appsync/problem.h"
+#include "src/node/control/limiter.h"
+
+struct client;
+
+/* May the client, which was just authorized, publish that? */
+enum problem limit_publish(struct client *client,
+                           const struct channel_name *channel,
+                           const struct client_msg *msg,
+                           enum limiter_use use);
+
+/* Whether the same goes through when it has waited a moment. */
+bool limit_is_rate(enum problem problem);
+
+/* Count it as a connection of its address, until limit_leave(). */
+enum problem limit_enter(struct client *client);
+void limit_leave(struct client *client);
+
+/* May it, which was just authorized, become a WebSocket? */
+enum problem limit_websocket(struct client *client);
+
+/* How long a WebSocket has to wait before it may publish again. */
+uint64_t limit_rest_ms(const struct client *client);
+
+#endif

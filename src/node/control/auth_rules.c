@@ -1,0 +1,147 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Accounts are looked for one by one: what is found is remembered elsewhere. */
+#include "src/node/control/auth_rules.h"
+
+#include "base/alloc.h"
+#include "proto/auth/regex.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+const struct auth_rules auth_rules_initial = {
+    .options = {.connect_modes = AUTH_BIT(AUTH_API_KEY),
+                .publish_modes = AUTH_BIT(AUTH_API_KEY),
+                .subscribe_modes = AUTH_BIT(AUTH_API_KEY)},
+};
+
+struct auth_rules *auth_rules_new(void)
+{
+    struct auth_rules *r = alloc_zero(sizeof(*r));
+
+    atomic_init(&r->refs, 1);
+    return r;
+}
+
+struct auth_rules *auth_rules_ref(struct auth_rules *r)
+{
+    atomic_fetch_add(&r->refs, 1);
+    return r;
+}
+
+static void free_provider(struct auth_provider *p)
+{
+    for (size_t i = 0; i < RIGHTS_OF_CHANNELS; i++) {
+        texts_done(&p->patterns[i]);
+        free(p->claims[i]);
+    }
+    free(p->name);
+    free(p->issuer);
+    free(p->jwks);
+    free(p->client_id);
+    free(p->jwks_text);
+    texts_done(&p->audiences);
+    texts_done(&p->groups);
+    texts_done(&p->within);
+    regex_free(p->client_regex);
+}
+
+static void free_accounts(struct auth_accounts *all)
+{
+    for (size_t i = 0; i < all->count; i++) {
+        for (size_t k = 0; k < RIGHTS_OF_CHANNELS; k++) {
+            texts_done(&all->items[i].patterns[k]);
+        }
+        free(all->items[i].id);
+        free(all->items[i].profile);
+    }
+    free(all->items);
+}
+
+void auth_rules_unref(struct auth_rules *r)
+{
+    if (r == NULL || atomic_fetch_sub(&r->refs, 1) > 1) {
+        return;
+    }
+    for (size_t i = 0; i < r->provider_count; i++) {
+        free_provider(&r->providers[i]);
+    }
+    free(r->providers);
+    free_accounts(&r->access_keys);
+    free_accounts(&r->certificates);
+    alloc_secret_free(r->credentials);
+    backend_unref(r->lambda);
+    regex_free(r->lambda_token);
+    texts_done(&r->hosts);
+    free(r);
+}
+
+const char *auth_rules_mode_name(enum auth_mode mode)
+{
+    static const char *const names[] = {
+#define X(name, row) #name,
+        AUTH_MODE_MAP(X)
+#undef X
+    };
+
+    return names[mode];
+}
+
+struct auth_account *auth_rules_add_account(struct auth_accounts *all)
+{
+    if (all->count == AUTH_ACCOUNTS_MAX) {
+        return NULL;
+    }
+    all->items =
+        alloc_resize(all->items, (all->count + 1) * sizeof(all->items[0]));
+    all->items[all->count] = (struct auth_account){0};
+    return &all->items[all->count++];
+}
+
+const struct auth_account *auth_rules_account(const struct auth_accounts *all,
+                                              struct bytes id)
+{
+    for (size_t i = 0; i < all->count; i++) {
+        if (all->items[i].id != NULL &&
+            bytes_equal_text(id, all->items[i].id)) {
+            return &all->items[i];
+        }
+    }
+    return NULL;
+}
+
+const struct auth_account *auth_rules_account_of(
+    const struct auth_accounts *all, uint64_t source)
+{
+    for (size_t i = 0; i < all->count; i++) {
+        if (all->items[i].source == source) {
+            return &all->items[i];
+        }
+    }
+    return NULL;
+}
+
+bool auth_rules_serve(const struct auth_rules *r, struct bytes host)
+{
+    struct bytes name = ip_without_port(host);
+    struct ip ip;
+
+    name.len -= bytes_ends_with(name, bytes_text("."));
+    for (size_t i = 0; i < r->hosts.count; i++) {
+        const char *served = r->hosts.items[i];
+        size_t len = strlen(served) - 1;
+
+        if (served[0] == '*'
+                ? name.len > len &&
+                      bytes_equal_nocase(bytes_from(name, name.len - len),
+                                         served + 1)
+                : bytes_equal_nocase(name, served)) {
+            return true;
+        }
+    }
+    return r->hosts.count == 0 || ip_parse_authority(host, &ip);
+}
+
+bool auth_rules_trust(const struct auth_rules *r, const struct ip *proxy)
+{
+    return ip_within(proxy, r->proxies, r->proxy_count);
+}

@@ -1,0 +1,199 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* OPENID_CONNECT and AMAZON_COGNITO_USER_POOLS: a JSON Web Token, of the first
+ * provider that has its issuer and no objection. What is cheap to refuse is
+ * refused before the signature is looked at. */
+#include "base/cleanup.h"
+#include "base/rc.h"
+#include "base/texts.h"
+#include "proto/appsync/credentials.h"
+#include "proto/auth/jwks.h"
+#include "proto/auth/jwt.h"
+#include "proto/auth/regex.h"
+#include "proto/json/json.h"
+#include "proto/json/json_value.h"
+#include "src/node/auth/grant.h"
+#include "src/node/auth/grant_cache.h"
+#include "src/node/control/auth_rules.h"
+#include "src/node/mode/key_set.h"
+#include "src/node/mode/mode.h"
+
+#include <string.h>
+
+#define AUDIENCES_MAX 16
+
+static bool matches(const struct regex *regex, struct bytes value)
+{
+    AUTO_FREE char *text = json_value_string(value);
+
+    return text != NULL && regex_matches(regex, bytes_text(text));
+}
+
+static bool is_for_client(const struct regex *client, const struct jwt *t)
+{
+    bool found = client == NULL || matches(client, t->aud) ||
+                 matches(client, t->azp) || matches(client, t->client_id);
+    struct bytes item;
+    struct json j;
+    bool array = json_value_open(&j, t->aud, JSON_ARRAY_BEGIN);
+
+    for (int i = 0;
+         array && !found && i < AUDIENCES_MAX && json_value_item(&j, &item);
+         i++) {
+        found = matches(client, item);
+    }
+    return found;
+}
+
+/* Where none is wanted, any will do. */
+static bool has_one(struct bytes value, const struct texts *wanted)
+{
+    for (size_t i = 0; i < wanted->count; i++) {
+        if (json_value_has(value, wanted->items[i])) {
+            return true;
+        }
+    }
+    return wanted->count == 0;
+}
+
+static const char *objection(const struct auth_provider *p, const struct jwt *t)
+{
+    bool pool = p->mode == AUTH_AMAZON_COGNITO_USER_POOLS;
+    bool id =
+        p->token_use != AUTH_TOKEN_ACCESS && json_value_is(t->token_use, "id");
+    bool access =
+        p->token_use != AUTH_TOKEN_ID && json_value_is(t->token_use, "access");
+
+    if (t->exp_ms == 0) {
+        return "the token has no exp";
+    }
+    if (!is_for_client(p->client_regex, t) || !has_one(t->aud, &p->audiences)) {
+        return "the token is for another client or audience";
+    }
+    if ((pool || p->token_use != AUTH_TOKEN_ANY) && !id && !access) {
+        return "the token has another token_use";
+    }
+    if (p->groups.count > 0 &&
+        !has_one(pool ? t->groups : json_value_find(t->claims, "groups"),
+                 &p->groups)) {
+        return "the token has none of the groups";
+    }
+    return NULL;
+}
+
+/* Without one, there is a reason if any has its issuer. */
+static const struct auth_provider *provider_of(const struct auth_rules *rules,
+                                               unsigned modes,
+                                               const struct jwt *t,
+                                               const char **ret_reason)
+{
+    for (size_t i = 0; i < rules->provider_count; i++) {
+        const struct auth_provider *p = &rules->providers[i];
+
+        if ((modes & AUTH_BIT(p->mode)) != 0 &&
+            json_value_is(t->iss, p->issuer) &&
+            (*ret_reason = objection(p, t)) == NULL) {
+            return p;
+        }
+    }
+    return NULL;
+}
+
+static bool refuse(int rc,
+                   struct key_set *set,
+                   const struct mode_ask *ask,
+                   struct mode_answer *ret)
+{
+    if (rc == RC_UNSUPPORTED) {
+        return mode_refuse(
+            ret, PROBLEM_UNAUTHORIZED, "the token's alg is not accepted");
+    }
+    if (rc == RC_NOT_FOUND && key_set_want(set)) {
+        ret->waiters = &set->waiters;
+        return ask->early || mode_refuse(ret, PROBLEM_PENDING, NULL);
+    }
+    if (set->keys == NULL) {
+        return mode_refuse(
+            ret, PROBLEM_AUTHORIZER, "the provider's keys cannot be had");
+    }
+    ret->checked = rc == RC_DENIED;
+    return mode_refuse(ret,
+                       PROBLEM_UNAUTHORIZED,
+                       "no key of its provider has signed the token");
+}
+
+static bool believe(struct modes *m,
+                    const struct mode_ask *ask,
+                    const struct grant_cache_key *key,
+                    struct mode_answer *ret)
+{
+    struct grant_cache_entry *entry;
+    const struct auth_provider *p;
+    const char *reason = NULL;
+    struct key_set *set;
+    struct grant grant;
+    struct jwt token;
+    uint64_t signer;
+    int rc;
+
+    if (!jwt_parse(key->text, &token)) {
+        return false;
+    }
+    p = provider_of(m->options->rules.auth, ask->modes, &token, &reason);
+    if (p == NULL) {
+        return reason != NULL && mode_refuse(ret, PROBLEM_UNAUTHORIZED, reason);
+    }
+    if (ask->limited) {
+        return mode_refuse_limited(ret);
+    }
+    set = key_set_of(m, p);
+    rc = jwks_verify(set->keys, &token, &signer);
+    if (rc != 0) {
+        return refuse(rc, set, ask, ret);
+    }
+    grant_of_token(&grant, p, &token);
+    grant.terms.signer = signer;
+    entry = grant_cache_add(&m->grants, key, &grant, sizeof(*entry));
+    ret->grant = &entry->grant;
+    return true;
+}
+
+static bool check_token(struct modes *m,
+                        const struct mode_ask *ask,
+                        struct mode_answer *ret)
+{
+    struct bytes text = credentials_bearer(ask->shown.authorization);
+    struct grant_cache_entry *entry;
+    struct grant_cache_key key;
+
+    if (text.len == 0 || memchr(text.data, '.', text.len) == NULL) {
+        return false;
+    }
+    key = grant_cache_key_signed(
+        &m->grants,
+        mode_kind(AUTH_OPENID_CONNECT, ask->modes & AUTH_JWT_MODES),
+        text);
+    entry = grant_cache_find(&m->grants, &key);
+    if (entry == NULL) {
+        return believe(m, ask, &key, ret);
+    }
+    ret->grant = &entry->grant;
+    return true;
+}
+
+/* Keys that have moved to another URL are believed until they are had. */
+static bool vouches(struct modes *m, const struct grant_terms *terms)
+{
+    const struct auth_rules *rules = m->options->rules.auth;
+
+    for (size_t i = 0; i < rules->provider_count; i++) {
+        if (rules->providers[i].source == terms->source) {
+            struct key_set *set = key_set_of(m, &rules->providers[i]);
+
+            return set->keys == NULL ? key_set_want(set)
+                                     : jwks_has(set->keys, terms->signer);
+        }
+    }
+    return false;
+}
+
+const struct mode mode_jwt = {check_token, vouches};

@@ -1,0 +1,357 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A question is a blob, its subject, and the beginning of the request. The
+ * subject is u64 source, u8 right, blob channel, token. */
+#include "src/node/mode/mode_lambda.h"
+
+#include "base/alloc.h"
+#include "base/buffer.h"
+#include "base/check.h"
+#include "base/cleanup.h"
+#include "base/container/list.h"
+#include "base/container/map.h"
+#include "base/larger.h"
+#include "base/moment.h"
+#include "base/splitmix.h"
+#include "proto/appsync/channel_name.h"
+#include "proto/appsync/problem.h"
+#include "proto/auth/regex.h"
+#include "proto/auth/sigv4.h"
+#include "proto/bridge/authorizer.h"
+#include "proto/bridge/invocation.h"
+#include "proto/key/rights.h"
+#include "proto/proxy/ip.h"
+#include "src/node/auth/grant.h"
+#include "src/node/auth/grant_cache.h"
+#include "src/node/auth/lease.h"
+#include "src/node/auth/revocation.h"
+#include "src/node/control/auth_rules.h"
+#include "src/node/control/call.h"
+#include "src/node/control/metrics.h"
+#include "src/node/control/shard_options.h"
+
+#include <stdlib.h>
+
+#define TOKEN_BYTES_MAX 8192
+#define QUESTION_BYTES_MAX ((size_t)128 << 10)
+#define INQUIRY_BYTES_MAX ((size_t)16 << 20) /* of all that a shard asks */
+
+/* Asked again at once, so that there is room for newcomers. */
+#define DOUBTS_MAX 64
+
+/* Until it is asked again: after a verdict that is not to be remembered, and at
+ * the least. */
+#define DOUBT_MS 300000
+#define DOUBT_MS_MIN 250
+#define DOUBT_FAILED_MS 5000
+
+struct lambda_verdict {
+    struct grant_cache_entry cached;
+    enum problem problem;
+    uint32_t number;
+    uint64_t stale_ms;
+    bool used;
+};
+
+struct lambda_inquiry {
+    struct map_node node; /* by its subject */
+    struct modes *modes;
+    struct buffer question;
+    struct list waiters;
+    bool doubt; /* a lease waits for it */
+};
+
+static struct grant_cache_key key_of(const struct modes *m,
+                                     struct bytes subject)
+{
+    return grant_cache_key(&m->grants, mode_kind(AUTH_AWS_LAMBDA, 0), subject);
+}
+
+/* What a yes comes to. */
+static void grant_of(const struct grant_cache_key *key, struct grant *g)
+{
+    struct bytes rest = key->text;
+    struct revocation token;
+    struct channel_name name;
+    struct bytes channel;
+    uint64_t source;
+    uint8_t asked;
+
+    check(bytes_take_u64(&rest, &source) && bytes_take_u8(&rest, &asked) &&
+          bytes_take_blob(&rest, &channel));
+    (void)revocation_of_credential(rest, &token);
+    grant_init(g, AUTH_AWS_LAMBDA, source, bytes_text(token.id));
+    g->terms.names[GRANT_CREDENTIAL] = token.name;
+    g->terms.signer = key->hash;
+    for (enum right right = 0; right < RIGHTS_OF_CHANNELS; right++) {
+        if ((right == RIGHT_PUBLISH) == (asked == RIGHT_PUBLISH) &&
+            channel_name_parse_pattern(channel, &name) == 0) {
+            rights_add(&g->rights, right, &name);
+        }
+    }
+}
+
+/* For any thread. */
+static uint64_t lasts_ms(const struct call *call)
+{
+    struct authorizer_verdict verdict;
+
+    return call->status / 100 == 2 &&
+                   authorizer_read(
+                       buffer_view(&call->answer), call->lasts_ms, &verdict)
+               ? verdict.ttl_ms
+               : 0;
+}
+
+static enum problem read_verdict(struct modes *m,
+                                 const struct call *call,
+                                 struct buffer *identity)
+{
+    char failure[CALL_FAILURE_BYTES_MAX] =
+        "the answer is no JSON object, is over 64K, or has a bad context";
+    struct authorizer_verdict verdict;
+
+    if (call->status == 401 || call->status == 403) {
+        return PROBLEM_UNAUTHORIZED;
+    }
+    if (!call_succeeded(call, failure) ||
+        !authorizer_read(buffer_view(&call->answer), 0, &verdict)) {
+        metrics_add(m->options->metrics, authorizer_failures, 1);
+        shard_options_tell(m->options, SHARD_AUTH_FAILED, "lambda", failure);
+        return PROBLEM_AUTHORIZER;
+    }
+    buffer_text(identity, "\"handlerContext\":");
+    buffer_append(identity, verdict.context);
+    if (verdict.resolver) {
+        buffer_text(identity, ",\"resolverContext\":");
+        buffer_append(identity, verdict.context);
+    }
+    return verdict.authorized ? PROBLEM_NONE : PROBLEM_UNAUTHORIZED;
+}
+
+static size_t bytes_of_inquiry(const struct lambda_inquiry *i)
+{
+    return sizeof(*i) + sizeof(struct call) + 3 * i->question.cap;
+}
+
+static void end_inquiry(struct map_node *node, void *context)
+{
+    struct lambda_inquiry *i = map_entry(node, struct lambda_inquiry, node);
+    struct modes *m = context;
+
+    m->inquiry_bytes -= bytes_of_inquiry(i);
+    m->doubts -= i->doubt;
+    list_splice_back(&m->woken, &i->waiters);
+    map_remove(&m->inquiries, node);
+    buffer_wipe(&i->question);
+    free(i);
+}
+
+static void settle(struct modes *m, const struct grant *g, enum problem problem)
+{
+    if (problem == PROBLEM_AUTHORIZER &&
+        m->options->rules.auth->options.lambda_fail == AUTH_FAIL_KEEP) {
+        lease_settle(m->leases,
+                     &g->terms,
+                     PROBLEM_NONE,
+                     m->now->wall_ms + DOUBT_FAILED_MS);
+    } else {
+        lease_settle(m->leases,
+                     &g->terms,
+                     problem == PROBLEM_UNAUTHORIZED ? PROBLEM_REVOKED
+                                                     : problem,
+                     g->doubt_ms);
+    }
+}
+
+/* Denials are kept apart, so that no flood of them pushes out a yes. */
+static void on_verdict(void *owner, const struct call *call)
+{
+    struct lambda_inquiry *i = owner;
+    struct modes *m = i->modes;
+    struct grant_cache_key key = key_of(m, i->node.key);
+    uint64_t left_ms = call->lasts_ms - call->age_ms;
+    struct lambda_verdict *verdict;
+    enum problem problem;
+    struct grant g;
+
+    grant_of(&key, &g);
+    problem = read_verdict(m, call, &g.identity);
+    g.doubt_ms =
+        m->now->wall_ms +
+        (call->lasts_ms > 0 ? larger(left_ms, DOUBT_MS_MIN) : DOUBT_MS);
+    g.question = i->question;
+    buffer_init(&i->question, i->question.cap);
+    if (problem != PROBLEM_AUTHORIZER || i->doubt) {
+        settle(m, &g, problem);
+    }
+    grant_cache_remove(problem == PROBLEM_NONE ? &m->denials : &m->grants,
+                       &key);
+    verdict =
+        grant_cache_add(problem == PROBLEM_NONE ? &m->grants : &m->denials,
+                        &key,
+                        &g,
+                        sizeof(*verdict));
+    verdict->problem = problem;
+    verdict->number = ++m->verdicts;
+    verdict->stale_ms = m->now->mono_ms + left_ms;
+    end_inquiry(&i->node, m);
+}
+
+static struct lambda_inquiry *inquire(struct modes *m, struct bytes question)
+{
+    const struct auth_rules *rules = m->options->rules.auth;
+    struct bytes request = question;
+    struct lambda_inquiry *i;
+    struct bytes subject;
+    struct call *call;
+
+    check(bytes_take_blob(&request, &subject));
+    i = (void *)map_find(&m->inquiries, subject);
+    if (i != NULL) {
+        return i;
+    }
+    i = alloc_zero(sizeof(*i));
+    i->modes = m;
+    list_init(&i->waiters);
+    buffer_init(&i->question, question.len);
+    buffer_append(&i->question, question);
+    request = buffer_view(&i->question);
+    check(bytes_take_blob(&request, &subject));
+    map_insert(&m->inquiries, &i->node, subject);
+    m->inquiry_bytes += bytes_of_inquiry(i);
+
+    call = call_new(m->calls, rules->lambda, on_verdict, i);
+    call_share(call, subject, rules->options.lambda_ttl_ms, lasts_ms);
+    splitmix_uuid(&m->random, call->id);
+    buffer_text(&call->fields, "content-type: application/json\n");
+    buffer_append(&call->body, request);
+    authorizer_end(&call->body, call->id);
+    metrics_add(m->options->metrics, authorizer_inquiries, 1);
+    return i;
+}
+
+static bool ask_anew(struct modes *m,
+                     const struct mode_ask *ask,
+                     struct bytes subject,
+                     struct mode_answer *ret)
+{
+    char address[IP_TEXT_BYTES_MAX];
+    const struct invocation_caller caller = {
+        .request = ask->shown.text.len > 0 ? NULL : ask->request,
+        .authorization = ask->shown.text,
+        .address = address};
+    CLEANUP(buffer_wipe) struct buffer question;
+
+    buffer_init(&question, QUESTION_BYTES_MAX);
+    if (ask->limited) {
+        return mode_refuse_limited(ret);
+    }
+    ip_print(ask->address, address);
+    buffer_blob(&question, subject);
+    authorizer_begin(&question,
+                     &caller,
+                     ask->shown.authorization,
+                     ask->channel,
+                     ask->right == RIGHT_PUBLISH);
+    if (question.overflowed || m->inquiry_bytes > INQUIRY_BYTES_MAX) {
+        return mode_refuse(
+            ret, PROBLEM_BUSY, "too much waits for the authorizer");
+    }
+    ret->waiters = &inquire(m, buffer_view(&question))->waiters;
+    return mode_refuse(ret, PROBLEM_PENDING, NULL);
+}
+
+static struct bytes subject_of(struct modes *m, const struct mode_ask *ask)
+{
+    bool connect = ask->channel == NULL;
+
+    buffer_clear(&m->text);
+    buffer_u64(&m->text, m->options->rules.auth->lambda_source);
+    buffer_u8(&m->text,
+              connect                       ? RIGHT_CONNECT
+              : ask->right == RIGHT_PUBLISH ? RIGHT_PUBLISH
+                                            : RIGHT_SUBSCRIBE);
+    buffer_blob(&m->text,
+                connect ? bytes_of(NULL, 0) : channel_name_view(ask->channel));
+    buffer_append(&m->text, ask->shown.authorization);
+    return buffer_view(&m->text);
+}
+
+static bool serves(const struct modes *m,
+                   const struct lambda_verdict *v,
+                   const struct mode_ask *ask)
+{
+    return v != NULL &&
+           (m->now->mono_ms < v->stale_ms ||
+            (ask->waited && (int32_t)(v->number - ask->verdicts) > 0));
+}
+
+static bool check_verdict(struct modes *m,
+                          const struct mode_ask *ask,
+                          struct mode_answer *ret)
+{
+    const struct auth_rules *rules = m->options->rules.auth;
+    struct bytes token = ask->shown.authorization;
+    struct grant_cache_key key;
+    struct lambda_verdict *v;
+
+    if (rules->lambda == NULL || token.len == 0 ||
+        token.len > TOKEN_BYTES_MAX ||
+        bytes_starts_with(token, bytes_text(SIGV4_ALGORITHM))) {
+        return false;
+    }
+    if (ask->early) {
+        return true;
+    }
+    key = key_of(m, subject_of(m, ask));
+    v = grant_cache_find(&m->grants, &key);
+    v = v != NULL ? v : grant_cache_find(&m->denials, &key);
+    if (!serves(m, v, ask)) {
+        return regex_matches(rules->lambda_token, token) &&
+               ask_anew(m, ask, key.text, ret);
+    }
+    ret->grant = &v->cached.grant;
+    ret->checked = !v->used && v->problem == PROBLEM_UNAUTHORIZED;
+    v->used = true;
+    return v->problem == PROBLEM_NONE ||
+           mode_refuse(ret,
+                       v->problem,
+                       v->problem == PROBLEM_AUTHORIZER
+                           ? "the authorizer gives no verdict"
+                           : "the authorizer says no");
+}
+
+static bool vouches(struct modes *m, const struct grant_terms *terms)
+{
+    return terms->source == m->options->rules.auth->lambda_source;
+}
+
+const struct mode mode_lambda = {check_verdict, vouches};
+
+void mode_lambda_tick(struct modes *m)
+{
+    const struct grant_terms *terms;
+    struct bytes question;
+
+    while (m->doubts < DOUBTS_MAX &&
+           (terms = lease_take_doubt(m->leases, *m->now, &question)) != NULL) {
+        if (vouches(m, terms)) {
+            struct lambda_inquiry *i = inquire(m, question);
+
+            m->doubts += !i->doubt;
+            i->doubt = true;
+        }
+    }
+}
+
+uint64_t mode_lambda_due_ms(const struct modes *m)
+{
+    return m->doubts < DOUBTS_MAX
+               ? moment_mono_ms(*m->now, lease_next_doubt_ms(m->leases))
+               : MOMENT_NEVER;
+}
+
+void mode_lambda_done(struct modes *m)
+{
+    map_each(&m->inquiries, end_inquiry, m);
+}

@@ -1,0 +1,159 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A remembered grant is looked at again when the edition has moved on. */
+#include "src/node/mode/modes.h"
+
+#include "base/buffer.h"
+#include "base/container/list.h"
+#include "base/container/map.h"
+#include "base/hash.h"
+#include "base/larger.h"
+#include "proto/auth/sigv4.h"
+#include "src/node/auth/grant.h"
+#include "src/node/auth/grant_cache.h"
+#include "src/node/auth/revocation.h"
+#include "src/node/control/auth_rules.h"
+#include "src/node/mode/key_set.h"
+#include "src/node/mode/mode_lambda.h"
+
+#define TEXT_KEPT_BYTES_MAX ((size_t)64 << 10)
+
+static const struct mode *const rows[] = {
+#define X(name, row) &row,
+    AUTH_MODE_MAP(X)
+#undef X
+};
+
+void modes_init(struct modes *m,
+                const struct shard_options *options,
+                const struct moment *now,
+                struct call_table *calls,
+                struct lease_table *leases)
+{
+    *m = (struct modes){.options = options,
+                        .now = now,
+                        .calls = calls,
+                        .leases = leases,
+                        .edition = 1,
+                        .reviewed = 1};
+    m->random = hash_seeded(bytes_text("requests"), options->seed);
+    grant_cache_init(&m->grants, options->seed);
+    grant_cache_init(&m->denials, options->seed);
+    map_init(&m->inquiries, options->seed);
+    list_init(&m->woken);
+    list_init(&m->key_sets);
+    buffer_init(&m->text,
+                options->rules.limits->message_bytes_max + TEXT_KEPT_BYTES_MAX);
+}
+
+void modes_done(struct modes *m)
+{
+    mode_lambda_done(m);
+    key_set_free_all(m);
+    grant_cache_done(&m->grants);
+    grant_cache_done(&m->denials);
+    map_done(&m->inquiries);
+    revocation_table_done(&m->revocations);
+    sigv4_free(m->sigv4);
+    buffer_wipe(&m->text);
+}
+
+unsigned modes_allowed(const struct shard_rules *rules,
+                       enum right right,
+                       const struct namespace_rules *name_space)
+{
+    const struct auth_options *api = &rules->auth->options;
+    bool publish = right == RIGHT_PUBLISH;
+    unsigned own = 0;
+
+    if (right == RIGHT_CONNECT) {
+        return api->connect_modes;
+    }
+    if (right == RIGHT_ADMIN) {
+        return AUTH_BIT(AUTH_API_KEY) | AUTH_BIT(AUTH_AWS_IAM) |
+               AUTH_BIT(AUTH_CLIENT_CERTIFICATE);
+    }
+    if (right == RIGHT_ANY) {
+        return api->connect_modes | api->publish_modes | api->subscribe_modes |
+               rules->namespaces->modes | AUTH_BIT(AUTH_API_KEY);
+    }
+    if (name_space != NULL) {
+        own = publish ? name_space->publish_modes : name_space->subscribe_modes;
+    }
+    return own != 0 ? own : publish ? api->publish_modes : api->subscribe_modes;
+}
+
+static void look(struct modes *m)
+{
+    m->edition += revocation_look(&m->revocations, m->options->registry);
+}
+
+static bool stands(void *context, const struct grant_terms *terms)
+{
+    struct modes *m = context;
+
+    return !revocation_hits(&m->revocations, terms, m->now->wall_ms) &&
+           rows[terms->mode]->vouches(m, terms);
+}
+
+static void judge(struct modes *m, struct mode_answer *answer)
+{
+    struct grant *g = answer->grant;
+    const char *reason = grant_untimely(g, m->now->wall_ms);
+
+    look(m);
+    if (g->edition == m->edition || stands(m, &g->terms)) {
+        g->edition = m->edition;
+    } else {
+        reason = "it was revoked, or the key that signed it was";
+    }
+    if (reason != NULL) {
+        answer->checked = false;
+        (void)mode_refuse(answer, PROBLEM_UNAUTHORIZED, reason);
+    }
+}
+
+bool modes_check(struct modes *m,
+                 const struct mode_ask *ask,
+                 struct mode_answer *ret)
+{
+    for (enum auth_mode mode = 0; mode < AUTH_MODE_COUNT; mode++) {
+        /* Who shows a key means that key. */
+        if ((ask->modes & AUTH_BIT(mode)) == 0 ||
+            (mode != AUTH_API_KEY && ask->shown.api_key.len > 0) ||
+            !rows[mode]->check(m, ask, ret)) {
+            continue;
+        }
+        if (ret->problem == PROBLEM_NONE && ret->grant != NULL) {
+            judge(m, ret);
+        }
+        buffer_trim(&m->text, TEXT_KEPT_BYTES_MAX);
+        return true;
+    }
+    return false;
+}
+
+void modes_change(struct modes *m)
+{
+    grant_cache_done(&m->grants);
+    grant_cache_init(&m->grants, m->options->seed);
+    m->edition++;
+    modes_tick(m);
+}
+
+void modes_tick(struct modes *m)
+{
+    look(m);
+    if (m->reviewed != m->edition) {
+        m->reviewed = m->edition;
+        lease_review(m->leases, stands, m);
+    }
+    key_set_tick(m);
+    mode_lambda_tick(m);
+}
+
+uint64_t modes_due_ms(const struct modes *m)
+{
+    return m->reviewed != m->edition
+               ? m->now->mono_ms
+               : smaller(key_set_due_ms(m), mode_lambda_due_ms(m));
+}

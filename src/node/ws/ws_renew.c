@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Renewing never gives what the credential could not have begun. */
+#include "src/node/ws/ws_renew.h"
+
+#include "base/container/list.h"
+#include "proto/appsync/channel_name.h"
+#include "proto/key/rights.h"
+#include "src/node/auth/grant.h"
+#include "src/node/auth/lease.h"
+#include "src/node/client/authorize.h"
+#include "src/node/client/client.h"
+#include "src/node/client/shard_state.h"
+#include "src/node/control/auth_rules.h"
+#include "src/node/control/handler.h"
+#include "src/node/control/namespace.h"
+#include "src/node/fanout/subscription.h"
+#include "src/node/mode/modes.h"
+
+#include <string.h>
+
+static bool is_own(const struct lease_holder *h, const struct grant *g)
+{
+    return lease_terms(h)->principal == g->terms.principal;
+}
+
+static bool outlasts(const struct grant *g, const struct lease_holder *h)
+{
+    return g->terms.end_ms > lease_terms(h)->end_ms;
+}
+
+/* A handler's yes was for somebody; only keys are nobody to it. */
+static bool allows(const struct subscription *s, const struct grant *g)
+{
+    const struct shard *shard = s->client->shard;
+    bool keys = g->terms.mode == AUTH_API_KEY &&
+                lease_terms(&s->lease)->mode == AUTH_API_KEY;
+    const struct namespace_rules *rules;
+    struct channel_name pattern;
+
+    subscription_pattern(s, &pattern);
+    rules = shard_rules_of(shard, &pattern);
+    for (enum right right = 0; right < RIGHTS_OF_CHANNELS; right++) {
+        if ((right == RIGHT_SUBSCRIBE || (s->more_rights >> right & 1) != 0) &&
+            grant_lacks(g, right, &pattern) != NULL) {
+            return false;
+        }
+    }
+    return (modes_allowed(&shard->options.rules, RIGHT_SUBSCRIBE, rules) &
+            AUTH_BIT(g->terms.mode)) != 0 &&
+           (keys || is_own(&s->lease, g) ||
+            !handler_has(rules->handler, HANDLER_SUBSCRIBE));
+}
+
+static void renew_subscriptions(struct client *c, bool own_only)
+{
+    const struct grant *g = c->shard->admitted;
+
+    list_each(node, &c->subscriptions)
+    {
+        struct subscription *s =
+            list_entry(node, struct subscription, client_node);
+
+        if (outlasts(g, &s->lease) && (!own_only || is_own(&s->lease, g)) &&
+            allows(s, g)) {
+            s->renewed = true;
+            lease_hold(&c->shard->leases, &s->lease, LEASE_SUBSCRIPTION, g);
+        }
+    }
+}
+
+static void hold(struct client *c)
+{
+    struct shard *shard = c->shard;
+
+    lease_hold(&shard->leases, &c->lease, LEASE_CLIENT, shard->admitted);
+    c->publisher = authorize_publishes(&shard->options, shard->admitted);
+}
+
+void ws_renew_connection(struct client *client)
+{
+    hold(client);
+    renew_subscriptions(client, false);
+}
+
+void ws_renew_own(struct client *client)
+{
+    const struct grant *g = client->shard->admitted;
+
+    if (is_own(&client->lease, g) && outlasts(g, &client->lease)) {
+        hold(client);
+    }
+    renew_subscriptions(client, true);
+}
+
+bool ws_renew_subscription(struct subscription *s)
+{
+    struct client *c = s->client;
+    struct shard *shard = c->shard;
+    const struct grant *g = shard->admitted;
+
+    if (memcmp(lease_terms(&s->lease), &g->terms, sizeof(g->terms)) == 0) {
+        return s->renewed;
+    }
+    if (c->lease.lease == s->lease.lease &&
+        lease_terms(&c->lease)->mode == g->terms.mode) {
+        hold(c);
+    }
+    lease_hold(&shard->leases, &s->lease, LEASE_SUBSCRIPTION, g);
+    return true;
+}

@@ -1,0 +1,313 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A source is a hash of settings: what was allowed by others ends on a reload,
+ * and what was allowed by the same goes on. */
+#include "src/settings/settings_auth.h"
+
+#include "base/alloc.h"
+#include "base/buffer.h"
+#include "base/cleanup.h"
+#include "base/hash.h"
+#include "base/rc.h"
+#include "proto/auth/jwks.h"
+#include "proto/auth/regex.h"
+#include "proto/proxy/ip.h"
+#include "src/io/os/file.h"
+#include "src/node/control/auth_rules.h"
+#include "src/node/control/backend.h"
+#include "src/settings/access_keys.h"
+#include "src/settings/settings_bridge.h"
+#include "src/settings/settings_value.h"
+
+#include <string.h>
+
+#define TITLE_BYTES_MAX 255
+
+static struct auth_provider *add_provider(struct auth_rules *r,
+                                          enum auth_mode mode,
+                                          struct bytes title)
+{
+    for (size_t i = 0; i < r->provider_count; i++) {
+        if (i + 1 == AUTH_PROVIDERS_MAX ||
+            (r->providers[i].mode == mode &&
+             bytes_equal_text(title, r->providers[i].name))) {
+            return NULL;
+        }
+    }
+    r->providers = alloc_resize(
+        r->providers, (r->provider_count + 1) * sizeof(r->providers[0]));
+    r->providers[r->provider_count] =
+        (struct auth_provider){.mode = mode, .name = texts_string(title)};
+    return &r->providers[r->provider_count++];
+}
+
+static struct auth_account *add_name(struct auth_accounts *all,
+                                     struct bytes title)
+{
+    struct auth_account *a = auth_rules_account(all, title) == NULL
+                                 ? auth_rules_add_account(all)
+                                 : NULL;
+
+    if (a != NULL) {
+        a->id = texts_string(title);
+    }
+    return a;
+}
+
+int settings_auth_add(struct settings *s,
+                      const struct settings_table *table,
+                      struct bytes title,
+                      void **ret,
+                      struct why *why)
+{
+    struct auth_rules *r = s->server.auth;
+
+    if (title.len == 0 || title.len > TITLE_BYTES_MAX) {
+        return why_set(why,
+                       RC_MALFORMED,
+                       "%s: a name has 1 to %d bytes",
+                       table->of,
+                       TITLE_BYTES_MAX);
+    }
+    if (table == &settings_titled_certificate) {
+        *ret = add_name(&r->certificates, title);
+    } else {
+        *ret = add_provider(r,
+                            table == &settings_titled_oidc
+                                ? AUTH_OPENID_CONNECT
+                                : AUTH_AMAZON_COGNITO_USER_POOLS,
+                            title);
+    }
+    if (*ret == NULL) {
+        return why_set(why,
+                       RC_EXISTS,
+                       "%s '%.*s' is there twice, or one too many",
+                       table->of,
+                       (int)title.len,
+                       (const char *)title.data);
+    }
+    settings_value_begin(table, *ret);
+    return 0;
+}
+
+static uint64_t mix(uint64_t source, struct bytes more)
+{
+    const uint64_t both[] = {source, hash_name(more)};
+
+    return hash_name(bytes_of(both, sizeof(both)));
+}
+
+static uint64_t mix_text(uint64_t source, const char *text)
+{
+    return mix(source, bytes_text(text != NULL ? text : ""));
+}
+
+/* Of all its settings, but where its keys are and how often they are read. */
+static uint64_t source_of(const struct settings_table *table,
+                          const void *target)
+{
+    uint64_t source = mix_text(0, table->of);
+
+    for (size_t i = 0; i < table->count; i++) {
+        const struct settings_entry *e = &table->entries[i];
+        const void *field = (const char *)target + e->offset;
+        const struct texts *list = field;
+
+        if (strncmp(e->name, "jwks", strlen("jwks")) == 0) {
+            continue;
+        }
+        if (e->type == SETTINGS_TEXT) {
+            source = mix_text(source, *(const char *const *)field);
+        } else if (e->type != SETTINGS_LIST) {
+            source = mix(source, bytes_of(field, e->size));
+        } else {
+            source = mix_text(source + list->count + texts_given(list), "");
+            for (size_t k = 0; k < list->count; k++) {
+                source = mix_text(source, list->items[k]);
+            }
+        }
+    }
+    return source;
+}
+
+static bool is_url(const char *text)
+{
+    return backend_check(&(struct backend_options){.url = text}, NULL) == 0;
+}
+
+static int read_keys(struct auth_provider *p, struct why *why)
+{
+    CLEANUP(buffer_done) struct buffer text;
+    struct jwks *keys;
+    int rc;
+
+    buffer_init(&text, JWKS_BYTES_MAX);
+    rc = file_read(p->jwks, &text, why);
+    if (rc != 0) {
+        return rc;
+    }
+    p->jwks_text = texts_string(buffer_view(&text));
+    keys = jwks_parse(buffer_view(&text));
+    if (jwks_count(keys) == 0) {
+        rc = why_set(why,
+                     RC_MALFORMED,
+                     "'%s' is no JWK Set with a public key for signatures: RSA "
+                     "of 2048 bits or more, P-256, P-384, P-521 or Ed25519",
+                     p->jwks);
+    }
+    jwks_free(keys);
+    return rc;
+}
+
+static int make_regex(const char *name,
+                      const char *pattern,
+                      struct regex **ret,
+                      struct why *why)
+{
+    int rc = pattern != NULL ? regex_new(pattern, ret, why) : 0;
+
+    return rc == 0 ? 0 : why_wrap(why, rc, "%s", name);
+}
+
+static int make_provider(struct auth_provider *p, struct why *why)
+{
+    const struct settings_table *table = p->mode == AUTH_OPENID_CONNECT
+                                             ? &settings_titled_oidc
+                                             : &settings_titled_user_pool;
+    int rc = make_regex("client_id", p->client_id, &p->client_regex, why);
+
+    if (p->issuer == NULL || (p->jwks == NULL && !is_url(p->issuer))) {
+        rc = why_set(
+            why, RC_MALFORMED, "needs issuer and, unless that is a URL, jwks");
+    }
+    if (rc == 0 && p->jwks != NULL && !is_url(p->jwks)) {
+        rc = read_keys(p, why);
+    }
+    p->source = source_of(table, p);
+    p->keys_source =
+        mix_text(mix_text(mix_text(p->mode, p->issuer), p->jwks), p->jwks_text);
+    return rc == 0 ? 0 : why_wrap(why, rc, "%s \"%s\"", table->of, p->name);
+}
+
+static void name_accounts(struct auth_accounts *all)
+{
+    for (size_t i = 0; i < all->count; i++) {
+        struct auth_account *a = &all->items[i];
+        uint64_t rights = source_of(&settings_titled_certificate, a);
+
+        a->source = mix(mix(mix_text(rights + a->expires_ms, a->id), a->secret),
+                        a->session_token);
+    }
+}
+
+static int read_access_keys(const char *path,
+                            struct auth_rules *r,
+                            struct why *why)
+{
+    CLEANUP(buffer_wipe) struct buffer text;
+    uint8_t *locked;
+    int rc;
+
+    buffer_init(&text, ACCESS_KEYS_BYTES_MAX);
+    (void)buffer_reserve(&text, text.cap); /* so that it leaves no copies */
+    rc = file_read(path, &text, why);
+    if (rc == 0) {
+        r->credentials = locked = alloc_secret(text.len);
+        rc = access_keys_parse(
+            bytes_keep(&locked, buffer_view(&text)), &r->access_keys, why);
+    }
+    if (rc != 0) {
+        return why_wrap(why, rc, "auth.iam.credentials_file");
+    }
+    name_accounts(&r->access_keys);
+    return 0;
+}
+
+static int make_lambda(struct settings *s,
+                       struct auth_rules *r,
+                       struct why *why)
+{
+    int rc = settings_bridge_secrets(&s->lambda, why);
+
+    if (rc == 0) {
+        rc = backend_check(&s->lambda, why);
+    }
+    if (rc == 0) {
+        rc = make_regex("token", s->lambda_token, &r->lambda_token, why);
+    }
+    s->lambda.idempotent = true;
+    r->lambda = backend_new("auth", "lambda", &s->lambda);
+    r->lambda_source = mix_text(mix_text(0, s->lambda.url), s->lambda_token);
+    return rc == 0 ? 0 : why_wrap(why, rc, "auth.lambda");
+}
+
+static int make_arrival(const struct settings *s,
+                        struct auth_rules *r,
+                        struct why *why)
+{
+    r->hosts = texts_copy(&s->hosts);
+    for (size_t i = 0; i < s->hosts.count; i++) {
+        const char *host = s->hosts.items[i];
+
+        if (strpbrk(host + (strncmp(host, "*.", 2) == 0), "*:/ ") != NULL) {
+            return why_set(why,
+                           RC_MALFORMED,
+                           "hosts: '%s' is not NAME or *.NAME, without a port",
+                           host);
+        }
+    }
+    for (; r->proxy_count < s->proxies.count; r->proxy_count++) {
+        const char *text = s->proxies.items[r->proxy_count];
+
+        if (!ip_network_parse(bytes_text(text), &r->proxies[r->proxy_count])) {
+            return why_set(why,
+                           RC_MALFORMED,
+                           "proxies.trusted: '%s' is no address, or network "
+                           "such as 10.0.0.0/8",
+                           text);
+        }
+    }
+    if (s->auth.proxy_protocol && r->proxy_count == 0) {
+        return why_set(
+            why, RC_MALFORMED, "proxies.protocol: needs proxies.trusted");
+    }
+    if (s->tls.context.client_ca_file == NULL &&
+        (r->certificates.count > 0 || s->tls.context.client_required)) {
+        return why_set(
+            why, RC_MALFORMED, "certificates of clients need tls.client_ca");
+    }
+    return 0;
+}
+
+int settings_auth_make(struct settings *s, struct why *why)
+{
+    struct auth_rules *r = s->server.auth;
+    int rc = make_arrival(s, r, why);
+
+    r->options = s->auth;
+    name_accounts(&r->certificates);
+    for (size_t i = 0; rc == 0 && i < r->provider_count; i++) {
+        rc = make_provider(&r->providers[i], why);
+    }
+    if (rc == 0 && s->credentials_file != NULL) {
+        rc = read_access_keys(s->credentials_file, r, why);
+    }
+    if (rc == 0 && (s->lambda.url != NULL || s->lambda_token != NULL)) {
+        rc = make_lambda(s, r, why);
+    }
+    return rc;
+}
+
+void settings_auth_files(const struct settings *s, struct texts *files)
+{
+    const struct auth_rules *r = s->server.auth;
+
+    for (size_t i = 0; i < r->provider_count; i++) {
+        if (r->providers[i].jwks_text != NULL) {
+            texts_add(files, bytes_text(r->providers[i].jwks));
+        }
+    }
+    if (s->credentials_file != NULL) {
+        texts_add(files, bytes_text(s->credentials_file));
+    }
+    texts_add_all(files, &s->lambda.secret_files);
+}

@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* How rows are written, for the two files that have them: what each type of
+ * setting leaves out of its own. */
+#ifndef SETTINGS_SETTINGS_ROWS_H
+#define SETTINGS_SETTINGS_ROWS_H
+
+#include "proto/bridge/signature.h"
+#include "src/node/control/auth_rules.h"
+#include "src/node/control/backend.h"
+#include "src/settings/settings.h"
+#include "src/settings/settings_table.h"
+
+#define K UINT64_C(1024)
+#define M (1024 * K)
+#define G (1024 * M)
+#define SECOND UINT64_C(1000)
+#define MINUTE (60 * SECOND)
+#define HOUR (60 * MINUTE)
+#define DAY (24 * HOUR)
+
+/* clang-format off */
+/* `...` is the sentence and, where it is so, AGAIN: it is read again while the
+ * node runs. */
+#define AGAIN .again = true
+#define ENTRY(type, name, field, initial, least, most, choices, ...) \
+    {name, type, offsetof(OWNER, field), sizeof(((OWNER *)NULL)->field), \
+     initial, least, most, choices, .help = __VA_ARGS__}
+#define BOOL(name, field, initial, ...) \
+    ENTRY(SETTINGS_BOOL, name, field, initial, 0, 0, NULL, __VA_ARGS__)
+#define NUMBER(name, field, initial, least, most, ...) \
+    ENTRY(SETTINGS_NUMBER, name, field, initial, least, most, NULL, __VA_ARGS__)
+#define SIZE(name, field, initial, least, most, ...) \
+    ENTRY(SETTINGS_SIZE, name, field, initial, least, most, NULL, __VA_ARGS__)
+#define DURATION(name, field, initial, least, most, ...) \
+    ENTRY(SETTINGS_DURATION, name, field, initial, least, most, NULL, \
+          __VA_ARGS__)
+#define CHOICE(name, field, initial, choices, ...) \
+    ENTRY(SETTINGS_CHOICE, name, field, initial, 0, 0, choices, __VA_ARGS__)
+#define TEXT(name, field, initial, ...) \
+    ENTRY(SETTINGS_TEXT, name, field, initial, 0, 0, NULL, __VA_ARGS__)
+#define LIST(name, field, initial, most, ...) \
+    ENTRY(SETTINGS_LIST, name, field, initial, 0, most, NULL, __VA_ARGS__)
+#define ADDRESS(name, field, initial, ...) \
+    ENTRY(SETTINGS_ADDRESS, name, field, initial, 0, 0, NULL, __VA_ARGS__)
+
+#define OPTIONAL .optional = true
+#define PATTERNS(name, field, initial, ...) \
+    LIST(name, field, initial, SETTINGS_LIST_MAX, __VA_ARGS__, OPTIONAL, \
+         .patterns = true)
+#define MODE_WORD(name, row) #name " "
+#define MODES(name, field, initial, ...) \
+    ENTRY(SETTINGS_SET, name, field, initial, 0, 0, AUTH_MODE_MAP(MODE_WORD), \
+          __VA_ARGS__)
+
+#define TABLE(of, entries) {of, entries, sizeof(entries) / sizeof((entries)[0])}
+
+/* What all backends have alike; `in` stands before each name. */
+#define BACKEND(in, b, concurrency) \
+    TEXT(in "url", b.url, "", \
+         "Where its backend is, by http or https.", AGAIN), \
+    DURATION(in "timeout", b.timeout_ms, "10s", 10, BACKEND_TIMEOUT_MS_MAX, \
+             "Time for a request and all of its answer.", AGAIN), \
+    NUMBER(in "concurrency_max", b.concurrency_max, concurrency, 1, \
+           BACKEND_CONCURRENCY_MAX, \
+           "Requests under way at once.", AGAIN), \
+    LIST(in "headers", b.headers, "", BACKEND_HEADERS_MAX, \
+         "Header fields of each request, as Name: value.", AGAIN), \
+    LIST(in "secret_files", b.secret_files, "", SIGNATURE_SECRETS_MAX, \
+         "Files with a secret each, by all of which requests are signed, " \
+         "as Standard Webhooks says.", AGAIN)
+
+/* clang-format on */
+
+#endif

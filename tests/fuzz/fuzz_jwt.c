@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Any bytes as a token; and their lines as its header, its claims, a set of
+ * keys and a pattern. Nothing verifies, and no claim leads out of its pattern.
+ */
+#include "base/buffer.h"
+#include "base/check.h"
+#include "base/text.h"
+#include "proto/auth/claim_pattern.h"
+#include "proto/auth/jwks.h"
+#include "proto/auth/jwt.h"
+#include "proto/key/rights.h"
+#include "src/node/auth/grant.h"
+#include "src/node/auth/revocation.h"
+#include "src/node/control/auth_rules.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
+
+static void encode(struct bytes part, const char *behind, struct buffer *out)
+{
+    text_base64url_encode(
+        part, (char *)buffer_reserve(out, text_base64url_len(part.len) + 1));
+    buffer_advance(out, text_base64url_len(part.len));
+    buffer_text(out, behind);
+}
+
+static void as_grant(const struct jwt *token, struct bytes any_pattern)
+{
+    static char own[] = "/u/${sub}/g-${groups}";
+    static char all[] = "*";
+    static char claim[] = "read";
+    const struct auth_provider provider = {.mode =
+                                               AUTH_AMAZON_COGNITO_USER_POOLS,
+                                           .patterns = {{(char *[]){own}, 1}},
+                                           .claims = {NULL, claim},
+                                           .within = {(char *[]){all}, 1}};
+    struct bytes pattern;
+    struct bytes rest;
+    enum right right;
+    struct grant g;
+
+    grant_of_token(&g, &provider, token);
+    for (rest = buffer_view(&g.rights);
+         rights_next(&rest, &right, &pattern) && right == RIGHT_PUBLISH;) {
+        struct bytes segment;
+        int count = 0;
+
+        check(!bytes_contain_text(pattern, "*"));
+        while (bytes_split(&pattern, '/', &segment)) {
+            count++;
+        }
+        check(count == 4);
+    }
+    if (claim_pattern_valid(any_pattern)) {
+        claim_pattern_fill(
+            any_pattern, token->claims, RIGHT_PUBLISH, &g.rights);
+    }
+    grant_done(&g);
+}
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
+{
+    static struct jwt token;
+    struct bytes rest = bytes_of(data, len);
+    struct bytes lines[4] = {{0}};
+    struct buffer text;
+    struct jwks *keys;
+    uint64_t signer;
+
+    (void)revocation_of_credential(rest, &(struct revocation){0});
+    for (size_t i = 0; i < 4 && bytes_split(&rest, '\n', &lines[i]); i++) {
+    }
+    buffer_init(&text, 2 * len + 32);
+    encode(lines[0], ".", &text);
+    encode(lines[1], ".", &text);
+    encode(rest, "", &text);
+    keys = jwks_parse(lines[2]);
+    if (jwt_parse(buffer_view(&text), &token)) {
+        /* Points of small order are Ed25519 keys by which anybody signs. */
+        check(jwks_verify(keys, &token, &signer) != 0 ||
+              bytes_contain_text(token.alg, "Ed"));
+        as_grant(&token, lines[3]);
+    }
+    jwks_free(keys);
+    buffer_done(&text);
+    return 0;
+}

@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Rates to the millisecond, all or nothing, and with more who owe than fit. */
+#include "base/guard.h"
+#include "base/moment.h"
+#include "src/node/control/limiter.h"
+#include "tests/lib/tap.h"
+
+static struct moment at(uint64_t ms)
+{
+    return (struct moment){.mono_ms = 5000 + ms};
+}
+
+TAP_CASE(a_second_passes_at_once_and_then_the_rate)
+{
+    const struct limiter_cost one = {.amount = 1, .per_s = 25};
+    uint64_t paid_ns = 0;
+    int count = 0;
+
+    while (limiter_spend_own(&paid_ns, at(0), &one)) {
+        count++;
+    }
+    tap_equal(count, 25);
+    for (uint64_t ms = 1; ms <= 2000; ms++) {
+        tap_equal(limiter_spend_own(&paid_ns, at(ms), &one), ms % 40 == 0);
+    }
+}
+
+TAP_CASE(what_one_limit_refuses_costs_nothing_of_another)
+{
+    const struct limiter_cost costs[] = {{1, 1, 2, 0}, {2, 50, 10, 0}};
+    struct limiter *l = limiter_new(1, (struct guard){0});
+
+    tap_equal(limiter_spend(l, at(0), costs, 2, LIMITER_LOOK), 2);
+    tap_equal(limiter_spend(l, at(0), costs, 2, LIMITER_TRY), 2);
+    tap_equal(limiter_spend(l, at(0), costs, 2, LIMITER_TRY), 1);
+    tap_equal(limiter_spend(l, at(0), costs, 1, LIMITER_TRY), 1);
+    tap_equal(limiter_spend(l, at(0), costs, 1, LIMITER_TRY), 0);
+    tap_equal(limiter_spend(l, at(4999), costs, 2, LIMITER_TRY), 1);
+    tap_equal(limiter_spend(l, at(5000), costs, 2, LIMITER_TRY), 2);
+    limiter_free(l);
+}
+
+TAP_CASE(a_crowd_does_not_have_one_forgiven_who_owes_more)
+{
+    const struct limiter_cost much = {1, 100, 100, 0};
+    struct limiter *l = limiter_new(1, (struct guard){0});
+
+    tap_equal(limiter_spend(l, at(0), &much, 1, LIMITER_TRY), 1);
+    for (uint64_t i = 2; i < 4 * LIMITER_SLOTS; i++) {
+        const struct limiter_cost little = {i, 1, 100, 0};
+
+        tap_equal(limiter_spend(l, at(0), &little, 1, LIMITER_TRY), 1);
+    }
+    tap_equal(limiter_spend(l, at(0), &much, 1, LIMITER_TRY), 0);
+    limiter_free(l);
+}
+
+TAP_MAIN()
