@@ -442,7 +442,7 @@ struct bytes http_request_query(const struct http_request *r)
 
 struct bytes http_request_body(const struct http_request *r)
 {
-    check(r->phase == PHASE_READY);
+    check(head_stands(r));
     return buffer_view(&r->body.kept);
 }
 

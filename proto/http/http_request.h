@@ -80,7 +80,7 @@ enum http_request_method http_request_method(const struct http_request *r);
  * failed for. */
 struct bytes http_request_field(const struct http_request *r, const char *name);
 
-/* After BODY and READY; the body after READY only. */
+/* After BODY and READY; the body is whole after READY only. */
 struct bytes http_request_path(const struct http_request *r);  /* no query */
 struct bytes http_request_query(const struct http_request *r); /* after '?' */
 struct bytes http_request_body(const struct http_request *r);

@@ -7,6 +7,7 @@
 #include "base/buffer.h"
 #include "base/container/list.h"
 #include "base/splitmix.h"
+#include "proto/auth/sigv4.h"
 #include "src/node/auth/revocation.h"
 #include "src/node/control/call.h"
 #include "src/node/control/shard_options.h"
@@ -115,6 +116,47 @@ static void request(void)
     }
 }
 
+/* Of a known access key and with a wrong signature, or with a token; its body
+ * is there, or never comes. */
+static void request_oddly(void)
+{
+    static const char *const methods[] = {"GET", "HEAD", "POST"};
+    static const char *const paths[] = {"/event",
+                                        "/event/can",
+                                        "/event/presence",
+                                        "/event/realtime",
+                                        "/event/stream",
+                                        "/event/token",
+                                        "/cluster/urls",
+                                        "/revocations"};
+    static const char *const ends[] = {
+        "\r\n",
+        "content-length: 2\r\n\r\n{}",
+        "content-length: 99999\r\n\r\n",
+        "transfer-encoding: chunked\r\n\r\n",
+        "expect: 100-continue\r\ncontent-length: 2\r\n\r\n"};
+    char signature[256];
+    char text[AUTH_WORLD_TEXT_BYTES];
+
+    (void)snprintf(signature,
+                   sizeof(signature),
+                   SIGV4_ALGORITHM
+                   " Credential=ANN/20231114/r/appsync/aws4_request, "
+                   "SignedHeaders=host;x-amz-date, Signature=%064d",
+                   0);
+    (void)snprintf(
+        text,
+        sizeof(text),
+        "%s %s?channel=/default/ann/0%s HTTP/1.1\r\nhost: h\r\nx-amz-date: "
+        "20231114T221320Z\r\nauthorization: %s\r\n%s",
+        methods[below(3)],
+        paths[below(8)],
+        below(2) ? "&operation=publish" : "",
+        below(2) ? signature : token(below(TOKENS)),
+        ends[below(5)]);
+    shard_peer_send(shard_world_connect(s.a.w), text);
+}
+
 static bool answer_some(unsigned one_in)
 {
     bool any;
@@ -169,7 +211,9 @@ static void step(void)
     struct shard_rules rules = shard_world_rules(s.a.w);
     unsigned dice = below(100);
 
-    if (dice < 45) {
+    if (dice < 10) {
+        request_oddly();
+    } else if (dice < 45) {
         say(below(PEERS));
     } else if (dice < 60) {
         request();

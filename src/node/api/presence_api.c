@@ -29,7 +29,7 @@ enum problem presence_api(struct client *client, struct moment now)
         problem = PROBLEM_PRESENCE_OFF;
     }
     if (problem != PROBLEM_NONE ||
-        !handler_gate(client, &name, 1, NULL, &problem)) {
+        !handler_gate(client, &name, &shard->admitted, 1, NULL, &problem)) {
         return problem;
     }
     (void)presence_text_look(

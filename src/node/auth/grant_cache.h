@@ -44,7 +44,8 @@ struct grant_cache_key grant_cache_key_signed(const struct grant_cache *c,
                                               uint64_t kind,
                                               struct bytes text);
 
-/* An entry, until the next is added; NULL: there is none. */
+/* An entry, until it is replaced or megabytes of others were used; NULL: there
+ * is none. */
 void *grant_cache_find(struct grant_cache *c,
                        const struct grant_cache_key *key);
 

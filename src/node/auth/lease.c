@@ -217,8 +217,10 @@ struct lease_holder *lease_take_ended(struct lease_table *t,
         return NULL;
     }
     lease = list_entry(first, struct lease, end);
-    *ret_kind = list_empty(&lease->holders[LEASE_CLIENT]) ? LEASE_SUBSCRIPTION
-                                                          : LEASE_CLIENT;
+    *ret_kind = LEASE_CLIENT;
+    while (list_empty(&lease->holders[*ret_kind])) {
+        ++*ret_kind;
+    }
     *ret_problem = lease->problem;
     h = list_entry(lease->holders[*ret_kind].next, struct lease_holder, node);
     lease_release(t, h);

@@ -15,6 +15,7 @@
 #include "src/node/auth/grant.h"
 
 struct lease;
+struct subscription;
 
 /* One that holds a lease, or none; part of a client or a subscription. */
 struct lease_holder {
@@ -22,9 +23,16 @@ struct lease_holder {
     struct lease *lease; /* NULL: none */
 };
 
+/* One more that a subscription needs, for another of its channels. */
+struct lease_further {
+    struct lease_holder holder;
+    struct subscription *subscription;
+};
+
 enum lease_kind {
     LEASE_CLIENT,       /* the holder is client.lease */
     LEASE_SUBSCRIPTION, /* the holder is subscription.lease */
+    LEASE_FURTHER,      /* the holder is that of a lease_further */
     LEASE_KIND_COUNT,
 };
 

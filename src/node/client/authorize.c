@@ -9,6 +9,7 @@
 #include "base/event/event.h"
 #include "base/hash.h"
 #include "base/texts.h"
+#include "proto/appsync/client_msg.h"
 #include "proto/http/http_request.h"
 #include "proto/json/json_value.h"
 #include "proto/key/api_key.h"
@@ -18,12 +19,12 @@
 #include "src/node/client/client.h"
 #include "src/node/client/client_table.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/client/unfinished.h"
 #include "src/node/control/auth_rules.h"
 #include "src/node/control/intake.h"
 #include "src/node/control/namespace.h"
 #include "src/node/mode/modes.h"
 
-#include "proto/appsync/client_msg.h"
 #include <stdlib.h>
 
 /* Of one request, which may name many channels. */
@@ -166,7 +167,8 @@ static bool forbids(const struct client *c,
                        lack);
 }
 
-/* What waits is a stranger's, and has a stranger's part of the room. */
+/* What waits is a stranger's: if it is long, it has a stranger's part of the
+ * room. */
 static enum problem pause(struct client *c,
                           const struct mode_ask *ask,
                           struct list *waiters)
@@ -187,7 +189,10 @@ static enum problem pause(struct client *c,
         return PROBLEM_PENDING;
     }
     if (!intake_charge_within(
-            budget, sizeof(*w) + message.len, budget->bytes_max / 4)) {
+            budget,
+            sizeof(*w) + message.len,
+            budget->bytes_max /
+                (message.len > UNFINISHED_SMALL_BYTES ? 4 : 1))) {
         return PROBLEM_BUSY;
     }
     w = alloc_raw(sizeof(*w) + message.len);
@@ -262,7 +267,9 @@ static void tell_granted(const struct client *c,
     const struct shard *shard = c->shard;
     AUTO_FREE char *path = NULL;
 
-    if (ask->right == RIGHT_PUBLISH) {
+    if (ask->right == RIGHT_PUBLISH &&
+        (c->request == NULL ||
+         http_request_method(c->request) == HTTP_REQUEST_POST)) {
         uint64_t mark =
             hash_seeded(channel_name_view(ask->channel),
                         hash_seeded(bytes_of(&c->address, sizeof(c->address)),

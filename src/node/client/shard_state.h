@@ -34,10 +34,10 @@ struct shard {
     struct refusals refusals;
     struct lease_table leases;
     struct modes modes;
-    uint64_t told_paid_ns;        /* arrival.c */
-    const char *refused_for;      /* by authorize(), last */
-    const struct grant *admitted; /* found good last, by authorize(); valid
-                                           until it looks at the next */
+    uint64_t told_paid_ns;   /* arrival.c */
+    const char *refused_for; /* by authorize(), last */
+    const struct grant
+        *admitted; /* found good last, by authorize(); valid for its request */
     const struct namespace_rules *admitted_rules; /* of its channel */
     struct call_table calls;
     uint64_t connection_events_lost; /* that no event has told of */

@@ -66,6 +66,7 @@ static struct handler_gate *close_gate(struct client *c, struct bytes message)
 
 bool handler_gate(struct client *client,
                   const struct channel_name *patterns,
+                  const struct grant *const *grants,
                   size_t pattern_count,
                   const struct client_msg *msg,
                   enum problem *ret_problem)
@@ -88,6 +89,7 @@ bool handler_gate(struct client *client,
         }
         waits = handler->hooks[HANDLER_SUBSCRIBE].invoke != HANDLER_EVENT;
         run = handler_run_new(client,
+                              grants[i],
                               handler,
                               HANDLER_SUBSCRIBE,
                               &patterns[i],

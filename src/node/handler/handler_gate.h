@@ -9,14 +9,18 @@
 #include "proto/appsync/channel_name.h"
 #include "proto/appsync/client_msg.h"
 #include "proto/appsync/problem.h"
+#include "src/node/auth/grant.h"
 
 struct client;
+struct grant;
 
-/* For a client that has just been authorized for these patterns; `msg` is what
- * it asks with on a WebSocket, or NULL. Whether it may go on now. If not,
- * `ret_problem` is PROBLEM_NONE when it waits, or PROBLEM_BUSY. */
+/* For a client that has just been authorized for these patterns, each by its
+ * grant; `msg` is what it asks with on a WebSocket, or NULL. Whether it may go
+ * on now. If not, `ret_problem` is PROBLEM_NONE when it waits, or PROBLEM_BUSY.
+ */
 bool handler_gate(struct client *client,
                   const struct channel_name *patterns,
+                  const struct grant *const *grants,
                   size_t pattern_count,
                   const struct client_msg *msg,
                   enum problem *ret_problem);

@@ -190,8 +190,12 @@ static enum problem invoke(struct client *client,
 {
     const struct handler_hook *hook = &handler->hooks[HANDLER_PUBLISH];
     bool waits = hook->invoke == HANDLER_REQUEST_RESPONSE;
-    struct handler_run *run =
-        handler_run_new(client, handler, HANDLER_PUBLISH, name, authorization);
+    struct handler_run *run = handler_run_new(client,
+                                              client->shard->admitted,
+                                              handler,
+                                              HANDLER_PUBLISH,
+                                              name,
+                                              authorization);
     enum problem problem;
 
     for (size_t i = 0; i < p->count; i++) {

@@ -68,13 +68,13 @@ void handler_run_table_free(struct handlers *all)
 }
 
 struct handler_run *handler_run_new(struct client *client,
+                                    const struct grant *grant,
                                     struct handler *handler,
                                     enum handler_operation operation,
                                     const struct channel_name *channel,
                                     struct bytes authorization)
 {
     struct handler_run *run = alloc_zero(sizeof(*run));
-    const struct grant *grant = client->shard->admitted;
     char address[IP_TEXT_BYTES_MAX];
     struct invocation_caller caller = {
         .request = client->request,

@@ -9,6 +9,7 @@
 
 #include "base/bytes.h"
 #include "proto/appsync/channel_name.h"
+#include "src/node/auth/grant.h"
 #include "src/node/control/handler.h"
 #include "src/node/handler/handler_state.h"
 
@@ -17,9 +18,10 @@ struct client;
 struct handlers *handler_run_table_new(uint64_t seed);
 void handler_run_table_free(struct handlers *all); /* ends all runs */
 
-/* Begin one for the client, whose key was admitted last. `authorization` is
+/* Begin one for the client, who is what `grant` says. `authorization` is
  * that of its message, on a WebSocket. */
 struct handler_run *handler_run_new(struct client *client,
+                                    const struct grant *grant,
                                     struct handler *handler,
                                     enum handler_operation operation,
                                     const struct channel_name *channel,

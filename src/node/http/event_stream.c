@@ -6,9 +6,12 @@
 #include "proto/appsync/answer.h"
 #include "proto/http/http_reply.h"
 #include "proto/http/http_request.h"
+#include "src/node/auth/grant.h"
+#include "src/node/auth/lease.h"
 #include "src/node/auth/token.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
+#include "src/node/client/errand.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/delivery.h"
 #include "src/node/fanout/replay.h"
@@ -32,6 +35,7 @@
 /* What a request asks for. */
 struct stream_request {
     struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
+    const struct grant *grants[SUBSCRIPTION_PATTERNS_MAX];
     size_t pattern_count;
     struct replay_request begin;
     struct bytes token; /* in the shard's text, as the next */
@@ -131,9 +135,10 @@ static enum problem read_last_event_id(struct client *c,
     return problem;
 }
 
+/* By one mode for all channels, which is what other rules are held against. */
 static enum problem admit(struct client *c,
                           struct moment now,
-                          const struct stream_request *request)
+                          struct stream_request *request)
 {
     struct mode_ask ask = {
         .right = RIGHT_SUBSCRIBE,
@@ -155,6 +160,11 @@ static enum problem admit(struct client *c,
          i++) {
         ask.channel = &request->patterns[i];
         problem = authorize_ask(c, &ask);
+        request->grants[i] = c->shard->admitted;
+        if (problem == PROBLEM_NONE &&
+            request->grants[i]->terms.mode != request->grants[0]->terms.mode) {
+            problem = PROBLEM_FORBIDDEN;
+        }
     }
     return problem;
 }
@@ -253,6 +263,47 @@ static const struct protocol protocol = {
     .close = connection_event_disconnected,
 };
 
+struct stream_errand {
+    struct errand errand;
+    size_t count;
+    struct lease_further leases[];
+};
+
+static void close_errand(struct client *c)
+{
+    struct stream_errand *e = errand_of(c);
+
+    for (size_t i = 0; i < e->count; i++) {
+        lease_release(&c->shard->leases, &e->leases[i].holder);
+    }
+    errand_end(c);
+    c->protocol->close(c);
+}
+
+/* An authorizer has a verdict for each channel; `s` holds the last one's. */
+static void hold_others(struct subscription *s,
+                        const struct stream_request *request)
+{
+    size_t count = request->pattern_count - 1;
+    struct stream_errand *e;
+
+    if (request->grants[0] == request->grants[count]) {
+        return;
+    }
+    e = errand_begin(
+        s->client, sizeof(*e) + count * sizeof(e->leases[0]), close_errand);
+    for (; e->count < count; e->count++) {
+        struct lease_further *further = &e->leases[e->count];
+
+        further->subscription = s;
+        lease_holder_init(&further->holder);
+        lease_hold(&s->client->shard->leases,
+                   &further->holder,
+                   LEASE_FURTHER,
+                   request->grants[e->count]);
+    }
+}
+
 static void begin(struct client *c,
                   struct moment now,
                   const struct stream_request *request,
@@ -272,6 +323,7 @@ static void begin(struct client *c,
     http_request_free(c->request);
     c->request = NULL;
     c->protocol = &protocol;
+    hold_others(s, request);
     c->state = CLIENT_STREAM;
     client_wait_stop(c);
     client_timer_start(c, now.mono_ms + KEEPALIVE_MS);
@@ -322,9 +374,12 @@ enum problem event_stream_open(struct client *client, struct moment now)
     if (problem == PROBLEM_NONE) {
         problem = admit(client, now, &request);
     }
-    if (problem == PROBLEM_NONE &&
-        !handler_gate(
-            client, request.patterns, request.pattern_count, NULL, &problem)) {
+    if (problem == PROBLEM_NONE && !handler_gate(client,
+                                                 request.patterns,
+                                                 request.grants,
+                                                 request.pattern_count,
+                                                 NULL,
+                                                 &problem)) {
         return problem;
     }
     if (problem == PROBLEM_NONE) {

@@ -278,7 +278,8 @@ enum problem history_open(struct client *client, struct moment now)
         problem = authorize(client, RIGHT_HISTORY, &request.pattern);
     }
     if (problem == PROBLEM_NONE &&
-        !handler_gate(client, &request.pattern, 1, NULL, &problem)) {
+        !handler_gate(
+            client, &request.pattern, &shard->admitted, 1, NULL, &problem)) {
         return problem;
     }
     if (problem == PROBLEM_NONE) {

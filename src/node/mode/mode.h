@@ -51,7 +51,7 @@ struct mode_ask {
 
 /* Zeroed before. With neither a grant nor a problem, it is too early to say. */
 struct mode_answer {
-    struct grant *grant; /* borrowed until the next check */
+    struct grant *grant; /* borrowed from the cache */
     enum problem problem;
     const char *reason;   /* for people */
     struct list *waiters; /* PROBLEM_PENDING: where to wait */

@@ -2,6 +2,7 @@
 /* Lists in the order of their deadlines, each looked at from its front. */
 #include "src/node/shard/deadline.h"
 
+#include "base/container/list.h"
 #include "src/node/auth/lease.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/format.h"
@@ -46,7 +47,10 @@ static void expire_leases(struct shard *shard, struct moment now)
                 rules_end_client(c, problem);
             }
         } else {
-            struct subscription *s = list_entry(h, struct subscription, lease);
+            struct subscription *s =
+                kind == LEASE_FURTHER
+                    ? list_entry(h, struct lease_further, holder)->subscription
+                    : list_entry(h, struct subscription, lease);
 
             if (client_subscribes(s->client)) {
                 rules_end_subscription(s, problem);

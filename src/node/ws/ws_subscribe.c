@@ -147,7 +147,7 @@ enum problem ws_subscribe(struct client *c, const struct client_msg *msg)
         shard_count(c->shard, limited_subscriptions, 1);
         return PROBLEM_SUBSCRIPTIONS_TOO_MANY;
     }
-    if (!handler_gate(c, &pattern, 1, msg, &problem)) {
+    if (!handler_gate(c, &pattern, &c->shard->admitted, 1, msg, &problem)) {
         return problem;
     }
     return s != NULL ? renew(s) : begin(c, msg, &pattern);
