@@ -228,6 +228,15 @@ static void take_times(struct grant *g,
     g->terms.end_ms = end_ms + p->expiry_leeway_ms;
 }
 
+/* As a revocation names it. */
+static uint64_t name_of_id(struct bytes id)
+{
+    char other[GRANT_ID_BYTES_MAX + 1];
+
+    return hash_name(is_plain(id) ? id
+                                  : grant_id_of("id", hash_name(id), other));
+}
+
 void grant_of_token(struct grant *g,
                     const struct auth_provider *provider,
                     const struct jwt *token)
@@ -244,7 +253,7 @@ void grant_of_token(struct grant *g,
                provider->source,
                sub != NULL ? bytes_text(sub) : grant_id_of("token", name, id));
     g->terms.names[GRANT_CREDENTIAL] = name;
-    g->terms.names[GRANT_OTHER] = jti != NULL ? hash_name(bytes_text(jti)) : 0;
+    g->terms.names[GRANT_OTHER] = jti != NULL ? name_of_id(bytes_text(jti)) : 0;
     take_times(g, provider, token);
     take_patterns(g, provider->patterns, provider->claims, token->claims);
     for (enum right right = 0; right < RIGHTS_OF_CHANNELS; right++) {

@@ -126,6 +126,23 @@ static bool is_standing(const struct mode_ask *ask, const struct grant *g)
              bytes_starts_with(shown, bytes_text("Negotiate "))));
 }
 
+/* A page that one namespace allows does not administer, nor make a token for
+ * all of what its browser sends by itself. */
+static bool is_foreign(const struct client *c,
+                       const struct mode_ask *ask,
+                       const struct grant *g)
+{
+    static const struct namespace_rules as_the_api;
+    bool standing = is_standing(ask, g);
+    bool wide =
+        ask->right == RIGHT_ADMIN || (standing && ask->right == RIGHT_ANY);
+
+    return arrival_origin(c->shard,
+                          c->origin,
+                          wide ? &as_the_api : c->shard->admitted_rules) <
+           (standing ? ARRIVAL_NAMED : ARRIVAL_ANY);
+}
+
 /* Whether who it is may not do that. */
 static bool forbids(const struct client *c,
                     const struct mode_ask *ask,
@@ -146,9 +163,7 @@ static bool forbids(const struct client *c,
     if ((allowed & AUTH_BIT(g->terms.mode)) == 0) {
         return mode_refuse(a, no, "its mode is not allowed for that");
     }
-    if (c->origin != 0 &&
-        arrival_origin(c->shard, c->origin, rules) <
-            (is_standing(ask, g) ? ARRIVAL_NAMED : ARRIVAL_ANY)) {
+    if (c->origin != 0 && is_foreign(c, ask, g)) {
         return mode_refuse(
             a, PROBLEM_ORIGIN, "its page's origin is not allowed");
     }

@@ -90,11 +90,19 @@ static void grant_of(const struct grant_cache_key *key, struct grant *g)
     }
 }
 
+static bool denies(const struct call *call)
+{
+    return call->status == 401 || call->status == 403;
+}
+
 /* For any thread. */
 static uint64_t lasts_ms(const struct call *call)
 {
     struct authorizer_verdict verdict;
 
+    if (denies(call)) {
+        return call->lasts_ms;
+    }
     return call->status / 100 == 2 &&
                    authorizer_read(
                        buffer_view(&call->answer), call->lasts_ms, &verdict)
@@ -110,7 +118,7 @@ static enum problem read_verdict(struct modes *m,
         "the answer is no JSON object, is over 64K, or has a bad context";
     struct authorizer_verdict verdict;
 
-    if (call->status == 401 || call->status == 403) {
+    if (denies(call)) {
         return PROBLEM_UNAUTHORIZED;
     }
     if (!call_succeeded(call, failure) ||
@@ -301,7 +309,7 @@ static bool check_verdict(struct modes *m,
         return false;
     }
     if (ask->early) {
-        return true;
+        return regex_matches(rules->lambda_token, token);
     }
     key = key_of(m, subject_of(m, ask));
     v = grant_cache_find(&m->grants, &key);

@@ -216,7 +216,10 @@ static void judged(struct client *c,
 {
     struct client_msg msg;
 
-    check(parse(c, message, &msg) == PROBLEM_NONE);
+    /* The rules may be others than when it was read first. */
+    enum problem unread = parse(c, message, &msg);
+
+    problem = unread != PROBLEM_NONE ? unread : problem;
     if (problem == PROBLEM_NONE) {
         problem = act(c, c->shard->now, &msg);
     }
