@@ -124,6 +124,14 @@ struct bytes bytes_trim(struct bytes all)
     return all;
 }
 
+struct bytes bytes_chomp(struct bytes all)
+{
+    while (all.len > 0 && all.data[all.len - 1] <= ' ') {
+        all.len--;
+    }
+    return all;
+}
+
 /* The first `size` bytes as a little-endian number. */
 static bool take_number(struct bytes *rest, size_t size, uint64_t *ret)
 {

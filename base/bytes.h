@@ -69,6 +69,9 @@ bool bytes_split(struct bytes *rest, char separator, struct bytes *ret_head);
 /* Without spaces and tabs at both ends. */
 struct bytes bytes_trim(struct bytes all);
 
+/* Without spaces, line ends and other bytes below a space at its end. */
+struct bytes bytes_chomp(struct bytes all);
+
 /* Split a little-endian integer off the front; false, changing nothing, when
  * fewer bytes are left than it has. */
 bool bytes_take_u8(struct bytes *rest, uint8_t *ret);

@@ -36,7 +36,7 @@ static const struct options_entry entries[] = {
     {"transport",
      "http|ws|nchan",
      "What publishes: POST /event, a WebSocket, or POST /pub?id=CHANNEL with "
-     "the bare event as nginx's nchan takes it ; http when not given.",
+     "the bare event as nginx's nchan takes it; http when not given.",
      false},
     {"channel",
      "PREFIX",

@@ -15,7 +15,6 @@
 #include "src/args/timestamp.h"
 #include "src/io/os/file.h"
 #include "src/io/os/issuer.h"
-#include "src/key/key_text.h"
 #include "src/node/auth/authority.h"
 
 #include <inttypes.h>
@@ -256,7 +255,7 @@ static int take_warrant(const char *path,
     if (rc != 0) {
         return rc;
     }
-    text = key_text_trim(buffer_view(&file));
+    text = bytes_chomp(buffer_view(&file));
     if (api_key_read(text, &warrant) != 0 || !warrant.is_warrant ||
         memcmp(warrant.delegate,
                secret + crypto_sign_SEEDBYTES,

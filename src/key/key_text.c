@@ -10,14 +10,6 @@
 #include <stdio.h>
 #include <string.h>
 
-struct bytes key_text_trim(struct bytes text)
-{
-    while (text.len > 0 && text.data[text.len - 1] <= ' ') {
-        text.len--;
-    }
-    return text;
-}
-
 struct bytes key_text_read(const char *word, struct buffer *ret)
 {
     buffer_init(ret, JWT_BYTES_MAX + 3);
@@ -27,7 +19,7 @@ struct bytes key_text_read(const char *word, struct buffer *ret)
         buffer_advance(
             ret, fread(buffer_reserve(ret, ret->cap), 1, ret->cap, stdin));
     }
-    return ret->len < ret->cap ? key_text_trim(buffer_view(ret))
+    return ret->len < ret->cap ? bytes_chomp(buffer_view(ret))
                                : bytes_of(NULL, 0);
 }
 

@@ -11,9 +11,6 @@
  */
 struct bytes key_text_read(const char *word, struct buffer *ret);
 
-/* Without the white space at its end. */
-struct bytes key_text_trim(struct bytes text);
-
 /* What it says, and its warrant where it has one. RC_MALFORMED: it is no key.
  * RC_DENIED: they are read, but not signed by whom they name. */
 int key_text_check(struct bytes text,

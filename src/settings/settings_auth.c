@@ -129,11 +129,6 @@ static uint64_t source_of(const struct settings_table *table,
     return source;
 }
 
-static bool is_url(const char *text)
-{
-    return backend_check(&(struct backend_options){.url = text}, NULL) == 0;
-}
-
 static int read_keys(struct auth_provider *p, struct why *why)
 {
     CLEANUP(buffer_done) struct buffer text;
@@ -175,11 +170,12 @@ static int make_provider(struct auth_provider *p, struct why *why)
                                              : &settings_titled_user_pool;
     int rc = make_regex("client_id", p->client_id, &p->client_regex, why);
 
-    if (p->issuer == NULL || (p->jwks == NULL && !is_url(p->issuer))) {
+    if (p->issuer == NULL ||
+        (p->jwks == NULL && !backend_url_valid(p->issuer))) {
         rc = why_set(
             why, RC_MALFORMED, "needs issuer and, unless that is a URL, jwks");
     }
-    if (rc == 0 && p->jwks != NULL && !is_url(p->jwks)) {
+    if (rc == 0 && p->jwks != NULL && !backend_url_valid(p->jwks)) {
         rc = read_keys(p, why);
     }
     p->source = source_of(table, p);

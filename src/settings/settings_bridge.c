@@ -31,10 +31,7 @@ int settings_bridge_secrets(struct backend_options *o, struct why *why)
         if (rc != 0) {
             return rc;
         }
-        while (text.len > 0 && text.data[text.len - 1] <= ' ') {
-            text.len--;
-        }
-        texts_add(&o->secrets, buffer_view(&text));
+        texts_add(&o->secrets, bytes_chomp(buffer_view(&text)));
     }
     return 0;
 }

@@ -195,12 +195,9 @@ static void take_line(struct client *c, struct moment now)
 {
     struct buffer *kept = &http_request_incoming(c->request)->kept;
     struct lines_errand *e = errand_of(c);
-    struct bytes line = buffer_view(kept);
+    struct bytes line = bytes_chomp(buffer_view(kept));
     enum problem problem;
 
-    while (line.len > 0 && line.data[line.len - 1] <= ' ') {
-        line.len--;
-    }
     problem = line.len > 0 ? publish_line(c, now, line) : PROBLEM_NONE;
     e->busy = problem == PROBLEM_BUSY || problem == PROBLEM_PENDING ||
               limit_is_rate(problem);

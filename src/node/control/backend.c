@@ -13,9 +13,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-static bool is_url(const char *text)
+bool backend_url_valid(const char *text)
 {
-    struct bytes url = bytes_text(text);
+    struct bytes url = bytes_text(text != NULL ? text : "");
 
     return (bytes_starts_with(url, bytes_text("http://")) ||
             bytes_starts_with(url, bytes_text("https://"))) &&
@@ -26,7 +26,7 @@ static bool is_url(const char *text)
 
 int backend_check(const struct backend_options *options, struct why *why)
 {
-    if (options->url == NULL || !is_url(options->url)) {
+    if (!backend_url_valid(options->url)) {
         return why_set(
             why,
             RC_MALFORMED,

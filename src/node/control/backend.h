@@ -33,6 +33,9 @@ struct backend {
     struct backend_options options;
 };
 
+/* http:// or https://, a host, and no spaces. `text` may be NULL. */
+bool backend_url_valid(const char *text);
+
 /* Whether the URL, headers and secrets can be used. RC_MALFORMED. */
 int backend_check(const struct backend_options *options, struct why *why);
 

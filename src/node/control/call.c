@@ -101,3 +101,8 @@ bool call_succeeded(const struct call *call, char ret[CALL_FAILURE_BYTES_MAX])
     }
     return call->status / 100 == 2;
 }
+
+bool call_denied(const struct call *call)
+{
+    return call->status == 401 || call->status == 403;
+}

@@ -223,7 +223,7 @@ static bool read_answer(struct handler_run *run,
 
     (void)json_value_pick(json ? text : bytes_of(NULL, 0), members, ret);
     if (!call_succeeded(call, failure)) {
-        bool denies = call->status == 401 || call->status == 403;
+        bool denies = call_denied(call);
 
         ret[ERROR] = bytes_of(NULL, 0); /* any framework's, and no reason */
         if (!refuse(run, ret)) {

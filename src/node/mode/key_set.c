@@ -143,8 +143,7 @@ static void on_configuration(void *owner, const struct call *call)
         finish(owner, call, failure);
     } else if (!json_value_is(json_value_find(text, "issuer"), p->issuer)) {
         finish(owner, call, "its openid-configuration names another issuer");
-    } else if (backend_check(&(struct backend_options){.url = url}, NULL) !=
-                   0 ||
+    } else if (!backend_url_valid(url) ||
                (strncmp(p->issuer, "https", 5) == 0 &&
                 strncmp(url, "https", 5) != 0)) {
         finish(

@@ -90,17 +90,12 @@ static void grant_of(const struct grant_cache_key *key, struct grant *g)
     }
 }
 
-static bool denies(const struct call *call)
-{
-    return call->status == 401 || call->status == 403;
-}
-
 /* For any thread. */
 static uint64_t lasts_ms(const struct call *call)
 {
     struct authorizer_verdict verdict;
 
-    if (denies(call)) {
+    if (call_denied(call)) {
         return call->lasts_ms;
     }
     return call->status / 100 == 2 &&
@@ -118,7 +113,7 @@ static enum problem read_verdict(struct modes *m,
         "the answer is no JSON object, is over 64K, or has a bad context";
     struct authorizer_verdict verdict;
 
-    if (denies(call)) {
+    if (call_denied(call)) {
         return PROBLEM_UNAUTHORIZED;
     }
     if (!call_succeeded(call, failure) ||
