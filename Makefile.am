@@ -3,7 +3,8 @@
 AM_CPPFLAGS = -D_GNU_SOURCE -I$(top_srcdir) -I$(top_builddir) \
 	$(UV_CFLAGS) $(LMDB_CFLAGS) $(PROTOBUF_C_CFLAGS) $(SODIUM_CFLAGS) \
 	$(SSL_CFLAGS) $(CRYPTO_CFLAGS) $(ZLIB_CFLAGS) $(LLHTTP_CFLAGS) \
-	$(CURL_CFLAGS) $(PCRE2_CFLAGS) $(SECCOMP_CFLAGS) $(JSC_CFLAGS)
+	$(CURL_CFLAGS) $(PCRE2_CFLAGS) $(SECCOMP_CFLAGS) $(YAML_CFLAGS) \
+	$(JSC_CFLAGS)
 AM_CFLAGS = -std=c11 $(BUILD_CFLAGS) $(WARN_CFLAGS)
 AM_LDFLAGS = $(BUILD_LDFLAGS)
 
@@ -46,7 +47,7 @@ IO_LIBS = libio.a libstorage.a $(NODE_LIBS)
 LINK_IO = libio.a $(UV_LIBS) $(SSL_LIBS) libstorage.a $(LMDB_LIBS) \
 	$(CURL_LIBS) $(SECCOMP_LIBS) $(THREAD_LIBS) $(LINK_NODE)
 PROGRAM_LIBS = libprogram.a $(IO_LIBS)
-LINK_PROGRAM = libprogram.a $(LINK_IO)
+LINK_PROGRAM = libprogram.a $(YAML_LIBS) $(LINK_IO)
 
 # llhttp where the system has no library of it: the three files of its C
 # source, compiled as they stand.

@@ -104,6 +104,8 @@ WEIR_MODULE([CURL], [libcurl >= 7.87], [libcurl, which calls backends,],
 WEIR_MODULE([PCRE2], [libpcre2-8 >= 10.30], [PCRE2], [libpcre2-dev])
 PCRE2_CFLAGS="$PCRE2_CFLAGS -DPCRE2_CODE_UNIT_WIDTH=8"
 WEIR_MODULE([SECCOMP], [libseccomp >= 2.5], [libseccomp], [libseccomp-dev])
+WEIR_MODULE([YAML], [yaml-0.1 >= 0.2.2], [libyaml, which reads templates,],
+    [libyaml-dev])
 WEIR_MODULE([ZLIB], [zlib >= 1.2.11], [zlib], [zlib1g-dev])
 WEIR_LIBRARY([THREAD], [pthread.h], [pthread], [pthread_create],
     [the thread library], [libc6-dev])

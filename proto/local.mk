@@ -2,6 +2,8 @@ noinst_LIBRARIES += libproto.a
 libproto_a_SOURCES = \
 	%D%/appsync/answer.c \
 	%D%/appsync/answer.h \
+	%D%/appsync/api_id.c \
+	%D%/appsync/api_id.h \
 	%D%/appsync/channel_name.c \
 	%D%/appsync/channel_name.h \
 	%D%/appsync/client_msg.c \
@@ -59,6 +61,8 @@ libproto_a_SOURCES = \
 	%D%/http/http_rules.h \
 	%D%/json/json.c \
 	%D%/json/json.h \
+	%D%/json/json_edit.c \
+	%D%/json/json_edit.h \
 	%D%/json/json_string.c \
 	%D%/json/json_string.h \
 	%D%/json/json_value.c \

@@ -1,6 +1,15 @@
 # All of the program but main() is a library, so that tests can link it.
 noinst_LIBRARIES += libprogram.a
 libprogram_a_SOURCES = \
+	%D%/apply/admin.c \
+	%D%/apply/admin.h \
+	%D%/apply/apply.c \
+	%D%/apply/export.c \
+	%D%/apply/reload.c \
+	%D%/apply/source.c \
+	%D%/apply/source.h \
+	%D%/apply/yaml_json.c \
+	%D%/apply/yaml_json.h \
 	%D%/args/commands.c \
 	%D%/args/commands.h \
 	%D%/args/duration.c \
@@ -47,8 +56,26 @@ libprogram_a_SOURCES = \
 	%D%/bridge/sink.c \
 	%D%/bridge/sink_print.c \
 	%D%/bridge/sink_print.h \
+	%D%/catalog/catalog.c \
+	%D%/catalog/catalog.h \
+	%D%/catalog/change.c \
+	%D%/catalog/change.h \
+	%D%/catalog/grounds.c \
+	%D%/catalog/grounds.h \
+	%D%/catalog/member.c \
+	%D%/catalog/member.h \
+	%D%/catalog/operation.c \
+	%D%/catalog/operation.h \
+	%D%/catalog/operation_print.c \
+	%D%/catalog/operation_print.h \
+	%D%/catalog/resource.c \
+	%D%/catalog/resource.h \
+	%D%/catalog/resource_types.c \
+	%D%/catalog/shape.c \
+	%D%/catalog/shape.h \
 	%D%/command/dev.c \
 	%D%/command/dev.h \
+	%D%/command/dev_run.c \
 	%D%/command/dev_trust.c \
 	%D%/command/line_input.c \
 	%D%/command/line_input.h \
@@ -58,6 +85,7 @@ libprogram_a_SOURCES = \
 	%D%/command/pub_source.c \
 	%D%/command/pub_source.h \
 	%D%/command/serve.c \
+	%D%/command/serve.h \
 	%D%/command/serve_cluster.c \
 	%D%/command/serve_cluster.h \
 	%D%/command/serve_options.c \
@@ -98,6 +126,14 @@ libprogram_a_SOURCES = \
 	%D%/log/log_restore.c \
 	%D%/log/log_walk.c \
 	%D%/log/log_walk.h \
+	%D%/plane/plane.c \
+	%D%/plane/plane.h \
+	%D%/plane/plane_file.c \
+	%D%/plane/plane_file.h \
+	%D%/plane/plane_read.c \
+	%D%/plane/plane_read.h \
+	%D%/plane/plane_rules.c \
+	%D%/plane/plane_rules.h \
 	%D%/settings/access_keys.c \
 	%D%/settings/access_keys.h \
 	%D%/settings/config_text.c \
@@ -116,6 +152,8 @@ libprogram_a_SOURCES = \
 	%D%/settings/settings_file.h \
 	%D%/settings/settings_find.c \
 	%D%/settings/settings_find.h \
+	%D%/settings/settings_json.c \
+	%D%/settings/settings_json.h \
 	%D%/settings/settings_print.c \
 	%D%/settings/settings_print.h \
 	%D%/settings/settings_rows.h \
@@ -128,7 +166,26 @@ libprogram_a_SOURCES = \
 	%D%/setup/key_file.c \
 	%D%/setup/key_file.h \
 	%D%/setup/trust.c \
-	%D%/setup/trust.h
+	%D%/setup/trust.h \
+	%D%/template/entry.c \
+	%D%/template/entry.h \
+	%D%/template/export_template.c \
+	%D%/template/export_template.h \
+	%D%/template/intrinsic.c \
+	%D%/template/intrinsic.h \
+	%D%/template/parameter.c \
+	%D%/template/parameter.h \
+	%D%/template/stack.c \
+	%D%/template/stack.h \
+	%D%/template/stack_export.c \
+	%D%/template/stack_export.h \
+	%D%/template/stack_state.h \
+	%D%/template/stack_wish.c \
+	%D%/template/stack_wish.h \
+	%D%/template/template.c \
+	%D%/template/template.h \
+	%D%/template/text_function.c \
+	%D%/template/text_function.h
 
 bin_PROGRAMS += weir
 weir_SOURCES = %D%/main.c

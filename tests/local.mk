@@ -49,6 +49,7 @@ UNIT_BASE = \
 	%D%/unit/test_why
 
 UNIT_PROTO = \
+	%D%/unit/test_api_id \
 	%D%/unit/test_api_key \
 	%D%/unit/test_channel_name \
 	%D%/unit/test_client_msg \
@@ -69,6 +70,7 @@ UNIT_PROTO = \
 	%D%/unit/test_http_rules \
 	%D%/unit/test_idempotency \
 	%D%/unit/test_json \
+	%D%/unit/test_json_edit \
 	%D%/unit/test_json_grammar \
 	%D%/unit/test_json_string \
 	%D%/unit/test_json_value \
@@ -276,9 +278,12 @@ UNIT_PROGRAM = \
 	%D%/unit/test_options \
 	%D%/unit/test_pub_batch \
 	%D%/unit/test_pub_source \
+	%D%/unit/test_intrinsic \
+	%D%/unit/test_yaml_json \
 	%D%/unit/test_settings \
 	%D%/unit/test_settings_doubts \
 	%D%/unit/test_settings_file \
+	%D%/unit/test_settings_json \
 	%D%/unit/test_settings_print \
 	%D%/unit/test_settings_table \
 	%D%/unit/test_settings_value \
@@ -337,6 +342,8 @@ E2E_TESTS = \
 	%D%/e2e/windows.test \
 	%D%/e2e/cluster_netns.test \
 	%D%/e2e/cluster_life.test \
+	%D%/e2e/catalog_cluster.test \
+	%D%/e2e/provision.test \
 	%D%/e2e/weir_js.test \
 	%D%/e2e/proxies.test \
 	%D%/e2e/share.test \
@@ -344,6 +351,8 @@ E2E_TESTS = \
 	%D%/e2e/console.test \
 	%D%/e2e/replay_checker.test \
 	%D%/e2e/amplify.test \
+	%D%/e2e/apis.test \
+	%D%/e2e/apply.test \
 	%D%/e2e/arrival.test \
 	%D%/e2e/auth_clients.test \
 	%D%/e2e/authorizer.test \

@@ -12,6 +12,7 @@
 void hub_link_free(struct hub_link *l)
 {
     link_free(l->link);
+    buffer_done(&l->registry_held);
     free(l);
 }
 
@@ -118,6 +119,7 @@ struct hub_link *hub_link_begin(struct hub *h,
                        &hello,
                        now);
     sodium_memzero(ephemeral, sizeof(ephemeral));
+    buffer_init(&l->registry_held, REGISTRY_HELD_BYTES_MAX);
     h->link_count++;
     list_push_back(&h->links, &l->node);
     return l;
@@ -246,7 +248,8 @@ static int on_frame(void *context, const struct peer_frame *frame)
         return issuer_set_merge(&h->issuers, frame->issuers);
     }
     if (frame->kind == PEER_REGISTRY) {
-        return registry_merge(h->options.registry, frame->news);
+        return registry_hear(
+            h->options.registry, &f->link->registry_held, frame->news);
     }
     if (frame->kind == PEER_ROSTER) {
         return roster_merge(h->options.roster, f->link->member, frame->news);

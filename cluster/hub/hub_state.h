@@ -21,13 +21,14 @@ struct hub_link {
     struct replication_peer *peer; /* NULL before its HELLO */
     uint64_t member;               /* 0 before that, unless we connected */
     uint64_t run;
-    uint64_t opened_ms;     /* its HELLO came */
-    struct vector told;     /* our vector, as our HELLO has it */
-    uint64_t issuers_told;  /* the edition that the peer has had */
-    uint64_t registry_told; /* likewise */
-    bool told_members;      /* has said whom it knows */
-    bool blocked;           /* until hub_link_writable() */
-    bool ended;             /* it waits in `closing` */
+    uint64_t opened_ms;          /* its HELLO came */
+    struct vector told;          /* our vector, as our HELLO has it */
+    uint64_t issuers_told;       /* the edition that the peer has had */
+    uint64_t registry_told;      /* likewise */
+    struct buffer registry_held; /* of the peer's: registry_hear() */
+    bool told_members;           /* has said whom it knows */
+    bool blocked;                /* until hub_link_writable() */
+    bool ended;                  /* it waits in `closing` */
     bool drained; /* output has left since replication was asked for more */
 };
 

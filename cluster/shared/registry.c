@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/container/list.h"
 #include "base/event/event.h"
+#include "base/hash.h"
 #include "base/larger.h"
 #include "base/rc.h"
 #include "base/splitmix.h"
@@ -14,6 +15,19 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+
+/* Stamps of the clock are above this, those of what is first below. */
+#define FIRST_STAMP (UINT64_C(1) << 48)
+
+static const struct bytes more =
+    BYTES_LITERAL("\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0"
+                  "\5\0\0\0~more\0\0\0\0");
+
+struct registry_removals {
+    struct list entries;
+    size_t count;
+    uint64_t forgotten_stamp; /* the latest of those that made room */
+};
 
 struct registry_entry {
     struct list by_edition;
@@ -33,9 +47,7 @@ struct registry {
     size_t capacity;
     size_t bytes;
     struct list editions;
-    struct list removals;
-    size_t removal_count;
-    uint64_t forgotten_stamp; /* the latest of removals that made room */
+    struct registry_removals removals[2]; /* by is_whole() */
     atomic_uint_least64_t edition;
     atomic_uint_least64_t kept_edition;
 };
@@ -47,7 +59,8 @@ struct registry *registry_new(uint64_t node, struct guard guard)
     r->guard = guard;
     r->node = node;
     list_init(&r->editions);
-    list_init(&r->removals);
+    list_init(&r->removals[0].entries);
+    list_init(&r->removals[1].entries);
     return r;
 }
 
@@ -95,6 +108,11 @@ static size_t size_of(const struct registry_entry *e)
     return sizeof(*e) + e->key.len + e->value.len;
 }
 
+static bool is_whole(const struct registry_entry *e)
+{
+    return e->key.data[0] == '=';
+}
+
 static void take_out(struct registry *r, struct registry_entry *e)
 {
     size_t at = rank(r, e->key);
@@ -102,7 +120,7 @@ static void take_out(struct registry *r, struct registry_entry *e)
     r->count--;
     memmove(r->entries + at, r->entries + at + 1, (r->count - at) * sizeof(e));
     r->bytes -= size_of(e);
-    r->removal_count -= e->value.len == 0;
+    r->removals[is_whole(e)].count -= e->value.len == 0;
     list_remove(&e->by_edition);
     list_remove(&e->removal);
     free(e);
@@ -110,10 +128,12 @@ static void take_out(struct registry *r, struct registry_entry *e)
 
 static void remember_removal(struct registry *r, struct registry_entry *e)
 {
-    list_push_back(&r->removals, &e->removal);
-    if (++r->removal_count > REGISTRY_REMOVALS_MAX) {
-        e = list_entry(r->removals.next, struct registry_entry, removal);
-        r->forgotten_stamp = larger(r->forgotten_stamp, e->stamp);
+    struct registry_removals *all = &r->removals[is_whole(e)];
+
+    list_push_back(&all->entries, &e->removal);
+    if (++all->count > REGISTRY_REMOVALS_MAX) {
+        e = list_entry(all->entries.next, struct registry_entry, removal);
+        all->forgotten_stamp = larger(all->forgotten_stamp, e->stamp);
         take_out(r, e);
     }
 }
@@ -156,6 +176,45 @@ static bool is_bounded(const struct registry_entry *e)
            e->value.len <= REGISTRY_VALUE_BYTES_MAX && e->stamp < INT64_MAX;
 }
 
+/* A removal that was forgotten is not taken again, or it would go round. One
+ * node gives a stamp twice when it ended before the first was kept. */
+static bool wins(const struct registry *r,
+                 const struct registry_entry *e,
+                 const struct registry_entry *old)
+{
+    if (old == NULL) {
+        return e->value.len > 0 ||
+               e->stamp > r->removals[is_whole(e)].forgotten_stamp;
+    }
+    if (e->stamp != old->stamp) {
+        return e->stamp > old->stamp;
+    }
+    return e->node != old->node ? e->node > old->node
+                                : bytes_compare(e->value, old->value) > 0;
+}
+
+/* What a change of its key has to be later than. */
+static uint64_t stamp_before(const struct registry *r,
+                             const struct registry_entry *e)
+{
+    const struct registry_entry *old = find(r, e->key);
+
+    check(is_bounded(e));
+    return old != NULL ? old->stamp : r->removals[is_whole(e)].forgotten_stamp;
+}
+
+static bool put(struct registry *r, const struct registry_entry *e)
+{
+    struct registry_entry *old = find(r, e->key);
+    bool changes = (e->value.len > 0 || (old != NULL && old->value.len > 0)) &&
+                   wins(r, e, old);
+
+    if (changes) {
+        replace(r, old, e);
+    }
+    return changes;
+}
+
 void registry_put(struct registry *r,
                   uint64_t wall_ms,
                   const char *key,
@@ -163,19 +222,39 @@ void registry_put(struct registry *r,
 {
     struct registry_entry e = {
         .node = r->node, .key = bytes_text(key), .value = value};
-    struct registry_entry *old;
-    bool changes;
 
-    check(is_bounded(&e));
     guard_lock(&r->guard);
-    old = find(r, e.key);
-    changes = value.len > 0 || (old != NULL && old->value.len > 0);
-    if (changes) {
-        e.stamp = event_sequence_next(
-            old != NULL ? old->stamp : r->forgotten_stamp, wall_ms);
-        replace(r, old, &e);
+    e.stamp = event_sequence_next(stamp_before(r, &e), wall_ms);
+    guard_unlock(&r->guard, put(r, &e));
+}
+
+static bool take_change(struct bytes *rest, struct registry_entry *ret)
+{
+    return bytes_take_blob(rest, &ret->key) &&
+           bytes_take_blob(rest, &ret->value);
+}
+
+/* A node that has lost a change may give its stamp to another. Were the node on
+ * both, each key would go to the larger value, and the two would mix. */
+void registry_put_all(struct registry *r,
+                      uint64_t wall_ms,
+                      struct bytes changes,
+                      bool first)
+{
+    struct registry_entry e = {.node = hash_checksum(changes)};
+    uint64_t before = FIRST_STAMP;
+    bool changed = false;
+
+    guard_lock(&r->guard);
+    for (struct bytes rest = changes; take_change(&rest, &e);) {
+        before = larger(before, stamp_before(r, &e));
     }
-    guard_unlock(&r->guard, changes);
+    e.stamp = first ? FIRST_STAMP - smaller(wall_ms, FIRST_STAMP)
+                    : event_sequence_next(before, wall_ms);
+    while (take_change(&changes, &e)) {
+        changed |= put(r, &e);
+    }
+    guard_unlock(&r->guard, changed);
 }
 
 uint64_t registry_get(struct registry *r, const char *key, struct buffer *out)
@@ -249,6 +328,20 @@ size_t registry_count(struct registry *r, const char *prefix)
     return count;
 }
 
+void registry_copy(struct registry *r, const char *prefix, struct buffer *out)
+{
+    const struct registry_entry *e;
+    size_t at;
+
+    guard_lock(&r->guard);
+    at = rank(r, bytes_text(prefix));
+    while ((e = next_below(r, bytes_text(prefix), &at)) != NULL) {
+        buffer_blob(out, e->key);
+        buffer_blob(out, e->value);
+    }
+    guard_unlock(&r->guard, false);
+}
+
 size_t registry_bytes(struct registry *r)
 {
     size_t bytes;
@@ -287,12 +380,38 @@ bool registry_changed(struct registry *r, const char *prefix, uint64_t *edition)
     return changed;
 }
 
+static bool is_told(const struct registry_entry *e, bool link)
+{
+    return e->key.data[0] != (link ? '.' : '~');
+}
+
+/* The first from `node` on that one piece has no room for. */
+static struct list *piece_end(struct registry *r, struct list *node, bool link)
+{
+    for (size_t bytes = more.len; node != &r->editions; node = node->next) {
+        bytes += is_told(entry_at(node), link) ? size_of(entry_at(node)) : 0;
+        if (bytes > REGISTRY_NEWS_BYTES_MAX) {
+            break;
+        }
+    }
+    return node;
+}
+
+static bool has_whole(struct registry *r, struct list *node)
+{
+    while (node != &r->editions && !is_whole(entry_at(node))) {
+        node = node->next;
+    }
+    return node != &r->editions;
+}
+
 bool registry_news(struct registry *r,
                    uint64_t *edition,
-                   bool fleeting,
+                   bool link,
                    struct buffer *out)
 {
     struct list *node = &r->editions;
+    struct list *end;
 
     buffer_clear(out);
     if (*edition == r->edition) {
@@ -303,14 +422,15 @@ bool registry_news(struct registry *r,
            entry_at(node->prev)->edition > *edition) {
         node = node->prev;
     }
-    for (; node != &r->editions; node = node->next) {
+    end = piece_end(r, node, link);
+    if (has_whole(r, end)) {
+        buffer_append(out, more);
+    }
+    for (; node != end; node = node->next) {
         const struct registry_entry *e = entry_at(node);
 
-        if (out->len + size_of(e) > REGISTRY_NEWS_BYTES_MAX) {
-            break;
-        }
         *edition = e->edition;
-        if (fleeting || e->key.data[0] != '~') {
+        if (is_told(e, link)) {
             buffer_u64(out, e->stamp);
             buffer_u64(out, e->node);
             buffer_blob(out, e->key);
@@ -320,22 +440,6 @@ bool registry_news(struct registry *r,
     guard_unlock(&r->guard, false);
     check(!out->overflowed);
     return out->len > 0;
-}
-
-/* A removal that was forgotten is not taken again, or it would go round. One
- * node gives a stamp twice when it ended before the first was kept. */
-static bool wins(const struct registry *r,
-                 const struct registry_entry *e,
-                 const struct registry_entry *old)
-{
-    if (old == NULL) {
-        return e->value.len > 0 || e->stamp > r->forgotten_stamp;
-    }
-    if (e->stamp != old->stamp) {
-        return e->stamp > old->stamp;
-    }
-    return e->node != old->node ? e->node > old->node
-                                : bytes_compare(e->value, old->value) > 0;
 }
 
 int registry_merge(struct registry *r, struct bytes news)
@@ -349,9 +453,8 @@ int registry_merge(struct registry *r, struct bytes news)
         struct registry_entry *old;
 
         if (!bytes_take_u64(&news, &e.stamp) ||
-            !bytes_take_u64(&news, &e.node) ||
-            !bytes_take_blob(&news, &e.key) ||
-            !bytes_take_blob(&news, &e.value) || !is_bounded(&e)) {
+            !bytes_take_u64(&news, &e.node) || !take_change(&news, &e) ||
+            !is_bounded(&e)) {
             rc = RC_MALFORMED;
             break;
         }
@@ -362,6 +465,19 @@ int registry_merge(struct registry *r, struct bytes news)
         }
     }
     guard_unlock(&r->guard, changed);
+    return rc;
+}
+
+int registry_hear(struct registry *r, struct buffer *held, struct bytes news)
+{
+    int rc;
+
+    buffer_append(held, news);
+    if (!held->overflowed && bytes_starts_with(news, more)) {
+        return 0;
+    }
+    rc = held->overflowed ? RC_TOO_LARGE : registry_merge(r, buffer_view(held));
+    buffer_done(held);
     return rc;
 }
 

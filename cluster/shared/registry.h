@@ -9,6 +9,13 @@
  * follows the registry by remembering an edition: there is no queue, and what
  * was changed twice meanwhile is told once. Changes are told in their order.
  *
+ * The first byte of a key may say more:
+ *
+ *     ~   fleeting: told to other nodes, and kept by no file
+ *     .   this node's own: kept, and told to nobody
+ *     =   whole: who follows has these keys only as they once stood together,
+ *         however many pieces of news that takes
+ *
  * For any thread, by its guard. */
 #ifndef CLUSTER_SHARED_REGISTRY_H
 #define CLUSTER_SHARED_REGISTRY_H
@@ -20,8 +27,11 @@
 #define REGISTRY_VALUE_BYTES_MAX (248 * 1024)
 #define REGISTRY_NEWS_BYTES_MAX (252 * 1024)
 
-/* So many removals are remembered. What was removed before them comes back with
- * a node that was away for all that time. */
+#define REGISTRY_HELD_BYTES_MAX ((size_t)256 << 20) /* see registry_hear() */
+
+/* So many removals are remembered, and as many of keys that are whole. What was
+ * removed before them comes back with a node that was away for all that time.
+ */
 #define REGISTRY_REMOVALS_MAX 16384
 
 struct registry;
@@ -29,12 +39,25 @@ struct registry;
 struct registry *registry_new(uint64_t node, struct guard guard);
 void registry_free(struct registry *r); /* accepts NULL */
 
-/* Have `value`, which is copied, from now on; len 0 removes. A key that begins
- * with '~' is fleeting: told to other nodes, and kept by no file. */
+/* Have `value`, which is copied, from now on; len 0 removes. */
 void registry_put(struct registry *r,
                   uint64_t wall_ms,
                   const char *key,
                   struct bytes value);
+
+/* The same with many at once, "blob key, blob value" each. They have one stamp,
+ * and a checksum of them all in the place of the node, so they win or lose
+ * alike against others that were made so, also at the same stamp. What is
+ * `first` gives way to every other value and removal, and to what was first
+ * before. */
+void registry_put_all(struct registry *r,
+                      uint64_t wall_ms,
+                      struct bytes changes,
+                      bool first);
+
+/* Append all keys that begin with `prefix` and have a value, in that form and
+ * in the order of bytes, as they stand at one moment. */
+void registry_copy(struct registry *r, const char *prefix, struct buffer *out);
 
 /* Put the value in place of what `out` holds, unless that is NULL. Returns a
  * number that is the same on all nodes and another with each change; 0: there
@@ -57,11 +80,13 @@ uint64_t registry_edition(const struct registry *r);
 
 /* Put changes behind `*edition` in place of what `out` holds, up to
  * REGISTRY_NEWS_BYTES_MAX, and move it on; from 0, that comes to all there is.
- * False: there are none. Each is
- *     u64 stamp, u64 node, blob key, blob value      (buffer_blob()) */
+ * They are for a `link`, or for a file. False: there are none. Each is
+ *     u64 stamp, u64 node, blob key, blob value      (buffer_blob())
+ * While keys that are whole remain to be told, the first is a removal of
+ * "~more" at stamp 0, which changes nothing. */
 bool registry_news(struct registry *r,
                    uint64_t *edition,
-                   bool fleeting,
+                   bool link,
                    struct buffer *out);
 
 /* Whether a key that begins with `prefix` has changed behind `*edition`, which
@@ -72,6 +97,11 @@ bool registry_changed(struct registry *r,
 
 /* Take such news. RC_MALFORMED: what stood before the fault is taken. */
 int registry_merge(struct registry *r, struct bytes news);
+
+/* The same with one piece after the other from one teller: those that say
+ * "~more" wait in `held`, a buffer of REGISTRY_HELD_BYTES_MAX, for the one that
+ * does not. RC_MALFORMED, RC_TOO_LARGE. */
+int registry_hear(struct registry *r, struct buffer *held, struct bytes news);
 
 /* Whoever keeps it says up to which edition it is on disk, and anybody asks. */
 void registry_kept(struct registry *r, uint64_t edition);

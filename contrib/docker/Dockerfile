@@ -21,7 +21,7 @@ FROM debian:bookworm-slim
 ARG JS
 RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends \
         ca-certificates libcurl4 ${JS:+libjavascriptcoregtk-4.1-0} \
-        libpcre2-8-0 libseccomp2 \
+        libpcre2-8-0 libseccomp2 libyaml-0-2 \
         liblmdb0 libprotobuf-c1 libsodium23 libssl3 libuv1 libwslay1 zlib1g && \
     rm -rf /var/lib/apt/lists/*
 RUN useradd --system --uid 990 --home-dir /var/lib/weir weir && \

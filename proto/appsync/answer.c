@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/event/event.h"
 #include "base/text.h"
+#include "proto/appsync/channel_name.h"
 #include "proto/appsync/cursor.h"
 #include "proto/json/json.h"
 #include "proto/json/json_value.h"
@@ -95,6 +96,13 @@ void answer_http_error(struct buffer *out,
            problem_message_http(problem),
            words,
            0);
+}
+
+void answer_control_error(struct buffer *out, const char *message)
+{
+    buffer_text(out, "{\"message\":");
+    json_value_quote(bytes_text(message), out);
+    buffer_text(out, "}");
 }
 
 static void outcome_item(struct buffer *out,
@@ -201,7 +209,7 @@ static void cursor_member(struct buffer *out,
 static void channel_member(struct buffer *out, struct bytes channel)
 {
     buffer_text(out, "\"channel\":\"");
-    buffer_append(out, channel);
+    channel_name_print(channel, out);
     buffer_text(out, "\"");
 }
 
@@ -247,7 +255,7 @@ void answer_data_suffix_cursor(struct buffer *out,
     buffer_text(out, "\",\"cursor\":\"");
     cursor_print(event->cursor, out);
     buffer_text(out, "\",\"channel\":\"");
-    buffer_append(out, event->channel);
+    channel_name_print(event->channel, out);
     buffer_text(out, "\"");
     acceptance_members(out, event);
     buffer_text(out, "}");

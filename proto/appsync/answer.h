@@ -133,4 +133,9 @@ void answer_presence(struct buffer *out,
 void answer_add_presence(struct buffer *out, struct bytes presence);
 void answer_stream_presence(struct buffer *out, struct bytes presence);
 
+#define ANSWER_CONTROL_BYTES_MAX ((size_t)48 << 20) /* of the control plane */
+
+/* The body of an error of the control plane, whose type is in a header. */
+void answer_control_error(struct buffer *out, const char *message);
+
 #endif

@@ -4,6 +4,7 @@
 #include "proto/appsync/channel_name.h"
 
 #include "base/check.h"
+#include "base/event/event.h"
 #include "base/rc.h"
 
 static bool is_alphanumeric(uint8_t byte)
@@ -148,4 +149,60 @@ bool channel_name_covers(struct bytes pattern, struct bytes name)
                ? bytes_starts_with(name,
                                    bytes_of(pattern.data, pattern.len - 1))
                : bytes_equal(pattern, name);
+}
+
+bool channel_name_scope(struct channel_name *name, const char *api)
+{
+    size_t path_len = name->len - (name->wildcard ? 2u : 0u);
+
+    if (api[0] == '\0') {
+        return true;
+    }
+    if (path_len + CHANNEL_NAME_SCOPE_LEN + 2 > CHANNEL_NAME_BYTES_MAX) {
+        return false;
+    }
+    memmove(name->text + 1 + CHANNEL_NAME_SCOPE_LEN,
+            name->text + 1,
+            name->len - 1u);
+    memcpy(name->text + 1, api, API_ID_LEN);
+    name->text[CHANNEL_NAME_SCOPE_LEN] = '.';
+    name->len += CHANNEL_NAME_SCOPE_LEN;
+    name->namespace_len += CHANNEL_NAME_SCOPE_LEN;
+    return true;
+}
+
+struct bytes channel_name_api(struct bytes name_space)
+{
+    bool scoped =
+        name_space.len > API_ID_LEN && name_space.data[API_ID_LEN] == '.';
+
+    return bytes_of(name_space.data, scoped ? API_ID_LEN : 0);
+}
+
+const struct channel_name *channel_name_unscoped(
+    const struct channel_name *name, struct channel_name *room)
+{
+    if (channel_name_api(channel_name_namespace(name)).len == 0) {
+        return name;
+    }
+    channel_name_of(bytes_from(channel_name_view(name), CHANNEL_NAME_SCOPE_LEN),
+                    room);
+    room->text[0] = '/'; /* in the place of the dot */
+    return room;
+}
+
+void channel_name_print(struct bytes channel, struct buffer *out)
+{
+    if (channel.len > 0 && channel_name_api(bytes_from(channel, 1)).len > 0) {
+        buffer_u8(out, '/');
+        channel = bytes_from(channel, 1 + CHANNEL_NAME_SCOPE_LEN);
+    }
+    buffer_append(out, channel);
+}
+
+void channel_name_of(struct bytes text, struct channel_name *ret)
+{
+    bool wildcard = drop_back(&text, "/*") || drop_back(&text, "/");
+
+    fill(ret, bytes_from(text, 1), event_namespace(text).len, wildcard);
 }

@@ -6,16 +6,25 @@
  * guide, "channel namespaces"). A slash in front and one behind are optional
  * on the way in; the canonical form is "/namespace/a/b". A pattern is a channel
  * or a channel with "/" "*" behind it: every channel below, at any depth, not
- * the channel itself. In a grant, "/" "*" alone covers every channel. */
+ * the channel itself. In a grant, "/" "*" alone covers every channel.
+ *
+ * Within a node, a channel of another API than the default one is scoped: the
+ * API's id and a dot, which no client can write, stand before its namespace. So
+ * the log, the cluster and the fan-out keep APIs apart and know of none. */
 #ifndef PROTO_APPSYNC_CHANNEL_NAME_H
 #define PROTO_APPSYNC_CHANNEL_NAME_H
 
+#include "base/buffer.h"
 #include "base/bytes.h"
+#include "proto/appsync/api_id.h"
 
 #define CHANNEL_NAME_SEGMENTS_MAX 5
 #define CHANNEL_NAME_SEGMENT_BYTES_MAX 50
 /* Five segments with their slashes, and a wildcard's two bytes. */
 #define CHANNEL_NAME_BYTES_MAX (5 * 51 + 2)
+#define CHANNEL_NAME_SCOPE_LEN (API_ID_LEN + 1)
+#define CHANNEL_NAME_NAMESPACE_BYTES_MAX \
+    (CHANNEL_NAME_SCOPE_LEN + CHANNEL_NAME_SEGMENT_BYTES_MAX)
 
 struct channel_name {
     uint16_t len;          /* of text: the canonical form */
@@ -47,5 +56,23 @@ struct bytes channel_name_prefix(const struct channel_name *name);
 /* Whether every channel that `name` (a channel or pattern, canonical) stands
  * for is covered by `pattern`. A wildcard is never covered by an exact name. */
 bool channel_name_covers(struct bytes pattern, struct bytes name);
+
+/* Make it a channel of the API with that id; "" is the default one's. False,
+ * changing nothing: with its scope it would be longer than five segments. */
+bool channel_name_scope(struct channel_name *name, const char *api);
+
+/* The id in front of a namespace; len 0: it is not scoped. */
+struct bytes channel_name_api(struct bytes name_space);
+
+/* As its clients call it: `name` itself, or `room`. */
+const struct channel_name *channel_name_unscoped(
+    const struct channel_name *name, struct channel_name *room);
+
+/* Append a canonical form as its clients call it. */
+void channel_name_print(struct bytes channel, struct buffer *out);
+
+/* The way back from a canonical form, scoped or not, or from what
+ * channel_name_prefix() has left of it. */
+void channel_name_of(struct bytes text, struct channel_name *ret);
 
 #endif

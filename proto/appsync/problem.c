@@ -217,10 +217,10 @@ static const struct problem_row table[PROBLEM_COUNT] = {
               "This is nothing that can be asked of a sink"),
     [PROBLEM_SINK_UNKNOWN] =
         ALIKE(404, "NotFoundException", "There is no sink of this name"),
-    [PROBLEM_SINK_CONFLICT] = ALIKE(
-        409,
-        "ConflictException",
-        "The sink stands in the node's configuration file: change it there"),
+    [PROBLEM_SINK_CONFLICT] = ALIKE(409,
+                                    "ConflictException",
+                                    "The sink stands in a configuration file "
+                                    "or a template: change it there"),
     [PROBLEM_TOKEN_ENDED] =
         ALIKE(401, "UnauthorizedException", "Token has expired."),
     [PROBLEM_REVOKED] =
@@ -265,6 +265,17 @@ static const struct problem_row table[PROBLEM_COUNT] = {
               "BadRequestException",
               "The query needs operation: connect or admin; or, with channel, "
               "publish, subscribe, history or presence"),
+    [PROBLEM_API_UNKNOWN] =
+        ALIKE(404, "NotFoundException", "There is no API with this id"),
+    [PROBLEM_CHANNEL_TOO_LONG] =
+        ALIKE(400,
+              "BadRequestException",
+              "A channel of this API has 228 characters at most"),
+    [PROBLEM_CONTROL_ELSEWHERE] =
+        ALIKE(404,
+              "NotFoundException",
+              "The control plane is not at this port: see the setting "
+              "admin.listen"),
     [PROBLEM_REVOCATIONS_TOO_MANY] =
         ALIKE(409,
               "ConflictException",

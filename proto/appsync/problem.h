@@ -84,6 +84,9 @@ enum problem {
     PROBLEM_REVOCATIONS_TOO_MANY,
     PROBLEM_REVOCATION_UNKNOWN,
     PROBLEM_QUESTION_MALFORMED,
+    PROBLEM_API_UNKNOWN,
+    PROBLEM_CHANNEL_TOO_LONG, /* with its scope (channel_name.h) */
+    PROBLEM_CONTROL_ELSEWHERE,
 #define X(name, setting) PROBLEM_LIMIT_##name,
     PROBLEM_LIMIT_MAP(X)
 #undef X

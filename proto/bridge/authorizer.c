@@ -9,6 +9,7 @@
 
 void authorizer_begin(struct buffer *out,
                       const struct invocation_caller *caller,
+                      const char *api,
                       struct bytes token,
                       const struct channel_name *channel,
                       bool publish)
@@ -17,9 +18,10 @@ void authorizer_begin(struct buffer *out,
     json_value_quote(token, out);
     buffer_text(out, ",\"requestHeaders\":{");
     invocation_headers(caller, out);
-    buffer_text(out,
-                "},\"requestContext\":{\"apiId\":\"weir\","
-                "\"accountId\":\"000000000000\",\"operation\":\"EVENT_");
+    buffer_printf(out,
+                  "},\"requestContext\":{\"apiId\":\"%s\","
+                  "\"accountId\":\"000000000000\",\"operation\":\"EVENT_",
+                  api);
     if (channel == NULL) {
         buffer_text(out, "CONNECT");
         return;

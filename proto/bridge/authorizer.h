@@ -22,6 +22,7 @@ struct authorizer_verdict {
  * Without a channel it is about connecting. */
 void authorizer_begin(struct buffer *out,
                       const struct invocation_caller *caller,
+                      const char *api,
                       struct bytes token,
                       const struct channel_name *channel,
                       bool publish);

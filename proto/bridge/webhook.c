@@ -6,6 +6,7 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "proto/appsync/answer.h"
+#include "proto/appsync/channel_name.h"
 #include "proto/bridge/cloudevent.h"
 
 bool webhook_batches(enum webhook_format format)
@@ -54,7 +55,7 @@ static void print_cloudevent(const struct event *event, struct buffer *out)
     print_identifier(event, out);
     if (event->channel.len > 0) {
         buffer_text(out, "\",\"type\":\"weir.event\",\"subject\":\"");
-        buffer_append(out, event->channel);
+        channel_name_print(event->channel, out);
     } else {
         buffer_text(out, "\",\"type\":\"weir.gap");
     }

@@ -414,18 +414,18 @@ static bool head_stands(const struct http_request *r)
 
 enum http_request_method http_request_method(const struct http_request *r)
 {
-    switch (r->parser.method) {
-    case HTTP_GET:
-        return HTTP_REQUEST_GET;
-    case HTTP_HEAD:
-        return HTTP_REQUEST_HEAD;
-    case HTTP_POST:
-        return HTTP_REQUEST_POST;
-    case HTTP_OPTIONS:
-        return HTTP_REQUEST_OPTIONS;
-    default:
-        return HTTP_REQUEST_OTHER;
-    }
+    uint8_t method = r->parser.method;
+
+    return method == HTTP_GET       ? HTTP_REQUEST_GET
+           : method == HTTP_HEAD    ? HTTP_REQUEST_HEAD
+           : method == HTTP_POST    ? HTTP_REQUEST_POST
+           : method == HTTP_OPTIONS ? HTTP_REQUEST_OPTIONS
+                                    : HTTP_REQUEST_OTHER;
+}
+
+const char *http_request_method_name(const struct http_request *r)
+{
+    return llhttp_method_name((llhttp_method_t)r->parser.method);
 }
 
 struct bytes http_request_path(const struct http_request *r)

@@ -74,6 +74,8 @@ const char *http_request_reason(const struct http_request *r);
 /* HTTP_REQUEST_OTHER until the request line has come. */
 enum http_request_method http_request_method(const struct http_request *r);
 
+const char *http_request_method_name(const struct http_request *r); /* "GET" */
+
 /* A field's value by its name (any case), trimmed; empty data NULL when there
  * is none. Of a repeated field, the first. While a request is read, and after
  * FAILED, of the fields that have wholly come; a byte of theirs may be what it

@@ -6,6 +6,7 @@
 #include "base/text.h"
 #include "base/texts.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 static struct json_token first_token(struct bytes value)
@@ -131,6 +132,40 @@ char *json_value_string(struct bytes value)
         return NULL;
     }
     return texts_string(buffer_view(&text));
+}
+
+struct bytes json_value_at(struct bytes object, const char *path)
+{
+    struct bytes rest = bytes_text(path);
+    struct bytes step;
+
+    while (bytes_split(&rest, '.', &step)) {
+        char *name = texts_string(step);
+
+        object = json_value_find(object, name);
+        free(name);
+    }
+    return object;
+}
+
+char *json_value_word(struct bytes value)
+{
+    enum json_type type = json_value_type(value);
+
+    return type == JSON_NUMBER || type == JSON_TRUE || type == JSON_FALSE
+               ? texts_string(value)
+               : json_value_string(value);
+}
+
+char *json_value_name(struct json_token name)
+{
+    struct buffer room;
+    char *text;
+
+    buffer_init(&room, name.raw.len);
+    text = texts_string(json_text(name, &room));
+    buffer_done(&room);
+    return text;
 }
 
 void json_value_quote(struct bytes text, struct buffer *out)

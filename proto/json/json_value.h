@@ -35,6 +35,9 @@ bool json_value_pick(struct bytes object,
 /* The same of one. */
 struct bytes json_value_find(struct bytes object, const char *name);
 
+/* The same of a member of a member: "a.b.c". */
+struct bytes json_value_at(struct bytes object, const char *path);
+
 /* Whether it is a string that stands for `text`. */
 bool json_value_is(struct bytes value, const char *text);
 
@@ -46,6 +49,12 @@ bool json_value_text(struct bytes value, struct buffer *out);
 
 /* The same as a C string, for free(). NULL: it is none, or holds a NUL. */
 char *json_value_string(struct bytes value);
+
+/* The same, or a number or a truth as it is written. */
+char *json_value_word(struct bytes value);
+
+/* What a member's name stands for, up to a NUL if it has one; for free(). */
+char *json_value_name(struct json_token name);
 
 /* Append any bytes as a string; what is not UTF-8 becomes U+FFFD. */
 void json_value_quote(struct bytes text, struct buffer *out);

@@ -44,7 +44,8 @@ void api_key_signed_bytes(const struct api_key *key,
     bool more = key->grants[RIGHT_HISTORY].own ||
                 key->grants[RIGHT_PRESENCE].own || key->wildcard_denied ||
                 key->events_per_s > 0 || key->bytes_per_s > 0 ||
-                key->is_warrant || key->warrant[0] != '\0';
+                key->is_warrant || key->warrant[0] != '\0' ||
+                key->api[0] != '\0' || key->listed;
 
     /* With a NUL: no other text that weir signs begins like this. */
     buffer_text(out, more ? "weir api key 2" : "weir api key 1");
@@ -95,6 +96,8 @@ void api_key_encode(const struct api_key *key, struct buffer *payload)
     m.delegate =
         pack_field(key->delegate, key->is_warrant ? sizeof(key->delegate) : 0);
     m.warrant = pack_field(key->warrant, strlen(key->warrant));
+    m.api = pack_field(key->api, strlen(key->api));
+    m.listed = key->listed;
     pack_append(&m.base, payload);
 }
 
@@ -146,6 +149,12 @@ static bool read_message(const Weir__ApiKey *message, struct api_key *key)
         !is_id(pack_view(message->id))) {
         return false;
     }
+    if (api_id_valid(pack_view(message->api))) {
+        memcpy(key->api, message->api.data, API_ID_LEN);
+    } else if (message->api.len > 0) {
+        return false;
+    }
+    key->listed = message->listed != 0;
     memcpy(key->issuer, message->issuer.data, sizeof(key->issuer));
     memcpy(key->id, message->id.data, message->id.len);
     key->admin = message->admin != 0;

@@ -34,6 +34,8 @@ struct api_key_grants {
 struct api_key {
     uint8_t issuer[API_KEY_ISSUER_BYTES];
     char id[API_KEY_ID_BYTES_MAX + 1];
+    char api[API_ID_LEN + 1]; /* the only one that it opens; "": the default */
+    bool listed; /* the control plane has made it, and says when it ends */
     bool admin;
     uint64_t not_before_s; /* Unix time; 0: from ever */
     uint64_t expires_s;    /* first second it is invalid; 0: never */

@@ -39,9 +39,14 @@ struct command {
     X(main_command)            \
     X(init_command)            \
     X(serve_command)           \
-    X(dev_command)             \
+    X(dev_run_command)         \
+    X(dev_run_env_command)     \
     X(dev_trust_command)       \
     X(dev_trust_undo_command)  \
+    X(apply_command)           \
+    X(apply_diff_command)      \
+    X(export_command)          \
+    X(reload_command)          \
     X(pub_command)             \
     X(sub_command)             \
     X(status_command)          \

@@ -9,6 +9,9 @@
     X(API_KEY, "WEIR_API_KEY", "The API key, without --key and --key-file.") \
     X(CA, "WEIR_CA", "With https, as --ca, when that is not given.")
 
+/* For the commands of the control plane, before WEIR_URL. */
+#define ENVIRONMENT_ADMIN_URL "WEIR_ADMIN_URL"
+
 enum environment {
 #define X(id, name, help) ENVIRONMENT_##id,
     ENVIRONMENT_MAP(X)

@@ -127,6 +127,18 @@ static bool path_known(struct bytes path)
            bytes_equal_text(path, "/event/realtime");
 }
 
+static void take_api(struct bytes *path, struct url *ret)
+{
+    struct bytes rest = *path;
+    struct bytes id;
+
+    if (api_id_take_path(&rest, &id) &&
+        (api_id_valid(id) || bytes_equal_text(id, API_ID_DEFAULT))) {
+        memcpy(ret->api_path, path->data, path->len - rest.len);
+        *path = rest;
+    }
+}
+
 static int parse(struct bytes rest, struct url *ret, struct why *why)
 {
     struct bytes authority, host, port;
@@ -142,6 +154,7 @@ static int parse(struct bytes rest, struct url *ret, struct why *why)
     authority =
         slash == NULL ? rest : bytes_of(rest.data, (size_t)(slash - rest.data));
     rest = bytes_from(rest, authority.len);
+    take_api(&rest, ret);
     if (!path_known(rest)) {
         return why_set(why,
                        RC_MALFORMED,

@@ -203,6 +203,6 @@ static int run(const struct options *o)
                     &why) != 0) {
         return options_fail(o, &why);
     }
-    free(code.use);
+    free(code.text);
     return try_code(o, &worker, &why) != 0 ? options_fail(o, &why) : 0;
 }

@@ -6,7 +6,6 @@
 #include "base/buffer.h"
 #include "base/check.h"
 #include "base/cleanup.h"
-#include "src/args/commands.h"
 #include "src/io/os/issuer.h"
 #include "src/io/tls/certificate.h"
 #include "src/setup/key_file.h"
@@ -14,6 +13,7 @@
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #define DAY_S UINT64_C(86400)
 #define AUTHORITY_DAYS 3650
@@ -21,14 +21,21 @@
 #define SERVER_DAYS_LEFT_MIN 30
 #define HOSTS_MAX 4
 
-const struct command dev_command = {
-    .name = "weir dev",
-    .brief = "Have browsers believe a node for development.",
-    .summary = "'weir serve --dev DIR' runs a node for development, with a "
-               "certificate that nobody knows.",
-    .details = "Example:\n"
-               "  weir dev trust /tmp/weir\n",
-};
+int dev_home(char ret[FILE_PATH_BYTES_MAX], struct why *why)
+{
+    const char *cache = getenv("XDG_CACHE_HOME");
+    const char *home = getenv("HOME");
+
+    if (cache != NULL && cache[0] == '/') {
+        return file_join(cache, "weir/dev", ret, why);
+    }
+    return home != NULL && home[0] != '\0'
+               ? file_join(home, ".cache/weir/dev", ret, why)
+               : why_set(why,
+                         RC_NOT_FOUND,
+                         "there is neither HOME nor XDG_CACHE_HOME: name a "
+                         "directory");
+}
 
 int dev_paths(const char *dir, struct dev *ret, struct why *why)
 {
@@ -218,8 +225,7 @@ static int make_certificates(const struct dev *dev,
     return rc == 0 ? make_server(dev, &request, now_s, &authority, why) : rc;
 }
 
-/* As a word of a shell's command. */
-static void print_quoted(const char *text)
+void dev_print_quoted(const char *text)
 {
     printf("'");
     for (; *text != '\0'; text++) {
@@ -246,11 +252,11 @@ void dev_greet(const struct dev *dev,
            url,
            (int)strcspn((const char *)key.data, "\n"),
            (const char *)key.data);
-    print_quoted(dev->api_key);
+    dev_print_quoted(dev->api_key);
     printf(")\n  CA        export NODE_EXTRA_CA_CERTS=");
-    print_quoted(dev->ca);
+    dev_print_quoted(dev->ca);
     printf("\n  browsers  weir dev trust ");
-    print_quoted(dev->dir);
+    dev_print_quoted(dev->dir);
     printf("\n"
            "  amplify   { endpoint: '%s/event', region: 'us-east-1',\n"
            "              defaultAuthMode: 'apiKey', apiKey: '...' }\n",

@@ -31,6 +31,9 @@ struct dev {
     char certificate_key[FILE_PATH_BYTES_MAX];
 };
 
+/* The directory of `weir dev`, in the user's cache (XDG Base Directories). */
+int dev_home(char ret[FILE_PATH_BYTES_MAX], struct why *why);
+
 /* Where in `dir` all of that is, or will be. RC_TOO_LARGE, with a sentence. */
 int dev_paths(const char *dir, struct dev *ret, struct why *why);
 
@@ -50,5 +53,8 @@ void dev_greet(const struct dev *dev,
                const char *url,
                const char *tls_url,
                uint64_t replay_ms);
+
+/* On standard output, as a word of a shell's command. */
+void dev_print_quoted(const char *text);
 
 #endif

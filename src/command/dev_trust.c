@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* `weir dev`: has this machine believe a development node's authority. */
+/* `weir dev trust`: has this machine believe a development node's authority. */
 #include "src/args/commands.h"
 
 #include "base/cleanup.h"
@@ -20,12 +20,12 @@ static int run_untrust(const struct options *o);
 const struct command dev_trust_command = {
     .name = "weir dev trust",
     .brief = "Have this machine believe its certificate.",
-    .operands = "DIR",
-    .operands_min = 1,
+    .operands = "[DIR]",
     .operands_max = 1,
     .summary = "Have your Chromium and Firefox, and as root the system, "
                "believe the certificate of the node that 'weir serve --dev "
-               "DIR' runs. Its authority, DIR/dev/ca.pem, can sign for this "
+               "DIR' or 'weir dev' runs. Its authority, DIR/dev/ca.pem, can "
+               "sign for this "
                "machine, private networks and the node's host only.",
     .entries = entries,
     .entry_count = sizeof(entries) / sizeof(entries[0]),
@@ -35,8 +35,7 @@ const struct command dev_trust_command = {
 const struct command dev_trust_undo_command = {
     .name = "weir dev untrust",
     .brief = "Undo that.",
-    .operands = "DIR",
-    .operands_min = 1,
+    .operands = "[DIR]",
     .operands_max = 1,
     .summary = "Undo what 'weir dev trust DIR' did.",
     .entries = entries,
@@ -74,6 +73,7 @@ static int find(const char *dir,
 static int run(const struct options *o, bool (*change)(const struct trust *t))
 {
     char file[FILE_PATH_BYTES_MAX];
+    char home[FILE_PATH_BYTES_MAX];
     char name[CERTIFICATE_NAME_BYTES_MAX];
     struct trust t = {.who = o->command->name,
                       .name = name,
@@ -81,7 +81,9 @@ static int run(const struct options *o, bool (*change)(const struct trust *t))
                       .browsers_only = options_has(o, "browsers")};
     struct why why;
 
-    if (find(o->operands[0], file, name, &why) != 0) {
+    if ((o->operand_count == 0 && dev_home(home, &why) != 0) ||
+        find(o->operand_count > 0 ? o->operands[0] : home, file, name, &why) !=
+            0) {
         return options_fail(o, &why);
     }
     return change(&t) ? 0 : 1;

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* `weir serve`: the settings of a node handed to it, and its ready line. */
-#include "src/args/commands.h"
+#include "src/command/serve.h"
 
+#include "src/args/commands.h"
 #include "src/command/serve_cluster.h"
 #include "src/command/serve_server.h"
 #include "src/io/os/logger.h"
@@ -30,6 +31,10 @@ static const struct options_entry entries[] = {
      "HOST:PORT",
      "With --dev: where to listen for HTTPS; " SERVE_OPTIONS_TLS_LISTEN
      " when not given.",
+     false},
+    {"admin-listen",
+     "HOST:PORT",
+     "Where to listen for the control plane, as the setting admin.listen.",
      false},
     {"replay",
      "DURATION",
@@ -71,10 +76,11 @@ const struct command serve_command = {
     .name = "weir serve",
     .brief = "Run a node.",
     .operands = "",
-    .summary = "Run a node until SIGTERM or SIGINT. Once it accepts "
-               "connections it prints 'weir ready' and its URLs on standard "
-               "output. SIGHUP makes it read its configuration and its "
-               "certificate again.",
+    .summary =
+        "Run a node until SIGTERM or SIGINT. Once it accepts "
+        "connections it prints 'weir ready' and its URLs on standard "
+        "output. SIGHUP, or weir reload, makes it read its configuration "
+        "and its certificate again.",
     .entries = entries,
     .entry_count = sizeof(entries) / sizeof(entries[0]),
     .print_more = settings_print_help,
@@ -83,79 +89,97 @@ const struct command serve_command = {
 
 /* The one line on standard output, for people and for scripts that wait. Who
  * tries weir at a terminal is told more. */
-static void ready(const struct address *listen,
-                  const struct address *tls_listen,
-                  void *context)
+static void say_ready(void *context,
+                      const struct serve_options *o,
+                      const struct address at[SERVER_PORTS])
 {
-    const struct serve_reload *reload = context;
-    const struct serve_options *o = reload->options;
-    char url[ADDRESS_URL_BYTES_MAX];
-    char tls_url[ADDRESS_URL_BYTES_MAX];
+    char urls[SERVER_PORTS][ADDRESS_URL_BYTES_MAX];
 
-    address_url(listen, "http", url);
-    printf("weir ready %s", url);
-    if (tls_listen != NULL) {
-        address_url(tls_listen, "https", tls_url);
-        printf(" %s", tls_url);
+    (void)context;
+    printf("weir ready");
+    for (enum server_port port = 0; port < SERVER_PORTS; port++) {
+        if (serve_options_url(o, at, port, urls[port])) {
+            printf(" %s%s", port == SERVER_ADMIN ? "admin=" : "", urls[port]);
+        }
     }
     printf("\n");
     if (o->is_dev && isatty(STDOUT_FILENO)) {
         dev_greet(&o->dev,
-                  url,
-                  tls_url,
+                  urls[SERVER_PLAIN],
+                  urls[SERVER_TLS],
                   settings_namespace(&o->settings, bytes_text("default"))
                       ->rules.replay_ms);
     }
+}
+
+/* A node that runs. */
+struct serve {
+    struct serve_options options;
+    const struct serve_herald *herald;
+    struct serve_reload reload;
+};
+
+static void on_ready(const struct address at[SERVER_PORTS], void *context)
+{
+    struct serve *s = context;
+
+    plane_ready(&s->reload.plane, at);
+    s->herald->ready(s->herald->context, &s->options, at);
     (void)fflush(stdout);
 }
 
-static const struct server_options *on_reload(void *context)
+static const struct server_options *on_reload(void *context,
+                                              struct buffer *ret_restart,
+                                              struct why *why)
 {
-    return serve_server_reload(context);
+    return serve_server_reload(
+        &((struct serve *)context)->reload, ret_restart, why);
 }
 
-static int serve(struct serve_options *o,
+static int serve(struct serve *s,
                  const struct server_cluster *cluster,
                  struct why *why)
 {
-    struct serve_reload reload = {.options = o, .cluster = cluster};
+    struct serve_options *o = &s->options;
     struct serve_server server;
-    const char *config =
-        o->is_dev ? NULL : options_value(o->command_line, "config");
-    int rc = serve_server_make(config, &o->settings, &server, why);
+    int rc = serve_server_make(
+        options_value(o->command_line, "config"), &o->settings, &server, why);
 
+    s->reload = (struct serve_reload){.options = o, .cluster = cluster};
+    plane_init(&s->reload.plane, &o->settings);
     server.options.loop.shard.console = o->is_dev;
     server.options.cluster = cluster;
-    server.options.on_ready = ready;
-    server.options.on_reload = o->is_dev ? NULL : on_reload;
-    server.options.context = &reload;
+    server.options.plane = plane_view(&s->reload.plane);
+    server.options.on_ready = on_ready;
+    server.options.on_reload = on_reload;
+    server.options.context = s;
     if (rc == 0) {
         rc = server_run(&server.options, why);
     }
-    serve_server_reload_done(&reload);
+    serve_server_reload_done(&s->reload);
     serve_server_done(&server);
     return rc;
 }
 
-static int serve_clustered(struct serve_options *o, struct why *why)
+static int serve_clustered(struct serve *s, struct why *why)
 {
     struct serve_cluster cluster;
     int rc;
 
-    if (!serve_cluster_wanted(&o->settings)) {
-        return serve(o, NULL, why);
+    if (!serve_cluster_wanted(&s->options.settings)) {
+        return serve(s, NULL, why);
     }
-    rc = serve_cluster_read(&o->settings, &cluster, why);
+    rc = serve_cluster_read(&s->options.settings, &cluster, why);
     if (rc == 0) {
-        rc = serve(o, &cluster.server, why);
+        rc = serve(s, &cluster.server, why);
     }
     serve_cluster_done(&cluster);
     return rc;
 }
 
-static int run(const struct options *o)
+int serve_run(const struct options *o, const struct serve_herald *herald)
 {
-    struct serve_options serve;
+    struct serve s = {.herald = herald};
     struct why why;
     int status;
 
@@ -163,14 +187,19 @@ static int run(const struct options *o)
         why_set(&why, RC_IO, "the system gives no random numbers");
         return options_fail(o, &why);
     }
-    if (!serve_options_read(o, &serve, &status)) {
+    if (!serve_options_read(o, &s.options, &status)) {
         return status;
     }
-    logger_init(STDERR_FILENO, serve.settings.log_level);
-    settings_doubts_tell(&serve.settings, serve_server_doubt);
-    if (serve_clustered(&serve, &why) != 0) {
+    logger_init(STDERR_FILENO, s.options.settings.log_level);
+    settings_doubts_tell(&s.options.settings, serve_server_doubt);
+    if (serve_clustered(&s, &why) != 0) {
         status = options_fail(o, &why);
     }
-    serve_options_done(&serve);
+    serve_options_done(&s.options);
     return status;
+}
+
+static int run(const struct options *o)
+{
+    return serve_run(o, &(struct serve_herald){say_ready, NULL});
 }

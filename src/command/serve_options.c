@@ -100,11 +100,20 @@ static int take_replay(const struct options *o, struct settings *s)
     return take(o, "replay", entry, others);
 }
 
+static int take_admin(const struct options *o, struct settings *s)
+{
+    return take(o,
+                "admin-listen",
+                settings_table_find(&settings_table_node, "admin.listen"),
+                s);
+}
+
 static int take_all(const struct options *o, struct settings *s)
 {
     static const char *const taken[][2] = {
         {"listen", "listen"},
         {"tls-listen", "tls.listen"},
+        {"admin-listen", "admin.listen"},
         {"cluster-listen", "cluster.listen"},
         {"cluster-secret-file", "cluster.secret_file"},
         {"join", "cluster.join"},
@@ -178,22 +187,31 @@ static void own_files(const struct dev *dev, struct settings *s)
     set(s, "keys.issuer_files", dev->issuer_public);
 }
 
+/* What stands before the options, and the file. */
+static int begin_dev(const struct options *o,
+                     const struct dev *dev,
+                     struct settings *s,
+                     struct why *why)
+{
+    const char *config = options_value(o, "config");
+
+    set(s, "tls.listen", SERVE_OPTIONS_TLS_LISTEN);
+    set(s, "auth.iam.credentials_file", dev->aws_credentials);
+    s->auth.connect_modes |= AUTH_BIT(AUTH_AWS_IAM);
+    s->auth.publish_modes = s->auth.subscribe_modes = s->auth.connect_modes;
+    s->server.any_namespace = true;
+    own_files(dev, s);
+    return config != NULL ? settings_file_read(s, config, NULL, why) : 0;
+}
+
 static int read_dev(const struct options *o, struct serve_options *ret)
 {
     struct settings *s = &ret->settings;
-    const char *config = options_value(o, "config");
     struct why why;
     int status;
 
-    if (dev_paths(options_value(o, "dev"), &ret->dev, &why) != 0) {
-        return options_fail(o, &why);
-    }
-    set(s, "tls.listen", SERVE_OPTIONS_TLS_LISTEN);
-    set(s, "auth.iam.credentials_file", ret->dev.aws_credentials);
-    s->auth.connect_modes |= AUTH_BIT(AUTH_AWS_IAM);
-    s->auth.publish_modes = s->auth.subscribe_modes = s->auth.connect_modes;
-    own_files(&ret->dev, s);
-    if (config != NULL && settings_file_read(s, config, NULL, &why) != 0) {
+    if (dev_paths(options_value(o, "dev"), &ret->dev, &why) != 0 ||
+        begin_dev(o, &ret->dev, s, &why) != 0) {
         return options_fail(o, &why);
     }
     status = take_all(o, s);
@@ -204,7 +222,7 @@ static int read_dev(const struct options *o, struct serve_options *ret)
             &ret->dev, s->tls.listen.host, (uint64_t)time(NULL), &why) != 0) {
         return options_fail(o, &why);
     }
-    ret->is_dev = s->server.any_namespace = true;
+    ret->is_dev = true;
     own_files(&ret->dev, s);
     return read_settings(o, NULL, s);
 }
@@ -268,6 +286,9 @@ static int read_config(const struct options *o, struct settings *s)
     int status = read_settings(o, options_value(o, "config"), s);
     struct why why;
 
+    if (status == 0) {
+        status = take_admin(o, s);
+    }
     if (status != 0 || !options_has(o, "check")) {
         return status;
     }
@@ -313,9 +334,33 @@ int serve_options_read_again(const struct serve_options *o,
 {
     const char *path = options_value(o->command_line, "config");
     bool set;
+    int rc = 0;
 
     settings_init(ret);
-    return load_settings(o->command_line, path, ret, &set, why);
+    if (o->is_dev) {
+        rc = begin_dev(o->command_line, &o->dev, ret, why);
+        check(rc != 0 ||
+              take_all(o->command_line, ret) == 0); /* as at the start */
+        own_files(&o->dev, ret);
+    }
+    if (rc == 0) {
+        rc = load_settings(
+            o->command_line, o->is_dev ? NULL : path, ret, &set, why);
+    }
+    check(take_admin(o->command_line, ret) == 0);
+    return rc;
+}
+
+bool serve_options_url(const struct serve_options *o,
+                       const struct address at[SERVER_PORTS],
+                       enum server_port port,
+                       char ret[ADDRESS_URL_BYTES_MAX])
+{
+    bool tls = port == SERVER_TLS ||
+               (port == SERVER_ADMIN && o->settings.server.admin_tls);
+
+    address_url(&at[port], tls ? "https" : "http", ret);
+    return at[port].host[0] != '\0';
 }
 
 void serve_options_done(struct serve_options *o)

@@ -31,6 +31,12 @@ int serve_options_read_again(const struct serve_options *o,
                              struct settings *ret,
                              struct why *why);
 
+/* The URL of a port; false: there is none of that kind. */
+bool serve_options_url(const struct serve_options *o,
+                       const struct address at[SERVER_PORTS],
+                       enum server_port port,
+                       char ret[ADDRESS_URL_BYTES_MAX]);
+
 /* After the server has ended: it borrows from the settings. */
 void serve_options_done(struct serve_options *o);
 

@@ -4,7 +4,6 @@
 #include "src/command/serve_server.h"
 
 #include "base/alloc.h"
-#include "base/cleanup.h"
 #include "base/texts.h"
 #include "proto/peer/cluster_secret.h"
 #include "src/command/serve_cluster.h"
@@ -22,29 +21,6 @@
 
 /* How long a peer may take to answer our close. */
 #define CLOSE_TIMEOUT_MS 5000
-
-#define NAMES_BYTES_MAX 2048
-
-/* What keeps none has no history; and a bound that the log's own is within is
- * none. */
-static void settle(struct server_namespace *n, const struct server_options *o)
-{
-    struct index_window *channel = &n->window.channel;
-
-    if (n->window.age_max_ms == 0 || channel->events_max == 0 ||
-        channel->bytes_max == 0) {
-        n->rules.history = false;
-    }
-    if (!n->rules.history) {
-        channel->events_max = 0;
-    }
-    if (channel->bytes_max >= o->log.bytes_max) {
-        channel->bytes_max = INDEX_UNLIMITED;
-    }
-    if (!n->rules.history || n->window.age_max_ms >= o->log_thread.age_max_ms) {
-        n->window.age_max_ms = INDEX_UNLIMITED;
-    }
-}
 
 /* As many as are wanted, and as the system has descriptors for. */
 static size_t connections_max(const struct server_options *wanted)
@@ -87,22 +63,14 @@ int serve_server_make(const char *config,
     if (rc == 0) {
         rc = settings_auth_make(s, why);
     }
+    s->server.limits.close_timeout_ms = CLOSE_TIMEOUT_MS;
     *ret = (struct serve_server){.options = s->server,
-
                                  .files = watched(config, s)};
-    for (size_t i = 0; i < s->namespace_count; i++) {
-        settle(&s->namespaces[i], options);
-    }
     options->tls = s->tls.listen.host[0] != '\0' ? &s->tls : NULL;
-    options->limits.close_timeout_ms = CLOSE_TIMEOUT_MS;
     options->connections_max = connections_max(options);
     options->socket_limits.unsent_bytes_max = options->limits.send_buffer_max;
-    options->origins = s->allowed_origins;
-    options->files = config != NULL && s->watch_files
-                         ? (const char *const *)ret->files.items
-                         : NULL;
-    options->namespaces = s->namespaces;
-    options->namespace_count = s->namespace_count;
+    options->files =
+        s->watch_files ? (const char *const *)ret->files.items : NULL;
     buffer_init(&ret->issuers, SERVE_OPTIONS_ISSUERS_BYTES_MAX);
     if (rc == 0) {
         rc = serve_options_issuers(s, &ret->issuers, why);
@@ -174,7 +142,7 @@ static int check_issuers(const struct serve_reload *r,
                          "it names no issuer any more, which takes a restart");
 }
 
-static int read_all(const struct serve_reload *r,
+static int read_all(struct serve_reload *r,
                     const char *file,
                     struct serve_reloaded *ret,
                     struct buffer *names,
@@ -189,8 +157,10 @@ static int read_all(const struct serve_reload *r,
         settings_keep(&ret->settings, &r->options->settings, names);
         rc = look_at_cluster(r, &ret->settings, names, why);
     }
-    return rc != 0 ? rc
-                   : serve_server_make(file, &ret->settings, &ret->server, why);
+    if (rc == 0) {
+        rc = serve_server_make(file, &ret->settings, &ret->server, why);
+    }
+    return rc != 0 ? rc : plane_take_file(&r->plane, &ret->settings, why);
 }
 
 void serve_server_doubt(const char *setting, const char *reason)
@@ -199,28 +169,28 @@ void serve_server_doubt(const char *setting, const char *reason)
         LOGGER_CONFIG_DOUBTFUL, "setting=%s reason=\"%s\"", setting, reason);
 }
 
-const struct server_options *serve_server_reload(struct serve_reload *r)
+const struct server_options *serve_server_reload(struct serve_reload *r,
+                                                 struct buffer *ret_restart,
+                                                 struct why *why)
 {
     struct serve_reloaded *next = alloc_zero(sizeof(*next));
     const char *file = options_value(r->options->command_line, "config");
-    CLEANUP(buffer_done) struct buffer names;
-    struct why why;
 
-    buffer_init(&names, NAMES_BYTES_MAX);
-    if (read_all(r, file, next, &names, &why) != 0) {
+    if (read_all(r, file, next, ret_restart, why) != 0) {
         logger_line(LOGGER_CONFIG_REFUSED,
                     "reason=\"%s\" action=\"everything stays as it was\"",
-                    why.text);
+                    why->text);
         free_reloaded(next);
         return NULL;
     }
     logger_init(STDERR_FILENO, next->settings.log_level);
-    logger_line(LOGGER_CONFIG_RELOADED, "file=\"%s\"", file);
-    if (names.len > 0) {
+    logger_line(
+        LOGGER_CONFIG_RELOADED, "file=\"%s\"", file != NULL ? file : "");
+    if (ret_restart->len > 0) {
         logger_line(LOGGER_CONFIG_RESTART,
                     "settings=\"%.*s\"",
-                    (int)names.len - 1,
-                    (const char *)names.data);
+                    (int)ret_restart->len - 1,
+                    (const char *)ret_restart->data);
     }
     settings_doubts_tell(&next->settings, serve_server_doubt);
     free_reloaded(r->last);
@@ -230,5 +200,6 @@ const struct server_options *serve_server_reload(struct serve_reload *r)
 
 void serve_server_reload_done(struct serve_reload *r)
 {
+    plane_done(&r->plane);
     free_reloaded(r->last);
 }

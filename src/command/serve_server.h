@@ -6,6 +6,7 @@
 
 #include "base/texts.h"
 #include "src/command/serve_options.h"
+#include "src/plane/plane.h"
 
 struct serve_server {
     struct server_options options; /* points to what stands below */
@@ -13,11 +14,10 @@ struct serve_server {
     struct buffer issuers;
 };
 
-/* `config`, the file that the settings are from, and `s` are borrowed, and what
- * its namespaces say is settled there. `config` NULL: no file is watched. The
- * cluster, the callbacks and all that is for development only are the caller's
- * to add. Any error, with a sentence; serve_server_done() is to follow either
- * way. */
+/* `config`, the file that the settings are from or NULL, and `s` are borrowed.
+ * The cluster, the callbacks and all that is for development only are the
+ * caller's to add. Any error, with a sentence; serve_server_done() is to follow
+ * either way. */
 int serve_server_make(const char *config,
                       struct settings *s,
                       struct serve_server *ret,
@@ -29,12 +29,15 @@ void serve_server_done(struct serve_server *s);
 struct serve_reload {
     const struct serve_options *options; /* that the node was started with */
     const struct server_cluster *cluster;
+    struct plane plane;
     struct serve_reloaded *last; /* in force; NULL: what it started with */
 };
 
-/* What the file says now, where it can be used, with the settings that need a
- * restart as they were; borrowed until others are returned. NULL: all stays. */
-const struct server_options *serve_server_reload(struct serve_reload *r);
+/* As `on_reload` of struct server_options: the settings that need a restart are
+ * as they were. */
+const struct server_options *serve_server_reload(struct serve_reload *r,
+                                                 struct buffer *ret_restart,
+                                                 struct why *why);
 
 /* Log a doubt, see settings_doubts_tell(). */
 void serve_server_doubt(const char *setting, const char *reason);

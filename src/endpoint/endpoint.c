@@ -164,6 +164,7 @@ struct ws_client_options endpoint_ws_options(const struct endpoint *e)
 {
     return (struct ws_client_options){
         .target = target(e),
+        .api_path = e->url.api_path,
         .who = {.api_key = buffer_view(&e->key),
                 .host = bytes_text(e->authority)},
         .pool = e->pool,
@@ -174,6 +175,7 @@ struct http_client_options endpoint_http_options(const struct endpoint *e)
 {
     return (struct http_client_options){
         .target = target(e),
+        .api_path = e->url.api_path,
         .authority = e->authority,
         .path = "/event",
         .api_key = buffer_view(&e->key),

@@ -5,7 +5,9 @@
 #include "base/check.h"
 #include "base/cleanup.h"
 #include "base/why.h"
+#include "proto/appsync/answer.h"
 #include "proto/appsync/server_msg.h"
+#include "proto/json/json_value.h"
 #include "src/args/commands.h"
 #include "src/args/say.h"
 #include "src/endpoint/endpoint.h"
@@ -14,11 +16,14 @@
 #define REFUSAL_BYTES_MAX 4096
 /* A node that hangs is one of the things to be seen. */
 #define TIMEOUT_MS 10000
+/* Its control plane may have much code to check. */
+#define CONTROL_TIMEOUT_MS 300000
 
 struct endpoint_request {
     const struct command *command;
     struct http_client *http;
     uv_timer_t timeout;
+    uint64_t timeout_ms;
     struct buffer *answer;
     int status; /* to exit with */
 };
@@ -35,6 +40,8 @@ static void complain(const struct endpoint_request *r,
                      struct bytes body)
 {
     CLEANUP(buffer_done) struct buffer scratch;
+    AUTO_FREE char *message =
+        json_value_string(json_value_find(body, "message"));
     struct server_msg msg;
 
     buffer_init(&scratch, REFUSAL_BYTES_MAX);
@@ -45,6 +52,8 @@ static void complain(const struct endpoint_request *r,
                  (const char *)msg.error_type.data,
                  (int)msg.error_message.len,
                  (const char *)msg.error_message.data);
+    } else if (message != NULL) {
+        say_line(r->command->name, "%s", message);
     } else {
         say_line(r->command->name,
                  "the server answered with HTTP status %d",
@@ -78,8 +87,9 @@ static void on_timeout(uv_timer_t *timer)
 {
     struct endpoint_request *r = timer->data;
 
-    say_line(
-        r->command->name, "no answer within %d seconds", TIMEOUT_MS / 1000);
+    say_line(r->command->name,
+             "no answer within %d seconds",
+             (int)(r->timeout_ms / 1000));
     end(r);
 }
 
@@ -94,24 +104,30 @@ int endpoint_ask_as(const struct command *command,
                     struct bytes body,
                     struct buffer *ret)
 {
-    struct endpoint_request r = {
-        .command = command, .answer = ret, .status = 1};
+    bool control = bytes_starts_with(bytes_text(path), bytes_text("/control/"));
+    struct endpoint_request r = {.command = command,
+                                 .timeout_ms =
+                                     control ? CONTROL_TIMEOUT_MS : TIMEOUT_MS,
+                                 .answer = ret,
+                                 .status = 1};
     struct http_client_options options;
     struct endpoint endpoint;
     struct why why;
     uv_loop_t loop;
 
-    buffer_init(ret, HTTP_CLIENT_ANSWER_BYTES_MAX);
+    buffer_init(
+        ret, control ? ANSWER_CONTROL_BYTES_MAX : HTTP_CLIENT_ANSWER_BYTES_MAX);
     if (endpoint_init(&endpoint, arguments, &why) != 0) {
         return options_complain(command, "%s", why.text);
     }
     options = endpoint_http_options(&endpoint);
     options.path = path;
+    options.answer_bytes_max = ret->cap;
     options.get = body.len == 0;
     check(uv_loop_init(&loop) == 0);
     check(uv_timer_init(&loop, &r.timeout) == 0);
     r.timeout.data = &r;
-    check(uv_timer_start(&r.timeout, on_timeout, TIMEOUT_MS, 0) == 0);
+    check(uv_timer_start(&r.timeout, on_timeout, r.timeout_ms, 0) == 0);
     r.http = http_client_open(&loop, &options, &events, &r);
     check(http_client_post(r.http, body) == 0);
     uv_run(&loop, UV_RUN_DEFAULT);

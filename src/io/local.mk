@@ -122,12 +122,12 @@ libio_a_SOURCES = \
 	%D%/server/server_cluster.h \
 	%D%/server/server_common.c \
 	%D%/server/server_common.h \
+	%D%/server/server_control.c \
+	%D%/server/server_control.h \
 	%D%/server/server_limits.c \
 	%D%/server/server_limits.h \
 	%D%/server/server_ports.c \
 	%D%/server/server_ports.h \
-	%D%/server/server_reload.c \
-	%D%/server/server_reload.h \
 	%D%/server/server_shards.c \
 	%D%/server/server_shards.h \
 	%D%/server/server_shared.c \

@@ -33,6 +33,10 @@ static const struct options_entry issue_entries[] = {
      "What lists and logs call the key: letters, digits, '.', '_', '-'; a "
      "random one when not given.",
      false},
+    {"api",
+     "ID",
+     "The API that it opens; the default one when not given.",
+     false},
     {"publish",
      "PATTERN",
      "A channel, or channels such as /orders/*, to which it may publish; * is "
@@ -290,6 +294,22 @@ static int sign(const struct options *o,
     return rc;
 }
 
+static int take_api(const struct options *o, struct api_key *key)
+{
+    const char *id = options_value(o, "api");
+
+    if (id == NULL || strcmp(id, API_ID_DEFAULT) == 0) {
+        return 0;
+    }
+    if (!api_id_valid(bytes_text(id)) || options_has(o, "admin")) {
+        return options_complain(o->command,
+                                "--api: expects the id of an API, and no "
+                                "--admin: admins are the default API's");
+    }
+    memcpy(key->api, id, API_ID_LEN);
+    return 0;
+}
+
 static int take_key(const struct options *o,
                     uint64_t now_s,
                     struct api_key *key)
@@ -310,6 +330,9 @@ static int take_key(const struct options *o,
     }
     if (status == 0) {
         status = take_times(o, now_s, key);
+    }
+    if (status == 0) {
+        status = take_api(o, key);
     }
     key->admin = options_has(o, "admin");
     if (status == 0 && !key->admin && count == 0) {

@@ -56,6 +56,9 @@ static void print_time(const char *label, uint64_t time_s, const char *never)
 
 static const char *validity(const struct api_key *key, uint64_t now_s)
 {
+    if (key->listed) {
+        return "while its API lists it";
+    }
     if (key->not_before_s > now_s) {
         return "not yet";
     }
@@ -67,6 +70,9 @@ static void print_bounds(const struct api_key *key)
 {
     char delegate[ISSUER_PUBLIC_TEXT_BYTES];
 
+    if (key->api[0] != '\0') {
+        printf("%-11s %s\n", "api", key->api);
+    }
     if (key->wildcard_denied) {
         printf("%-11s deny\n", "wildcard");
     }
@@ -102,7 +108,8 @@ static void print_key(const struct api_key *key, bool good, uint64_t now_s)
     print_bounds(key);
     printf("%-11s %s\n", "admin", key->admin ? "yes" : "no");
     print_time("not before", key->not_before_s, "always");
-    print_time("expires", key->expires_s, "never");
+    print_time(
+        "expires", key->expires_s, key->listed ? "when its API says" : "never");
     printf("%-11s %s\n", "valid now", validity(key, now_s));
 }
 

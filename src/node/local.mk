@@ -4,6 +4,8 @@ libnode_a_SOURCES = \
 	%D%/api/auth_api.h \
 	%D%/api/cluster_api.c \
 	%D%/api/cluster_api.h \
+	%D%/api/control_api.c \
+	%D%/api/control_api.h \
 	%D%/api/http_admin.c \
 	%D%/api/http_admin.h \
 	%D%/api/http_api.c \
@@ -14,6 +16,8 @@ libnode_a_SOURCES = \
 	%D%/api/http_lines.h \
 	%D%/api/http_publish.c \
 	%D%/api/http_publish.h \
+	%D%/api/http_route.c \
+	%D%/api/http_route.h \
 	%D%/api/http_token.c \
 	%D%/api/http_token.h \
 	%D%/api/presence_api.c \
@@ -67,6 +71,10 @@ libnode_a_SOURCES = \
 	%D%/commit/repeats.h \
 	%D%/commit/sequencer.c \
 	%D%/commit/sequencer.h \
+	%D%/control/api.c \
+	%D%/control/api.h \
+	%D%/control/apis.c \
+	%D%/control/apis.h \
 	%D%/control/auth_rules.c \
 	%D%/control/auth_rules.h \
 	%D%/control/backend.c \
@@ -142,6 +150,7 @@ libnode_a_SOURCES = \
 	%D%/mode/mode_iam.c \
 	%D%/mode/mode_jwt.c \
 	%D%/mode/mode_key.c \
+	%D%/mode/mode_key.h \
 	%D%/mode/mode_lambda.c \
 	%D%/mode/mode_lambda.h \
 	%D%/mode/modes.c \

@@ -30,6 +30,17 @@ static const char *take_patterns(struct bytes value, struct texts *ret)
     return NULL;
 }
 
+static const char *take_apis(struct bytes value, struct texts *ret)
+{
+    struct bytes name;
+
+    texts_give(ret);
+    while (bytes_split(&value, ',', &name)) {
+        texts_add(ret, bytes_trim(name));
+    }
+    return NULL;
+}
+
 /* One that is misspelt would leave the key with every right. */
 static const char *take_own(struct auth_account *a,
                             struct bytes name,
@@ -42,9 +53,12 @@ static const char *take_own(struct auth_account *a,
                    ? NULL
                    : "expects a time such as 2026-01-31T12:00:00Z";
     }
+    if (bytes_equal_text(name, "apis")) {
+        return take_apis(value, &a->apis);
+    }
     if (!rights_parse(name, &right) || right == RIGHT_CONNECT) {
         return "weir_ goes on with publish, subscribe, history, presence, "
-               "admin or expires";
+               "admin, apis or expires";
     }
     if (right != RIGHT_ADMIN) {
         return take_patterns(value, &a->patterns[right]);

@@ -18,26 +18,31 @@ void settings_init(struct settings *s)
     s->server.auth = auth_rules_new();
 }
 
+void settings_remove_namespace(struct settings *s, struct server_namespace *n)
+{
+    settings_value_free(&settings_titled_namespace, n);
+    handler_unref(n->rules.handler);
+    free(n->code);
+    free((void *)(uintptr_t)n->window.name_space.data);
+    *n = s->namespaces[--s->namespace_count];
+}
+
 void settings_done(struct settings *s)
 {
     settings_value_free(&settings_table_node, s);
-    for (size_t i = 0; i < s->namespace_count; i++) {
-        struct server_namespace *n = &s->namespaces[i];
-
-        settings_value_free(&settings_titled_namespace, n);
-        for (int k = 0; k < HANDLER_OPERATIONS; k++) {
-            texts_done(&n->hooks[k].backend.secrets);
-        }
-        handler_unref(n->rules.handler);
-        free((void *)(uintptr_t)n->window.name_space.data);
+    while (s->namespace_count > 0) {
+        settings_remove_namespace(s, s->namespaces);
+    }
+    for (size_t i = 0; i < s->function_count; i++) {
+        settings_value_free(&settings_titled_function, &s->functions[i]);
+        free(s->functions[i].name);
     }
     for (size_t i = 0; i < s->sink_count; i++) {
         sink_options_done(&s->sinks[i]);
     }
     auth_rules_unref(s->server.auth);
-    texts_done(&s->lambda.secrets);
+    free(s->functions);
     free(s->sinks);
-    buffer_done(&s->sink_definitions);
     free(s->namespaces);
     memset(s, 0, sizeof(*s));
 }
@@ -94,7 +99,7 @@ int settings_add_namespace(struct settings *s,
                            struct why *why)
 {
     struct server_namespace *added;
-    uint8_t *text;
+    struct buffer text;
     int rc = check_name(s, name, why);
 
     if (rc != 0) {
@@ -104,11 +109,34 @@ int settings_add_namespace(struct settings *s,
         alloc_resize(s->namespaces, (s->namespace_count + 1) * sizeof(*added));
     added = &s->namespaces[s->namespace_count++];
     memset(added, 0, sizeof(*added));
-    text = alloc_raw(name.len);
-    memcpy(text, name.data, name.len);
-    added->window.name_space = bytes_of(text, name.len);
+    buffer_init(&text, CHANNEL_NAME_NAMESPACE_BYTES_MAX);
+    if (s->api[0] != '\0') {
+        buffer_printf(&text, "%s.", s->api);
+    }
+    buffer_append(&text, name);
+    added->window.name_space = buffer_view(&text);
     settings_value_begin(&settings_titled_namespace, added);
     *ret = added;
+    return 0;
+}
+
+int settings_add_function(struct settings *s,
+                          struct bytes name,
+                          struct settings_function **ret,
+                          struct why *why)
+{
+    for (size_t i = 0; i < s->function_count; i++) {
+        if (i + 1 == SETTINGS_FUNCTIONS_MAX ||
+            bytes_equal_text(name, s->functions[i].name)) {
+            return why_set(
+                why, RC_EXISTS, "the function is there twice, or one too many");
+        }
+    }
+    s->functions =
+        alloc_resize(s->functions, (s->function_count + 1) * sizeof(**ret));
+    *ret = &s->functions[s->function_count++];
+    **ret = (struct settings_function){.name = texts_string(name)};
+    settings_value_begin(&settings_titled_function, *ret);
     return 0;
 }
 

@@ -15,29 +15,43 @@
 #include "src/node/sink/sink_options.h"
 #include "src/settings/settings_table.h"
 
+#define SETTINGS_FUNCTIONS_MAX 256
+
+/* What stands in for a Lambda function. */
+struct settings_function {
+    char *name; /* or its ARN */
+    struct backend_options backend;
+};
+
+/* Of a file; and of one API of the catalog, those that an API has. */
 struct settings {
+    char api[API_ID_LEN + 1];      /* "": the default one */
     struct server_options server;  /* but what `weir serve` adds */
     struct server_tls tls;         /* listen.host "": none */
     struct server_cluster cluster; /* listen.host "": a node on its own */
     enum logger_level log_level;
     bool watch_files;
+    const char *dns;
     struct texts allowed_origins;
     struct texts hosts;
     struct texts proxies;
     struct auth_options auth; /* these make `server.auth` (settings_auth.h) */
     struct backend_options lambda;
     const char *lambda_token;
+    bool lambda_unknown; /* it is a function whose URL is not known */
     const char *credentials_file;
     struct texts issuers;      /* checked: issuer_parse() */
     struct texts issuer_files; /* not read yet */
     struct texts cluster_join; /* HOST:PORT, not read yet */
     struct texts cluster_urls;
     const char *cluster_secret_file;
-    struct server_namespace *namespaces; /* their names owned, too */
+    struct server_namespace *namespaces; /* their names are scoped */
     size_t namespace_count;
+    bool namespace_implied; /* the file has named none */
+    struct settings_function *functions;
+    size_t function_count;
     struct sink_options *sinks;
     size_t sink_count;
-    struct buffer sink_definitions; /* settings_bridge.h */
 };
 
 /* Everything as when nobody says; no namespace. */
@@ -51,13 +65,19 @@ int settings_add_namespace(struct settings *s,
                            struct server_namespace **ret,
                            struct why *why);
 
-/* The same with a sink. */
+void settings_remove_namespace(struct settings *s, struct server_namespace *n);
+
+/* The same with a function, and with a sink. */
+int settings_add_function(struct settings *s,
+                          struct bytes name,
+                          struct settings_function **ret,
+                          struct why *why);
 int settings_add_sink(struct settings *s,
                       struct bytes name,
                       struct sink_options **ret,
                       struct why *why);
 
-/* The namespace of that name; NULL: there is none. */
+/* The namespace of that scoped name; NULL: there is none. */
 struct server_namespace *settings_namespace(const struct settings *s,
                                             struct bytes name);
 

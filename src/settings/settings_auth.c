@@ -133,15 +133,17 @@ static int read_keys(struct auth_provider *p, struct why *why)
 {
     CLEANUP(buffer_done) struct buffer text;
     struct jwks *keys;
-    int rc;
+    int rc = 0;
 
     buffer_init(&text, JWKS_BYTES_MAX);
-    rc = file_read(p->jwks, &text, why);
-    if (rc != 0) {
-        return rc;
+    if (p->jwks_text == NULL) {
+        rc = file_read(p->jwks, &text, why);
+        if (rc != 0) {
+            return rc;
+        }
+        p->jwks_text = texts_string(buffer_view(&text));
     }
-    p->jwks_text = texts_string(buffer_view(&text));
-    keys = jwks_parse(buffer_view(&text));
+    keys = jwks_parse(bytes_text(p->jwks_text));
     if (jwks_count(keys) == 0) {
         rc = why_set(why,
                      RC_MALFORMED,
@@ -163,7 +165,9 @@ static int make_regex(const char *name,
     return rc == 0 ? 0 : why_wrap(why, rc, "%s", name);
 }
 
-static int make_provider(struct auth_provider *p, struct why *why)
+static int make_provider(struct auth_provider *p,
+                         const char *api,
+                         struct why *why)
 {
     const struct settings_table *table = p->mode == AUTH_OPENID_CONNECT
                                              ? &settings_titled_oidc
@@ -178,7 +182,7 @@ static int make_provider(struct auth_provider *p, struct why *why)
     if (rc == 0 && p->jwks != NULL && !backend_url_valid(p->jwks)) {
         rc = read_keys(p, why);
     }
-    p->source = source_of(table, p);
+    p->source = mix_text(source_of(table, p), api);
     p->keys_source =
         mix_text(mix_text(mix_text(p->mode, p->issuer), p->jwks), p->jwks_text);
     return rc == 0 ? 0 : why_wrap(why, rc, "%s \"%s\"", table->of, p->name);
@@ -224,15 +228,17 @@ static int make_lambda(struct settings *s,
 {
     int rc = settings_bridge_secrets(&s->lambda, why);
 
-    if (rc == 0) {
+    if (rc == 0 && (s->lambda.url != NULL || !s->lambda_unknown)) {
         rc = backend_check(&s->lambda, why);
     }
     if (rc == 0) {
         rc = make_regex("token", s->lambda_token, &r->lambda_token, why);
     }
     s->lambda.idempotent = true;
-    r->lambda = backend_new("auth", "lambda", &s->lambda);
-    r->lambda_source = mix_text(mix_text(0, s->lambda.url), s->lambda_token);
+    r->lambda =
+        backend_new(s->api[0] != '\0' ? s->api : "auth", "lambda", &s->lambda);
+    r->lambda_source =
+        mix_text(mix_text(mix_text(0, s->api), s->lambda.url), s->lambda_token);
     return rc == 0 ? 0 : why_wrap(why, rc, "auth.lambda");
 }
 
@@ -274,23 +280,32 @@ static int make_arrival(const struct settings *s,
     return 0;
 }
 
+int settings_auth_api(struct settings *s, struct why *why)
+{
+    struct auth_rules *r = s->server.auth;
+    int rc = 0;
+
+    r->options = s->auth;
+    for (size_t i = 0; rc == 0 && i < r->provider_count; i++) {
+        rc = make_provider(&r->providers[i], s->api, why);
+    }
+    if (rc == 0 && (s->lambda.url != NULL || s->lambda_token != NULL ||
+                    s->lambda_unknown)) {
+        rc = make_lambda(s, r, why);
+    }
+    return rc;
+}
+
 int settings_auth_make(struct settings *s, struct why *why)
 {
     struct auth_rules *r = s->server.auth;
     int rc = make_arrival(s, r, why);
 
-    r->options = s->auth;
     name_accounts(&r->certificates);
-    for (size_t i = 0; rc == 0 && i < r->provider_count; i++) {
-        rc = make_provider(&r->providers[i], why);
-    }
     if (rc == 0 && s->credentials_file != NULL) {
         rc = read_access_keys(s->credentials_file, r, why);
     }
-    if (rc == 0 && (s->lambda.url != NULL || s->lambda_token != NULL)) {
-        rc = make_lambda(s, r, why);
-    }
-    return rc;
+    return rc != 0 ? rc : settings_auth_api(s, why);
 }
 
 void settings_auth_files(const struct settings *s, struct texts *files)

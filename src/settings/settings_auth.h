@@ -19,7 +19,9 @@ int settings_auth_add(struct settings *s,
                       void **ret,
                       struct why *why);
 
-/* Complete the server's auth rules. Once. */
+/* Complete the server's auth rules: what an API has of them, or that and all
+ * that is the node's own. Once. */
+int settings_auth_api(struct settings *s, struct why *why);
 int settings_auth_make(struct settings *s, struct why *why);
 
 /* Add the files that are read for it. */

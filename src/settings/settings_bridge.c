@@ -40,7 +40,7 @@ int settings_bridge_secrets(struct backend_options *o, struct why *why)
 static const char *contradiction(const struct server_hook *said,
                                  enum handler_kind coded)
 {
-    bool has_url = said->backend.url != NULL;
+    bool has_url = said->backend.url != NULL || said->unknown;
 
     if (coded == HANDLER_FUNCTION && has_url) {
         return "url: the code has a function for this, which asks nobody";
@@ -70,6 +70,7 @@ static int make_hook(const struct settings *s,
 
     if (said->channel != NULL &&
         (channel_name_parse(bytes_text(said->channel), &hook->bus) != 0 ||
+         !channel_name_scope(&hook->bus, s->api) ||
          settings_namespace(s, channel_name_namespace(&hook->bus)) == NULL)) {
         wrong = "channel: expects a channel of one of the namespaces";
     }
@@ -78,62 +79,84 @@ static int make_hook(const struct settings *s,
     }
     hook->invoke = said->invoke;
     hook->fail = said->fail;
-    if (said->backend.url == NULL) {
+    if (said->backend.url == NULL && !said->unknown) {
         return 0;
     }
     rc = settings_bridge_secrets(&said->backend, why);
     said->backend.breaks = true;
     hook->backend = backend_new(h->name, hook_names[operation], &said->backend);
     hook->kind = hook->kind == HANDLER_NONE ? HANDLER_DIRECT : hook->kind;
-    return rc != 0 ? rc : backend_check(&said->backend, why);
+    return rc != 0 || said->backend.url == NULL
+               ? rc
+               : backend_check(&said->backend, why);
 }
 
-static int load_code(const struct server_namespace *n,
-                     const struct worker *worker,
-                     struct why *why)
+static void make_code(const struct server_namespace *n, struct handler *h)
 {
-    struct worker_code code;
-    struct handler *h = n->rules.handler;
     struct backend_options o = {.concurrency_max = UINT64_MAX};
-    AUTO_FREE char *use = NULL;
-    int rc =
-        worker_load(worker, h->name, n->code_file, n->any_syntax, &code, why);
+    AUTO_FREE char *use = worker_use(
+        h->name, WORKER_CODE_FILE, bytes_text(n->code), n->any_syntax);
 
-    if (rc != 0) {
-        return rc;
-    }
     for (int i = 0; i < HANDLER_OPERATIONS; i++) {
-        h->hooks[i].kind = code.kinds[i];
+        h->hooks[i].kind = n->code_kinds[i];
         o.timeout_ms = larger(o.timeout_ms, n->hooks[i].backend.timeout_ms);
     }
-    o.code = use = code.use;
+    o.code = use;
     h->code = backend_new(h->name, "code", &o);
-    return 0;
 }
 
-static int make_handler(const struct settings *s,
-                        struct server_namespace *n,
-                        struct worker *worker,
-                        struct why *why)
+int settings_bridge_handler(const struct settings *s,
+                            struct server_namespace *n,
+                            struct why *why)
 {
     struct handler *h =
         handler_new(n->window.name_space, n->handler_queue_bytes_max);
-    int rc = 0;
 
     n->rules.handler = h;
+    if (n->code != NULL) {
+        make_code(n, h);
+    }
+    for (int i = 0; i < HANDLER_OPERATIONS; i++) {
+        int rc = make_hook(s, &n->hooks[i], h, i, why);
+
+        if (rc != 0) {
+            return why_wrap(why, rc, "%s", hook_names[i]);
+        }
+    }
+    return 0;
+}
+
+static int make_namespace(const struct settings *s,
+                          struct server_namespace *n,
+                          struct worker *worker,
+                          struct why *why)
+{
+    AUTO_FREE char *name = texts_string(n->window.name_space);
+    struct worker_code code = {0};
+    int rc = 0;
+
     if (n->code_file != NULL && worker->pid == 0) {
         rc = worker_start(&s->server.backends.workers, worker, why);
     }
     if (rc == 0 && n->code_file != NULL) {
-        rc = load_code(n, worker, why);
+        rc = worker_load(worker, name, n->code_file, n->any_syntax, &code, why);
     }
-    for (int i = 0; rc == 0 && i < HANDLER_OPERATIONS; i++) {
-        rc = make_hook(s, &n->hooks[i], h, i, why);
-        if (rc != 0) {
-            (void)why_wrap(why, rc, "%s", hook_names[i]);
-        }
+    n->code = code.text;
+    memcpy(n->code_kinds, code.kinds, sizeof(code.kinds));
+    if (rc == 0) {
+        rc = settings_bridge_handler(s, n, why);
     }
-    return rc == 0 ? 0 : why_wrap(why, rc, "namespace \"%s\"", h->name);
+    return rc == 0 ? 0 : why_wrap(why, rc, "namespace \"%s\"", name);
+}
+
+static int make_function(struct settings_function *f, struct why *why)
+{
+    int rc = settings_bridge_secrets(&f->backend, why);
+
+    if (rc == 0) {
+        rc = backend_check(&f->backend, why);
+    }
+    return rc == 0 ? 0 : why_wrap(why, rc, "function \"%.200s\"", f->name);
 }
 
 int settings_bridge_sink(struct sink_options *sink,
@@ -191,11 +214,9 @@ static int make_sink(struct settings *s,
 
     buffer_init(&definition, SINK_DEFINITION_BYTES_MAX - 256);
     rc = settings_bridge_sink(sink, &definition, why);
-    if (rc == 0) {
+    if (rc == 0 && sink->api == NULL) {
         rc = find_namespaces(s, sink, why);
     }
-    buffer_blob(&s->sink_definitions, bytes_text(sink->name));
-    buffer_blob(&s->sink_definitions, buffer_view(&definition));
     return rc == 0 ? 0 : why_wrap(why, rc, "sink \"%s\"", sink->name);
 }
 
@@ -227,13 +248,14 @@ int settings_bridge_make(struct settings *s, struct why *why)
     CLEANUP(worker_end) struct worker worker = {0};
     int rc = check_http(&s->server.backends.http, why);
 
-    buffer_init(&s->sink_definitions, SETTINGS_BRIDGE_SINKS_BYTES_MAX);
     for (size_t i = 0; rc == 0 && i < s->sink_count; i++) {
         rc = make_sink(s, &s->sinks[i], why);
     }
-    s->server.sinks = buffer_view(&s->sink_definitions);
+    for (size_t i = 0; rc == 0 && i < s->function_count; i++) {
+        rc = make_function(&s->functions[i], why);
+    }
     for (size_t i = 0; rc == 0 && i < s->namespace_count; i++) {
-        rc = make_handler(s, &s->namespaces[i], &worker, why);
+        rc = make_namespace(s, &s->namespaces[i], &worker, why);
     }
     return rc;
 }
@@ -252,5 +274,8 @@ void settings_bridge_files(const struct settings *s, struct texts *files)
     }
     for (size_t i = 0; i < s->sink_count; i++) {
         texts_add_all(files, &s->sinks[i].backend.secret_files);
+    }
+    for (size_t i = 0; i < s->function_count; i++) {
+        texts_add_all(files, &s->functions[i].backend.secret_files);
     }
 }

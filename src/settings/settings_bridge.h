@@ -12,12 +12,14 @@
 #include "src/node/sink/sink_options.h"
 #include "src/settings/settings.h"
 
-#define SETTINGS_BRIDGE_SINKS_BYTES_MAX \
-    (SINK_COUNT_MAX * SINK_DEFINITION_BYTES_MAX)
-
-/* Give the namespaces their handlers, and the server its sinks; all of it is
- * the settings' own. Once. The sentence names the namespace or the sink. */
+/* Read and check all that a file names for its namespaces, sinks and functions.
+ * Once. The sentence names which. */
 int settings_bridge_make(struct settings *s, struct why *why);
+
+/* Give a namespace its handler, of its hooks and its `code`. */
+int settings_bridge_handler(const struct settings *s,
+                            struct server_namespace *n,
+                            struct why *why);
 
 /* Read the secrets of one sink, check it, and append its definition. */
 int settings_bridge_sink(struct sink_options *sink,

@@ -146,6 +146,7 @@ static int open_titled(struct load *l,
                        struct why *why)
 {
     struct server_namespace *name_space = NULL;
+    struct settings_function *function = NULL;
     struct sink_options *sink = NULL;
     int rc;
 
@@ -159,6 +160,9 @@ static int open_titled(struct load *l,
     if (table == &settings_titled_sink) {
         rc = settings_add_sink(l->settings, item->title, &sink, why);
         l->target = sink;
+    } else if (table == &settings_titled_function) {
+        rc = settings_add_function(l->settings, item->title, &function, why);
+        l->target = function;
     } else if (table == &settings_titled_namespace) {
         rc = settings_add_namespace(l->settings, item->title, &name_space, why);
         l->target = name_space;
@@ -313,6 +317,18 @@ static int check_cluster(struct load *l, struct why *why)
     return 0;
 }
 
+static bool is_dns(const char *dns)
+{
+    char text[ADDRESS_URL_BYTES_MAX];
+    struct url url;
+
+    (void)snprintf(text,
+                   sizeof(text),
+                   "https://%s",
+                   dns + (strncmp(dns, "*.", 2) == 0 ? 2 : 0));
+    return strchr(dns, '/') == NULL && url_parse(text, &url, NULL) == 0;
+}
+
 /* What each setting allows, and the whole does not. */
 static int check_together(struct load *l, struct why *why)
 {
@@ -325,6 +341,16 @@ static int check_together(struct load *l, struct why *why)
          s->tls.context.key_file == NULL)) {
         return why_set(
             why, RC_MALFORMED, "tls.listen: needs tls.certificate and tls.key");
+    }
+    l->line = line_of(l, "admin.dns");
+    if (s->dns != NULL && !is_dns(s->dns)) {
+        return why_set(why,
+                       RC_MALFORMED,
+                       "admin.dns: expects HOST[:PORT] or *.DOMAIN[:PORT]");
+    }
+    l->line = line_of(l, "admin.tls");
+    if (s->server.admin_tls && s->tls.listen.host[0] == 0) {
+        return why_set(why, RC_MALFORMED, "admin.tls: needs tls.listen");
     }
     l->line = line_of(l, "websocket.timeout");
     if (l->line == 0) {
@@ -399,6 +425,7 @@ int settings_file_parse(struct settings *s,
         return why_set(why, load.rc, "%s", load.faults.text);
     }
     if (s->namespace_count == 0) {
+        s->namespace_implied = true;
         check(settings_add_namespace(s, bytes_text("default"), &added, NULL) ==
               0);
     }

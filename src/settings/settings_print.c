@@ -49,6 +49,8 @@ static const char *placeholder(const struct settings_entry *entry)
 {
     static const char *const words[][2] = {{"url", "URL"},
                                            {"issuer", "URL"},
+                                           {"dns", "HOST"},
+                                           {"api", "ID"},
                                            {"channel", "CHANNEL"},
                                            {"since", "TIME"},
                                            {"claim", "NAME"},
@@ -150,6 +152,10 @@ void settings_print_sample(struct buffer *out)
                 "}\n\n# A sink for each backend that is sent events.\n"
                 "#sink \"NAME\" {\n");
     print_table(&settings_titled_sink, "#    ", out);
+    buffer_text(out,
+                "#}\n\n# Each Lambda function that an API names, and what "
+                "stands in for it.\n#function \"NAME\" {\n");
+    print_table(&settings_titled_function, "#    ", out);
     buffer_text(out,
                 "#}\n\n# Each who signs JSON Web Tokens; user_pool has the "
                 "same settings.\n"

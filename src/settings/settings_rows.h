@@ -43,6 +43,9 @@
 #define ADDRESS(name, field, initial, ...) \
     ENTRY(SETTINGS_ADDRESS, name, field, initial, 0, 0, NULL, __VA_ARGS__)
 
+#define API AGAIN, .scope = SETTINGS_OF_API
+#define EITHER AGAIN, .scope = SETTINGS_OF_EITHER
+#define INSTEAD(word) .instead = word
 #define OPTIONAL .optional = true
 #define PATTERNS(name, field, initial, ...) \
     LIST(name, field, initial, SETTINGS_LIST_MAX, __VA_ARGS__, OPTIONAL, \
@@ -54,20 +57,23 @@
 
 #define TABLE(of, entries) {of, entries, sizeof(entries) / sizeof((entries)[0])}
 
-/* What all backends have alike; `in` stands before each name. */
-#define BACKEND(in, b, concurrency) \
+/* What all backends have alike; `in` stands before each name, and `how` is
+ * AGAIN or API. */
+#define BACKEND(in, b, concurrency, how) \
     TEXT(in "url", b.url, "", \
-         "Where its backend is, by http or https.", AGAIN), \
+         "Where its backend is, by http or https.", how), \
     DURATION(in "timeout", b.timeout_ms, "10s", 10, BACKEND_TIMEOUT_MS_MAX, \
-             "Time for a request and all of its answer.", AGAIN), \
+             "Time for a request and all of its answer.", how), \
     NUMBER(in "concurrency_max", b.concurrency_max, concurrency, 1, \
            BACKEND_CONCURRENCY_MAX, \
-           "Requests under way at once.", AGAIN), \
+           "Requests under way at once.", how), \
     LIST(in "headers", b.headers, "", BACKEND_HEADERS_MAX, \
-         "Header fields of each request, as Name: value.", AGAIN), \
+         "Header fields of each request, as Name: value.", how), \
     LIST(in "secret_files", b.secret_files, "", SIGNATURE_SECRETS_MAX, \
          "Files with a secret each, by all of which requests are signed, " \
-         "as Standard Webhooks says.", AGAIN)
+         "as Standard Webhooks says.", how, INSTEAD("secrets")), \
+    LIST(in "secrets", b.secrets, "", SIGNATURE_SECRETS_MAX, \
+         "Such secrets themselves, best as ${NAME} of the environment.", how)
 
 /* clang-format on */
 

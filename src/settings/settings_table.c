@@ -63,6 +63,15 @@ static const struct settings_entry node_entries[] = {
     DURATION("tls.hsts", auth.hsts_ms, "0", 0, 3650 * DAY,
              "How long browsers are told to come by TLS only; 0 tells them "
              "nothing.", AGAIN),
+    ADDRESS("admin.listen", server.admin_listen, "",
+            "Where to listen for the control plane: AWS's SDKs and CLI, and "
+            "weir apply, diff, export and reload."),
+    BOOL("admin.tls", server.admin_tls, "false",
+         "Whether that speaks TLS, with the certificate of tls.listen."),
+    TEXT("admin.dns", dns, "",
+         "Where clients reach APIs, as the control plane tells it: "
+         "HOST[:PORT], to which /apis/ID is added, or *.DOMAIN[:PORT], with "
+         "the id for the star; without it, where the node listens.", AGAIN),
     LIST("proxies.trusted", proxies, "", AUTH_PROXIES_MAX,
          "Addresses, and networks such as 10.0.0.0/8, of the proxies whose "
          "word about a client's address is taken.", AGAIN),
@@ -75,7 +84,7 @@ static const struct settings_entry node_entries[] = {
     LIST("cors.allowed_origins", allowed_origins, "*", SETTINGS_LIST_MAX,
          "Origins of the web pages that may use the node, such as "
          "https://app.example.org; * is every page.",
-         AGAIN),
+         API),
 
     LIST("keys.issuers", issuers, "", SETTINGS_LIST_MAX,
          "Public keys of the issuers whose API keys are accepted, as 'weir key "
@@ -87,22 +96,24 @@ static const struct settings_entry node_entries[] = {
          AGAIN),
 
     MODES("auth.connect", auth.connect_modes, "API_KEY",
-          "The modes by which a WebSocket may be opened.", AGAIN),
+          "The modes by which a WebSocket may be opened.", API,
+          INSTEAD("connectionAuthModes")),
     MODES("auth.publish", auth.publish_modes, "API_KEY",
-          "Those for publishing, where a namespace does not say.", AGAIN),
+          "Those for publishing, where a namespace does not say.", API,
+          INSTEAD("defaultPublishAuthModes")),
     MODES("auth.subscribe", auth.subscribe_modes, "API_KEY",
           "Those for subscribing, history and presence, where a namespace "
-          "does not say.", AGAIN),
-    BACKEND("auth.lambda.", lambda, "256"),
+          "does not say.", API, INSTEAD("defaultSubscribeAuthModes")),
+    BACKEND("auth.lambda.", lambda, "256", API),
     DURATION("auth.lambda.ttl", auth.lambda_ttl_ms, "5min", 0,
              AUTHORIZER_TTL_MS_MAX,
              "How long the authorizer's verdict holds, unless it says; then "
-             "it is asked again about what is open.", AGAIN),
+             "it is asked again about what is open.", API),
     TEXT("auth.lambda.token", lambda_token, "",
-         "A regular expression for the tokens that it is asked about.", AGAIN),
+         "A regular expression for the tokens that it is asked about.", API),
     CHOICE("auth.lambda.fail", auth.lambda_fail, "closed", "closed keep",
            "Without a verdict nobody comes in; whether what is open ends "
-           "then, too, or is kept.", AGAIN),
+           "then, too, or is kept.", API),
     TEXT("auth.iam.credentials_file", credentials_file, "",
          "An AWS shared credentials file, each profile of which is an access "
          "key for AWS_IAM.", AGAIN),
@@ -149,7 +160,7 @@ static const struct settings_entry node_entries[] = {
     NUMBER("limits.subscriptions_max", server.limits.subscriptions_max,
            "200", 1, 65535,
            "Subscriptions of one connection.",
-           AGAIN),
+           EITHER),
     NUMBER("limits.publishes_in_flight_max",
            server.limits.publishes_in_flight_max, "64", 1, 65535,
            "Publishes of one WebSocket connection that wait for their answer.",
@@ -157,7 +168,7 @@ static const struct settings_entry node_entries[] = {
     NUMBER("limits.publish_events_max", server.limits.publish_events_max,
            "5", CLIENT_MSG_EVENTS_MAX, CLIENT_MSG_EVENTS_MOST,
            "Events of one publish, five at AWS; together they have no more "
-           "bytes than five may.", AGAIN),
+           "bytes than five may.", EITHER),
     SIZE("limits.presence_bytes_max", server.limits.presence_bytes_max,
          "64M", 1 * K, 64 * G,
          "Memory for the presence of this node's subscribers, of which "
@@ -177,21 +188,21 @@ static const struct settings_entry node_entries[] = {
 
     NUMBER("limits.connection_publishes_per_second",
            server.limits.connection_publishes_per_s, "25", 0, 1000000000,
-           "Publishes of one WebSocket, 25 at AWS; 0 is no limit.", AGAIN),
+           "Publishes of one WebSocket, 25 at AWS; 0 is no limit.", EITHER),
     NUMBER("limits.key_events_per_second", server.limits.key.events_per_s, "0",
            0, 1000000000,
            "Events that one key, user or access key may publish at this "
-           "node; 0 is no limit.", AGAIN),
+           "node; 0 is no limit.", EITHER),
     SIZE("limits.key_bytes_per_second", server.limits.key.bytes_per_s, "0", 0, 8
          * G,
-         "Their bytes; 0 is no limit.", AGAIN),
+         "Their bytes; 0 is no limit.", EITHER),
     NUMBER("limits.address_events_per_second",
            server.limits.address.events_per_s, "0", 0, 1000000000,
            "Events from one IPv4 address, or one /64 of IPv6; 0 is no limit.",
-           AGAIN),
+           EITHER),
     SIZE("limits.address_bytes_per_second", server.limits.address.bytes_per_s,
          "0", 0, 8 * G,
-         "Their bytes; 0 is no limit.", AGAIN),
+         "Their bytes; 0 is no limit.", EITHER),
     NUMBER("limits.address_connections_max",
            server.limits.address_connections_max, "0", 0, 1000000000,
            "Connections of one address at once; 0 is no limit.", AGAIN),
@@ -204,12 +215,13 @@ static const struct settings_entry node_entries[] = {
            "further one is answered a second late; 0 is no limit.", AGAIN),
     NUMBER("limits.websockets_per_second", server.limits.websockets_per_s,
            "2000", 0, 1000000000,
-           "New WebSockets of the whole node, 2000 at AWS; 0 is no limit.",
-           AGAIN),
+           "New WebSockets of one API at this node, 2000 at AWS; 0 is no "
+           "limit.",
+           EITHER),
     NUMBER("limits.websockets_burst", server.limits.websockets_burst, "100000",
            1, 10000000,
            "How many may come at once nevertheless, as when another node has "
-           "died.", AGAIN),
+           "died.", EITHER),
     BOOL("websocket.compression", server.loop.shard.compression, "false",
          "Whether clients may have their messages compressed "
          "(permessage-deflate)."),

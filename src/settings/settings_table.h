@@ -35,6 +35,14 @@ enum settings_type {
 
 #define SETTINGS_LIST_MAX 64 /* items of the longest */
 
+/* Whose a setting of struct settings is; those of other tables are the
+ * cluster's, but for certificates. */
+enum settings_scope {
+    SETTINGS_OF_NODE,
+    SETTINGS_OF_API,    /* a file says it for the default one, in the catalog */
+    SETTINGS_OF_EITHER, /* an API has the node's, unless it says */
+};
+
 struct settings_entry {
     const char *name; /* "section.name", or no section */
     enum settings_type type;
@@ -48,6 +56,10 @@ struct settings_entry {
     bool again;          /* read again while the node runs, on SIGHUP */
     bool optional;       /* a list that is not set is not an empty one */
     bool patterns; /* of claim_pattern.h: ${NAME} is not the environment's */
+    enum settings_scope scope;
+    /* What the catalog has in its place, where that has AWS's word for it, or
+     * what its file holds; NULL: itself. */
+    const char *instead;
 };
 
 /* In the order in which they are explained: a section's stand together. */
@@ -62,6 +74,8 @@ extern const struct settings_table settings_table_node; /* struct settings */
 /* Of each namespace: struct server_namespace. */
 extern const struct settings_table settings_titled_namespace;
 extern const struct settings_table settings_titled_sink; /* sink_options */
+extern const struct settings_table
+    settings_titled_function; /* struct settings_function */
 
 /* struct auth_provider twice, and struct auth_account. */
 extern const struct settings_table settings_titled_oidc;

@@ -12,7 +12,7 @@
 
 /* clang-format off */
 #define HOOK(in, h) \
-    BACKEND(in, h.backend, "256"), \
+    BACKEND(in, h.backend, "256", AGAIN), \
     CHOICE(in "invoke", h.invoke, "request_response", \
            "request_response event", \
            "Whether the backend's answer decides, or it is only told.", \
@@ -66,9 +66,11 @@ static const struct settings_entry namespace_entries[] = {
              "cursors, as AWS's clients do; 0 is none.",
              AGAIN),
     MODES("publish_auth", rules.publish_modes, "",
-          "The modes for publishing, in place of auth.publish.", AGAIN),
+          "The modes for publishing, in place of auth.publish.", AGAIN,
+          INSTEAD("publishAuthModes")),
     MODES("subscribe_auth", rules.subscribe_modes, "",
-          "The modes for reading, in place of auth.subscribe.", AGAIN),
+          "The modes for reading, in place of auth.subscribe.", AGAIN,
+          INSTEAD("subscribeAuthModes")),
     CHOICE("wildcard", rules.wildcard, "allow", "allow deny",
            "Whether a reader may ask for many channels by a star.", AGAIN),
     LIST("origins", rules.origins, "", SETTINGS_LIST_MAX,
@@ -97,7 +99,7 @@ static const struct settings_entry namespace_entries[] = {
            AGAIN),
     TEXT("code", code_file, "",
          "File of APPSYNC_JS that exports onPublish, onSubscribe or both; "
-         "needs the program weir-js.", AGAIN),
+         "needs the program weir-js.", AGAIN, INSTEAD("codeHandlers")),
     BOOL("any_syntax", any_syntax, "false",
          "Whether that may be JavaScript which AWS would refuse, of up to "
          "1M in place of 32K.", AGAIN),
@@ -114,7 +116,10 @@ static const struct settings_entry namespace_entries[] = {
 static const struct settings_entry sink_entries[] = {
     LIST("channels", channels, "", SUBSCRIPTION_PATTERNS_MAX,
          "Channels, and patterns of them, whose events it is sent.", AGAIN),
-    BACKEND("", backend, "8"),
+    TEXT("api", api, "",
+         "The id of their API; without it, the default one.", AGAIN,
+         INSTEAD("ApiId")),
+    BACKEND("", backend, "8", AGAIN),
     CHOICE("format", format, "json", WEBHOOK_FORMATS,
            "What a request looks like; cloudevents and cloudevents_binary "
            "have one event each.", AGAIN),
@@ -143,6 +148,13 @@ static const struct settings_entry sink_entries[] = {
            "holds up its channel.", AGAIN),
 };
 #undef OWNER
+
+#define OWNER struct settings_function
+static const struct settings_entry function_entries[] = {
+    BACKEND("", backend, "256", AGAIN),
+};
+#undef OWNER
+
 #define OWNER struct auth_provider
 static const struct settings_entry provider_entries[] = {
     TEXT("issuer", issuer, "",
@@ -219,6 +231,8 @@ static const struct settings_entry certificate_entries[] = {
 const struct settings_table settings_titled_namespace =
     TABLE("namespace", namespace_entries);
 const struct settings_table settings_titled_sink = TABLE("sink", sink_entries);
+const struct settings_table settings_titled_function =
+    TABLE("function", function_entries);
 const struct settings_table settings_titled_oidc =
     TABLE("auth.oidc", provider_entries);
 const struct settings_table settings_titled_user_pool =
@@ -229,6 +243,7 @@ const struct settings_table settings_titled_certificate =
 const struct settings_table *const settings_titled_all[] = {
     &settings_titled_namespace,
     &settings_titled_sink,
+    &settings_titled_function,
     &settings_titled_oidc,
     &settings_titled_user_pool,
     &settings_titled_certificate,

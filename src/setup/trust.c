@@ -30,7 +30,7 @@ static const char *const firefox[] = {".mozilla/firefox",
                                       "snap/firefox/common/.mozilla/firefox",
                                       NULL};
 
-struct change {
+struct trust_change {
     const struct trust *trust;
     bool removes;
     bool failed;
@@ -66,7 +66,7 @@ static int run(const char *const *words)
     return WIFEXITED(status) ? WEXITSTATUS(status) : 1;
 }
 
-static void tell(struct change *c,
+static void tell(struct trust_change *c,
                  const char *who,
                  const char *where,
                  int rc,
@@ -82,7 +82,7 @@ static void tell(struct change *c,
     printf("\n");
 }
 
-static void change_database(struct change *c,
+static void change_database(struct trust_change *c,
                             const char *browser,
                             const char *dir)
 {
@@ -125,7 +125,7 @@ static void change_database(struct change *c,
 }
 
 /* Every database in a directory of `parent`; how many there are. */
-static size_t change_databases(struct change *c,
+static size_t change_databases(struct trust_change *c,
                                const char *browser,
                                const char *parent)
 {
@@ -149,7 +149,7 @@ static size_t change_databases(struct change *c,
     return ret;
 }
 
-static size_t change_browser(struct change *c,
+static size_t change_browser(struct trust_change *c,
                              const char *browser,
                              const char *home,
                              const char *const *places)
@@ -192,7 +192,7 @@ static int make_database(const char *home, char *ret, struct why *why)
     return rc;
 }
 
-static void change_browsers(struct change *c, const char *home)
+static void change_browsers(struct trust_change *c, const char *home)
 {
     static const char *const look[] = {"certutil", "-H", NULL};
     char path[FILE_PATH_BYTES_MAX];
@@ -220,7 +220,7 @@ static void change_browsers(struct change *c, const char *home)
     }
 }
 
-static int change_file(const struct change *c,
+static int change_file(const struct trust_change *c,
                        const char *path,
                        struct why *why)
 {
@@ -235,7 +235,7 @@ static int change_file(const struct change *c,
     return rc == 0 ? file_write(path, 0644, buffer_view(&pem), why) : rc;
 }
 
-static void change_system(struct change *c)
+static void change_system(struct trust_change *c)
 {
     /* Without --fresh, links to what is removed stay. */
     const char *const update[] = {
@@ -265,7 +265,7 @@ static void change_system(struct change *c)
 
 static bool change(const struct trust *trust, bool removes)
 {
-    struct change c = {.trust = trust, .removes = removes};
+    struct trust_change c = {.trust = trust, .removes = removes};
     const char *home = getenv("HOME");
 
     change_browsers(&c, home != NULL ? home : "/");

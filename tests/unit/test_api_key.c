@@ -107,15 +107,18 @@ static void wire_begin(void)
     buffer_init(&wire, 100000);
 }
 
+static void wire_varint(size_t number)
+{
+    for (; number > 0x7f; number >>= 7) {
+        buffer_u8(&wire, (uint8_t)(0x80 | number));
+    }
+    buffer_u8(&wire, (uint8_t)number);
+}
+
 static void wire_bytes(unsigned field, struct bytes value)
 {
-    size_t len = value.len;
-
-    buffer_u8(&wire, (uint8_t)(field << 3 | 2));
-    for (; len > 0x7f; len >>= 7) {
-        buffer_u8(&wire, (uint8_t)(0x80 | len));
-    }
-    buffer_u8(&wire, (uint8_t)len);
+    wire_varint(field << 3 | 2);
+    wire_varint(value.len);
     buffer_append(&wire, value);
 }
 
@@ -214,7 +217,7 @@ TAP_CASE(api_key_decode_lets_unknown_fields_be)
 {
     wire_begin();
     wire_issuer(API_KEY_ISSUER_BYTES);
-    wire_bytes(15, bytes_text("of a later version"));
+    wire_bytes(99, bytes_text("of a later version"));
     wire_bytes(2, bytes_text("id"));
     tap_equal(wire_decode(), RC_OK);
 }
@@ -249,11 +252,11 @@ TAP_CASE(api_key_decode_refuses_a_payload_over_the_limit)
     wire_begin();
     wire_issuer(API_KEY_ISSUER_BYTES);
     wire_bytes(2, bytes_text("id"));
-    room = API_KEY_TEXT_BYTES_MAX - wire.len - 3;
-    wire_bytes(15, bytes_of(big, room));
+    room = API_KEY_TEXT_BYTES_MAX - wire.len - 4;
+    wire_bytes(99, bytes_of(big, room));
     tap_equal(wire.len, API_KEY_TEXT_BYTES_MAX);
     tap_equal(wire_decode(), RC_OK);
-    wire_bytes(15, bytes_of(big, 0));
+    wire_bytes(99, bytes_of(big, 0));
     tap_equal(wire_decode(), RC_MALFORMED);
     free(big);
 }

@@ -117,4 +117,121 @@ TAP_CASE(removals_are_bounded_and_those_forgotten_do_not_return)
     registry_free(away);
 }
 
+/* Each of `values` is a byte, and a key's: "=a", "=b", and so on. A space
+ * removes. */
+static void put_all(struct registry *r,
+                    uint64_t wall_ms,
+                    const char *values,
+                    bool first)
+{
+    CLEANUP(buffer_done) struct buffer changes = {.cap = 1024};
+
+    for (char key[] = "=a"; *values != '\0'; key[1]++, values++) {
+        buffer_blob(&changes, bytes_text(key));
+        buffer_blob(&changes, bytes_of(values, *values != ' '));
+    }
+    registry_put_all(r, wall_ms, buffer_view(&changes), first);
+}
+
+static bool has(struct registry *r, const char *values)
+{
+    CLEANUP(buffer_done) struct buffer value = {.cap = 1};
+    bool same = true;
+
+    for (char key[] = "=a"; *values != '\0'; key[1]++, values++) {
+        (void)registry_get(r, key, &value);
+        same &=
+            bytes_equal(buffer_view(&value), bytes_of(values, *values != ' '));
+    }
+    return same;
+}
+
+static void exchange(struct registry *a, struct registry *b)
+{
+    (void)tell(a, &(uint64_t){0}, b);
+    (void)tell(b, &(uint64_t){0}, a);
+}
+
+/* One piece. False: there is none. */
+static bool hear(struct registry *from,
+                 uint64_t *edition,
+                 struct registry *to,
+                 struct buffer *held)
+{
+    CLEANUP(buffer_done) struct buffer news = {.cap = REGISTRY_NEWS_BYTES_MAX};
+
+    return registry_news(from, edition, true, &news) &&
+           registry_hear(to, held, buffer_view(&news)) == 0;
+}
+
+TAP_CASE(whole_keys_come_together_although_they_change_while_they_are_told)
+{
+    static const uint8_t large[REGISTRY_VALUE_BYTES_MAX];
+    CLEANUP(buffer_done) struct buffer held = {.cap = REGISTRY_HELD_BYTES_MAX};
+    struct registry *r = new_registry(8);
+    struct registry *other = new_registry(16);
+    uint64_t edition = 0;
+
+    put_all(r, 1, "11", false);
+    registry_put(r, 1, "=y", bytes_of(large, sizeof(large)));
+    registry_put(r, 1, "=z", bytes_of(large, sizeof(large)));
+    tap_check(hear(r, &edition, other, &held));
+    tap_equal(registry_edition(other), 0);
+    put_all(r, 2, "2 2", false);
+    registry_put(r, 2, "plain", bytes_of(large, sizeof(large)));
+    tap_check(hear(r, &edition, other, &held));
+    tap_check(has(other, "2 2"));
+    tap_equal(registry_count(other, ""), 4); /* for no others is waited */
+    tap_check(hear(r, &edition, other, &held));
+    tap_equal(registry_count(other, ""), 5);
+    tap_check(!hear(r, &edition, other, &held));
+    registry_free(r);
+    registry_free(other);
+}
+
+TAP_CASE(who_is_told_more_than_it_may_hold_takes_none_of_it)
+{
+    static const uint8_t large[REGISTRY_VALUE_BYTES_MAX];
+    CLEANUP(buffer_done) struct buffer held = {.cap = REGISTRY_NEWS_BYTES_MAX};
+    struct registry *r = new_registry(8);
+    struct registry *other = new_registry(16);
+    uint64_t edition = 0;
+
+    registry_put(r, 1, "=y", bytes_of(large, sizeof(large)));
+    registry_put(r, 1, "=z", bytes_of(large, sizeof(large)));
+    tap_check(hear(r, &edition, other, &held));
+    tap_check(!hear(r, &edition, other, &held));
+    tap_equal(registry_edition(other), 0);
+    registry_free(r);
+    registry_free(other);
+}
+
+TAP_CASE(what_is_first_gives_way_to_all_that_is_there_whatever_the_clocks_say)
+{
+    struct registry *old = new_registry(8);
+    struct registry *fresh = new_registry(16);
+
+    put_all(old, 5000, "111", true);
+    put_all(old, 1, "2 ", false);
+    put_all(fresh, 9000, "3333", true);
+    exchange(old, fresh);
+    tap_check(has(old, "2 13") && has(fresh, "2 13"));
+    registry_free(old);
+    registry_free(fresh);
+}
+
+TAP_CASE(two_changes_that_one_node_gave_one_stamp_do_not_mix)
+{
+    struct registry *before = new_registry(8);
+    struct registry *after = new_registry(8); /* a crash, with nothing kept */
+
+    put_all(before, 1, "12", false);
+    put_all(after, 1, "21", false);
+    exchange(before, after);
+    tap_check((has(before, "12") && has(after, "12")) ||
+              (has(before, "21") && has(after, "21")));
+    registry_free(before);
+    registry_free(after);
+}
+
 TAP_MAIN()

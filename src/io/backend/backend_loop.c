@@ -114,6 +114,19 @@ static void on_turn_end(uv_prepare_t *handle)
     }
 }
 
+static void take_call(struct backend_loop *loop, struct call *call)
+{
+    const struct backend_options *o = &call->backend->options;
+
+    if (o->url == NULL && o->code == NULL) {
+        call_fail(call, "no URL is known for its Lambda function");
+        list_push_back(&loop->answered, &call->node);
+    } else if (!backend_share_take(
+                   &loop->share, call, uv_now(&loop->uv), &loop->answered)) {
+        backend_line_add(&loop->lines, call);
+    }
+}
+
 static void on_mail(void *context)
 {
     struct backend_loop *loop = context;
@@ -122,12 +135,7 @@ static void on_mail(void *context)
 
     for (size_t i = 0; i < count; i++) {
         if (mail[i].kind == MAIL_CALL) {
-            if (!backend_share_take(&loop->share,
-                                    mail[i].content,
-                                    uv_now(&loop->uv),
-                                    &loop->answered)) {
-                backend_line_add(&loop->lines, mail[i].content);
-            }
+            take_call(loop, mail[i].content);
             continue;
         }
         check(mail[i].kind == MAIL_LEAVE);

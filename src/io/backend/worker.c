@@ -182,6 +182,40 @@ static enum handler_kind kind_of(struct bytes answer, const char *name)
                                            : HANDLER_NONE;
 }
 
+char *worker_use(const char *name,
+                 const char *file,
+                 struct bytes code,
+                 bool any_syntax)
+{
+    CLEANUP(buffer_done) struct buffer use;
+
+    buffer_init(&use, WORKER_FRAME_BYTES_MAX);
+    buffer_printf(&use,
+                  "{\"name\":\"%s\",\"any\":%s,\"file\":",
+                  name,
+                  any_syntax ? "true" : "false");
+    json_value_quote(bytes_text(file), &use);
+    buffer_text(&use, ",\"code\":");
+    json_value_quote(code, &use);
+    buffer_u8(&use, '}');
+    return texts_string(buffer_view(&use));
+}
+
+int worker_try(const struct worker *w,
+               const char *use,
+               enum handler_kind ret[HANDLER_OPERATIONS],
+               struct why *why)
+{
+    CLEANUP(buffer_done) struct buffer answer;
+    int rc;
+
+    buffer_init(&answer, WORKER_CODE_BYTES_MAX);
+    rc = worker_ask(w, WORKER_FRAME_USE, bytes_text(use), NULL, &answer, why);
+    ret[HANDLER_PUBLISH] = kind_of(buffer_view(&answer), "onPublish");
+    ret[HANDLER_SUBSCRIBE] = kind_of(buffer_view(&answer), "onSubscribe");
+    return rc;
+}
+
 int worker_load(const struct worker *w,
                 const char *name,
                 const char *path,
@@ -190,30 +224,18 @@ int worker_load(const struct worker *w,
                 struct why *why)
 {
     CLEANUP(buffer_done) struct buffer text;
-    CLEANUP(buffer_done) struct buffer use;
+    AUTO_FREE char *use = NULL;
     int rc;
 
     buffer_init(&text,
                 any_syntax ? WORKER_ANY_CODE_BYTES_MAX : WORKER_CODE_BYTES_MAX);
-    buffer_init(&use, WORKER_FRAME_BYTES_MAX);
     rc = file_read(path, &text, why);
-    if (rc != 0) {
-        return rc;
-    }
-    buffer_printf(&use,
-                  "{\"name\":\"%s\",\"any\":%s,\"file\":",
-                  name,
-                  any_syntax ? "true" : "false");
-    json_value_quote(bytes_text(path), &use);
-    buffer_text(&use, ",\"code\":");
-    json_value_quote(buffer_view(&text), &use);
-    buffer_u8(&use, '}');
-    rc = worker_ask(w, WORKER_FRAME_USE, buffer_view(&use), NULL, &text, why);
     if (rc == 0) {
-        ret->use = texts_string(buffer_view(&use));
-        ret->kinds[HANDLER_PUBLISH] = kind_of(buffer_view(&text), "onPublish");
-        ret->kinds[HANDLER_SUBSCRIBE] =
-            kind_of(buffer_view(&text), "onSubscribe");
+        use = worker_use(name, path, buffer_view(&text), any_syntax);
+        rc = worker_try(w, use, ret->kinds, why);
+    }
+    if (rc == 0) {
+        ret->text = texts_string(buffer_view(&text));
     }
     return rc;
 }

@@ -50,8 +50,10 @@ static bool is_torn(struct bytes rest)
 
 static bool merge(struct registry *registry, struct bytes rest)
 {
+    CLEANUP(buffer_done) struct buffer held;
     struct bytes news;
 
+    buffer_init(&held, REGISTRY_HELD_BYTES_MAX);
     if (!bytes_take(&rest, first_line.len, &news) ||
         !bytes_equal(news, first_line)) {
         return false;
@@ -62,7 +64,7 @@ static bool merge(struct registry *registry, struct bytes rest)
         if (take_piece(&rest, &news) != 0) {
             return is_torn(from);
         }
-        if (registry_merge(registry, news) != 0) {
+        if (registry_hear(registry, &held, news) != 0) {
             return false;
         }
     }
@@ -87,9 +89,10 @@ int registry_file_open(struct registry_file *f,
         rc = why_set(
             why,
             RC_CORRUPT,
-            "'%s', which holds sinks and their cursors, is damaged: move it "
+            "'%s', which holds APIs, sinks and revocations, is damaged: move "
+            "it "
             "away, and the node has it again from the others; one on its own "
-            "then has only the sinks of its configuration, which begin anew",
+            "then has only what its configuration says, and sinks begin anew",
             f->path);
     }
     f->edition = registry_edition(registry);

@@ -9,7 +9,7 @@
  *     u64  hash_checksum() of those
  *
  * A piece that a crash has cut short was never said to be kept, and is passed
- * over. */
+ * over; so are those that wait for it (registry_hear()). */
 #ifndef IO_CLUSTER_REGISTRY_FILE_H
 #define IO_CLUSTER_REGISTRY_FILE_H
 

@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/buffer.h"
 #include "base/check.h"
+#include "base/larger.h"
 #include "proto/appsync/credentials.h"
 #include "proto/http/http_response.h"
 
@@ -28,8 +29,9 @@ void http_client_request(const struct http_client_options *options,
                          struct buffer *out)
 {
     buffer_printf(out,
-                  "%s %s HTTP/1.1\r\nhost: %s\r\n",
+                  "%s %s%s HTTP/1.1\r\nhost: %s\r\n",
                   options->get ? "GET" : "POST",
+                  options->api_path != NULL ? options->api_path : "",
                   options->path,
                   options->authority);
     if (!options->get) {
@@ -161,7 +163,8 @@ struct http_client *http_client_open(uv_loop_t *loop,
     c->options = *options;
     c->events = events;
     c->context = context;
-    c->response = http_response_new(HTTP_CLIENT_ANSWER_BYTES_MAX);
+    c->response = http_response_new(
+        larger(options->answer_bytes_max, HTTP_CLIENT_ANSWER_BYTES_MAX));
     buffer_init(&c->requests, OUTBOUND_QUEUE_BYTES_MAX / 2);
     c->outbound = outbound_open(loop, &options->target, &outbound_events, c);
     return c;

@@ -12,10 +12,12 @@ struct http_client; /* one connection */
 
 struct http_client_options {
     struct outbound_target target;
-    const char *authority; /* the Host field; kept by the caller */
-    const char *path;      /* kept by the caller */
-    bool get;              /* rather than POST; bodies are empty then */
-    struct bytes api_key;  /* len 0: none; kept by the caller */
+    const char *authority;   /* the Host field; kept by the caller */
+    const char *api_path;    /* before the next; likewise, or NULL */
+    const char *path;        /* kept by the caller */
+    bool get;                /* rather than POST; bodies are empty then */
+    size_t answer_bytes_max; /* 0: HTTP_CLIENT_ANSWER_BYTES_MAX */
+    struct bytes api_key;    /* len 0: none; kept by the caller */
 };
 
 struct http_client_events {

@@ -126,7 +126,9 @@ static void on_opened(void *context)
         key, sizeof(key), nonce, sizeof(nonce), sodium_base64_VARIANT_ORIGINAL);
     ws_accept_reply(bytes_text(key), c->accept);
     buffer_init(&out, HANDSHAKE_BYTES_MAX);
-    buffer_text(&out, "GET " WS_PATH " HTTP/1.1\r\nhost: ");
+    buffer_printf(&out,
+                  "GET %s" WS_PATH " HTTP/1.1\r\nhost: ",
+                  c->options.api_path != NULL ? c->options.api_path : "");
     buffer_append(&out, c->options.who.host);
     buffer_printf(&out,
                   "\r\nupgrade: websocket\r\nconnection: Upgrade\r\n"

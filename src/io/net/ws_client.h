@@ -19,6 +19,7 @@ struct ws_client; /* one connection */
 
 struct ws_client_options {
     struct outbound_target target;
+    const char *api_path; /* before its path; kept by the caller, or NULL */
     struct client_request_identity who; /* kept by the caller */
     struct ws_stream_pool *pool; /* of clients; outlives the loop's last turn */
 };

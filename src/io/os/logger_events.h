@@ -28,6 +28,18 @@
       "auth.failed",                                                           \
       "The keys of that provider could not be fetched, and the old ones "      \
       "stay; or the authorizer gave no verdict, and a client was refused.")    \
+    X(CATALOG_CHANGED,                                                         \
+      INFO,                                                                    \
+      "catalog.changed",                                                       \
+      "APIs, namespaces or keys are others now, by this node or another. All " \
+      "nodes that have heard of it say the same sum.")                         \
+    X(CATALOG_FAULT,                                                           \
+      ERROR,                                                                   \
+      "catalog.fault",                                                         \
+      "A resource is kept, but not in force here: it needs what was deleted "  \
+      "on "                                                                    \
+      "the other side of a partition, or a newer weir has made it. Change or " \
+      "delete it.")                                                            \
     X(CLUSTER_ACCEPTS,                                                         \
       INFO,                                                                    \
       "cluster.accepts",                                                       \
@@ -142,6 +154,14 @@
       "origin "                                                                \
       "that no page has. The line names it and says why; weir serve --check "  \
       "says the same.")                                                        \
+    X(CONFIG_OVERRULED,                                                        \
+      WARN,                                                                    \
+      "config.overruled",                                                      \
+      "The cluster has another value of something that this node's file "      \
+      "says, "                                                                 \
+      "and the cluster's is in force. weir diff FILE shows it, and weir "      \
+      "apply "                                                                 \
+      "FILE makes it the file's; or take it out of the file.")                 \
     X(CONFIG_REFUSED,                                                          \
       ERROR,                                                                   \
       "config.refused",                                                        \

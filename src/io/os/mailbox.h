@@ -33,7 +33,7 @@ enum mail_kind {
     MAIL_NAMED,     /* the configuration names these issuers: struct buffer */
     MAIL_LEAVE,     /* number: within so many ms */
 
-    /* For the server's, beside MAIL_ALIVE. */
+    /* For the server's, beside MAIL_ALIVE and the control plane's calls. */
     MAIL_READY,     /* the node has what the others have */
     MAIL_DUPLICATE, /* another node has our identity */
     MAIL_STOPPED,   /* whose thread has ended: its struct shard_loop or

@@ -6,22 +6,38 @@
 
 #include <stdlib.h>
 
-struct loop_rules *loop_rules_new(const struct shard_limits *limits,
-                                  struct auth_rules *auth,
-                                  const struct texts *origins,
-                                  uint64_t seed)
+struct loop_rules *loop_rules_new(size_t api_count, struct bytes sinks)
 {
     struct loop_rules *r = alloc_zero(sizeof(*r));
 
     atomic_init(&r->refs, 1);
-    r->limits = *limits;
-    namespace_table_init(&r->namespaces, seed);
-    r->auth = auth_rules_ref(auth);
-    r->shard = (struct shard_rules){.limits = &r->limits,
-                                    .namespaces = &r->namespaces,
-                                    .auth = auth,
-                                    .origins = texts_copy(origins)};
+    r->shard = alloc_zero((api_count + 1) * sizeof(*r->shard));
+    r->apis = alloc_zero((api_count + 1) * sizeof(*r->apis));
+    r->sinks = texts_string(sinks);
+    r->shard->sinks = bytes_of(r->sinks, sinks.len);
+    r->shard->others = r->shard + 1;
+    r->shard->other_count = api_count - 1;
+    r->shard->gone = r->shard + api_count;
     return r;
+}
+
+struct namespace_table *loop_rules_add(struct loop_rules *r,
+                                       const struct shard_rules *like,
+                                       struct auth_rules *auth,
+                                       uint64_t seed)
+{
+    struct loop_rules_api *own = &r->apis[r->count];
+    struct shard_rules *rules = &r->shard[r->count++];
+
+    own->limits = *like->limits;
+    namespace_table_init(&own->namespaces, seed);
+    own->auth = auth_rules_ref(auth);
+    rules->api = api_copy(&like->api);
+    rules->limits = &own->limits;
+    rules->namespaces = &own->namespaces;
+    rules->auth = auth;
+    rules->origins = texts_copy(&like->origins);
+    return &own->namespaces;
 }
 
 struct loop_rules *loop_rules_ref(struct loop_rules *r)
@@ -35,9 +51,14 @@ void loop_rules_unref(struct loop_rules *r)
     if (r == NULL || atomic_fetch_sub(&r->refs, 1) > 1) {
         return;
     }
-    namespace_table_done(&r->namespaces);
-    auth_rules_unref(r->auth);
-    texts_done(&r->shard.origins);
+    for (size_t i = 0; i < r->count; i++) {
+        namespace_table_done(&r->apis[i].namespaces);
+        auth_rules_unref(r->apis[i].auth);
+        api_done(&r->shard[i].api);
+        texts_done(&r->shard[i].origins);
+    }
+    free(r->shard);
+    free(r->apis);
     free(r->sinks);
     free(r);
 }

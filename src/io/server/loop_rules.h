@@ -12,24 +12,34 @@
 
 #include <stdatomic.h>
 
-struct loop_rules {
-    atomic_uint refs;
-    struct shard_rules shard; /* points to the next three */
+/* What the rules of one API point to. */
+struct loop_rules_api {
     struct shard_limits limits;
     struct namespace_table namespaces;
-    struct auth_rules *auth;
+    struct auth_rules *auth; /* a reference */
+};
+
+struct loop_rules {
+    atomic_uint refs;
+    struct shard_rules *shard; /* of each API, and last of one that is gone */
+    struct loop_rules_api *apis;
+    size_t count;           /* of both, that are filled in */
     char *sinks;            /* owned; what `shard` has of them */
     size_t connections_max; /* of all shards */
     struct socket_limits socket_limits;
 };
 
-/* With one reference. What is pointed to is copied, and the table, which is
- * empty, the caller's to fill before anybody else has the rules. `seed` is of
- * its hashes. */
-struct loop_rules *loop_rules_new(const struct shard_limits *limits,
-                                  struct auth_rules *auth,
-                                  const struct texts *origins,
-                                  uint64_t seed);
+/* With one reference, and room for so many APIs. */
+struct loop_rules *loop_rules_new(size_t api_count, struct bytes sinks);
+
+/* The next of them, the default one first, and then one more that allows
+ * nothing; all before anybody else has the rules. What `like` points to is
+ * copied, but for the table: that which is returned is empty, and the caller's
+ * to fill. `seed` is of its hashes. */
+struct namespace_table *loop_rules_add(struct loop_rules *r,
+                                       const struct shard_rules *like,
+                                       struct auth_rules *auth,
+                                       uint64_t seed);
 
 /* From any thread. */
 struct loop_rules *loop_rules_ref(struct loop_rules *r);

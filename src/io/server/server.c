@@ -8,7 +8,6 @@
 #include "cluster/shared/registry.h"
 #include "config.h"
 #include "src/io/cluster/cluster_loop.h"
-#include "src/io/os/file_watch.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/machine.h"
 #include "src/io/os/mailbox.h"
@@ -18,9 +17,9 @@
 #include "src/io/server/audit_log.h"
 #include "src/io/server/server_cluster.h"
 #include "src/io/server/server_common.h"
+#include "src/io/server/server_control.h"
 #include "src/io/server/server_limits.h"
 #include "src/io/server/server_ports.h"
-#include "src/io/server/server_reload.h"
 #include "src/io/server/server_shards.h"
 #include "src/io/server/server_shared.h"
 #include "src/io/server/server_supervisor.h"
@@ -49,12 +48,11 @@ struct server {
     uv_loop_t uv;
     struct mailbox mailbox;
     struct signals signals;
-    struct file_watch files;
+    struct server_control control;
     struct memory memory;
     struct process process;
     struct server_limits limits;
     struct server_supervisor supervisor;
-    bool stopping;
     int rc; /* why it stops by itself */
     struct why *why;
 };
@@ -62,7 +60,7 @@ struct server {
 static void close_handles(struct server *server)
 {
     signals_close(&server->signals);
-    file_watch_close(&server->files);
+    file_watch_close(&server->control.files);
     server_shared_unwatch(&server->common.shared);
     mailbox_close(&server->mailbox);
     audit_log_unwatch(&server->common.audit);
@@ -80,8 +78,8 @@ static void begin_stop(struct server *server)
     logger_line(LOGGER_NODE_STOPPING,
                 "shards=%u wait=%s",
                 server->common.shard_count,
-                server->stopping ? "no" : "yes");
-    server->stopping = true;
+                server->control.stopping ? "no" : "yes");
+    server->control.stopping = true;
     server_supervisor_stopping(&server->supervisor,
                                options->loop.drain_ms +
                                    options->limits.close_timeout_ms +
@@ -92,7 +90,7 @@ static void begin_stop(struct server *server)
 static void print_address(const struct address *address,
                           char ret[ADDRESS_TEXT_BYTES_MAX])
 {
-    if (address == NULL) {
+    if (address == NULL || address->host[0] == '\0') {
         (void)snprintf(ret, ADDRESS_TEXT_BYTES_MAX, "none");
     } else {
         address_print(address, ret);
@@ -105,14 +103,17 @@ static void tell_started(const struct server *server)
     const struct server_options *o = server->common.options;
     char listen[ADDRESS_TEXT_BYTES_MAX];
     char tls[ADDRESS_TEXT_BYTES_MAX];
+    char admin[ADDRESS_TEXT_BYTES_MAX];
     char cluster[ADDRESS_TEXT_BYTES_MAX];
 
-    print_address(&server->ports.listen, listen);
-    print_address(server_ports_tls(&server->ports), tls);
+    print_address(&server->ports.at[SERVER_PLAIN], listen);
+    print_address(&server->ports.at[SERVER_TLS], tls);
+    print_address(&server->ports.at[SERVER_ADMIN], admin);
     print_address(o->cluster != NULL ? &o->cluster->listen : NULL, cluster);
     logger_line(LOGGER_NODE_STARTED,
                 "version=%s listen=%s tls=%s cluster=%s shards=%u "
-                "connections_max=%zu queue_bytes_max=%zu log_bytes_max=%llu",
+                "connections_max=%zu queue_bytes_max=%zu log_bytes_max=%llu "
+                "admin=%s",
                 PACKAGE_VERSION,
                 listen,
                 tls,
@@ -120,7 +121,8 @@ static void tell_started(const struct server *server)
                 server->common.shard_count,
                 o->connections_max,
                 o->queue_bytes_max,
-                (unsigned long long)o->log.bytes_max);
+                (unsigned long long)o->log.bytes_max,
+                admin);
 }
 
 /* Let clients in. */
@@ -134,11 +136,11 @@ static void serve_clients(struct server *server)
         begin_stop(server);
         return;
     }
+    server_control_follow(&server->control); /* what the others have told */
     server_ports_hand_over(ports, &server->shards);
     tell_started(server);
     audit_log_note(&server->common.audit, "start");
-    options->on_ready(
-        &ports->listen, server_ports_tls(ports), options->context);
+    options->on_ready(ports->at, options->context);
     server_supervisor_ready(&server->supervisor);
 }
 
@@ -186,7 +188,7 @@ static void on_mail(void *context)
 
     for (size_t i = 0; i < count; i++) {
         if (mail[i].kind == MAIL_READY) {
-            if (!server->stopping) {
+            if (!server->control.stopping) {
                 serve_clients(server);
             }
         } else if (mail[i].kind == MAIL_ALIVE) {
@@ -196,8 +198,11 @@ static void on_mail(void *context)
             tell_revocations(server);
             server_shared_save(&server->common.shared);
             tell_revocations(server);
+            server_control_follow(&server->control);
             mailbox_post(
                 server->shards.mailboxes[SHARD_LOOP_OF_SINKS], &mail[i], 1);
+        } else if (mail[i].kind == MAIL_CALL) {
+            server_control_answer(&server->control, mail[i].content);
         } else if (mail[i].kind == MAIL_DUPLICATE) {
             stop_duplicate(server);
         } else {
@@ -207,48 +212,12 @@ static void on_mail(void *context)
     }
 }
 
-static void watch_files(struct server *server,
-                        const struct server_options *options)
-{
-    if (options->files != NULL) {
-        file_watch_name(&server->files, options->files);
-    }
-}
-
-/* The certificate is renewed by others than who writes the settings, so neither
- * waits for the other to be right. */
-static void reload(struct server *server)
-{
-    const struct server_options *options = server->common.options;
-    const struct server_options *next = NULL;
-
-    if (server->stopping) {
-        return;
-    }
-    file_watch_read(&server->files);
-    audit_log_reopen(&server->common.audit);
-    if (options->on_reload != NULL) {
-        next = options->on_reload(options->context);
-    }
-    if (next != NULL) {
-        server_reload(&server->threads, &server->ports, next);
-        watch_files(server, next);
-        audit_log_note(&server->common.audit, "reload");
-    }
-    server_tls_reload(&server->common, &server->shards);
-}
-
-static void on_change(void *context)
-{
-    reload(context);
-}
-
 static void on_signal(void *context, int number)
 {
     struct server *server = context;
 
     if (number == SIGHUP) {
-        reload(server);
+        server_control_reload(&server->control);
     } else {
         begin_stop(server);
     }
@@ -262,8 +231,11 @@ static void begin_loop(struct server *server)
     check(mailbox_init(&server->mailbox, &server->uv, on_mail, server) == 0);
     server_shared_watch(&server->common.shared, &server->uv, &server->mailbox);
     signals_watch(&server->signals, &server->uv, numbers, 3, on_signal, server);
-    file_watch_init(&server->files, &server->uv, on_change, server);
-    watch_files(server, server->common.options);
+    server->threads = (struct server_threads){.common = &server->common,
+                                              .shards = &server->shards,
+                                              .server = &server->mailbox};
+    server_control_init(
+        &server->control, &server->uv, &server->threads, &server->ports);
     memory_watch(&server->memory,
                  &server->uv,
                  &server->common.connections,
@@ -302,14 +274,10 @@ static struct log_thread *new_log_thread(struct server_common *common)
 static int prepare(struct server *server)
 {
     const struct server_options *options = server->common.options;
-    const struct server_tls *tls = options->tls;
     struct server_ports *ports = &server->ports;
     int rc;
 
-    server_ports_init(ports,
-                      &options->listen,
-                      tls != NULL ? &tls->listen : NULL,
-                      server->common.shard_count);
+    server_ports_init(ports, options, server->common.shard_count);
     rc = server_ports_open(ports, server->why);
     server_tls_count(&server->common, server->tls_context);
     if (rc != 0) {
@@ -318,12 +286,7 @@ static int prepare(struct server *server)
     if (options->cluster != NULL) {
         server_ports_close(ports);
     }
-    server->threads = (struct server_threads){
-        .common = &server->common,
-        .shards = &server->shards,
-        .log_thread = new_log_thread(&server->common),
-        .server = &server->mailbox,
-    };
+    server->threads.log_thread = new_log_thread(&server->common);
     return server_cluster_open(&server->threads, ports, server->why);
 }
 
@@ -341,6 +304,7 @@ static void start(struct server *server)
     options.log_inbox = log_thread_inbox(threads->log_thread);
     options.server = &server->mailbox;
     options.tls_context = server->tls_context;
+    options.admin_tls = server->common.options->admin_tls;
     server_shards_start(&server->shards, &server->common, &options);
     server->shards_running = server->shards.count;
     if (threads->cluster != NULL) {
@@ -373,6 +337,7 @@ static int run(struct server *server)
     int rc = prepare(server);
 
     if (rc == 0) {
+        server_shared_save(&server->common.shared); /* what the file has said */
         start(server);
         uv_run(&server->uv, UV_RUN_DEFAULT);
         rc = server->rc;
@@ -396,7 +361,7 @@ static int confine(struct server *server, const struct server_options *o)
         .data_dir = o->log.dir,
         .audit_file = o->audit_file,
         .files = o->files,
-        .low_ports = is_low(&o->listen) ||
+        .low_ports = is_low(&o->listen) || is_low(&o->admin_listen) ||
                      (o->tls != NULL && is_low(&o->tls->listen)) ||
                      (o->cluster != NULL && is_low(&o->cluster->listen))};
     int rc = o->tls == NULL ? 0

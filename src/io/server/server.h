@@ -12,8 +12,10 @@
 #include "src/io/sandbox/sandbox.h"
 #include "src/io/server/shard_loop.h"
 #include "src/io/tls/tls_context.h"
+#include "src/node/control/api.h"
 #include "src/node/control/auth_rules.h"
 #include "src/node/control/backend.h"
+#include "src/node/control/call.h"
 #include "src/node/control/handler.h"
 #include "src/node/shard/shard.h"
 #include "storage/log/log.h"
@@ -42,6 +44,7 @@ struct server_hook {
     enum handler_invoke invoke;
     enum handler_fail fail;
     const char *channel;
+    bool unknown; /* it is for a Lambda function whose URL is not known */
 };
 
 struct server_namespace {
@@ -49,9 +52,48 @@ struct server_namespace {
     struct log_window window;     /* its name, too */
     /* What settings say, of which they make `rules.handler`. */
     const char *code_file;
+    char
+        *code; /* owned: the text, wherever it is from; and what that exports */
+    enum handler_kind code_kinds[HANDLER_OPERATIONS];
     bool any_syntax;
     size_t handler_queue_bytes_max;
     struct server_hook hooks[HANDLER_OPERATIONS];
+};
+
+struct server_api {
+    struct api api;
+    struct shard_limits limits;
+    struct auth_rules *auth;
+    struct texts origins;
+    const struct server_namespace *namespaces;
+    size_t namespace_count;
+};
+
+/* What all nodes of a cluster have alike, as this one serves it. */
+struct server_catalog {
+    const struct server_api *apis; /* by their ids, the default one first */
+    size_t api_count;
+    struct bytes sinks; /* as in struct shard_rules */
+    size_t resource_count;
+    size_t fault_count;
+};
+
+/* The control plane. All is called by the thread of server_run(). */
+struct server_plane {
+    void *context;
+
+    /* Once, before the others. Both are borrowed until the server's end. */
+    int (*open)(void *context,
+                struct registry *registry,
+                const uint8_t *token_secret,
+                struct why *why);
+
+    /* What is in force now, borrowed until another is returned; NULL: as
+     * before. */
+    const struct server_catalog *(*follow)(void *context);
+
+    /* Fill in the answer: see control_api.h. */
+    void (*answer)(void *context, struct call *call);
 };
 
 /* What settings say of a part stands in the options that the part is made with;
@@ -62,38 +104,39 @@ struct server_options {
     struct log_thread_options log_thread;
     struct backend_loop_options backends;
     struct shard_loop_options loop; /* of each shard */
-    struct shard_limits limits;     /* of all shards, as what follows */
+    struct shard_limits limits;     /* where an API has no others */
     size_t connections_max;
     struct socket_limits socket_limits;
-    struct auth_rules *auth;
-    struct texts origins;
+    struct auth_rules *auth; /* what is the node's own of them */
     struct sandbox_options sandbox;
     const char *audit_file; /* NULL: none */
     struct address listen;
     const struct server_tls *tls; /* NULL: none */
-    unsigned shards;              /* 0: one a core */
+    struct address admin_listen;  /* host "": none */
+    bool admin_tls;
+    unsigned shards; /* 0: one a core */
     size_t queue_bytes_max;
     size_t unfinished_bytes_max;
     const struct server_cluster *cluster; /* NULL: a node on its own */
-    const struct server_namespace *namespaces;
-    size_t namespace_count;
-    struct bytes sinks; /* as in struct shard_rules */
-    bool any_namespace; /* there is: others have the rules of "default" */
+    struct server_plane plane;
+    bool any_namespace; /* the default API has: with the rules of "default" */
 
     /* Issuers of API keys that the configuration names: public keys, one behind
      * the other. What comes of it, cluster_issuers.h says. */
     struct bytes issuers;
 
-    /* Called once connections are accepted, with the ports that were found
-     * where 0 was asked for; tls is NULL when there is none. */
-    void (*on_ready)(const struct address *listen,
-                     const struct address *tls_listen,
-                     void *context);
+    /* Called once connections are accepted, with the ports that were found;
+     * host "": there is none of that kind. */
+    void (*on_ready)(const struct address at[SERVER_PORTS], void *context);
 
-    /* Called on SIGHUP, and when one of `files` has changed: the settings as
-     * they are now; of them counts what server_reload.h takes. NULL: as before.
-     * Borrowed until it returns others. */
-    const struct server_options *(*on_reload)(void *context);
+    /* Called on SIGHUP, when one of `files` has changed, and when an admin
+     * asks: the settings as they are now; of them counts what server_control.h
+     * takes. Borrowed until it returns others. It appends the names of those
+     * that take a restart, with a space behind each. NULL, and a sentence: as
+     * before. */
+    const struct server_options *(*on_reload)(void *context,
+                                              struct buffer *ret_restart,
+                                              struct why *why);
     const char *const *files; /* a NULL behind the last; NULL: none */
     void *context;
 };

@@ -73,7 +73,7 @@ static void make_reached_urls(const struct server_ports *ports,
                               char *urls)
 {
     const struct address *tls_listen = server_ports_tls(ports);
-    struct address plain = reached(&ports->listen, cluster);
+    struct address plain = reached(&ports->at[SERVER_PLAIN], cluster);
     struct address tls = {.port = 0};
 
     if (tls_listen != NULL) {
@@ -89,7 +89,7 @@ static void write_alone(struct server_common *common,
     struct log_stat stat;
 
     log_stat(common->log, &stat);
-    make_urls(&ports->listen, server_ports_tls(ports), urls);
+    make_urls(&ports->at[SERVER_PLAIN], server_ports_tls(ports), urls);
     cluster_status_write_alone(
         &common->status, stat.origin, urls, &common->issuers.set);
 }

@@ -3,12 +3,14 @@
 #include "src/io/server/server_common.h"
 
 #include "base/alloc.h"
+#include "base/check.h"
 #include "base/cleanup.h"
 #include "base/larger.h"
 #include "base/texts.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/machine.h"
+#include "src/node/control/apis.h"
 #include "storage/log/log.h"
 
 #include <assert.h>
@@ -75,70 +77,110 @@ static void tell_opened(struct log *log)
     }
 }
 
-struct log_window *server_common_windows(const struct server_options *options)
+struct log_window *server_common_windows(const struct server_common *c,
+                                         size_t *ret_count)
 {
     struct log_window *ret =
-        alloc_zero((options->namespace_count + 1) * sizeof(*ret));
+        alloc_zero((c->catalog->resource_count + 1) * sizeof(*ret));
 
-    for (size_t i = 0; i < options->namespace_count; i++) {
-        ret[i] = options->namespaces[i].window;
+    *ret_count = 0;
+    for (size_t i = 0; i < c->catalog->api_count; i++) {
+        const struct server_api *api = &c->catalog->apis[i];
+
+        for (size_t k = 0; k < api->namespace_count; k++) {
+            ret[(*ret_count)++] = api->namespaces[k].window;
+        }
     }
     return ret;
 }
 
 static int open_log(struct server_common *c, struct why *why)
 {
-    const struct server_options *o = c->options;
-    struct log_window *windows = server_common_windows(o);
-    struct log_options options = o->log;
+    struct log_options options = c->options->log;
     int rc;
 
     options.index_seed = server_common_random();
     options.new_origin = event_origin_new(server_common_random());
-    options.windows = windows;
-    options.window_count = o->namespace_count;
     options.on_progress = on_progress;
     rc = log_open(&c->log, &options, why);
-    free(windows);
-    if (rc == 0) {
-        struct moment now = clock_now();
-
-        log_window_now(c->log, now);
-        rc = log_window_expire(c->log, now.wall_ms, why);
-    }
     if (rc == 0) {
         tell_opened(c->log);
     }
     return rc;
 }
 
-void server_common_rule(struct server_common *c,
-                        const struct server_options *next)
+/* Returns the most copies that one of its namespaces needs. */
+static uint64_t add_api(const struct server_common *c,
+                        const struct server_api *api,
+                        struct loop_rules *r)
 {
     const struct server_cluster *cluster = c->options->cluster;
-    struct loop_rules *r = loop_rules_new(
-        &next->limits, next->auth, &next->origins, server_common_random());
+    const struct shard_rules like = {
+        .api = api->api, .limits = &api->limits, .origins = api->origins};
+    struct namespace_table *table =
+        loop_rules_add(r, &like, api->auth, server_common_random());
+    uint16_t before =
+        c->rules == NULL
+            ? APIS_NONE
+            : apis_find(c->rules->shard, bytes_text(api_shown_id(&api->api)));
     uint64_t copies = 1;
 
-    r->connections_max = next->connections_max;
-    r->socket_limits = next->socket_limits;
-    r->sinks = texts_string(next->sinks);
-    r->shard.sinks = bytes_of(r->sinks, next->sinks.len);
-    for (size_t i = 0; i < next->namespace_count; i++) {
-        const struct server_namespace *n = &next->namespaces[i];
+    r->shard[r->count - 1].api.metrics =
+        before != APIS_NONE
+            ? metrics_api_ref(c->rules->shard[before].api.metrics)
+            : metrics_api_new(c->shard_count);
+    for (size_t i = 0; i < api->namespace_count; i++) {
+        const struct server_namespace *n = &api->namespaces[i];
         struct namespace_rules rules = n->rules;
 
         if (rules.copies == 0 && cluster != NULL) {
             rules.copies = cluster->copies;
         }
-        namespace_table_add(&r->namespaces, n->window.name_space, &rules);
-        if (next->any_namespace &&
+        namespace_table_add(table, n->window.name_space, &rules);
+        if (c->options->any_namespace &&
             bytes_equal(n->window.name_space, bytes_text("default"))) {
-            namespace_table_add_all(&r->namespaces, &rules);
+            namespace_table_add_all(table, &rules);
         }
         copies = larger(copies, namespace_copies(&rules));
     }
+    return copies;
+}
+
+/* For the clients of an API that is deleted, until they have gone. */
+static void add_gone(const struct server_options *o, struct loop_rules *r)
+{
+    struct shard_rules like = {.limits = &o->limits};
+    struct auth_rules *nobody = auth_rules_new();
+
+    api_init(&like.api, API_ID_PREFIX "0000000000000000000000", "");
+    auth_rules_inherit(nobody, o->auth);
+    (void)loop_rules_add(r, &like, nobody, 0);
+    auth_rules_unref(nobody);
+    api_done(&like.api);
+}
+
+bool server_common_follow(struct server_common *c)
+{
+    const struct server_plane *plane = &c->options->plane;
+    const struct server_catalog *catalog = plane->follow(plane->context);
+    const struct server_options *next = c->in_force;
+    struct loop_rules *r;
+    uint64_t copies = 1;
+
+    if (catalog == NULL) {
+        return false;
+    }
+    c->catalog = catalog;
+    r = loop_rules_new(catalog->api_count, catalog->sinks);
+    r->connections_max = next->connections_max;
+    r->socket_limits = next->socket_limits;
+    for (size_t i = 0; i < catalog->api_count; i++) {
+        copies = larger(copies, add_api(c, &catalog->apis[i], r));
+    }
+    add_gone(next, r);
     metrics_set(c->cluster_metrics, copies_needed, copies);
+    metrics_set(c->server_metrics, catalog_resources, catalog->resource_count);
+    metrics_set(c->server_metrics, catalog_faults, catalog->fault_count);
     metrics_set(c->server_metrics, connections_max, next->connections_max);
     metrics_set(c->server_metrics, queue_bytes_max, next->queue_bytes_max);
     metrics_set(
@@ -148,6 +190,28 @@ void server_common_rule(struct server_common *c,
     c->peer_intake.bytes_max = next->queue_bytes_max;
     loop_rules_unref(c->rules);
     c->rules = r;
+    return true;
+}
+
+/* The catalog is in the log's directory, whose lock is the log's: so that is
+ * opened before its windows are known. */
+static int open_catalog(struct server_common *c, struct why *why)
+{
+    const struct server_plane *plane = &c->options->plane;
+    AUTO_FREE struct log_window *windows = NULL;
+    struct moment now = clock_now();
+    size_t count;
+    int rc =
+        plane->open(plane->context, c->shared.registry, c->token_secret, why);
+
+    if (rc != 0) {
+        return rc;
+    }
+    check(server_common_follow(c));
+    windows = server_common_windows(c, &count);
+    log_window_now(c->log, now);
+    rc = log_window_change(c->log, windows, count, now.wall_ms, why);
+    return rc != 0 ? rc : log_window_expire(c->log, now.wall_ms, why);
 }
 
 int server_common_open(struct server_common *c,
@@ -158,7 +222,7 @@ int server_common_open(struct server_common *c,
         options->shards > 0 ? options->shards : machine_core_count();
     int rc;
 
-    *c = (struct server_common){.options = options};
+    *c = (struct server_common){.options = options, .in_force = options};
     c->shard_count = shards < SERVER_SHARDS_MAX ? shards : SERVER_SHARDS_MAX;
     cluster_status_init(&c->status);
     c->log_metrics = new_metrics(c);
@@ -166,7 +230,6 @@ int server_common_open(struct server_common *c,
     c->backend_metrics = new_metrics(c);
     c->server_metrics = new_metrics(c);
     metrics_set(c->cluster_metrics, copies_in_reach, 1);
-    server_common_rule(c, options);
     for (unsigned i = 0; i < c->shard_count; i++) {
         c->shard_metrics[i] = new_metrics(c);
     }
@@ -190,6 +253,7 @@ int server_common_open(struct server_common *c,
                                                    : NULL,
                           options->log.dir,
                           c->token_secret);
+        rc = open_catalog(c, why);
     }
     return rc;
 }

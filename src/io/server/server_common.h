@@ -18,7 +18,10 @@
     (ISSUER_SET_BELIEVED_MAX * ISSUER_SET_KEY_BYTES)
 
 struct server_common {
-    const struct server_options *options;
+    const struct server_options *options; /* of the start */
+    const struct server_options
+        *in_force; /* for the main thread, as the next */
+    const struct server_catalog *catalog;
     unsigned shard_count;
     struct log *log;          /* NULL until it is open */
     struct loop_rules *rules; /* of all shards; for the main thread */
@@ -53,13 +56,14 @@ int server_common_open(struct server_common *c,
                        struct why *why);
 void server_common_close(struct server_common *c);
 
-/* Make the rules of what the settings say now, and set the bounds that all
- * threads share; shards are to be told. */
-void server_common_rule(struct server_common *c,
-                        const struct server_options *next);
+/* Where the catalog or the settings have changed: make the rules of what they
+ * say now, and set the bounds that all threads share. Shards are to be told
+ * then. */
+bool server_common_follow(struct server_common *c);
 
 /* The windows of all namespaces; to be freed. */
-struct log_window *server_common_windows(const struct server_options *options);
+struct log_window *server_common_windows(const struct server_common *c,
+                                         size_t *ret_count);
 
 /* For what clients must not foresee, but need not be secret. */
 uint64_t server_common_random(void);

@@ -10,62 +10,48 @@
 #include <unistd.h>
 
 void server_ports_init(struct server_ports *p,
-                       const struct address *listen,
-                       const struct address *tls_listen,
+                       const struct server_options *options,
                        unsigned count)
 {
     check(count <= SERVER_SHARDS_MAX);
-    *p = (struct server_ports){.listen = *listen, .count = count};
-    if (tls_listen != NULL) {
-        p->tls = true;
-        p->tls_listen = *tls_listen;
+    *p = (struct server_ports){.at[SERVER_PLAIN] = options->listen,
+                               .at[SERVER_ADMIN] = options->admin_listen,
+                               .count = count};
+    if (options->tls != NULL) {
+        p->at[SERVER_TLS] = options->tls->listen;
     }
-    for (unsigned i = 0; i < SERVER_SHARDS_MAX; i++) {
-        p->fds[i] = p->tls_fds[i] = -1;
-    }
+    memset(p->fds, -1, sizeof(p->fds));
 }
 
 const struct address *server_ports_tls(const struct server_ports *p)
 {
-    return p->tls ? &p->tls_listen : NULL;
-}
-
-static void close_one(int *fd)
-{
-    if (*fd >= 0) {
-        close(*fd);
-        *fd = -1;
-    }
+    return p->at[SERVER_TLS].host[0] != '\0' ? &p->at[SERVER_TLS] : NULL;
 }
 
 void server_ports_close(struct server_ports *p)
 {
-    for (unsigned i = 0; i < p->count; i++) {
-        close_one(&p->fds[i]);
-        close_one(&p->tls_fds[i]);
+    for (size_t port = 0; port < SERVER_PORTS; port++) {
+        for (unsigned i = 0; i < p->count && p->fds[port][i] >= 0; i++) {
+            close(p->fds[port][i]);
+        }
     }
+    memset(p->fds, -1, sizeof(p->fds));
 }
 
 int server_ports_open(struct server_ports *p, struct why *why)
 {
-    int rc = 0;
+    for (size_t port = 0; port < SERVER_PORTS; port++) {
+        int rc = p->fds[port][0] >= 0 || p->at[port].host[0] == '\0'
+                     ? 0
+                     : listener_open(&p->at[port], p->fds[port], p->count, why);
 
-    if (p->fds[0] >= 0) {
-        return 0;
+        if (rc != 0) {
+            p->fds[port][0] = -1;
+            server_ports_close(p);
+            return rc;
+        }
     }
-    rc = listener_open(&p->listen, p->fds, p->count, why);
-    if (rc != 0) {
-        p->fds[0] = -1;
-        return rc;
-    }
-    if (p->tls) {
-        rc = listener_open(&p->tls_listen, p->tls_fds, p->count, why);
-    }
-    if (rc != 0) {
-        p->tls_fds[0] = -1;
-        server_ports_close(p);
-    }
-    return rc;
+    return 0;
 }
 
 void server_ports_hand_over(struct server_ports *p,
@@ -75,9 +61,10 @@ void server_ports_hand_over(struct server_ports *p,
         struct shard_loop_ports *ports = alloc_zero(sizeof(*ports));
         const struct mail mail = {.kind = MAIL_LISTEN, .content = ports};
 
-        ports->fd = p->fds[i];
-        ports->tls_fd = p->tls_fds[i];
-        p->fds[i] = p->tls_fds[i] = -1;
+        for (size_t port = 0; port < SERVER_PORTS; port++) {
+            ports->fds[port] = p->fds[port][i];
+        }
         mailbox_post(shards->mailboxes[i], &mail, 1);
     }
+    memset(p->fds, -1, sizeof(p->fds));
 }

@@ -8,18 +8,14 @@
 #include "src/io/server/server_shards.h"
 
 struct server_ports {
-    struct address listen; /* with the port that was found */
-    struct address tls_listen;
-    bool tls;
-    unsigned count;             /* of shards */
-    int fds[SERVER_SHARDS_MAX]; /* -1: not open, or the shard's */
-    int tls_fds[SERVER_SHARDS_MAX];
+    struct address at[SERVER_PORTS]; /* with the ports that were found */
+    unsigned count;                  /* of shards */
+    int fds[SERVER_PORTS][SERVER_SHARDS_MAX]; /* -1: not open, or the shard's */
 };
 
-/* Nothing is open; `tls_listen` may be NULL. */
+/* Nothing is open. */
 void server_ports_init(struct server_ports *p,
-                       const struct address *listen,
-                       const struct address *tls_listen,
+                       const struct server_options *options,
                        unsigned count);
 
 /* Where TLS is spoken; NULL: nowhere. */

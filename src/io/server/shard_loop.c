@@ -42,8 +42,7 @@ struct shard_loop {
     uint64_t timer_at_ms; /* what the timer is set to; MOMENT_NEVER: off */
     uint64_t drain_until_ms;
     struct mailbox mailbox;
-    struct acceptor acceptor;
-    struct acceptor tls_acceptor;
+    struct acceptor acceptors[SERVER_PORTS];
     struct socket_watch watch;
     struct shard *shard;
     struct moment now;
@@ -265,17 +264,25 @@ static void begin_drain(struct shard_loop *loop)
     loop->draining = true;
     loop->drain_until_ms =
         uv_now(&loop->uv) + loop->options.drain_ms + LEAVE_TIMEOUT_MS;
-    acceptor_stop(&loop->acceptor);
-    acceptor_stop(&loop->tls_acceptor);
+    for (size_t port = 0; port < SERVER_PORTS; port++) {
+        acceptor_stop(&loop->acceptors[port]);
+    }
     step(loop, &in);
+}
+
+static bool is_secure(const struct shard_loop *loop, size_t port)
+{
+    return port == SERVER_TLS ||
+           (port == SERVER_ADMIN && loop->options.admin_tls);
 }
 
 static void on_accepted(void *context, struct acceptor *acceptor, int fd)
 {
     struct shard_loop *loop = context;
     struct shard_input in = {.kind = SHARD_INPUT_OPENED};
-    const struct auth_rules *auth = loop->options.rules->auth;
-    bool tls = acceptor == &loop->tls_acceptor;
+    const struct auth_rules *auth = loop->options.rules->shard->auth;
+    size_t port = (size_t)(acceptor - loop->acceptors);
+    bool tls = is_secure(loop, port);
     struct socket *s;
 
     if (atomic_fetch_add(loop->options.connections, 1) >=
@@ -296,6 +303,7 @@ static void on_accepted(void *context, struct acceptor *acceptor, int fd)
     in.socket = s;
     in.address = socket_address(s);
     in.secure = tls;
+    in.at_admin = port == SERVER_ADMIN;
     if (auth->options.proxy_protocol && auth_rules_trust(auth, &in.address)) {
         stream_expect_preface(&s->stream);
     }
@@ -319,11 +327,13 @@ static void begin_listening(struct shard_loop *loop,
         shard_mail_close_ports(ports);
         return;
     }
-    acceptor_start(&loop->acceptor, &loop->uv, ports->fd, on_accepted, loop);
-    acceptor_start(
-        &loop->tls_acceptor, &loop->uv, ports->tls_fd, on_accepted, loop);
-    loop->acceptor.on_refused = loop->tls_acceptor.on_refused = on_refused;
-    loop->acceptor.farewell = bytes_text(BUSY);
+    for (size_t port = 0; port < SERVER_PORTS; port++) {
+        struct acceptor *a = &loop->acceptors[port];
+
+        acceptor_start(a, &loop->uv, ports->fds[port], on_accepted, loop);
+        a->on_refused = on_refused;
+        a->farewell = bytes_text(is_secure(loop, port) ? "" : BUSY);
+    }
     free(ports);
     if (loop->options.shard.index == SHARD_LOOP_OF_SINKS) {
         step(loop, &(struct shard_input){.kind = SHARD_INPUT_SINKS});
@@ -347,7 +357,7 @@ static void take_rules(struct shard_loop *loop, struct loop_rules *rules)
     loop->watch.silence_ms = rules->socket_limits.silence_ms;
     step(loop,
          &(struct shard_input){.kind = SHARD_INPUT_RULES,
-                               .rules = &rules->shard});
+                               .rules = rules->shard});
     loop_rules_unref(before);
 }
 
@@ -423,7 +433,7 @@ struct shard_loop *shard_loop_start(const struct shard_loop_options *options)
     struct shard_loop *loop = alloc_zero(sizeof(*loop));
 
     loop->options = *options;
-    loop->options.shard.rules = options->rules->shard;
+    loop->options.shard.rules = *options->rules->shard;
     loop->timer_at_ms = MOMENT_NEVER;
     log_page_init(&loop->page);
     check(uv_loop_init(&loop->uv) == 0);
@@ -439,7 +449,9 @@ struct shard_loop *shard_loop_start(const struct shard_loop_options *options)
     loop->turn_end.data = loop->timer.data = loop;
     check(uv_prepare_start(&loop->turn_end, on_turn_end) == 0);
     loop->shard = shard_new(&loop->options.shard);
-    loop->acceptor.fd = loop->tls_acceptor.fd = -1;
+    for (size_t port = 0; port < SERVER_PORTS; port++) {
+        loop->acceptors[port].fd = -1;
+    }
     check(pthread_create(&loop->thread, NULL, run, loop) == 0);
     (void)pthread_setname_np(loop->thread, "weir shard");
     return loop;

@@ -18,14 +18,23 @@ struct shard_loop;
 
 #define SHARD_LOOP_OF_SINKS 0 /* the index of the one that works them */
 
+/* Where clients come in. */
+enum server_port {
+    SERVER_PLAIN,
+    SERVER_TLS,
+    SERVER_ADMIN,
+    SERVER_PORTS,
+};
+
 struct shard_loop_options {
     struct shard_options shard; /* but its rules */
     struct loop_rules *rules;   /* a reference, taken over */
     struct log *log;
-    struct log_inbox *log_inbox;     /* where publishes go */
-    struct backend_loop *backends;   /* and calls */
-    struct mailbox *server;          /* told that it lives, and of its end */
+    struct log_inbox *log_inbox;   /* where publishes go */
+    struct backend_loop *backends; /* and calls */
+    struct mailbox *server;        /* has the control plane; told of its end */
     struct tls_context *tls_context; /* a reference, taken over; may be NULL */
+    bool admin_tls;                  /* SERVER_ADMIN speaks it, too */
     atomic_size_t *connections;      /* of all shards */
     uint64_t drain_ms;               /* over which clients are sent away */
 };

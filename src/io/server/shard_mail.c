@@ -12,9 +12,10 @@
 
 void shard_mail_close_ports(struct shard_loop_ports *ports)
 {
-    close(ports->fd);
-    if (ports->tls_fd >= 0) {
-        close(ports->tls_fd);
+    for (size_t port = 0; port < SERVER_PORTS; port++) {
+        if (ports->fds[port] >= 0) {
+            close(ports->fds[port]);
+        }
     }
     free(ports);
 }

@@ -4,11 +4,11 @@
 #define IO_SERVER_SHARD_MAIL_H
 
 #include "src/io/os/mailbox.h"
+#include "src/io/server/shard_loop.h"
 
 /* What MAIL_LISTEN brings: listening sockets, taken over, and this memory. */
 struct shard_loop_ports {
-    int fd;
-    int tls_fd; /* -1: none */
+    int fds[SERVER_PORTS]; /* -1: none */
 };
 
 void shard_mail_close_ports(struct shard_loop_ports *ports);

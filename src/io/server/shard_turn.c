@@ -74,6 +74,17 @@ static void hand_over(const struct shard_turn *turn)
     shard_take_publishes(turn->shard, &list);
     log_inbox_publish(turn->options->log_inbox, &list);
     shard_take_calls(turn->shard, &list);
+    list_each_safe(node, &list)
+    {
+        struct call *call = list_entry(node, struct call, node);
+
+        if (call->backend == NULL) {
+            list_remove(node);
+            mailbox_post(turn->options->server,
+                         &(struct mail){.kind = MAIL_CALL, .content = call},
+                         1);
+        }
+    }
     backend_loop_call(turn->options->backends, &list);
 }
 

@@ -133,6 +133,7 @@ enum problem auth_api_list(struct client *client, struct moment now)
 }
 
 struct auth_question {
+    const struct client *client;
     enum right right;
     struct channel_name channel;
 };
@@ -144,16 +145,15 @@ static enum problem take(void *context, struct bytes name, struct bytes value)
     if (bytes_equal_text(name, "operation")) {
         (void)rights_parse(value, &q->right);
     }
-    return bytes_equal_text(name, "channel") &&
-                   channel_name_parse_pattern(value, &q->channel) != 0
-               ? PROBLEM_CHANNEL_MALFORMED
+    return bytes_equal_text(name, "channel")
+               ? client_channel(q->client, value, true, &q->channel)
                : PROBLEM_NONE;
 }
 
 enum problem auth_api_can(struct client *client, struct moment now)
 {
     struct replay_request unused = {.kind = REPLAY_NONE};
-    struct auth_question q = {.right = RIGHT_ANY};
+    struct auth_question q = {.client = client, .right = RIGHT_ANY};
     struct buffer *text = &client->shard->text;
     enum problem problem = http_query_read(client, &unused, take, &q);
     bool of_channel = q.right < RIGHTS_OF_CHANNELS;

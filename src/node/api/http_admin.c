@@ -6,6 +6,7 @@
 #include "cluster/shared/roster.h"
 #include "config.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/control/apis.h"
 #include "src/node/control/metrics.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/sink/sink_status.h"
@@ -25,6 +26,24 @@ static void tell(struct buffer *out, enum metrics_told metric, uint64_t value)
     metrics_sample(out, metric, NULL, NULL, value);
 }
 
+static void tell_apis(struct buffer *out,
+                      enum metrics_told metric,
+                      const struct shard_rules *all)
+{
+    metrics_family(out, metric);
+    for (size_t i = 0; i < apis_count(all); i++) {
+        const struct api *api = &apis_at(all, i)->api;
+
+        if (api->metrics != NULL) {
+            metrics_sample(out,
+                           metric,
+                           "api",
+                           api_shown_id(api),
+                           metrics_api_sum(api->metrics, metric));
+        }
+    }
+}
+
 enum problem http_admin_metrics(struct client *client, struct moment now)
 {
     const struct shard_options *options = &client->shard->options;
@@ -41,6 +60,10 @@ enum problem http_admin_metrics(struct client *client, struct moment now)
          METRICS_TOLD_presence_bytes_max,
          options->rules.limits->presence_bytes_max);
     tell(text, METRICS_TOLD_registry_bytes, registry_bytes(options->registry));
+#define X(name, kind, help) \
+    tell_apis(text, METRICS_TOLD_##name, &options->rules);
+    METRICS_API_MAP(X)
+#undef X
     sink_status_metrics(client->shard, text);
     options->cluster.show(
         options->cluster.context, SHARD_CLUSTER_METRICS, text);

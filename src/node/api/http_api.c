@@ -1,196 +1,28 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* HTTP requests: reading them, finding their route, answering. */
+/* HTTP requests: reading them, judging them by their route, answering. */
 #include "src/node/api/http_api.h"
 
 #include "base/check.h"
-#include "proto/auth/jwt.h"
 #include "proto/http/http_body.h"
-#include "proto/http/http_reply.h"
 #include "proto/http/http_request.h"
 #include "proto/key/rights.h"
-#include "proto/ws/ws_accept.h"
-#include "src/node/api/auth_api.h"
-#include "src/node/api/cluster_api.h"
-#include "src/node/api/http_admin.h"
-#include "src/node/api/http_cloudevents.h"
+#include "src/node/api/control_api.h"
 #include "src/node/api/http_lines.h"
-#include "src/node/api/http_publish.h"
-#include "src/node/api/http_token.h"
-#include "src/node/api/presence_api.h"
-#include "src/node/api/sink_api.h"
+#include "src/node/api/http_route.h"
 #include "src/node/client/arrival.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/client/unfinished.h"
 #include "src/node/commit/publish.h"
-#include "src/node/http/console.h"
-#include "src/node/http/event_stream.h"
 #include "src/node/http/history.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/http/http_parser.h"
-#include "src/node/http/upgrade.h"
-#include "src/node/sink/sink_options.h"
 
 /* A body that nobody wants is read past, without being held, when it is no
  * longer than this: the connection can be kept then. And who has a key that is
  * good for nothing here is told what is wrong with what it says up to there. */
 #define SMALL_BODY_BYTES_MAX ((size_t)16 * 1024)
-
-/* Of a request whose body is a few words. */
-#define SHORT_BODY_BYTES_MAX ((size_t)4 * 1024)
-
-static size_t field_count(const struct http_request *request, const char *name)
-{
-    size_t count = 0;
-
-    for (size_t i = 0; i < http_request_field_count(request); i++) {
-        struct bytes found;
-
-        (void)http_request_field_at(request, i, &found);
-        count += bytes_equal_nocase(found, name) ? 1 : 0;
-    }
-    return count;
-}
-
-static enum problem realtime(struct client *c, struct moment now)
-{
-    struct bytes version =
-        http_request_field(c->request, "sec-websocket-version");
-
-    if (!http_request_upgrade(c->request) || !bytes_equal_text(version, "13")) {
-        struct buffer *out =
-            http_answer_begin(c, now, 426, HTTP_ANSWER_CACHE_NOT);
-
-        http_reply_field(out, "upgrade", bytes_text("websocket"));
-        http_reply_field(out, "connection", bytes_text("Upgrade"));
-        http_reply_field(out, "sec-websocket-version", bytes_text("13"));
-        http_reply_field(out, "content-type", bytes_text("text/plain"));
-        http_answer_end(c, now, bytes_text("this is a WebSocket endpoint\n"));
-        return PROBLEM_NONE;
-    }
-    /* RFC 6455, 11.3.1 and 11.3.5: neither may come twice. */
-    if (field_count(c->request, "sec-websocket-key") != 1 ||
-        field_count(c->request, "sec-websocket-version") != 1 ||
-        !ws_accept_key_valid(
-            http_request_field(c->request, "sec-websocket-key"))) {
-        c->keep_alive = false;
-        http_answer(c,
-                    now,
-                    400,
-                    "text/plain",
-                    bytes_text("Sec-WebSocket-Key, base64 of 16 bytes, and "
-                               "Sec-WebSocket-Version are needed once each\n"));
-        return PROBLEM_NONE;
-    }
-    return upgrade_accept(c, now);
-}
-
-/* The console's file of this path, where it is served. */
-static bool find_file(const struct client *c,
-                      const char **ret_content_type,
-                      struct bytes *ret_body)
-{
-    return c->shard->options.console &&
-           console_find(
-               http_request_path(c->request), ret_content_type, ret_body);
-}
-
-/* Whether it was a file of the console; it is answered then. */
-static bool console(struct client *c, struct moment now)
-{
-    size_t waiting = client_output(c)->len;
-    const char *content_type;
-    struct bytes body;
-    struct buffer *out;
-
-    if (!find_file(c, &content_type, &body)) {
-        return false;
-    }
-    if (http_answer_condition(c, now)) {
-        return true;
-    }
-    /* A file is far longer than the request for it: who asks ahead and does
-     * not read is not served any further. */
-    c->keep_alive =
-        c->keep_alive &&
-        waiting + body.len <= c->shard->options.rules.limits->send_buffer_max;
-    out = http_answer_begin(c, now, 200, CONSOLE_CACHE);
-    http_reply_field(out, "content-type", bytes_text(content_type));
-    console_fields(out);
-    http_answer_end(c, now, body);
-    return true;
-}
-
-static enum problem publish(struct client *c, struct moment now)
-{
-    return http_cloudevents_asked(c->request) ? http_cloudevents(c, now)
-                                              : http_publish(c, now);
-}
-
-static const struct http_route {
-    const char *path;
-    enum problem (*act)(struct client *c, struct moment now);
-
-    /* RIGHT_ADMIN and RIGHT_ANY are seen to before `act`; what has a channel,
-     * by that. */
-    enum right right;
-    size_t body_bytes_max; /* beside the setting's; not 0: POST, else GET and
-                              HEAD */
-} routes[] = {
-    {"/cluster", cluster_api_json, RIGHT_ADMIN, 0},
-    {"/cluster.txt", cluster_api_text, RIGHT_ADMIN, 0},
-    {"/cluster/forget", cluster_api_forget, RIGHT_ADMIN, SHORT_BODY_BYTES_MAX},
-    {"/cluster/urls", cluster_api_urls, RIGHT_ANY, 0},
-    {"/event", publish, RIGHT_PUBLISH, SIZE_MAX},
-    {"/event", history_open, RIGHT_HISTORY, 0},
-    {"/event/can", auth_api_can, RIGHT_NONE, 0},
-    {"/event/presence", presence_api, RIGHT_PRESENCE, 0},
-    {"/event/realtime", realtime, RIGHT_CONNECT, 0},
-    {"/event/stream", event_stream_open, RIGHT_SUBSCRIBE, 0},
-    {"/event/token", http_token, RIGHT_ANY, SHORT_BODY_BYTES_MAX},
-    {"/healthz", http_admin_ready, RIGHT_NONE, 0},
-    {"/livez", http_admin_live, RIGHT_NONE, 0},
-    {"/metrics", http_admin_metrics, RIGHT_ADMIN, 0},
-    {"/readyz", http_admin_ready, RIGHT_NONE, 0},
-    {"/readyz/publish", http_admin_publishes, RIGHT_NONE, 0},
-    {"/revocations", auth_api_list, RIGHT_ADMIN, 0},
-    {"/revocations", auth_api_revoke, RIGHT_ADMIN, 2 * JWT_BYTES_MAX},
-    {"/sinks", sink_api_list, RIGHT_ADMIN, 0},
-    {"/sinks", sink_api_act, RIGHT_ADMIN, SINK_DEFINITION_BYTES_MAX},
-};
-
-static const struct http_route *find_route(struct bytes path, bool post)
-{
-    for (size_t i = 0; i < sizeof(routes) / sizeof(routes[0]); i++) {
-        bool is_post = routes[i].body_bytes_max > 0;
-
-        if (is_post == post && bytes_equal_text(path, routes[i].path)) {
-            return &routes[i];
-        }
-    }
-    return NULL;
-}
-
-/* What may be asked at the request's path, for the Allow field; NULL: there is
- * nothing. */
-static const char *methods(const struct client *c)
-{
-    struct bytes path = http_request_path(c->request);
-    bool get = find_route(path, false) != NULL;
-    bool post = find_route(path, true) != NULL;
-    const char *content_type;
-    struct bytes body;
-
-    if ((get && post) || bytes_equal_text(path, "*")) {
-        return "GET, HEAD, POST, OPTIONS";
-    }
-    if (post) {
-        return "POST, OPTIONS";
-    }
-    return get || find_file(c, &content_type, &body) ? "GET, HEAD, OPTIONS"
-                                                     : NULL;
-}
 
 /* RFC 9110, 8.4: whether the body is in a coding, none of which is known. What
  * AWS's signers call amz-1.0 is none. */
@@ -253,21 +85,21 @@ static void route(struct client *c, struct moment now, bool whole)
     c->keep_alive = whole && http_request_keep_alive(c->request);
     c->head_only = method == HTTP_REQUEST_HEAD;
     if (method == HTTP_REQUEST_OPTIONS) {
-        http_answer_options(c, now, methods(c));
+        http_answer_options(c, now, http_route_methods(c));
         return;
     }
-    if (found == NULL && (post || get)) {
-        found = find_route(http_request_path(c->request), post);
+    if (found == NULL) {
+        found = http_route_find(c);
     }
     if (found != NULL) {
         problem = act(c, now, found);
-    } else if (get && console(c, now)) {
+    } else if (get && http_route_console(c, now)) {
         problem = PROBLEM_NONE;
-    } else if ((allow = methods(c)) != NULL) {
+    } else if ((allow = http_route_methods(c)) != NULL) {
         problem = PROBLEM_METHOD;
     }
     if (problem != PROBLEM_NONE && problem != PROBLEM_PENDING) {
-        shard_count(c->shard, publishes_refused, post);
+        shard_count(c->shard, publishes_refused, post && !c->controls);
         http_answer_problem(c, now, problem, NULL, allow);
     }
 }
@@ -279,7 +111,7 @@ static bool wants_body(struct client *c)
     struct http_body *body = http_request_incoming(c->request);
     bool post = http_request_method(c->request) == HTTP_REQUEST_POST;
 
-    c->route = post ? find_route(http_request_path(c->request), true) : NULL;
+    c->route = post ? http_route_find(c) : NULL;
     if (c->route == NULL) {
         return false;
     }
@@ -297,7 +129,7 @@ static bool wants_body(struct client *c)
 
 static void judge_lines(struct client *c, struct moment now)
 {
-    c->route = find_route(http_request_path(c->request), true);
+    c->route = http_route_find(c);
     c->refusal = admit(c, c->route, true);
     if (c->refusal == PROBLEM_NONE) {
         c->refusal = http_lines(c, now);
@@ -331,8 +163,7 @@ static void judged(struct client *c,
                    const struct problem_words *words)
 {
     bool post = http_request_method(c->request) == HTTP_REQUEST_POST;
-    const struct http_route *found =
-        find_route(http_request_path(c->request), post);
+    const struct http_route *found = http_route_find(c);
     struct moment now = c->shard->now;
 
     (void)message;
@@ -364,6 +195,9 @@ static bool is_welcome(struct client *c, struct moment now)
 {
     enum problem problem = arrival_request(c);
 
+    if (problem == PROBLEM_NONE) {
+        problem = control_api_arrive(c);
+    }
     if (problem != PROBLEM_NONE) {
         c->keep_alive = false;
         c->head_only = http_request_method(c->request) == HTTP_REQUEST_HEAD;

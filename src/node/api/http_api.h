@@ -1,12 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The HTTP routes of a node:
- *
- *     POST /event            http_publish    GET /event            history
- *     GET  /event/realtime   upgrade         GET /event/stream     event_stream
- *     POST /event/token      http_token      GET /livez /readyz    http_admin
- *     /cluster and below it  cluster_api     GET /metrics          http_admin
- *     GET  /event/presence   presence_api    /sinks                sink_api
- *     all other paths        console
+/* A request on its way to its API and its route (http_route.h).
  *
  * One request of a connection is served at a time; those that were sent ahead
  * wait their turn. Who asks is judged by the head, before a body is read.

@@ -178,7 +178,8 @@ static enum problem take(struct client *c,
         AUTO_FREE char *own = json_value_string(
             event.channel.len > 0 ? event.channel : event.subject);
 
-        if (own == NULL || channel_name_parse(bytes_text(own), &name) != 0) {
+        if (own == NULL ||
+            client_channel(c, bytes_text(own), false, &name) != PROBLEM_NONE) {
             return PROBLEM_CLOUDEVENT_CHANNEL;
         }
     }

@@ -53,13 +53,21 @@ struct lines_errand {
     struct lines_slot slots[AWAITED_MAX + 1]; /* and why it has ended */
 };
 
+static bool is_event_path(struct bytes path)
+{
+    struct bytes id;
+
+    (void)api_id_take_path(&path, &id);
+    return bytes_equal_text(path, "/event");
+}
+
 bool http_lines_asked(const struct http_request *request)
 {
     return bytes_equal_nocase(http_head_media_type(
                                   http_request_field(request, "content-type")),
                               TYPE) &&
            http_request_method(request) == HTTP_REQUEST_POST &&
-           bytes_equal_text(http_request_path(request), "/event");
+           is_event_path(http_request_path(request));
 }
 
 static struct lines_slot *slot_of(struct lines_errand *e, uint64_t number)
@@ -167,12 +175,11 @@ static enum problem publish_line(struct client *c,
     } else {
         problem = client_msg_parse_publish(
             line,
-            c->shard->options.rules.limits->publish_events_max,
+            shard_api_of(c)->limits->publish_events_max,
             &c->shard->scratch,
             &msg);
-        if (problem == PROBLEM_NONE &&
-            channel_name_parse(msg.channel, &name) != 0) {
-            problem = PROBLEM_CHANNEL_MALFORMED;
+        if (problem == PROBLEM_NONE) {
+            problem = client_channel(c, msg.channel, false, &name);
         }
     }
     if (problem == PROBLEM_NONE) {

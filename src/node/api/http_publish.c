@@ -57,16 +57,15 @@ enum problem http_publish(struct client *client, struct moment now)
     struct client_msg msg;
     enum problem problem = client_msg_parse_publish(
         http_request_body(client->request),
-        shard->options.rules.limits->publish_events_max,
+        shard_api_of(client)->limits->publish_events_max,
         &shard->scratch,
         &msg);
 
     if (problem == PROBLEM_NONE) {
         problem = take_key(client, &msg);
     }
-    if (problem == PROBLEM_NONE &&
-        channel_name_parse(msg.channel, &name) != 0) {
-        problem = PROBLEM_CHANNEL_MALFORMED;
+    if (problem == PROBLEM_NONE) {
+        problem = client_channel(client, msg.channel, false, &name);
     }
     if (problem == PROBLEM_NONE) {
         problem = authorize(client, RIGHT_PUBLISH, &name);

@@ -281,6 +281,7 @@ const char *grant_lacks(const struct grant *g,
         "it may not read history there",
         "it may not use presence there",
     };
+    struct channel_name room;
     size_t len;
 
     if (channel == NULL) {
@@ -288,7 +289,8 @@ const char *grant_lacks(const struct grant *g,
                                                  : NULL;
     }
     check(right < RIGHTS_OF_CHANNELS);
-    len = rights_cover(buffer_view(&g->rights), right, channel);
+    len = rights_cover(
+        buffer_view(&g->rights), right, channel_name_unscoped(channel, &room));
     if (len == 0) {
         return lacks[right];
     }

@@ -153,7 +153,7 @@ static void end_now(struct lease_table *t,
 
 struct lease_reviewer {
     struct lease_table *table;
-    bool (*stands)(void *context, const struct grant_terms *terms);
+    enum problem (*objection)(void *context, const struct grant_terms *terms);
     void *context;
 };
 
@@ -161,18 +161,20 @@ static void review(struct map_node *node, void *context)
 {
     struct lease *lease = map_entry(node, struct lease, node);
     const struct lease_reviewer *r = context;
+    enum problem problem = r->objection(r->context, &lease->terms);
 
-    if (!r->stands(r->context, &lease->terms)) {
-        end_now(r->table, lease, PROBLEM_REVOKED);
+    if (problem != PROBLEM_NONE) {
+        end_now(r->table, lease, problem);
     }
 }
 
 void lease_review(struct lease_table *t,
-                  bool (*stands)(void *context,
-                                 const struct grant_terms *terms),
+                  enum problem (*objection)(void *context,
+                                            const struct grant_terms *terms),
                   void *context)
 {
-    map_each(&t->leases, review, &(struct lease_reviewer){t, stands, context});
+    map_each(
+        &t->leases, review, &(struct lease_reviewer){t, objection, context});
 }
 
 const struct grant_terms *lease_take_doubt(struct lease_table *t,

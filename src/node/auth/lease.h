@@ -65,10 +65,10 @@ const struct grant_terms *lease_terms(const struct lease_holder *h);
 uint64_t lease_next_ms(const struct lease_table *t);
 uint64_t lease_next_doubt_ms(const struct lease_table *t);
 
-/* All whose terms no longer stand end now, as PROBLEM_REVOKED. */
+/* All to whose terms there is an objection end now, with that. */
 void lease_review(struct lease_table *t,
-                  bool (*stands)(void *context,
-                                 const struct grant_terms *terms),
+                  enum problem (*objection)(void *context,
+                                            const struct grant_terms *terms),
                   void *context);
 
 /* The terms of one whose grant's question is due, both borrowed; NULL: none is.

@@ -44,7 +44,7 @@ static enum problem take_forwarded(struct client *c)
 {
     const struct auth_rules *rules = c->shard->options.rules.auth;
     enum forwarded_field field = rules->options.forwarded;
-    struct bytes path = http_request_path(c->request);
+    struct bytes path = client_path(c);
     bool further = field != FORWARDED_NONE;
 
     limit_leave(c);
@@ -88,10 +88,33 @@ static bool is_own(const struct client *c, struct bytes origin)
                        http_request_field(c->request, "host"));
 }
 
+/* By its path, or else its Host. */
+static enum problem find_api(struct client *c)
+{
+    const struct shard_rules *all = &c->shard->options.rules;
+    struct bytes host = http_request_field(c->request, "host");
+    struct bytes path = http_request_path(c->request);
+    struct bytes id;
+    uint16_t api = apis_of_host(all, host);
+
+    c->api = 0;
+    if (host.data != NULL && !apis_serve(all, host)) {
+        return PROBLEM_HOST;
+    }
+    if (api_id_take_path(&path, &id)) {
+        api = apis_find(all, id);
+    }
+    if (api == APIS_NONE) {
+        return PROBLEM_API_UNKNOWN;
+    }
+    c->api = api;
+    return PROBLEM_NONE;
+}
+
 enum problem arrival_request(struct client *client)
 {
-    const struct auth_rules *rules = client->shard->options.rules.auth;
     struct bytes origin = http_request_field(client->request, "origin");
+    enum problem problem;
 
     if (client->unwelcome) {
         return client->refusal;
@@ -100,14 +123,9 @@ enum problem arrival_request(struct client *client)
     client->origin = origin.len == 0 || is_own(client, origin)
                          ? 0
                          : arrival_origin_name(client->shard, origin);
-    if (rules->hosts.count > 0) {
-        struct bytes host = http_request_field(client->request, "host");
-
-        if (host.data != NULL && !auth_rules_serve(rules, host)) {
-            return PROBLEM_HOST;
-        }
-    }
-    return client->proxied ? take_forwarded(client) : PROBLEM_NONE;
+    problem = find_api(client);
+    return problem == PROBLEM_NONE && client->proxied ? take_forwarded(client)
+                                                      : problem;
 }
 
 static enum arrival_origin among(const struct shard *shard,
@@ -127,11 +145,12 @@ static enum arrival_origin among(const struct shard *shard,
     return found;
 }
 
-enum arrival_origin arrival_origin(const struct shard *shard,
+enum arrival_origin arrival_origin(const struct client *client,
                                    uint64_t name,
                                    const struct namespace_rules *rules)
 {
-    const struct shard_rules *all = &shard->options.rules;
+    const struct shard_rules *all = shard_api_of(client);
+    const struct shard *shard = client->shard;
 
     if (name == 0) {
         return ARRIVAL_NAMED;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Where a client comes from, before it is asked who it is: its address, behind
- * proxies too, the name that it calls the node by, and the page that it is. */
+ * proxies too, the name that it calls the node by, its API, and the page that
+ * it is. */
 #ifndef NODE_CLIENT_ARRIVAL_H
 #define NODE_CLIENT_ARRIVAL_H
 
@@ -28,8 +29,9 @@ enum arrival_origin {
 /* What a client keeps of an Origin. */
 uint64_t arrival_origin_name(const struct shard *shard, struct bytes origin);
 
-/* How welcome it is in a namespace; with NULL, where it is most. */
-enum arrival_origin arrival_origin(const struct shard *shard,
+/* How welcome it is in a namespace of the client's API; with NULL, where it is
+ * most. */
+enum arrival_origin arrival_origin(const struct client *client,
                                    uint64_t name,
                                    const struct namespace_rules *rules);
 

@@ -6,7 +6,9 @@
 #include "base/check.h"
 #include "base/larger.h"
 #include "base/text.h"
+#include "base/texts.h"
 #include "proto/json/json_value.h"
+#include "proto/key/api_key.h"
 #include "proto/proxy/ip.h"
 #include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
@@ -60,6 +62,8 @@ void audit(const struct client *client, const struct audit_entry *entry)
     if (entry->channel != NULL) {
         print("channel", channel_name_view(entry->channel), &out);
     }
+    print_text(
+        "api", client->api != 0 ? shard_api_of(client)->api.id : NULL, &out);
     print_text("target", entry->target, &out);
     print_text("reason", entry->reason, &out);
     print_text("address", address, &out);
@@ -73,4 +77,14 @@ void audit(const struct client *client, const struct audit_entry *entry)
                : entry->kind >= AUDIT_REVOKED ? SHARD_AUDIT_ADMIN
                                               : SHARD_AUDIT_CLIENT);
     buffer_done(&out);
+}
+
+char *audit_path(const struct client *client)
+{
+    struct bytes path = http_request_path(client->request);
+    const uint8_t *key = memmem(
+        path.data, path.len, API_KEY_TEXT_PREFIX, strlen(API_KEY_TEXT_PREFIX));
+
+    return texts_string(
+        key != NULL ? bytes_of(path.data, (size_t)(key - path.data)) : path);
 }

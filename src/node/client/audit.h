@@ -30,4 +30,7 @@ struct audit_entry {
 
 void audit(const struct client *client, const struct audit_entry *entry);
 
+/* The path of its request, for free(); without a key that stands there. */
+char *audit_path(const struct client *client);
+
 #endif

@@ -6,7 +6,6 @@
 #include "base/check.h"
 #include "base/cleanup.h"
 #include "base/container/list.h"
-#include "base/event/event.h"
 #include "base/hash.h"
 #include "base/texts.h"
 #include "proto/appsync/client_msg.h"
@@ -84,6 +83,7 @@ static void complete(const struct client *c, struct mode_ask *ask)
         ask->shown = authorize_shown(c->request);
     }
     find_key(&ask->shown);
+    ask->api = c->api;
     ask->request = c->request;
     ask->socket = c->socket;
     ask->address = &c->address;
@@ -137,9 +137,8 @@ static bool is_foreign(const struct client *c,
     bool wide =
         ask->right == RIGHT_ADMIN || (standing && ask->right == RIGHT_ANY);
 
-    return arrival_origin(c->shard,
-                          c->origin,
-                          wide ? &as_the_api : c->shard->admitted_rules) <
+    return arrival_origin(
+               c, c->origin, wide ? &as_the_api : c->shard->admitted_rules) <
            (standing ? ARRIVAL_NAMED : ARRIVAL_ANY);
 }
 
@@ -261,6 +260,7 @@ static void tell_refused(const struct client *c,
     struct shard_refusal refusal = {.address = &c->address,
                                     .reason = a->reason};
 
+    shard_count_api(c, api_refusals, 1);
     if (identified && ask->channel != NULL) {
         refusal.channel = channel_name_view(ask->channel);
     }
@@ -297,7 +297,7 @@ static void tell_granted(const struct client *c,
         g->audited = mark;
     }
     if (c->request != NULL) {
-        path = texts_string(http_request_path(c->request));
+        path = audit_path(c);
     }
     audit(c,
           &(struct audit_entry){.kind = AUDIT_GRANTED,
@@ -309,16 +309,15 @@ static void tell_granted(const struct client *c,
 
 /* Before its channel is known, a publish may be of any mode; and what an
  * authorizer may turn out to be asked about, no provider refuses. */
-static unsigned allowed_for(const struct shard *shard,
-                            const struct mode_ask *ask)
+static unsigned allowed_for(const struct client *c, const struct mode_ask *ask)
 {
+    const struct shard_rules *api = shard_api_of(c);
     bool vague = ask->right == RIGHT_PUBLISH && ask->channel == NULL;
-    unsigned modes = modes_allowed(&shard->options.rules,
-                                   vague ? RIGHT_ANY : ask->right,
-                                   shard->admitted_rules);
+    unsigned modes = modes_allowed(
+        api, vague ? RIGHT_ANY : ask->right, c->shard->admitted_rules);
 
     if (vague && (modes & AUTH_BIT(AUTH_AWS_LAMBDA)) != 0 &&
-        shard->options.rules.auth->lambda != NULL) {
+        api->auth->lambda != NULL) {
         modes &= ~AUTH_JWT_MODES;
     }
     return modes;
@@ -336,7 +335,7 @@ enum problem authorize_ask(struct client *client, struct mode_ask *ask)
     shard->refused_for = "too much waits to be authorized";
     shard->admitted_rules =
         ask->channel != NULL ? shard_rules_of(shard, ask->channel) : NULL;
-    allowed = allowed_for(shard, ask);
+    allowed = allowed_for(client, ask);
     identify(shard, ask, allowed, &answer);
     if (answer.problem == PROBLEM_PENDING) {
         return pause(client, ask, answer.waiters);
@@ -382,23 +381,23 @@ enum problem authorize_head(struct client *client,
 
     client->publisher = grant != NULL || problem != PROBLEM_NONE;
     return grant != NULL && right == RIGHT_PUBLISH &&
-                   !authorize_publishes(&client->shard->options, grant)
+                   !authorize_publishes(client, grant)
                ? PROBLEM_FORBIDDEN
                : problem;
 }
 
-bool authorize_publishes(const struct shard_options *options,
-                         const struct grant *grant)
+bool authorize_publishes(const struct client *client, const struct grant *grant)
 {
     struct bytes rest = buffer_view(&grant->rights);
     struct bytes pattern;
+    struct channel_name name;
     enum right right;
 
     while (rights_next(&rest, &right, &pattern)) {
         if (right == RIGHT_PUBLISH &&
             (pattern.data[1] == '*' ||
-             namespace_table_find(options->rules.namespaces,
-                                  event_namespace(pattern)) != NULL)) {
+             (client_channel(client, pattern, true, &name) == PROBLEM_NONE &&
+              shard_rules_of(client->shard, &name) != NULL))) {
             return true;
         }
     }

@@ -51,7 +51,7 @@ unsigned authorize_more(const struct replay_request *replay,
 
 /* Whether a grant may publish to any of this node's namespaces: who may not has
  * little to say, and is given little room (unfinished.h). */
-bool authorize_publishes(const struct shard_options *options,
+bool authorize_publishes(const struct client *client,
                          const struct grant *grant);
 
 /* Let those go on whose answers have come, if they are still there. */

@@ -104,6 +104,7 @@ void client_free(struct client *c)
     check(list_empty(&c->subscriptions) && c->charged == 0);
     if (c->websocket) {
         shard_count(shard, websockets_open, -1);
+        shard_count_api(c, api_websockets_open, -1);
     }
     list_remove(&c->wait_node);
     client_timer_stop(c);
@@ -118,6 +119,29 @@ void client_free(struct client *c)
     buffer_done(&c->in);
     buffer_done(&c->out);
     free(c);
+}
+
+struct bytes client_path(const struct client *c)
+{
+    struct bytes path = http_request_path(c->request);
+    struct bytes id;
+
+    (void)api_id_take_path(&path, &id);
+    return path;
+}
+
+enum problem client_channel(const struct client *c,
+                            struct bytes text,
+                            bool pattern,
+                            struct channel_name *ret)
+{
+    if ((pattern ? channel_name_parse_pattern(text, ret)
+                 : channel_name_parse(text, ret)) != 0) {
+        return PROBLEM_CHANNEL_MALFORMED;
+    }
+    return c->api == 0 || channel_name_scope(ret, shard_api_of(c)->api.id)
+               ? PROBLEM_NONE
+               : PROBLEM_CHANNEL_TOO_LONG;
 }
 
 void client_uuid(const struct client *c, uint8_t ret[16])

@@ -17,6 +17,7 @@
 #include "base/container/heap.h"
 #include "base/container/list.h"
 #include "base/moment.h"
+#include "proto/appsync/channel_name.h"
 #include "proto/appsync/problem.h"
 #include "proto/http/http_request.h"
 #include "proto/proxy/ip.h"
@@ -104,6 +105,8 @@ struct client {
     bool paced : 1;       /* is read no faster than it may publish, */
     bool resting : 1;     /* and so not until its timer */
     bool secure : 1;      /* it speaks TLS */
+    bool at_admin : 1;    /* it has come to admin.listen */
+    bool controls : 1;    /* its request is for the control plane */
     bool proxied : 1;     /* its peer is a proxy that is trusted */
     bool forwarded : 1;   /* which has said what `address` is */
     bool counted : 1;     /* as a connection of its address */
@@ -119,6 +122,7 @@ struct client {
     enum problem refusal; /* the request's, or the WebSocket's: to be told */
     uint16_t publishes_in_flight;
     uint16_t subscription_count;
+    uint16_t api; /* of its request, or its WebSocket: see apis.h */
     struct list subscriptions;
     struct lease_holder lease; /* a WebSocket's: of the key it was opened by */
 
@@ -160,6 +164,15 @@ struct client *client_new(struct shard *shard, uint64_t id, void *socket);
 
 /* It leaves every list. It has no subscriptions and is not charged. */
 void client_free(struct client *c);
+
+/* The path of its request, without what says the API. */
+struct bytes client_path(const struct client *c);
+
+/* A channel that it names, or with `pattern` also many, as one of its API. */
+enum problem client_channel(const struct client *c,
+                            struct bytes text,
+                            bool pattern,
+                            struct channel_name *ret);
 
 /* What backends and other clients know it by: no other has it, anywhere. */
 void client_uuid(const struct client *c, uint8_t ret[16]);

@@ -30,6 +30,7 @@ static enum problem refuse(const struct client *c, enum problem problem)
     COUNT(ADDRESS_CONNECTS, address_connects);
     COUNT(WEBSOCKETS, websockets);
 #undef COUNT
+    shard_count_api(c, api_limited, 1);
     return problem;
 }
 
@@ -71,10 +72,11 @@ static enum problem pay_rates(const struct client *c,
                               enum limiter_use use)
 {
     const struct shard *shard = c->shard;
-    const struct shard_limits *limits = shard->options.rules.limits;
+    const struct shard_rules *api = shard_api_of(c);
+    const struct shard_limits *limits = api->limits;
     const struct limiter_rates *own = &shard->admitted->rates;
     const struct limiter_rates *rates = &limits->key;
-    uint64_t whose = shard->admitted->terms.principal;
+    uint64_t whose = shard->admitted->terms.principal + api->api.mark;
     uint64_t events = msg->event_count;
     struct limit_bill bill;
     uint64_t bytes = 0;
@@ -95,7 +97,8 @@ static enum problem pay_rates(const struct client *c,
         limiter_stricter(rates->bytes_per_s, own->bytes_per_s));
     rates = &limits->address;
     if (rates->events_per_s > 0 || rates->bytes_per_s > 0) {
-        whose = limiter_whose(shard->options.limiter, &c->address);
+        whose =
+            limiter_whose(shard->options.limiter, &c->address) + api->api.mark;
         add(&bill,
             PROBLEM_LIMIT_ADDRESS_EVENTS,
             whose,
@@ -147,7 +150,7 @@ enum problem limit_publish(struct client *client,
     const struct shard *shard = client->shard;
     const struct limiter_cost one = {
         .amount = 1,
-        .per_s = shard->options.rules.limits->connection_publishes_per_s};
+        .per_s = shard_api_of(client)->limits->connection_publishes_per_s};
     enum problem problem;
 
     if (client->websocket && one.per_s > 0 &&
@@ -192,10 +195,15 @@ void limit_leave(struct client *client)
 
 enum problem limit_websocket(struct client *client)
 {
-    const struct shard_limits *limits = client->shard->options.rules.limits;
+    const struct shard_rules *api = shard_api_of(client);
+    const struct shard_limits *limits = api->limits;
     struct limit_bill bill = {0};
 
-    add(&bill, PROBLEM_LIMIT_WEBSOCKETS, 0, 1, limits->websockets_per_s);
+    add(&bill,
+        PROBLEM_LIMIT_WEBSOCKETS,
+        api->api.mark,
+        1,
+        limits->websockets_per_s);
     bill.costs[0].burst = limits->websockets_burst;
     return pay(client, &bill, LIMITER_TRY);
 }
@@ -205,7 +213,7 @@ uint64_t limit_rest_ms(const struct client *client)
     const struct shard *shard = client->shard;
     const struct limiter_cost one = {
         .amount = 1,
-        .per_s = shard->options.rules.limits->connection_publishes_per_s};
+        .per_s = shard_api_of(client)->limits->connection_publishes_per_s};
     uint64_t paid_ns = client->publishes_paid_ns;
 
     return one.per_s == 0 || limiter_spend_own(&paid_ns, shard->now, &one)

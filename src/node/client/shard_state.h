@@ -9,7 +9,9 @@
 #include "proto/http/http_date.h"
 #include "src/node/auth/grant.h"
 #include "src/node/client/authorize.h"
+#include "src/node/client/client.h"
 #include "src/node/client/client_table.h"
+#include "src/node/control/apis.h"
 #include "src/node/control/call.h"
 #include "src/node/control/namespace.h"
 #include "src/node/control/shard_options.h"
@@ -40,6 +42,7 @@ struct shard {
         *admitted; /* found good last, by authorize(); valid for its request */
     const struct namespace_rules *admitted_rules; /* of its channel */
     struct call_table calls;
+    size_t control_calls;            /* of those: control_api.c */
     uint64_t connection_events_lost; /* that no event has told of */
 
     struct publish_accept *publishes; /* publish_accept.h */
@@ -56,6 +59,24 @@ struct shard {
 #define shard_count(shard, name, n) \
     metrics_add((shard)->options.metrics, name, (uint64_t)(n))
 
+/* The rules of the API that a client has come for. */
+static inline const struct shard_rules *shard_api_of(const struct client *c)
+{
+    return apis_at(&c->shard->options.rules, c->api);
+}
+
+/* Count in the metrics of that. */
+#define shard_count_api(c, name, n)                                  \
+    do {                                                             \
+        struct metrics_api *counted = shard_api_of(c)->api.metrics;  \
+                                                                     \
+        if (counted != NULL) {                                       \
+            metrics_add(&counted->shards[(c)->shard->options.index], \
+                        name,                                        \
+                        (uint64_t)(n));                              \
+        }                                                            \
+    } while (false)
+
 static inline void shard_tell(const struct shard *shard,
                               enum shard_news news,
                               const char *name,
@@ -68,8 +89,7 @@ static inline void shard_tell(const struct shard *shard,
 static inline const struct namespace_rules *shard_rules_of(
     const struct shard *shard, const struct channel_name *name)
 {
-    return namespace_table_find(shard->options.rules.namespaces,
-                                channel_name_namespace(name));
+    return apis_namespace(&shard->options.rules, channel_name_namespace(name));
 }
 
 #endif

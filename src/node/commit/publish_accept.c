@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/splitmix.h"
+#include "src/node/control/apis.h"
 #include "src/node/control/intake.h"
 #include "src/node/control/metrics.h"
 #include "src/node/control/shard_options.h"
@@ -90,8 +91,8 @@ enum problem publish_accept_own(struct publish_accept *accept,
                                 publish_done *done,
                                 void *owner)
 {
-    const struct namespace_rules *rules = namespace_table_find(
-        accept->options->rules.namespaces, channel_name_namespace(name));
+    const struct namespace_rules *rules =
+        apis_namespace(&accept->options->rules, channel_name_namespace(name));
     struct publish *p = NULL;
     enum problem problem =
         rules == NULL ? PROBLEM_NAMESPACE_UNKNOWN

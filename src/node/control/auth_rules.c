@@ -51,6 +51,7 @@ static void free_accounts(struct auth_accounts *all)
         for (size_t k = 0; k < RIGHTS_OF_CHANNELS; k++) {
             texts_done(&all->items[i].patterns[k]);
         }
+        texts_done(&all->items[i].apis);
         free(all->items[i].id);
         free(all->items[i].profile);
     }
@@ -66,13 +67,29 @@ void auth_rules_unref(struct auth_rules *r)
         free_provider(&r->providers[i]);
     }
     free(r->providers);
-    free_accounts(&r->access_keys);
-    free_accounts(&r->certificates);
-    alloc_secret_free(r->credentials);
     backend_unref(r->lambda);
     regex_free(r->lambda_token);
-    texts_done(&r->hosts);
+    if (r->node == NULL) {
+        free_accounts(&r->access_keys);
+        free_accounts(&r->certificates);
+        alloc_secret_free(r->credentials);
+        texts_done(&r->hosts);
+    }
+    auth_rules_unref(r->node);
     free(r);
+}
+
+void auth_rules_inherit(struct auth_rules *r, struct auth_rules *node)
+{
+    r->node = auth_rules_ref(node);
+    r->options.proxy_protocol = node->options.proxy_protocol;
+    r->options.forwarded = node->options.forwarded;
+    r->options.hsts_ms = node->options.hsts_ms;
+    r->access_keys = node->access_keys;
+    r->certificates = node->certificates;
+    r->hosts = node->hosts;
+    memcpy(r->proxies, node->proxies, sizeof(r->proxies));
+    r->proxy_count = node->proxy_count;
 }
 
 const char *auth_rules_mode_name(enum auth_mode mode)
@@ -118,6 +135,20 @@ const struct auth_account *auth_rules_account_of(
         }
     }
     return NULL;
+}
+
+bool auth_rules_opens(const struct auth_account *account, const struct api *api)
+{
+    for (size_t i = 0; i < account->apis.count; i++) {
+        const char *named = account->apis.items[i];
+
+        if (strcmp(named, "*") == 0 || strcmp(named, api_shown_id(api)) == 0 ||
+            (api->name != NULL && strcmp(named, api->name) == 0)) {
+            return true;
+        }
+    }
+    return !texts_given(&account->apis) &&
+           (account->admin || api->id[0] == '\0');
 }
 
 bool auth_rules_serve(const struct auth_rules *r, struct bytes host)

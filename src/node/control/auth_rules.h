@@ -9,6 +9,7 @@
 #include "proto/key/rights.h"
 #include "proto/proxy/forwarded.h"
 #include "proto/proxy/ip.h"
+#include "src/node/control/api.h"
 #include "src/node/control/backend.h"
 
 #include <stdatomic.h>
@@ -78,6 +79,7 @@ struct auth_account {
     char *id;
     struct texts patterns[RIGHTS_OF_CHANNELS];
     bool admin;
+    struct texts apis; /* see auth_rules_opens() */
     char *profile;
     struct bytes secret; /* in the rules' `credentials`, as the next */
     struct bytes session_token;
@@ -113,12 +115,15 @@ struct auth_rules {
     struct auth_options options;
     struct auth_provider *providers;
     size_t provider_count;
-    struct auth_accounts access_keys;
-    struct auth_accounts certificates;
-    void *credentials;      /* alloc_secret() */
     struct backend *lambda; /* NULL: there is none */
     struct regex *lambda_token;
     uint64_t lambda_source;
+
+    /* What is a node's own. An API's rules borrow it from those. */
+    struct auth_rules *node; /* a reference; NULL: these are those */
+    struct auth_accounts access_keys;
+    struct auth_accounts certificates;
+    void *credentials; /* alloc_secret() */
     struct texts hosts;
     struct ip_network proxies[AUTH_PROXIES_MAX];
     size_t proxy_count;
@@ -131,6 +136,9 @@ struct auth_rules *auth_rules_new(void); /* empty, with one reference */
 struct auth_rules *auth_rules_ref(struct auth_rules *r);
 void auth_rules_unref(struct auth_rules *r); /* accepts NULL */
 
+/* Have all that is the node's own as `node` has it. Once. */
+void auth_rules_inherit(struct auth_rules *r, struct auth_rules *node);
+
 const char *auth_rules_mode_name(enum auth_mode mode);
 
 /* A zeroed one at the end, borrowed until the next; NULL: there are too many.
@@ -142,6 +150,11 @@ const struct auth_account *auth_rules_account(const struct auth_accounts *all,
                                               struct bytes id);
 const struct auth_account *auth_rules_account_of(
     const struct auth_accounts *all, uint64_t source);
+
+/* Whether it is for that API: one whose id or name its `apis` have, or any with
+ * "*". Without them it is for the default one, and an admin's for all. */
+bool auth_rules_opens(const struct auth_account *account,
+                      const struct api *api);
 
 /* Whether this value of Host is served here. An IP address always is: no page
  * can have it point elsewhere. */

@@ -10,14 +10,15 @@
 
 #include <stdatomic.h>
 
-#define BACKEND_NAME_BYTES_MAX 80
+#define BACKEND_NAME_BYTES_MAX 96
 #define BACKEND_TIMEOUT_MS_MAX 60000
 #define BACKEND_CONCURRENCY_MAX 4096
 #define BACKEND_HEADERS_MAX 16
 
 struct backend_options {
     const char *url;     /* or NULL, and */
-    const char *code;    /* the text of a WORKER_FRAME_USE */
+    const char *code;    /* the text of a WORKER_FRAME_USE; without either, all
+                            calls fail */
     uint64_t timeout_ms; /* of a call, its wait for a turn included */
     uint64_t concurrency_max;
     struct texts headers;      /* "name: value" */

@@ -45,7 +45,7 @@ struct call *call_new(struct call_table *t,
     struct call *call = alloc_zero(sizeof(*call));
 
     call->shard = t->shard;
-    call->backend = backend_ref(backend);
+    call->backend = backend != NULL ? backend_ref(backend) : NULL;
     call->done = done;
     call->owner = owner;
     buffer_init(&call->fields, CALL_FIELDS_BYTES_MAX);

@@ -26,7 +26,7 @@ typedef uint64_t call_lasts(const struct call *call);
 struct call {
     /* The question. Code is given the body alone. */
     uint32_t shard;
-    struct backend *backend;
+    struct backend *backend; /* NULL: the node's control plane */
     uint8_t id[16];
     char *method;         /* owned; NULL: POST */
     char *path;           /* owned; stands behind the URL; may be NULL */

@@ -45,7 +45,7 @@ struct handler_hook {
 
 struct handler {
     atomic_uint refs;
-    char name[CHANNEL_NAME_SEGMENT_BYTES_MAX + 1]; /* the namespace's */
+    char name[CHANNEL_NAME_NAMESPACE_BYTES_MAX + 1]; /* the namespace's */
     struct backend *code; /* owned; NULL: there is none */
     struct handler_hook hooks[HANDLER_OPERATIONS];
     /* What waits for them has a bound of its own, so that a slow backend takes

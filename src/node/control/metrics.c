@@ -2,9 +2,12 @@
 /* The text of /metrics. */
 #include "src/node/control/metrics.h"
 
+#include "base/alloc.h"
+
 #include <inttypes.h>
 #include <stddef.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 #define NAME_BYTES 80
 
@@ -187,4 +190,42 @@ void metrics_sample(struct buffer *out,
         buffer_printf(out, "{%s=\"%s\"}", label, text);
     }
     print_value(out, &told_rows[told], value);
+}
+
+struct metrics_api *metrics_api_new(size_t shard_count)
+{
+    struct metrics_api *m =
+        alloc_zero(sizeof(*m) + shard_count * sizeof(m->shards[0]));
+
+    atomic_init(&m->refs, 1);
+    m->count = shard_count;
+    return m;
+}
+
+struct metrics_api *metrics_api_ref(struct metrics_api *m)
+{
+    if (m != NULL) {
+        atomic_fetch_add(&m->refs, 1);
+    }
+    return m;
+}
+
+void metrics_api_unref(struct metrics_api *m)
+{
+    if (m != NULL && atomic_fetch_sub(&m->refs, 1) == 1) {
+        free(m);
+    }
+}
+
+uint64_t metrics_api_sum(const struct metrics_api *m, enum metrics_told told)
+{
+    uint64_t sum = 0;
+
+    for (size_t i = 0; i < m->count; i++) {
+#define X(name, kind, help) \
+    sum += told == METRICS_TOLD_##name ? m->shards[i].name : 0;
+        METRICS_API_MAP(X)
+#undef X
+    }
+    return sum;
 }

@@ -121,6 +121,8 @@
     X(log_evicted, "counter", "Trimmed before older ones of others")         \
     X(log_index_bytes, "gauge", "Memory for where events are, about")        \
     X(log_index_bytes_max, "gauge", "What it may become")                    \
+    X(catalog_resources, "gauge", "APIs, namespaces, keys and the like")     \
+    X(catalog_faults, "gauge", "Of these, not in force: catalog.fault")      \
     X(certificate_expiry_timestamp_seconds,                                  \
       "gauge",                                                               \
       "When the TLS certificate ends")                                       \
@@ -158,8 +160,18 @@
     X(sink_paused, "gauge", "1: it sends nothing until it is resumed")        \
     X(presence_bytes, "gauge", "Memory of this node's seats")                 \
     X(presence_bytes_max, "gauge", "What it may become")                      \
-    X(registry_bytes, "gauge", "Cursors and parked events of all sinks")      \
-    X(publishes_refused, "untyped", "As ..._total: scripts know it so")
+    X(registry_bytes, "gauge", "What all nodes share: the catalog, sinks")    \
+    X(publishes_refused, "untyped", "As ..._total: scripts know it so")       \
+    METRICS_API_MAP(X)
+
+/* X(name, kind, help): those that each API has, with its id as a label. */
+#define METRICS_API_MAP(X)                                                \
+    X(api_websockets_open, "gauge", "Its WebSocket connections open now") \
+    X(api_subscriptions_open, "gauge", "Its subscriptions open now")      \
+    X(api_events, "counter", "Events that its clients were let publish")  \
+    X(api_deliveries, "counter", "Events sent to its subscribers")        \
+    X(api_refusals, "counter", "What its clients were not allowed")       \
+    X(api_limited, "counter", "What they were refused by a rate or quota")
 
 /* Up to which times, in milliseconds, a histogram tells them apart. */
 #define METRICS_TIMES_MS 1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 2000, 5000
@@ -177,6 +189,19 @@ struct metrics {
 #define X(name, kind, help) struct metrics_times name;
     METRICS_TIMES_MAP(X)
 #undef X
+};
+
+/* Of one API, a set for each shard. Shared by count, from one edition of its
+ * rules to the next. */
+struct metrics_api {
+    atomic_uint refs;
+    size_t count;
+    struct {
+        uint64_t apart[8]; /* from the cache line of another shard's */
+#define X(name, kind, help) atomic_uint_least64_t name;
+        METRICS_API_MAP(X)
+#undef X
+    } shards[];
 };
 
 enum metrics_told {
@@ -222,5 +247,12 @@ void metrics_sample(struct buffer *out,
                     const char *label,
                     const char *text,
                     uint64_t value);
+
+struct metrics_api *metrics_api_new(size_t shard_count);    /* one reference */
+struct metrics_api *metrics_api_ref(struct metrics_api *m); /* accepts NULL */
+void metrics_api_unref(struct metrics_api *m);              /* likewise */
+
+/* Of all shards; `told` is one of METRICS_API_MAP. */
+uint64_t metrics_api_sum(const struct metrics_api *m, enum metrics_told told);
 
 #endif

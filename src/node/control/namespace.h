@@ -13,7 +13,7 @@
 #include "src/node/control/handler.h"
 #include "src/node/control/limiter.h"
 
-#define NAMESPACE_COUNT_MAX 1024 /* one more ends the process */
+#define NAMESPACE_COUNT_MAX 1024 /* of a table: one more ends the process */
 
 #define NAMESPACE_MEMBERS_MAX 1000 /* of a channel, that are listed */
 

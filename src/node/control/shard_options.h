@@ -15,6 +15,7 @@
 #include "proto/appsync/problem.h"
 #include "proto/peer/cluster_secret.h"
 #include "proto/proxy/ip.h"
+#include "src/node/control/api.h"
 #include "src/node/control/auth_rules.h"
 #include "src/node/control/limiter.h"
 #include "src/node/control/metrics.h"
@@ -54,14 +55,20 @@ struct shard_limits {
     uint64_t websockets_burst;
 };
 
-/* What settings say for all clients. Another set may take its place while the
- * shard runs (SHARD_INPUT_RULES); none of them changes. */
+/* What settings say for the clients of one API. Another set may take its place
+ * while the shard runs (SHARD_INPUT_RULES); none of them changes. */
 struct shard_rules {
+    struct api api;
     const struct shard_limits *limits;
-    const struct namespace_table *namespaces;
+    const struct namespace_table *namespaces; /* by their scoped names */
     const struct auth_rules *auth;
     struct texts origins; /* of the pages that are allowed; "*": any */
-    struct bytes sinks;   /* of the file: blob name, blob definition, of each */
+
+    /* The default API's have what is of the node, and the others (apis.h). */
+    struct bytes sinks; /* of the catalog: blob name, blob definition, each */
+    const struct shard_rules *others;
+    size_t other_count;
+    const struct shard_rules *gone; /* allow nothing; NULL: none ever goes */
 };
 
 /* What the shard may ask of the log at once: all of it is in memory or a few

@@ -155,6 +155,12 @@ static void render_frame(struct delivery_arena *a,
     buffer_advance(out, len + begin.len + end.len);
 }
 
+static void count_deliveries(const struct client *c, uint64_t count)
+{
+    shard_count(c->shard, deliveries, count);
+    shard_count_api(c, api_deliveries, count);
+}
+
 static void render_notes(struct client *c, struct buffer *out)
 {
     struct delivery_arena *a = &c->shard->fanout->deliveries;
@@ -169,7 +175,7 @@ static void render_notes(struct client *c, struct buffer *out)
     c->first_delivery = 0;
     c->last_delivery = 0;
     c->delivery_bytes = 0;
-    shard_count(c->shard, deliveries, count);
+    count_deliveries(c, count);
 }
 
 void delivery_render(struct client *client)
@@ -250,5 +256,5 @@ void delivery_page_give(struct subscription *subscription,
             render_frame(a, subscription, &a->suffixes[i], delivery_output(c));
         }
     }
-    shard_count(c->shard, deliveries, a->suffix_count - mark.suffix_count);
+    count_deliveries(c, a->suffix_count - mark.suffix_count);
 }

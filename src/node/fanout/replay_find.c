@@ -3,6 +3,7 @@
 #include "src/node/fanout/replay_find.h"
 
 #include "base/event/event.h"
+#include "src/node/control/apis.h"
 #include "src/node/control/shard_options.h"
 #include "src/node/fanout/subscription.h"
 
@@ -96,7 +97,7 @@ static bool has_history(const struct shard_options *options,
                         struct bytes name_space)
 {
     const struct namespace_rules *rules =
-        namespace_table_find(options->rules.namespaces, name_space);
+        apis_namespace(&options->rules, name_space);
 
     return rules == NULL || rules->history;
 }

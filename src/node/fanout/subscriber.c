@@ -30,6 +30,7 @@ struct subscription *subscriber_add(struct client *client,
     list_push_back(&client->subscriptions, &s->client_node);
     client->subscription_count++;
     shard_count(shard, subscriptions_open, 1);
+    shard_count_api(s->client, api_subscriptions_open, 1);
     return s;
 }
 
@@ -50,6 +51,7 @@ void subscriber_drop(struct subscription *subscription)
                    &subscription->client_node);
     client->subscription_count--;
     shard_count(shard, subscriptions_open, -1);
+    shard_count_api(client, api_subscriptions_open, -1);
 }
 
 void subscriber_drop_all(struct client *client)

@@ -191,16 +191,8 @@ struct bytes subscription_begin(const struct subscription *s)
 void subscription_pattern(const struct subscription *s,
                           struct channel_name *ret)
 {
-    const struct topic *topic = s->links[0].topic;
-    char text[CHANNEL_NAME_BYTES_MAX + 1];
-    size_t len = topic->node.key.len;
-
-    check(s->link_count == 1 && len < sizeof(text));
-    memcpy(text, topic->node.key.data, len);
-    if (is_wildcard(topic)) {
-        text[len++] = '*';
-    }
-    check(channel_name_parse_pattern(bytes_of(text, len), ret) == 0);
+    check(s->link_count == 1);
+    channel_name_of(s->links[0].topic->node.key, ret);
 }
 
 struct bytes subscription_channel(const struct subscription *s)

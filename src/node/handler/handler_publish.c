@@ -245,6 +245,8 @@ enum problem handler_publish(struct client *client,
     }
     if (problem != PROBLEM_NONE) {
         publish_free(p);
+        return problem;
     }
-    return problem;
+    shard_count_api(client, api_events, msg->event_count);
+    return PROBLEM_NONE;
 }

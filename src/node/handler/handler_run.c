@@ -76,6 +76,7 @@ struct handler_run *handler_run_new(struct client *client,
 {
     struct handler_run *run = alloc_zero(sizeof(*run));
     char address[IP_TEXT_BYTES_MAX];
+    struct channel_name room;
     struct invocation_caller caller = {
         .request = client->request,
         .authorization = authorization,
@@ -92,8 +93,10 @@ struct handler_run *handler_run_new(struct client *client,
     buffer_init(&run->invocation, CALL_BODY_BYTES_MAX);
     buffer_init(&run->ids, CLIENT_MSG_EVENTS_MOST * TEXT_UUID_LEN);
     list_push_back(&run->shard->handlers->runs, &run->node);
-    invocation_begin(
-        &run->invocation, &caller, channel, operation == HANDLER_PUBLISH);
+    invocation_begin(&run->invocation,
+                     &caller,
+                     channel_name_unscoped(channel, &room),
+                     operation == HANDLER_PUBLISH);
     return run;
 }
 

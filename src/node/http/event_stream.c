@@ -34,6 +34,7 @@
 
 /* What a request asks for. */
 struct stream_request {
+    const struct client *client;
     struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
     const struct grant *grants[SUBSCRIPTION_PATTERNS_MAX];
     size_t pattern_count;
@@ -61,12 +62,11 @@ static enum problem add_channel(struct stream_request *request,
                                 struct bytes value)
 {
     struct channel_name pattern;
+    enum problem problem =
+        client_channel(request->client, value, true, &pattern);
 
-    if (channel_name_parse_pattern(value, &pattern) != 0) {
-        return PROBLEM_CHANNEL_MALFORMED;
-    }
-    if (has_pattern(request, &pattern)) {
-        return PROBLEM_NONE;
+    if (problem != PROBLEM_NONE || has_pattern(request, &pattern)) {
+        return problem;
     }
     if (request->pattern_count == SUBSCRIPTION_PATTERNS_MAX) {
         return PROBLEM_SUBSCRIPTIONS_TOO_MANY;
@@ -364,7 +364,7 @@ static enum problem answer(struct client *c,
 enum problem event_stream_open(struct client *client, struct moment now)
 {
     struct shard *shard = client->shard;
-    struct stream_request request = {.pattern_count = 0};
+    struct stream_request request = {.client = client, .pattern_count = 0};
     struct replay_start start;
     enum problem problem = read_query(client, &request);
 

@@ -43,6 +43,7 @@ struct history {
 };
 
 struct history_request {
+    const struct client *client;
     struct channel_name pattern;
     bool has_channel;
     uint64_t limit;
@@ -69,9 +70,7 @@ static enum problem take(void *context, struct bytes name, struct bytes value)
             return PROBLEM_QUERY_MALFORMED;
         }
         request->has_channel = true;
-        return channel_name_parse_pattern(value, &request->pattern) == 0
-                   ? PROBLEM_NONE
-                   : PROBLEM_CHANNEL_MALFORMED;
+        return client_channel(request->client, value, true, &request->pattern);
     }
     if (bytes_equal_text(name, "limit")) {
         return take_number(value, 1, EVENTS_MAX, &request->limit);
@@ -269,7 +268,8 @@ static const struct format format = {
 enum problem history_open(struct client *client, struct moment now)
 {
     struct shard *shard = client->shard;
-    struct history_request request = {.limit = EVENTS_INITIAL};
+    struct history_request request = {.client = client,
+                                      .limit = EVENTS_INITIAL};
     struct replay_start start;
     struct subscription *s;
     enum problem problem = read_query(client, &request);

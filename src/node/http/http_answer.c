@@ -41,13 +41,12 @@ static bool plain(struct bytes text)
  * it, too. */
 static void origin_fields(struct client *c, struct buffer *out)
 {
-    const struct shard_rules *rules = &c->shard->options.rules;
+    const struct shard_rules *rules = shard_api_of(c);
     struct bytes origin = http_request_field(c->request, "origin");
     enum arrival_origin welcome =
-        plain(origin) ? arrival_origin(c->shard,
-                                       arrival_origin_name(c->shard, origin),
-                                       NULL)
-                      : ARRIVAL_FOREIGN;
+        plain(origin)
+            ? arrival_origin(c, arrival_origin_name(c->shard, origin), NULL)
+            : ARRIVAL_FOREIGN;
 
     if (rules->origins.count + rules->namespaces->origins.count == 0) {
         return;
@@ -123,6 +122,7 @@ void http_answer_done(struct client *c, struct moment now)
     }
     http_request_next(c->request);
     c->route = NULL;
+    c->controls = false;
     c->state = CLIENT_HTTP_IDLE;
     client_wait_stop(c);
     client_wait_start(c, CLIENT_WAIT_IDLE, now);
@@ -188,18 +188,22 @@ void http_answer_problem(struct client *client,
                          const char *allow)
 {
     struct buffer *text = &client->shard->text;
+    const char *name = words != NULL && words->name[0] != '\0'
+                           ? words->name
+                           : problem_name_http(problem);
     int status = problem_status(problem);
     struct buffer *out =
         http_answer_begin(client, now, status, HTTP_ANSWER_CACHE_NOT);
 
     buffer_clear(text);
-    answer_http_error(text, problem, words);
+    if (client->controls) {
+        answer_control_error(text, problem_message_http(problem));
+        name = problem_name_ws(problem); /* AccessDeniedException */
+    } else {
+        answer_http_error(text, problem, words);
+    }
     http_reply_field(out, "content-type", bytes_text("application/json"));
-    http_reply_field(out,
-                     "x-amzn-errortype",
-                     bytes_text(words != NULL && words->name[0] != '\0'
-                                    ? words->name
-                                    : problem_name_http(problem)));
+    http_reply_field(out, "x-amzn-errortype", bytes_text(name));
     if (status == 401) {
         http_reply_field(out, "www-authenticate", bytes_text(CHALLENGE));
     }

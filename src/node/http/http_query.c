@@ -38,16 +38,23 @@ enum problem http_query_read(struct client *client,
     return rc == RC_NOT_FOUND ? PROBLEM_NONE : PROBLEM_QUERY_MALFORMED;
 }
 
+struct http_query_one {
+    const struct client *client;
+    struct channel_name *channel;
+};
+
 static enum problem take_channel(void *context,
                                  struct bytes name,
                                  struct bytes value)
 {
-    struct channel_name *channel = context;
+    const struct http_query_one *one = context;
 
-    return bytes_equal_text(name, "channel") &&
-                   (channel->len > 0 || channel_name_parse(value, channel) != 0)
+    if (!bytes_equal_text(name, "channel")) {
+        return PROBLEM_NONE;
+    }
+    return one->channel->len > 0
                ? PROBLEM_CHANNEL_MALFORMED
-               : PROBLEM_NONE;
+               : client_channel(one->client, value, false, one->channel);
 }
 
 enum problem http_query_channel(struct client *client, struct channel_name *ret)
@@ -55,5 +62,6 @@ enum problem http_query_channel(struct client *client, struct channel_name *ret)
     struct replay_request unused = {.kind = REPLAY_NONE};
 
     *ret = (struct channel_name){0};
-    return http_query_read(client, &unused, take_channel, ret);
+    return http_query_read(
+        client, &unused, take_channel, &(struct http_query_one){client, ret});
 }

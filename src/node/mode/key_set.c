@@ -24,14 +24,7 @@
 /* NULL: the settings have none any more. */
 static const struct auth_provider *provider_of(const struct key_set *set)
 {
-    const struct auth_rules *rules = set->modes->options->rules.auth;
-
-    for (size_t i = 0; i < rules->provider_count; i++) {
-        if (rules->providers[i].keys_source == set->source) {
-            return &rules->providers[i];
-        }
-    }
-    return NULL;
+    return apis_provider(&set->modes->options->rules, set->source);
 }
 
 struct key_set *key_set_of(struct modes *m,

@@ -18,6 +18,7 @@
 #include "src/node/auth/grant_cache.h"
 #include "src/node/auth/lease.h"
 #include "src/node/auth/revocation.h"
+#include "src/node/control/apis.h"
 #include "src/node/control/auth_rules.h"
 #include "src/node/control/call.h"
 #include "src/node/control/shard_options.h"
@@ -28,6 +29,7 @@ struct sigv4;
 
 struct mode_ask {
     /* What for. */
+    uint16_t api; /* its number */
     enum right right;
     unsigned more_rights;               /* a bit each */
     const struct channel_name *channel; /* NULL: none, or not known yet */
@@ -67,9 +69,10 @@ struct modes {
     struct lease_table *leases;
     struct grant_cache grants;
     struct revocation_table revocations;
-    uint64_t edition;  /* another whenever a grant may have fallen */
-    uint64_t reviewed; /* the one for which the leases were looked at */
-    struct list woken; /* waiters whose answers have come */
+    uint64_t edition;    /* another whenever a grant may have fallen */
+    uint64_t reviewed;   /* the one for which the leases were looked at */
+    uint64_t key_end_ms; /* mode_key_next_end_ms(); 0: not looked for yet */
+    struct list woken;   /* waiters whose answers have come */
     struct buffer text;
 
     struct list key_sets;       /* key_set.c */
@@ -107,10 +110,18 @@ static inline bool mode_refuse_limited(struct mode_answer *ret)
     return mode_refuse(ret, PROBLEM_BUSY, "too many bad keys came from there");
 }
 
-/* The kind of a mode's entries in the cache. */
-static inline uint64_t mode_kind(enum auth_mode mode, unsigned variant)
+static inline const struct shard_rules *mode_api(const struct modes *m,
+                                                 const struct mode_ask *ask)
 {
-    return (uint64_t)mode << 32 | variant;
+    return apis_at(&m->options->rules, ask->api);
+}
+
+/* The kind of a mode's entries in the cache, which goes with the rules. */
+static inline uint64_t mode_kind(enum auth_mode mode,
+                                 uint16_t api,
+                                 unsigned variant)
+{
+    return (uint64_t)mode << 48 | (uint64_t)api << 32 | variant;
 }
 
 extern const struct mode mode_key;

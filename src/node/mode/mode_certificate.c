@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* CLIENT_CERTIFICATE: who shows nothing else is the first name in its TLS
- * certificate that has an account. The world has checked the certificate. */
+ * certificate that has an account. The world has checked the certificate. It is
+ * for the default API only. */
 #include "src/node/auth/grant.h"
 #include "src/node/auth/grant_cache.h"
 #include "src/node/control/auth_rules.h"
@@ -28,12 +29,12 @@ static bool check_certificate(struct modes *m,
     struct bytes names;
     uint64_t end_ms;
 
-    if (ask->shown.authorization.len > 0 || all->count == 0) {
+    if (ask->shown.authorization.len > 0 || all->count == 0 || ask->api != 0) {
         return false;
     }
     names = m->options->certified(ask->socket);
     key = grant_cache_key(
-        &m->grants, mode_kind(AUTH_CLIENT_CERTIFICATE, 0), names);
+        &m->grants, mode_kind(AUTH_CLIENT_CERTIFICATE, 0, 0), names);
     if (!bytes_take_u64(&names, &end_ms)) {
         return false;
     }

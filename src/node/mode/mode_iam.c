@@ -18,6 +18,7 @@
 #include "src/node/mode/mode.h"
 
 #include <sodium.h>
+#include <stdio.h>
 #include <string.h>
 
 #define SKEW_MS 300000
@@ -59,16 +60,11 @@ static void read_request(const struct mode_ask *ask,
                          struct buffer *room,
                          struct sigv4_request *r)
 {
-    static const char *const methods[] = {[HTTP_REQUEST_GET] = "GET",
-                                          [HTTP_REQUEST_HEAD] = "HEAD",
-                                          [HTTP_REQUEST_POST] = "POST",
-                                          [HTTP_REQUEST_OPTIONS] = "",
-                                          [HTTP_REQUEST_OTHER] = ""};
     const struct http_request *http = ask->request;
     bool realtime = is_realtime(ask);
 
     _Static_assert(HTTP_REQUEST_FIELDS_MAX <= SIGV4_FIELDS_MAX, "all fit");
-    r->method = realtime ? "POST" : methods[http_request_method(http)];
+    r->method = realtime ? "POST" : http_request_method_name(http);
     r->path = realtime ? bytes_text("/event") : http_request_path(http);
     r->query = realtime ? bytes_of(NULL, 0) : http_request_query(http);
     r->field_count = 0;
@@ -82,6 +78,13 @@ static void read_request(const struct mode_ask *ask,
         }
     }
     r->host = sigv4_field(r, "host");
+}
+
+static bool is_host_of(const struct modes *m,
+                       const struct mode_ask *ask,
+                       const struct sigv4_request *r)
+{
+    return apis_of_host(&m->options->rules, r->host) == ask->api;
 }
 
 /* Whoever could add one of these would change what is published. */
@@ -113,7 +116,7 @@ static const char *objection(const struct modes *m,
         return "the signature is malformed, or leaves out host or x-amz-date";
     }
     if (!bytes_equal_text(claim->service, "appsync") ||
-        !auth_rules_serve(m->options->rules.auth, r->host)) {
+        !apis_serve(&m->options->rules, r->host)) {
         return "the signature is for another service or host";
     }
     if (claim->time_ms > now_ms + SKEW_MS ||
@@ -192,20 +195,47 @@ static bool signs(struct modes *m,
     return good && !m->text.overflowed;
 }
 
+static bool signs_frame(struct modes *m,
+                        const struct mode_ask *ask,
+                        struct sigv4_request *r,
+                        const struct sigv4_claim *claim,
+                        const uint8_t *key)
+{
+    if (ask->right == RIGHT_CONNECT) {
+        return signs(m, r, claim, key, bytes_text("{}"));
+    }
+    return signs(m, r, claim, key, rebuild(ask->msg, &m->text)) ||
+           signs(m, r, claim, key, rebuild_as_sent(ask->msg, &m->text));
+}
+
+/* What is signed names the API, by its host or by its path: else it could be
+ * shown to another. */
 static bool verify(struct modes *m,
                    const struct mode_ask *ask,
                    struct sigv4_request *r,
                    const struct sigv4_claim *claim,
                    const uint8_t *key)
 {
+    char path[sizeof(API_ID_PATH "/event") + API_ID_LEN];
+    struct bytes rest = r->path;
+    struct bytes id;
+    bool good;
+
     if (!is_realtime(ask)) {
-        return signs(m, r, claim, key, http_request_body(ask->request));
+        return (api_id_take_path(&rest, &id) || is_host_of(m, ask, r)) &&
+               signs(m, r, claim, key, http_request_body(ask->request));
     }
-    if (ask->right == RIGHT_CONNECT) {
-        return signs(m, r, claim, key, bytes_text("{}"));
+    if (is_host_of(m, ask, r) && signs_frame(m, ask, r, claim, key)) {
+        return true;
     }
-    return signs(m, r, claim, key, rebuild(ask->msg, &m->text)) ||
-           signs(m, r, claim, key, rebuild_as_sent(ask->msg, &m->text));
+    (void)snprintf(path,
+                   sizeof(path),
+                   API_ID_PATH "%s/event",
+                   api_shown_id(&mode_api(m, ask)->api));
+    r->path = bytes_text(path);
+    good = signs_frame(m, ask, r, claim, key);
+    r->path = rest;
+    return good;
 }
 
 static struct iam_entry *remember(struct modes *m,
@@ -228,7 +258,7 @@ static struct iam_entry *believe(struct modes *m,
                                  const struct sigv4_claim *claim)
 {
     struct grant_cache_key key = grant_cache_key(
-        &m->grants, mode_kind(AUTH_AWS_IAM, 0), claim->credential);
+        &m->grants, mode_kind(AUTH_AWS_IAM, 0, 0), claim->credential);
     struct iam_entry *entry = grant_cache_find(&m->grants, &key);
     const struct auth_account *account =
         entry != NULL ? entry->account
@@ -252,24 +282,37 @@ static struct iam_entry *believe(struct modes *m,
     return entry;
 }
 
+static bool admit(const struct modes *m,
+                  const struct mode_ask *ask,
+                  struct iam_entry *entry,
+                  struct mode_answer *ret)
+{
+    ret->grant = &entry->cached.grant;
+    return ask->right == RIGHT_ADMIN ||
+           auth_rules_opens(entry->account, &mode_api(m, ask)->api) ||
+           mode_refuse(ret,
+                       PROBLEM_ACCESS_DENIED,
+                       "the access key is not for this API");
+}
+
 static bool check_proven(struct modes *m,
-                         uint64_t source,
+                         const struct mode_ask *ask,
                          struct mode_answer *ret)
 {
+    uint64_t source = ask->proven_source;
     const struct auth_account *account =
         auth_rules_account_of(&m->options->rules.auth->access_keys, source);
     struct grant_cache_key key =
         grant_cache_key(&m->grants,
-                        mode_kind(AUTH_AWS_IAM, 1),
+                        mode_kind(AUTH_AWS_IAM, 0, 1),
                         bytes_of(&source, sizeof(source)));
     struct iam_entry *entry = grant_cache_find(&m->grants, &key);
 
     if (account == NULL) {
         return mode_refuse(ret, PROBLEM_UNAUTHORIZED, MISMATCH);
     }
-    entry = entry != NULL ? entry : remember(m, &key, account);
-    ret->grant = &entry->cached.grant;
-    return true;
+    return admit(
+        m, ask, entry != NULL ? entry : remember(m, &key, account), ret);
 }
 
 static bool check_signature(struct modes *m,
@@ -284,7 +327,7 @@ static bool check_signature(struct modes *m,
 
     buffer_init(&room, CREDENTIALS_BYTES_MAX);
     if (ask->proven_source != 0) {
-        return check_proven(m, ask->proven_source, ret);
+        return check_proven(m, ask, ret);
     }
     if (!bytes_starts_with(ask->shown.authorization,
                            bytes_text(SIGV4_ALGORITHM))) {
@@ -307,8 +350,7 @@ static bool check_signature(struct modes *m,
                                                        : PROBLEM_UNAUTHORIZED,
                            MISMATCH);
     }
-    ret->grant = &entry->cached.grant;
-    return true;
+    return admit(m, ask, entry, ret);
 }
 
 static bool vouches(struct modes *m, const struct grant_terms *terms)

@@ -138,7 +138,7 @@ static bool believe(struct modes *m,
     if (!jwt_parse(key->text, &token)) {
         return false;
     }
-    p = provider_of(m->options->rules.auth, ask->modes, &token, &reason);
+    p = provider_of(mode_api(m, ask)->auth, ask->modes, &token, &reason);
     if (p == NULL) {
         return reason != NULL && mode_refuse(ret, PROBLEM_UNAUTHORIZED, reason);
     }
@@ -170,7 +170,7 @@ static bool check_token(struct modes *m,
     }
     key = grant_cache_key_signed(
         &m->grants,
-        mode_kind(AUTH_OPENID_CONNECT, ask->modes & AUTH_JWT_MODES),
+        mode_kind(AUTH_OPENID_CONNECT, ask->api, ask->modes & AUTH_JWT_MODES),
         text);
     entry = grant_cache_find(&m->grants, &key);
     if (entry == NULL) {
@@ -183,17 +183,16 @@ static bool check_token(struct modes *m,
 /* Keys that have moved to another URL are believed until they are had. */
 static bool vouches(struct modes *m, const struct grant_terms *terms)
 {
-    const struct auth_rules *rules = m->options->rules.auth;
+    const struct auth_provider *p =
+        apis_provider(&m->options->rules, terms->source);
+    struct key_set *set;
 
-    for (size_t i = 0; i < rules->provider_count; i++) {
-        if (rules->providers[i].source == terms->source) {
-            struct key_set *set = key_set_of(m, &rules->providers[i]);
-
-            return set->keys == NULL ? key_set_want(set)
-                                     : jwks_has(set->keys, terms->signer);
-        }
+    if (p == NULL) {
+        return false;
     }
-    return false;
+    set = key_set_of(m, p);
+    return set->keys == NULL ? key_set_want(set)
+                             : jwks_has(set->keys, terms->signer);
 }
 
 const struct mode mode_jwt = {check_token, vouches};

@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* API_KEY: a key that an issuer has signed (authority.h). */
+/* The source of a listed key is its API's mark, and only it has a signer. */
+#include "src/node/mode/mode_key.h"
+
+#include "base/check.h"
+#include "base/larger.h"
 #include "base/rc.h"
 #include "src/node/auth/authority.h"
 #include "src/node/auth/grant.h"
 #include "src/node/auth/grant_cache.h"
-#include "src/node/mode/mode.h"
 
 static bool refuse(int rc, struct mode_answer *ret)
 {
@@ -18,41 +21,117 @@ static bool refuse(int rc, struct mode_answer *ret)
                         : "what is shown as a key is none");
 }
 
+static void grant_of_listed(const struct api *api,
+                            const struct api_listed_key *listed,
+                            struct bytes text,
+                            struct grant *ret)
+{
+    struct api_key key;
+
+    check(api_key_read(text, &key) == 0);
+    grant_of_key(ret, &key, NULL);
+    ret->system = false;
+    ret->terms.source = api->mark;
+    ret->terms.signer = api_number_of(listed);
+}
+
+/* False: it is refused. */
+static bool believe(struct modes *m,
+                    const struct mode_ask *ask,
+                    struct grant *ret_grant,
+                    struct mode_answer *ret)
+{
+    const struct api *api = &mode_api(m, ask)->api;
+    const struct api_listed_key *listed = api_find_key(api, ask->shown.api_key);
+    struct authority_cost cost = {.limited = ask->limited};
+    struct authority_key found;
+    int rc;
+
+    if (listed != NULL) {
+        grant_of_listed(api, listed, ask->shown.api_key, ret_grant);
+        return true;
+    }
+    rc = authority_check(
+        m->options->authority, ask->shown.api_key, &cost, &found);
+    ret->checked = cost.checked;
+    ret->known = cost.known;
+    if (rc != 0 || found.key->is_warrant) {
+        return !refuse(rc, ret);
+    }
+    if (strcmp(found.key->api, api->id) != 0 ||
+        (found.warrant != NULL && strcmp(found.warrant->api, api->id) != 0)) {
+        return !mode_refuse(
+            ret, PROBLEM_UNAUTHORIZED, "the key is for another API");
+    }
+    grant_of_key(ret_grant, found.key, found.warrant);
+    return true;
+}
+
 static bool check_key(struct modes *m,
                       const struct mode_ask *ask,
                       struct mode_answer *ret)
 {
-    struct authority_cost cost = {.limited = ask->limited};
     struct grant_cache_entry *entry;
     struct grant_cache_key key;
+    struct grant grant;
 
     if (ask->shown.api_key.len == 0) {
         return false;
     }
     key = grant_cache_key_signed(
-        &m->grants, mode_kind(AUTH_API_KEY, 0), ask->shown.api_key);
+        &m->grants, mode_kind(AUTH_API_KEY, ask->api, 0), ask->shown.api_key);
     entry = grant_cache_find(&m->grants, &key);
-    if (entry == NULL) {
-        struct authority_key found;
-        struct grant grant;
-        int rc =
-            authority_check(m->options->authority, key.text, &cost, &found);
-
-        ret->checked = cost.checked;
-        ret->known = cost.known;
-        if (rc != 0 || found.key->is_warrant) {
-            return refuse(rc, ret);
-        }
-        grant_of_key(&grant, found.key, found.warrant);
+    if (entry == NULL && believe(m, ask, &grant, ret)) {
         entry = grant_cache_add(&m->grants, &key, &grant, sizeof(*entry));
     }
-    ret->grant = &entry->grant;
+    ret->grant = entry != NULL ? &entry->grant : NULL;
     return true;
+}
+
+static const struct api_listed_key *listed_of(const struct modes *m,
+                                              const struct grant_terms *terms)
+{
+    const struct shard_rules *all = &m->options->rules;
+
+    for (size_t i = 0; i < apis_count(all); i++) {
+        if (apis_at(all, i)->api.mark == terms->source) {
+            return api_find_number(&apis_at(all, i)->api, terms->signer);
+        }
+    }
+    return NULL;
 }
 
 static bool vouches(struct modes *m, const struct grant_terms *terms)
 {
-    return authority_vouches(m->options->authority, terms->source);
+    return terms->signer != 0
+               ? listed_of(m, terms) != NULL
+               : authority_vouches(m->options->authority, terms->source);
+}
+
+bool mode_key_ended(const struct modes *m, const struct grant_terms *terms)
+{
+    const struct api_listed_key *listed =
+        terms->mode == AUTH_API_KEY && terms->signer != 0 ? listed_of(m, terms)
+                                                          : NULL;
+
+    return listed != NULL && listed->end_ms <= m->now->wall_ms;
+}
+
+uint64_t mode_key_next_end_ms(const struct modes *m)
+{
+    const struct shard_rules *all = &m->options->rules;
+    uint64_t next_ms = MOMENT_NEVER;
+
+    for (size_t i = 0; i < apis_count(all); i++) {
+        const struct api *api = &apis_at(all, i)->api;
+
+        for (size_t k = 0; k < api->key_count; k++) {
+            if (api->keys[k].end_ms > m->now->wall_ms) {
+                next_ms = smaller(next_ms, api->keys[k].end_ms);
+            }
+        }
+    }
+    return next_ms;
 }
 
 const struct mode mode_key = {check_key, vouches};

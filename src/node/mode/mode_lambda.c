@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A question is a blob, its subject, and the beginning of the request. The
- * subject is u64 source, u8 right, blob channel, token. */
+ * subject is u64 source, which is another for each API, u8 right, blob channel,
+ * token. */
 #include "src/node/mode/mode_lambda.h"
 
 #include "base/alloc.h"
@@ -63,7 +64,8 @@ struct lambda_inquiry {
 static struct grant_cache_key key_of(const struct modes *m,
                                      struct bytes subject)
 {
-    return grant_cache_key(&m->grants, mode_kind(AUTH_AWS_LAMBDA, 0), subject);
+    return grant_cache_key(
+        &m->grants, mode_kind(AUTH_AWS_LAMBDA, 0, 0), subject);
 }
 
 /* What a yes comes to. */
@@ -151,8 +153,11 @@ static void end_inquiry(struct map_node *node, void *context)
 
 static void settle(struct modes *m, const struct grant *g, enum problem problem)
 {
-    if (problem == PROBLEM_AUTHORIZER &&
-        m->options->rules.auth->options.lambda_fail == AUTH_FAIL_KEEP) {
+    const struct auth_rules *rules =
+        apis_authorizer(&m->options->rules, g->terms.source);
+
+    if (problem == PROBLEM_AUTHORIZER && rules != NULL &&
+        rules->options.lambda_fail == AUTH_FAIL_KEEP) {
         lease_settle(m->leases,
                      &g->terms,
                      PROBLEM_NONE,
@@ -200,9 +205,10 @@ static void on_verdict(void *owner, const struct call *call)
     end_inquiry(&i->node, m);
 }
 
-static struct lambda_inquiry *inquire(struct modes *m, struct bytes question)
+static struct lambda_inquiry *inquire(struct modes *m,
+                                      const struct auth_rules *rules,
+                                      struct bytes question)
 {
-    const struct auth_rules *rules = m->options->rules.auth;
     struct bytes request = question;
     struct lambda_inquiry *i;
     struct bytes subject;
@@ -239,10 +245,12 @@ static bool ask_anew(struct modes *m,
                      struct mode_answer *ret)
 {
     char address[IP_TEXT_BYTES_MAX];
+    struct channel_name room;
     const struct invocation_caller caller = {
         .request = ask->shown.text.len > 0 ? NULL : ask->request,
         .authorization = ask->shown.text,
         .address = address};
+    const struct shard_rules *api = mode_api(m, ask);
     CLEANUP(buffer_wipe) struct buffer question;
 
     buffer_init(&question, QUESTION_BYTES_MAX);
@@ -253,29 +261,35 @@ static bool ask_anew(struct modes *m,
     buffer_blob(&question, subject);
     authorizer_begin(&question,
                      &caller,
+                     api_shown_id(&api->api),
                      ask->shown.authorization,
-                     ask->channel,
+                     ask->channel != NULL
+                         ? channel_name_unscoped(ask->channel, &room)
+                         : NULL,
                      ask->right == RIGHT_PUBLISH);
     if (question.overflowed || m->inquiry_bytes > INQUIRY_BYTES_MAX) {
         return mode_refuse(
             ret, PROBLEM_BUSY, "too much waits for the authorizer");
     }
-    ret->waiters = &inquire(m, buffer_view(&question))->waiters;
+    ret->waiters = &inquire(m, api->auth, buffer_view(&question))->waiters;
     return mode_refuse(ret, PROBLEM_PENDING, NULL);
 }
 
 static struct bytes subject_of(struct modes *m, const struct mode_ask *ask)
 {
     bool connect = ask->channel == NULL;
+    struct channel_name room;
 
     buffer_clear(&m->text);
-    buffer_u64(&m->text, m->options->rules.auth->lambda_source);
+    buffer_u64(&m->text, mode_api(m, ask)->auth->lambda_source);
     buffer_u8(&m->text,
               connect                       ? RIGHT_CONNECT
               : ask->right == RIGHT_PUBLISH ? RIGHT_PUBLISH
                                             : RIGHT_SUBSCRIBE);
     buffer_blob(&m->text,
-                connect ? bytes_of(NULL, 0) : channel_name_view(ask->channel));
+                connect ? bytes_of(NULL, 0)
+                        : channel_name_view(
+                              channel_name_unscoped(ask->channel, &room)));
     buffer_append(&m->text, ask->shown.authorization);
     return buffer_view(&m->text);
 }
@@ -293,7 +307,7 @@ static bool check_verdict(struct modes *m,
                           const struct mode_ask *ask,
                           struct mode_answer *ret)
 {
-    const struct auth_rules *rules = m->options->rules.auth;
+    const struct auth_rules *rules = mode_api(m, ask)->auth;
     struct bytes token = ask->shown.authorization;
     struct grant_cache_key key;
     struct lambda_verdict *v;
@@ -326,7 +340,7 @@ static bool check_verdict(struct modes *m,
 
 static bool vouches(struct modes *m, const struct grant_terms *terms)
 {
-    return terms->source == m->options->rules.auth->lambda_source;
+    return apis_authorizer(&m->options->rules, terms->source) != NULL;
 }
 
 const struct mode mode_lambda = {check_verdict, vouches};
@@ -338,8 +352,11 @@ void mode_lambda_tick(struct modes *m)
 
     while (m->doubts < DOUBTS_MAX &&
            (terms = lease_take_doubt(m->leases, *m->now, &question)) != NULL) {
-        if (vouches(m, terms)) {
-            struct lambda_inquiry *i = inquire(m, question);
+        const struct auth_rules *rules =
+            apis_authorizer(&m->options->rules, terms->source);
+
+        if (rules != NULL) {
+            struct lambda_inquiry *i = inquire(m, rules, question);
 
             m->doubts += !i->doubt;
             i->doubt = true;

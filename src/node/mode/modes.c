@@ -13,6 +13,7 @@
 #include "src/node/auth/revocation.h"
 #include "src/node/control/auth_rules.h"
 #include "src/node/mode/key_set.h"
+#include "src/node/mode/mode_key.h"
 #include "src/node/mode/mode_lambda.h"
 
 #define TEXT_KEPT_BYTES_MAX ((size_t)64 << 10)
@@ -85,26 +86,37 @@ unsigned modes_allowed(const struct shard_rules *rules,
 static void look(struct modes *m)
 {
     m->edition += revocation_look(&m->revocations, m->options->registry);
+    if (m->key_end_ms <= m->now->wall_ms) {
+        m->edition += m->key_end_ms > 0;
+        m->key_end_ms = mode_key_next_end_ms(m);
+    }
 }
 
-static bool stands(void *context, const struct grant_terms *terms)
+static enum problem objection(void *context, const struct grant_terms *terms)
 {
     struct modes *m = context;
 
-    return !revocation_hits(&m->revocations, terms, m->now->wall_ms) &&
-           rows[terms->mode]->vouches(m, terms);
+    if (revocation_hits(&m->revocations, terms, m->now->wall_ms) ||
+        !rows[terms->mode]->vouches(m, terms)) {
+        return PROBLEM_REVOKED;
+    }
+    return mode_key_ended(m, terms) ? PROBLEM_KEY_ENDED : PROBLEM_NONE;
 }
 
 static void judge(struct modes *m, struct mode_answer *answer)
 {
     struct grant *g = answer->grant;
     const char *reason = grant_untimely(g, m->now->wall_ms);
+    enum problem problem;
 
     look(m);
-    if (g->edition == m->edition || stands(m, &g->terms)) {
+    problem = g->edition == m->edition ? PROBLEM_NONE : objection(m, &g->terms);
+    if (problem == PROBLEM_NONE) {
         g->edition = m->edition;
     } else {
-        reason = "it was revoked, or the key that signed it was";
+        reason = problem == PROBLEM_REVOKED
+                     ? "it was revoked, or the key that signed it was"
+                     : "it has expired";
     }
     if (reason != NULL) {
         answer->checked = false;
@@ -137,6 +149,7 @@ void modes_change(struct modes *m)
     grant_cache_done(&m->grants);
     grant_cache_init(&m->grants, m->options->seed);
     m->edition++;
+    m->key_end_ms = 0;
     modes_tick(m);
 }
 
@@ -145,7 +158,7 @@ void modes_tick(struct modes *m)
     look(m);
     if (m->reviewed != m->edition) {
         m->reviewed = m->edition;
-        lease_review(m->leases, stands, m);
+        lease_review(m->leases, objection, m);
     }
     key_set_tick(m);
     mode_lambda_tick(m);
@@ -153,7 +166,10 @@ void modes_tick(struct modes *m)
 
 uint64_t modes_due_ms(const struct modes *m)
 {
-    return m->reviewed != m->edition
-               ? m->now->mono_ms
-               : smaller(key_set_due_ms(m), mode_lambda_due_ms(m));
+    uint64_t due_ms = smaller(key_set_due_ms(m), mode_lambda_due_ms(m));
+
+    if (m->key_end_ms > 0) {
+        due_ms = smaller(due_ms, moment_mono_ms(*m->now, m->key_end_ms));
+    }
+    return m->reviewed != m->edition ? m->now->mono_ms : due_ms;
 }

@@ -28,6 +28,7 @@
 
 struct connection_note {
     char key_id[API_KEY_ID_BYTES_MAX + 1];
+    char api[API_ID_LEN + 1];
     uint16_t code;
     char *reason; /* NULL: no goodbye was said */
 };
@@ -70,6 +71,9 @@ static void begin(const struct client *client,
                   client->shard->options.node,
                   address,
                   client->note->key_id);
+    if (client->note->api[0] != '\0') {
+        buffer_printf(out, ",\"api\":\"%s\"", client->note->api);
+    }
 }
 
 /* Ends the text, and frees it. */
@@ -111,6 +115,7 @@ void connection_event_connected(struct client *client)
     memcpy(client->note->key_id,
            shard->admitted->id,
            sizeof(client->note->key_id));
+    memcpy(client->note->api, shard_api_of(client)->api.id, API_ID_LEN);
     begin(client, "connected", &text);
     publish(shard, &text);
 }
@@ -124,7 +129,7 @@ void connection_event_subscription(const struct subscription *s,
 
         begin(s->client, type, &text);
         buffer_text(&text, ",\"channel\":\"");
-        buffer_append(&text, topic);
+        channel_name_print(topic, &text);
         buffer_text(&text,
                     bytes_ends_with(topic, bytes_text("/")) ? "*\"" : "\"");
         if (s->id_len > 0) {

@@ -8,6 +8,7 @@
 #include "proto/json/json.h"
 #include "proto/json/json_value.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/control/apis.h"
 #include "src/node/control/shard_options.h"
 
 #include <string.h>
@@ -98,8 +99,8 @@ bool presence_text_look(const struct shard_options *options,
                         uint64_t edition,
                         struct roster_view *ret)
 {
-    const struct namespace_rules *rules = namespace_table_find(
-        options->rules.namespaces, event_namespace(channel));
+    const struct namespace_rules *rules =
+        apis_namespace(&options->rules, event_namespace(channel));
 
     *ret = (struct roster_view){0};
     buffer_init(&ret->members, 2 * PRESENCE_TEXT_BYTES_MAX);
@@ -119,7 +120,7 @@ static void begin(struct bytes channel, size_t count, struct buffer *out)
 {
     buffer_clear(out);
     buffer_text(out, "{\"channel\":\"");
-    buffer_append(out, channel);
+    channel_name_print(channel, out);
     buffer_printf(out, "\",\"count\":%zu", count);
 }
 

@@ -58,16 +58,20 @@ static enum problem objection(const struct client *c,
                               const struct lease_holder *h,
                               const struct namespace_rules *rules)
 {
+    const struct shard_rules *api = shard_api_of(c);
     uint64_t mode = lease_terms(h)->mode;
-    unsigned allowed =
-        modes_allowed(&c->shard->options.rules,
-                      rules != NULL ? RIGHT_SUBSCRIBE : RIGHT_CONNECT,
-                      rules);
+    const struct auth_account *account =
+        mode == AUTH_AWS_IAM ? auth_rules_account_of(&api->auth->access_keys,
+                                                     lease_terms(h)->source)
+                             : NULL;
+    unsigned allowed = modes_allowed(
+        api, rules != NULL ? RIGHT_SUBSCRIBE : RIGHT_CONNECT, rules);
 
-    if ((allowed & AUTH_BIT(mode)) == 0) {
+    if ((allowed & AUTH_BIT(mode)) == 0 ||
+        (account != NULL && !auth_rules_opens(account, &api->api))) {
         return PROBLEM_REVOKED;
     }
-    return arrival_origin(c->shard, c->origin, rules) <
+    return arrival_origin(c, c->origin, rules) <
                    (mode == AUTH_CLIENT_CERTIFICATE ? ARRIVAL_NAMED
                                                     : ARRIVAL_ANY)
                ? PROBLEM_ORIGIN
@@ -81,8 +85,8 @@ static enum problem review_subscription(const struct subscription *s)
 
     for (size_t i = 0; problem == PROBLEM_NONE && i < s->link_count; i++) {
         struct bytes topic = s->links[i].topic->node.key;
-        const struct namespace_rules *rules = namespace_table_find(
-            shard->options.rules.namespaces, event_namespace(topic));
+        const struct namespace_rules *rules =
+            apis_namespace(&shard->options.rules, event_namespace(topic));
 
         if (rules == NULL) {
             return PROBLEM_NAMESPACE_UNKNOWN;
@@ -118,6 +122,13 @@ static void review(struct client *c)
 
 void rules_change(struct shard *shard, const struct shard_rules *rules)
 {
+    for (uint32_t i = 0; i < shard->clients.slot_count; i++) {
+        struct client *c = shard->clients.slots[i];
+
+        if (c != NULL && c->api != 0) {
+            c->api = apis_find(rules, bytes_text(shard_api_of(c)->api.id));
+        }
+    }
     shard->options.rules = *rules;
     shard->refusals.per_minute = rules->limits->address_failures_per_min;
     modes_change(&shard->modes);

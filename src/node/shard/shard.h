@@ -59,6 +59,7 @@ struct shard_input {
             void *socket;
             struct ip address; /* of the peer */
             bool secure;       /* it speaks TLS */
+            bool at_admin;     /* it has come to admin.listen */
         };                     /* OPENED */
         struct bytes bytes;    /* BYTES, ISSUERS (authority_trust_only()):
                                   borrowed */

@@ -74,9 +74,14 @@ static int read_patterns(const struct sink_options *o,
                        "channels: expects 1 to %d",
                        SUBSCRIPTION_PATTERNS_MAX);
     }
+    if (o->api != NULL && !api_id_valid(bytes_text(o->api))) {
+        return why_set(
+            why, RC_MALFORMED, "api: expects the id of an API, or nothing");
+    }
     for (size_t i = 0; i < o->channels.count; i++) {
         if (channel_name_parse_pattern(bytes_text(o->channels.items[i]),
-                                       &ret[i]) != 0) {
+                                       &ret[i]) != 0 ||
+            !channel_name_scope(&ret[i], o->api != NULL ? o->api : "")) {
             return why_set(why,
                            RC_MALFORMED,
                            "channels: item %zu is no channel, or pattern below "
@@ -177,6 +182,9 @@ void sink_options_print(const struct sink_options *o,
     print_list("channels", &o->channels, false, out);
     print_list("headers", &o->backend.headers, shown, out);
     print_list("secrets", &o->backend.secrets, shown, out);
+    if (o->api != NULL) {
+        buffer_printf(out, ",\"api\":\"%s\"", o->api);
+    }
     if (o->since != NULL) {
         buffer_printf(out, ",\"since\":\"%s\"", o->since);
     }
@@ -237,6 +245,7 @@ int sink_options_parse(struct bytes definition,
 
     *ret = (struct sink_options){0};
     backend->url = json_value_string(json_value_find(definition, "url"));
+    ret->api = json_value_string(json_value_find(definition, "api"));
     ret->since = json_value_string(json_value_find(definition, "since"));
     for (const struct sink_number *n = numbers; n->name != NULL; n++) {
         uint64_t value;
@@ -274,4 +283,5 @@ void sink_options_done(struct sink_options *o)
     texts_done(&o->channels);
     backend_options_done(&o->backend);
     free((void *)(uintptr_t)o->since);
+    free((void *)(uintptr_t)o->api);
 }

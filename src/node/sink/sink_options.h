@@ -23,6 +23,7 @@
 
 struct sink_options {
     char name[SINK_NAME_BYTES_MAX + 1];
+    const char *api; /* the id of theirs; NULL: the default one */
     struct texts channels;
     struct backend_options backend;
     enum webhook_format format;

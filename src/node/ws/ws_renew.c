@@ -45,7 +45,7 @@ static bool allows(const struct subscription *s, const struct grant *g)
             return false;
         }
     }
-    return (modes_allowed(&shard->options.rules, RIGHT_SUBSCRIBE, rules) &
+    return (modes_allowed(shard_api_of(s->client), RIGHT_SUBSCRIBE, rules) &
             AUTH_BIT(g->terms.mode)) != 0 &&
            (keys || is_own(&s->lease, g) ||
             !handler_has(rules->handler, HANDLER_SUBSCRIBE));
@@ -73,7 +73,7 @@ static void hold(struct client *c)
     struct shard *shard = c->shard;
 
     lease_hold(&shard->leases, &c->lease, LEASE_CLIENT, shard->admitted);
-    c->publisher = authorize_publishes(&shard->options, shard->admitted);
+    c->publisher = authorize_publishes(c, shard->admitted);
 }
 
 void ws_renew_connection(struct client *client)

@@ -96,10 +96,10 @@ static enum problem publish(struct client *c,
                             const struct client_msg *msg)
 {
     struct channel_name name;
-    enum problem problem;
+    enum problem problem = client_channel(c, msg->channel, false, &name);
 
-    if (channel_name_parse(msg->channel, &name) != 0) {
-        return PROBLEM_CHANNEL_MALFORMED;
+    if (problem != PROBLEM_NONE) {
+        return problem;
     }
     problem = authorize_ask(c,
                             &(struct mode_ask){.right = RIGHT_PUBLISH,
@@ -192,7 +192,7 @@ static enum problem parse(struct client *c,
                           struct client_msg *ret)
 {
     return client_msg_parse(message,
-                            c->shard->options.rules.limits->publish_events_max,
+                            shard_api_of(c)->limits->publish_events_max,
                             &c->shard->scratch,
                             ret);
 }
@@ -367,6 +367,7 @@ void ws_session_begin(struct client *client,
     client->websocket = true;
     client_wait_stop(client);
     shard_count(shard, websockets_open, 1);
+    shard_count_api(client, api_websockets_open, 1);
     client->publisher = false;
     client->refusal = problem;
     if (problem != PROBLEM_NONE) {

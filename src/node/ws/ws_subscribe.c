@@ -106,7 +106,7 @@ static bool is_for(const struct subscription *s, struct bytes channel)
     struct channel_name own;
 
     subscription_pattern(s, &own);
-    return channel_name_parse_pattern(channel, &asked) == 0 &&
+    return client_channel(s->client, channel, true, &asked) == PROBLEM_NONE &&
            bytes_equal(channel_name_view(&own), channel_name_view(&asked));
 }
 
@@ -133,8 +133,9 @@ enum problem ws_subscribe(struct client *c, const struct client_msg *msg)
     if (s != NULL && !is_for(s, msg->channel)) {
         return PROBLEM_SUBSCRIPTION_EXISTS;
     }
-    if (channel_name_parse_pattern(msg->channel, &pattern) != 0) {
-        return PROBLEM_CHANNEL_MALFORMED;
+    problem = client_channel(c, msg->channel, true, &pattern);
+    if (problem != PROBLEM_NONE) {
+        return problem;
     }
     ask.more_rights = s != NULL ? s->more_rights
                                 : authorize_more(&msg->replay, msg->presence);
@@ -142,9 +143,10 @@ enum problem ws_subscribe(struct client *c, const struct client_msg *msg)
     if (problem != PROBLEM_NONE) {
         return problem;
     }
-    if (s == NULL && c->subscription_count >=
-                         c->shard->options.rules.limits->subscriptions_max) {
+    if (s == NULL &&
+        c->subscription_count >= shard_api_of(c)->limits->subscriptions_max) {
         shard_count(c->shard, limited_subscriptions, 1);
+        shard_count_api(c, api_limited, 1);
         return PROBLEM_SUBSCRIPTIONS_TOO_MANY;
     }
     if (!handler_gate(c, &pattern, &c->shard->admitted, 1, msg, &problem)) {

@@ -37,7 +37,7 @@ async function use({url, mode, home, apiKey, token, credentials, pool}) {
     const other = await events.connect('/default/other/x', options);
 
     heard.push(await other.subscribe({next() {}, error() {}}, options).ready
-        .catch((error) => error.message.match(/\w+Exception/)[0]));
+        .catch((error) => error.message.match(/\w+Exception|Unauthorized/)[0]));
     return heard;
 }
 

@@ -107,6 +107,7 @@ class Weir {
                     clearTimeout(timer);
                     this.url = words[2];
                     this.tlsUrl = words[3];
+                    this.adminUrl = line.split(' admin=')[1];
                     resolve();
                 });
         });

@@ -6,7 +6,7 @@ import re
 
 TOP = pathlib.Path(__file__).resolve().parents[3]
 BLOCK = re.compile(
-    r"(?<=\n\n)((?:curl|Shell|Python|Node|Go|\w+\.(?:py|js|html|conf))\b"
+    r"(?<=\n\n)((?:curl|Shell|Python|Node|Go|\w+\.(?:py|js|html|conf|yaml))\b"
     r"(?:[^\n]|\n(?!\n))*):\n\n((?:    .*\n|\n(?=    ))+)")
 
 

@@ -80,6 +80,7 @@ class Node:
     replay = ("--replay", "0")  # of --dev: a subscriber's first event is one
                                 # that is published then; (): as for people
     limits = ("--set", "limits.connection_publishes_per_second=0")  # (): AWS's
+    admin_url = None    # of its control plane, where it has one
     unavailable = ()    # what a proxy in its place says while nodes are away
 
     def __init__(self, config=None, path=None, listen=None, tls=False):
@@ -160,6 +161,8 @@ class Node:
                                  f"{status}, saying {self.errors.text!r}")
         tap.true(words[2].startswith("http://"), f"the ready line: {line}")
         self.port = int(words[2].rsplit(":", 1)[1])
+        if words[-1].startswith("admin="):
+            self.admin_url = words.pop().removeprefix("admin=")
         if len(words) > 3:
             tap.true(words[3].startswith("https://"), f"ready line: {line}")
             self.tls_port = int(words[3].rsplit(":", 1)[1])

@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Asked of every request: what is no id is seen at its first bytes. */
+#include "proto/appsync/api_id.h"
+
+bool api_id_valid(struct bytes id)
+{
+    bool valid = id.len == API_ID_LEN &&
+                 bytes_starts_with(id, bytes_text(API_ID_PREFIX));
+
+    for (size_t i = 0; valid && i < id.len; i++) {
+        valid = (id.data[i] >= 'a' && id.data[i] <= 'z') ||
+                (id.data[i] >= '0' && id.data[i] <= '9');
+    }
+    return valid;
+}
+
+bool api_id_take_path(struct bytes *path, struct bytes *ret_id)
+{
+    struct bytes rest;
+
+    if (!bytes_starts_with(*path, bytes_text(API_ID_PATH))) {
+        return false;
+    }
+    rest = bytes_from(*path, strlen(API_ID_PATH));
+    *ret_id = bytes_of(NULL, 0);
+    (void)bytes_split(&rest, '/', ret_id);
+    *path = bytes_from(*path, strlen(API_ID_PATH) + ret_id->len);
+    return true;
+}
+
+bool api_id_of_host(struct bytes host, char ret[API_ID_LEN])
+{
+    if (host.len <= API_ID_LEN || host.data[API_ID_LEN] != '.') {
+        return false;
+    }
+    for (size_t i = 0; i < API_ID_LEN; i++) {
+        uint8_t c = host.data[i];
+
+        ret[i] = (char)(c >= 'A' && c <= 'Z' ? c | 0x20 : c);
+    }
+    return api_id_valid(bytes_of(ret, API_ID_LEN));
+}

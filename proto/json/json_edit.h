@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* JSON that is put together, off the event path; values as in json_value.h. */
+#ifndef PROTO_JSON_JSON_EDIT_H
+#define PROTO_JSON_JSON_EDIT_H
+
+#include "base/buffer.h"
+
+/* Before an item: a comma, unless its array or object has only just begun. */
+void json_edit_next(struct buffer *out);
+
+/* The same before a member, and its name. */
+void json_edit_name(struct buffer *out, struct bytes name);
+
+/* Whole members. One whose value is not there is left out. */
+void json_edit_value(struct buffer *out, const char *name, struct bytes value);
+void json_edit_text(struct buffer *out, const char *name, const char *text);
+void json_edit_number(struct buffer *out, const char *name, uint64_t number);
+
+/* The members of `object`, but those that `names` lists up to its NULL. */
+void json_edit_others(struct buffer *out,
+                      struct bytes object,
+                      const char *const *names);
+
+/* Append a value without white space; or for people, an item a line. */
+void json_edit_compact(struct bytes value, struct buffer *out);
+void json_edit_pretty(struct bytes value, struct buffer *out);
+
+#endif

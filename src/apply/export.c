@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* `weir export`: the catalog as a template. */
+#include "base/cleanup.h"
+#include "proto/json/json.h"
+#include "proto/json/json_edit.h"
+#include "src/apply/admin.h"
+#include "src/args/commands.h"
+#include "src/args/say.h"
+
+#include <stdio.h>
+
+static const struct options_entry entries[] = {
+    ADMIN_OPTIONS,
+    {"secrets",
+     NULL,
+     "Print the secrets and header fields of backends, which are parameters "
+     "otherwise.",
+     false},
+};
+
+static int run(const struct options *o);
+
+const struct command export_command = {
+    .name = "weir export",
+    .brief = "Print a template of all that a cluster has.",
+    .operands = "",
+    .summary =
+        "Print a template that makes the cluster's APIs, namespaces, keys, "
+        "data sources, domain names and functions again, and the sinks of "
+        "its files and templates. APIs keep their ids; keys become others.",
+    .entries = entries,
+    .entry_count = sizeof(entries) / sizeof(entries[0]),
+    .run = run,
+};
+
+static int run(const struct options *o)
+{
+    CLEANUP(buffer_wipe) struct buffer answer = {0};
+    CLEANUP(buffer_wipe) struct buffer text = {.cap = SIZE_MAX / 4};
+    int status =
+        admin_ask(o,
+                  options_has(o, "secrets") ? "/control/export?secrets=true"
+                                            : "/control/export",
+                  bytes_of(NULL, 0),
+                  &answer);
+
+    json_edit_pretty(buffer_view(&answer), &text);
+    if (status != 0) {
+        return status;
+    }
+    if (!json_valid(buffer_view(&answer))) {
+        say_line(o->command->name, "the server's answer is no JSON");
+        return 1;
+    }
+    (void)fwrite(text.data, 1, text.len, stdout);
+    printf("\n");
+    return 0;
+}

@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* `weir reload`: SIGHUP, with an answer. */
+#include "base/cleanup.h"
+#include "proto/json/json_value.h"
+#include "src/apply/admin.h"
+#include "src/args/commands.h"
+#include "src/args/say.h"
+
+#include <stdio.h>
+
+static const struct options_entry entries[] = {ADMIN_OPTIONS};
+
+static int run(const struct options *o);
+
+const struct command reload_command = {
+    .name = "weir reload",
+    .brief = "Have a node read its file again.",
+    .operands = "",
+    .summary =
+        "Have a node read its configuration and its certificate again, as "
+        "SIGHUP does, and say which settings take a restart. A file that "
+        "cannot be used changes nothing, and is told with line and reason.",
+    .entries = entries,
+    .entry_count = sizeof(entries) / sizeof(entries[0]),
+    .run = run,
+};
+
+static int run(const struct options *o)
+{
+    CLEANUP(buffer_done) struct buffer answer = {0};
+    int status = admin_ask(o, "/control/reload", bytes_text("{}"), &answer);
+    struct bytes name;
+    struct json j;
+
+    if (status == 0) {
+        printf("reloaded\n");
+    }
+    (void)json_value_open(
+        &j, json_value_find(buffer_view(&answer), "restart"), JSON_ARRAY_BEGIN);
+    while (json_value_item(&j, &name)) {
+        say_json(stdout, name);
+        printf(" has changed, and takes a restart\n");
+    }
+    return status;
+}

@@ -1,0 +1,153 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The certificate is renewed by others than who writes the settings, so neither
+ * waits for the other to be right. */
+#include "src/io/server/server_control.h"
+
+#include "base/cleanup.h"
+#include "cluster/shared/registry.h"
+#include "proto/appsync/answer.h"
+#include "proto/json/json_edit.h"
+#include "proto/json/json_value.h"
+#include "src/io/server/server_tls.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#define NAMES_BYTES_MAX 2048
+
+void server_control_follow(const struct server_control *c)
+{
+    const struct server_threads *threads = c->threads;
+    struct log_window *windows;
+    size_t count;
+
+    if (!server_common_follow(threads->common)) {
+        return;
+    }
+    windows = server_common_windows(threads->common, &count);
+    log_inbox_windows(log_thread_inbox(threads->log_thread), windows, count);
+    free(windows);
+    for (unsigned i = 0; i < threads->shards->count; i++) {
+        const struct mail mail = {.kind = MAIL_RULES,
+                                  .content =
+                                      loop_rules_ref(threads->common->rules)};
+
+        mailbox_post(threads->shards->mailboxes[i], &mail, 1);
+    }
+}
+
+static void watch(struct server_control *c, const struct server_options *o)
+{
+    if (o->files != NULL) {
+        file_watch_name(&c->files, o->files);
+    }
+}
+
+static bool reload(struct server_control *c,
+                   struct buffer *restart,
+                   struct why *why)
+{
+    struct server_common *common = c->threads->common;
+    const struct server_options *next;
+
+    if (c->stopping) {
+        (void)why_set(why, RC_CLOSED, "the node stops");
+        return false;
+    }
+    file_watch_read(&c->files);
+    audit_log_reopen(&common->audit);
+    next = common->options->on_reload(common->options->context, restart, why);
+    if (next != NULL) {
+        common->in_force = next;
+        server_control_follow(c);
+        server_cluster_name_issuers(c->threads, c->ports, next->issuers);
+        watch(c, next);
+        audit_log_note(&common->audit, "reload");
+    }
+    server_tls_reload(common, c->threads->shards);
+    return next != NULL;
+}
+
+void server_control_reload(struct server_control *c)
+{
+    CLEANUP(buffer_done) struct buffer restart;
+    struct why why;
+
+    buffer_init(&restart, NAMES_BYTES_MAX);
+    (void)reload(c, &restart, &why);
+}
+
+static void on_change(void *context)
+{
+    server_control_reload(context);
+}
+
+void server_control_init(struct server_control *c,
+                         uv_loop_t *loop,
+                         const struct server_threads *threads,
+                         const struct server_ports *ports)
+{
+    *c = (struct server_control){.threads = threads, .ports = ports};
+    file_watch_init(&c->files, loop, on_change, c);
+    watch(c, threads->common->options);
+}
+
+static void refuse(struct call *call,
+                   int status,
+                   const char *type,
+                   const char *message)
+{
+    call->status = status;
+    (void)snprintf(call->failure, sizeof(call->failure), "%s", type);
+    buffer_clear(&call->answer);
+    answer_control_error(&call->answer, message);
+}
+
+static void answer_reload(struct server_control *c, struct call *call)
+{
+    CLEANUP(buffer_done) struct buffer restart;
+    struct bytes name;
+    struct why why;
+
+    buffer_init(&restart, NAMES_BYTES_MAX);
+    if (!reload(c, &restart, &why)) {
+        refuse(call, 400, "BadRequestException", why.text);
+        return;
+    }
+    call->status = 200;
+    buffer_text(&call->answer, "{\"restart\":[");
+    for (struct bytes rest = buffer_view(&restart);
+         bytes_split(&rest, ' ', &name);) {
+        json_edit_next(&call->answer);
+        json_value_quote(name, &call->answer);
+    }
+    buffer_text(&call->answer, "]}");
+}
+
+void server_control_answer(struct server_control *c, struct call *call)
+{
+    struct server_common *common = c->threads->common;
+    const struct server_plane *plane = &common->options->plane;
+    struct registry *registry = common->shared.registry;
+    uint64_t edition;
+
+    if (strcmp(call->method, "POST") == 0 &&
+        strcmp(call->path, "/control/reload") == 0) {
+        answer_reload(c, call);
+    } else {
+        plane->answer(plane->context, call);
+    }
+    edition = registry_edition(registry);
+    server_shared_save(&common->shared);
+    server_control_follow(c);
+    if (call->status == 200 && strcmp(call->method, "GET") != 0 &&
+        !registry_is_kept(registry, edition)) {
+        refuse(call,
+               500,
+               "InternalFailureException",
+               "It is done, but not on this node's disk yet: see its log");
+    }
+    mailbox_post(c->threads->shards->mailboxes[call->shard],
+                 &(struct mail){.kind = MAIL_CALL, .content = call},
+                 1);
+}

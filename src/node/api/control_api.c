@@ -1,0 +1,132 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A call may outlive its client, and is nobody's then. */
+#include "src/node/api/control_api.h"
+
+#include "base/alloc.h"
+#include "base/texts.h"
+#include "proto/appsync/answer.h"
+#include "proto/http/http_reply.h"
+#include "proto/http/http_request.h"
+#include "src/node/client/audit.h"
+#include "src/node/client/client.h"
+#include "src/node/client/errand.h"
+#include "src/node/client/shard_state.h"
+#include "src/node/control/call.h"
+#include "src/node/http/http_answer.h"
+
+#define CALLS_MAX 64 /* of a shard, at once */
+
+/* While its client waits. */
+struct control_errand {
+    struct errand errand;
+    struct call *call;
+
+    /* For the audit log. */
+    struct grant who; /* its mode and id */
+    char *target;
+};
+
+enum problem control_api_arrive(struct client *client)
+{
+    struct bytes path = http_request_path(client->request);
+
+    client->controls = bytes_starts_with(path, bytes_text("/v1/")) ||
+                       bytes_starts_with(path, bytes_text("/v2/")) ||
+                       bytes_starts_with(path, bytes_text("/control/"));
+    if (!client->controls) {
+        return PROBLEM_NONE;
+    }
+    client->api = 0; /* whose admins are those of all */
+    return client->at_admin ? PROBLEM_NONE : PROBLEM_CONTROL_ELSEWHERE;
+}
+
+static void on_unawaited(void *shard, const struct call *call)
+{
+    (void)call;
+    ((struct shard *)shard)->control_calls--;
+}
+
+/* Also a change whose end nobody waits for is told, or hanging up would hide
+ * one. */
+static void end(struct client *c, bool answered)
+{
+    struct control_errand *e = errand_of(c);
+    const char *method = e->call->method;
+
+    if (strcmp(method, "GET") != 0 && (!answered || e->call->status == 200)) {
+        audit(c,
+              &(struct audit_entry){
+                  .kind = AUDIT_ADMINISTERED,
+                  .operation = method,
+                  .grant = &e->who,
+                  .target = e->target,
+                  .reason = answered ? NULL : "left before the answer"});
+    }
+    free(e->target);
+    errand_end(c);
+}
+
+static void forsake(struct client *client)
+{
+    struct control_errand *e = errand_of(client);
+
+    e->call->done = on_unawaited;
+    e->call->owner = client->shard;
+    end(client, false);
+}
+
+static void answer(struct client *c, const struct call *call)
+{
+    struct moment now = c->shard->now;
+    struct buffer *out =
+        http_answer_begin(c, now, call->status, HTTP_ANSWER_CACHE_NOT);
+
+    http_reply_field(out, "content-type", bytes_text("application/json"));
+    if (call->failure[0] != '\0') {
+        http_reply_field(out, "x-amzn-errortype", bytes_text(call->failure));
+    }
+    http_answer_end(c, now, buffer_view(&call->answer));
+    client_resume(c);
+}
+
+static void on_answer(void *client, const struct call *call)
+{
+    struct client *c = client;
+
+    c->shard->control_calls--;
+    end(c, true);
+    if (c->state == CLIENT_HTTP_WAITING) {
+        answer(c, call);
+    }
+}
+
+enum problem control_api(struct client *client, struct moment now)
+{
+    const struct http_request *request = client->request;
+    struct shard *shard = client->shard;
+    struct control_errand *e;
+    struct call *call;
+
+    (void)now;
+    if (http_request_body(request).len > CALL_BODY_BYTES_MAX) {
+        return PROBLEM_BODY_TOO_LARGE;
+    }
+    if (shard->control_calls == CALLS_MAX || shard->draining) {
+        return PROBLEM_BUSY;
+    }
+    shard->control_calls++;
+    e = errand_begin(client, sizeof(*e), forsake);
+    e->who.terms.mode = shard->admitted->terms.mode;
+    memcpy(e->who.id, shard->admitted->id, sizeof(e->who.id));
+    e->target = audit_path(client);
+    e->call = call = call_new(&shard->calls, NULL, on_answer, client);
+    call->method = alloc_text(http_request_method_name(request));
+    call->path = texts_string(http_request_path(request));
+    buffer_append(&call->fields, http_request_query(request));
+    buffer_u8(&call->fields, '\n');
+    buffer_append(&call->fields, http_request_field(request, "host"));
+    buffer_append(&call->body, http_request_body(request));
+    buffer_init(&call->answer, ANSWER_CONTROL_BYTES_MAX);
+    http_answer_later(client);
+    return PROBLEM_NONE;
+}

@@ -1,0 +1,190 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A row for each. */
+#include "src/node/api/http_route.h"
+
+#include "proto/auth/jwt.h"
+#include "proto/http/http_reply.h"
+#include "proto/ws/ws_accept.h"
+#include "src/node/api/auth_api.h"
+#include "src/node/api/cluster_api.h"
+#include "src/node/api/control_api.h"
+#include "src/node/api/http_admin.h"
+#include "src/node/api/http_cloudevents.h"
+#include "src/node/api/http_publish.h"
+#include "src/node/api/http_token.h"
+#include "src/node/api/presence_api.h"
+#include "src/node/api/sink_api.h"
+#include "src/node/client/client.h"
+#include "src/node/client/shard_state.h"
+#include "src/node/http/console.h"
+#include "src/node/http/event_stream.h"
+#include "src/node/http/history.h"
+#include "src/node/http/http_answer.h"
+#include "src/node/http/upgrade.h"
+#include "src/node/sink/sink_options.h"
+
+/* Of a request whose body is a few words. */
+#define SHORT_BODY_BYTES_MAX ((size_t)4 * 1024)
+
+static size_t field_count(const struct http_request *request, const char *name)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < http_request_field_count(request); i++) {
+        struct bytes found;
+
+        (void)http_request_field_at(request, i, &found);
+        count += bytes_equal_nocase(found, name) ? 1 : 0;
+    }
+    return count;
+}
+
+static enum problem realtime(struct client *c, struct moment now)
+{
+    struct bytes version =
+        http_request_field(c->request, "sec-websocket-version");
+
+    if (!http_request_upgrade(c->request) || !bytes_equal_text(version, "13")) {
+        struct buffer *out =
+            http_answer_begin(c, now, 426, HTTP_ANSWER_CACHE_NOT);
+
+        http_reply_field(out, "upgrade", bytes_text("websocket"));
+        http_reply_field(out, "connection", bytes_text("Upgrade"));
+        http_reply_field(out, "sec-websocket-version", bytes_text("13"));
+        http_reply_field(out, "content-type", bytes_text("text/plain"));
+        http_answer_end(c, now, bytes_text("this is a WebSocket endpoint\n"));
+        return PROBLEM_NONE;
+    }
+    /* RFC 6455, 11.3.1 and 11.3.5: neither may come twice. */
+    if (field_count(c->request, "sec-websocket-key") != 1 ||
+        field_count(c->request, "sec-websocket-version") != 1 ||
+        !ws_accept_key_valid(
+            http_request_field(c->request, "sec-websocket-key"))) {
+        c->keep_alive = false;
+        http_answer(c,
+                    now,
+                    400,
+                    "text/plain",
+                    bytes_text("Sec-WebSocket-Key, base64 of 16 bytes, and "
+                               "Sec-WebSocket-Version are needed once each\n"));
+        return PROBLEM_NONE;
+    }
+    return upgrade_accept(c, now);
+}
+
+/* The console's file of this path, where it is served. */
+static bool find_file(const struct client *c,
+                      const char **ret_content_type,
+                      struct bytes *ret_body)
+{
+    return c->shard->options.console && c->api == 0 &&
+           console_find(
+               http_request_path(c->request), ret_content_type, ret_body);
+}
+
+bool http_route_console(struct client *c, struct moment now)
+{
+    size_t waiting = client_output(c)->len;
+    const char *content_type;
+    struct bytes body;
+    struct buffer *out;
+
+    if (!find_file(c, &content_type, &body)) {
+        return false;
+    }
+    if (http_answer_condition(c, now)) {
+        return true;
+    }
+    /* A file is far longer than the request for it: who asks ahead and does
+     * not read is not served any further. */
+    c->keep_alive =
+        c->keep_alive &&
+        waiting + body.len <= c->shard->options.rules.limits->send_buffer_max;
+    out = http_answer_begin(c, now, 200, CONSOLE_CACHE);
+    http_reply_field(out, "content-type", bytes_text(content_type));
+    console_fields(out);
+    http_answer_end(c, now, body);
+    return true;
+}
+
+static enum problem publish(struct client *c, struct moment now)
+{
+    return http_cloudevents_asked(c->request) ? http_cloudevents(c, now)
+                                              : http_publish(c, now);
+}
+
+static const struct http_route routes[] = {
+    {"/cluster", cluster_api_json, RIGHT_ADMIN, 0},
+    {"/cluster.txt", cluster_api_text, RIGHT_ADMIN, 0},
+    {"/cluster/forget", cluster_api_forget, RIGHT_ADMIN, SHORT_BODY_BYTES_MAX},
+    {"/cluster/urls", cluster_api_urls, RIGHT_ANY, 0},
+    {"/event", publish, RIGHT_PUBLISH, SIZE_MAX},
+    {"/event", history_open, RIGHT_HISTORY, 0},
+    {"/event/can", auth_api_can, RIGHT_NONE, 0},
+    {"/event/presence", presence_api, RIGHT_PRESENCE, 0},
+    {"/event/realtime", realtime, RIGHT_CONNECT, 0},
+    {"/event/stream", event_stream_open, RIGHT_SUBSCRIBE, 0},
+    {"/event/token", http_token, RIGHT_ANY, SHORT_BODY_BYTES_MAX},
+    {"/healthz", http_admin_ready, RIGHT_NONE, 0},
+    {"/livez", http_admin_live, RIGHT_NONE, 0},
+    {"/metrics", http_admin_metrics, RIGHT_ADMIN, 0},
+    {"/readyz", http_admin_ready, RIGHT_NONE, 0},
+    {"/readyz/publish", http_admin_publishes, RIGHT_NONE, 0},
+    {"/revocations", auth_api_list, RIGHT_ADMIN, 0},
+    {"/revocations", auth_api_revoke, RIGHT_ADMIN, 2 * JWT_BYTES_MAX},
+    {"/sinks", sink_api_list, RIGHT_ADMIN, 0},
+    {"/sinks", sink_api_act, RIGHT_ADMIN, SINK_DEFINITION_BYTES_MAX},
+};
+
+static const struct http_route *find_route(const struct client *c, bool post)
+{
+    struct bytes path = client_path(c);
+
+    for (size_t i = 0; i < sizeof(routes) / sizeof(routes[0]); i++) {
+        const struct http_route *r = &routes[i];
+
+        if ((r->body_bytes_max > 0) == post &&
+            bytes_equal_text(path, r->path)) {
+            return c->api == 0 || r->right == RIGHT_NONE ||
+                           bytes_starts_with(path, bytes_text("/event"))
+                       ? r
+                       : NULL;
+        }
+    }
+    return NULL;
+}
+
+const struct http_route *http_route_find(const struct client *c)
+{
+    static const struct http_route control[] = {
+        {NULL, control_api, RIGHT_ADMIN, 0},
+        {NULL, control_api, RIGHT_ADMIN, SIZE_MAX},
+    };
+    enum http_request_method method = http_request_method(c->request);
+    bool post = method == HTTP_REQUEST_POST;
+
+    if (c->controls) {
+        return &control[post];
+    }
+    return post || method == HTTP_REQUEST_GET || method == HTTP_REQUEST_HEAD
+               ? find_route(c, post)
+               : NULL;
+}
+
+const char *http_route_methods(const struct client *c)
+{
+    struct bytes path = http_request_path(c->request);
+    bool get = find_route(c, false) != NULL;
+    bool post = find_route(c, true) != NULL;
+    const char *content_type;
+    struct bytes body;
+
+    if ((get && post) || bytes_equal_text(path, "*")) {
+        return "GET, HEAD, POST, OPTIONS";
+    }
+    if (post) {
+        return "POST, OPTIONS";
+    }
+    return get || find_file(c, &content_type, &body) ? "GET, HEAD, OPTIONS"
+                                                     : NULL;
+}

@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* API_KEY: a key that an issuer has signed (authority.h), or that its API lists
+ * (api.h). The list says when one of those ends, as that may be changed while
+ * it holds something open; so its grant has no end, and falls then. */
+#ifndef NODE_MODE_MODE_KEY_H
+#define NODE_MODE_MODE_KEY_H
+
+#include "src/node/mode/mode.h"
+
+/* When the next that any API lists ends, in wall time; MOMENT_NEVER. */
+uint64_t mode_key_next_end_ms(const struct modes *m);
+
+/* Whether these are the terms of a listed one that has ended. */
+bool mode_key_ended(const struct modes *m, const struct grant_terms *terms);
+
+#endif

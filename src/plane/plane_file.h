@@ -1,0 +1,25 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a node's file says for the whole cluster: the default API, its
+ * namespaces, sinks and functions. A node remembers what its file has said, and
+ * what is new there, or gone, is what the operator has done since. */
+#ifndef PLANE_PLANE_FILE_H
+#define PLANE_PLANE_FILE_H
+
+#include "src/catalog/change.h"
+#include "src/settings/settings.h"
+
+/* Put it into an empty catalog, with all that the files hold which it names.
+ * Its handlers and providers have been made. RC_MALFORMED. */
+int plane_file_read(const struct settings *s,
+                    struct catalog *ret,
+                    struct why *why);
+
+/* Do to the change's catalog what has been done to the file between `before`,
+ * the members that it had (member.h), and `said`; append those that it has now.
+ * What others have changed or taken over does not go with its section. */
+bool plane_file_follow(struct change *c,
+                       struct bytes before,
+                       const struct catalog *said,
+                       struct buffer *ret);
+
+#endif

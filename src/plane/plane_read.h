@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* One resource as settings. All return 0, or any error with a sentence. */
+#ifndef PLANE_PLANE_READ_H
+#define PLANE_PLANE_READ_H
+
+#include "src/catalog/catalog.h"
+#include "src/settings/settings.h"
+#include "src/settings/settings_json.h"
+
+struct plane_reading {
+    const struct catalog *catalog;
+    const struct settings *node;
+    struct why why;
+};
+
+/* What it says in weir's words, by `settings` and by tags. */
+int plane_read_own(const struct settings_table *table,
+                   const struct resource *r,
+                   void *target,
+                   struct why *why);
+
+int plane_read_api(struct plane_reading *m,
+                   const struct resource *r,
+                   struct settings *s);
+
+/* `s` is its API's. */
+int plane_read_namespace(struct plane_reading *m,
+                         const struct resource *r,
+                         const struct settings *s,
+                         struct server_namespace *n);
+
+/* Where the calls of one of a namespace's hooks go. */
+int plane_read_source(struct plane_reading *m,
+                      const struct resource *source,
+                      size_t operation,
+                      struct server_namespace *n);
+
+#endif

@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A stack is what one template has made. Applying it anew does what
+ * CloudFormation does: a resource is known by its logical id, changed where the
+ * template has changed, replaced where its name has, and deleted when it is no
+ * longer there; what others have done to it meanwhile is drift, which is told
+ * and left alone. doc/templates has the request and its answer. */
+#ifndef TEMPLATE_STACK_H
+#define TEMPLATE_STACK_H
+
+#include "src/catalog/change.h"
+
+/* Do what the request, which may be anything, asks for to the change's catalog,
+ * finish that, and append the answer. `ret_keep`: it is not only a plan. */
+bool stack_run(struct change *c,
+               struct bytes request,
+               bool *ret_keep,
+               struct buffer *out);
+
+#endif

@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Settings that come from a template or an SDK, and so from afar. */
+#include "src/settings/settings_json.h"
+
+#include "base/cleanup.h"
+#include "tests/lib/tap.h"
+
+static int read_api(const char *json, struct settings *s)
+{
+    struct why why;
+
+    return settings_json_read(
+        &settings_table_node, "", bytes_text(json), s, &why);
+}
+
+static struct server_namespace *add(struct settings *s, const char *name)
+{
+    struct server_namespace *n = NULL;
+    struct why why;
+
+    tap_equal(settings_add_namespace(s, bytes_text(name), &n, &why), 0);
+    return n;
+}
+
+TAP_CASE(a_section_is_an_object_or_a_dotted_name)
+{
+    CLEANUP(settings_done) struct settings s;
+
+    settings_init(&s);
+    tap_equal(read_api("{\"limits\":{\"subscriptions_max\":7}}", &s), 0);
+    tap_equal(read_api("{\"limits.key_events_per_second\":\"9\"}", &s), 0);
+    tap_equal(s.server.limits.subscriptions_max, 7);
+    tap_equal(s.server.limits.key.events_per_s, 9);
+}
+
+TAP_CASE(nothing_that_is_a_nodes_own_or_names_a_file_is_taken)
+{
+    static const char *const bad[] = {
+        "{\"listen\":\"127.0.0.1:1\"}",
+        "{\"admin\":{\"dns\":\"a\"}}",
+        "{\"auth.lambda.secret_files\":[\"/etc/passwd\"]}",
+        "{\"auth.oidc\":{\"a\":{\"issuer\":\"a\",\"jwks\":\"/etc/passwd\"}}}",
+        "{\"limits.subscriptions_max\":-1}",
+        "{\"limits.subscriptions_max\":[[1]]}",
+        "{\"nothing\":1}",
+        "[]"};
+
+    for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
+        CLEANUP(settings_done) struct settings s;
+
+        settings_init(&s);
+        tap_equal_text(
+            bytes_text(read_api(bad[i], &s) == RC_MALFORMED ? "" : bad[i]), "");
+    }
+}
+
+TAP_CASE(what_tags_have_said_is_printed_and_read_back)
+{
+    const struct settings_table *table = &settings_titled_namespace;
+    CLEANUP(buffer_done) struct buffer out = {.cap = 1000};
+    CLEANUP(settings_done) struct settings s;
+    struct server_namespace *n;
+    struct why why;
+
+    settings_init(&s);
+    n = add(&s, "a");
+    settings_json_print(table, n, &out);
+    tap_equal_text(buffer_view(&out), "{}");
+    tap_equal(settings_json_tags(
+                  table,
+                  bytes_text("{\"team\":\"x\",\"weir:age_max\":\"90s\"}"),
+                  n,
+                  &why),
+              0);
+    out.len = 0;
+    settings_json_print(table, n, &out);
+    n = add(&s, "b");
+    tap_equal(settings_json_read(table, "", buffer_view(&out), n, &why), 0);
+    tap_equal(n->window.age_max_ms, 90000);
+    tap_equal(
+        settings_json_tags(table, bytes_text("{\"weir:age\":\"1s\"}"), n, &why),
+        RC_MALFORMED);
+}
+
+TAP_MAIN()
