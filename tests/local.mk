@@ -149,6 +149,7 @@ EXTRA_DIST += %D%/sim/faults %D%/sim/planted %D%/sim/seeds %D%/sim/swarm \
 	%D%/sim/tuned
 tests_sim_weir_sim_SOURCES = %D%/sim/weir_sim.c \
 	%D%/sim/cluster_bridge.c %D%/sim/cluster_bridge.h \
+	%D%/sim/cluster_catalog.c %D%/sim/cluster_catalog.h \
 	%D%/sim/cluster_check.c %D%/sim/cluster_check.h \
 	%D%/sim/cluster_client.c %D%/sim/cluster_client.h \
 	%D%/sim/cluster_disk.c %D%/sim/cluster_disk.h \
@@ -167,8 +168,8 @@ tests_sim_weir_sim_SOURCES = %D%/sim/weir_sim.c \
 	%D%/sim/cluster_world.c %D%/sim/cluster_world.h \
 	%D%/sim/cluster_ws.c \
 	%D%/sim/sim_address.h
-$(SIM_CLUSTER): FLOOR = $(LINK_IO)
-$(SIM_CLUSTER): $(IO_LIBS)
+$(SIM_CLUSTER): FLOOR = $(LINK_PROGRAM)
+$(SIM_CLUSTER): $(PROGRAM_LIBS)
 
 # A table for doc/performance, printed by hand.
 SIM_TABLES = %D%/sim/membership_table
@@ -547,7 +548,7 @@ planted: $(SIM_CLUSTER)
 	@$(AM_TESTS_ENVIRONMENT) FAULTS='$(FAULTS)' COMPILE='$(COMPILE)' \
 	LINK='$(CCLD) $(AM_CFLAGS) $(CFLAGS) $(AM_LDFLAGS) $(LDFLAGS)' \
 	OBJECTS='$(tests_sim_weir_sim_OBJECTS)' \
-	LIBRARIES='libtap.a $(LINK_IO) $(LIBS)' $(srcdir)/tests/sim/planted
+	LIBRARIES='libtap.a $(LINK_PROGRAM) $(LIBS)' $(srcdir)/tests/sim/planted
 
 # Fuzz each target for FUZZ_SECONDS; what is found is left in the build
 # directory. Needs configure --enable-fuzzer.

@@ -308,7 +308,8 @@ const char *faults_name(size_t kind)
         [FAULTS_COMPRESSION] = "compression",
         [FAULTS_NAMESPACES] = "namespaces",
         [FAULTS_STORM] = "storm",
-        "bridge",
+        [FAULTS_BRIDGE] = "bridge",
+        [FAULTS_CATALOG] = "catalog",
     };
 
     if (kind < KIND_COUNT) {

@@ -14,8 +14,9 @@ enum {
     FAULTS_HTTP,        /* clients use streams and requests, too */
     FAULTS_COMPRESSION, /* of WebSockets */
     FAULTS_NAMESPACES,  /* a node starts with other rules for them */
-    FAULTS_STORM,  /* faults come close, and the rare ones often: they meet */
-    FAULTS_BRIDGE, /* a sink and presence, in a quarter of the seeds */
+    FAULTS_STORM,   /* faults come close, and the rare ones often: they meet */
+    FAULTS_BRIDGE,  /* a sink and presence, in a quarter of the seeds */
+    FAULTS_CATALOG, /* stacks are applied, in a fifth of them */
     FAULTS_COUNT,
 };
 

@@ -301,12 +301,14 @@ static void begin_shared(struct world *w, struct world_node *n)
     const struct guard guard = {.context = n, .unlock = note_news};
     struct buffer *kept = &n->disk.registry;
 
+    if (kept->cap == 0) {
+        buffer_init(kept, SIZE_MAX / 4);
+    }
     if (w->sinks.len > 0 && kept->len == 0) {
         CLEANUP(buffer_done) struct buffer first;
 
         buffer_init(&first, CURSOR_TEXT_MAX);
         cursor_print(&(struct vector){0}, &first);
-        buffer_init(kept, SIZE_MAX / 4);
         buffer_u64(kept, 1);
         buffer_u64(kept, 1);
         buffer_blob(kept, bytes_text("begin/s/"));

@@ -14,10 +14,11 @@
  *     --trace      what happens, as it happens */
 #include "base/check.h"
 #include "base/splitmix.h"
+#include "tests/sim/cluster_bridge.h"
+#include "tests/sim/cluster_catalog.h"
 #include "tests/sim/cluster_client.h"
 #include "tests/sim/cluster_faults.h"
 
-#include "tests/sim/cluster_bridge.h"
 #include <inttypes.h>
 #include <sodium.h>
 #include <stdarg.h>
@@ -52,6 +53,7 @@ struct sim {
     struct sim_clients clients;
     struct faults faults;
     struct sim_bridge bridge;
+    struct sim_catalog catalog;
     uint64_t publish_permille;     /* a step and node */
     char (*story)[SIM_LINE_BYTES]; /* a ring */
     size_t story_count;
@@ -171,6 +173,7 @@ static void step(struct sim *sim)
     }
     world_run(&sim->world, sim->world.now_ms + SIM_STEP_MS);
     clients_step(&sim->clients);
+    sim_catalog_step(&sim->catalog);
     bridge_step(&sim->bridge);
 }
 
@@ -211,7 +214,7 @@ static void settle(struct sim *sim)
     unsigned steps = 0;
 
     sim->publish_permille = 0;
-    sim->clients.calm = sim->bridge.calm = true;
+    sim->clients.calm = sim->bridge.calm = sim->catalog.calm = true;
     while (good(sim)) {
         start_all(sim);
         if (steps % 100 == 0) {
@@ -220,7 +223,8 @@ static void settle(struct sim *sim)
         if (++steps % 20 == 0 && clients_wait(&sim->clients)) {
             snprintf(text, sizeof(text), "a publish has no answer");
         } else if (steps % 20 == 0 && check_settled(&sim->check, text) &&
-                   bridge_settled(&sim->bridge, text)) {
+                   bridge_settled(&sim->bridge, text) &&
+                   sim_catalog_settled(&sim->catalog, text)) {
             tell(sim, "all is settled");
             return;
         }
@@ -282,6 +286,10 @@ static void leave_out(struct sim *sim, uint64_t kinds)
                 &sim->check,
                 sim->seed,
                 sim->seed % 4 == 3 && (kinds >> FAULTS_BRIDGE & 1) == 0);
+    sim_catalog_init(&sim->catalog,
+                     &sim->check,
+                     sim->seed,
+                     sim->seed % 5 == 1 && (kinds >> FAULTS_CATALOG & 1) == 0);
 }
 
 static struct sim *sim_run(uint64_t seed, const struct options *options)
@@ -399,6 +407,7 @@ static int run_one(uint64_t seed, const struct options *options)
            sim->bridge.delivered,
            sim->bridge.repeated,
            sim->bridge.gap_count / 2);
+    printf("# %zu changes of stacks\n", sim->catalog.change_count);
     printf("# %s, trace %016" PRIx64 "\n",
            holds ? "all is well" : sim->check.wrong,
            sim->world.trace);
