@@ -300,6 +300,7 @@ FUZZ_TARGETS = \
 	%D%/fuzz/fuzz_bridge \
 	%D%/fuzz/fuzz_channel_name \
 	%D%/fuzz/fuzz_client_msg \
+	%D%/fuzz/fuzz_control \
 	%D%/fuzz/fuzz_credentials \
 	%D%/fuzz/fuzz_cursor \
 	%D%/fuzz/fuzz_gossip \
