@@ -14,8 +14,10 @@ class Clock:
         if SANITIZED:
             raise Skip("sanitizers and faketime do not go together")
         try:
-            text = subprocess.run(["faketime", "-f", "+0", "env"], check=True,
-                                  capture_output=True, text=True).stdout
+            # Without -m, threads that ask at once may be told the real time.
+            text = subprocess.run(["faketime", "-m", "-f", "+0", "env"],
+                                  check=True, capture_output=True,
+                                  text=True).stdout
         except FileNotFoundError as why:
             raise Skip("faketime is not installed") from why
         self.file = directory() / "clock"
