@@ -42,6 +42,16 @@ void json_edit_number(struct buffer *out, const char *name, uint64_t number)
     buffer_decimal(out, number);
 }
 
+void json_edit_texts(struct buffer *out, const struct texts *list)
+{
+    buffer_u8(out, '[');
+    for (size_t i = 0; i < list->count; i++) {
+        json_edit_next(out);
+        json_value_quote(bytes_text(list->items[i]), out);
+    }
+    buffer_u8(out, ']');
+}
+
 void json_edit_others(struct buffer *out,
                       struct bytes object,
                       const char *const *names)

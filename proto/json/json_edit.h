@@ -4,6 +4,7 @@
 #define PROTO_JSON_JSON_EDIT_H
 
 #include "base/buffer.h"
+#include "base/texts.h"
 
 /* Before an item: a comma, unless its array or object has only just begun. */
 void json_edit_next(struct buffer *out);
@@ -15,6 +16,9 @@ void json_edit_name(struct buffer *out, struct bytes name);
 void json_edit_value(struct buffer *out, const char *name, struct bytes value);
 void json_edit_text(struct buffer *out, const char *name, const char *text);
 void json_edit_number(struct buffer *out, const char *name, uint64_t number);
+
+/* A list of texts, as a value. */
+void json_edit_texts(struct buffer *out, const struct texts *list);
 
 /* The members of `object`, but those that `names` lists up to its NULL. */
 void json_edit_others(struct buffer *out,

@@ -44,7 +44,6 @@ static int run(const struct options *o)
                   bytes_of(NULL, 0),
                   &answer);
 
-    json_edit_pretty(buffer_view(&answer), &text);
     if (status != 0) {
         return status;
     }
@@ -52,6 +51,7 @@ static int run(const struct options *o)
         say_line(o->command->name, "the server's answer is no JSON");
         return 1;
     }
+    json_edit_pretty(buffer_view(&answer), &text);
     (void)fwrite(text.data, 1, text.len, stdout);
     printf("\n");
     return 0;

@@ -304,11 +304,12 @@ static const struct resource *find(const struct operation *o,
     const struct resource *found =
         catalog_find(&o->change->catalog, kind, o->api, name);
 
-    catalog_each(r, &o->change->catalog, RESOURCE_KEY, o->api)
-    {
-        if (kind == RESOURCE_KEY &&
-            json_value_is(json_value_find(r->made, "key"), name)) {
-            found = r;
+    if (kind == RESOURCE_KEY) {
+        catalog_each(r, &o->change->catalog, RESOURCE_KEY, o->api)
+        {
+            if (json_value_is(json_value_find(r->made, "key"), name)) {
+                found = r;
+            }
         }
     }
     if (found == NULL || is_forgotten(o, found)) {

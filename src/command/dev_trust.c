@@ -22,11 +22,11 @@ const struct command dev_trust_command = {
     .brief = "Have this machine believe its certificate.",
     .operands = "[DIR]",
     .operands_max = 1,
-    .summary = "Have your Chromium and Firefox, and as root the system, "
-               "believe the certificate of the node that 'weir serve --dev "
-               "DIR' or 'weir dev' runs. Its authority, DIR/dev/ca.pem, can "
-               "sign for this "
-               "machine, private networks and the node's host only.",
+    .summary =
+        "Have your Chromium and Firefox, and as root the system, "
+        "believe the certificate of the node that 'weir serve --dev "
+        "DIR' or 'weir dev' runs. Its authority, DIR/dev/ca.pem, can "
+        "sign for this machine, private networks and the node's host only.",
     .entries = entries,
     .entry_count = sizeof(entries) / sizeof(entries[0]),
     .run = run_trust,

@@ -232,16 +232,6 @@ int settings_json_tags(const struct settings_table *table,
     return 0;
 }
 
-static void print_list(const struct texts *list, struct buffer *out)
-{
-    buffer_u8(out, '[');
-    for (size_t i = 0; i < list->count; i++) {
-        json_edit_next(out);
-        json_value_quote(bytes_text(list->items[i]), out);
-    }
-    buffer_u8(out, ']');
-}
-
 /* Nothing, where it is not set. */
 static void print_value(const struct settings_entry *entry,
                         const void *target,
@@ -260,7 +250,7 @@ static void print_value(const struct settings_entry *entry,
         }
     } else if (entry->type == SETTINGS_LIST) {
         if (texts_given(field)) {
-            print_list(field, out);
+            json_edit_texts(out, field);
         }
     } else if (entry->type == SETTINGS_BOOL) {
         buffer_text(out, *(const bool *)field ? "true" : "false");

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A stack is a resource: its spec is {"exports":{...}}, and what is made of
+/* A stack is a resource: stack_export.h has its spec, and what is made of
  * that is the list of its members. */
 #include "src/template/stack.h"
 

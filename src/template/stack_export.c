@@ -77,10 +77,7 @@ void stack_export_spec(const struct stack *s,
 {
     buffer_u8(out, '{');
     json_edit_value(out, "exports", exports);
-    json_edit_value(out, "imports", bytes_text("["));
-    for (size_t i = 0; i < s->imports.count; i++) {
-        json_edit_next(out);
-        json_value_quote(bytes_text(s->imports.items[i]), out);
-    }
-    buffer_text(out, "]}");
+    json_edit_name(out, bytes_text("imports"));
+    json_edit_texts(out, &s->imports);
+    buffer_u8(out, '}');
 }

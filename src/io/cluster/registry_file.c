@@ -90,9 +90,9 @@ int registry_file_open(struct registry_file *f,
             why,
             RC_CORRUPT,
             "'%s', which holds APIs, sinks and revocations, is damaged: move "
-            "it "
-            "away, and the node has it again from the others; one on its own "
-            "then has only what its configuration says, and sinks begin anew",
+            "it away, and the node has it again from the others; one on its "
+            "own then has only what its configuration says, and sinks begin "
+            "anew",
             f->path);
     }
     f->edition = registry_edition(registry);

@@ -37,9 +37,8 @@
       ERROR,                                                                   \
       "catalog.fault",                                                         \
       "A resource is kept, but not in force here: it needs what was deleted "  \
-      "on "                                                                    \
-      "the other side of a partition, or a newer weir has made it. Change or " \
-      "delete it.")                                                            \
+      "on the other side of a partition, or a newer weir has made it. "        \
+      "Change or delete it.")                                                  \
     X(CLUSTER_ACCEPTS,                                                         \
       INFO,                                                                    \
       "cluster.accepts",                                                       \
@@ -158,10 +157,8 @@
       WARN,                                                                    \
       "config.overruled",                                                      \
       "The cluster has another value of something that this node's file "      \
-      "says, "                                                                 \
-      "and the cluster's is in force. weir diff FILE shows it, and weir "      \
-      "apply "                                                                 \
-      "FILE makes it the file's; or take it out of the file.")                 \
+      "says, and the cluster's is in force. weir diff FILE shows it, and "     \
+      "weir apply FILE makes it the file's; or take it out of the file.")      \
     X(CONFIG_REFUSED,                                                          \
       ERROR,                                                                   \
       "config.refused",                                                        \
