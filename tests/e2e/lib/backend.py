@@ -80,6 +80,7 @@ class Backend(socketserver.ThreadingTCPServer):
         self.url = f"http://{host}:{self.port}"
         self.answer = answer or self.take
         self.requests, self.connections, self.taken = [], [], []
+        self.target, self.target_lock = None, threading.Lock()
         self.up()
 
     def up(self):
@@ -93,6 +94,17 @@ class Backend(socketserver.ThreadingTCPServer):
         for connection in self.connections:
             with contextlib.suppress(OSError):
                 connection.shutdown(socket.SHUT_RDWR)
+
+    def redirect_target(self):
+        """A second listener, which the backend's redirects point to."""
+        with self.target_lock:
+            self.target = self.target or Backend(host=self.host)
+            return self.target
+
+    def check_redirect_ignored(self):
+        tap.true(self.target, "the backend has sent a redirect")
+        tap.equal(self.target.connections, [],
+                  "the list of connections to the redirect's target")
 
     def take(self, request):
         """As the backend of a sink that is well."""
@@ -128,6 +140,10 @@ def says(text):
     return lambda request: (request.wfile.write(text), RAW)[1]
 
 
+def redirects(request):
+    return 302, b"", ("location", request.server.redirect_target().url)
+
+
 # What is no answer, for a handler or a sink.
 MISCHIEF = {
     "hangs": hangs,
@@ -138,8 +154,7 @@ MISCHIEF = {
     "an endless body": endless(b"\r\n", b"        "),
     "an endless head": endless(b"", b"a: b\r\n"),
     "redirects to itself": lambda r: (307, b"", ("location", r.path)),
-    "redirects to metadata": lambda _: (
-        302, b"", ("location", "http://169.254.169.254/")),
+    "redirects to another server": redirects,
     "is unavailable": lambda _: (503, b""),
 }
 
