@@ -3,8 +3,8 @@
 #include "tests/lib/peer.h"
 
 #include "base/check.h"
+#include "tests/lib/tap.h"
 
-#define AWAIT_MS_MAX 10000
 #define TICK_MS 10
 
 static uint8_t room[65536];
@@ -127,7 +127,7 @@ bool peer_await(uv_loop_t *loop, const bool *flag)
     check(uv_timer_init(loop, &timer) == 0);
     timer.data = &ticks;
     check(uv_timer_start(&timer, on_tick, TICK_MS, TICK_MS) == 0);
-    while (!*flag && ticks < AWAIT_MS_MAX / TICK_MS) {
+    while (!*flag && ticks < tap_response_ms() / TICK_MS) {
         (void)uv_run(loop, UV_RUN_ONCE);
     }
     uv_close((uv_handle_t *)&timer, NULL);

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #define TAP_SHOWN_BYTES_MAX 200
+#define TAP_RESPONSE_MS 10000
 
 static struct tap_case *first;
 static struct tap_case **last = &first;
@@ -165,4 +166,12 @@ const char *tap_temp_dir(void)
         }
     }
     return temp_dir;
+}
+
+unsigned tap_response_ms(void)
+{
+    const char *text = getenv("WEIR_TEST_TIMEOUT_SCALE");
+    double scale = text != NULL && *text != '\0' ? strtod(text, NULL) : 1;
+
+    return (unsigned)(TAP_RESPONSE_MS * scale);
 }

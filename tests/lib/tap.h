@@ -69,4 +69,8 @@ void tap_equal_text_at(const char *file,
  * ends. */
 const char *tap_temp_dir(void);
 
+/* How long a test waits for one response before it reports a hang: 10 s,
+ * multiplied by WEIR_TEST_TIMEOUT_SCALE. */
+unsigned tap_response_ms(void);
+
 #endif

@@ -9,7 +9,6 @@ const {fork} = require('child_process');
 const tap = require('./tap');
 const {Weir, stopAll} = require('./weir');
 
-const PATIENCE_MS = 240000;
 const settings = `
     namespace "default" { }
     namespace "recent" { replay = 10min }`;
@@ -42,7 +41,7 @@ async function serve({library, socket, signal}) {
     const ended = new Promise((resolve) => app.once('exit', resolve));
 
     try {
-        const status = await tap.within(PATIENCE_MS, ended, title);
+        const status = await tap.within(tap.HANG_MS, ended, title);
 
         tap.report(`${title} ends cleanly`,
             status === 0 ? null : `status ${status}`);

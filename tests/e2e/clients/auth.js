@@ -160,7 +160,7 @@ function blank(request, response) {
             const {stdout} = await promisify(execFile)(process.execPath,
                 [path.join(__dirname, 'auth_app.js'), JSON.stringify(app)],
                 {env: {...process.env, NODE_EXTRA_CA_CERTS: node.ca},
-                    timeout: tap.PATIENCE_MS});
+                    timeout: tap.SETTLE_MS});
 
             assert.deepStrictEqual(JSON.parse(stdout), app.heard);
         });

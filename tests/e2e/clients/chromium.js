@@ -16,7 +16,6 @@ const {bundle} = require('./bundle');
 const tap = require('./tap');
 const {Weir, program, stopAll} = require('./weir');
 
-const RECONNECT_MS = 60000;
 const RESTART_MS = 4000;
 const client = createRequire(path.join(process.env.clients, 'x.js'));
 
@@ -97,7 +96,7 @@ async function listen(page, url, key, channel) {
 // The events that have come, once there are so many, and none for a while.
 async function arrived(page, count) {
     await page.waitForFunction((n) => listener.events.length >= n, count,
-        {timeout: 10000});
+        {timeout: tap.RESPONSE_MS});
     await tap.pause(100);
     return page.evaluate(() => listener.events.splice(0));
 }
@@ -142,7 +141,7 @@ async function seesBig(page, url, key) {
 async function outlives(page, url, key, node) {
     await node.restart();
     await page.waitForFunction(() => listener.sessions === 2, undefined,
-        {timeout: 10000});
+        {timeout: tap.RESPONSE_MS});
     assert.strictEqual(await page.evaluate(() => listener.codes[0]), 1001);
     await fromPage(page, url, key, '/default/seen/again', numbers(0, 5));
     await page.evaluate((events) => {
@@ -184,7 +183,8 @@ async function subscribe([url, apiKey, channel]) {
 async function missesNothing(page, node, origin, script, attempt = 1) {
     const channel = `/chat/${attempt}`;
     const see = (event) => page.waitForFunction(
-        (last) => window.seen.at(-1) === last, event, {timeout: RECONNECT_MS});
+        (last) => window.seen.at(-1) === last, event,
+        {timeout: tap.SETTLE_MS});
     const send = (event) => fromPage(page, node.tlsUrl, node.key, channel,
         [JSON.stringify(event)]);
 

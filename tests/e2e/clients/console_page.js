@@ -32,7 +32,7 @@ async function open(browser, node, options = {}) {
         permissions: ['clipboard-read', 'clipboard-write'], ...options});
     const page = await context.newPage();
 
-    page.setDefaultTimeout(tap.PATIENCE_MS);
+    page.setDefaultTimeout(tap.SETTLE_MS);
     page.complaints = [];
     page.on('pageerror', (error) => page.complaints.push(String(error)));
     page.on('console', (message) => page.complaints.push(message.text()));

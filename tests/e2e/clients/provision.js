@@ -29,7 +29,7 @@ async function runNode(script, argument) {
     return (await execFile(process.execPath,
         [path.join(__dirname, script), JSON.stringify(argument)],
         {env: {...process.env, NODE_EXTRA_CA_CERTS: node.ca},
-            timeout: 3 * tap.PATIENCE_MS})).stdout;
+            timeout: tap.HANG_MS})).stdout;
 }
 
 async function weir(...words) {

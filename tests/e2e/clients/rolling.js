@@ -11,7 +11,6 @@ const {freePort} = require('./ports');
 const tap = require('./tap');
 const {Weir, program, stopAll} = require('./weir');
 
-const PATIENCE_MS = 60000;
 const kinds = [
     {library: 'aws-amplify', socket: 'ws'},
     {library: 'aws-amplify', socket: 'native'},
@@ -53,7 +52,7 @@ class App {
 
     // What it has acknowledged and seen until now.
     ask(question) {
-        return tap.within(PATIENCE_MS, new Promise((resolve, reject) => {
+        return tap.within(tap.SETTLE_MS, new Promise((resolve, reject) => {
             if (this.ended) {
                 reject(new Error(`${this.title} has ended`));
             }
@@ -81,7 +80,7 @@ async function reach(apps, numbers) {
         now = await askAll(apps, 'tell');
         return now.every(({seen}) => apps.every((app, index) =>
             Math.max(-1, ...numbersOf(seen, app.name)) >= numbers[index]));
-    }, 'events of all at all', PATIENCE_MS);
+    }, 'events of all at all', tap.SETTLE_MS);
     return now;
 }
 

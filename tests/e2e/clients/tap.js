@@ -2,8 +2,8 @@
 // Cases, one at a time, each with a bound on its time, printed as TAP.
 'use strict';
 
-const CASE_MS = 240000;
-const PATIENCE_MS = 60000; // for one answer, on a machine that is busy
+const {HANG_MS, RESPONSE_MS, SETTLE_MS} = require('./timeouts');
+
 const ERROR_LINES_MAX = 8;
 
 let count = 0;
@@ -43,7 +43,7 @@ async function within(ms, promise, about) {
 // What went wrong in `body`, as a text, or null.
 async function attempt(name, body) {
     try {
-        await within(CASE_MS, body(), name);
+        await within(HANG_MS, body(), name);
         return null;
     } catch (error) {
         return (error && error.stack) || `failed with ${error}`;
@@ -61,7 +61,7 @@ function pause(ms) {
 }
 
 // Poll until `condition` holds; its value.
-async function until(condition, about, ms = PATIENCE_MS) {
+async function until(condition, about, ms = SETTLE_MS) {
     const end = Date.now() + ms;
 
     for (;;) {
@@ -87,5 +87,5 @@ function end() {
     process.exit(failures === 0 && count > 0 ? 0 : 1);
 }
 
-module.exports = {PATIENCE_MS, attempt, end, pause, report, run, skip, until,
-    within};
+module.exports = {HANG_MS, RESPONSE_MS, SETTLE_MS, attempt, end, pause, report,
+    run, skip, until, within};

@@ -52,7 +52,7 @@ class Connection {
     }
 
     async begin() {
-        await tap.within(tap.PATIENCE_MS, this.opened, 'open');
+        await tap.within(tap.SETTLE_MS, this.opened, 'open');
         assert.strictEqual(this.socket.protocol, PROTOCOL);
         this.send({type: 'connection_init'});
         await this.expect(
@@ -96,7 +96,7 @@ class Connection {
 
     async close() {
         this.socket.close(1000);
-        const closed = await tap.within(tap.PATIENCE_MS, this.closed, 'close');
+        const closed = await tap.within(tap.SETTLE_MS, this.closed, 'close');
 
         assert.strictEqual(closed.code, 1000);
     }
@@ -138,13 +138,13 @@ async function notJson(connection) {
 async function wrongKey(WebSocket, node) {
     const connection = new Connection(WebSocket, {url: node.url, key: 'wrong'});
 
-    await tap.within(tap.PATIENCE_MS, connection.opened, 'open');
+    await tap.within(tap.SETTLE_MS, connection.opened, 'open');
     const {type, errors} = await connection.message();
 
     assert.strictEqual(type, 'connection_error');
     assert.strictEqual(errors[0].errorType, 'UnauthorizedException');
     assert.strictEqual(
-        (await tap.within(tap.PATIENCE_MS, connection.closed, 'close')).code,
+        (await tap.within(tap.SETTLE_MS, connection.closed, 'close')).code,
         1000);
 }
 

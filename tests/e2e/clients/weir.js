@@ -9,11 +9,10 @@ const path = require('path');
 const readline = require('readline');
 const {execFileSync, spawn} = require('child_process');
 const {freePort} = require('./ports');
+const {RESPONSE_MS} = require('./timeouts');
 
 const top = process.env.top_builddir || path.join(__dirname, '../../..');
 const program = process.env.WEIR || path.join(top, 'weir');
-const START_MS = 20000;
-const STOP_MS = 20000;
 const all = new Set();
 
 class Weir {
@@ -95,7 +94,7 @@ class Weir {
         child.stderr.on('data', (text) => { this.errors += text; });
         return new Promise((resolve, reject) => {
             const timer = setTimeout(
-                () => reject(new Error('no ready line')), START_MS);
+                () => reject(new Error('no ready line')), 2 * RESPONSE_MS);
 
             child.once('error', reject);
             child.once('exit', (status) => reject(new Error(
@@ -120,7 +119,7 @@ class Weir {
         if (child === null) {
             return;
         }
-        const timer = setTimeout(() => child.kill('SIGKILL'), STOP_MS);
+        const timer = setTimeout(() => child.kill('SIGKILL'), 2 * RESPONSE_MS);
 
         this.process = null;
         child.kill(signal);

@@ -63,7 +63,7 @@ async function using(node, options, body) {
 
 async function basics(node, Implementation) {
     await using(node, {WebSocket: Implementation}, async (weir) => {
-        await weir.connect({timeoutMs: tap.PATIENCE_MS});
+        await weir.connect({timeoutMs: tap.SETTLE_MS});
         const room = listen(weir, CHANNEL);
         const all = listen(weir, '/default/js/*');
 
@@ -134,7 +134,7 @@ async function wrongKey(node) {
         (other) => assert.rejects(other.connect(),
             {errorType: 'ApiKeyError', message: 'no key'}));
     await using(node, {apiKey: async () => node.key},
-        (other) => other.connect({timeoutMs: tap.PATIENCE_MS}));
+        (other) => other.connect({timeoutMs: tap.SETTLE_MS}));
 }
 
 async function replays(node) {
@@ -185,7 +185,7 @@ async function iterates(node) {
                 weir.publish(channel, numbers(i + 5 * n, 5))));
         }
         for (let i = 0; i < count; i++) {
-            const {value} = await tap.within(tap.PATIENCE_MS, iterator.next(),
+            const {value} = await tap.within(tap.SETTLE_MS, iterator.next(),
                 `event ${i}`);
 
             assert.strictEqual(value.event.number, i);
@@ -384,7 +384,7 @@ async function severalUrls(node) {
 
     await using(node, {urls}, async (weir) => {
         await weir.publish(CHANNEL, [1], {transport: 'http'});
-        await weir.connect({timeoutMs: tap.PATIENCE_MS});
+        await weir.connect({timeoutMs: tap.SETTLE_MS});
         assert.strictEqual(weir.url, node.url);
         await weir.publish(CHANNEL, [1]);
         await weir.history(CHANNEL, {last: 1});
@@ -466,7 +466,7 @@ async function renews(node) {
         '--valid', ++keys === 1 ? `${SECONDS}s` : '1h');
 
     await using(node, {apiKey}, async (weir) => {
-        await weir.connect({timeoutMs: tap.PATIENCE_MS});
+        await weir.connect({timeoutMs: tap.SETTLE_MS});
         const ends = Date.now() + (SECONDS + 1) * 1000;
         const got = listen(weir, '/default/js/renewed');
 

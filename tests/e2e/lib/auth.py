@@ -11,10 +11,11 @@ import time
 import urllib.parse
 
 from lib import tap
-from lib.backend import E2E, PATIENCE_S, file_of
+from lib.backend import E2E, file_of
 from lib.http import Http
 from lib.node import weir
 from lib.sse import EventStream
+from lib.timeouts import SETTLE_S
 from lib.websocket import PROTOCOL, WebSocket, credentials
 
 ISSUER = "https://id.example.org"
@@ -133,7 +134,7 @@ def fields_of(who, body, method="POST", target="/event"):
 
 
 def ask(node, who, method, target, body=""):
-    with Http(node, timeout_s=PATIENCE_S) as http:
+    with Http(node, timeout_s=SETTLE_S) as http:
         return http.ask(method, target, fields_of(who, body, method, target),
                         body.encode() if method == "POST" else None)
 
@@ -146,7 +147,7 @@ def publish(node, who, channel="/default/a", *events):
 def stream(node, who, query):
     target = f"/event/stream?{query}"
     return EventStream(node, target, fields_of(who, "", "GET", target),
-                       timeout_s=PATIENCE_S)
+                       timeout_s=SETTLE_S)
 
 
 class Socket(WebSocket):
@@ -154,7 +155,7 @@ class Socket(WebSocket):
 
     def __init__(self, node, who, native=False, fields=()):
         super().__init__(
-            node, timeout_s=PATIENCE_S,
+            node, timeout_s=SETTLE_S,
             fields=fields_of(who, "{}") if native else fields,
             protocols=PROTOCOL if native
             else f"{PROTOCOL}, {credentials(who.pairs('{}'))}")
@@ -190,4 +191,4 @@ def reload(node):
     node.write_config()
     node.signal(1)
     tap.wait_until(lambda: node.errors.text.count("config.reloaded") > before,
-                   "the reload", PATIENCE_S)
+                   "the reload", SETTLE_S)

@@ -15,9 +15,9 @@ from lib import tap
 from lib.http import Http
 from lib.node import directory, weir
 from lib.ports import free_port
+from lib.timeouts import SETTLE_S
 
 E2E = pathlib.Path(__file__).resolve().parent.parent
-PATIENCE_S = 60
 RAW = object()  # an answer that was written by hand; the connection ends
 sys.path.append(str(E2E.parent.parent / "contrib" / "python"))
 
@@ -160,7 +160,7 @@ MISCHIEF = {
 
 
 def until(condition, about):
-    return tap.wait_until(condition, about, PATIENCE_S)
+    return tap.wait_until(condition, about, SETTLE_S)
 
 
 def file_of(text, name="file"):
@@ -170,14 +170,14 @@ def file_of(text, name="file"):
 
 
 def post(node, channel, *values, fields=()):
-    with Http(node, timeout_s=PATIENCE_S) as connection:
+    with Http(node, timeout_s=SETTLE_S) as connection:
         return connection.post(node.key(), {
             "channel": channel, "events": [json.dumps(v) for v in values]},
             fields)
 
 
 def get(node, path, key=None):
-    with Http(node, timeout_s=PATIENCE_S) as connection:
+    with Http(node, timeout_s=SETTLE_S) as connection:
         return connection.ask("GET", path, [("x-api-key", key or node.key())])
 
 

@@ -12,11 +12,11 @@ from lib.node import Node, weir
 from lib.ports import free_port
 from lib.publisher import Publisher
 from lib.stream import Closed
+from lib.timeouts import SETTLE_S
 from lib.wanderer import Wanderer
 
 CHANNELS = ["/default/t/a", "/default/t/b", "/default/t/deep/c"]
 PATTERNS = [*CHANNELS, "/default/t/*", "/default/t/deep/*"]
-PATIENCE_S = 60  # for what takes a cluster some time on a busy machine
 LINK_LINE = re.compile(r"cluster\.(linked|unlinked) node=([0-9a-f]{16})")
 MEMBER_LINE = re.compile(r"cluster\.member node=([0-9a-f]{16}) state=(\w+)")
 ORIGIN_LINE = re.compile(r"log\.opened origin=([0-9a-f]{16})")
@@ -89,7 +89,7 @@ class Member(Node):
     def takes(self):
         """Whether it takes a publish now."""
         try:
-            with Http(self, timeout_s=PATIENCE_S) as http:
+            with Http(self, timeout_s=SETTLE_S) as http:
                 return http.post(self.key(), {
                     "channel": "/default/probe",
                     "events": ["1"]}).status == 200
@@ -133,9 +133,9 @@ class Cluster:
             others = {n.identity() for n in alive if n is not node}
             tap.wait_until(lambda: others <= node.linked(),
                            f"links to {others} rather than {node.linked()}",
-                           PATIENCE_S)
+                           SETTLE_S)
             tap.wait_until(node.takes, "a node that takes publishes",
-                           PATIENCE_S)
+                           SETTLE_S)
 
     def await_belief(self, of, state, by=None):
         """Those that live, or `by`, have heard that of one of them."""
@@ -143,7 +143,7 @@ class Cluster:
         for node in by or [n for n in self.alive() if n is not of]:
             tap.wait_until(lambda: node.believes().get(identity) == state,
                            f"{identity} {state}, in the eyes of a node that "
-                           f"says {node.believes()}", PATIENCE_S)
+                           f"says {node.believes()}", SETTLE_S)
 
     def stop(self):
         for node in self.nodes:
@@ -227,7 +227,7 @@ class Traffic:
             tap.wait_until(
                 lambda: publisher.taken >= goal or publisher.wrong,
                 f"{count} more of {publisher.name}, which has "
-                f"{publisher.taken}, {publisher.refused} refused", PATIENCE_S)
+                f"{publisher.taken}, {publisher.refused} refused", SETTLE_S)
         self.well()
 
     def well(self):
@@ -240,7 +240,7 @@ class Traffic:
         for publisher in self.publishers:
             publisher.stop()
         for publisher in self.publishers:
-            publisher.end(PATIENCE_S)
+            publisher.end(SETTLE_S)
         for index, node in enumerate(self.cluster):
             for channel in CHANNELS:
                 self.ledger.take(channel, f"end{index}", 1)
@@ -249,7 +249,7 @@ class Traffic:
         for subscriber in self.subscribers:
             subscriber.finish()
         for subscriber in self.subscribers:
-            subscriber.thread.join(PATIENCE_S)
+            subscriber.thread.join(SETTLE_S)
         self.verdict()
 
     def verdict(self):

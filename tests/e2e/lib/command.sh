@@ -13,6 +13,13 @@ fi
 command_count=0
 command_pids=
 
+# command_tries SECONDS: how many polls, 0.1 s apart, fit into that time
+# multiplied by WEIR_TEST_TIMEOUT_SCALE (see timeouts.py).
+command_tries() {
+    awk -v seconds="$1" -v scale="${WEIR_TEST_TIMEOUT_SCALE:-1}" \
+        'BEGIN { printf "%d\n", seconds * scale * 10 }'
+}
+
 scratch=$(mktemp -d)
 command_end() {
     for pid in $command_pids; do
@@ -65,10 +72,10 @@ command_serve() {
     "$weir" serve "$@" >ready 2>serve.err </dev/null &
     server=$!
     command_pids="$command_pids $server"
-    tries=0
+    tries=$(command_tries 60)
     while ! grep -q '^weir ready' ready; do
-        tries=$((tries + 1))
-        if [ $tries -gt 300 ] || ! kill -0 "$server" 2>/dev/null; then
+        tries=$((tries - 1))
+        if [ $tries -lt 0 ] || ! kill -0 "$server" 2>/dev/null; then
             sed 's/^/# serve: /' serve.err
             echo 'Bail out! the node did not start'
             exit 1

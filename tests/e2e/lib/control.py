@@ -4,9 +4,10 @@ import json
 import types
 
 from lib import tap
-from lib.backend import PATIENCE_S, file_of
+from lib.backend import file_of
 from lib.http import Http, encode
 from lib.node import Node, run
+from lib.timeouts import SETTLE_S
 from lib.websocket import WebSocket
 
 
@@ -20,7 +21,7 @@ def administered(node=None):
 def connect(node):
     port = int(node.admin_url.rsplit(":", 1)[1])
     return Http(types.SimpleNamespace(host=node.host, port=port),
-                timeout_s=PATIENCE_S)
+                timeout_s=SETTLE_S)
 
 
 def ask(node, method, path, body=None, key=None):
@@ -74,7 +75,7 @@ class Api:
         return Api(node, self.id, self.key)
 
     def ask(self, method, path, body=None, key=None, fields=()):
-        with Http(self.node, timeout_s=PATIENCE_S) as http:
+        with Http(self.node, timeout_s=SETTLE_S) as http:
             return http.ask(method, self.path + path,
                             fields or [("x-api-key", key or self.key)],
                             None if body is None else encode(body))
@@ -91,7 +92,7 @@ class Api:
         return [(e["channel"], e["event"]) for e in answer.json()["events"]]
 
     def socket(self):
-        return WebSocket(self.node, self.key, timeout_s=PATIENCE_S,
+        return WebSocket(self.node, self.key, timeout_s=SETTLE_S,
                          path=f"{self.path}/event/realtime").begin()
 
 

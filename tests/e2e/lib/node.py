@@ -16,10 +16,7 @@ import time
 
 from lib import tap
 from lib.ports import free_port
-
-START_S = 20
-STOP_S = 20
-PATIENCE_S = 10  # for one answer
+from lib.timeouts import RESPONSE_S, SETTLE_S
 
 BUILD = pathlib.Path(os.environ.get("top_builddir", "."))
 PROGRAM = os.environ.get("WEIR") or str((BUILD / "weir").resolve())
@@ -44,7 +41,7 @@ def directory():
 def run(*arguments, status=0, env=None):
     """Run a command of weir to its end; what it printed and what it said."""
     done = subprocess.run([PROGRAM, *map(str, arguments)], text=True,
-                          capture_output=True, timeout=60, env=env,
+                          capture_output=True, timeout=SETTLE_S, env=env,
                           check=False)
     tap.equal(done.returncode, status,
               f"the status of weir {arguments[0]} ({done.stderr.strip()})")
@@ -155,8 +152,8 @@ class Node:
         line = self.process.stdout.readline()
         words = line.split()
         if words[:2] != ["weir", "ready"]:
-            status = self.process.wait(START_S)
-            self.errors.join(START_S)
+            status = self.process.wait(2 * RESPONSE_S)
+            self.errors.join(2 * RESPONSE_S)
             raise AssertionError(f"no ready line but {line!r}, status "
                                  f"{status}, saying {self.errors.text!r}")
         tap.true(words[2].startswith("http://"), f"the ready line: {line}")
@@ -179,7 +176,7 @@ class Node:
             os.waitid(os.P_PID, self.process.pid,
                       os.WSTOPPED | os.WEXITED | os.WNOWAIT)
 
-    def wait(self, timeout_s=STOP_S):
+    def wait(self, timeout_s=2 * RESPONSE_S):
         """The status, once it ends by itself."""
         status = self.process.wait(timeout_s)
         self.errors.join(timeout_s)
@@ -244,7 +241,8 @@ class Node:
                              "--events", "--content")
             return None if said else [text]
 
-        text = tap.wait_until(whole, "a reading that no trim ran into", 60)[0]
+        text = tap.wait_until(whole, "a reading that no trim ran into",
+                              SETTLE_S)[0]
         return [json.loads(line) for line in text.splitlines()]
 
     def tls_context(self):

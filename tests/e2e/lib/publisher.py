@@ -9,6 +9,7 @@ from lib.checker import event_text
 from lib.http import Http, post_bytes
 from lib.stream import Closed
 from lib.tap import equal
+from lib.timeouts import SETTLE_S
 from lib.websocket import CLOSE, WebSocket
 
 
@@ -102,7 +103,7 @@ class Publisher(threading.Thread):
     def stop(self):
         self.stopping = True
 
-    def end(self, timeout_s=20):
+    def end(self, timeout_s=SETTLE_S):
         self.stop()
         self.join(timeout_s)
         if self.is_alive() or self.wrong is not None:

@@ -6,7 +6,7 @@ import struct
 import weakref
 
 from lib import tap
-from lib.node import PATIENCE_S
+from lib.timeouts import RESPONSE_S
 
 SO_ATTACH_FILTER = 26  # which the socket module does not name
 
@@ -18,7 +18,7 @@ class Closed(Exception):
 
 
 class Stream:
-    def __init__(self, node, tls=None, timeout_s=PATIENCE_S, window=None):
+    def __init__(self, node, tls=None, timeout_s=RESPONSE_S, window=None):
         tls = node.port == 0 if tls is None else tls
         port = node.tls_port if tls else node.port
         raw = socket.socket()

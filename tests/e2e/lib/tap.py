@@ -5,6 +5,8 @@ import sys
 import time
 import traceback
 
+from lib.timeouts import RESPONSE_S, SETTLE_S
+
 CASES = []
 AT_END = []  # called after the last case; each returns what went wrong, or ""
 
@@ -29,7 +31,7 @@ def true(value, about):
         raise AssertionError(about)
 
 
-def wait_until(condition, about, timeout_s=10):
+def wait_until(condition, about, timeout_s=RESPONSE_S):
     """Poll for what happens on its own; the value that was waited for."""
     end = time.monotonic() + timeout_s
     while True:
@@ -41,7 +43,7 @@ def wait_until(condition, about, timeout_s=10):
         time.sleep(0.01)
 
 
-def wait_while_rising(condition, count, about, still_s=30):
+def wait_while_rising(condition, count, about, still_s=SETTLE_S):
     """Poll for what takes as long as the machine is slow: it fails only once
     `count()` has not changed for `still_s`."""
     last, end = count(), time.monotonic() + still_s

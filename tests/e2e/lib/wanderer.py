@@ -20,11 +20,11 @@ from lib.http import Http
 from lib.node import PROGRAM
 from lib.sse import EventStream
 from lib.stream import Closed
+from lib.timeouts import SETTLE_S
 from lib.websocket import TEXT, WebSocket
 
 STORY_MAX = 25
 POLL_S = 0.05
-FINISH_S = 30
 GAP_LINE = re.compile(r"weir: gap in \S+: (?:(\d+) events?|events) can no "
                       r"longer be had \((\w+)\), after (\S+) up to (\S+)")
 
@@ -129,7 +129,7 @@ class Wanderer(Subscription):
         transport = self.random.choice(self.transports)
         stay_s = self.random.expovariate(100 if self.restless else 2.5)
         if self.finishing:
-            stay_s = FINISH_S
+            stay_s = SETTLE_S
         self.end = time.monotonic() + stay_s
         self.tell(f"over {transport} for {stay_s:.2f} s, after {self.cursor}")
         try:

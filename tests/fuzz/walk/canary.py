@@ -12,12 +12,12 @@ from lib.cluster import Traveller
 from lib.http import Http, post_bytes
 from lib.publisher import Publisher, message
 from lib.stream import Closed
+from lib.timeouts import HANG_S
 from lib.websocket import WebSocket
 
 GENERATION_S = 15
 OTHERS = ["quiet", "small", "again"]  # namespaces; what a crash takes from
                                       # "light" is nobody's fault
-SERVED_S = 120  # for all that is due, on a machine that is loaded
 
 
 def is_end(event):
@@ -158,12 +158,12 @@ class Generation:
         for publisher in self.publishers:
             publisher.stop()
         for publisher in self.publishers:
-            publisher.join(SERVED_S)
+            publisher.join(HANG_S)
             if publisher.is_alive():
                 return f"publisher {publisher.name} is not answered"
         for subscriber in self.subscribers:
             subscriber.finish()
-        end = time.monotonic() + SERVED_S
+        end = time.monotonic() + HANG_S
         while self.waits() and not self.wrong() and time.monotonic() < end:
             self.say_end()
             time.sleep(0.5)
@@ -172,9 +172,9 @@ class Generation:
         if self.wrong():
             return self.wrong()
         if self.waits():
-            return f"{self.waits()} got nothing for {SERVED_S} s"
+            return f"{self.waits()} got nothing for {HANG_S} s"
         for plain in self.plains:
-            plain.thread.join(SERVED_S)
+            plain.thread.join(HANG_S)
         return self.verdict()
 
     def verdict(self):

@@ -6,12 +6,12 @@ import random
 import ssl
 import time
 
+from lib.timeouts import SETTLE_S
 from walk.oracle import Ask, Oracle, true
 from walk.pieces import Pieces
 from walk.wire import Wire
 
 STORY_MAX = 60
-ANSWER_S = 60       # for each answer; the machine is loaded
 
 
 class Session:
@@ -191,10 +191,10 @@ class Session:
         before = None
         while not holds() and not wire.ended and waits() != before:
             before = waits()
-            wire.drain(0.3 if oracle.loose else ANSWER_S,
+            wire.drain(0.3 if oracle.loose else SETTLE_S,
                        lambda: holds() or waits() != before)
         true(holds() or wire.ended or oracle.loose or not self.steady(),
-             f"{about}: none for {ANSWER_S} s, of "
+             f"{about}: none for {SETTLE_S} s, of "
              f"{oracle.asked[:3] or oracle.owed[:3]}")
 
     def drink(self):

@@ -7,6 +7,8 @@ import ssl
 import struct
 import time
 
+from lib.timeouts import RESPONSE_S
+
 
 class Gone(Exception):
     """The other side ended it, or never answered; `why` is a word."""
@@ -22,7 +24,7 @@ class Wire:
         if habits.get("window"):
             raw.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF,
                            habits["window"])
-        raw.settimeout(10)
+        raw.settimeout(RESPONSE_S)
         try:
             raw.connect((node.host, habits.get("port") or
                          (node.tls_port if habits.get("tls") else node.port)))

@@ -14,9 +14,8 @@ from lib.cluster import Member
 from lib.http import Http
 from lib.node import directory, weir
 from lib.stream import Closed
+from lib.timeouts import HANG_S
 
-STOP_S = 90   # after SIGTERM, on a machine that is loaded
-READY_S = 120
 CURSORS_MAX = 200
 TAIL_BYTES = 6000
 TROUBLE = re.compile(
@@ -130,7 +129,7 @@ class Hunted(Member):
         self.leaving = True
         self.process.send_signal(number)
         try:
-            status = self.process.wait(STOP_S)
+            status = self.process.wait(HANG_S)
         except subprocess.TimeoutExpired:
             return None
         self.process.stdout.close()
@@ -138,7 +137,7 @@ class Hunted(Member):
 
     def takes(self):
         try:
-            with Http(self, timeout_s=READY_S) as http:
+            with Http(self, timeout_s=HANG_S) as http:
                 return http.post(self.key(), {
                     "channel": "/default/probe",
                     "events": ["1"]}).status == 200
@@ -203,7 +202,7 @@ class World:
 
     def settle(self):
         for node in self.nodes:
-            tap.wait_until(node.takes, "a node that takes publishes", READY_S)
+            tap.wait_until(node.takes, "a node that takes publishes", HANG_S)
 
     def keep(self, oracle):
         """What a session was given, for others to try."""
@@ -227,7 +226,7 @@ class World:
         """What is wrong, or None."""
         status = node.end(number)
         if status is None:
-            return f"it does not end within {STOP_S} s of signal {number}"
+            return f"it does not end within {HANG_S} s of signal {number}"
         wanted = {signal.SIGTERM: 0, signal.SIGKILL: -signal.SIGKILL}[number]
         if status != wanted:
             return f"status {status} after signal {number}"
