@@ -119,6 +119,24 @@ int peer_connect(uint16_t port)
     return fd;
 }
 
+uint16_t peer_closed_port(void)
+{
+    static uint16_t port;
+    struct sockaddr_in at = {.sin_family = AF_INET,
+                             .sin_addr = {.s_addr = htonl(INADDR_LOOPBACK)}};
+    socklen_t len = sizeof(at);
+
+    if (port == 0) {
+        int fd = socket(AF_INET, SOCK_STREAM, 0);
+
+        check(fd >= 0);
+        check(bind(fd, (struct sockaddr *)&at, len) == 0);
+        check(getsockname(fd, (struct sockaddr *)&at, &len) == 0);
+        port = ntohs(at.sin_port);
+    }
+    return port;
+}
+
 bool peer_await(uv_loop_t *loop, const bool *flag)
 {
     unsigned ticks = 0;

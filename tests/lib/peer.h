@@ -31,6 +31,10 @@ void peer_done(struct peer *peer); /* closes; the loop must still turn */
 /* A socket that is connected to a port of loopback, or -1. */
 int peer_connect(uint16_t port);
 
+/* A loopback port that refuses connections. It stays bound until the program
+ * ends, so no other program can listen on it. */
+uint16_t peer_closed_port(void);
+
 /* Turn the loop until `*flag`, for at most some seconds; whether it is set. */
 bool peer_await(uv_loop_t *loop, const bool *flag);
 

@@ -3,6 +3,7 @@
  * with the status of a wrong command line, before anything is sent. */
 #include "src/args/commands.h"
 #include "src/args/options.h"
+#include "tests/lib/peer.h"
 #include "tests/lib/tap.h"
 
 #include <fcntl.h>
@@ -14,6 +15,15 @@
 #define COMPLAINT_BYTES_MAX 4096
 
 static char complaint[COMPLAINT_BYTES_MAX];
+
+/* The text is valid until the next call. */
+static const char *closed_url(const char *scheme)
+{
+    static char url[64];
+
+    snprintf(url, sizeof(url), "%s127.0.0.1:%u", scheme, peer_closed_port());
+    return url;
+}
 
 /* Run a command and keep what it writes to standard error. */
 static int run(const struct command *command, const char *first, va_list words)
@@ -72,19 +82,19 @@ static void refused(const struct command *command,
 TAP_CASE(pub_wants_a_url_and_a_channel)
 {
     refused(&pub_command, "expects a URL", NULL);
-    refused(&pub_command, "too few", "http://127.0.0.1:1", NULL);
+    refused(&pub_command, "too few", closed_url("http://"), NULL);
 }
 
 TAP_CASE(pub_refuses_what_is_no_url)
 {
-    refused(&pub_command, "must begin", "127.0.0.1:1", "/a/b", "1", NULL);
+    refused(&pub_command, "must begin", closed_url(""), "/a/b", "1", NULL);
 }
 
 TAP_CASE(pub_refuses_options_that_it_does_not_have)
 {
     refused(&pub_command,
             "no option '--count'",
-            "http://127.0.0.1:1",
+            closed_url("http://"),
             "/a/b",
             "--count",
             "1",
@@ -93,14 +103,14 @@ TAP_CASE(pub_refuses_options_that_it_does_not_have)
 
 TAP_CASE(sub_wants_a_url_and_a_channel)
 {
-    refused(&sub_command, "too few", "http://127.0.0.1:1", NULL);
+    refused(&sub_command, "too few", closed_url("http://"), NULL);
 }
 
 TAP_CASE(sub_counts_from_one)
 {
     refused(&sub_command,
             "--count takes a number from 1",
-            "http://127.0.0.1:1",
+            closed_url("http://"),
             "/a/b",
             "--count",
             "0",
@@ -111,7 +121,7 @@ TAP_CASE(sub_refuses_a_ca_that_is_not_there)
 {
     refused(&sub_command,
             "/nonexistent.pem",
-            "https://127.0.0.1:1",
+            closed_url("https://"),
             "/a/b",
             "--key",
             "k",
@@ -125,7 +135,7 @@ TAP_CASE(bench_wants_a_measurement_that_it_knows)
     refused(&bench_command,
             "no measurement 'latency'",
             "latency",
-            "http://127.0.0.1:1",
+            closed_url("http://"),
             NULL);
     refused(&bench_command, "expects a URL", "fanout", NULL);
 }
@@ -135,14 +145,14 @@ TAP_CASE(bench_refuses_options_of_another_measurement)
     refused(&bench_command,
             "--rate is for 'fanout', not for 'publish'",
             "publish",
-            "http://127.0.0.1:1",
+            closed_url("http://"),
             "--rate",
             "50",
             NULL);
     refused(&bench_command,
             "--connections is for 'idle', not for 'fanout'",
             "fanout",
-            "http://127.0.0.1:1",
+            closed_url("http://"),
             "--connections",
             "50",
             NULL);
@@ -153,14 +163,14 @@ TAP_CASE(bench_refuses_numbers_beyond_its_limits)
     refused(&bench_command,
             "--size takes a number from 64",
             "fanout",
-            "http://127.0.0.1:1",
+            closed_url("http://"),
             "--size",
             "63",
             NULL);
     refused(&bench_command,
             "--window takes a number from 1 to 1024",
             "publish",
-            "http://127.0.0.1:1",
+            closed_url("http://"),
             "--window",
             "1025",
             NULL);
@@ -171,7 +181,7 @@ TAP_CASE(bench_refuses_a_transport_that_it_does_not_know)
     refused(&bench_command,
             "http, ws or nchan",
             "publish",
-            "http://127.0.0.1:1",
+            closed_url("http://"),
             "--transport",
             "sse",
             NULL);
@@ -185,7 +195,7 @@ TAP_CASE(bench_refuses_a_channel_that_is_too_long)
     refused(&bench_command,
             "longer than 200",
             "fanout",
-            "http://127.0.0.1:1",
+            closed_url("http://"),
             "--channel",
             prefix,
             NULL);

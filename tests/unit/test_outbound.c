@@ -163,25 +163,24 @@ TAP_CASE(outbound_finds_a_host_by_its_name)
 
 TAP_CASE(outbound_says_that_a_host_is_not_known)
 {
+    /* A DNS label has at most 63 bytes, so this name fails without a query. */
+    static const char host[] = "xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx"
+                               "xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx.invalid";
+
     begin();
-    (void)open_to("no-such-host.invalid", peer.port);
+    (void)open_to(host, peer.port);
 
     tap_check(peer_await(&loop, &closed));
     tap_equal(closed_rc, RC_NOT_FOUND);
-    tap_check(strstr(reason.text, "no-such-host.invalid") != NULL);
+    tap_check(strstr(reason.text, host) != NULL);
     tap_check(!opened);
     end();
 }
 
 TAP_CASE(outbound_says_that_nobody_listens)
 {
-    uint16_t port;
-
     begin();
-    port = peer.port;
-    end();
-    begin();
-    (void)open_to("127.0.0.1", port);
+    (void)open_to("127.0.0.1", peer_closed_port());
 
     tap_check(peer_await(&loop, &closed));
     tap_equal(closed_rc, RC_IO);
@@ -208,7 +207,7 @@ TAP_CASE(outbound_may_be_closed_before_it_is_open)
     begin();
     outbound_close(open_to("127.0.0.1", peer.port));
     outbound_close(open_to("localhost", peer.port));
-    outbound_close(open_to("127.0.0.1", 1));
+    outbound_close(open_to("127.0.0.1", peer_closed_port()));
 
     end();
     tap_check(!opened);

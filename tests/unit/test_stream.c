@@ -249,15 +249,16 @@ TAP_CASE(who_has_an_event_may_close)
 TAP_CASE(what_cannot_be_connected_to_says_so_at_once_or_later)
 {
     struct sockaddr_in nowhere = {.sin_family = AF_INET,
-                                  .sin_port = htons(1),
-                                  .sin_addr = {htonl(0xe0000001)}};
+                                  .sin_port = htons(peer_closed_port()),
+                                  .sin_addr = {htonl(INADDR_LOOPBACK)}};
     struct stream stream;
 
+    /* A truncated address makes connect() fail at once. */
     begin();
     tap_check(stream_connect(&stream,
                              &loop,
                              (struct sockaddr *)&nowhere,
-                             sizeof(nowhere),
+                             sizeof(nowhere.sin_family),
                              &events) != 0);
     end_both();
 
@@ -265,7 +266,6 @@ TAP_CASE(what_cannot_be_connected_to_says_so_at_once_or_later)
     close_end(&ours);
     tap_check(peer_await(&loop, &ours.closed));
     ours = (struct end){0};
-    nowhere.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
     tap_equal(stream_connect(&ours.stream,
                              &loop,
                              (struct sockaddr *)&nowhere,

@@ -14,11 +14,12 @@ from lib import tap
 from lib.backend import E2E, file_of
 from lib.http import Http
 from lib.node import weir
+from lib.ports import closed_url
 from lib.sse import EventStream
 from lib.timeouts import SETTLE_S
 from lib.websocket import PROTOCOL, WebSocket, credentials
 
-ISSUER = "https://id.example.org"
+ISSUER = closed_url("https")
 MODES = ("API_KEY", "OPENID_CONNECT", "AMAZON_COGNITO_USER_POOLS",
          "AWS_LAMBDA", "AWS_IAM")
 

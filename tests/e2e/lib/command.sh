@@ -12,6 +12,7 @@ if [ ! -x "$weir" ]; then
 fi
 command_count=0
 command_pids=
+command_holder=
 
 # command_tries SECONDS: how many polls, 0.1 s apart, fit into that time
 # multiplied by WEIR_TEST_TIMEOUT_SCALE (see timeouts.py).
@@ -22,7 +23,7 @@ command_tries() {
 
 scratch=$(mktemp -d)
 command_end() {
-    for pid in $command_pids; do
+    for pid in $command_pids $command_holder; do
         kill "$pid" 2>/dev/null || :
         wait "$pid" 2>/dev/null || :
     done
@@ -91,4 +92,18 @@ command_stop() {
     kill -TERM "$server"
     wait "$server" || status=$?
     command_pids=
+}
+
+# command_closed_port: set $closed to a loopback HOST:PORT that refuses
+# connections. The port stays bound until the test ends.
+command_closed_port() {
+    mkfifo closed.port
+    python3 -c '
+import signal, socket
+holder = socket.socket()
+holder.bind(("127.0.0.1", 0))
+print(holder.getsockname()[1], flush=True)
+signal.pause()' >closed.port </dev/null &
+    command_holder=$!
+    closed=127.0.0.1:$(head -n 1 closed.port)
 }

@@ -4,6 +4,8 @@ import random
 import socket
 
 TRIES = 1000
+# A DNS label has at most 63 bytes, so this name fails without any query.
+UNRESOLVABLE_HOST = "x" * 64 + ".invalid"
 
 _claims = []  # sockets of this process, for its life
 
@@ -42,3 +44,18 @@ def free_port(host="127.0.0.1"):
         if claimed(port):
             return port
     raise RuntimeError(f"no free port among {TRIES} from {first} to {end}")
+
+
+def closed_port():
+    """A loopback port that refuses connections. This process keeps it bound,
+    for TCP and UDP, so no other program can listen on it."""
+    port = free_port()
+    for kind in socket.SOCK_STREAM, socket.SOCK_DGRAM:
+        holder = socket.socket(type=kind)
+        holder.bind(("127.0.0.1", port))
+        _claims.append(holder)
+    return port
+
+
+def closed_url(scheme="http"):
+    return f"{scheme}://127.0.0.1:{closed_port()}"
