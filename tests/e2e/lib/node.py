@@ -234,6 +234,11 @@ class Node:
     def descriptors(self):
         return len(os.listdir(f"/proc/{self.process.pid}/fd"))
 
+    def sockets(self):
+        """The number of its descriptors that are sockets."""
+        return sum(entry.is_socket() for entry in
+                   pathlib.Path(f"/proc/{self.process.pid}/fd").iterdir())
+
     def events(self, channel=None):
         """What `weir log` finds on disk, a dict each, without a gap."""
         def whole():
