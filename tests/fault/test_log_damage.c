@@ -528,9 +528,7 @@ TAP_CASE(log_in_a_read_only_directory_is_refused_with_a_sentence)
 {
     const char *dir = fixture_of_ten();
 
-    if (!log_child(refused_as_read_only, dir)) {
-        return;
-    }
+    log_child(refused_as_read_only, dir);
     tap_equal(chmod(dir, 0700), 0);
     log_close(fixture_open(dir));
 }

@@ -24,9 +24,8 @@ static inline void log_child_require_at(bool condition,
 }
 #define require(condition) log_child_require_at(condition, __LINE__, #condition)
 
-/* Run `body`. False: it could not be run here, and ended with
- * LOG_CHILD_LEFT_OUT. */
-static inline bool log_child(void (*body)(const char *dir), const char *dir)
+/* Run `body`. The case is skipped if it exits with LOG_CHILD_LEFT_OUT. */
+static inline void log_child(void (*body)(const char *dir), const char *dir)
 {
     int status = 0;
     pid_t child = fork();
@@ -39,11 +38,9 @@ static inline bool log_child(void (*body)(const char *dir), const char *dir)
     tap_equal(waitpid(child, &status, 0), child);
     tap_check(WIFEXITED(status));
     if (WEXITSTATUS(status) == LOG_CHILD_LEFT_OUT) {
-        printf("# left out: no right to mount\n");
-        return false;
+        tap_skip("no permission to mount");
     }
     tap_equal(WEXITSTATUS(status), 0);
-    return true;
 }
 
 #endif

@@ -18,6 +18,7 @@ static struct tap_case **last = &first;
 static jmp_buf leave_case;
 static bool in_case;
 static char temp_dir[512];
+static char skip_reason[256];
 
 void tap_register(struct tap_case *c)
 {
@@ -47,13 +48,18 @@ static bool run_case(const struct tap_case *c, int number)
     volatile bool passed = false; /* read after longjmp */
 
     in_case = true;
+    skip_reason[0] = '\0';
     if (setjmp(leave_case) == 0) {
         c->run();
         passed = true;
     }
     in_case = false;
+    passed = passed || skip_reason[0] != '\0';
     printf("%s %d - ", passed ? "ok" : "not ok", number);
     print_name(c->name);
+    if (skip_reason[0] != '\0') {
+        printf(" # SKIP %s", skip_reason);
+    }
     putchar('\n');
     fflush(stdout);
     return passed;
@@ -97,6 +103,12 @@ int tap_run(int argc, char **argv)
 _Noreturn void tap_fail(const char *file, int line, const char *condition)
 {
     printf("# %s:%d: not true: %s\n", file, line, condition);
+    leave();
+}
+
+_Noreturn void tap_skip(const char *reason)
+{
+    (void)snprintf(skip_reason, sizeof(skip_reason), "%s", reason);
     leave();
 }
 

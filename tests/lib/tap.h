@@ -65,6 +65,9 @@ void tap_equal_text_at(const char *file,
                        struct bytes actual,
                        const char *expected);
 
+/* End the case and report it as skipped, because it cannot run here. */
+_Noreturn void tap_skip(const char *reason);
+
 /* A fresh directory below $TMPDIR, removed with all in it when the program
  * ends. */
 const char *tap_temp_dir(void);

@@ -132,8 +132,7 @@ TAP_CASE(an_address_of_version_6_is_taken_where_there_is_any)
     int rc = listener_open(&address, fds, 2, &why);
 
     if (rc != 0) {
-        printf("# left out: %s\n", why.text);
-        return;
+        tap_skip(why.text);
     }
     tap_check(address.port != 0);
     close_all(fds, 2);
