@@ -1,0 +1,65 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Probes for the JSON of handlers, authorizers and sinks."""
+from lib import tap
+from lib.backend import post, sink, status_of, until
+from lib.http import Http, encode
+from lib.timeouts import SETTLE_S
+from lib.websocket import WebSocket
+
+
+def answer(request):
+    if request.path == "/authorizer":
+        return {"isAuthorized": True}
+    if request.path == "/on_publish":
+        return {"events": [{"id": event["id"], "error": "refused"}
+                           for event in request.json["events"]]}
+    if request.path == "/on_subscribe":
+        return None
+    return (422 if b"poison" in request.body else 200), b""
+
+
+def record_requests(r, path, context):
+    requests = [seen for seen in r.backend.requests if seen.path == path]
+    tap.true(requests, f"a request to {path}")
+    for seen in requests:
+        r.members(context, seen.json)
+
+
+def handlers(r):
+    tap.true(r.publish("/handled/a", "1")["failed"], "a refused event")
+    with WebSocket(r.node, r.node.key(), timeout_s=SETTLE_S).begin() as ws:
+        ws.subscribe("s", "/handled/a")
+        ws.send_publish("p", "/handled/a", "1")
+        r.members("WebSocket publish_success", ws.reply())
+    record_requests(r, "/on_publish", "on_publish request")
+    record_requests(r, "/on_subscribe", "on_subscribe request")
+
+
+def authorizer(r):
+    with Http(r.node, timeout_s=SETTLE_S) as http:
+        http.ask("POST", "/event", [("authorization", "token")],
+                 encode({"channel": "/default/a", "events": ["1"]}))
+    record_requests(r, "/authorizer", "authorizer request")
+
+
+def sinks(r):
+    for name in "json", "cloudevents":
+        sink(r.node, "add", name, "--channel", f"/default/{name}",
+             "--to", f"{r.backend.url}/{name}", "--set", f"format={name}",
+             "--set", "tries_max=1")
+        until(lambda: status_of(r.node, name).get("state") == "running",
+              "the sink runs")
+        post(r.node, f"/default/{name}", 1)
+        until(lambda: status_of(r.node, name)["delivered"], "a delivery")
+        record_requests(r, f"/{name}", f"sink request ({name})")
+    post(r.node, "/default/json", "poison")
+    until(lambda: status_of(r.node, "json")["parked"], "a parked event")
+    r.http("GET", "/sinks")
+    r.client("sink ls --json")
+    r.client("sink show --json", "json")
+    r.client("sink parked", "json")
+    for action in "show", "parked":
+        r.http("POST", "/sinks", {"action": action, "name": "json"})
+
+
+PROBES = [handlers, authorizer, sinks]
