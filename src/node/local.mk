@@ -89,6 +89,8 @@ libnode_a_SOURCES = \
 	%D%/control/limiter.h \
 	%D%/control/metrics.c \
 	%D%/control/metrics.h \
+	%D%/control/metrics_aliases.c \
+	%D%/control/metrics_aliases.h \
 	%D%/control/namespace.c \
 	%D%/control/namespace.h \
 	%D%/control/shard_options.h \

@@ -245,6 +245,10 @@ static const struct settings_entry node_entries[] = {
              "24h", 1 * SECOND, 3650 * DAY,
              "How long events are kept."),
 
+    BOOL("metrics.aliases", server.loop.shard.metric_aliases, "true",
+         "Whether /metrics also exports counters under their deprecated "
+         "names, such as weir_events for weir_events_total."),
+
     LIST("backends.deny", server.backends.http.reach.deny, "",
          SETTINGS_LIST_MAX,
          "Addresses, and networks such as 10.0.0.0/8, that handlers and "

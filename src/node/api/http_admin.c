@@ -8,6 +8,7 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/control/apis.h"
 #include "src/node/control/metrics.h"
+#include "src/node/control/metrics_aliases.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/sink/sink_status.h"
 
@@ -51,6 +52,10 @@ enum problem http_admin_metrics(struct client *client, struct moment now)
 
     buffer_clear(text);
     metrics_print(options->all_metrics, options->all_metrics_count, text);
+    if (options->metric_aliases) {
+        metrics_aliases_print(
+            options->all_metrics, options->all_metrics_count, text);
+    }
     metrics_family(text, METRICS_TOLD_build_info);
     metrics_sample(
         text, METRICS_TOLD_build_info, "version", PACKAGE_VERSION, 1);

@@ -166,9 +166,6 @@ void metrics_print(struct metrics *const *sets,
     }
     METRICS_TIMES_MAP(X)
 #undef X
-    print_one(out,
-              &told_rows[METRICS_TOLD_publishes_refused],
-              METRICS_SUM(sets, count, publishes_refused));
 }
 
 void metrics_family(struct buffer *out, enum metrics_told told)

@@ -161,7 +161,6 @@
     X(presence_bytes, "gauge", "Memory of this node's seats")                 \
     X(presence_bytes_max, "gauge", "What it may become")                      \
     X(registry_bytes, "gauge", "What all nodes share: the catalog, sinks")    \
-    X(publishes_refused, "untyped", "As ..._total: scripts know it so")       \
     METRICS_API_MAP(X)
 
 /* X(name, kind, help): those that each API has, with its id as a label. */

@@ -206,9 +206,10 @@ struct shard_options {
     struct metrics *metrics;            /* this shard's own */
     struct metrics *const *all_metrics; /* for /metrics */
     size_t all_metrics_count;
-    bool clustered;   /* other nodes may have events that we still lack */
-    bool compression; /* take permessage-deflate when it is offered */
-    bool console;     /* serve the page of console.h */
+    bool clustered;      /* other nodes may have events that we still lack */
+    bool compression;    /* take permessage-deflate when it is offered */
+    bool console;        /* serve the page of console.h */
+    bool metric_aliases; /* /metrics includes metrics_aliases.h */
 };
 
 static inline void shard_options_tell(const struct shard_options *options,
