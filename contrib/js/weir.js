@@ -426,6 +426,9 @@ export class Weir {
     #flows = new Set();
     #byId = new Map(); // flows that the server was asked for
     #publishes = new Map(); // by id, oldest first
+    #refusals = new Set(); // publishes that were refused for now
+    #caughtUp = false; // all that waited for this connection has been sent
+    #retryTimer = null; // until refused publishes are sent again
     #requests = new Set(); // of HTTP under way, to abort
     #closes = 0;
     #waiting = 0;
@@ -648,9 +651,7 @@ export class Weir {
         for (const flow of this.#flows) {
             this.#sendSubscribe(flow);
         }
-        for (const publish of this.#publishes.values()) {
-            this.#sendPublish(publish);
-        }
+        this.#sendPublishes();
     }
 
     #ended(error) {
@@ -661,12 +662,17 @@ export class Weir {
         for (const flow of this.#flows) {
             flow.id = null;
         }
+        clearTimeout(this.#retryTimer);
+        this.#retryTimer = null;
+        this.#refusals.clear();
+        this.#caughtUp = false;
         for (const publish of [...this.#publishes.values()]) {
             // Sent and not answered: without keys, once more may be twice.
             if (publish.sent && !publish.message.idempotencyKeys) {
                 publish.settle(new WeirError('ConnectionLost',
                     'the connection ended before the answer came'));
             }
+            publish.sent = false;
         }
         if (this.#state === 'closed') {
             return;
@@ -707,6 +713,8 @@ export class Weir {
         this.#state = 'closed';
         this.#attempt++;
         clearTimeout(this.#timer);
+        clearTimeout(this.#retryTimer);
+        this.#retryTimer = null;
         if (globalThis.document) {
             for (const name of ['online', 'pageshow']) {
                 removeEventListener(name, this.#wake);
@@ -913,10 +921,17 @@ export class Weir {
                 } else {
                     resolve(result);
                 }
+                if (this.#refusals.delete(publish)) {
+                    this.#sendPublishes();
+                }
             };
             this.#publishes.set(id, publish);
             this.#start();
-            this.#sendPublish(publish);
+            if (this.#caughtUp && this.#refusals.size === 0) {
+                this.#sendPublish(publish);
+            } else {
+                this.#sendPublishes();
+            }
         });
     }
 
@@ -929,20 +944,41 @@ export class Weir {
         }
     }
 
-    #publishFailed(publish, error) {
-        const connection = this.#connection;
+    // Oldest first. A refused publish holds back the later ones of its channel
+    // until it is settled, so that they do not overtake it.
+    #sendPublishes() {
+        if (!this.#connection?.open || this.#state === 'closed') {
+            return;
+        }
+        const blocked = new Set();
 
+        for (const publish of this.#publishes.values()) {
+            const {channel} = publish.message;
+            const refused = this.#refusals.has(publish);
+
+            if (!publish.sent && !blocked.has(channel) &&
+                !(refused && this.#retryTimer !== null)) {
+                this.#sendPublish(publish);
+            }
+            if (refused) {
+                blocked.add(channel);
+            }
+        }
+        this.#caughtUp = true;
+    }
+
+    #publishFailed(publish, error) {
         if (!BUSY_ERRORS.includes(error.errorType) ||
             !publish.message.idempotencyKeys) {
             publish.settle(error);
             return;
         }
-        setTimeout(() => {
-            if (connection === this.#connection &&
-                this.#publishes.has(publish.id)) {
-                this.#sendPublish(publish);
-            }
-        }, this.#options.random() * RETRY_MS * 4);
+        publish.sent = false;
+        this.#refusals.add(publish);
+        this.#retryTimer ??= setTimeout(() => {
+            this.#retryTimer = null;
+            this.#sendPublishes();
+        }, this.#options.random() * RETRY_MS * 2);
     }
 
     #publishHttp(message) {

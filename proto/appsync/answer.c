@@ -36,6 +36,13 @@ void answer_ka(struct buffer *out)
     buffer_text(out, "{\"type\":\"ka\"}");
 }
 
+void answer_ka_delayed(struct buffer *out, struct bytes id)
+{
+    buffer_text(out, "{\"type\":\"ka\",\"delayed\":");
+    json_value_quote(id, out);
+    buffer_text(out, "}");
+}
+
 void answer_success(struct buffer *out, const char *type, struct bytes id)
 {
     begin(out, type, id);

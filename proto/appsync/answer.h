@@ -18,6 +18,9 @@
 void answer_connection_ack(struct buffer *out, uint64_t timeout_ms);
 void answer_ka(struct buffer *out);
 
+/* A "ka" for a client that asked for pacing: the publish `id` is delayed. */
+void answer_ka_delayed(struct buffer *out, struct bytes id);
+
 /* `type`: "subscribe_success", "unsubscribe_success". */
 void answer_success(struct buffer *out, const char *type, struct bytes id);
 

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Nothing is sent while memory and CPU time are looked at; the events that
- * prove the connections alive are published afterwards. */
+ * prove the connections alive are published afterwards. Their publisher
+ * connects only then, because a node closes an HTTP connection that stays
+ * silent. */
 #include "src/bench/bench_modes.h"
 
 #include "base/alloc.h"
@@ -18,12 +20,11 @@ struct idle {
     struct bench_publisher *publisher;
     bool *arrived; /* by connection */
     uint64_t received;
-    bool proving;
 };
 
 static void pump(struct idle *s)
 {
-    while (s->proving && bench_publisher_free_slot(s->publisher) &&
+    while (bench_publisher_free_slot(s->publisher) &&
            bench_publisher_outstanding(s->publisher) < PROOF_WINDOW &&
            bench_publisher_sequence(s->publisher) <
                s->run.settings->connections) {
@@ -41,7 +42,8 @@ static void on_event(void *context,
     struct idle *s = context;
     struct bench_report_faults *faults = &s->run.report->faults;
 
-    if (event->publisher != bench_publisher_tag(s->publisher) ||
+    if (s->publisher == NULL ||
+        event->publisher != bench_publisher_tag(s->publisher) ||
         event->sequence != index) {
         faults->foreign++;
     } else if (s->arrived[index]) {
@@ -72,9 +74,7 @@ static const struct bench_crowd_events crowd_events = {
 
 static void on_publisher_ready(void *context)
 {
-    struct idle *s = context;
-
-    bench_crowd_open(s->crowd);
+    pump(context);
 }
 
 static const struct bench_publisher_events publisher_events = {
@@ -89,17 +89,21 @@ static void load_open(void *context)
 
     s->crowd =
         bench_crowd_new(&s->run, connections, connections, &crowd_events, s);
-    s->publisher = bench_publisher_open(
-        &s->run, 0, BENCH_SETTINGS_WS, &publisher_events, s);
+    bench_crowd_open(s->crowd);
 }
 
 static bool load_settled(void *context)
 {
     struct idle *s = context;
 
-    if (!s->proving) {
-        s->proving = true;
-        pump(s);
+    if (s->publisher == NULL) {
+        enum bench_settings_transport transport =
+            s->run.settings->transport == BENCH_SETTINGS_WS
+                ? BENCH_SETTINGS_WS
+                : BENCH_SETTINGS_HTTP;
+
+        s->publisher =
+            bench_publisher_open(&s->run, 0, transport, &publisher_events, s);
     }
     return s->received == s->run.settings->connections &&
            bench_publisher_outstanding(s->publisher) == 0;
@@ -112,6 +116,8 @@ static void load_close(void *context)
     s->run.report->faults.missing = s->run.settings->connections - s->received;
     if (s->publisher != NULL) {
         bench_publisher_close(s->publisher);
+    }
+    if (s->crowd != NULL) {
         bench_crowd_close(s->crowd);
     }
 }

@@ -42,7 +42,9 @@ static void on_answered(void *context, uint64_t sent_ns, bool ok)
 
     if (ok && bench_run_measuring(&s->run)) {
         s->run.report->publishes++;
-        histogram_add(&s->run.report->latency_ns, uv_hrtime() - sent_ns);
+        if (sent_ns != 0) {
+            histogram_add(&s->run.report->latency_ns, uv_hrtime() - sent_ns);
+        }
     }
 }
 

@@ -1,6 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Answers over HTTP come in the order of the requests; over WebSocket in any,
- * so there a publish's id is its sequence. */
+ * so there a publish's id is its sequence.
+ *
+ * When the node delays a publish to keep a WebSocket within a rate, that one
+ * and all behind it have no latency. The publisher waits for their answers and
+ * then pauses, so that its next publishes are measured without a delay. */
 #include "src/bench/bench_publisher.h"
 
 #include "base/alloc.h"
@@ -21,6 +25,7 @@
 #define REQUEST_BYTES_MAX (4 * BENCH_EVENT_BYTES_MAX)
 #define OUT_BYTES_MAX (8 * 1024 * 1024)
 #define ANSWER_BYTES_MAX 65536
+#define PAUSE_MS 500 /* less than the second that a rate saves up */
 #define MASK_FACTOR                                          \
     UINT64_C(2654435761) /* any odd number spreads the masks \
                           */
@@ -48,7 +53,9 @@ struct bench_publisher {
     uint64_t sequence;
     uint64_t outstanding;
     uint64_t answered; /* HTTP: the sequence that is answered next */
-    uint64_t sent_ns[BENCH_SETTINGS_WINDOW_MAX]; /* by sequence */
+    bool paused;
+    uv_timer_t pause; /* runs once a paused publisher has all its answers */
+    uint64_t sent_ns[BENCH_SETTINGS_WINDOW_MAX]; /* by sequence; 0: delayed */
 };
 
 static bool is_ws(const struct bench_publisher *p)
@@ -88,6 +95,8 @@ static void request_http(struct bench_publisher *p,
     const struct client_request_events events = {.texts = &event, .count = 1};
     struct buffer body;
 
+    /* A delay over HTTP is not announced, so it would pass for latency. */
+    options.pace = !bench_settings_measures_publishes(p->run->settings);
     buffer_init(&body, REQUEST_BYTES_MAX);
     client_request_publish_body(channel, &events, &body);
     http_client_request(&options, buffer_view(&body), &p->request.text);
@@ -149,10 +158,10 @@ static void id_write(uint64_t sequence, uint8_t *digits)
     }
 }
 
-static bool id_read(struct bytes text, uint64_t *ret)
+/* `begin` is the text before the digits. */
+static bool id_read(struct bytes text, const char *begin, uint64_t *ret)
 {
-    static const char begin[] = "\"id\":\"p";
-    const size_t begin_len = sizeof(begin) - 1;
+    const size_t begin_len = strlen(begin);
     const uint8_t *found = memmem(text.data, text.len, begin, begin_len);
     uint64_t sequence = 0;
 
@@ -167,6 +176,31 @@ static bool id_read(struct bytes text, uint64_t *ret)
     return true;
 }
 
+static void on_pause_end(uv_timer_t *timer)
+{
+    struct bench_publisher *p = timer->data;
+
+    p->paused = false;
+    p->events->read(p->context, p);
+}
+
+/* The node delays the publish `first`, and with it all that were sent later. */
+static void delayed(struct bench_publisher *p, uint64_t first)
+{
+    if (p->outstanding == 0 || first >= p->sequence ||
+        p->sequence - first > BENCH_SETTINGS_WINDOW_MAX) {
+        p->run->report->faults.foreign++;
+        return;
+    }
+    p->paused = true;
+    for (uint64_t sequence = first; sequence < p->sequence; sequence++) {
+        if (!bench_publisher_was_delayed(p, sequence)) {
+            p->sent_ns[sequence % BENCH_SETTINGS_WINDOW_MAX] = 0;
+            bench_run_delayed(p->run);
+        }
+    }
+}
+
 /* `said` is the server's whole answer; the first refusal is told. */
 static void answer(struct bench_publisher *p,
                    uint64_t sequence,
@@ -178,6 +212,10 @@ static void answer(struct bench_publisher *p,
         return;
     }
     p->outstanding--;
+    bench_run_answered(p->run);
+    if (p->paused && p->outstanding == 0 && p->client != NULL) {
+        check(uv_timer_start(&p->pause, on_pause_end, PAUSE_MS, 0) == 0);
+    }
     if (!ok && p->run->report->faults.refused++ == 0) {
         say_line("weir",
                  "a publish was refused: %.*s",
@@ -199,12 +237,16 @@ static void on_frame(void *context, unsigned opcode, struct bytes payload)
 
     if (opcode == WS_FRAME_PING) {
         bench_frames_write(WS_FRAME_PONG, payload, 0, &p->out);
-    } else if (opcode == WS_FRAME_TEXT && id_read(payload, &sequence)) {
+    } else if (opcode == WS_FRAME_TEXT &&
+               id_read(payload, "\"id\":\"p", &sequence)) {
         answer(p,
                sequence,
                bytes_contain_text(payload, "\"publish_success\"") &&
                    bytes_contain_text(payload, "\"failed\":[]"),
                payload);
+    } else if (opcode == WS_FRAME_TEXT &&
+               id_read(payload, "\"delayed\":\"p", &sequence)) {
+        delayed(p, sequence);
     } else if (opcode == WS_FRAME_TEXT &&
                !bytes_contain_text(payload, "\"ka\"")) {
         p->run->report->faults.foreign++;
@@ -302,6 +344,8 @@ struct bench_publisher *bench_publisher_open(
     buffer_init(&p->out, OUT_BYTES_MAX);
     bench_frames_init(&p->frames);
     request_prepare(p);
+    check(uv_timer_init(&run->loop, &p->pause) == 0);
+    p->pause.data = p;
     run->report->connections++;
     if (is_ws(p)) {
         struct ws_client_options options =
@@ -321,10 +365,21 @@ struct bench_publisher *bench_publisher_open(
 
 bool bench_publisher_free_slot(const struct bench_publisher *p)
 {
-    return (p->client != NULL || p->outbound != NULL) &&
+    return (p->client != NULL || p->outbound != NULL) && !p->paused &&
            p->outstanding < BENCH_SETTINGS_WINDOW_MAX &&
            p->out.len + p->request.text.len + WS_FRAME_HEADER_MAX + 4 <=
                OUT_BYTES_MAX;
+}
+
+bool bench_publisher_paused(const struct bench_publisher *p)
+{
+    return p->paused;
+}
+
+bool bench_publisher_was_delayed(const struct bench_publisher *p,
+                                 uint64_t sequence)
+{
+    return p->sent_ns[sequence % BENCH_SETTINGS_WINDOW_MAX] == 0;
 }
 
 void bench_publisher_publish(struct bench_publisher *p,
@@ -402,6 +457,7 @@ uint64_t bench_publisher_outstanding(const struct bench_publisher *p)
 
 void bench_publisher_close(struct bench_publisher *p)
 {
+    uv_close((uv_handle_t *)&p->pause, NULL);
     if (p->client != NULL) {
         ws_client_close(p->client);
         p->client = NULL;

@@ -13,9 +13,11 @@ struct bench_publisher;
 struct bench_publisher_events {
     /* Its connection is open. */
     void (*ready)(void *context);
-    /* A publish was answered; `ok`: it was successful. May be NULL. */
+    /* A publish was answered; `ok`: it was successful. `sent_ns` is 0 if the
+     * node delayed it. May be NULL. */
     void (*answered)(void *context, uint64_t sent_ns, bool ok);
-    /* One read's answers have all been told: publish and flush. */
+    /* One read's answers have all been told, or a pause is over: publish and
+     * flush. */
     void (*read)(void *context, struct bench_publisher *p);
 };
 
@@ -57,7 +59,15 @@ uint64_t bench_publisher_outstanding(const struct bench_publisher *p);
 /* Whether its connection still stands and takes one publish more. */
 bool bench_publisher_free_slot(const struct bench_publisher *p);
 
-/* No answer is told any more. */
+/* Whether it has no free slot because it met a rate limit of the node. */
+bool bench_publisher_paused(const struct bench_publisher *p);
+
+/* Whether the node delayed that publish, one of the last
+ * BENCH_SETTINGS_WINDOW_MAX. Its latency must not be counted then. */
+bool bench_publisher_was_delayed(const struct bench_publisher *p,
+                                 uint64_t sequence);
+
+/* No answer is told any more. Call it once. */
 void bench_publisher_close(struct bench_publisher *p);
 
 /* After the loop has ended. Accepts NULL. */

@@ -48,13 +48,6 @@ bool bench_report_faulty(const struct bench_report *r)
             f->closed) != 0;
 }
 
-/* Whether events are published in the measured time. */
-static bool publishes(const struct bench_settings *settings)
-{
-    return settings->mode == BENCH_SETTINGS_FANOUT ||
-           settings->mode == BENCH_SETTINGS_PUBLISH;
-}
-
 /* What the server spent, divided by what it did. */
 static void add_server(struct figures *f,
                        const struct bench_settings *settings,
@@ -73,7 +66,7 @@ static void add_server(struct figures *f,
             "server_cpu_us_per_delivery",
             ratio(cpu_ns / NS_PER_US, (double)r->deliveries));
     }
-    if (publishes(settings)) {
+    if (bench_settings_measures_publishes(settings)) {
         add(f,
             "server_cpu_us_per_publish",
             ratio(cpu_ns / NS_PER_US, (double)r->publishes));
@@ -120,9 +113,14 @@ static void collect(struct figures *f,
         add(f,
             "connects_per_s",
             ratio((double)r->connections, r->connect_seconds));
-    } else if (publishes(settings)) {
+    } else if (bench_settings_measures_publishes(settings)) {
         add(f, "publishes_per_s", ratio((double)r->publishes, r->seconds));
-        add_latency(f, &r->latency_ns);
+        if (r->delayed == 0 || r->latency_ns.max > 0) {
+            add_latency(f, &r->latency_ns);
+        }
+    }
+    if (r->delayed > 0) {
+        add_count(f, "publishes_delayed", r->delayed);
     }
     if (r->reads > 0) {
         add(f, "deliveries_per_s", ratio((double)r->deliveries, r->seconds));

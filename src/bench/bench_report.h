@@ -31,6 +31,7 @@ struct bench_report {
 
     /* Of the whole run. */
     struct bench_report_faults faults;
+    uint64_t delayed; /* publishes that the node delayed at a limit */
 
     /* Of the server, when it may be looked at. */
     bool has_server;

@@ -3,6 +3,7 @@
 #include "src/bench/bench_run.h"
 
 #include "base/check.h"
+#include "src/args/say.h"
 
 #include <stdio.h>
 #include <sys/resource.h>
@@ -78,6 +79,29 @@ void bench_run_lost(struct bench_run *run, int rc, const struct why *why)
     }
 }
 
+void bench_run_answered(struct bench_run *run)
+{
+    run->answered_ms = uv_now(&run->loop);
+    if (run->phase == BENCH_RUN_OPENING) {
+        check(uv_timer_start(&run->timer, on_timer, BENCH_RUN_OPEN_MS_MAX, 0) ==
+              0);
+    }
+}
+
+void bench_run_delayed(struct bench_run *run)
+{
+    if (run->report->delayed++ > 0) {
+        return;
+    }
+    say_line("weir",
+             "the node delays publishes at a limit such as "
+             "limits.connection_publishes_per_second: %s",
+             bench_settings_measures_publishes(run->settings)
+                 ? "the rates show that limit, and the latencies leave out "
+                   "delayed publishes"
+                 : "the run takes longer");
+}
+
 void bench_run_ready(struct bench_run *run)
 {
     struct bench_report *r = run->report;
@@ -113,9 +137,11 @@ static void measure_end(struct bench_run *run)
 static void settle(struct bench_run *run)
 {
     uint64_t waited_ms = (uv_hrtime() - run->phase_ns) / 1000000;
+    uint64_t quiet_ms = uv_now(&run->loop) - run->answered_ms;
 
     if (run->load->settled(run->context) ||
-        waited_ms > BENCH_RUN_SETTLE_MS_MAX) {
+        (waited_ms > BENCH_RUN_SETTLE_MS_MAX &&
+         quiet_ms > BENCH_RUN_SETTLE_MS_MAX)) {
         close_all(run);
     } else {
         check(uv_timer_start(&run->timer, on_timer, SETTLE_POLL_MS, 0) == 0);

@@ -9,6 +9,8 @@
 
 #include <uv.h>
 
+/* Both count from the start of the phase, or from the last answer to a publish.
+ */
 #define BENCH_RUN_SETTLE_MS_MAX 10000  /* for what is under way at the end */
 #define BENCH_RUN_OPEN_MS_MAX 120000   /* for all connections together */
 #define BENCH_RUN_QUOTED_BYTES_MAX 200 /* of a refusal, in our sentence */
@@ -43,7 +45,8 @@ struct bench_run {
     /* private */
     uv_timer_t timer;
     uv_timer_t progress;
-    uint64_t phase_ns; /* when it began */
+    uint64_t phase_ns;    /* when it began */
+    uint64_t answered_ms; /* loop time of the last answer to a publish */
     double generator_cpu_s;
 };
 
@@ -53,6 +56,12 @@ int bench_run(struct bench_run *run, struct why *why);
 
 /* All connections are open and subscribed: the load starts now. */
 void bench_run_ready(struct bench_run *run);
+
+/* A publish was answered: the run is making progress. */
+void bench_run_answered(struct bench_run *run);
+
+/* The node delayed a publish. The first time, the user is told. */
+void bench_run_delayed(struct bench_run *run);
 
 /* Give up and close: bench_run() returns `rc` and this sentence. */
 void bench_run_fail(struct bench_run *run, int rc, const struct why *why);

@@ -48,6 +48,14 @@ struct bench_settings {
  * after a complaint. */
 int bench_settings_read(const struct options *o, struct bench_settings *ret);
 
+/* Whether events are published in the measured time. */
+static inline bool bench_settings_measures_publishes(
+    const struct bench_settings *s)
+{
+    return s->mode == BENCH_SETTINGS_FANOUT ||
+           s->mode == BENCH_SETTINGS_PUBLISH;
+}
+
 /* As it is called on the command line. */
 const char *bench_settings_mode_name(enum bench_settings_mode mode);
 

@@ -315,6 +315,7 @@ static void connect_now(struct pub *p)
         p->ws_opened = false;
         p->ws = ws_client_open(&p->loop, &ws_options, &ws_events, p);
     } else {
+        options.pace = true;
         p->http = http_client_open(&p->loop, &options, &http_events, p);
     }
 }

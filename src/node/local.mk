@@ -53,6 +53,8 @@ libnode_a_SOURCES = \
 	%D%/client/errand.h \
 	%D%/client/limit.c \
 	%D%/client/limit.h \
+	%D%/client/pace.c \
+	%D%/client/pace.h \
 	%D%/client/protocol.h \
 	%D%/client/shard_state.h \
 	%D%/client/unfinished.c \

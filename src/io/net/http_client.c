@@ -37,6 +37,9 @@ void http_client_request(const struct http_client_options *options,
     if (!options->get) {
         buffer_text(out, "content-type: application/json\r\n");
     }
+    if (options->pace) {
+        buffer_text(out, "weir-pace: true\r\n");
+    }
     if (options->api_key.len > 0) {
         buffer_printf(out, "%s: ", credentials_name(options->api_key));
         buffer_append(out, options->api_key);

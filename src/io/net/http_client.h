@@ -12,10 +12,11 @@ struct http_client; /* one connection */
 
 struct http_client_options {
     struct outbound_target target;
-    const char *authority;   /* the Host field; kept by the caller */
-    const char *api_path;    /* before the next; likewise, or NULL */
-    const char *path;        /* kept by the caller */
-    bool get;                /* rather than POST; bodies are empty then */
+    const char *authority; /* the Host field; kept by the caller */
+    const char *api_path;  /* before the next; likewise, or NULL */
+    const char *path;      /* kept by the caller */
+    bool get;              /* rather than POST; bodies are empty then */
+    bool pace;             /* ask the server to delay, not refuse, at a rate */
     size_t answer_bytes_max; /* 0: HTTP_CLIENT_ANSWER_BYTES_MAX */
     struct bytes api_key;    /* len 0: none; kept by the caller */
 };

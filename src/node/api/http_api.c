@@ -12,6 +12,7 @@
 #include "src/node/client/arrival.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
+#include "src/node/client/pace.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/client/unfinished.h"
 #include "src/node/commit/publish.h"
@@ -311,11 +312,20 @@ static void leave(struct client *client, struct moment now)
     }
 }
 
+static void on_timer(struct client *client, struct moment now)
+{
+    if (client->resting) {
+        pace_retry(client);
+    } else {
+        history_timeout(client, now);
+    }
+}
+
 const struct protocol http_api_protocol = {
     .receive = receive,
     .answer = answer,
     .timeout = timeout,
-    .timer = history_timeout,
+    .timer = on_timer,
     .refuse = refuse,
     .leave = leave,
     .judged = judged,

@@ -6,6 +6,7 @@
 #include "proto/http/http_request.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/limit.h"
+#include "src/node/client/pace.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/handler/handler_publish.h"
 #include "src/node/http/http_answer.h"
@@ -50,6 +51,31 @@ static enum problem take_key(struct client *c, struct client_msg *msg)
     return PROBLEM_NONE;
 }
 
+/* A request with "Weir-Pace: true" is delayed instead of refused. If it is
+ * refused after all, the connection closes, so that no request that was
+ * pipelined behind it overtakes it. */
+static enum problem submit(struct client *c,
+                           struct moment now,
+                           const struct channel_name *name,
+                           const struct client_msg *msg)
+{
+    bool wants_pace =
+        bytes_equal_nocase(http_request_field(c->request, "weir-pace"), "true");
+    enum problem problem;
+
+    c->paced = wants_pace && c->delays < PACE_DELAYS_MAX;
+    problem = limit_publish(c, name, msg, LIMITER_TRY);
+    if (problem == PROBLEM_NONE) {
+        problem = handler_publish(c, now, name, msg);
+    }
+    problem = pace_delay(c, problem, bytes_of(NULL, 0));
+    c->paced = false;
+    if (wants_pace && (limit_is_rate(problem) || problem == PROBLEM_BUSY)) {
+        c->keep_alive = false;
+    }
+    return problem;
+}
+
 enum problem http_publish(struct client *client, struct moment now)
 {
     struct shard *shard = client->shard;
@@ -71,10 +97,7 @@ enum problem http_publish(struct client *client, struct moment now)
         problem = authorize(client, RIGHT_PUBLISH, &name);
     }
     if (problem == PROBLEM_NONE) {
-        problem = limit_publish(client, &name, &msg, LIMITER_TRY);
-    }
-    if (problem == PROBLEM_NONE) {
-        problem = handler_publish(client, now, &name, &msg);
+        problem = submit(client, now, &name, &msg);
     }
     if (problem == PROBLEM_NONE) {
         http_answer_later(client);

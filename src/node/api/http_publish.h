@@ -12,7 +12,7 @@ struct client;
 /* Queue what the client's request publishes; the client waits then, and is
  * answered by its protocol when the publish comes back. What is wrong with the
  * body, the key or the Idempotency-Key is returned (http_api.h), and so is
- * PROBLEM_BUSY. */
+ * PROBLEM_BUSY. PROBLEM_PENDING: the publish is delayed (pace.h). */
 enum problem http_publish(struct client *client, struct moment now);
 
 #endif

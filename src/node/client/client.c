@@ -118,6 +118,7 @@ void client_free(struct client *c)
     ws_stream_done(&c->ws, shard->ws_pool);
     buffer_done(&c->in);
     buffer_done(&c->out);
+    free(c->delayed);
     free(c);
 }
 
@@ -295,6 +296,9 @@ void client_let_go(struct client *c)
 
     http_request_free(c->request);
     c->request = NULL;
+    free(c->delayed);
+    c->delayed = NULL;
+    c->delayed_bytes = 0;
     buffer_init(&c->in, in.cap);
     client_read_past(c, buffer_view(&in));
     buffer_done(&in);

@@ -102,8 +102,8 @@ struct client {
     bool head_only : 1;
     bool websocket : 1;   /* speaks, or spoke, WebSocket */
     bool publisher : 1;   /* has all the room for what it says (unfinished.h) */
-    bool paced : 1;       /* is read no faster than it may publish, */
-    bool resting : 1;     /* and so not until its timer */
+    bool paced : 1;       /* asked for pacing (pace.h) */
+    bool resting : 1;     /* its publish is delayed until its timer */
     bool secure : 1;      /* it speaks TLS */
     bool at_admin : 1;    /* it has come to admin.listen */
     bool controls : 1;    /* its request is for the control plane */
@@ -118,6 +118,7 @@ struct client {
     bool leaving : 1;     /* sent away, once it has its answers */
     uint8_t gate;         /* enum client_gate */
     uint8_t pauses;       /* of this request, to be authorized */
+    uint8_t delays;       /* of its current publish (pace.h) */
     uint32_t verdicts;    /* that the shard had before the first of those */
     enum problem refusal; /* the request's, or the WebSocket's: to be told */
     uint16_t publishes_in_flight;
@@ -131,6 +132,10 @@ struct client {
     uint32_t first_delivery;
     uint32_t last_delivery;
     uint32_t delivery_bytes;
+
+    /* The delayed message of a WebSocket (pace.h), or NULL. */
+    uint32_t delayed_bytes;
+    uint8_t *delayed;
 
     struct list replays;     /* of its subscriptions, the next to read first */
     struct history *history; /* while it asks for that */

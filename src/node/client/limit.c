@@ -15,6 +15,9 @@ struct limit_bill {
 
 static enum problem refuse(const struct client *c, enum problem problem)
 {
+    if (c->paced && limit_is_rate(problem)) {
+        return problem; /* it will be delayed, not refused (pace.h) */
+    }
 #define COUNT(limit, metric) \
     shard_count(c->shard, limited_##metric, problem == PROBLEM_LIMIT_##limit)
     COUNT(CONNECTION_PUBLISHES, connection_publishes);
@@ -206,17 +209,4 @@ enum problem limit_websocket(struct client *client)
         limits->websockets_per_s);
     bill.costs[0].burst = limits->websockets_burst;
     return pay(client, &bill, LIMITER_TRY);
-}
-
-uint64_t limit_rest_ms(const struct client *client)
-{
-    const struct shard *shard = client->shard;
-    const struct limiter_cost one = {
-        .amount = 1,
-        .per_s = shard_api_of(client)->limits->connection_publishes_per_s};
-    uint64_t paid_ns = client->publishes_paid_ns;
-
-    return one.per_s == 0 || limiter_spend_own(&paid_ns, shard->now, &one)
-               ? 0
-               : 1000 / one.per_s + 1;
 }

@@ -27,7 +27,4 @@ void limit_leave(struct client *client);
 /* May it, which was just authorized, become a WebSocket? */
 enum problem limit_websocket(struct client *client);
 
-/* How long a WebSocket has to wait before it may publish again. */
-uint64_t limit_rest_ms(const struct client *client);
-
 #endif

@@ -14,7 +14,7 @@ static size_t held_by(const struct client *c)
 {
     size_t request = c->request == NULL ? 0 : http_request_held(c->request);
 
-    return request + ws_stream_held(&c->ws) + c->in.capacity;
+    return request + ws_stream_held(&c->ws) + c->in.capacity + c->delayed_bytes;
 }
 
 /* What is charged for so many bytes. */

@@ -31,6 +31,7 @@
     X(messages_in, "counter", "WebSocket messages read")                     \
     X(publishes, "counter", "Publish requests taken")                        \
     X(publishes_refused, "counter", "Publish requests answered by an error") \
+    X(publishes_delayed, "counter", "Publish requests delayed by pacing")    \
     X(events, "counter", "Events accepted")                                  \
     X(events_repeated, "counter", "Events not stored again: known by key")   \
     X(peer_events, "counter", "Events that other nodes sent")                \

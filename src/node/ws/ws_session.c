@@ -3,7 +3,6 @@
 #include "src/node/ws/ws_session.h"
 
 #include "base/check.h"
-#include "base/larger.h"
 #include "proto/appsync/answer.h"
 #include "proto/appsync/client_msg.h"
 #include "proto/ws/ws_frame.h"
@@ -12,6 +11,7 @@
 #include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
 #include "src/node/client/limit.h"
+#include "src/node/client/pace.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/commit/publish.h"
 #include "src/node/fanout/fanout_state.h"
@@ -25,8 +25,6 @@
 /* More than a pong and a close, with their headers. */
 #define CONTROL_BYTES_MAX 512
 
-#define REST_MS_MIN 100
-
 static void send_keepalive(struct client *c, struct moment now)
 {
     answer_ka(ws_output_begin(c));
@@ -35,22 +33,20 @@ static void send_keepalive(struct client *c, struct moment now)
         c, now.mono_ms + c->shard->options.rules.limits->keepalive_ms);
 }
 
-/* Time for a "ka", which is left out while older output waits; a rest ends with
- * one. */
+/* Time for a "ka", which is left out while older output waits, or to retry a
+ * delayed publish. */
 static void keep_alive(struct client *client, struct moment now)
 {
-    if (client->resting) {
-        client->resting = false;
-        client->gate = CLIENT_GATE_NONE;
-        client_resume(client);
-    }
-    if (client->out.len == 0) {
+    if (client->out.len == 0 && !client->resting) {
         send_keepalive(client, now);
         return;
     }
     client_timer_start(client,
                        now.mono_ms +
                            client->shard->options.rules.limits->keepalive_ms);
+    if (client->resting) {
+        pace_retry(client);
+    }
 }
 
 static void refuse(struct client *c, struct moment now)
@@ -80,15 +76,18 @@ static void leave(struct client *client, struct moment now)
     }
 }
 
-static void pace(struct client *c, struct moment now)
+/* The client learns which publish is delayed. Repeats of that notice take the
+ * place of keep-alives. */
+static enum problem pace(struct client *c,
+                         const struct client_msg *msg,
+                         enum problem problem)
 {
-    uint64_t rest_ms = c->paced ? limit_rest_ms(c) : 0;
-
-    if (rest_ms > 0) {
-        c->resting = true;
-        client_pause(c);
-        client_timer_start(c, now.mono_ms + larger(rest_ms, REST_MS_MIN));
+    problem = pace_delay(c, problem, msg->text);
+    if (c->resting && (c->delays == 1 || c->out.len == 0)) {
+        answer_ka_delayed(ws_output_begin(c), msg->id);
+        ws_output_send(c);
     }
+    return problem;
 }
 
 static enum problem publish(struct client *c,
@@ -105,17 +104,17 @@ static enum problem publish(struct client *c,
                             &(struct mode_ask){.right = RIGHT_PUBLISH,
                                                .channel = &name,
                                                .msg = msg});
-    if (problem == PROBLEM_NONE) {
-        problem = limit_publish(c, &name, msg, LIMITER_TRY);
-        pace(c, now);
+    if (problem != PROBLEM_NONE) {
+        return problem;
     }
+    problem = limit_publish(c, &name, msg, LIMITER_TRY);
     if (problem == PROBLEM_NONE) {
         problem = handler_publish(c, now, &name, msg);
     }
     if (problem == PROBLEM_NONE) {
         c->publishes_in_flight++;
     }
-    return problem;
+    return pace(c, msg, problem);
 }
 
 static enum problem connection_init(struct client *c,
