@@ -93,6 +93,8 @@ libprogram_a_SOURCES = \
 	%D%/command/serve_server.c \
 	%D%/command/serve_server.h \
 	%D%/command/status.c \
+	%D%/command/status_short.c \
+	%D%/command/status_short.h \
 	%D%/command/sub.c \
 	%D%/command/sub_begin.c \
 	%D%/command/sub_begin.h \

@@ -50,6 +50,10 @@ static const struct options_entry entries[] = {
      "Also report what this process uses: CPU time for each operation, memory "
      "for each connection.",
      false},
+    {"raw",
+     NULL,
+     "Print plain numbers, with the unit in each name, as --json has them.",
+     false},
     {"json", NULL, "Print one JSON object.", false},
 };
 

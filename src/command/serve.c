@@ -42,6 +42,11 @@ static const struct options_entry entries[] = {
      "aws-amplify, so that they get what they missed; " SERVE_OPTIONS_REPLAY
      " when not given, 0 for none.",
      false},
+    {"fixed-namespaces",
+     NULL,
+     "With --dev: serve only \"default\" and the namespaces that are "
+     "configured, instead of every namespace.",
+     false},
     {"cluster-listen",
      "HOST:PORT",
      "With --dev: where to listen for the cluster's other nodes.",

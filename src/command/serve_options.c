@@ -51,6 +51,10 @@ static int check_together(const struct options *o)
             "--cluster-secret-file go with --dev; with --config alone the file "
             "says that");
     }
+    if (!dev && options_has(o, "fixed-namespaces")) {
+        return options_complain(o->command,
+                                "--fixed-namespaces goes with --dev");
+    }
     if (dev && options_has(o, "check")) {
         return options_complain(o->command, "--check goes with --config alone");
     }
@@ -199,7 +203,7 @@ static int begin_dev(const struct options *o,
     set(s, "auth.iam.credentials_file", dev->aws_credentials);
     s->auth.connect_modes |= AUTH_BIT(AUTH_AWS_IAM);
     s->auth.publish_modes = s->auth.subscribe_modes = s->auth.connect_modes;
-    s->server.any_namespace = true;
+    s->server.any_namespace = !options_has(o, "fixed-namespaces");
     own_files(dev, s);
     return config != NULL ? settings_file_read(s, config, NULL, why) : 0;
 }

@@ -6,6 +6,7 @@
 #include "src/args/commands.h"
 #include "src/args/options.h"
 #include "src/args/say.h"
+#include "src/command/status_short.h"
 #include "src/endpoint/endpoint.h"
 #include "src/endpoint/endpoint_ask.h"
 
@@ -14,6 +15,7 @@
 static const struct options_entry status_entries[] = {
     ENDPOINT_OPTIONS,
     {"json", NULL, "Print JSON, for programs.", false},
+    {"short", NULL, "Print only the members, without the column clock.", false},
 };
 
 static int run_status(const struct options *o);
@@ -68,20 +70,42 @@ static void print_body(bool json, struct bytes body)
     printf("\n");
 }
 
+static int print_short(struct bytes json)
+{
+    CLEANUP(buffer_done) struct buffer table;
+
+    buffer_init(&table, HTTP_CLIENT_ANSWER_BYTES_MAX);
+    if (!status_short_table(json, &table)) {
+        say_line("weir", "the server's answer is not a list of members");
+        return 1;
+    }
+    print_body(false, buffer_view(&table));
+    return 0;
+}
+
 static int run_status(const struct options *o)
 {
     CLEANUP(buffer_done) struct buffer answer = {0};
-    int status =
-        endpoint_ask(o,
-                     o->operands[0],
-                     options_has(o, "json") ? "/cluster" : "/cluster.txt",
-                     bytes_of(NULL, 0),
-                     &answer);
+    bool json = options_has(o, "json");
+    bool brief = options_has(o, "short");
+    int status;
 
-    if (status == 0) {
-        print_body(options_has(o, "json"), buffer_view(&answer));
+    if (json && brief) {
+        return options_complain(o->command, "give --json or --short, not both");
     }
-    return status;
+    status = endpoint_ask(o,
+                          o->operands[0],
+                          json || brief ? "/cluster" : "/cluster.txt",
+                          bytes_of(NULL, 0),
+                          &answer);
+    if (status != 0) {
+        return status;
+    }
+    if (brief) {
+        return print_short(buffer_view(&answer));
+    }
+    print_body(json, buffer_view(&answer));
+    return 0;
 }
 
 static int run_cluster(const struct options *o)

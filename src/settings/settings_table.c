@@ -85,6 +85,11 @@ static const struct settings_entry node_entries[] = {
          "Origins of the web pages that may use the node, such as "
          "https://app.example.org; * is every page.",
          API),
+    CHOICE("cors.other_origins", server.loop.shard.other_origins, "refuse",
+           "refuse serve",
+           "What happens to a request from any other page; with serve it is "
+           "carried out, and only the browser keeps the page from reading the "
+           "response (a namespace's own origins still refuse)."),
 
     LIST("keys.issuers", issuers, "", SETTINGS_LIST_MAX,
          "Public keys of the issuers whose API keys are accepted, as 'weir key "
@@ -94,6 +99,10 @@ static const struct settings_entry node_entries[] = {
     LIST("keys.issuer_files", issuer_files, "", SETTINGS_LIST_MAX,
          "Files that hold such a public key each.",
          AGAIN),
+    CHOICE("keys.on_expiry", server.loop.shard.on_expiry, "close", "close keep",
+           "Whether open connections and subscriptions end when the issued "
+           "API key that opened them expires; new requests with that key are "
+           "refused either way."),
 
     MODES("auth.connect", auth.connect_modes, "API_KEY",
           "The modes by which a WebSocket may be opened.", API,
@@ -148,6 +157,10 @@ static const struct settings_entry node_entries[] = {
              "Time that a client may acknowledge nothing of what was sent, not "
              "even that it is full; it is taken for gone then.",
              AGAIN),
+    DURATION("limits.history_wait_max", server.loop.shard.history_wait_ms_max,
+             "45s", 1 * SECOND, 1 * MINUTE,
+             "The longest that GET /event waits for an event, whatever its "
+             "parameter wait says; keep it below the timeout of any proxy."),
     SIZE("limits.send_buffer_max", server.limits.send_buffer_max,
          "64K", 4 * K, 64 * M,
          "Bytes kept for a connection that reads slowly; past it, it is served "

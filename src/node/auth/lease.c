@@ -28,6 +28,7 @@ void lease_table_init(struct lease_table *t, uint64_t seed)
     map_init(&t->leases, seed);
     heap_init(&t->ends);
     heap_init(&t->doubts);
+    t->outlives_keys = false;
 }
 
 void lease_table_done(struct lease_table *t)
@@ -68,7 +69,8 @@ static struct lease *lease_of(struct lease_table *t, const struct grant *grant)
         list_init(&lease->holders[i]);
     }
     heap_node_init(&lease->end);
-    if (grant->terms.end_ms != MOMENT_NEVER) {
+    if (grant->terms.end_ms != MOMENT_NEVER &&
+        !(t->outlives_keys && grant->terms.mode == AUTH_API_KEY)) {
         heap_insert(&t->ends, &lease->end, grant->terms.end_ms);
     }
     if (grant->question.len > 0) {

@@ -40,6 +40,7 @@ struct lease_table {
     struct map leases;  /* by their terms */
     struct heap ends;   /* of those that end */
     struct heap doubts; /* of those that are asked about again */
+    bool outlives_keys; /* the expiry of an API key ends no lease */
 };
 
 void lease_table_init(struct lease_table *t, uint64_t seed);

@@ -35,4 +35,10 @@ enum arrival_origin arrival_origin(const struct client *client,
                                    uint64_t name,
                                    const struct namespace_rules *rules);
 
+/* Whether the client's origin is refused there. `standing`: its credential is
+ * one that a browser sends by itself, so the origin must be allowed by name. */
+bool arrival_refuses(const struct client *client,
+                     const struct namespace_rules *rules,
+                     bool standing);
+
 #endif

@@ -137,9 +137,8 @@ static bool is_foreign(const struct client *c,
     bool wide =
         ask->right == RIGHT_ADMIN || (standing && ask->right == RIGHT_ANY);
 
-    return arrival_origin(
-               c, c->origin, wide ? &as_the_api : c->shard->admitted_rules) <
-           (standing ? ARRIVAL_NAMED : ARRIVAL_ANY);
+    return arrival_refuses(
+        c, wide ? &as_the_api : c->shard->admitted_rules, standing);
 }
 
 /* Whether who it is may not do that. */

@@ -179,6 +179,18 @@ struct shard_audit {
                   enum shard_audit_cause cause);
 };
 
+/* The values of cors.other_origins. */
+enum shard_other_origins {
+    SHARD_ORIGINS_REFUSE,
+    SHARD_ORIGINS_SERVE,
+};
+
+/* The values of keys.on_expiry. */
+enum shard_on_expiry {
+    SHARD_EXPIRY_CLOSE,
+    SHARD_EXPIRY_KEEP,
+};
+
 struct shard_options {
     uint32_t index;
     uint64_t node;        /* its identity */
@@ -210,6 +222,9 @@ struct shard_options {
     bool compression;    /* take permessage-deflate when it is offered */
     bool console;        /* serve the page of console.h */
     bool metric_aliases; /* /metrics includes metrics_aliases.h */
+    enum shard_other_origins other_origins;
+    enum shard_on_expiry on_expiry;
+    uint64_t history_wait_ms_max; /* 0: HISTORY_WAIT_MS_DEFAULT */
 };
 
 static inline void shard_options_tell(const struct shard_options *options,

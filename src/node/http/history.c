@@ -21,7 +21,8 @@
 #define EVENTS_INITIAL 100
 #define ITEMS_BYTES_MAX ((size_t)1 << 20) /* unless the first is longer */
 #define WAIT_SECONDS_MAX 60
-#define WAIT_MS_MAX 45000 /* proxies give up after 50 s and more */
+/* Proxies give up after 50 s and more. */
+#define HISTORY_WAIT_MS_DEFAULT 45000
 
 /* The event that fills a page may be the largest; its text does not grow here.
  * Four cursors follow: its own, `next`, and the two ends of a gap. */
@@ -96,14 +97,18 @@ static enum problem read_query(struct client *c,
 }
 
 static struct history *new_history(const struct history_request *request,
+                                   uint64_t wait_ms_max,
                                    struct moment now)
 {
     struct history *h = alloc_zero(sizeof(*h));
     uint64_t wait_ms = request->wait_s * 1000;
 
     h->limit = request->limit;
-    if (wait_ms > WAIT_MS_MAX) {
-        wait_ms = WAIT_MS_MAX;
+    if (wait_ms_max == 0) {
+        wait_ms_max = HISTORY_WAIT_MS_DEFAULT;
+    }
+    if (wait_ms > wait_ms_max) {
+        wait_ms = wait_ms_max;
     }
     h->deadline_ms = wait_ms > 0 ? now.mono_ms + wait_ms : 0;
     buffer_init(&h->body, BODY_BYTES_MAX);
@@ -295,7 +300,8 @@ enum problem history_open(struct client *client, struct moment now)
                        &request.pattern,
                        1,
                        shard->fanout->place);
-    client->history = new_history(&request, now);
+    client->history =
+        new_history(&request, client->shard->options.history_wait_ms_max, now);
     client->history->subscription = s;
     client->state = CLIENT_HISTORY;
     client_wait_stop(client);

@@ -71,9 +71,7 @@ static enum problem objection(const struct client *c,
         (account != NULL && !auth_rules_opens(account, &api->api))) {
         return PROBLEM_REVOKED;
     }
-    return arrival_origin(c, c->origin, rules) <
-                   (mode == AUTH_CLIENT_CERTIFICATE ? ARRIVAL_NAMED
-                                                    : ARRIVAL_ANY)
+    return arrival_refuses(c, rules, mode == AUTH_CLIENT_CERTIFICATE)
                ? PROBLEM_ORIGIN
                : PROBLEM_NONE;
 }
