@@ -65,10 +65,14 @@ llhttp-%.$(OBJEXT): $(LLHTTP_DIR)/%.c
 	  $(FOREIGN_CFLAGS) $(CFLAGS) -c -o $@ $<
 endif
 
-.PHONY: lint format pages
+.PHONY: lint analyze format pages
 lint: all
 	$(MAKE) $(AM_MAKEFLAGS) check-TESTS TESTS='$(LINT_TESTS)' \
 	  check_PROGRAMS=
+
+# Static analysis of new files. It needs the git history.
+analyze: config.h $(BUILT_SOURCES)
+	@$(AM_TESTS_ENVIRONMENT) $(srcdir)/tests/analysis/analyze
 
 # Formats in place all C that is ours.
 format:

@@ -338,6 +338,14 @@ LINT_TESTS = \
 	%D%/lint/sizes.test \
 	%D%/lint/symbols.test
 
+ANALYSIS_TESTS = %D%/analysis/analyze.test
+EXTRA_DIST += $(ANALYSIS_TESTS) %D%/analysis/analyze \
+	%D%/analysis/clang-tidy.yml %D%/analysis/eslint.config.cjs \
+	%D%/analysis/package.json %D%/analysis/package-lock.json
+
+clean-local:
+	rm -rf analyzers
+
 # Those that take longest come first, so that none is left alone at the end.
 E2E_TESTS = \
 	%D%/e2e/cluster.test \
@@ -488,7 +496,8 @@ $(FUZZ_TARGETS): libreplay.a $(PROGRAM_LIBS)
 # lints.
 TESTS_LINT = $(LINT_TESTS)
 TESTS_E2E = $(E2E_TESTS)
-TESTS = $(UNIT_TESTS) $(FUZZ_REPLAYED) $(TESTS_LINT) $(TESTS_E2E)
+TESTS = $(UNIT_TESTS) $(FUZZ_REPLAYED) $(TESTS_LINT) $(ANALYSIS_TESTS) \
+	$(TESTS_E2E)
 EXTRA_DIST += $(LINT_TESTS) %D%/lint/lib.sh %D%/README %D%/e2e \
 	%D%/fuzz/corpus %D%/fuzz/sessions %D%/fuzz/walk %D%/report %D%/deb \
 	%D%/docker %D%/upgrade
