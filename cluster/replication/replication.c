@@ -16,6 +16,7 @@ struct replication *replication_new(const struct replication_options *options)
     list_init(&r->peers);
     buffer_init(&r->scratch, PEER_FRAME_BYTES_MAX);
     options->have(options->context, &r->have);
+    replication_safe_start(r);
     return r;
 }
 

@@ -64,6 +64,10 @@ struct replication_options {
     void (*have)(void *context, struct vector *ret);
     void (*low_water)(void *context, struct vector *ret);
 
+    /* What readers can see when replication starts; it counts as safe. NULL:
+     * nothing. */
+    void (*visible)(void *context, struct vector *ret);
+
     /* The place from which on all stands that follows `after`; at most a few
      * records too early. */
     uint64_t (*seek)(void *context, const struct vector *after);

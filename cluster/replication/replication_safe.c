@@ -39,6 +39,27 @@ static uint64_t find(const struct replication *r, uint64_t origin)
     return most[others - 1];
 }
 
+/* A visible event was safe once, and stays so even if the cluster now has fewer
+ * nodes than its origin asks for: after it has shrunk, or after a migration
+ * (storage/log/log_migrate.c). A peer that counted copies would wait for ever.
+ * Any peer counts up to two copies without being told. */
+void replication_safe_start(struct replication *r)
+{
+    struct vector visible;
+
+    if (r->options.visible == NULL) {
+        return;
+    }
+    r->options.visible(r->options.context, &visible);
+    for (size_t i = 0; i < visible.count; i++) {
+        const struct vector_entry *e = &visible.entries[i];
+
+        if (event_origin_copies(e->origin) > 2) {
+            (void)vector_raise(&r->safe, e->origin, e->sequence);
+        }
+    }
+}
+
 void replication_safe_look(struct replication *r)
 {
     for (size_t i = 0; i < r->have.count; i++) {

@@ -81,6 +81,9 @@ void replication_prune(struct replication *r);
 
 /* replication_safe.c: what enough nodes have. */
 
+/* Count what is already visible as safe. */
+void replication_safe_start(struct replication *r);
+
 /* Our log has grown, or a peer's. */
 void replication_safe_look(struct replication *r);
 

@@ -242,22 +242,30 @@ static inline void world_repair(void *context,
     }
 }
 
+static inline struct replication_options world_options(struct world *w,
+                                                       size_t i)
+{
+    struct replication_options options = no_log(&w->nodes[i]);
+
+    options.identity = id(i);
+    options.have = world_have;
+    options.seek = world_seek;
+    options.read = world_read;
+    options.store = world_store;
+    options.skip = world_skip;
+    options.forked = world_forked;
+    options.holes = world_holes;
+    options.repair = world_repair;
+    return options;
+}
+
 static inline void begin(struct world *w, size_t count)
 {
     *w = (struct world){.count = count, .now_ms = 1000};
     w->inflight_max = 1 << 20;
     for (size_t i = 0; i < count; i++) {
-        struct replication_options options = no_log(&w->nodes[i]);
+        struct replication_options options = world_options(w, i);
 
-        options.identity = id(i);
-        options.have = world_have;
-        options.seek = world_seek;
-        options.read = world_read;
-        options.store = world_store;
-        options.skip = world_skip;
-        options.forked = world_forked;
-        options.holes = world_holes;
-        options.repair = world_repair;
         w->nodes[i].replication = replication_new(&options);
     }
 }

@@ -44,6 +44,15 @@ static void low_water(void *context, struct vector *ret)
     }
 }
 
+static void visible_now(void *context, struct vector *ret)
+{
+    const struct world_node *n = context;
+    struct log_visible now;
+
+    disk_show_now(&n->disk, &now);
+    vector_copy(ret, &now.vector);
+}
+
 static uint64_t seek(void *context, const struct vector *after)
 {
     struct world_node *n = context;
@@ -179,6 +188,7 @@ static void begin_hub(struct world *w, struct world_node *n, bool joins)
         .replication = {.context = n,
                         .have = have,
                         .low_water = low_water,
+                        .visible = visible_now,
                         .seek = seek,
                         .read = read,
                         .store = store,

@@ -134,6 +134,27 @@ TAP_CASE(who_knows_of_the_third_copy_tells_the_others)
     end(&w);
 }
 
+TAP_CASE(what_was_visible_before_a_start_is_safe_with_fewer_nodes_than_copies)
+{
+    const uint64_t seven = event_origin_of(id(0), 7);
+    struct replication_options options;
+    struct world w;
+
+    begin(&w, 2);
+    append(&w.nodes[0], seven, 10, 0);
+    options = world_options(&w, 0);
+    options.visible = world_have;
+    replication_free(w.nodes[0].replication);
+    w.nodes[0].replication = replication_new(&options);
+    append(&w.nodes[0], seven, 20, 10);
+    join(&w, 0, 1);
+    tick(&w);
+    tap_equal(vector_get(&w.nodes[1].have, seven), 20);
+    tap_equal(safe(&w, 0, seven), 10);
+    tap_equal(safe(&w, 1, seven), 10);
+    end(&w);
+}
+
 /* The last time, and from where to where. */
 static bool has_skipped(const struct node *n, uint64_t from, uint64_t to)
 {

@@ -79,6 +79,15 @@ static void low_water(void *context, struct vector *ret)
     log_seek_low_water(l->log, bytes_of(NULL, 0), ret);
 }
 
+static void visible(void *context, struct vector *ret)
+{
+    const struct cluster_log *l = context;
+    struct log_visible now;
+
+    log_visible_now(l->log, &now);
+    vector_copy(ret, &now.vector);
+}
+
 static uint64_t seek(void *context, const struct vector *after)
 {
     const struct cluster_log *l = context;
@@ -149,6 +158,7 @@ struct replication_options cluster_log_functions(struct cluster_log *l)
     return (struct replication_options){.context = l,
                                         .have = have,
                                         .low_water = low_water,
+                                        .visible = visible,
                                         .seek = seek,
                                         .read = read_log,
                                         .store = store,
