@@ -7,6 +7,7 @@ libtap_a_SOURCES = \
 	%D%/lib/tap.c \
 	%D%/lib/tap.h \
 	%D%/lib/log_fixture.h \
+	%D%/lib/log_meta.h \
 	%D%/lib/child.h \
 	%D%/lib/damage.h \
 	%D%/lib/replay_world.h \
@@ -93,6 +94,7 @@ UNIT_STORAGE = \
 	%D%/fault/test_log_full \
 	%D%/fault/test_log_io \
 	%D%/fault/test_log_kill \
+	%D%/fault/test_log_migrate \
 	%D%/fault/test_log_repair \
 	%D%/fault/test_log_storm \
 	%D%/unit/test_index \
@@ -112,6 +114,8 @@ tests_fault_test_log_damage_SOURCES = %D%/fault/test_log_damage.c \
 	%D%/lib/log_child.h
 tests_fault_test_log_full_SOURCES = %D%/fault/test_log_full.c \
 	%D%/lib/log_child.h
+tests_fault_test_log_migrate_SOURCES = %D%/fault/test_log_migrate.c \
+	%D%/lib/fault_io.c %D%/lib/fault_io.h
 tests_fault_test_log_io_SOURCES = %D%/fault/test_log_io.c \
 	%D%/lib/fault_io.c %D%/lib/fault_io.h
 

@@ -120,6 +120,12 @@ static int print_summary(struct log *log)
     print_time("first", time_at(log, stat.first_place));
     print_time("last", time_at(log, stat.last_place));
     printf("%-12s %" PRIu64 "\n", "corrupt", stat.corrupt_count);
+    if (stat.opened_format < LOG_FORMAT_VERSION) {
+        printf("%-12s %u; 'weir serve' migrates it to %d\n",
+               "format",
+               stat.opened_format,
+               LOG_FORMAT_VERSION);
+    }
     return 0;
 }
 

@@ -82,6 +82,7 @@ void log_stat(struct log *log, struct log_stat *ret)
     struct log_stat stat = {.event_count = index_count(log->index),
                             .record_bytes = index_bytes(log->index),
                             .index_bytes = index_memory(log->index),
+                            .opened_format = log->opened_format,
                             .bytes_max = log->bytes_max,
                             .index_bytes_max = log->index_bytes_max};
     struct stat file;

@@ -26,7 +26,10 @@
 #include "storage/log/log_window.h"
 #include "storage/log/record.h"
 
+/* The format that is written, and the oldest that log_open() migrates. */
 #define LOG_FORMAT_VERSION 2
+#define LOG_FORMAT_OLDEST 1
+
 #define LOG_PAGE_BYTES_MAX (256 * 1024)
 
 /* The smallest budget, the longest record, and the most that the records of one
@@ -53,10 +56,13 @@ struct log_options {
     size_t window_count;
     /* Called now and then while every record is read; may be NULL. */
     void (*on_progress)(uint64_t done, uint64_t all, void *context);
+    /* Called before a log of an older format is migrated; may be NULL. */
+    void (*on_migration)(unsigned format, void *context);
     void *context;
 };
 
-/* Open or make the log, and read all of it once. Errors, each with a sentence
+/* Open or make the log, and read all of it once. A log of an older format is
+ * migrated, or with `read_only` read as it is. Errors, each with a sentence
  * that says what to do:
  * RC_BUSY         another process has it
  * RC_DENIED       not writable
@@ -88,6 +94,7 @@ struct log_stat {
     uint64_t index_bytes; /* of memory */
     uint64_t index_bytes_max;
     uint64_t evicted_count; /* since it was opened, from the middle */
+    unsigned opened_format; /* the format that log_open() found */
 };
 
 void log_stat(struct log *log, struct log_stat *ret); /* any thread */

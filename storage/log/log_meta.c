@@ -223,26 +223,35 @@ int log_meta_save_taken(struct log *log, MDB_txn *txn)
     return put_entries(log, txn, KEY_TAKEN, entries, taken->count);
 }
 
+/* Format 1 allowed any even identity. */
+static bool load_identity(struct log *log, MDB_txn *txn)
+{
+    uint64_t multiple = log->opened_format == 1 ? 2 : EVENT_COPIES_MAX;
+
+    return get_u64(log, txn, KEY_ORIGIN, &log->origin) &&
+           event_origin_node(log->origin) != 0 &&
+           log->origin <= EVENT_ORIGIN_MAX && log->origin % multiple == 0;
+}
+
 int log_meta_load(struct log *log, MDB_txn *txn, struct why *why)
 {
     uint64_t format;
 
-    if (!get_u64(log, txn, KEY_FORMAT, &format)) {
+    if (!get_u64(log, txn, KEY_FORMAT, &format) || format < LOG_FORMAT_OLDEST) {
         return why_set(why, RC_CORRUPT, "'%s' is not a weir log", log->dir);
     }
-    if (format != LOG_FORMAT_VERSION) {
+    if (format > LOG_FORMAT_VERSION) {
         return why_set(why,
                        RC_UNSUPPORTED,
-                       "the log '%s' has format %llu, this weir knows %d only; "
-                       "run the %s weir, the log was not changed",
+                       "the log '%s' has format %llu, and this release reads "
+                       "formats up to %d; run the newer weir, the log was not "
+                       "changed",
                        log->dir,
                        (unsigned long long)format,
-                       LOG_FORMAT_VERSION,
-                       format > LOG_FORMAT_VERSION ? "newer" : "older");
+                       LOG_FORMAT_VERSION);
     }
-    if (!get_u64(log, txn, KEY_ORIGIN, &log->origin) || log->origin == 0 ||
-        log->origin > EVENT_ORIGIN_MAX ||
-        event_origin_node(log->origin) != log->origin ||
+    log->opened_format = (unsigned)format;
+    if (!load_identity(log, txn) ||
         !get_u64(log, txn, KEY_PLACE, &log->last_place) ||
         !load_vector(log, txn) || !load_pruned(log, txn) ||
         !load_forked(log, txn) || !load_visible(log, txn) ||

@@ -282,6 +282,7 @@ static struct log *new_log(const struct log_options *options)
 
     log->dir = alloc_text(options->dir);
     log->read_only = options->read_only;
+    log->opened_format = LOG_FORMAT_VERSION;
     log->lock_fd = -1;
     log->visible.all = true;
     log->trim_floor = UINT64_MAX;
@@ -348,6 +349,9 @@ static int open_owned(struct log *log,
     log_grow_init(log);
     if (empty) {
         rc = create(log, options->new_origin, why);
+    } else if (log->opened_format < LOG_FORMAT_VERSION &&
+               options->on_migration != NULL) {
+        options->on_migration(log->opened_format, options->context);
     }
     return rc != 0 ? rc : log_scan(log, options, why);
 }
@@ -370,6 +374,9 @@ int log_open(struct log **ret,
     log = new_log(options);
     rc = options->read_only ? open_beside(log, options, why)
                             : open_owned(log, options, why);
+    if (rc == 0) {
+        rc = log_migrate(log, why);
+    }
     if (rc != 0) {
         log_close(log);
         return rc;

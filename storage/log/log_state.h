@@ -45,7 +45,8 @@ struct log {
     bool read_only;
     bool failed; /* RC_IO for every later append; the log thread's */
     uint64_t page_bytes;
-    bool scanned; /* what was there when it opened is known */
+    bool scanned;           /* what was there when it opened is known */
+    unsigned opened_format; /* the format that log_open() found */
 
     uint64_t reserved;     /* on disk; the log thread's, as is the next */
     uint64_t reserve_next; /* with the next append */
@@ -149,7 +150,8 @@ void log_read_close(struct log *log); /* idle transactions end */
 /* Read all of it into `log`. RC_CORRUPT, RC_UNSUPPORTED. */
 int log_meta_load(struct log *log, MDB_txn *txn, struct why *why);
 
-/* Write that of a new log. */
+/* Write that of a new log, or of a migrated one: the current format, this
+ * identity, and what log_meta_save() writes. */
 int log_meta_create(struct log *log, MDB_txn *txn, uint64_t new_origin);
 
 /* Give it another identity, which has reserved nothing. */
@@ -175,6 +177,10 @@ int log_meta_save_taken(struct log *log, MDB_txn *txn);
 int log_scan(struct log *log,
              const struct log_options *options,
              struct why *why);
+
+/* After the scan: bring a log of an older format to the current one, in memory
+ * only if it is read-only (log_migrate.c). RC_NO_SPACE, RC_IO. */
+int log_migrate(struct log *log, struct why *why);
 
 /* What memory knows of each event (log_table.c). */
 

@@ -6,6 +6,7 @@
 #include "tests/lib/damage.h"
 #include "tests/lib/log_child.h"
 #include "tests/lib/log_fixture.h"
+#include "tests/lib/log_meta.h"
 
 #include <fcntl.h>
 #include <lmdb.h>
@@ -358,33 +359,6 @@ TAP_CASE(log_refuses_a_budget_below_the_smallest)
     log_close(fixture_open_with(&options));
 }
 
-/* Replace a value in `meta`; NULL removes it. */
-static void set_meta(const char *dir,
-                     const char *name,
-                     const uint64_t *number,
-                     size_t len)
-{
-    char key_text[16];
-    uint64_t copy = number == NULL ? 0 : *number;
-    MDB_env *env;
-    MDB_txn *txn;
-    MDB_dbi dbi;
-    MDB_val key = {.mv_size = strlen(name), .mv_data = key_text};
-    MDB_val value = {.mv_size = len, .mv_data = &copy};
-
-    memcpy(key_text, name, strlen(name));
-    tap_equal(mdb_env_create(&env), 0);
-    tap_equal(mdb_env_set_maxdbs(env, 2), 0);
-    tap_equal(mdb_env_open(env, dir, 0, 0600), 0);
-    tap_equal(mdb_txn_begin(env, NULL, 0, &txn), 0);
-    tap_equal(mdb_dbi_open(txn, "meta", 0, &dbi), 0);
-    tap_equal(number == NULL ? mdb_del(txn, dbi, &key, NULL)
-                             : mdb_put(txn, dbi, &key, &value, 0),
-              0);
-    tap_equal(mdb_txn_commit(txn), 0);
-    mdb_env_close(env);
-}
-
 TAP_CASE(log_of_another_format_is_refused_and_not_changed)
 {
     const char *dir = fixture_of_ten();
@@ -401,9 +375,9 @@ TAP_CASE(log_of_another_format_is_refused_and_not_changed)
     tap_equal(after.st_mtim.tv_sec, before.st_mtim.tv_sec);
     tap_equal(after.st_mtim.tv_nsec, before.st_mtim.tv_nsec);
 
-    format = LOG_FORMAT_VERSION - 1;
+    format = LOG_FORMAT_OLDEST - 1;
     set_meta(dir, "format", &format, sizeof(format));
-    fixture_open_fails(&options, RC_UNSUPPORTED, "run the older weir");
+    fixture_open_fails(&options, RC_CORRUPT, "is not a weir log");
 
     format = LOG_FORMAT_VERSION;
     set_meta(dir, "format", &format, sizeof(format));

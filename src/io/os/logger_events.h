@@ -258,6 +258,16 @@
       "log.lost",                                                              \
       "Events that were answered from memory, as their namespace's "           \
       "durability allows, did not reach the disk. log.refuses says why.")      \
+    X(LOG_MIGRATED,                                                            \
+      INFO,                                                                    \
+      "log.migrated",                                                          \
+      "The log now has the current format. The release that wrote the old "    \
+      "format can no longer open it.")                                         \
+    X(LOG_MIGRATING,                                                           \
+      INFO,                                                                    \
+      "log.migrating",                                                         \
+      "The log has an older format, and the node migrates it. log.scanning "   \
+      "reports the progress for a large log. Stopping the node now is safe.")  \
     X(LOG_OPENED,                                                              \
       INFO,                                                                    \
       "log.opened",                                                            \

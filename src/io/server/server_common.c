@@ -58,11 +58,25 @@ static void on_progress(uint64_t done, uint64_t all, void *context)
                 (unsigned long long)all);
 }
 
+static void on_migration(unsigned format, void *context)
+{
+    (void)context;
+    logger_line(
+        LOGGER_LOG_MIGRATING, "from=%u to=%d", format, LOG_FORMAT_VERSION);
+}
+
 static void tell_opened(struct log *log)
 {
     struct log_stat stat;
 
     log_stat(log, &stat);
+    if (stat.opened_format < LOG_FORMAT_VERSION) {
+        logger_line(LOGGER_LOG_MIGRATED,
+                    "from=%u to=%d events=%llu",
+                    stat.opened_format,
+                    LOG_FORMAT_VERSION,
+                    (unsigned long long)stat.event_count);
+    }
     logger_line(LOGGER_LOG_OPENED,
                 "origin=%016llx events=%llu bytes=%llu corrupt=%llu",
                 (unsigned long long)stat.origin,
@@ -102,6 +116,7 @@ static int open_log(struct server_common *c, struct why *why)
     options.index_seed = server_common_random();
     options.new_origin = event_origin_new(server_common_random());
     options.on_progress = on_progress;
+    options.on_migration = on_migration;
     rc = log_open(&c->log, &options, why);
     if (rc == 0) {
         tell_opened(c->log);
