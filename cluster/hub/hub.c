@@ -24,6 +24,8 @@ struct hub_settings hub_settings_default(void)
                  .silence_timeout_ms = 10000,
                  .output_bytes_max = (size_t)8 << 20,
                  .inflight_bytes_max = (size_t)4 << 20},
+        .version = PEER_VERSION,
+        .version_least = PEER_VERSION_LEAST,
         .connect_min_ms = 100,
         .connect_max_ms = 5000,
         .join_timeout_ms = 5000,

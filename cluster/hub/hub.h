@@ -38,6 +38,8 @@
 struct hub_settings {
     struct membership_settings membership;
     struct link_settings link;
+    uint32_t version;            /* the newest peer protocol that is offered */
+    uint32_t version_least;      /* the oldest */
     uint64_t connect_min_ms;     /* between tries: from this, doubling, */
     uint64_t connect_max_ms;     /* to this, less up to a half by chance */
     uint64_t join_timeout_ms;    /* that who starts waits for the others */
@@ -174,6 +176,10 @@ bool hub_ready(struct hub *h, struct moment now);
 /* Whether another node has ever been a member beside us, also before a start
  * from which we have its table. */
 bool hub_met(const struct hub *h);
+
+/* Whether a live member shares no protocol version with this node, and the
+ * other members leave it without a link or with fewer than `copies` nodes. */
+bool hub_version_isolates(const struct hub *h, size_t copies);
 
 /* Whether every member in reach has all that we have. */
 bool hub_handed_on(const struct hub *h);

@@ -42,6 +42,9 @@ static void end_link(struct hub *h, struct moment now, struct hub_link *l)
     list_remove(&l->node);
     h->link_count--;
     h->ends[event.end]++;
+    if (event.end == LINK_END_VERSION && event.node != 0) {
+        hub_version_note(h, event.node, false);
+    }
     if (l->peer != NULL) {
         event.kind = HUB_UNLINKED;
         replication_close(h->replication, now.mono_ms, l->peer);
@@ -88,8 +91,9 @@ struct hub_link *hub_link_begin(struct hub *h,
                                 uint64_t node)
 {
     const struct replication_options *log = &h->options.replication;
-    struct peer_hello hello = {.version = PEER_VERSION,
-                               .version_least = PEER_VERSION_LEAST,
+    const struct hub_settings *settings = &h->options.settings;
+    struct peer_hello hello = {.version = settings->version,
+                               .version_least = settings->version_least,
                                .node = h->options.identity,
                                .run = h->options.run,
                                .wall_ms = now.wall_ms};
@@ -115,7 +119,7 @@ struct hub_link *hub_link_begin(struct hub *h,
     l->link = link_new(node != 0 ? HANDSHAKE_INITIATOR : HANDSHAKE_RESPONDER,
                        h->link_key,
                        ephemeral,
-                       &h->options.settings.link,
+                       &settings->link,
                        &hello,
                        now);
     sodium_memzero(ephemeral, sizeof(ephemeral));
@@ -221,6 +225,7 @@ static int take_hello(struct feed *f, const struct peer_hello *hello)
         close_link(h, f->now, old);
     }
     l->member = hello->node;
+    hub_version_note(h, l->member, true);
     l->run = hello->run;
     l->opened_ms = f->now.mono_ms;
     l->peer = replication_open(

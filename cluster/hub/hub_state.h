@@ -53,6 +53,8 @@ struct hub {
     struct hub_connect connects[MEMBERSHIP_MEMBERS_MAX];
     size_t connect_count;
     uint64_t connect_due_ms;
+    uint64_t incompatible[MEMBERSHIP_MEMBERS_MAX]; /* see hub_version.c */
+    size_t incompatible_count;
     uint64_t replication_due_ms;
     struct list events;
     size_t event_count;
@@ -136,6 +138,10 @@ bool hub_links_with_all(const struct hub *h);
  * well as not linked is taken to be gone. */
 bool hub_links_with_unsuspected(const struct hub *h);
 void hub_links_check(const struct hub *h);
+
+/* hub_version.c: record whether the last handshake with `node` found a common
+ * protocol version. */
+void hub_version_note(struct hub *h, uint64_t node, bool compatible);
 
 /* hub_events.c: for hub_events_next(). */
 void hub_events_note(struct hub *h, const struct hub_event *event);

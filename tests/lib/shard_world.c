@@ -165,11 +165,11 @@ static enum problem forget_member(void *context, uint64_t node)
                                            : PROBLEM_MEMBER_UNKNOWN;
 }
 
-static bool is_unmet(void *context)
+static enum shard_readiness readiness(void *context)
 {
     const struct shard_world *w = context;
 
-    return w->unmet;
+    return w->readiness;
 }
 
 static struct shard_lookup lookup(struct shard_world *w)
@@ -208,7 +208,7 @@ static void make_shard(struct shard_world *w)
                                     .cluster = {.context = w,
                                                 .show = show_cluster,
                                                 .forget = forget_member,
-                                                .unmet = is_unmet},
+                                                .readiness = readiness},
                                     .metrics = &w->metrics,
                                     .all_metrics = w->all_metrics,
                                     .all_metrics_count = 1,

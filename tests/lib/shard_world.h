@@ -93,7 +93,7 @@ struct shard_world {
     struct log_page page;  /* the last */
     struct ws_deflate *inflate;
     uint64_t forgotten; /* the member that was asked to be */
-    bool unmet;         /* it is to join a cluster, and has met nobody */
+    enum shard_readiness readiness;
 };
 
 /* The one member of its cluster that may be forgotten. */

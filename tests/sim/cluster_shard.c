@@ -69,10 +69,10 @@ static enum problem forget_member(void *context, uint64_t node)
     return PROBLEM_MEMBER_UNKNOWN;
 }
 
-static bool is_unmet(void *context)
+static enum shard_readiness readiness(void *context)
 {
     (void)context;
-    return false;
+    return SHARD_READY;
 }
 
 void world_shards_begin(struct world *w, struct world_node *n)
@@ -87,7 +87,7 @@ void world_shards_begin(struct world *w, struct world_node *n)
             .lookup = pages_lookup(&n->disk),
             .cluster = {.show = show_cluster,
                         .forget = forget_member,
-                        .unmet = is_unmet},
+                        .readiness = readiness},
             .rules = {.limits = &w->limits,
                       .auth = &auth_rules_initial,
                       .namespaces = &n->namespaces,

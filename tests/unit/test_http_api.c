@@ -33,12 +33,23 @@ SHARD_CASE(health_is_bad_while_a_node_that_joins_has_met_nobody)
 {
     struct shard_peer *p;
 
-    w->unmet = true;
+    w->readiness = SHARD_ALONE;
     p = answered(w, GET("/healthz"), 503, "content-type: application/json\r\n");
     tap_check(memmem(p->taken.data, p->taken.len, "\"alone\"", 7) != NULL);
     answered(w, GET("/readyz"), 503, "content-type: application/json\r\n");
     answered(w, GET("/readyz/publish"), 503, "");
     answered(w, GET("/livez"), 200, "content-type: application/json\r\n");
+}
+
+SHARD_CASE(a_node_with_incompatible_peers_is_live_and_not_ready)
+{
+    struct shard_peer *p;
+
+    w->readiness = SHARD_INCOMPATIBLE;
+    p = answered(w, GET("/readyz"), 503, "content-type: application/json\r\n");
+    tap_check(bytes_contain_text(buffer_view(&p->taken), "\"version\""));
+    answered(w, GET("/readyz/publish"), 503, "");
+    answered(w, GET("/livez"), 200, "");
 }
 
 SHARD_CASE(publishers_are_sent_elsewhere_where_copies_are_missing)

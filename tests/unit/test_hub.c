@@ -13,7 +13,7 @@
 #include <sodium.h>
 
 #define NODES_MAX 3
-#define SOCKETS_MAX 32
+#define SOCKETS_MAX 64
 #define ROUNDS_MAX 200
 #define NOON UINT64_C(1764000000000)
 
@@ -35,6 +35,7 @@ struct node {
     int64_t clock_ms; /* its clock is so far ahead */
     bool deaf;        /* nothing reaches it, and nothing leaves it */
     size_t room;      /* of a socket, in one go; 0: all */
+    uint32_t version; /* the only protocol that it speaks; 0: the default */
     size_t connects;
     size_t counts[HUB_SEEDS_WANTED + 1]; /* of events */
     enum link_end end;                   /* of the last link */
@@ -117,6 +118,9 @@ static void start_with(struct world *w,
 
     if (w->members_max > 0) {
         options.settings.membership.members_max = w->members_max;
+    }
+    if (n->version != 0) {
+        options.settings.version = options.settings.version_least = n->version;
     }
     options.replication.have = have;
     options.replication.skip = skip;
@@ -473,6 +477,57 @@ TAP_CASE(a_peer_with_another_secret_is_a_stranger)
     tap_equal(w.nodes[1].end, LINK_END_SECRET);
     tap_equal(hub_link_ends(w.nodes[1].hub, LINK_END_SECRET), 1);
     tap_check(!w.sockets[0].open && !w.sockets[1].open);
+    end(&w);
+}
+
+/* Three nodes, of which `odd` speaks a protocol that the others do not. */
+static void begin_with_incompatible(struct world *w, size_t odd)
+{
+    begin(w, 0);
+    w->nodes[odd].version = PEER_VERSION + 1;
+    for (size_t i = 0; i < NODES_MAX; i++) {
+        start(w, i, id(i), secret, i > 0);
+    }
+    join(w);
+}
+
+TAP_CASE(a_version_mismatch_isolates_only_nodes_that_lack_links_for_copies)
+{
+    /* The first node connects to the others; they connect to the last. */
+    for (size_t odd = 0; odd < NODES_MAX; odd++) {
+        struct world w;
+
+        begin_with_incompatible(&w, odd);
+        for (size_t i = 0; i < NODES_MAX; i++) {
+            tap_equal(hub_version_isolates(w.nodes[i].hub, 1), i == odd);
+            tap_equal(hub_version_isolates(w.nodes[i].hub, 2), i == odd);
+            tap_check(hub_version_isolates(w.nodes[i].hub, 3));
+        }
+        end(&w);
+    }
+}
+
+TAP_CASE(a_version_mismatch_ends_when_the_peer_is_upgraded)
+{
+    struct world w;
+
+    begin_with_incompatible(&w, 0);
+    w.nodes[0].version = 0;
+    start_again(&w, 0);
+    pass(&w, 2000);
+    tap_check(linked(&w, 1, 0));
+    tap_check(!hub_version_isolates(w.nodes[1].hub, NODES_MAX + 1));
+    end(&w);
+}
+
+TAP_CASE(a_version_mismatch_ends_when_the_peer_leaves)
+{
+    struct world w;
+
+    begin_with_incompatible(&w, 0);
+    step(&w, 0, &(struct hub_input){.kind = HUB_INPUT_LEAVE});
+    pass(&w, 1000);
+    tap_check(!hub_version_isolates(w.nodes[1].hub, NODES_MAX));
     end(&w);
 }
 

@@ -164,26 +164,26 @@ static void send_output(struct cluster_loop *c)
 
 static void tell_state(struct cluster_loop *c)
 {
+    const struct cluster_options *o = &c->options;
+    bool must_join = o->seed_count > 0 && !o->may_be_alone;
     struct hub_state state;
 
-    atomic_store(&c->options.status->unmet,
-                 c->options.seed_count > 0 && !c->options.may_be_alone &&
-                     !hub_met(c->inlet.hub));
+    cluster_status_write_readiness(
+        o->status, c->inlet.hub, o->copies, must_join);
     if (hub_next_state(c->inlet.hub, &state)) {
-        metrics_set(c->options.metrics, copies_in_reach, state.reach);
-        c->enough = cluster_events_tell_reach(
-            state.reach, c->options.copies, c->enough);
-        metrics_set(
-            c->options.metrics, cluster_clock_wrong, state.clock_is_wrong);
+        metrics_set(o->metrics, copies_in_reach, state.reach);
+        c->enough =
+            cluster_events_tell_reach(state.reach, o->copies, c->enough);
+        metrics_set(o->metrics, cluster_clock_wrong, state.clock_is_wrong);
         if (state.clock_is_wrong != c->clock_is_wrong) {
             c->clock_is_wrong = state.clock_is_wrong;
             cluster_events_tell_clock(c->clock_is_wrong,
                                       clock_ahead_ms(c),
-                                      c->options.settings.clock_apart_ms_max);
+                                      o->settings.clock_apart_ms_max);
             write_status_soon(c);
         }
         log_inbox_cluster(
-            c->options.log_inbox,
+            o->log_inbox,
             &(struct log_cluster){.safe = state.safe,
                                   .reach = state.reach,
                                   .clock_is_wrong = state.clock_is_wrong});

@@ -293,6 +293,21 @@ void cluster_status_write(struct cluster_status *s,
     pthread_mutex_unlock(&s->lock);
 }
 
+void cluster_status_write_readiness(struct cluster_status *s,
+                                    const struct hub *hub,
+                                    unsigned copies,
+                                    bool must_join)
+{
+    enum shard_readiness readiness = SHARD_READY;
+
+    if (hub_version_isolates(hub, copies)) {
+        readiness = SHARD_INCOMPATIBLE;
+    } else if (must_join && !hub_met(hub)) {
+        readiness = SHARD_ALONE;
+    }
+    atomic_store(&s->readiness, readiness);
+}
+
 void cluster_status_write_alone(struct cluster_status *s,
                                 uint64_t identity,
                                 const char *urls,

@@ -15,7 +15,7 @@
 struct cluster_status {
     pthread_mutex_t lock;
     struct buffer forms[SHARD_CLUSTER_FORMS];
-    atomic_bool unmet; /* the node was told of others and has never met one */
+    _Atomic enum shard_readiness readiness;
 };
 
 struct hub;
@@ -29,7 +29,15 @@ void cluster_status_write(struct cluster_status *s,
                           const struct hub *hub,
                           struct moment now);
 
-/* The same for a node on its own, once; `urls` are where clients reach it. */
+/* Update `readiness`, from the cluster's thread. Publishes need `copies` nodes
+ * by default; `must_join`: the node is not ready before it has met another. */
+void cluster_status_write_readiness(struct cluster_status *s,
+                                    const struct hub *hub,
+                                    unsigned copies,
+                                    bool must_join);
+
+/* Write all forms for a node on its own, once; `urls` are where clients reach
+ * it. */
 void cluster_status_write_alone(struct cluster_status *s,
                                 uint64_t identity,
                                 const char *urls,

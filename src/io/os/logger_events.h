@@ -143,9 +143,9 @@
     X(CLUSTER_VERSION,                                                         \
       WARN,                                                                    \
       "cluster.version",                                                       \
-      "A node of a much older or newer weir, with which this one has no "      \
-      "protocol in common: they are not connected. Run releases that follow "  \
-      "one another; doc/operations says which go together.")                   \
+      "A peer has no protocol version in common with this node, so they do "   \
+      "not link. A node that lacks links for its copies because of that is "   \
+      "not ready. Upgrade the older nodes; see doc/upgrading.")                \
     X(CONFIG_DOUBTFUL,                                                         \
       WARN,                                                                    \
       "config.doubtful",                                                       \

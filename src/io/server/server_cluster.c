@@ -112,17 +112,19 @@ static enum problem forget(void *context, uint64_t node)
                : cluster_loop_forget(threads->cluster, node);
 }
 
-static bool unmet(void *context)
+static enum shard_readiness readiness(void *context)
 {
     const struct server_threads *threads = context;
 
-    return atomic_load(&threads->common->status.unmet);
+    return atomic_load(&threads->common->status.readiness);
 }
 
 struct shard_cluster server_cluster_view(struct server_threads *threads)
 {
-    return (struct shard_cluster){
-        .context = threads, .show = show, .forget = forget, .unmet = unmet};
+    return (struct shard_cluster){.context = threads,
+                                  .show = show,
+                                  .forget = forget,
+                                  .readiness = readiness};
 }
 
 int server_cluster_open(struct server_threads *threads,

@@ -14,11 +14,11 @@
 
 #include <stddef.h>
 
-static bool is_ready(const struct client *client)
+static enum shard_readiness readiness(const struct client *client)
 {
     const struct shard_cluster *cluster = &client->shard->options.cluster;
 
-    return !cluster->unmet(cluster->context);
+    return cluster->readiness(cluster->context);
 }
 
 static void tell(struct buffer *out, enum metrics_told metric, uint64_t value)
@@ -59,7 +59,7 @@ enum problem http_admin_metrics(struct client *client, struct moment now)
     metrics_family(text, METRICS_TOLD_build_info);
     metrics_sample(
         text, METRICS_TOLD_build_info, "version", PACKAGE_VERSION, 1);
-    tell(text, METRICS_TOLD_ready, is_ready(client));
+    tell(text, METRICS_TOLD_ready, readiness(client) == SHARD_READY);
     tell(text, METRICS_TOLD_presence_bytes, roster_bytes(options->roster));
     tell(text,
          METRICS_TOLD_presence_bytes_max,
@@ -100,7 +100,12 @@ static struct fault find_fault(const struct client *client, bool publishes)
     struct metrics *const *all = o->all_metrics;
     size_t count = o->all_metrics_count;
 
-    if (!is_ready(client)) {
+    if (readiness(client) == SHARD_INCOMPATIBLE) {
+        return (struct fault){"version",
+                              "This node cannot link with its peers, which run "
+                              "an incompatible release: upgrade all nodes"};
+    }
+    if (readiness(client) == SHARD_ALONE) {
         return (struct fault){"alone",
                               "This node is to join a cluster and has met none "
                               "of its nodes yet"};

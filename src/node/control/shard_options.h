@@ -130,6 +130,13 @@ enum shard_cluster_form {
     SHARD_CLUSTER_FORMS,
 };
 
+/* Whether the node's place in its cluster lets it take clients. */
+enum shard_readiness {
+    SHARD_READY,
+    SHARD_ALONE,        /* it must join a cluster and has never met a member */
+    SHARD_INCOMPATIBLE, /* its peers speak another protocol version */
+};
+
 struct shard_cluster {
     void *context;
 
@@ -139,8 +146,7 @@ struct shard_cluster {
                  struct buffer *out);
     /* Ask that a member be forgotten; or PROBLEM_MEMBER_UNKNOWN or _LIVES. */
     enum problem (*forget)(void *context, uint64_t node);
-    /* Whether the node was told of others and has never met one. */
-    bool (*unmet)(void *context);
+    enum shard_readiness (*readiness)(void *context);
 };
 
 /* A request that its key did not open. */
