@@ -8,6 +8,7 @@
 #include "base/cleanup.h"
 #include "base/hash.h"
 #include "base/larger.h"
+#include "base/text.h"
 #include "proto/appsync/api_id.h"
 #include "src/catalog/member.h"
 #include "src/node/control/namespace.h"
@@ -15,6 +16,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#define FORMAT_PREFIX CATALOG_PREFIX "format/"
 #define KEPT_BYTES_MAX (4 * SHAPE_BYTES_MAX)
 #define BY_KEY "[{\"authType\":\"API_KEY\"}]"
 
@@ -125,6 +127,20 @@ static void add(struct catalog *c, const struct resource *r)
     }
 }
 
+/* False: `key` is not the key of a format. */
+static bool read_format(struct catalog *c, struct bytes key)
+{
+    const struct bytes prefix = bytes_text(FORMAT_PREFIX);
+    uint64_t format;
+
+    if (!bytes_starts_with(key, prefix) ||
+        !text_decimal(bytes_from(key, prefix.len), &format)) {
+        return false;
+    }
+    c->format = larger(c->format, format);
+    return true;
+}
+
 static void read_entries(struct catalog *c, struct bytes entries)
 {
     CLEANUP(buffer_wipe) struct buffer pieces;
@@ -139,6 +155,9 @@ static void read_entries(struct catalog *c, struct bytes entries)
         struct bytes kept;
         struct bytes rest;
 
+        if (read_format(c, key)) {
+            continue;
+        }
         if (bytes_ends_with(key, bytes_text("/00"))) {
             c->unread += within;
             within = true;
@@ -288,9 +307,20 @@ static void put_pieces(const struct resource *r,
     }
 }
 
+static void put_format(struct buffer *out)
+{
+    char key[REGISTRY_KEY_BYTES_MAX];
+
+    (void)snprintf(key, sizeof(key), FORMAT_PREFIX "%d", CATALOG_FORMAT);
+    buffer_blob(out, bytes_text(key));
+    buffer_blob(out, bytes_text("weir catalog")); /* no value is a removal */
+}
+
 /* Of a removal and a value with one stamp, the value holds. */
 void catalog_changes(const struct catalog *c, struct buffer *out)
 {
+    size_t before = out->len;
+
     for (size_t i = 0; i < c->former.count; i++) {
         if (!c->former.items[i]->implied) {
             put_pieces(c->former.items[i], true, out);
@@ -300,5 +330,8 @@ void catalog_changes(const struct catalog *c, struct buffer *out)
         if (c->all.items[i]->changed) {
             put_pieces(c->all.items[i], false, out);
         }
+    }
+    if (out->len > before && c->format < CATALOG_FORMAT) {
+        put_format(out);
     }
 }

@@ -8,7 +8,10 @@
  * resource whose API is gone, or whose stack does not list it.
  *
  * The default API is always there, and has the namespace "default" while it has
- * no other. */
+ * no other.
+ *
+ * The key "=format/N" says that the catalog has format N. The highest such key
+ * counts, so an older node cannot lower it; without one the format is 1. */
 #ifndef CATALOG_CATALOG_H
 #define CATALOG_CATALOG_H
 
@@ -16,6 +19,7 @@
 #include "src/catalog/resource.h"
 
 #define CATALOG_PREFIX "="
+#define CATALOG_FORMAT 1
 
 /* That changes may bring it to. */
 #define CATALOG_BYTES_MAX ((size_t)16 << 20)
@@ -30,8 +34,9 @@ struct catalog_list {
 struct catalog {
     struct catalog_list all; /* by resource_compare() */
     struct catalog_list former;
-    size_t unread; /* entries that this weir does not understand; they stay */
-    uint64_t sum;  /* the same on all nodes that have the same */
+    size_t unread;   /* entries that this weir does not understand; they stay */
+    uint64_t format; /* as stored; 0: no key says it */
+    uint64_t sum;    /* the same on all nodes that have the same */
 };
 
 void catalog_read(struct catalog *c, struct registry *registry);
@@ -68,7 +73,8 @@ const struct resource *catalog_put(struct catalog *c, const struct resource *r);
 /* With an API goes all that is of it; but not with the default one. */
 void catalog_remove(struct catalog *c, const struct resource *r);
 
-/* Append what was put and removed, for registry_put_all(). */
+/* Append what was put and removed, for registry_put_all(), and with it the
+ * format's key if the catalog has none. */
 void catalog_changes(const struct catalog *c, struct buffer *out);
 
 #endif

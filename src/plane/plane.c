@@ -119,6 +119,20 @@ static void find_dns(const struct plane *p,
     }
 }
 
+/* RC_UNSUPPORTED: this release could misread the catalog, or damage it. */
+static int check_format(const struct catalog *c, struct why *why)
+{
+    if (c->format <= CATALOG_FORMAT) {
+        return 0;
+    }
+    return why_set(why,
+                   RC_UNSUPPORTED,
+                   "the catalog of APIs has format %" PRIu64 ", and this "
+                   "release reads formats up to %d; upgrade this node",
+                   c->format,
+                   CATALOG_FORMAT);
+}
+
 static void begin_work(struct plane_work *w,
                        struct plane *p,
                        const struct settings *node)
@@ -168,6 +182,9 @@ static int take_file(struct plane *p,
     struct change *c = &w.change;
 
     begin_work(&w, p, next);
+    if (check_format(&c->catalog, why) != 0) {
+        return RC_UNSUPPORTED;
+    }
     if (plane_file_read(next, &said, why) != 0) {
         return RC_MALFORMED;
     }
@@ -291,6 +308,7 @@ static const struct server_catalog *follow(void *context)
 {
     CLEANUP(catalog_done) struct catalog c = {0};
     struct plane *p = context;
+    struct why why;
 
     if (!registry_changed(p->registry, CATALOG_PREFIX, &p->edition) &&
         !p->stale) {
@@ -298,6 +316,13 @@ static const struct server_catalog *follow(void *context)
     }
     catalog_read(&c, p->registry);
     if (c.sum == p->sum && !p->stale) {
+        return NULL;
+    }
+    /* Stale rules refer to a replaced file, so they cannot stay. */
+    if (check_format(&c, &why) != 0 && !p->stale) {
+        logger_line(LOGGER_CATALOG_FAULT,
+                    "reason=\"%s\" action=\"the previous rules stay\"",
+                    why.text);
         return NULL;
     }
     plane_rules_done(&p->rules);
@@ -321,6 +346,10 @@ static bool run(struct change *c,
     bool get = strcmp(call->method, "GET") == 0;
 
     *ret_keep = !get;
+    if (check_format(&c->catalog, &c->why) != 0) {
+        c->error = CHANGE_INTERNAL;
+        return false;
+    }
     if (get && strcmp(call->path, "/control/export") == 0) {
         export_template(&c->catalog,
                         c->now_s,
