@@ -15,6 +15,9 @@
 #include <unistd.h>
 
 #define SUMS_NAME "SHA256SUMS"
+#define FORMAT_NAME "format"
+#define FORMAT_PREFIX "weir backup "
+#define FORMAT_LINE FORMAT_PREFIX "1\n"
 #define SUMS_BYTES_MAX 4096
 #define SUM_TEXT_LEN (2 * BACKUP_FILE_SUM_BYTES)
 
@@ -72,6 +75,37 @@ static bool read_sums(struct bytes text, struct backup_dir_sums *ret)
     return ret->there[0] && lines == 0;
 }
 
+static int check_format(const char *dir, struct why *why)
+{
+    CLEANUP(buffer_done) struct buffer text = {.cap = SUMS_BYTES_MAX};
+    char path[FILE_PATH_BYTES_MAX];
+    int rc = file_join(dir, FORMAT_NAME, path, why);
+
+    if (rc != 0 || !file_exists(path)) {
+        return rc;
+    }
+    rc = file_read(path, &text, why);
+    if (rc != 0 || bytes_equal_text(buffer_view(&text), FORMAT_LINE)) {
+        return rc;
+    }
+    if (file_names_newer_version(buffer_view(&text), FORMAT_PREFIX, 1)) {
+        return file_too_new(why, path);
+    }
+    return why_set(why,
+                   RC_CORRUPT,
+                   "'%s' is damaged: it should hold the line '" FORMAT_PREFIX
+                   "1'",
+                   path);
+}
+
+static int write_format(const char *dir, struct why *why)
+{
+    char path[FILE_PATH_BYTES_MAX];
+    int rc = file_join(dir, FORMAT_NAME, path, why);
+
+    return rc != 0 ? rc : file_write(path, 0600, bytes_text(FORMAT_LINE), why);
+}
+
 int backup_dir_read_sums(const char *path,
                          struct backup_dir_sums *ret,
                          struct why *why)
@@ -81,6 +115,9 @@ int backup_dir_read_sums(const char *path,
     int rc = file_join(path, SUMS_NAME, sums, why);
 
     buffer_init(&text, SUMS_BYTES_MAX);
+    if (rc == 0) {
+        rc = check_format(path, why);
+    }
     if (rc == 0) {
         rc = file_read(sums, &text, why);
     }
@@ -112,6 +149,9 @@ int backup_dir_write_sums(const char *path,
                 hex, sizeof(hex), sums->sum[i], BACKUP_FILE_SUM_BYTES);
             buffer_printf(&text, "%s  %s\n", hex, backup_dir_names[i]);
         }
+    }
+    if (rc == 0) {
+        rc = write_format(path, why);
     }
     return rc != 0 ? rc : file_write(to, 0600, buffer_view(&text), why);
 }
@@ -162,6 +202,7 @@ static void remove_from(const struct backup_dir *d, const char *name)
 static void take_back(const struct backup_dir *d)
 {
     remove_from(d, SUMS_NAME);
+    remove_from(d, FORMAT_NAME);
     for (size_t i = BACKUP_DIR_FILES; i-- > 0;) {
         remove_from(d, backup_dir_names[i]);
     }
@@ -173,15 +214,16 @@ static void take_back(const struct backup_dir *d)
 /* What root puts into somebody's directory is for them. */
 static int give(const struct backup_dir *d, struct why *why)
 {
+    static const char *const others[] = {FORMAT_NAME, SUMS_NAME};
+    const size_t count = BACKUP_DIR_FILES + sizeof(others) / sizeof(others[0]);
     struct stat owner;
 
     if (stat(d->path, &owner) != 0) {
         return file_failed(why, "use", d->path);
     }
-    for (size_t i = 0; owner.st_uid != geteuid() && i <= BACKUP_DIR_FILES;
-         i++) {
-        const char *name =
-            i < BACKUP_DIR_FILES ? backup_dir_names[i] : SUMS_NAME;
+    for (size_t i = 0; owner.st_uid != geteuid() && i < count; i++) {
+        const char *name = i < BACKUP_DIR_FILES ? backup_dir_names[i]
+                                                : others[i - BACKUP_DIR_FILES];
         char path[FILE_PATH_BYTES_MAX];
         int rc = file_join(d->path, name, path, why);
 

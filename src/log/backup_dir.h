@@ -1,7 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A backup is a directory with a copy of what a node keeps in its own, and with
  * SHA256SUMS, which is written last, so that what has none was never finished;
- * sha256sum(1) can check it as well. */
+ * sha256sum(1) can check it as well.
+ *
+ * The file `format` holds the line "weir backup 1"; a backup without it has
+ * version 1. SHA256SUMS does not list it, because releases that know no version
+ * refuse a backup that lists an unknown file. A later version must list it. */
 #ifndef LOG_BACKUP_DIR_H
 #define LOG_BACKUP_DIR_H
 
@@ -18,7 +22,8 @@ struct backup_dir_sums {
     uint8_t sum[BACKUP_DIR_FILES][BACKUP_FILE_SUM_BYTES];
 };
 
-/* RC_CORRUPT: it is no backup, or not whole. */
+/* RC_CORRUPT: it is no backup, or not whole. RC_UNSUPPORTED: a newer version.
+ */
 int backup_dir_read_sums(const char *path,
                          struct backup_dir_sums *ret,
                          struct why *why);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a node knows of issuers when it starts again. */
+#include "base/hash.h"
 #include "src/io/cluster/cluster_issuers.h"
 
 #include "src/io/os/file.h"
@@ -117,6 +118,23 @@ TAP_CASE(a_damaged_file_is_not_passed_over)
     tap_equal(file_write(path, 0600, bytes_of(file.data, 7), &why), 0);
     i = (struct cluster_issuers){0};
     tap_equal(cluster_issuers_open(&i, dir, BOTH, &why), RC_CORRUPT);
+    buffer_done(&file);
+}
+
+TAP_CASE(a_newer_format_is_not_reported_as_damage)
+{
+    static struct cluster_issuers i;
+    const char *dir = directory("newer");
+    struct buffer file = {.cap = 64};
+    struct why why;
+
+    start(&i, dir, BOTH);
+    buffer_u32(&file, 2);
+    buffer_u64(&file, hash_checksum(buffer_view(&file)));
+    tap_equal(file_write(i.path, 0600, buffer_view(&file), &why), 0);
+    i = (struct cluster_issuers){0};
+    tap_equal(cluster_issuers_open(&i, dir, BOTH, &why), RC_UNSUPPORTED);
+    tap_check(strstr(why.text, "newer format") != NULL);
     buffer_done(&file);
 }
 

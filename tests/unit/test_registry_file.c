@@ -80,6 +80,14 @@ TAP_CASE(damage_is_not_taken_for_that)
     }
 }
 
+TAP_CASE(a_newer_version_is_not_reported_as_damage)
+{
+    (void)two_pieces();
+    tap_equal(
+        file_write(file.path, 0600, bytes_text("weir registry 2\nx"), NULL), 0);
+    tap_equal(reopen(), RC_UNSUPPORTED);
+}
+
 TAP_CASE(it_stays_small_and_comes_back_when_it_is_taken_away)
 {
     static const uint8_t large[100000];

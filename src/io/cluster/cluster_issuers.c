@@ -18,9 +18,10 @@
 
 static_assert(ISSUER_SET_KEY_BYTES == ISSUER_PUBLIC_BYTES, "Ed25519");
 
-static bool parse(struct bytes file,
-                  struct issuer_set *ret_set,
-                  struct bytes *ret_named)
+/* RC_CORRUPT, RC_UNSUPPORTED. */
+static int parse(struct bytes file,
+                 struct issuer_set *ret_set,
+                 struct bytes *ret_named)
 {
     struct bytes rest;
     uint32_t format;
@@ -28,15 +29,22 @@ static bool parse(struct bytes file,
     uint64_t sum;
 
     if (file.len < SUM_BYTES) {
-        return false;
+        return RC_CORRUPT;
     }
     rest = bytes_from(file, file.len - SUM_BYTES);
     file.len -= SUM_BYTES;
-    return bytes_take_u64(&rest, &sum) && sum == hash_checksum(file) &&
-           bytes_take_u32(&file, &format) && format == FORMAT &&
-           bytes_take_u32(&file, &len) && len % ISSUER_SET_KEY_BYTES == 0 &&
-           bytes_take(&file, len, ret_named) &&
-           issuer_set_merge(ret_set, file) == 0;
+    if (!bytes_take_u64(&rest, &sum) || sum != hash_checksum(file) ||
+        !bytes_take_u32(&file, &format)) {
+        return RC_CORRUPT;
+    }
+    if (format > FORMAT) {
+        return RC_UNSUPPORTED;
+    }
+    if (format != FORMAT || !bytes_take_u32(&file, &len) ||
+        len % ISSUER_SET_KEY_BYTES != 0 || !bytes_take(&file, len, ret_named)) {
+        return RC_CORRUPT;
+    }
+    return issuer_set_merge(ret_set, file) == 0 ? 0 : RC_CORRUPT;
 }
 
 static void save(struct cluster_issuers *i)
@@ -113,7 +121,12 @@ int cluster_issuers_open(struct cluster_issuers *i,
     rc = file_join(data_dir, CLUSTER_ISSUERS_FILE, i->path, why);
     if (rc == 0 && file_exists(i->path)) {
         rc = file_read(i->path, &file, why);
-        if (rc == 0 && !parse(buffer_view(&file), &i->set, &before)) {
+        if (rc == 0) {
+            rc = parse(buffer_view(&file), &i->set, &before);
+        }
+        if (rc == RC_UNSUPPORTED) {
+            rc = file_too_new(why, i->path);
+        } else if (rc == RC_CORRUPT) {
             rc = why_set(why,
                          RC_CORRUPT,
                          "the list of issuers of API keys '%s' is damaged: "

@@ -3,31 +3,72 @@
 #include "src/io/cluster/cluster_table.h"
 
 #include "base/cleanup.h"
+#include "base/event/event.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/file.h"
 #include "src/io/os/logger.h"
 
 #define SAVE_RETRY_MS 5000
 
-static void pass(void *context, const struct gossip_member *member)
+#define HEADER_NAME "weir members "
+
+/* Field 15 of a Member, length-delimited. gossip.proto reserves it. */
+#define HEADER_TAG 0x7a
+
+static void append_header(struct buffer *out)
 {
-    (void)context;
-    (void)member;
+    const struct bytes text = bytes_text(HEADER_NAME "1");
+
+    buffer_u16(out, (uint16_t)(2 + text.len));
+    buffer_u8(out, HEADER_TAG);
+    buffer_u8(out, (uint8_t)text.len);
+    buffer_append(out, text);
+}
+
+/* Removes the header, if there is one. False: it names a newer version. */
+static bool take_header(struct bytes *file)
+{
+    struct bytes rest = *file;
+    struct bytes header;
+    uint16_t len;
+
+    if (!bytes_take_u16(&rest, &len) || !bytes_take(&rest, len, &header) ||
+        len < 2 || header.data[0] != HEADER_TAG) {
+        return true;
+    }
+    *file = rest;
+    return !file_names_newer_version(bytes_from(header, 2), HEADER_NAME, 1);
+}
+
+/* A member's identity changes when its log is migrated from format 1
+ * (storage/log/log_migrate.c). Any other identity stays as it is. */
+static void append_member(void *table, const struct gossip_member *member)
+{
+    struct gossip_member migrated = *member;
+
+    migrated.id = event_origin_node(member->id);
+    gossip_table_append(&migrated, table);
 }
 
 int cluster_table_read(const char *path, struct buffer *ret, struct why *why)
 {
+    CLEANUP(buffer_done) struct buffer file = {.cap = CLUSTER_TABLE_BYTES_MAX};
+    struct bytes records;
     int rc;
 
     if (!file_exists(path)) {
         return 0;
     }
-    rc = file_read(path, ret, why);
+    rc = file_read(path, &file, why);
     if (rc != 0) {
         return rc;
     }
-    if (ret->len == 0 ||
-        gossip_table_read(buffer_view(ret), pass, NULL) != RC_OK) {
+    records = buffer_view(&file);
+    if (!take_header(&records)) {
+        return file_too_new(why, path);
+    }
+    if (records.len == 0 ||
+        gossip_table_read(records, append_member, ret) != RC_OK) {
         return why_set(why,
                        RC_CORRUPT,
                        "the list of the cluster's members '%s' is damaged: "
@@ -47,6 +88,7 @@ void cluster_table_save(struct cluster_table *t, const struct hub *hub)
     if (digest == t->digest || clock_now().mono_ms < t->save_due_ms) {
         return;
     }
+    append_header(&table);
     hub_table(hub, &table);
     if (file_write(t->path, 0600, buffer_view(&table), &why) == 0) {
         t->digest = digest;

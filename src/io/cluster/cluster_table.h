@@ -1,7 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The file that holds what was last known of the cluster's members. Without it,
- * a node that starts again would take itself for all there is, and for a
- * majority. */
+ * a node that starts again would take itself for all there is.
+ *
+ * The file is a table of member records (proto/peer/gossip.h). The first record
+ * is a header with the text "weir members 1" and no state, which releases that
+ * know no header skip. A file without a header has version 1. */
 #ifndef IO_CLUSTER_CLUSTER_TABLE_H
 #define IO_CLUSTER_CLUSTER_TABLE_H
 
@@ -18,7 +21,7 @@ struct cluster_table {
 };
 
 /* Read the file into `ret`, which stays empty when there is none. RC_CORRUPT,
- * or as file_read(), with a sentence. */
+ * RC_UNSUPPORTED (a newer version), or as file_read(), with a sentence. */
 int cluster_table_read(const char *path, struct buffer *ret, struct why *why);
 
 /* Write it anew when the hub knows something else. What fails is logged, and

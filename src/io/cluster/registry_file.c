@@ -85,6 +85,10 @@ int registry_file_open(struct registry_file *f,
         return rc;
     }
     rc = file_read(f->path, &file, why);
+    if (rc == 0 &&
+        file_names_newer_version(buffer_view(&file), "weir registry ", 1)) {
+        return file_too_new(why, f->path);
+    }
     if (rc == 0 && !merge(registry, buffer_view(&file))) {
         rc = why_set(
             why,

@@ -26,7 +26,8 @@ struct registry_file {
     size_t bytes;     /* 0: it is to be written anew */
 };
 
-/* Merge what it has into the registry. RC_CORRUPT, or as file_read(). */
+/* Merge what it has into the registry. RC_CORRUPT, RC_UNSUPPORTED (a newer
+ * version), or as file_read(). */
 int registry_file_open(struct registry_file *f,
                        const char *data_dir,
                        struct registry *registry,

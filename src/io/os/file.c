@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/cleanup.h"
+#include "base/text.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -201,6 +202,28 @@ int file_make_directory(const char *path, struct why *why)
         return why_set(why, RC_EXISTS, "'%s' is not a directory", path);
     }
     return 0;
+}
+
+bool file_names_newer_version(struct bytes content,
+                              const char *name,
+                              uint64_t known)
+{
+    struct bytes line;
+    uint64_t version;
+
+    return bytes_split(&content, '\n', &line) &&
+           bytes_starts_with(line, bytes_text(name)) &&
+           text_decimal(bytes_from(line, strlen(name)), &version) &&
+           version > known;
+}
+
+int file_too_new(struct why *why, const char *path)
+{
+    return why_set(why,
+                   RC_UNSUPPORTED,
+                   "'%s' has a newer format than this release reads; run the "
+                   "release that wrote it. The file was not changed",
+                   path);
 }
 
 bool file_exists(const char *path)

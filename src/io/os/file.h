@@ -44,6 +44,15 @@ int file_sync_directory(const char *path, struct why *why);
  * <what> '<path>': ...". */
 int file_failed(struct why *why, const char *what, const char *path);
 
+/* Whether the first line of `content` is `name` and a number above `known`. */
+bool file_names_newer_version(struct bytes content,
+                              const char *name,
+                              uint64_t known);
+
+/* RC_UNSUPPORTED, with the sentence for a file whose format version is newer
+ * than this release reads. */
+int file_too_new(struct why *why, const char *path);
+
 bool file_exists(const char *path);
 
 /* Whether it is there and any of these permission bits is set. */
