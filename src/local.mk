@@ -75,6 +75,8 @@ libprogram_a_SOURCES = \
 	%D%/catalog/shape.h \
 	%D%/command/dev.c \
 	%D%/command/dev.h \
+	%D%/command/dev_rotation.c \
+	%D%/command/dev_rotation.h \
 	%D%/command/dev_run.c \
 	%D%/command/dev_trust.c \
 	%D%/command/line_input.c \

@@ -163,12 +163,7 @@ static int make_authority(const struct dev *dev,
     };
 
     if (file_exists(dev->ca)) {
-        int rc = read_pair(dev->ca, dev->ca_key, ret, why);
-
-        if (rc != 0 || !certificate_outgrown(buffer_view(&ret->pem), server)) {
-            return rc;
-        }
-        certificate_done(ret);
+        return read_pair(dev->ca, dev->ca_key, ret, why);
     }
     /* Browsers tell authorities apart by their names. */
     (void)snprintf(
@@ -206,7 +201,7 @@ static bool is_wildcard(const char *host)
     return strcmp(host, "0.0.0.0") == 0 || strcmp(host, "::") == 0;
 }
 
-static int make_certificates(const struct dev *dev,
+static int make_certificates(struct dev *dev,
                              const char *tls_host,
                              uint64_t now_s,
                              struct why *why)
@@ -222,7 +217,14 @@ static int make_certificates(const struct dev *dev,
     CLEANUP(certificate_done) struct certificate authority = {0};
     int rc = make_authority(dev, &request, now_s, &authority, why);
 
-    return rc == 0 ? make_server(dev, &request, now_s, &authority, why) : rc;
+    if (rc != 0) {
+        return rc;
+    }
+    dev->ca_outgrown =
+        certificate_outgrown(buffer_view(&authority.pem), &request);
+    return dev->ca_outgrown
+               ? 0
+               : make_server(dev, &request, now_s, &authority, why);
 }
 
 void dev_print_quoted(const char *text)
@@ -270,7 +272,7 @@ void dev_greet(const struct dev *dev,
     printf("  channels  /default/room, and below any other name\n\n");
 }
 
-int dev_prepare(const struct dev *dev,
+int dev_prepare(struct dev *dev,
                 const char *tls_host,
                 uint64_t now_s,
                 struct why *why)

@@ -29,6 +29,7 @@ struct dev {
     char ca_key[FILE_PATH_BYTES_MAX];
     char certificate[FILE_PATH_BYTES_MAX];
     char certificate_key[FILE_PATH_BYTES_MAX];
+    bool ca_outgrown; /* set by dev_prepare() */
 };
 
 /* The directory of `weir dev`, in the user's cache (XDG Base Directories). */
@@ -38,10 +39,10 @@ int dev_home(char ret[FILE_PATH_BYTES_MAX], struct why *why);
 int dev_paths(const char *dir, struct dev *ret, struct why *why);
 
 /* Make what is missing, and a new server certificate when there is none that
- * lasts for 30 days from `now_s` and holds `tls_host`; also a new authority
- * when that may not sign for it. A wildcard address such as 0.0.0.0 needs no
- * place in it. Any error with a sentence. */
-int dev_prepare(const struct dev *dev,
+ * lasts for 30 days from `now_s` and holds `tls_host`. A wildcard address such
+ * as 0.0.0.0 needs no place in it. If the authority has to be replaced, this
+ * only sets `ca_outgrown`: see dev_rotation.h. Any error with a sentence. */
+int dev_prepare(struct dev *dev,
                 const char *tls_host,
                 uint64_t now_s,
                 struct why *why);

@@ -3,6 +3,7 @@
 #include "src/command/serve.h"
 
 #include "src/args/commands.h"
+#include "src/command/dev_rotation.h"
 #include "src/command/serve_cluster.h"
 #include "src/command/serve_server.h"
 #include "src/io/os/logger.h"
@@ -122,12 +123,14 @@ struct serve {
     struct serve_options options;
     const struct serve_herald *herald;
     struct serve_reload reload;
+    struct dev_rotation rotation;
 };
 
 static void on_ready(const struct address at[SERVER_PORTS], void *context)
 {
     struct serve *s = context;
 
+    dev_rotation_commit(&s->rotation);
     plane_ready(&s->reload.plane, at);
     s->herald->ready(s->herald->context, &s->options, at);
     (void)fflush(stdout);
@@ -159,8 +162,12 @@ static int serve(struct serve *s,
     server.options.on_reload = on_reload;
     server.options.context = s;
     if (rc == 0) {
+        rc = dev_rotation_begin(&s->rotation, &o->dev, &server.options, why);
+    }
+    if (rc == 0) {
         rc = server_run(&server.options, why);
     }
+    dev_rotation_end(&s->rotation);
     serve_server_reload_done(&s->reload);
     serve_server_done(&server);
     return rc;

@@ -180,6 +180,16 @@
       "Events of /weir/connections were not taken by the log, for the "        \
       "reason that a publish would be refused for. The next one says how "     \
       "many.")                                                                 \
+    X(DEV_CA_NOT_REPLACED,                                                     \
+      ERROR,                                                                   \
+      "dev.ca_not_replaced",                                                   \
+      "A development node serves with a new certificate authority, but could " \
+      "not rename its files. Check the permissions of DIR/dev and restart.")   \
+    X(DEV_CA_REPLACED,                                                         \
+      WARN,                                                                    \
+      "dev.ca_replaced",                                                       \
+      "A development node has replaced DIR/dev/ca.pem. Run weir dev trust "    \
+      "DIR, and restart browsers and programs that read the file.")            \
     X(HANDLER_CONSOLE,                                                         \
       INFO,                                                                    \
       "handler.console",                                                       \
