@@ -95,8 +95,6 @@ libprogram_a_SOURCES = \
 	%D%/command/serve_server.c \
 	%D%/command/serve_server.h \
 	%D%/command/status.c \
-	%D%/command/status_short.c \
-	%D%/command/status_short.h \
 	%D%/command/sub.c \
 	%D%/command/sub_begin.c \
 	%D%/command/sub_begin.h \
@@ -110,6 +108,8 @@ libprogram_a_SOURCES = \
 	%D%/endpoint/endpoint_ask.h \
 	%D%/endpoint/endpoint_list.c \
 	%D%/endpoint/endpoint_list.h \
+	%D%/endpoint/status_short.c \
+	%D%/endpoint/status_short.h \
 	%D%/key/key.c \
 	%D%/key/key_can.c \
 	%D%/key/key_issue.c \

@@ -17,7 +17,6 @@ libstorage_a_SOURCES = \
 	%D%/log/log_find.c \
 	%D%/log/log_grow.c \
 	%D%/log/log_meta.c \
-	%D%/log/log_migrate.c \
 	%D%/log/log_open.c \
 	%D%/log/log_origin.c \
 	%D%/log/log_origin.h \

@@ -191,7 +191,7 @@ static bool is_ready(const struct hub *h, struct moment now)
 {
     bool waited = now.mono_ms >= ready_by_ms(h);
     bool alone = !h->options.joins && membership_size(h->membership) == 1;
-    bool linked = hub_link_open_count(h) > 0 && hub_links_with_all(h);
+    bool linked = hub_links_open_count(h) > 0 && hub_links_with_all(h);
 
     return (waited || alone || linked) &&
            !membership_is_refused(h->membership) &&

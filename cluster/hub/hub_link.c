@@ -383,14 +383,3 @@ void hub_link_stat(const struct hub *h,
         vector_copy(&ret->have, replication_peer_have(l->peer));
     }
 }
-
-size_t hub_link_open_count(const struct hub *h)
-{
-    size_t count = 0;
-
-    list_each(node, &h->links)
-    {
-        count += list_entry(node, struct hub_link, node)->peer != NULL;
-    }
-    return count;
-}

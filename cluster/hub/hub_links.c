@@ -66,6 +66,17 @@ bool hub_links_with_unsuspected(const struct hub *h)
     return true;
 }
 
+size_t hub_links_open_count(const struct hub *h)
+{
+    size_t count = 0;
+
+    list_each(node, &h->links)
+    {
+        count += list_entry(node, struct hub_link, node)->peer != NULL;
+    }
+    return count;
+}
+
 void hub_links_check(const struct hub *h)
 {
     size_t count = 0;

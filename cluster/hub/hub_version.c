@@ -30,7 +30,7 @@ bool hub_version_isolates(const struct hub *h, size_t copies)
 {
     for (size_t i = 0; i < h->incompatible_count; i++) {
         if (is_alive(h, h->incompatible[i])) {
-            size_t peers = hub_link_open_count(h);
+            size_t peers = hub_links_open_count(h);
 
             return peers == 0 || 1 + peers < copies;
         }

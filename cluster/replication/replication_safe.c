@@ -41,7 +41,7 @@ static uint64_t find(const struct replication *r, uint64_t origin)
 
 /* A visible event was safe once, and stays so even if the cluster now has fewer
  * nodes than its origin asks for: after it has shrunk, or after a migration
- * (storage/log/log_migrate.c). A peer that counted copies would wait for ever.
+ * (storage/log/log_meta.c). A peer that counted copies would wait for ever.
  * Any peer counts up to two copies without being told. */
 void replication_safe_start(struct replication *r)
 {

@@ -6,9 +6,9 @@
 #include "src/args/commands.h"
 #include "src/args/options.h"
 #include "src/args/say.h"
-#include "src/command/status_short.h"
 #include "src/endpoint/endpoint.h"
 #include "src/endpoint/endpoint_ask.h"
+#include "src/endpoint/status_short.h"
 
 #include <stdio.h>
 

@@ -375,7 +375,7 @@ int log_open(struct log **ret,
     rc = options->read_only ? open_beside(log, options, why)
                             : open_owned(log, options, why);
     if (rc == 0) {
-        rc = log_migrate(log, why);
+        rc = log_meta_migrate(log, why);
     }
     if (rc != 0) {
         log_close(log);

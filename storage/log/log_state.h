@@ -145,7 +145,7 @@ int log_read_record(MDB_val value, struct record *ret);
 void log_read_close(struct log *log); /* idle transactions end */
 
 /* The database `meta` (log_meta.c): identity and what outlives the events.
- * Errors are LMDB's but for log_meta_load(). */
+ * Errors are LMDB's unless a function names others. */
 
 /* Read all of it into `log`. RC_CORRUPT, RC_UNSUPPORTED. */
 int log_meta_load(struct log *log, MDB_txn *txn, struct why *why);
@@ -173,14 +173,14 @@ int log_meta_save_visible(struct log *log, MDB_txn *txn);
 /* Write when this node took what is in the log. */
 int log_meta_save_taken(struct log *log, MDB_txn *txn);
 
+/* After the scan: bring a log of an older format to the current one, in memory
+ * only if it is read-only. RC_NO_SPACE, RC_IO, with a sentence. */
+int log_meta_migrate(struct log *log, struct why *why);
+
 /* Starting: read every record once (log_scan.c). RC_IO. */
 int log_scan(struct log *log,
              const struct log_options *options,
              struct why *why);
-
-/* After the scan: bring a log of an older format to the current one, in memory
- * only if it is read-only (log_migrate.c). RC_NO_SPACE, RC_IO. */
-int log_migrate(struct log *log, struct why *why);
 
 /* What memory knows of each event (log_table.c). */
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The migration of log format 1: its result for each identity, and a failure of
- * each write and sync. tests/compat/old_data.test opens logs that the old
+ * each write and sync. The tests in tests/compat open logs that the old
  * release itself wrote. */
 #include "storage/log/log.h"
 

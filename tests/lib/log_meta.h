@@ -23,7 +23,7 @@ static inline void set_meta(const char *dir,
     MDB_val key = {.mv_size = strlen(name), .mv_data = key_text};
     MDB_val value = {.mv_size = len, .mv_data = &copy};
 
-    memcpy(key_text, name, strlen(name));
+    memcpy(key_text, name, strlen(name) + 1);
     tap_equal(mdb_env_create(&env), 0);
     tap_equal(mdb_env_set_maxdbs(env, 2), 0);
     tap_equal(mdb_env_open(env, dir, 0, 0600), 0);

@@ -18,7 +18,7 @@ static void count(const struct hub *h, struct metrics *m)
                 cluster_datagrams_foreign,
                 seal->too_short + seal->other_version + seal->too_large);
     metrics_set(m, cluster_datagrams_secret, seal->not_authentic);
-    metrics_set(m, cluster_links_open, hub_link_open_count(h));
+    metrics_set(m, cluster_links_open, hub_links_open_count(h));
     metrics_set(m, cluster_links_foreign, ends(h, LINK_END_FOREIGN));
     metrics_set(m, cluster_links_secret, ends(h, LINK_END_SECRET));
     metrics_set(m,

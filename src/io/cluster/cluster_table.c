@@ -41,7 +41,7 @@ static bool take_header(struct bytes *file)
 }
 
 /* A member's identity changes when its log is migrated from format 1
- * (storage/log/log_migrate.c). Any other identity stays as it is. */
+ * (storage/log/log_meta.c). Any other identity stays as it is. */
 static void append_member(void *table, const struct gossip_member *member)
 {
     struct gossip_member migrated = *member;

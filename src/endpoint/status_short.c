@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Built from JSON, so that it is the same for a node of any release. */
-#include "src/command/status_short.h"
+#include "src/endpoint/status_short.h"
 
 #include "base/cleanup.h"
 #include "base/text.h"

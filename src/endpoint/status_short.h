@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The table of `weir status --short`. Scripts parse it, so its columns are
  * fixed: node, state, for, link, lag, behind, address, urls. */
-#ifndef COMMAND_STATUS_SHORT_H
-#define COMMAND_STATUS_SHORT_H
+#ifndef ENDPOINT_STATUS_SHORT_H
+#define ENDPOINT_STATUS_SHORT_H
 
 #include "base/buffer.h"
 
