@@ -13,6 +13,7 @@ libtap_a_SOURCES = \
 	%D%/lib/replay_world.h \
 	%D%/lib/http_bench.h \
 	%D%/lib/http_world.h \
+	%D%/lib/hub_world.h \
 	%D%/lib/ws_bench.h \
 	%D%/lib/membership_bench.h \
 	%D%/lib/no_log.h \
@@ -359,11 +360,20 @@ E2E_TESTS = \
 	%D%/e2e/catalog_cluster.test \
 	%D%/e2e/provision.test \
 	%D%/e2e/weir_js.test \
+	%D%/e2e/keys.test \
+	%D%/compat/old_data.test \
 	%D%/e2e/proxies.test \
 	%D%/e2e/share.test \
 	%D%/e2e/vanished.test \
 	%D%/e2e/console.test \
 	%D%/e2e/replay_checker.test \
+	%D%/compat/dev_ca.test \
+	%D%/compat/metric_aliases.test \
+	%D%/compat/migration.test \
+	%D%/compat/newer_data.test \
+	%D%/compat/old_defaults.test \
+	%D%/compat/pacing.test \
+	%D%/compat/surface.test \
 	%D%/e2e/amplify.test \
 	%D%/e2e/apis.test \
 	%D%/e2e/apply.test \
@@ -392,7 +402,6 @@ E2E_TESTS = \
 	%D%/e2e/init.test \
 	%D%/e2e/javascript.test \
 	%D%/e2e/key.test \
-	%D%/e2e/keys.test \
 	%D%/e2e/kubernetes.test \
 	%D%/e2e/lifecycle.test \
 	%D%/e2e/log.test \
@@ -504,7 +513,7 @@ TESTS = $(UNIT_TESTS) $(FUZZ_REPLAYED) $(TESTS_LINT) $(ANALYSIS_TESTS) \
 	$(TESTS_E2E)
 EXTRA_DIST += $(LINT_TESTS) %D%/lint/lib.sh %D%/README %D%/e2e \
 	%D%/fuzz/corpus %D%/fuzz/sessions %D%/fuzz/walk %D%/report %D%/deb \
-	%D%/docker %D%/upgrade
+	%D%/docker %D%/upgrade %D%/compat
 
 TEST_EXTENSIONS = .test
 TAP_DRIVER = env AM_TAP_AWK='$(AWK)' $(SHELL) \
@@ -513,8 +522,9 @@ LOG_DRIVER = $(TAP_DRIVER)
 TEST_LOG_DRIVER = $(TAP_DRIVER)
 
 # A test that hangs is ended and fails.
-UNIT_SECONDS_MAX = 300
-E2E_SECONDS_MAX = 600
+scaled = $$($(AWK) "BEGIN { print $(1) * $${WEIR_TEST_TIMEOUT_SCALE:-1} }")
+UNIT_SECONDS_MAX = $(call scaled,300)
+E2E_SECONDS_MAX = $(call scaled,600)
 LOG_COMPILER = timeout $(UNIT_SECONDS_MAX)
 TEST_LOG_COMPILER = timeout $(E2E_SECONDS_MAX)
 
@@ -565,8 +575,9 @@ planted: $(SIM_CLUSTER)
 	LIBRARIES='libtap.a $(LINK_PROGRAM) $(LIBS)' $(srcdir)/tests/sim/planted
 
 # Fuzz each target for FUZZ_SECONDS; what is found is left in the build
-# directory. Needs configure --enable-fuzzer.
+# directory. FUZZ_SEED 0 is a random seed. Needs configure --enable-fuzzer.
 FUZZ_SECONDS = 60
+FUZZ_SEED = 0
 FUZZ_RUNS = $(FUZZ_TARGETS:=.run)
 .PHONY: fuzz $(FUZZ_RUNS)
 if FUZZER
@@ -575,7 +586,7 @@ $(FUZZ_RUNS): %.run: %
 	@name=$(patsubst fuzz_%,%,$(notdir $<)); \
 	echo "fuzz: $$name, $(FUZZ_SECONDS) s"; \
 	$(MKDIR_P) tests/fuzz/found/$$name; \
-	./$< -max_total_time=$(FUZZ_SECONDS) -timeout=10 \
+	./$< -max_total_time=$(FUZZ_SECONDS) -timeout=10 -seed=$(FUZZ_SEED) \
 	  -rss_limit_mb=1024 -artifact_prefix=tests/fuzz/$$name- \
 	  tests/fuzz/found/$$name $(srcdir)/tests/fuzz/corpus/$$name \
 	  >tests/fuzz/$$name.out 2>&1 || \

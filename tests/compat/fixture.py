@@ -1,0 +1,126 @@
+# SPDX-License-Identifier: Apache-2.0
+"""What make_fixture and the tests that open its fixtures have in common.
+
+A fixture is fixtures/NAME.tar.xz, with the directories that one release
+wrote, and fixtures/NAME.json, with the responses that this release gave. The
+keys and secrets in them were made for the fixture and protect nothing."""
+import functools
+import json
+import pathlib
+import sys
+import tarfile
+import time
+import urllib.parse
+
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[1] / "e2e"))
+
+from lib import tap
+from lib.backend import Backend, get
+from lib.clock import Clock
+from lib.cluster import Cluster, Member
+from lib.http import Http
+from lib.node import Node, directory
+from lib.ports import claimed
+from lib.timeouts import HANG_S, SETTLE_S
+
+FIXTURES = pathlib.Path(__file__).resolve().parent / "fixtures"
+NAMESPACES = ('namespace "default" {}\n'
+              'namespace "orders" { durability = disk }\n'
+              'namespace "ticks" { durability = memory }\n')
+PATTERNS = ["/default/*", "/orders/*", "/ticks/*"]
+
+# The members file and the sinks store addresses, so these are fixed. They are
+# below the ports that other tests choose from.
+RECEIVER_PORT = 15240
+MEMBER_PORTS = [15242, 15244, 15246]
+FILE_SINK = f"""sink "from-file" {{ channels = ["/orders/*"]
+    url = "http://127.0.0.1:{RECEIVER_PORT}/from-file"
+    tries_max = 1; retry_min = 5ms; retry_max = 50ms }}
+"""
+
+_owned = set()
+
+
+def own(port):
+    """Waits until no other run of these tests uses the fixed port."""
+    if port not in _owned:
+        tap.wait_until(lambda: claimed(port), f"port {port}", HANG_S)
+        _owned.add(port)
+    return port
+
+
+class Receiver(Backend):
+    """The backend of the fixtures' sinks."""
+
+    def up(self):
+        self.port = own(RECEIVER_PORT)
+        self.url = f"http://{self.host}:{self.port}"
+        super().up()
+
+
+def make_cluster(paths):
+    """Three nodes in these directories, at the fixed cluster addresses."""
+    places = iter(zip(paths, MEMBER_PORTS))
+
+    def member(secret):
+        path, port = next(places)
+        node = Member(secret, config="", path=path, namespaces=NAMESPACES)
+        node.fixed[2] = own(port)
+        return node
+
+    return Cluster(len(MEMBER_PORTS), make=member)
+
+
+def publish(node, channel, event, key):
+    """Returns the event's identifier."""
+    with Http(node, timeout_s=SETTLE_S) as http:
+        response = http.post(node.key(), {
+            "channel": channel, "events": [json.dumps(event)],
+            "idempotencyKeys": [key]})
+    tap.equal(response.status, 200, f"a publish, with {response.body}")
+    return response.json()["successful"][0]["identifier"]
+
+
+def history(node, pattern, after=None):
+    """One page, which holds every event of a fixture and has no gap."""
+    query = {"channel": pattern, "limit": 1000}
+    if after is not None:
+        query["after"] = after
+    response = get(node, "/event?" + urllib.parse.urlencode(query, safe="/*"))
+    tap.equal(response.status, 200, f"history, with {response.body[:300]}")
+    page = response.json()
+    tap.equal(page.get("gap"), None, f"the gap in {pattern}")
+    return page
+
+
+class Fixture:
+    """A fresh copy, with a clock that shows a minute after it was written:
+    its events and keys would otherwise expire."""
+
+    def __init__(self, name, path=None):
+        self.manifest = json.loads((FIXTURES / f"{name}.json").read_text())
+        self.path = path or directory()
+        with tarfile.open(FIXTURES / f"{name}.tar.xz") as archive:
+            for member in archive:
+                path = self.path / member.name
+                path.parent.mkdir(parents=True, exist_ok=True)
+                path.write_bytes(archive.extractfile(member).read())
+                path.chmod(member.mode)
+
+    @functools.cached_property
+    def clock(self):
+        return Clock(self.manifest["written"] + 60 - int(time.time()))
+
+    def adopt(self, node):
+        node.before = self.clock.before
+        return node
+
+    def single(self, config=NAMESPACES):
+        """With `config` None, it runs with --dev."""
+        return self.adopt(Node(config, path=self.path / "single"))
+
+    def cluster(self):
+        cluster = make_cluster([self.path / f"member{n}" for n in range(3)])
+        for node in cluster:
+            self.adopt(node)
+        return cluster
