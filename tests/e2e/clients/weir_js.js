@@ -522,6 +522,60 @@ async function paced() {
     });
 }
 
+async function pacedThroughRestart() {
+    const channel = '/default/paced';
+    const node = new Node('limits.key_events_per_second = 20');
+
+    await using(await node.start(), {}, async (weir) => {
+        const got = listen(weir, channel);
+
+        await got.sub.ready;
+        const published = Promise.all(numbers(0, 80).map(
+            (event) => weir.publish(channel, [event])));
+
+        await arrived(got, 25);
+        await node.restart('SIGKILL');
+        await published;
+        await arrived(got, 80);
+        assert.deepStrictEqual(got.events, numbers(0, 80));
+    });
+}
+
+// The socket refuses the first publish, as a server without pacing would.
+async function refusedFirst(node) {
+    const channel = '/default/js/refused';
+    let refused = false;
+
+    class Refusing extends WebSocket {
+        send(text) {
+            const {type, id} = JSON.parse(text);
+
+            if (type !== 'publish' || refused) {
+                super.send(text);
+                return;
+            }
+            setImmediate(() => {
+                this.emit('message', Buffer.from(JSON.stringify({
+                    type: 'publish_error', id,
+                    errors: [{errorType: 'LimitExceededError'}]})), false);
+                refused = true;
+            });
+        }
+    }
+
+    await using(node, {WebSocket: Refusing, random: () => 1}, async (weir) => {
+        const got = listen(weir, channel);
+
+        await got.sub.ready;
+        const first = weir.publish(channel, numbers(0, 1));
+
+        await tap.until(() => refused, 'the refusal');
+        await Promise.all([first, weir.publish(channel, numbers(1, 1))]);
+        await arrived(got, 2);
+        assert.deepStrictEqual(got.events, numbers(0, 2));
+    });
+}
+
 async function main() {
     const node = await new Node('namespace "default" {}').start();
     const bodies = {
@@ -537,6 +591,8 @@ async function main() {
         'what is missed in a sleep comes after it': sleeps,
         'what has left the window is told as a gap': gaps,
         'a burst keeps its order under a limit': paced,
+        'a paced burst keeps its order through a crash': pacedThroughRestart,
+        'a later publish does not overtake a refused one': refusedFirst,
         'a bad cursor is refused': badCursor,
         'the next server is tried': severalUrls,
         'a server that knows no cursor is left, then believed': strangers,
