@@ -54,25 +54,41 @@ static enum problem take_key(struct client *c, struct client_msg *msg)
 /* A request with "Weir-Pace: true" is delayed instead of refused. If it is
  * refused after all, the connection closes, so that no request that was
  * pipelined behind it overtakes it. */
+static enum problem delay_or_refuse(struct client *c, enum problem problem)
+{
+    bool wants_pace =
+        bytes_equal_nocase(http_request_field(c->request, "weir-pace"), "true");
+
+    c->paced = wants_pace && c->delays < PACE_DELAYS_MAX;
+    problem = pace_delay(c, problem, bytes_of(NULL, 0));
+    if (limit_is_rate(problem)) {
+        limit_count_refusal(c, problem);
+    }
+    if (wants_pace && (limit_is_rate(problem) || problem == PROBLEM_BUSY)) {
+        c->keep_alive = false;
+    }
+    return problem;
+}
+
+/* The header is looked up only for a publish that is not accepted. */
 static enum problem submit(struct client *c,
                            struct moment now,
                            const struct channel_name *name,
                            const struct client_msg *msg)
 {
-    bool wants_pace =
-        bytes_equal_nocase(http_request_field(c->request, "weir-pace"), "true");
     enum problem problem;
 
-    c->paced = wants_pace && c->delays < PACE_DELAYS_MAX;
+    c->paced = true; /* so that a rate is not counted as a refusal yet */
     problem = limit_publish(c, name, msg, LIMITER_TRY);
     if (problem == PROBLEM_NONE) {
         problem = handler_publish(c, now, name, msg);
     }
-    problem = pace_delay(c, problem, bytes_of(NULL, 0));
-    c->paced = false;
-    if (wants_pace && (limit_is_rate(problem) || problem == PROBLEM_BUSY)) {
-        c->keep_alive = false;
+    if (problem == PROBLEM_NONE) {
+        c->delays = 0;
+    } else {
+        problem = delay_or_refuse(c, problem);
     }
+    c->paced = false;
     return problem;
 }
 

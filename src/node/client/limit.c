@@ -13,11 +13,8 @@ struct limit_bill {
     enum problem problems[LIMITER_COSTS_MAX];
 };
 
-static enum problem refuse(const struct client *c, enum problem problem)
+void limit_count_refusal(const struct client *c, enum problem problem)
 {
-    if (c->paced && limit_is_rate(problem)) {
-        return problem; /* it will be delayed, not refused (pace.h) */
-    }
 #define COUNT(limit, metric) \
     shard_count(c->shard, limited_##metric, problem == PROBLEM_LIMIT_##limit)
     COUNT(CONNECTION_PUBLISHES, connection_publishes);
@@ -34,6 +31,14 @@ static enum problem refuse(const struct client *c, enum problem problem)
     COUNT(WEBSOCKETS, websockets);
 #undef COUNT
     shard_count_api(c, api_limited, 1);
+}
+
+/* A paced client is delayed by a rate, not refused (pace.h). */
+static enum problem refuse(const struct client *c, enum problem problem)
+{
+    if (!c->paced || !limit_is_rate(problem)) {
+        limit_count_refusal(c, problem);
+    }
     return problem;
 }
 

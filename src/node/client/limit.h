@@ -20,6 +20,10 @@ enum problem limit_publish(struct client *client,
 /* Whether the same goes through when it has waited a moment. */
 bool limit_is_rate(enum problem problem);
 
+/* Count a refusal in the metrics. The other functions do that themselves,
+ * except for a rate that a paced client exceeds. */
+void limit_count_refusal(const struct client *c, enum problem problem);
+
 /* Count it as a connection of its address, until limit_leave(). */
 enum problem limit_enter(struct client *client);
 void limit_leave(struct client *client);
