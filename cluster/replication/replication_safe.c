@@ -42,19 +42,23 @@ static uint64_t find(const struct replication *r, uint64_t origin)
 /* A visible event was safe once, and stays so even if the cluster now has fewer
  * nodes than its origin asks for: after it has shrunk, or after a migration
  * (storage/log/log_meta.c). A peer that counted copies would wait for ever.
- * Any peer counts up to two copies without being told. */
+ * Any peer counts up to two copies without being told. A gap also advances what
+ * is visible, but says nothing about copies of the events in it. */
 void replication_safe_start(struct replication *r)
 {
     struct vector visible;
+    struct vector low;
 
     if (r->options.visible == NULL) {
         return;
     }
     r->options.visible(r->options.context, &visible);
+    r->options.low_water(r->options.context, &low);
     for (size_t i = 0; i < visible.count; i++) {
         const struct vector_entry *e = &visible.entries[i];
 
-        if (event_origin_copies(e->origin) > 2) {
+        if (event_origin_copies(e->origin) > 2 &&
+            e->sequence > vector_get(&low, e->origin)) {
             (void)vector_raise(&r->safe, e->origin, e->sequence);
         }
     }
