@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Clocks of their own for nodes, which lie as told."""
-import subprocess
+import glob
 
 from lib.node import SANITIZED, directory
 from lib.tap import Skip
@@ -13,20 +13,16 @@ class Clock:
     def __init__(self, ahead_s=0):
         if SANITIZED:
             raise Skip("sanitizers and faketime do not go together")
-        try:
-            # Without -m, threads that ask at once may be told the real time.
-            text = subprocess.run(["faketime", "-m", "-f", "+0", "env"],
-                                  check=True, capture_output=True,
-                                  text=True).stdout
-        except FileNotFoundError as why:
-            raise Skip("faketime is not installed") from why
+        # Only the MT library is right for threads. The faketime command fails
+        # when a killed process with its id has left a semaphore behind.
+        found = glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")
+        if not found:
+            raise Skip("faketime is not installed")
         self.file = directory() / "clock"
         self.set(ahead_s)
         self.before = [
             "env", "FAKETIME_DONT_FAKE_MONOTONIC=1", "FAKETIME_NO_CACHE=1",
-            f"FAKETIME_TIMESTAMP_FILE={self.file}"] + [
-                line for line in text.splitlines()
-                if line.startswith("LD_PRELOAD=")]
+            f"FAKETIME_TIMESTAMP_FILE={self.file}", f"LD_PRELOAD={found[0]}"]
 
     def set(self, ahead_s):
         """By how much it is ahead from now on; below 0: behind."""
