@@ -17,8 +17,8 @@ check_LIBRARIES =
 check_PROGRAMS =
 BUILT_SOURCES =
 CLEANFILES =
-EXTRA_DIST = README.md LAYERS LICENSE CONTRIBUTING ChangeLog autogen.sh demo .clang-format \
-	.editorconfig .gitignore contrib doc \
+EXTRA_DIST = README.md LAYERS LICENSE CONTRIBUTING.md ChangeLog \
+	autogen.sh demo .clang-format .editorconfig .gitignore contrib doc \
 	base/README proto/README storage/README cluster/README src/node/README \
 	src/io/README src/js/README src/README
 

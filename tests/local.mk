@@ -176,7 +176,7 @@ tests_sim_weir_sim_SOURCES = %D%/sim/weir_sim.c \
 $(SIM_CLUSTER): FLOOR = $(LINK_PROGRAM)
 $(SIM_CLUSTER): $(PROGRAM_LIBS)
 
-# A table for doc/performance, printed by hand.
+# A table for doc/performance.md, printed by hand.
 SIM_TABLES = %D%/sim/membership_table
 tests_sim_membership_table_SOURCES = %D%/sim/membership_table.c \
 	%D%/sim/membership_world.c %D%/sim/membership_world.h \
@@ -513,7 +513,7 @@ TESTS = $(UNIT_TESTS) $(FUZZ_REPLAYED) $(TESTS_LINT) $(ANALYSIS_TESTS) \
 	$(TESTS_E2E)
 EXTRA_DIST += $(LINT_TESTS) %D%/lint/lib.sh %D%/README %D%/e2e \
 	%D%/fuzz/corpus %D%/fuzz/sessions %D%/fuzz/walk %D%/report %D%/deb \
-	%D%/docker %D%/upgrade %D%/compat
+	%D%/docker %D%/upgrade %D%/compat %D%/http-conformance.md
 
 TEST_EXTENSIONS = .test
 TAP_DRIVER = env AM_TAP_AWK='$(AWK)' $(SHELL) \

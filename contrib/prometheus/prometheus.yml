@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# How Prometheus asks weir's nodes for their metrics, which doc/metrics
+# How Prometheus asks weir's nodes for their metrics, which doc/metrics.md
 # explains. /metrics is an administrator's:
 #     weir key issue --issuer issuer --admin --id prometheus --valid 365d >key
 global:

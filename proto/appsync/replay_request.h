@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Where a subscription begins, as a client asks for it: doc/client-protocol,
- * section 2. The same words come as a JSON object and as the parameters of a
+/* Where a subscription begins, as a client asks for it: doc/replay.md.
+ * The same words come as a JSON object and as the parameters of a
  * query. */
 #ifndef PROTO_APPSYNC_REPLAY_REQUEST_H
 #define PROTO_APPSYNC_REPLAY_REQUEST_H

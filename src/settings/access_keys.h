@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* An AWS shared credentials file as the node's access keys (doc/auth): a
+/* An AWS shared credentials file as the node's access keys (doc/auth.md): a
  * profile is a key, and names that begin with weir_ say what it may do. */
 #ifndef SETTINGS_ACCESS_KEYS_H
 #define SETTINGS_ACCESS_KEYS_H

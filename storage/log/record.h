@@ -10,7 +10,7 @@
  *     u8   key_len, key: with that flag only
  *     u64  checksum of everything before it (base/hash)
  *
- * Integers are little-endian. doc/log-format says the same for people. */
+ * Integers are little-endian. doc/log-format.md says the same for people. */
 #ifndef STORAGE_LOG_RECORD_H
 #define STORAGE_LOG_RECORD_H
 

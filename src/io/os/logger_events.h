@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* All that a node logs. People raise alarms on these names, so they are for
  * ever; an event that no longer occurs goes, and its name is not given to
- * another. doc/log-events is made from this table: `make pages`. */
+ * another. doc/log-events.md is made from this table: `make pages`. */
 #ifndef IO_OS_LOGGER_EVENTS_H
 #define IO_OS_LOGGER_EVENTS_H
 
@@ -145,7 +145,7 @@
       "cluster.version",                                                       \
       "A peer has no protocol version in common with this node, so they do "   \
       "not link. A node that lacks links for its copies because of that is "   \
-      "not ready. Upgrade the older nodes; see doc/upgrading.")                \
+      "not ready. Upgrade the older nodes; see doc/upgrading.md.")             \
     X(CONFIG_DOUBTFUL,                                                         \
       WARN,                                                                    \
       "config.doubtful",                                                       \
@@ -325,7 +325,7 @@
     X(NODE_SANDBOX,                                                            \
       INFO,                                                                    \
       "node.sandbox",                                                          \
-      "As whom the node runs and what confines it, see doc/security. With "    \
+      "As whom the node runs and what confines it, see doc/security.md. With " \
       "uid=0 it still owns root's files: set sandbox.user.")                   \
     X(NODE_STARTED,                                                            \
       INFO,                                                                    \

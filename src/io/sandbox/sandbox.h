@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a node gives up before it reads a stranger's byte (doc/security). None
- * of it can be taken back, and weir-js inherits it. */
+/* What a node gives up before it reads a stranger's byte (doc/security.md).
+ * None of it can be taken back, and weir-js inherits it. */
 #ifndef IO_SANDBOX_SANDBOX_H
 #define IO_SANDBOX_SANDBOX_H
 

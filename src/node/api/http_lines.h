@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* POST /event with NDJSON: a body of any length, published line by line while
- * it comes, and answered line by line, in their order (doc/backends). When the
+ * it comes, and answered line by line, in their order (doc/http.md). When the
  * log, a handler or the reader of the answers is slow, the sender is not read.
  */
 #ifndef NODE_API_HTTP_LINES_H

@@ -4,7 +4,7 @@
  * and read by any.
  *
  * A new one is a row here, a metrics_add() or metrics_set() where it happens,
- * and `make pages`, which puts it into doc/metrics. Its name becomes what
+ * and `make pages`, which puts it into doc/metrics.md. Its name becomes what
  * Prometheus expects by itself: "weir_" in front, but for those that all
  * programs have ("process_"); milliseconds, "_ms", are told as "_seconds"; a
  * counter ends in "_total". */

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* History over HTTP: GET /event answers with a page of events (doc/
- * client-protocol, 4). It is a subscription that ends with its page: one that
+/* History over HTTP: GET /event answers with a page of events
+ * (doc/http.md). It is a subscription that ends with its page: one that
  * finds nothing may wait, live, for the first event. */
 #ifndef NODE_HTTP_HISTORY_H
 #define NODE_HTTP_HISTORY_H

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What all answers over HTTP have in common: when they were made, who may keep
- * them, which pages may read them, what becomes of the connection (doc/
- * http-conformance).
+ * them, which pages may read them, what becomes of the connection
+ * (tests/http-conformance.md).
  *
  * A request is answered once. After that the connection is idle again, or
  * closes, and what the request said is no longer to be looked at. */

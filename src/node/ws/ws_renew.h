@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A fresh credential takes the place of one that is about to end, and nothing
- * that is open notices (doc/auth, "Renewal"). In all three it is the one that
- * was admitted last. */
+ * that is open notices (doc/auth.md, "Renewal"). In all three it is the one
+ * that was admitted last. */
 #ifndef NODE_WS_WS_RENEW_H
 #define NODE_WS_WS_RENEW_H
 

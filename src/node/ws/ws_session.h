@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* AppSync Events on a WebSocket: what each message does and what is answered
- * (AppSync Events guide, "WebSocket protocol"; doc/client-protocol for what
+ * (AppSync Events guide, "WebSocket protocol"; doc/websocket.md for what
  * weir adds). Each message that subscribes or publishes carries its own
  * authorization; the one of the handshake only lets the client in.
  *
