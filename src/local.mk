@@ -158,6 +158,8 @@ libprogram_a_SOURCES = \
 	%D%/settings/settings_find.h \
 	%D%/settings/settings_json.c \
 	%D%/settings/settings_json.h \
+	%D%/settings/settings_path.c \
+	%D%/settings/settings_path.h \
 	%D%/settings/settings_print.c \
 	%D%/settings/settings_print.h \
 	%D%/settings/settings_rows.h \

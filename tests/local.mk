@@ -389,6 +389,7 @@ E2E_TESTS = \
 	%D%/e2e/cluster_bad_input.test \
 	%D%/e2e/config.test \
 	%D%/e2e/crash.test \
+	%D%/e2e/deployment.test \
 	%D%/e2e/dev.test \
 	%D%/e2e/disk.test \
 	%D%/e2e/documents.test \

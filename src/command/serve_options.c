@@ -9,6 +9,7 @@
 #include "src/command/serve_cluster.h"
 #include "src/io/cluster/cluster_address.h"
 #include "src/io/os/issuer.h"
+#include "src/io/sandbox/sandbox.h"
 #include "src/io/tls/tls.h"
 #include "src/io/tls/tls_context.h"
 #include "src/node/control/auth_rules.h"
@@ -228,7 +229,12 @@ static int read_dev(const struct options *o, struct serve_options *ret)
     }
     ret->is_dev = true;
     own_files(&ret->dev, s);
-    return read_settings(o, NULL, s);
+    status = read_settings(o, NULL, s);
+    if (status == 0 && s->server.listen.host[0] == '\0') {
+        return options_complain(o->command,
+                                "a development node cannot have listen = none");
+    }
+    return status;
 }
 
 int serve_options_issuers(const struct settings *s,
@@ -252,6 +258,26 @@ int serve_options_issuers(const struct settings *s,
     }
     check(!ret->overflowed);
     return rc;
+}
+
+struct texts serve_options_files(const char *config, const struct settings *s)
+{
+    const char *others[] = {config,
+                            s->tls.context.certificate_file,
+                            s->tls.context.key_file,
+                            s->tls.context.client_ca_file,
+                            s->cluster_secret_file};
+    struct texts files = {0};
+
+    for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
+        if (others[i] != NULL) {
+            texts_add(&files, bytes_text(others[i]));
+        }
+    }
+    texts_add_all(&files, &s->issuer_files);
+    settings_bridge_files(s, &files);
+    settings_auth_files(s, &files);
+    return files;
 }
 
 /* The files that the settings name. */
@@ -283,6 +309,27 @@ static int check_files(const struct settings *s, struct why *why)
 static void say_doubt(const char *setting, const char *reason)
 {
     say_line("weir serve", "doubtful: %s: %s", setting, reason);
+}
+
+/* Root reads every file, but a service manager starts the node as its user. */
+static void say_verdict(const char *config, const struct settings *s)
+{
+    CLEANUP(texts_done) struct texts files = serve_options_files(config, s);
+    bool needs_root = false;
+    struct why why;
+
+    for (size_t i = 0; i < files.count; i++) {
+        int rc = sandbox_check_readable(
+            &s->server.sandbox, s->server.log.dir, files.items[i], &why);
+
+        if (rc != 0) {
+            say_doubt("sandbox.user", why.text);
+        }
+        needs_root |= rc == RC_DENIED;
+    }
+    printf("%s: good%s\n",
+           config,
+           needs_root ? " only if the node is started as root" : "");
 }
 
 static int read_config(const struct options *o, struct settings *s)
@@ -326,7 +373,7 @@ bool serve_options_read(const struct options *o,
         return true;
     }
     if (*ret_status == 0) {
-        printf("%s: good\n", options_value(o, "config"));
+        say_verdict(options_value(o, "config"), &ret->settings);
     }
     serve_options_done(ret);
     return false;

@@ -40,6 +40,11 @@ bool serve_options_url(const struct serve_options *o,
 /* After the server has ended: it borrows from the settings. */
 void serve_options_done(struct serve_options *o);
 
+/* The files that a reload reads: `config`, unless it is NULL, and those that
+ * the settings name. Handlers and providers must have been made. The caller
+ * frees the list with texts_done(). */
+struct texts serve_options_files(const char *config, const struct settings *s);
+
 /* Enough for all issuers that settings can name. */
 #define SERVE_OPTIONS_ISSUERS_BYTES_MAX 8192
 

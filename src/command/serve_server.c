@@ -31,27 +31,6 @@ static size_t connections_max(const struct server_options *wanted)
     return wanted->connections_max < most ? wanted->connections_max : most;
 }
 
-/* Whose changes are taken while the node runs. */
-static struct texts watched(const char *config, const struct settings *s)
-{
-    const char *others[] = {config,
-                            s->tls.context.certificate_file,
-                            s->tls.context.key_file,
-                            s->tls.context.client_ca_file,
-                            s->cluster_secret_file};
-    struct texts files = {0};
-
-    for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
-        if (others[i] != NULL) {
-            texts_add(&files, bytes_text(others[i]));
-        }
-    }
-    texts_add_all(&files, &s->issuer_files);
-    settings_bridge_files(s, &files);
-    settings_auth_files(s, &files);
-    return files;
-}
-
 int serve_server_make(const char *config,
                       struct settings *s,
                       struct serve_server *ret,
@@ -65,7 +44,7 @@ int serve_server_make(const char *config,
     }
     s->server.limits.close_timeout_ms = CLOSE_TIMEOUT_MS;
     *ret = (struct serve_server){.options = s->server,
-                                 .files = watched(config, s)};
+                                 .files = serve_options_files(config, s)};
     options->tls = s->tls.listen.host[0] != '\0' ? &s->tls : NULL;
     options->connections_max = connections_max(options);
     options->socket_limits.unsent_bytes_max = options->limits.send_buffer_max;

@@ -41,6 +41,7 @@ void settings_done(struct settings *s)
         sink_options_done(&s->sinks[i]);
     }
     auth_rules_unref(s->server.auth);
+    texts_done(&s->from_working_directory);
     free(s->functions);
     free(s->sinks);
     free(s->namespaces);

@@ -52,6 +52,7 @@ struct settings {
     size_t function_count;
     struct sink_options *sinks;
     size_t sink_count;
+    struct texts from_working_directory; /* settings: see settings_path.h */
 };
 
 /* Everything as when nobody says; no namespace. */

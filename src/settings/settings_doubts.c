@@ -121,6 +121,11 @@ void settings_doubts_tell(const struct settings *s,
         doubt_origins("origins", &s->namespaces[i].rules.origins, tell);
     }
     doubt_modes(s, tell);
+    for (size_t i = 0; i < s->from_working_directory.count; i++) {
+        tell(s->from_working_directory.items[i],
+             "its relative path is resolved against the working directory, "
+             "not the configuration file's directory; use an absolute path");
+    }
     if (s->server.connections_max > most) {
         (void)snprintf(reason,
                        sizeof(reason),

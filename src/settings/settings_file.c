@@ -17,6 +17,7 @@
 #include "src/settings/config_variable.h"
 #include "src/settings/settings_auth.h"
 #include "src/settings/settings_find.h"
+#include "src/settings/settings_path.h"
 #include "src/settings/settings_table.h"
 #include "src/settings/settings_value.h"
 
@@ -133,6 +134,9 @@ static int take_setting(struct load *l,
             why, RC_MALFORMED, "%s: expects one value, not a list", name);
     }
     rc = assign(entry, l->target, item, why);
+    if (rc == 0 && settings_path_resolve(l->name, entry, l->target)) {
+        texts_add(&l->settings->from_working_directory, bytes_text(name));
+    }
     if (table == &settings_titled_namespace && l->copies_line == 0 &&
         ((struct server_namespace *)l->target)->rules.copies > 1) {
         l->copies_line = item->line;
@@ -335,6 +339,10 @@ static int check_together(struct load *l, struct why *why)
     const struct settings *s = l->settings;
     uint8_t key[ISSUER_PUBLIC_BYTES];
 
+    l->line = line_of(l, "listen");
+    if (s->server.listen.host[0] == 0 && s->tls.listen.host[0] == 0) {
+        return why_set(why, RC_MALFORMED, "listen: none requires tls.listen");
+    }
     l->line = line_of(l, "tls.listen");
     if (s->tls.listen.host[0] != 0 &&
         (s->tls.context.certificate_file == NULL ||

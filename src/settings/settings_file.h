@@ -20,8 +20,9 @@ struct settings_file_sets {
 /* Change what the text and `sets`, which may be NULL, say in `s`, which
  * settings_init() has prepared. After a failure `s` holds some of it and is
  * only good for settings_done(). Without any namespace in the text there is
- * one, "default". `name` is the file's, for the sentences. RC_MALFORMED,
- * RC_TOO_LARGE, RC_EXISTS, RC_NOT_FOUND. */
+ * one, "default". `name` is the file's path, for the sentences and for relative
+ * paths (settings_path.h). RC_MALFORMED, RC_TOO_LARGE, RC_EXISTS, RC_NOT_FOUND.
+ */
 int settings_file_parse(struct settings *s,
                         const char *name,
                         struct bytes text,

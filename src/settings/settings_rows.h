@@ -40,6 +40,9 @@
     ENTRY(SETTINGS_TEXT, name, field, initial, 0, 0, NULL, __VA_ARGS__)
 #define LIST(name, field, initial, most, ...) \
     ENTRY(SETTINGS_LIST, name, field, initial, 0, most, NULL, __VA_ARGS__)
+#define PATH(...) TEXT(__VA_ARGS__, .path = SETTINGS_PATH_READ)
+#define PATHS(...) LIST(__VA_ARGS__, .path = SETTINGS_PATH_READ)
+#define MADE(...) TEXT(__VA_ARGS__, .path = SETTINGS_PATH_MADE)
 #define ADDRESS(name, field, initial, ...) \
     ENTRY(SETTINGS_ADDRESS, name, field, initial, 0, 0, NULL, __VA_ARGS__)
 
@@ -69,7 +72,7 @@
            "Requests under way at once.", how), \
     LIST(in "headers", b.headers, "", BACKEND_HEADERS_MAX, \
          "Header fields of each request, as Name: value.", how), \
-    LIST(in "secret_files", b.secret_files, "", SIGNATURE_SECRETS_MAX, \
+    PATHS(in "secret_files", b.secret_files, "", SIGNATURE_SECRETS_MAX, \
          "Files with a secret each, by all of which requests are signed, " \
          "as Standard Webhooks says.", how, INSTEAD("secrets")), \
     LIST(in "secrets", b.secrets, "", SIGNATURE_SECRETS_MAX, \

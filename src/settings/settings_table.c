@@ -15,11 +15,12 @@
 /* clang-format off */
 #define OWNER struct settings
 static const struct settings_entry node_entries[] = {
-    TEXT("data_dir", server.log.dir, "/var/lib/weir",
+    MADE("data_dir", server.log.dir, "/var/lib/weir",
          "The directory that holds the log, the node's identity and the secret "
          "of its tokens; made when absent."),
     ADDRESS("listen", server.listen, "127.0.0.1:8080",
-            "Where to listen for HTTP and WebSocket without TLS."),
+            "Where to listen for HTTP and WebSocket without TLS; none turns "
+            "that off and requires tls.listen."),
     NUMBER("shards", server.shards, "0", 0, 256,
            "Threads that serve connections; 0 is one for each core."),
     DURATION("drain_timeout", server.loop.drain_ms, "10s", 0, 10 * MINUTE,
@@ -39,10 +40,10 @@ static const struct settings_entry node_entries[] = {
     ADDRESS("tls.listen", tls.listen, "",
             "Where to listen for HTTPS and secure WebSocket; needs a "
             "certificate and its key."),
-    TEXT("tls.certificate", tls.context.certificate_file, "",
+    PATH("tls.certificate", tls.context.certificate_file, "",
          "PEM file with the server's certificate and those between it and its "
          "authority; the file is read again on SIGHUP."),
-    TEXT("tls.key", tls.context.key_file, "",
+    PATH("tls.key", tls.context.key_file, "",
          "PEM file with the certificate's private key, without a passphrase."),
 
     CHOICE("tls.version_min", tls.context.version_min, "1.2", "1.2 1.3",
@@ -54,7 +55,7 @@ static const struct settings_entry node_entries[] = {
     DURATION("tls.ticket_rotation", tls.context.ticket_ms, "1h", 0, 1 * DAY,
              "How long one key seals session tickets; it opens them for as "
              "long again. 0 is no tickets."),
-    TEXT("tls.client_ca", tls.context.client_ca_file, "",
+    PATH("tls.client_ca", tls.context.client_ca_file, "",
          "PEM file with the authorities of clients' certificates, which are "
          "asked for then; see auth.certificate."),
     BOOL("tls.client_required", tls.context.client_required, "false",
@@ -96,7 +97,7 @@ static const struct settings_entry node_entries[] = {
          "issuer' prints them; in a cluster all nodes accept them, and what is "
          "taken out at one is refused by all.",
          AGAIN),
-    LIST("keys.issuer_files", issuer_files, "", SETTINGS_LIST_MAX,
+    PATHS("keys.issuer_files", issuer_files, "", SETTINGS_LIST_MAX,
          "Files that hold such a public key each.",
          AGAIN),
     CHOICE("keys.on_expiry", server.loop.shard.on_expiry, "close", "close keep",
@@ -123,7 +124,7 @@ static const struct settings_entry node_entries[] = {
     CHOICE("auth.lambda.fail", auth.lambda_fail, "closed", "closed keep",
            "Without a verdict nobody comes in; whether what is open ends "
            "then, too, or is kept.", API),
-    TEXT("auth.iam.credentials_file", credentials_file, "",
+    PATH("auth.iam.credentials_file", credentials_file, "",
          "An AWS shared credentials file, each profile of which is an access "
          "key for AWS_IAM.", AGAIN),
     NUMBER("limits.connections_max", server.connections_max,
@@ -270,7 +271,7 @@ static const struct settings_entry node_entries[] = {
     LIST("backends.allow", server.backends.http.reach.allow, "",
          SETTINGS_LIST_MAX,
          "Those that they may call nevertheless."),
-    TEXT("backends.ca_file", server.backends.http.ca_file, "",
+    PATH("backends.ca_file", server.backends.http.ca_file, "",
          "PEM file with the authorities of the backends' certificates, in "
          "place of the system's."),
     NUMBER("javascript.workers", server.backends.workers.count, "2", 1, 256,
@@ -283,7 +284,7 @@ static const struct settings_entry node_entries[] = {
          "256M", 64 * M, 3 * G,
          "Memory of one worker."),
 
-    TEXT("audit.file", server.audit_file, "",
+    MADE("audit.file", server.audit_file, "",
          "Where to append a line of JSON for what is granted, refused, "
          "revoked and administered; opened again on SIGHUP."),
     TEXT("sandbox.user", server.sandbox.user, "",
@@ -293,7 +294,7 @@ static const struct settings_entry node_entries[] = {
          "Whether system calls that a node does not need are forbidden."),
     BOOL("sandbox.landlock", server.sandbox.landlock, "true",
          "Whether it may write only in data_dir and beside audit.file."),
-    LIST("sandbox.readable", server.sandbox.readable, "", SETTINGS_LIST_MAX,
+    PATHS("sandbox.readable", server.sandbox.readable, "", SETTINGS_LIST_MAX,
          "Directories that it may read, besides data_dir and the system's "
          "libraries: those of its configuration; without it, all.", OPTIONAL),
     BOOL("sandbox.core_files", server.sandbox.core_files, "false",
@@ -309,7 +310,7 @@ static const struct settings_entry node_entries[] = {
          "HOST:PORT of some nodes of the cluster, to find the others by; or a "
          "service whose SRV records name them, such as "
          "_weir._udp.example.org."),
-    TEXT("cluster.secret_file", cluster_secret_file, "",
+    PATH("cluster.secret_file", cluster_secret_file, "",
          "The file that holds the cluster's secret, the same on all nodes, as "
          "'weir key secret' prints it; not to be read by everybody."),
     LIST("cluster.urls", cluster_urls, "", 4,

@@ -43,6 +43,13 @@ enum settings_scope {
     SETTINGS_OF_EITHER, /* an API has the node's, unless it says */
 };
 
+/* Whether a text, or each item of a list, is a path: see settings_path.h. */
+enum settings_path {
+    SETTINGS_PATH_NONE,
+    SETTINGS_PATH_READ, /* it must exist */
+    SETTINGS_PATH_MADE, /* the node creates it if it is absent */
+};
+
 struct settings_entry {
     const char *name; /* "section.name", or no section */
     enum settings_type type;
@@ -57,6 +64,7 @@ struct settings_entry {
     bool optional;       /* a list that is not set is not an empty one */
     bool patterns; /* of claim_pattern.h: ${NAME} is not the environment's */
     enum settings_scope scope;
+    enum settings_path path;
     /* What the catalog has in its place, where that has AWS's word for it, or
      * what its file holds; NULL: itself. */
     const char *instead;

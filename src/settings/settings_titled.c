@@ -97,7 +97,7 @@ static const struct settings_entry namespace_entries[] = {
            NAMESPACE_MEMBERS_MAX,
            "Of a channel with more members only their count is told.",
            AGAIN),
-    TEXT("code", code_file, "",
+    PATH("code", code_file, "",
          "File of APPSYNC_JS that exports onPublish, onSubscribe or both; "
          "needs the program weir-js.", AGAIN, INSTEAD("codeHandlers")),
     BOOL("any_syntax", any_syntax, "false",
@@ -159,7 +159,7 @@ static const struct settings_entry function_entries[] = {
 static const struct settings_entry provider_entries[] = {
     TEXT("issuer", issuer, "",
          "What its tokens have as iss.", AGAIN),
-    TEXT("jwks", jwks, "",
+    PATH("jwks", jwks, "",
          "File or URL of its public keys; without it, the issuer is asked.",
          AGAIN),
     DURATION("jwks_refresh", refresh_ms, "15min", 100, 1 * DAY,

@@ -254,6 +254,19 @@ static int assign_text(struct bytes text, const char **ret, struct why *why)
     return 0;
 }
 
+/* An address with a default cannot be turned off by leaving it out. */
+static int assign_address(const struct settings_entry *entry,
+                          struct bytes text,
+                          struct address *ret,
+                          struct why *why)
+{
+    if (entry->initial[0] != '\0' && bytes_equal_text(text, "none")) {
+        *ret = (struct address){0};
+        return 0;
+    }
+    return address_parse(text, ret, why);
+}
+
 static int assign_list(const struct settings_entry *entry,
                        const struct bytes *values,
                        size_t count,
@@ -320,7 +333,7 @@ int settings_value_assign(const struct settings_entry *entry,
     case SETTINGS_TEXT:
         return assign_text(values[0], field, why);
     case SETTINGS_ADDRESS:
-        return address_parse(values[0], field, why);
+        return assign_address(entry, values[0], field, why);
     case SETTINGS_SET:
     case SETTINGS_LIST:
         break;

@@ -19,6 +19,7 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 static int failed(struct why *why, const char *what)
@@ -107,13 +108,67 @@ static bool make_directory(const char *path)
     return made;
 }
 
+/* The user that the node becomes; NULL if there is none. `room` holds an owner
+ * who is not in the user database. */
+static const struct passwd *find_user(const char *name,
+                                      const char *data_dir,
+                                      struct passwd *room)
+{
+    const struct passwd *user;
+    struct stat dir;
+
+    if (name != NULL) {
+        return getpwnam(name);
+    }
+    if (geteuid() != 0 || stat(data_dir, &dir) != 0) {
+        return NULL;
+    }
+    *room = (struct passwd){.pw_uid = dir.st_uid, .pw_gid = dir.st_gid};
+    user = getpwuid(dir.st_uid);
+    return user != NULL ? user : room;
+}
+
+/* A child process tries it, because a change of user cannot be undone. */
+int sandbox_check_readable(const struct sandbox_options *options,
+                           const char *data_dir,
+                           const char *path,
+                           struct why *why)
+{
+    struct passwd owner;
+    const struct passwd *user = find_user(options->user, data_dir, &owner);
+    int status = 0;
+    pid_t child;
+
+    if (geteuid() != 0 || user == NULL || user->pw_uid == 0) {
+        return 0;
+    }
+    child = fork();
+    if (child == 0) {
+        _exit(become(user, why) != 0 ? 2 : is_barred(path));
+    }
+    if (child < 0 || TEMP_FAILURE_RETRY(waitpid(child, &status, 0)) < 0 ||
+        !WIFEXITED(status) || WEXITSTATUS(status) > 1) {
+        return why_set(
+            why, RC_IO, "cannot test whether the user can read '%s'", path);
+    }
+    if (WEXITSTATUS(status) == 0) {
+        return 0;
+    }
+    return why_set(why,
+                   RC_DENIED,
+                   "user %s (uid %u) cannot read '%s', so a node cannot start "
+                   "as that user or reload the file; change its permissions",
+                   user->pw_name != NULL ? user->pw_name : "without a name",
+                   (unsigned)user->pw_uid,
+                   path);
+}
+
 static int change_user(const char *name,
                        const struct sandbox_needs *needs,
                        struct why *why)
 {
     const struct passwd *user = name != NULL ? getpwnam(name) : NULL;
     struct passwd owner;
-    struct stat dir;
     bool made;
     int rc = 0;
 
@@ -122,10 +177,8 @@ static int change_user(const char *name,
             why, RC_NOT_FOUND, "sandbox.user: there is no '%s'", name);
     }
     made = make_directory(needs->data_dir);
-    if (user == NULL && geteuid() == 0 && stat(needs->data_dir, &dir) == 0) {
-        owner = (struct passwd){.pw_uid = dir.st_uid, .pw_gid = dir.st_gid};
-        user = getpwuid(dir.st_uid);
-        user = user != NULL ? user : &owner;
+    if (user == NULL) {
+        user = find_user(NULL, needs->data_dir, &owner);
     }
     if (user != NULL && user->pw_uid != geteuid()) {
         rc = made && lchown(needs->data_dir, user->pw_uid, user->pw_gid) != 0

@@ -28,4 +28,12 @@ int sandbox_enter(const struct sandbox_options *options,
                   const struct sandbox_needs *needs,
                   struct why *why);
 
+/* Test whether the user that a node would become can read `path`. Only root can
+ * test that; for anybody else, and if the user is unknown, the result is 0.
+ * RC_DENIED: the user cannot. RC_IO: the test failed. */
+int sandbox_check_readable(const struct sandbox_options *options,
+                           const char *data_dir,
+                           const char *path,
+                           struct why *why);
+
 #endif

@@ -48,7 +48,9 @@ static void make_urls(const struct address *listen,
                       const struct address *tls_listen,
                       char *urls)
 {
-    add_url("http", listen, urls);
+    if (listen->host[0] != '\0') {
+        add_url("http", listen, urls);
+    }
     if (tls_listen != NULL) {
         add_url("https", tls_listen, urls);
     }
