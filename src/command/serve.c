@@ -137,11 +137,12 @@ static void on_ready(const struct address at[SERVER_PORTS], void *context)
 }
 
 static const struct server_options *on_reload(void *context,
+                                              enum server_reload cause,
                                               struct buffer *ret_restart,
                                               struct why *why)
 {
     return serve_server_reload(
-        &((struct serve *)context)->reload, ret_restart, why);
+        &((struct serve *)context)->reload, cause, ret_restart, why);
 }
 
 static int serve(struct serve *s,

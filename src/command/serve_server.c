@@ -139,7 +139,7 @@ static int read_all(struct serve_reload *r,
     if (rc == 0) {
         rc = serve_server_make(file, &ret->settings, &ret->server, why);
     }
-    return rc != 0 ? rc : plane_take_file(&r->plane, &ret->settings, why);
+    return rc;
 }
 
 void serve_server_doubt(const char *setting, const char *reason)
@@ -149,13 +149,15 @@ void serve_server_doubt(const char *setting, const char *reason)
 }
 
 const struct server_options *serve_server_reload(struct serve_reload *r,
+                                                 enum server_reload cause,
                                                  struct buffer *ret_restart,
                                                  struct why *why)
 {
     struct serve_reloaded *next = alloc_zero(sizeof(*next));
     const char *file = options_value(r->options->command_line, "config");
 
-    if (read_all(r, file, next, ret_restart, why) != 0) {
+    if (read_all(r, file, next, ret_restart, why) != 0 ||
+        plane_take_file(&r->plane, &next->settings, cause, why) != 0) {
         logger_line(LOGGER_CONFIG_REFUSED,
                     "reason=\"%s\" action=\"everything stays as it was\"",
                     why->text);

@@ -36,6 +36,7 @@ struct serve_reload {
 /* As `on_reload` of struct server_options: the settings that need a restart are
  * as they were. */
 const struct server_options *serve_server_reload(struct serve_reload *r,
+                                                 enum server_reload cause,
                                                  struct buffer *ret_restart,
                                                  struct why *why);
 

@@ -151,6 +151,43 @@ static void end_work(struct plane_work *w)
     catalog_done(&w->change.catalog);
 }
 
+static void tell_of(enum logger_event event,
+                    const struct resource *r,
+                    const char *reason)
+{
+    CLEANUP(buffer_done) struct buffer name = {.cap = WHY_BYTES_MAX};
+
+    resource_describe(r, &name);
+    logger_line(event,
+                "resource=\"%.*s\" reason=\"%s\"",
+                (int)name.len,
+                (const char *)name.data,
+                reason);
+}
+
+static void tell_deleted(const struct catalog *c)
+{
+    for (size_t i = 0; i < c->former.count; i++) {
+        const struct resource *r = c->former.items[i];
+
+        if (plane_file_is_protected(r) && !r->changed &&
+            catalog_same(c, r) == NULL) {
+            tell_of(LOGGER_CATALOG_DELETED,
+                    r,
+                    r->implied ? "it was implicit, and the API now has another "
+                                 "namespace; declare it to keep it"
+                               : "a reload, a start or a request at this node");
+        }
+    }
+}
+
+static void tell_pending(const struct resource *r)
+{
+    tell_of(LOGGER_CONFIG_DELETION_PENDING,
+            r,
+            "the file does not declare it; a reload or restart deletes it");
+}
+
 /* `remembered` is the value of FILE_KEY from now on; len 0: as it is. */
 static void keep(const struct plane_work *w,
                  struct bytes remembered,
@@ -165,12 +202,14 @@ static void keep(const struct plane_work *w,
     catalog_changes(&w->change.catalog, &changes);
     registry_put_all(
         w->plane->registry, w->now_ms, buffer_view(&changes), first);
+    tell_deleted(&w->change.catalog);
 }
 
 /* What a node says at its first start is no change, but a first configuration:
  * it gives way to all that the cluster may have, which is not known yet. */
 static int take_file(struct plane *p,
                      const struct settings *next,
+                     enum server_reload cause,
                      struct why *why)
 {
     CLEANUP(buffer_done)
@@ -179,6 +218,7 @@ static int take_file(struct plane *p,
     CLEANUP(catalog_done) struct catalog said = {0};
     CLEANUP(end_work) struct plane_work w;
     bool first = registry_get(p->registry, FILE_KEY, &before) == 0;
+    struct bytes members = bytes_from(buffer_view(&before), !first);
     struct change *c = &w.change;
 
     begin_work(&w, p, next);
@@ -189,8 +229,10 @@ static int take_file(struct plane *p,
         return RC_MALFORMED;
     }
     buffer_u8(&now, 1);
-    if (!plane_file_follow(
-            c, bytes_from(buffer_view(&before), !first), &said, &now) ||
+    if (cause == SERVER_RELOAD_SAVED) {
+        plane_file_retain(&c->catalog, members, &said, tell_pending);
+    }
+    if (!plane_file_follow(c, members, &said, &now) ||
         (!first && !change_finish(c))) {
         (void)change_name_culprit(c);
         return why_set(why, RC_MALFORMED, "%s", c->why.text);
@@ -205,20 +247,6 @@ static int take_file(struct plane *p,
     p->file = next;
     p->stale = true;
     return 0;
-}
-
-static void tell_of(enum logger_event event,
-                    const struct resource *r,
-                    const char *reason)
-{
-    CLEANUP(buffer_done) struct buffer name = {.cap = WHY_BYTES_MAX};
-
-    resource_describe(r, &name);
-    logger_line(event,
-                "resource=\"%.*s\" reason=\"%s\"",
-                (int)name.len,
-                (const char *)name.data,
-                reason);
 }
 
 static void tell_overruled(const struct plane *p)
@@ -244,9 +272,10 @@ static void tell_overruled(const struct plane *p)
 
 int plane_take_file(struct plane *p,
                     const struct settings *next,
+                    enum server_reload cause,
                     struct why *why)
 {
-    int rc = take_file(p, next, why);
+    int rc = take_file(p, next, cause, why);
 
     if (rc == 0) {
         tell_overruled(p);
@@ -281,7 +310,7 @@ static int open_plane(void *context,
                        TOKEN_SECRET_BYTES);
     crypto_sign_seed_keypair(public_key, p->issuer, seed);
     sodium_memzero(seed, sizeof(seed));
-    return take_file(p, p->file, why);
+    return take_file(p, p->file, SERVER_RELOAD_ASKED, why);
 }
 
 static void tell_changed(const struct plane *p, const struct catalog *c)

@@ -33,6 +33,7 @@ void plane_ready(struct plane *p, const struct address at[SERVER_PORTS]);
  * it does not go with what others have made, and all stays as it was. */
 int plane_take_file(struct plane *p,
                     const struct settings *next,
+                    enum server_reload cause,
                     struct why *why);
 
 #endif

@@ -165,6 +165,67 @@ int plane_file_read(const struct settings *s,
     return rc;
 }
 
+/* The resource of `now` that goes with the member `old`, or NULL. */
+static const struct resource *dropped(const struct catalog *now,
+                                      const struct member_entry *old,
+                                      const struct catalog *said)
+{
+    const struct resource *there = catalog_same(now, &old->resource);
+
+    return catalog_same(said, &old->resource) == NULL &&
+                   member_stands(old, there) && there->stack[0] == '\0' &&
+                   !there->implied
+               ? there
+               : NULL;
+}
+
+/* The implicit namespace "default", if `said` would displace it; or NULL. */
+static const struct resource *displaced(const struct catalog *now,
+                                        const struct catalog *said)
+{
+    const struct resource *implicit =
+        catalog_find(now, RESOURCE_NAMESPACE, API_ID_DEFAULT, "default");
+
+    if (implicit == NULL || !implicit->implied ||
+        catalog_same(said, implicit) != NULL) {
+        return NULL;
+    }
+    catalog_each(r, said, RESOURCE_NAMESPACE, API_ID_DEFAULT)
+    {
+        if (strcmp(r->name, NAMESPACE_SYSTEM) != 0) {
+            return implicit;
+        }
+    }
+    return NULL;
+}
+
+void plane_file_retain(const struct catalog *now,
+                       struct bytes before,
+                       struct catalog *said,
+                       void (*tell)(const struct resource *r))
+{
+    const struct resource *r = displaced(now, said);
+    size_t declared = said->all.count;
+    struct member_entry old;
+
+    if (r != NULL) {
+        tell(catalog_put(said, r));
+    }
+    for (struct bytes rest = before; member_next(&rest, &old);) {
+        r = dropped(now, &old, said);
+        if (r != NULL && plane_file_is_protected(r)) {
+            tell(catalog_put(said, r));
+        }
+    }
+    /* A retained namespace may call a function that was removed with it. */
+    while (said->all.count > declared && member_next(&before, &old)) {
+        r = dropped(now, &old, said);
+        if (r != NULL && r->kind == RESOURCE_FUNCTION) {
+            tell(catalog_put(said, r));
+        }
+    }
+}
+
 bool plane_file_follow(struct change *c,
                        struct bytes before,
                        const struct catalog *said,
@@ -191,11 +252,9 @@ bool plane_file_follow(struct change *c,
         }
     }
     while (member_next(&before, &old)) {
-        const struct resource *there = catalog_same(&c->catalog, &old.resource);
+        const struct resource *there = dropped(&c->catalog, &old, said);
 
-        if (catalog_same(said, &old.resource) == NULL &&
-            member_stands(&old, there) && there->stack[0] == '\0' &&
-            !there->implied) {
+        if (there != NULL) {
             catalog_remove(&c->catalog, there);
         }
     }

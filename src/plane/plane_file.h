@@ -22,4 +22,18 @@ bool plane_file_follow(struct change *c,
                        const struct catalog *said,
                        struct buffer *ret);
 
+/* Whether `r` is of a kind that merely saving a file must not delete. */
+static inline bool plane_file_is_protected(const struct resource *r)
+{
+    return r->kind == RESOURCE_NAMESPACE || r->kind == RESOURCE_SINK;
+}
+
+/* Before plane_file_follow(): add to `said` every protected resource that it
+ * would delete from `now`, and call `tell` for each. They remain members of the
+ * file, so a later plane_file_follow() without this step deletes them. */
+void plane_file_retain(const struct catalog *now,
+                       struct bytes before,
+                       struct catalog *said,
+                       void (*tell)(const struct resource *r));
+
 #endif

@@ -33,6 +33,11 @@
       "catalog.changed",                                                       \
       "APIs, namespaces or keys are others now, by this node or another. All " \
       "nodes that have heard of it say the same sum.")                         \
+    X(CATALOG_DELETED,                                                         \
+      WARN,                                                                    \
+      "catalog.deleted",                                                       \
+      "This node has deleted a namespace or sink for the whole cluster. The "  \
+      "other nodes log only catalog.changed.")                                 \
     X(CATALOG_FAULT,                                                           \
       ERROR,                                                                   \
       "catalog.fault",                                                         \
@@ -146,6 +151,12 @@
       "A peer has no protocol version in common with this node, so they do "   \
       "not link. A node that lacks links for its copies because of that is "   \
       "not ready. Upgrade the older nodes; see doc/upgrading.md.")             \
+    X(CONFIG_DELETION_PENDING,                                                 \
+      WARN,                                                                    \
+      "config.deletion_pending",                                               \
+      "A saved configuration file no longer declares a namespace or sink, "    \
+      "and the node has kept it. To delete it, send SIGHUP, run weir reload "  \
+      "or restart the node. To keep it, declare it in the file.")              \
     X(CONFIG_DOUBTFUL,                                                         \
       WARN,                                                                    \
       "config.doubtful",                                                       \

@@ -78,6 +78,11 @@ struct server_catalog {
     size_t fault_count;
 };
 
+enum server_reload {
+    SERVER_RELOAD_ASKED, /* by SIGHUP or by an admin */
+    SERVER_RELOAD_SAVED, /* a watched file has changed: nothing is deleted */
+};
+
 /* The control plane. All is called by the thread of server_run(). */
 struct server_plane {
     void *context;
@@ -135,6 +140,7 @@ struct server_options {
      * that take a restart, with a space behind each. NULL, and a sentence: as
      * before. */
     const struct server_options *(*on_reload)(void *context,
+                                              enum server_reload cause,
                                               struct buffer *ret_restart,
                                               struct why *why);
     const char *const *files; /* a NULL behind the last; NULL: none */

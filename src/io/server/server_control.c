@@ -44,6 +44,7 @@ static void watch(struct server_control *c, const struct server_options *o)
 }
 
 static bool reload(struct server_control *c,
+                   enum server_reload cause,
                    struct buffer *restart,
                    struct why *why)
 {
@@ -56,7 +57,8 @@ static bool reload(struct server_control *c,
     }
     file_watch_read(&c->files);
     audit_log_reopen(&common->audit);
-    next = common->options->on_reload(common->options->context, restart, why);
+    next = common->options->on_reload(
+        common->options->context, cause, restart, why);
     if (next != NULL) {
         common->in_force = next;
         server_control_follow(c);
@@ -68,18 +70,24 @@ static bool reload(struct server_control *c,
     return next != NULL;
 }
 
-void server_control_reload(struct server_control *c)
+static void reload_unanswered(struct server_control *c,
+                              enum server_reload cause)
 {
     CLEANUP(buffer_done) struct buffer restart;
     struct why why;
 
     buffer_init(&restart, NAMES_BYTES_MAX);
-    (void)reload(c, &restart, &why);
+    (void)reload(c, cause, &restart, &why);
+}
+
+void server_control_reload(struct server_control *c)
+{
+    reload_unanswered(c, SERVER_RELOAD_ASKED);
 }
 
 static void on_change(void *context)
 {
-    server_control_reload(context);
+    reload_unanswered(context, SERVER_RELOAD_SAVED);
 }
 
 void server_control_init(struct server_control *c,
@@ -110,7 +118,7 @@ static void answer_reload(struct server_control *c, struct call *call)
     struct why why;
 
     buffer_init(&restart, NAMES_BYTES_MAX);
-    if (!reload(c, &restart, &why)) {
+    if (!reload(c, SERVER_RELOAD_ASKED, &restart, &why)) {
         refuse(call, 400, "BadRequestException", why.text);
         return;
     }
