@@ -162,6 +162,7 @@ static void ready(void *context,
     buffer_printf(
         &out, "{\"APPSYNC_EVENTS_ENDPOINT\":\"%s/event\"", urls[SERVER_TLS]);
     json_edit_text(&out, "AWS_REGION", RESOURCE_REGION);
+    json_edit_text(&out, "AWS_DEFAULT_REGION", RESOURCE_REGION);
     json_edit_text(&out, "AWS_ENDPOINT_URL_APPSYNC", urls[SERVER_ADMIN]);
     json_edit_text(&out, "NODE_EXTRA_CA_CERTS", o->dev.ca);
     json_edit_text(&out, environment_entries[ENVIRONMENT_CA].name, o->dev.ca);
