@@ -10,10 +10,12 @@
 #include "src/io/os/file.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <signal.h>
 #include <spawn.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
@@ -35,6 +37,34 @@ static void find_program(char ret[FILE_PATH_BYTES_MAX])
         !file_exists(ret)) {
         memcpy(ret, WORKER_FRAME_PROGRAM, sizeof(WORKER_FRAME_PROGRAM));
     }
+}
+
+static bool is_executable(const char *path)
+{
+    return faccessat(AT_FDCWD, path, X_OK, AT_EACCESS) == 0;
+}
+
+bool worker_is_installed(void)
+{
+    const char *path = getenv("PATH");
+    struct bytes rest = bytes_text(path != NULL ? path : "/bin:/usr/bin");
+    char program[FILE_PATH_BYTES_MAX];
+    struct bytes item;
+
+    find_program(program);
+    if (program[0] == '/') {
+        return is_executable(program);
+    }
+    while (bytes_split(&rest, ':', &item)) {
+        AUTO_FREE char *directory =
+            texts_string(item.len > 0 ? item : bytes_text("."));
+
+        if (file_join(directory, WORKER_FRAME_PROGRAM, program, NULL) == 0 &&
+            is_executable(program)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 /* Returns an errno. */

@@ -31,6 +31,9 @@ struct worker {
     int fd;
 };
 
+/* Whether worker_start() would find a program that it may execute. */
+bool worker_is_installed(void);
+
 /* RC_NOT_FOUND: the program is not installed; RC_IO. */
 int worker_start(const struct worker_options *options,
                  struct worker *ret,

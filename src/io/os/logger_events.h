@@ -211,6 +211,12 @@
       "The handler of a namespace has given no answer that is of use; its "    \
       "setting fail says what became of the request. See to its backend, or "  \
       "its code.")                                                             \
+    X(HANDLER_UNAVAILABLE,                                                     \
+      ERROR,                                                                   \
+      "handler.unavailable",                                                   \
+      "A namespace has JavaScript handlers, but weir-js is neither beside "    \
+      "weir nor in PATH. The node is not ready until weir-js is installed "    \
+      "or the handlers are removed.")                                          \
     X(HANDLER_WORKER,                                                          \
       WARN,                                                                    \
       "handler.worker",                                                        \

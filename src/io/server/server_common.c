@@ -7,6 +7,7 @@
 #include "base/cleanup.h"
 #include "base/larger.h"
 #include "base/texts.h"
+#include "src/io/backend/worker.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/machine.h"
@@ -174,6 +175,32 @@ static void add_gone(const struct server_options *o, struct loop_rules *r)
     api_done(&like.api);
 }
 
+static bool has_code(const struct server_catalog *catalog)
+{
+    for (size_t i = 0; i < catalog->api_count; i++) {
+        const struct server_api *api = &catalog->apis[i];
+
+        for (size_t k = 0; k < api->namespace_count; k++) {
+            if (api->namespaces[k].code != NULL) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+void server_common_check_javascript(struct server_common *c)
+{
+    bool missing = has_code(c->catalog) && !worker_is_installed();
+
+    if (missing && c->server_metrics->javascript_missing == 0) {
+        logger_line(LOGGER_HANDLER_UNAVAILABLE,
+                    "program=%s action=\"the node is not ready\"",
+                    WORKER_FRAME_PROGRAM);
+    }
+    metrics_set(c->server_metrics, javascript_missing, missing);
+}
+
 bool server_common_follow(struct server_common *c)
 {
     const struct server_plane *plane = &c->options->plane;
@@ -186,6 +213,7 @@ bool server_common_follow(struct server_common *c)
         return false;
     }
     c->catalog = catalog;
+    server_common_check_javascript(c);
     r = loop_rules_new(catalog->api_count, catalog->sinks);
     r->connections_max = next->connections_max;
     r->socket_limits = next->socket_limits;

@@ -61,6 +61,10 @@ void server_common_close(struct server_common *c);
  * then. */
 bool server_common_follow(struct server_common *c);
 
+/* Set the gauge javascript_missing, on which readiness depends. Call it from
+ * time to time, since weir-js may be installed while the node runs. */
+void server_common_check_javascript(struct server_common *c);
+
 /* The windows of all namespaces; to be freed. */
 struct log_window *server_common_windows(const struct server_common *c,
                                          size_t *ret_count);

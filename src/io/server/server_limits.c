@@ -108,6 +108,7 @@ static void on_timer(uv_timer_t *timer)
     }
     metrics_set(c->server_metrics, queue_bytes, c->intake.bytes);
     metrics_set(c->server_metrics, cluster_queue_bytes, c->peer_intake.bytes);
+    server_common_check_javascript(c);
 }
 
 void server_limits_watch(struct server_limits *l,

@@ -21,6 +21,12 @@ static enum shard_readiness readiness(const struct client *client)
     return cluster->readiness(cluster->context);
 }
 
+static bool lacks_javascript(const struct shard_options *o)
+{
+    return METRICS_SUM(
+               o->all_metrics, o->all_metrics_count, javascript_missing) > 0;
+}
+
 static void tell(struct buffer *out, enum metrics_told metric, uint64_t value)
 {
     metrics_family(out, metric);
@@ -59,7 +65,9 @@ enum problem http_admin_metrics(struct client *client, struct moment now)
     metrics_family(text, METRICS_TOLD_build_info);
     metrics_sample(
         text, METRICS_TOLD_build_info, "version", PACKAGE_VERSION, 1);
-    tell(text, METRICS_TOLD_ready, readiness(client) == SHARD_READY);
+    tell(text,
+         METRICS_TOLD_ready,
+         readiness(client) == SHARD_READY && !lacks_javascript(options));
     tell(text, METRICS_TOLD_presence_bytes, roster_bytes(options->roster));
     tell(text,
          METRICS_TOLD_presence_bytes_max,
@@ -109,6 +117,11 @@ static struct fault find_fault(const struct client *client, bool publishes)
         return (struct fault){"alone",
                               "This node is to join a cluster and has met none "
                               "of its nodes yet"};
+    }
+    if (lacks_javascript(o)) {
+        return (struct fault){"javascript",
+                              "A namespace has JavaScript handlers, which this "
+                              "node cannot run: install weir-js"};
     }
     if (publishes && METRICS_SUM(all, count, cluster_clock_wrong) > 0) {
         return (struct fault){"clock",

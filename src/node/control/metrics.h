@@ -124,6 +124,9 @@
     X(log_index_bytes_max, "gauge", "What it may become")                    \
     X(catalog_resources, "gauge", "APIs, namespaces, keys and the like")     \
     X(catalog_faults, "gauge", "Of these, not in force: catalog.fault")      \
+    X(javascript_missing,                                                    \
+      "gauge",                                                               \
+      "1 if a namespace has JavaScript handlers and weir-js is missing")     \
     X(certificate_expiry_timestamp_seconds,                                  \
       "gauge",                                                               \
       "When the TLS certificate ends")                                       \
