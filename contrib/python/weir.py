@@ -7,6 +7,8 @@ are tried, and subscriptions that go on where they were. Standard library only.
     for item in client.subscribe("/orders/*"):
         print(item)
 """
+from __future__ import annotations
+
 import base64
 import contextlib
 import dataclasses
@@ -18,7 +20,7 @@ import time
 import urllib.parse
 import uuid
 
-__all__ = ["Client", "Event", "Gap", "Refused", "verify"]
+__all__ = ["Client", "Event", "Gap", "Page", "Refused", "verify"]
 
 _BROKEN = (OSError, http.client.HTTPException)
 _SILENCE_S = 45  # a stream has a comment every 15
@@ -41,6 +43,10 @@ class Refused(Exception):
             return cls(status, f"HTTP {status}", None)
 
 
+class _Ended(Refused):
+    """The server has ended a stream that it had accepted."""
+
+
 @dataclasses.dataclass(frozen=True)
 class Event:
     channel: str
@@ -58,9 +64,22 @@ class Gap:
     cursor: str
 
 
+@dataclasses.dataclass(frozen=True)
+class Page:
+    """One response of history(). Pass `next` as after= to continue. `gap`
+    describes events before these that are no longer available."""
+    events: list[Event]
+    next: str
+    gap: Gap | None
+
+
 class Client:
     """`urls` is one, or those of several nodes, which are tried in turn. For
-    one thread."""
+    one thread.
+
+    `key` is an API key, a JWT, "Bearer " followed by the token of an
+    authorizer, or a function that returns one of these. The function is called
+    for every request and reconnect, so it should cache its token."""
 
     def __init__(self, urls, key, *, ssl_context=None, timeout_s=15):
         urls = [urls] if isinstance(urls, str) else urls
@@ -98,6 +117,26 @@ class Client:
         query = urllib.parse.urlencode({"channel": channel})
         return self._ask("GET", f"/event/presence?{query}", None, tries)
 
+    def history(self, channel: str, *, after: str | None = None,
+                last: int | None = None, seconds: int | None = None,
+                since: str | None = None, all: bool = False,
+                limit: int | None = None, wait: int | None = None,
+                tries: int = 8) -> Page:
+        """Returns one page of stored events, oldest first. Give at most one of
+        `after`, `last`, `seconds`, `since` and `all`, which is the default.
+        `limit` bounds the page. With `wait`, the server waits up to that many
+        seconds for an event."""
+        given = {"channel": channel, "after": after, "last": last,
+                 "seconds": seconds, "since": since, "limit": limit,
+                 "wait": wait, "all": "true" if all else None}
+        query = urllib.parse.urlencode(
+            {name: value for name, value in given.items() if value is not None})
+        page = self._ask("GET", f"/event?{query}", None, tries, wait or 0)
+        gap = page.get("gap")
+        return Page([_event(item, item["cursor"]) for item in page["events"]],
+                    page["next"],
+                    gap and Gap(gap["reason"], gap.get("missed"), gap["to"]))
+
     def subscribe(self, *channels, **begin):
         """Yields Event and Gap, for ever. `begin` is one of after=CURSOR,
         last=N, seconds=N, since=TIME and all=True; without, it begins when the
@@ -106,18 +145,28 @@ class Client:
                  for name, value in begin.items() if value is not None}
         failures = 0
         while True:
+            key = None
             try:
-                for fields in self._stream({"channel": channels, **begin}):
+                key = self._current_key()
+                for fields in self._stream({"channel": channels, **begin}, key):
                     failures = 0
                     if "id" in fields:
                         begin = {"after": fields["id"]}
                     if "data" in fields:
                         yield from _items(fields)
             except (Refused, *_BROKEN) as error:
-                if not _passes(error):
+                if not _passes(error) and not self._is_renewed(key, error):
                     raise
             self._move_on(failures)
             failures += 1
+
+    def _current_key(self) -> str:
+        return self.key() if callable(self.key) else self.key
+
+    def _is_renewed(self, key: str | None, error: Refused) -> bool:
+        """Whether `key` has ended an open stream, and there is another now. A
+        refusal of a new stream is final, or the client would loop on it."""
+        return isinstance(error, _Ended) and self._current_key() != key
 
     def _connect(self, timeout_s):
         url = self._urls[0]
@@ -126,9 +175,11 @@ class Client:
                                                context=self._ssl_context)
         return http.client.HTTPConnection(url.netloc, timeout=timeout_s)
 
-    def _request(self, connection, method, path, body=None):
+    def _request(self, connection, key, method, path, body=None):
         prefix = self._urls[0].path.rstrip("/").removesuffix("/event")
-        connection.request(method, prefix + path, body, {"x-api-key": self.key})
+        is_token = key.startswith(("eyJ", "Bearer "))
+        connection.request(method, prefix + path, body,
+                           {"authorization" if is_token else "x-api-key": key})
         answer = connection.getresponse()
         if answer.status != 200:
             raise Refused.of(answer.status, answer.read())
@@ -139,24 +190,28 @@ class Client:
         self._urls.append(self._urls.pop(0))
         time.sleep(0.1 * 2 ** min(failures, 7) * random.uniform(0.5, 1))
 
-    def _ask(self, method, path, body, tries):
+    def _ask(self, method, path, body, tries, wait_s=0):
+        timeout_s = self._timeout_s and self._timeout_s + wait_s
         for failures in range(max(tries, 1)):
             if not self._connection:
-                self._connection = self._connect(self._timeout_s)
+                self._connection = self._connect(timeout_s)
+            self._connection.timeout = timeout_s
             try:
-                return json.load(
-                    self._request(self._connection, method, path, body))
+                if self._connection.sock:
+                    self._connection.sock.settimeout(timeout_s)
+                return json.load(self._request(
+                    self._connection, self._current_key(), method, path, body))
             except (Refused, *_BROKEN) as error:
                 if not _passes(error) or failures + 1 >= tries:
                     self.close()
                     raise
             self._move_on(failures)
 
-    def _stream(self, query):
+    def _stream(self, query, key):
         """The fields of each message that has wholly come."""
         path = "/event/stream?" + urllib.parse.urlencode(query, doseq=True)
         with contextlib.closing(self._connect(_SILENCE_S)) as connection, \
-                self._request(connection, "GET", path) as answer:
+                self._request(connection, key, "GET", path) as answer:
             lines = []
             for line in answer:
                 if line != b"\n":
@@ -172,15 +227,19 @@ def _passes(error):
             error.status >= 500)
 
 
+def _event(data: dict, cursor: str) -> Event:
+    return Event(data["channel"], data["event"], data["time"],
+                 data["identifier"], cursor)
+
+
 def _items(fields):
     kind, data = fields.get("event"), json.loads(fields["data"])
     if kind is None:
-        yield Event(data["channel"], data["event"], data["time"],
-                    data["identifier"], fields["id"])
+        yield _event(data, fields["id"])
     elif kind == "gap":
         yield Gap(data["reason"], data.get("missed"), fields["id"])
     elif kind == "end":
-        raise Refused.of(401, fields["data"])
+        raise _Ended.of(401, fields["data"])
 
 
 def verify(secret, headers, body, tolerance_s=300):
