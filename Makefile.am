@@ -18,7 +18,8 @@ check_PROGRAMS =
 BUILT_SOURCES =
 CLEANFILES =
 EXTRA_DIST = README.md LAYERS LICENSE CONTRIBUTING.md ChangeLog \
-	autogen.sh demo .clang-format .editorconfig .gitignore contrib doc \
+	autogen.sh demo .clang-format .editorconfig .gitignore package.json \
+	contrib doc \
 	base/README proto/README storage/README cluster/README src/node/README \
 	src/io/README src/js/README src/README
 
@@ -92,6 +93,12 @@ example_DATA = contrib/weir.conf.sample \
 	contrib/proxies/Caddyfile contrib/proxies/haproxy.cfg \
 	contrib/proxies/nginx.conf
 
+install-data-local:
+	$(srcdir)/contrib/manual install '$(DESTDIR)$(docdir)'
+
+uninstall-local:
+	$(srcdir)/contrib/manual uninstall '$(DESTDIR)$(docdir)'
+
 # A Debian package, in deb/ of the build directory, made of the archive that
 # `make dist` makes. DEB_OPTIONS are dpkg-buildpackage's.
 DEB_OPTIONS = --unsigned-source --unsigned-changes --build=binary
@@ -139,5 +146,6 @@ dist-hook:
 	cp -p $(srcdir)/check $(distdir)/check
 	find $(distdir) -name node_modules -prune -exec rm -rf {} +
 	find $(distdir) -name __pycache__ -prune -exec rm -rf {} +
+	rm -rf $(distdir)/contrib/python/build $(distdir)/contrib/python/*.egg-info
 	cp $(LICENSE_TEXT) $(distdir)/LICENSE.txt || \
 	  echo 'dist: without LICENSE.txt, as $(LICENSE_TEXT) is missing' >&2

@@ -354,6 +354,7 @@ clean-local:
 # Those that take longest come first, so that none is left alone at the end.
 E2E_TESTS = \
 	%D%/e2e/cluster.test \
+	%D%/e2e/weir_py.test \
 	%D%/e2e/windows.test \
 	%D%/e2e/cluster_netns.test \
 	%D%/e2e/cluster_life.test \
@@ -399,6 +400,7 @@ E2E_TESTS = \
 	%D%/e2e/hostile_server.test \
 	%D%/e2e/http.test \
 	%D%/e2e/idempotency.test \
+	%D%/e2e/install.test \
 	%D%/e2e/issuers.test \
 	%D%/e2e/init.test \
 	%D%/e2e/javascript.test \

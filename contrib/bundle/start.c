@@ -1,13 +1,22 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The command of a bundle: runs the program in lib/ beside it with the C
  * library and all others from there, whatever the machine has. It is linked
- * statically, and needs neither a shell nor /proc. */
+ * statically, and needs neither a shell nor /proc. Compiled with WORKER, it is
+ * lib/weir-js, where a node looks for that program. */
 #include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/auxv.h>
 #include <unistd.h>
+
+#ifdef WORKER
+#define LIBRARIES "."
+#define PROGRAM "worker"
+#else
+#define LIBRARIES "lib"
+#define PROGRAM "program"
+#endif
 
 /* OpenSSL looks for authorities where Debian has them; here is where others do,
  * unless the caller says where. */
@@ -37,9 +46,9 @@ int main(int argc, char **argv)
         return 1;
     }
     const char *directory = dirname(self);
-    (void)snprintf(libraries, sizeof libraries, "%s/lib", directory);
+    (void)snprintf(libraries, sizeof libraries, "%s/" LIBRARIES, directory);
     (void)snprintf(loader, sizeof loader, "%s/weir", libraries);
-    (void)snprintf(program, sizeof program, "%s/program", libraries);
+    (void)snprintf(program, sizeof program, "%s/" PROGRAM, libraries);
 
     char **words = calloc((size_t)argc + 6, sizeof *words);
     if (words == NULL) {
