@@ -7,8 +7,6 @@ are tried, and subscriptions that go on where they were. Standard library only.
     for item in client.subscribe("/orders/*"):
         print(item)
 """
-from __future__ import annotations
-
 import base64
 import contextlib
 import dataclasses
@@ -19,6 +17,7 @@ import random
 import time
 import urllib.parse
 import uuid
+from typing import Optional
 
 __all__ = ["Client", "Event", "Gap", "Page", "Refused", "verify"]
 
@@ -70,7 +69,7 @@ class Page:
     describes events before these that are no longer available."""
     events: list[Event]
     next: str
-    gap: Gap | None
+    gap: Optional[Gap]
 
 
 class Client:
@@ -117,10 +116,10 @@ class Client:
         query = urllib.parse.urlencode({"channel": channel})
         return self._ask("GET", f"/event/presence?{query}", None, tries)
 
-    def history(self, channel: str, *, after: str | None = None,
-                last: int | None = None, seconds: int | None = None,
-                since: str | None = None, all: bool = False,
-                limit: int | None = None, wait: int | None = None,
+    def history(self, channel: str, *, after: Optional[str] = None,
+                last: Optional[int] = None, seconds: Optional[int] = None,
+                since: Optional[str] = None, all: bool = False,
+                limit: Optional[int] = None, wait: Optional[int] = None,
                 tries: int = 8) -> Page:
         """Returns one page of stored events, oldest first. Give at most one of
         `after`, `last`, `seconds`, `since` and `all`, which is the default.
@@ -163,7 +162,7 @@ class Client:
     def _current_key(self) -> str:
         return self.key() if callable(self.key) else self.key
 
-    def _is_renewed(self, key: str | None, error: Refused) -> bool:
+    def _is_renewed(self, key: Optional[str], error: Refused) -> bool:
         """Whether `key` has ended an open stream, and there is another now. A
         refusal of a new stream is final, or the client would loop on it."""
         return isinstance(error, _Ended) and self._current_key() != key
