@@ -227,6 +227,24 @@ void text_uuid(const uint8_t id[16], char out[TEXT_UUID_LEN])
     }
 }
 
+bool text_is_uuid(struct bytes text)
+{
+    uint64_t digit;
+
+    if (text.len != TEXT_UUID_LEN) {
+        return false;
+    }
+    for (size_t i = 0; i < text.len; i++) {
+        bool dash = i == 8 || i == 13 || i == 18 || i == 23;
+
+        if (dash ? text.data[i] != '-'
+                 : !text_hex_u64(bytes_of(text.data + i, 1), &digit)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* Two digits, and what stands behind. */
 static char *put(char *at, unsigned value, char behind)
 {

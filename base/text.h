@@ -44,6 +44,9 @@ size_t text_utf8_len(struct bytes text);
 /* 16 bytes as 8-4-4-4-12 lower-case hex; writes TEXT_UUID_LEN, no NUL. */
 void text_uuid(const uint8_t id[16], char out[TEXT_UUID_LEN]);
 
+/* Whether `text` is 8-4-4-4-12 hex digits, in either case. */
+bool text_is_uuid(struct bytes text);
+
 #define TEXT_TIME_LEN 24
 
 /* Unix milliseconds in UTC (RFC 3339): 2026-01-31T12:00:00.000Z, without a NUL;

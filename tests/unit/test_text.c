@@ -271,6 +271,22 @@ TAP_CASE(sixteen_bytes_print_as_a_uuid)
                    "01234567-89ab-cdef-0011-2233445566ff");
 }
 
+TAP_CASE(only_the_full_form_is_a_uuid)
+{
+    static const char *const others[] = {
+        "",
+        "01234567-89ab-cdef-0011-2233445566f",
+        "01234567-89ab-cdef-0011-2233445566fff",
+        "01234567-89ab-cdef-0011-2233445566fg",
+        "0123456789-ab-cdef-0011-2233445566ff",
+    };
+
+    tap_check(text_is_uuid(bytes_text("01234567-89ab-CDEF-0011-2233445566ff")));
+    for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
+        tap_check(!text_is_uuid(bytes_text(others[i])));
+    }
+}
+
 static uint64_t size_of(const char *text)
 {
     uint64_t size = 0;
