@@ -62,6 +62,7 @@ static void finish(struct key_set *set,
         m->now->mono_ms + larger(call->lasts_ms - call->age_ms, 1);
 
     set->fetching = false;
+    set->failed = failure != NULL;
 
     list_splice_back(&m->woken, &set->waiters);
 

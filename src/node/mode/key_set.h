@@ -20,6 +20,7 @@ struct key_set {
     uint64_t refresh_ms;
     uint64_t quiet_ms; /* until then no token has them fetched */
     bool fetching;
+    bool failed; /* the last fetch did */
     bool for_token;
     struct list waiters;
 };

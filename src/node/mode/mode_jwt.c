@@ -111,7 +111,8 @@ static bool refuse(int rc,
         ret->waiters = &set->waiters;
         return ask->early || mode_refuse(ret, PROBLEM_PENDING, NULL);
     }
-    if (set->keys == NULL) {
+    /* The provider may have published the token's key since the last fetch. */
+    if (set->keys == NULL || (rc == RC_NOT_FOUND && set->failed)) {
         return mode_refuse(
             ret, PROBLEM_AUTHORIZER, "the provider's keys cannot be had");
     }
@@ -191,8 +192,11 @@ static bool vouches(struct modes *m, const struct grant_terms *terms)
         return false;
     }
     set = key_set_of(m, p);
-    return set->keys == NULL ? key_set_want(set)
-                             : jwks_has(set->keys, terms->signer);
+    if (set->keys == NULL) {
+        (void)key_set_want(set);
+        return true;
+    }
+    return jwks_has(set->keys, terms->signer);
 }
 
 const struct mode mode_jwt = {check_token, vouches};
