@@ -361,6 +361,17 @@ static enum problem answer(struct client *c,
     return PROBLEM_NONE;
 }
 
+/* A browser's EventSource gives up for good on any status but 200. When it
+ * reconnects during a temporary failure, an empty stream makes it try again. */
+static bool must_retry(const struct client *c,
+                       const struct stream_request *request,
+                       enum problem problem)
+{
+    return (problem == PROBLEM_AUTHORIZER || problem == PROBLEM_BUSY) &&
+           request->token.len > 0 &&
+           http_request_field(c->request, "last-event-id").len > 0;
+}
+
 enum problem event_stream_open(struct client *client, struct moment now)
 {
     struct shard *shard = client->shard;
@@ -373,6 +384,12 @@ enum problem event_stream_open(struct client *client, struct moment now)
     }
     if (problem == PROBLEM_NONE) {
         problem = admit(client, now, &request);
+    }
+    if (must_retry(client, &request, problem)) {
+        shard_count(shard, http_requests, 1);
+        answer_head(client, now);
+        client_leave(client, now);
+        return PROBLEM_NONE;
     }
     if (problem == PROBLEM_NONE && !handler_gate(client,
                                                  request.patterns,
