@@ -254,7 +254,19 @@ static void refused(struct sub *s, const struct server_msg *msg)
 {
     bool cursor = bytes_equal_text(msg->error_type, "InvalidCursorError") ||
                   bytes_equal_text(msg->error_type, "UnknownCursorError");
+    struct why why;
 
+    if (bytes_equal_text(msg->error_type, "ServiceUnavailable")) {
+        int rc = why_set(&why,
+                         RC_BUSY,
+                         "%.*s",
+                         (int)msg->error_message.len,
+                         (const char *)msg->error_message.data);
+
+        ws_client_close(s->ws);
+        on_closed(s, rc, &why);
+        return;
+    }
     say_error(msg,
               cursor ? "the server refuses the cursor" : "cannot subscribe");
     end(s, 1);
