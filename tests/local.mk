@@ -395,6 +395,7 @@ E2E_TESTS = \
 	%D%/e2e/disk.test \
 	%D%/e2e/documents.test \
 	%D%/e2e/event_source.test \
+	%D%/e2e/expiry.test \
 	%D%/e2e/handlers.test \
 	%D%/e2e/herd.test \
 	%D%/e2e/hostile_server.test \

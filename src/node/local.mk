@@ -195,6 +195,8 @@ libnode_a_SOURCES = \
 	%D%/sink/sink_table.h \
 	%D%/sink/sink_work.c \
 	%D%/sink/sink_work.h \
+	%D%/ws/ws_end.c \
+	%D%/ws/ws_end.h \
 	%D%/ws/ws_format.c \
 	%D%/ws/ws_format.h \
 	%D%/ws/ws_output.c \

@@ -161,8 +161,8 @@ static void move_to(struct list *list, struct list *node)
 
 bool client_subscribes(const struct client *c)
 {
-    return c->state == CLIENT_WS_OPEN || c->state == CLIENT_STREAM ||
-           c->state == CLIENT_HISTORY;
+    return (c->state == CLIENT_WS_OPEN && c->refusal == PROBLEM_NONE) ||
+           c->state == CLIENT_STREAM || c->state == CLIENT_HISTORY;
 }
 
 bool client_takes_page(const struct client *c)

@@ -116,11 +116,12 @@ struct client {
     bool half_closed : 1; /* our half of the connection is shut */
     bool peer_done : 1;   /* the peer sends nothing more */
     bool leaving : 1;     /* sent away, once it has its answers */
-    uint8_t gate;         /* enum client_gate */
-    uint8_t pauses;       /* of this request, to be authorized */
-    uint8_t delays;       /* of its current publish (pace.h) */
-    uint32_t verdicts;    /* that the shard had before the first of those */
-    enum problem refusal; /* the request's, or the WebSocket's: to be told */
+    bool ignores_close : 1; /* never answers a close frame (upgrade.c) */
+    uint8_t gate;           /* enum client_gate */
+    uint8_t pauses;         /* of this request, to be authorized */
+    uint8_t delays;         /* of its current publish (pace.h) */
+    uint32_t verdicts;      /* that the shard had before the first of those */
+    enum problem refusal;   /* the request's, or the WebSocket's: to be told */
     uint16_t publishes_in_flight;
     uint16_t subscription_count;
     uint16_t api; /* of its request, or its WebSocket: see apis.h */
@@ -191,7 +192,7 @@ void client_send(struct client *c);
 struct buffer *client_output(struct client *c);
 
 /* Whether it may be sent events now: a WebSocket, an event stream, or a history
- * that is being made; none that closes. */
+ * that is being made; none that closes or whose credential has expired. */
 bool client_subscribes(const struct client *c);
 
 /* Whether it may be given a page of the log: all that it had to get is out. */

@@ -73,6 +73,15 @@ static bool choose_deflate(struct client *c)
     return chosen;
 }
 
+/* AWS's Android library does not answer a close frame, and OkHttp stops reading
+ * after one. The library would then wait for its five-minute timeout, whereas
+ * it reports a dropped connection at once. */
+static bool ignores_close(const struct client *c)
+{
+    return bytes_starts_with(http_request_field(c->request, "x-amz-user-agent"),
+                             bytes_text("aws-appsync-events-android"));
+}
+
 /* GET /event/realtime: RFC 6455, 4.2, and the credentials, whose fault is told
  * on the WebSocket. */
 enum problem upgrade_accept(struct client *c, struct moment now)
@@ -108,6 +117,7 @@ enum problem upgrade_accept(struct client *c, struct moment now)
     }
     http_reply_end(out);
     shard_count(shard, http_requests, 1);
+    c->ignores_close = ignores_close(c);
     http_request_free(c->request);
     c->request = NULL;
     ws_stream_init(&c->ws, deflate);

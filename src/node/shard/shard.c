@@ -282,7 +282,7 @@ static void drained(struct client *c, struct moment now)
     buffer_init(&c->out, cap);
     if (c->state == CLIENT_CLOSING) {
         /* A WebSocket waits for the peer's close first (RFC 6455, 7.1.1). */
-        if (!c->websocket || c->ws.closed) {
+        if (!c->websocket || c->ws.closed || c->ignores_close) {
             list_remove(&c->close_node);
             list_push_back(&c->shard->queues.closing, &c->close_node);
         }

@@ -6,10 +6,10 @@
 #include "base/check.h"
 #include "proto/appsync/answer.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/fanout/delivery.h"
-#include "src/node/fanout/subscriber.h"
+#include "src/node/fanout/subscription.h"
 #include "src/node/presence/connection_event.h"
 #include "src/node/presence/presence.h"
+#include "src/node/ws/ws_end.h"
 #include "src/node/ws/ws_output.h"
 
 static void print_plain(struct buffer *out, const struct answer_event *event)
@@ -54,7 +54,6 @@ static bool gap(struct subscription *s,
     return true;
 }
 
-/* A key ends the subscription alone; the log is everybody's. */
 static void end(struct subscription *s, struct moment now, enum problem problem)
 {
     struct client *c = s->client;
@@ -63,9 +62,7 @@ static void end(struct subscription *s, struct moment now, enum problem problem)
         ws_output_close(c, now, 1011, "the log cannot be read");
         return;
     }
-    delivery_render(c);
-    ws_output_error(c, "subscribe_error", subscription_id(s), problem, NULL);
-    subscriber_drop(s);
+    ws_end_subscription(s, now, problem);
 }
 
 static void presence(struct subscription *s, struct bytes json)

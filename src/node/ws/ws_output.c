@@ -48,10 +48,12 @@ void ws_output_close(struct client *client,
         return;
     }
     connection_event_goodbye(client, code, bytes_text(reason));
-    ws_stream_close(&client->ws,
-                    client->shard->ws_pool,
-                    code,
-                    bytes_text(reason),
-                    delivery_output(client));
+    if (!client->ignores_close) {
+        ws_stream_close(&client->ws,
+                        client->shard->ws_pool,
+                        code,
+                        bytes_text(reason),
+                        delivery_output(client));
+    }
     client_leave(client, now);
 }

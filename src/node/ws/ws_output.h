@@ -26,7 +26,8 @@ void ws_output_error(struct client *client,
                      const struct problem_words *words);
 
 /* Say goodbye, with a code of RFC 6455, 7.4, and wait, for a bounded time, for
- * the peer to say it too. Nothing is said to one who has been told already. */
+ * the peer to say it too. Nothing is said to one who has been told already.
+ * A client that ignores close frames gets the end of the stream instead. */
 void ws_output_close(struct client *client,
                      struct moment now,
                      uint16_t code,

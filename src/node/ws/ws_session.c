@@ -18,6 +18,7 @@
 #include "src/node/handler/handler_publish.h"
 #include "src/node/mode/mode.h"
 #include "src/node/presence/connection_event.h"
+#include "src/node/ws/ws_end.h"
 #include "src/node/ws/ws_output.h"
 #include "src/node/ws/ws_renew.h"
 #include "src/node/ws/ws_subscribe.h"
@@ -51,27 +52,15 @@ static void keep_alive(struct client *client, struct moment now)
 
 static void refuse(struct client *c, struct moment now)
 {
-    check(c->refusal != PROBLEM_NONE);
-    ws_output_error(c, "connection_error", bytes_of(NULL, 0), c->refusal, NULL);
-    connection_event_goodbye(
-        c, 1000, bytes_text(problem_message_ws(c->refusal)));
-    ws_output_close(c, now, 1000, "");
-}
-
-/* A key that is given in time, in the authorization of another connection_init,
- * takes the place of the one that has ended. */
-static void expire(struct client *client,
-                   struct moment now,
-                   enum problem problem)
-{
-    client->refusal = problem;
-    refuse(client, now);
+    ws_end_connection(c, now, c->refusal);
 }
 
 static void leave(struct client *client, struct moment now)
 {
     client->leaving = true;
-    if (client->publishes_in_flight == 0) {
+    if (client->refusal != PROBLEM_NONE) {
+        refuse(client, now);
+    } else if (client->publishes_in_flight == 0) {
         ws_output_close(client, now, 1001, "the node stops");
     }
 }
@@ -201,7 +190,9 @@ static void tell(struct client *c,
                  enum problem problem,
                  const struct problem_words *words)
 {
-    if (problem != PROBLEM_NONE && problem != PROBLEM_PENDING) {
+    if (ws_end_refusal_closes(c, msg, problem)) {
+        ws_end_connection(c, c->shard->now, problem);
+    } else if (problem != PROBLEM_NONE && problem != PROBLEM_PENDING) {
         shard_count(
             c->shard, publishes_refused, msg->type == CLIENT_MSG_PUBLISH);
         ws_output_error(c, error_type(msg->type), msg->id, problem, words);
@@ -218,6 +209,9 @@ static void judged(struct client *c,
     /* The rules may be others than when it was read first. */
     enum problem unread = parse(c, message, &msg);
 
+    if (c->refusal != PROBLEM_NONE) {
+        return; /* the connection expired while the message waited */
+    }
     problem = unread != PROBLEM_NONE ? unread : problem;
     if (problem == PROBLEM_NONE) {
         problem = act(c, c->shard->now, &msg);
@@ -241,7 +235,7 @@ static bool on_message(void *context,
     c->pauses = 0;
     if (c->refusal != PROBLEM_NONE) {
         refuse(c, now);
-        return false;
+        return c->state != CLIENT_CLOSING;
     }
     if (kind == WS_STREAM_BINARY) {
         client_msg_clear(&msg);
@@ -348,7 +342,7 @@ static const struct protocol protocol = {
     .answer = answer,
     .timeout = timeout,
     .timer = keep_alive,
-    .expire = expire,
+    .expire = ws_end_connection,
     .refuse = refuse_more,
     .leave = leave,
     .judged = judged,

@@ -21,6 +21,7 @@
 #include "src/node/mode/mode.h"
 #include "src/node/presence/connection_event.h"
 #include "src/node/presence/presence.h"
+#include "src/node/ws/ws_end.h"
 #include "src/node/ws/ws_format.h"
 #include "src/node/ws/ws_output.h"
 #include "src/node/ws/ws_renew.h"
@@ -110,9 +111,11 @@ static bool is_for(const struct subscription *s, struct bytes channel)
            bytes_equal(channel_name_view(&own), channel_name_view(&asked));
 }
 
-static enum problem renew(struct subscription *s)
+/* aws-amplify repeats all its subscribes on the open socket when the timer of
+ * an earlier, interrupted subscribe fires. An error would end them for good. */
+static enum problem renew(struct subscription *s, const struct client_msg *msg)
 {
-    if (!ws_renew_subscription(s)) {
+    if (!ws_renew_subscription(s) && !ws_end_is_amplify_subscribe(msg)) {
         return PROBLEM_SUBSCRIPTION_EXISTS;
     }
     ws_renew_own(s->client);
@@ -152,7 +155,7 @@ enum problem ws_subscribe(struct client *c, const struct client_msg *msg)
     if (!handler_gate(c, &pattern, &c->shard->admitted, 1, msg, &problem)) {
         return problem;
     }
-    return s != NULL ? renew(s) : begin(c, msg, &pattern);
+    return s != NULL ? renew(s, msg) : begin(c, msg, &pattern);
 }
 
 void ws_subscribe_end(struct client *c, const struct client_msg *msg)

@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Permanent problems end only their subscription: a close would interrupt the
+ * other subscriptions for nothing. */
+#include "src/node/ws/ws_end.h"
+
+#include "base/check.h"
+#include "base/container/list.h"
+#include "base/text.h"
+#include "proto/appsync/client_msg.h"
+#include "src/node/client/client.h"
+#include "src/node/fanout/delivery.h"
+#include "src/node/fanout/format.h"
+#include "src/node/fanout/subscriber.h"
+#include "src/node/fanout/subscription.h"
+#include "src/node/presence/connection_event.h"
+#include "src/node/ws/ws_output.h"
+
+static void report(struct subscription *s, enum problem problem)
+{
+    ws_output_error(
+        s->client, "subscribe_error", subscription_id(s), problem, NULL);
+}
+
+void ws_end_connection(struct client *client,
+                       struct moment now,
+                       enum problem problem)
+{
+    check(problem != PROBLEM_NONE);
+    if (client->refusal == PROBLEM_NONE) {
+        client->refusal = problem;
+    }
+    problem = client->refusal;
+    if (client->publishes_in_flight > 0) {
+        client->leaving = true;
+        return;
+    }
+    if (client->ignores_close) {
+        list_each(node, &client->subscriptions)
+        {
+            report(list_entry(node, struct subscription, client_node), problem);
+        }
+    }
+    ws_output_error(
+        client, "connection_error", bytes_of(NULL, 0), problem, NULL);
+    connection_event_goodbye(
+        client, 1000, bytes_text(problem_message_ws(problem)));
+    ws_output_close(client, now, 1000, "");
+}
+
+/* An expired API key is permanent: aws-amplify would present the same one. */
+void ws_end_subscription(struct subscription *s,
+                         struct moment now,
+                         enum problem problem)
+{
+    struct client *c = s->client;
+
+    if ((problem == PROBLEM_TOKEN_ENDED || problem == PROBLEM_AUTHORIZER) &&
+        !s->format->cursors && !c->ignores_close) {
+        ws_end_connection(c, now, problem);
+        return;
+    }
+    delivery_render(c);
+    report(s, problem);
+    subscriber_drop(s);
+}
+
+bool ws_end_is_amplify_subscribe(const struct client_msg *msg)
+{
+    return msg->type == CLIENT_MSG_SUBSCRIBE && !msg->cursors &&
+           msg->replay.kind == REPLAY_NONE && text_is_uuid(msg->id);
+}
+
+bool ws_end_refusal_closes(const struct client *client,
+                           const struct client_msg *msg,
+                           enum problem problem)
+{
+    return (problem == PROBLEM_AUTHORIZER || problem == PROBLEM_BUSY) &&
+           !client->ignores_close && ws_end_is_amplify_subscribe(msg);
+}

@@ -1,0 +1,47 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Ends a connection or a subscription in a way that the client library notices
+ * and, where it can, recovers from.
+ *
+ * aws-amplify treats a subscribe_error as final. When its socket closes, it
+ * fetches a fresh token and subscribes again with the same ids. So a problem
+ * that a later attempt can solve closes the connection of such a client.
+ *
+ * AWS's Android library never reconnects by itself. It tells the application
+ * of an error that has a subscription's id, and of a dropped connection
+ * (client.ignores_close). */
+#ifndef NODE_WS_WS_END_H
+#define NODE_WS_WS_END_H
+
+#include "base/moment.h"
+#include "proto/appsync/problem.h"
+
+#include <stdbool.h>
+
+struct client;
+struct client_msg;
+struct subscription;
+
+/* Send connection_error and close. Deliveries stop at once, but the close waits
+ * for the responses to accepted publishes: the client is then `leaving`, and
+ * its protocol calls this again. The first problem is the one reported. */
+void ws_end_connection(struct client *client,
+                       struct moment now,
+                       enum problem problem);
+
+/* End a subscription that is no longer permitted, alone or with its
+ * connection. */
+void ws_end_subscription(struct subscription *s,
+                         struct moment now,
+                         enum problem problem);
+
+/* Whether this is a subscribe in the style of aws-amplify: a UUID as its id,
+ * and no request for cursors. */
+bool ws_end_is_amplify_subscribe(const struct client_msg *msg);
+
+/* Whether the refusal of a message must close the connection, because the
+ * client would otherwise never try again. */
+bool ws_end_refusal_closes(const struct client *client,
+                           const struct client_msg *msg,
+                           enum problem problem);
+
+#endif
