@@ -20,7 +20,8 @@ export interface Options {
     url?: string;
     /** Servers of one cluster; the next is tried when one fails. */
     urls?: string | string[];
-    /** A function is called for each connection and each HTTP request. */
+    /** A function is called for each connection and each HTTP request, and
+     * once more when the server refuses a subscribe or a publish. */
     apiKey: string | (() => string | Promise<string>);
     /** Where there is none, such as in Node before 22: that of "ws". */
     WebSocket?: unknown;

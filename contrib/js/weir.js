@@ -19,6 +19,7 @@ const PUBLISHES_WAITING_BYTES_MAX = 16 << 20;
 const QUEUE_MAX = 1000; // events that an iterator has not taken yet
 
 const HANDLER_FAILED = 'Unable to process request'; // neither yes nor no
+const UNAUTHORIZED = 'UnauthorizedException';
 const CURSOR_ERRORS = ['UnknownCursorError', 'InvalidCursorError'];
 const BUSY_ERRORS = ['LimitExceededError', 'InternalFailure',
     'ServiceUnavailable', 'ServiceUnavailableException'];
@@ -92,9 +93,11 @@ class Connection {
     #tickedAt = Date.now();
     #ended = false;
     open = false;
+    refreshing = null; // a promise, while a key is fetched after a refusal
 
     constructor({url, key, WebSocket, on}) {
         this.url = url;
+        this.key = key;
         this.authorization = {'host': new URL(url).host, ...shown(key)};
         this.#on = on;
         this.#timer = setTimeout(() => this.end(new WeirError(
@@ -181,6 +184,7 @@ class Connection {
 
     // Another key takes the place of the one that it was opened with.
     renew(key) {
+        this.key = key;
         this.authorization = {'host': this.authorization.host, ...shown(key)};
         if (this.open) {
             this.send({type: 'connection_init',
@@ -212,6 +216,10 @@ class Flow {
     id = null;
     cursor = null; // after the last event that was handed over
     began = false; // the server has said yes once
+    active = false; // the server has confirmed `id`
+    renewed = false; // `id` has been sent again, with another key
+    key = null; // that was last sent for `id`
+    retried = false; // after an authorization error, and not confirmed since
     paused = false;
     ended = false;
     refusals = 0; // servers in a row that did not know the cursor
@@ -574,7 +582,62 @@ export class Weir {
         const connection = this.#connection;
         const key = await this.#key();
 
-        connection?.renew(key);
+        this.#useKey(connection, key);
+    }
+
+    // Keys
+
+    #useKey(connection, key) {
+        if (connection !== null && connection === this.#connection) {
+            connection.renew(key);
+            for (const flow of this.#byId.values()) {
+                this.#renewFlow(flow);
+            }
+        }
+    }
+
+    // connection_init renews subscriptions only where the server can read their
+    // permissions from the key. An authorizer must be asked about each channel.
+    #renewFlow(flow) {
+        const {key, authorization} = this.#connection;
+
+        if (flow.active && flow.key !== key && authorization.authorization) {
+            flow.key = key;
+            flow.renewed = true;
+            this.#connection.send({type: 'subscribe', id: flow.id,
+                channel: flow.channel, cursor: true, authorization});
+        }
+    }
+
+    // The key of a subscribe or publish may have expired on its way. Each is
+    // tried once more with a fresh key, so a real denial is still reported.
+    #mayRetry(operation, error) {
+        const may = error.errorType === UNAUTHORIZED && !operation.retried &&
+            typeof this.#options.apiKey === 'function';
+
+        operation.retried ||= may;
+        return may;
+    }
+
+    // Calls `retry` once the connection has a key newer than the refused one,
+    // or `apiKey` has returned the same. A new connection retries by itself.
+    async #refreshKey(refused, retry) {
+        const connection = this.#connection;
+
+        if (connection.key === refused) {
+            connection.refreshing ??= this.#key().then((key) => {
+                if (key !== connection.key) {
+                    this.#useKey(connection, key);
+                }
+            }).catch((error) => connection.end(new WeirError('ApiKeyError',
+                error.message, {cause: error}))).finally(() => {
+                connection.refreshing = null;
+            });
+        }
+        await connection.refreshing;
+        if (connection === this.#connection) {
+            retry();
+        }
     }
 
     // Connecting
@@ -763,7 +826,7 @@ export class Weir {
             flow?.fail(WeirError.from(message.errors));
             break;
         case 'subscribe_success':
-            if (flow) {
+            if (flow && !flow.active) {
                 this.#subscribed(flow, message.cursor ?? null);
             }
             if (message.presence) {
@@ -805,6 +868,8 @@ export class Weir {
             const id = `s${++this.#lastId}`;
 
             flow.id = id;
+            flow.key = this.#connection.key;
+            flow.active = flow.renewed = false;
             this.#byId.set(id, flow);
             this.#connection.send({type: 'subscribe', id,
                 channel: flow.channel, ...flow.start(), ...flow.wish(),
@@ -844,8 +909,10 @@ export class Weir {
         const blind = flow.began && flow.cursor === null && cursor === null;
 
         flow.refusals = 0;
-        flow.began = true;
+        flow.began = flow.active = true;
+        flow.retried = false;
         flow.cursor = cursor;
+        this.#renewFlow(flow);
         flow.resolve();
         if (blind) {
             flow.gap({reason: 'no-replay', from: null, to: null});
@@ -853,6 +920,13 @@ export class Weir {
     }
 
     #refused(flow, error) {
+        if (flow.renewed) {
+            if (error.errorType === 'DuplicatedOperationError') {
+                return; // the server needed no renewal
+            }
+            // A failed renewal leaves the subscription open on the server.
+            this.#forget(flow);
+        }
         this.#byId.delete(flow.id);
         flow.id = null;
         if (!CURSOR_ERRORS.includes(error.errorType) || !flow.began) {
@@ -879,11 +953,16 @@ export class Weir {
     #subscribeFailed(flow, error) {
         const connection = this.#connection;
 
+        if (this.#mayRetry(flow, error)) {
+            this.#refreshKey(flow.key, () => this.#sendSubscribe(flow));
+            return;
+        }
         if (!BUSY_ERRORS.includes(error.errorType) &&
             !(flow.began && error.message === HANDLER_FAILED)) {
             this.#endFlow(flow, error);
             return;
         }
+        flow.retried = false; // the fresh key may expire during the outage
         setTimeout(() => {
             if (connection === this.#connection && !flow.ended) {
                 this.#sendSubscribe(flow);
@@ -938,6 +1017,7 @@ export class Weir {
     #sendPublish(publish) {
         if (this.#connection?.open) {
             publish.sent = true;
+            publish.key = this.#connection.key;
             this.#connection.send({type: 'publish', id: publish.id,
                 ...publish.message,
                 authorization: this.#connection.authorization});
@@ -951,13 +1031,14 @@ export class Weir {
             return;
         }
         const blocked = new Set();
+        const waits = this.#retryTimer !== null ||
+            this.#connection.refreshing !== null;
 
         for (const publish of this.#publishes.values()) {
             const {channel} = publish.message;
             const refused = this.#refusals.has(publish);
 
-            if (!publish.sent && !blocked.has(channel) &&
-                !(refused && this.#retryTimer !== null)) {
+            if (!publish.sent && !blocked.has(channel) && !(refused && waits)) {
                 this.#sendPublish(publish);
             }
             if (refused) {
@@ -968,6 +1049,12 @@ export class Weir {
     }
 
     #publishFailed(publish, error) {
+        if (this.#mayRetry(publish, error)) {
+            publish.sent = false;
+            this.#refusals.add(publish);
+            this.#refreshKey(publish.key, () => this.#sendPublishes());
+            return;
+        }
         if (!BUSY_ERRORS.includes(error.errorType) ||
             !publish.message.idempotencyKeys) {
             publish.settle(error);
@@ -992,6 +1079,7 @@ export class Weir {
     async #request(path, {body, retry, timeoutMs, allMs, signal}) {
         const end = Date.now() + (allMs ?? timeoutMs * 2);
         const closes = this.#closes;
+        const request = {retried: false};
 
         for (let i = 0; ; i++) {
             const url = this.#urls[(this.#url + i) % this.#urls.length];
@@ -1002,6 +1090,10 @@ export class Weir {
                     Math.min(timeoutMs, end - Date.now())), signal);
             } catch (thrown) {
                 error = thrown;
+            }
+            if (error.status === 401 && closes === this.#closes &&
+                this.#mayRetry(request, error)) {
+                continue;
             }
             const bound = Math.min(RETRY_MS_MAX, FIRST_RETRY_MS * 2 ** i);
             const delay = this.#options.random() * bound;

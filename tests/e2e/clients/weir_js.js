@@ -9,6 +9,8 @@ const http = require('http');
 const path = require('path');
 const {createRequire} = require('module');
 const {fork} = require('child_process');
+const {json} = require('stream/consumers');
+const {serve} = require('./providers');
 const tap = require('./tap');
 const {Weir: Node, stopAll} = require('./weir');
 
@@ -497,6 +499,111 @@ async function keyEnds(node) {
     });
 }
 
+// Runs `body` with a client whose authorizer accepts the tokens in `valid`.
+// `ttl` is the authorizer's; `token` is what the client's apiKey returns.
+async function withAuthorizer(ttl, body) {
+    const auth = {token: 'Bearer 1', valid: ['Bearer 1'], asked: [],
+        fails: () => false};
+    const url = await serve(async (request, response) => {
+        const {authorizationToken: token, requestContext} = await json(request);
+
+        auth.asked.push([token, requestContext.operation]);
+        response.statusCode = auth.fails(requestContext) ? 500 : 200;
+        response.end(JSON.stringify({isAuthorized: auth.valid.includes(token) &&
+            requestContext.channel !== '/default/denied',
+        ttlOverride: requestContext.channel ? ttl : 3600}));
+    });
+    const modes = '[API_KEY, AWS_LAMBDA]';
+    const node = await new Node(`auth { connect = ${modes}
+        publish = ${modes}; subscribe = ${modes}
+        lambda { url = "${url}" } }`).start();
+
+    auth.replace = (token) => {
+        auth.token = token;
+        auth.valid = [token];
+    };
+    await using(node, {apiKey: async () => auth.token},
+        (weir) => body(weir, auth, node));
+    await node.stop();
+}
+
+function renewsAuthorizerToken() {
+    return withAuthorizer(3600, async (weir, auth, node) => {
+        const got = listen(weir, CHANNEL);
+
+        await got.sub.ready;
+        await weir.renew();
+        auth.replace('Bearer 2');
+        await weir.renew();
+        await weir.publish(CHANNEL, numbers(0, 1));
+        await arrived(got, 1);
+        assert.deepStrictEqual(auth.asked.slice(2), ['CONNECT', 'SUBSCRIBE',
+            'PUBLISH'].map((name) => ['Bearer 2', `EVENT_${name}`]));
+        const revoked = await fetch(`${node.url}/revocations`, {method: 'POST',
+            headers: {'x-api-key': node.key},
+            body: JSON.stringify({credential: 'Bearer 1'})});
+
+        assert.strictEqual(revoked.status, 200);
+        await weir.publish(CHANNEL, numbers(1, 1));
+        await arrived(got, 2);
+        assert.deepStrictEqual([got.events, got.gaps, got.errors, weir.states],
+            [numbers(0, 2), [], [], ['connecting', 'open']]);
+    });
+}
+
+function outlivesAuthorizer() {
+    return withAuthorizer(1, async (weir, auth) => {
+        const got = listen(weir, CHANNEL);
+        const asks = async (token) => {
+            auth.asked = [];
+            await tap.until(() => auth.asked.some(([shown, operation]) =>
+                shown === token && operation === 'EVENT_SUBSCRIBE'), token);
+        };
+
+        await got.sub.ready;
+        auth.replace('Bearer 2'); // expires without a renew()
+        await asks('Bearer 2');
+        await weir.publish(CHANNEL, numbers(0, 1));
+        await arrived(got, 1);
+        auth.fails = ({operation}) => operation === 'EVENT_SUBSCRIBE';
+        auth.replace('Bearer 3');
+        await Promise.all([asks('Bearer 3'), weir.renew()]);
+        await weir.publish(CHANNEL, numbers(1, 1));
+        auth.fails = () => false;
+        await weir.publish(CHANNEL, numbers(2, 1));
+        await arrived(got, 3);
+        assert.deepStrictEqual([got.events, got.gaps, got.errors],
+            [numbers(0, 3), [], []]);
+    });
+}
+
+function racesExpiry() {
+    return withAuthorizer(0, async (weir, auth) => {
+        const denied = {errorType: 'UnauthorizedException'};
+
+        await weir.connect();
+        auth.replace('Bearer 2');
+        await Promise.all(numbers(0, 5).map((event) =>
+            weir.publish(CHANNEL, event, {idempotencyKeys: false})));
+        auth.replace('Bearer 3');
+        const got = listen(weir, CHANNEL, {replay: {all: true}});
+
+        await got.sub.ready;
+        const overHttp = weir.publish(CHANNEL, numbers(5, 1),
+            {transport: 'http', idempotencyKeys: false});
+
+        auth.replace('Bearer 4');
+        await overHttp;
+        await arrived(got, 6);
+        assert.deepStrictEqual(got.events, numbers(0, 6));
+        await assert.rejects(listen(weir, '/default/denied').sub.ready, denied);
+        for (const transport of ['ws', 'http']) {
+            await assert.rejects(
+                weir.publish('/default/denied', 1, {transport}), denied);
+        }
+    });
+}
+
 // At a node with AWS's limit, and by a JWT.
 async function paced() {
     const jose = client('jose');
@@ -583,6 +690,11 @@ async function main() {
         'a wrong key is refused': wrongKey,
         'a key is renewed while the connection stays': renews,
         'a key that ends is replaced and nothing is missed': keyEnds,
+        'renew() renews the subscriptions of an authorizer token':
+            renewsAuthorizerToken,
+        'a subscription outlives its token and an authorizer failure':
+            outlivesAuthorizer,
+        'what races an expiry is retried once, in order': racesExpiry,
         'a subscription begins where it is asked to': replays,
         'an iterator that is slow misses nothing': iterates,
         'through crashes every event comes once and in order': crashes,
