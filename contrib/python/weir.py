@@ -238,7 +238,10 @@ def _items(fields):
     elif kind == "gap":
         yield Gap(data["reason"], data.get("missed"), fields["id"])
     elif kind == "end":
-        raise _Ended.of(401, fields["data"])
+        ended = _Ended.of(401, fields["data"])
+        if ended.kind == "ServiceUnavailable":  # the authorizer has failed
+            ended.status = 503
+        raise ended
 
 
 def verify(secret, headers, body, tolerance_s=300):
