@@ -21,7 +21,7 @@ function tell() {
     const why = error.refused ? explain(error) : `Cannot reach ${host}.`;
     const tries = attempt === 1 ? 'once' : `${attempt} times`;
     const next = state === 'waiting' && leftMs > 0
-        ? `next in ${Math.ceil(leftMs / 1000)} s` : 'trying now';
+        ? `retrying in ${Math.ceil(leftMs / 1000)} s` : 'retrying now';
 
     text.textContent = `${why} Tried ${tries}, ${next}`;
 }
@@ -40,8 +40,8 @@ function end() {
     clearInterval(ticking);
     row.querySelector('button').remove();
     text.textContent = connection.state === 'open'
-        ? `${connection.host} was away for ${span(Date.now() - since)}`
-        : `Gave up on ${connection.host}`;
+        ? `${connection.host} was unreachable for ${span(Date.now() - since)}`
+        : `Stopped reconnecting to ${connection.host}`;
     row = null;
 }
 

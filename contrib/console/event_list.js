@@ -110,8 +110,8 @@ function foldAway(row) {
         (before?.classList.contains('fold') ? before : makeFold(row));
     row.fold.count++;
     row.fold.words.textContent = row.fold.count === 1
-        ? '1 event came again, below'
-        : `${row.fold.count} events came again, below`;
+        ? '1 event replayed again, below'
+        : `${row.fold.count} events replayed again, below`;
     tellHidden(row);
 }
 
@@ -227,7 +227,7 @@ export function pause() {
     list.paused = !list.paused;
     if (!list.paused) {
         if (heldLost > 0) {
-            add(note('gap', `${heldLost} events that came while paused are ` +
+            add(note('gap', `${heldLost} events received while paused are ` +
                 'not shown'));
         }
         heldLost = heldChars = 0;

@@ -59,7 +59,7 @@ export function copyCursor({item}) {
     if (item.cursor) {
         copy(item.cursor, 'Cursor');
     } else {
-        toast('This server has no cursors');
+        toast('This server does not support cursors');
     }
 }
 
@@ -67,7 +67,7 @@ export function replayAfter({item}) {
     if (item.cursor) {
         item.subscriptions.at(-1).restart({after: item.cursor});
     } else {
-        toast('This server has no replay');
+        toast('This server does not support replay');
     }
 }
 
@@ -89,10 +89,10 @@ function detail(row) {
     }
     acts.append(button('Publish again', () => editAgain(item)));
     const through = item.subscriptions.map(({pattern}) => pattern).join(', ');
-    const when = item.time ? `Published ${precise(item.time)}, h` : 'H';
+    const when = item.time ? `Published ${precise(item.time)}, r` : 'R';
 
     return element('div', 'detail', pretty(item.text), acts,
-        element('p', '', `${when}ere at ${precise(item.arrived)} through ` +
+        element('p', '', `${when}eceived at ${precise(item.arrived)} via ` +
             through));
 }
 

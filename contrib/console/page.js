@@ -84,7 +84,7 @@ export async function copy(text, what) {
         await navigator.clipboard.writeText(text);
     } catch {
         if (!copySelected(text)) {
-            toast('This browser does not let the page copy');
+            toast('The browser blocked clipboard access');
             return;
         }
     }

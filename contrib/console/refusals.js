@@ -2,20 +2,21 @@
 // Why something was refused and what helps, where the server's own words are
 // AppSync's, which say neither.
 
-const CHANNEL = 'A channel is 1 to 5 names of letters, digits and "-", such as ' +
-    '/default/room.';
+const CHANNEL = 'A channel has 1 to 5 segments of letters, digits and "-", ' +
+    'such as /default/room.';
 
 function namespace(channel) {
     return channel.split('/')[1] ?? '';
 }
 
 function notAllowed(error, act, channel) {
-    const rights = `This key may not ${act} ${channel}. "weir key show" says ` +
-        'what it allows, "weir key issue" makes another.';
+    const rights = `This key has no permission to ${act} ${channel}. ` +
+        'Check it with "weir key can --url".';
 
     // Over HTTP the status tells the two apart.
     return error.status === 403 ? rights
-        : `There is no namespace "${namespace(channel)}" here, or: ${rights}`;
+        : `There is no namespace "${namespace(channel)}", or this key has no ` +
+            `permission to ${act} ${channel}. "weir key can --url" shows which.`;
 }
 
 // `act` is what was tried, such as 'subscribe to', and `channel` with what; both
@@ -24,25 +25,25 @@ export function explain(error, act, channel) {
     const {errorType: type, message} = error;
 
     if (type === 'UnauthorizedException' && /expired/.test(message)) {
-        return 'The API key has ended: connect with another.';
+        return 'The API key has expired. Connect with a new one.';
     }
     if (type === 'UnauthorizedException' &&
         (!act || /^You are not/.test(message))) {
-        return 'This server does not take the API key. The right one is in its ' +
-            'directory, DIR/dev/api-key, and in the link that ' +
-            '"weir serve --dev DIR" prints.';
+        return 'The server rejected the API key. The development key is in ' +
+            'DIR/dev/api-key. For a key of another API, add /apis/ID to the ' +
+            'server URL.';
     }
     if (type === 'UnauthorizedException') {
         return notAllowed(error, act, channel);
     }
     if (/^Invalid Channel/.test(message)) {
         return act === 'subscribe to'
-            ? `${CHANNEL} "/*" at its end stands for all below.`
-            : `${CHANNEL} Events go to one channel, not to a wildcard.`;
+            ? `${CHANNEL} End it with "/*" to match all channels below it.`
+            : `${CHANNEL} You cannot publish to a wildcard.`;
     }
     if (type === 'ConnectionLost') {
-        return 'The server cannot be reached. Is it running, and does it let ' +
-            'this page in (allowed_origins)?';
+        return 'The server cannot be reached. Check that it is running and ' +
+            'that cors.allowed_origins includes this page.';
     }
     return message || type;
 }

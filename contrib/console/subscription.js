@@ -22,17 +22,17 @@ function many(count, what) {
 function words(replay) {
     return replay.last !== undefined ? `the last ${many(replay.last, 'event')}`
         : replay.since ? `since ${short(new Date(replay.since))}`
-            : replay.all ? 'all that is kept' : 'after an event';
+            : replay.all ? 'all retained events' : 'after an event';
 }
 
 function gapRow(pattern, gap) {
     const [some, be] = gap.missed === undefined ? ['Events', 'are']
         : [many(gap.missed, 'event'), gap.missed === 1 ? 'is' : 'are'];
     const why = {
-        'retention': `${be} no longer kept`,
-        'slow': `${be} lost: this page was slow, and nothing is kept there`,
-        'corrupt': `${be} damaged on the server`,
-        'cursor': 'may be missing: the server does not know where this stopped',
+        'retention': `${be} no longer retained`,
+        'slow': `${be} lost: this page was too slow and history is off`,
+        'corrupt': `${be} corrupt on the server`,
+        'cursor': 'may be missing: the server did not accept the cursor',
         'no-replay': 'may be missing: the server cannot resume',
     }[gap.reason] ?? `${be} missing (${gap.reason})`;
 
@@ -188,7 +188,7 @@ export class Subscription {
         clearTimeout(this.quiet);
         this.sub = null;
         delete this.row.dataset.ready;
-        this.tell('goes on when connected');
+        this.tell('resumes after reconnecting');
     }
 
     restart(replay) {

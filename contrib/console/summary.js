@@ -27,11 +27,11 @@ function whyEmpty(filtered) {
             button('Clear filter', clearFilter)];
     }
     if (!connection.opened) {
-        return ['Connect first', 'weir serve --dev DIR prints a link that does ' +
-            'it. The API key is in DIR/dev/api-key.'];
+        return ['Connect first', 'Open the link that weir serve --dev DIR ' +
+            'prints, or enter the API key from DIR/dev/api-key.'];
     }
     if (subscriptions.size === 0) {
-        return ['Connected', 'Events of the channels that you subscribe to ' +
+        return ['Connected', 'Events from the channels you subscribe to ' +
             'are shown here.', button(`Subscribe to ${pattern}`,
             () => $('subscribe').requestSubmit(), 'main')];
     }
@@ -39,7 +39,7 @@ function whyEmpty(filtered) {
     const names = new Set(all.map((one) => one.pattern));
 
     return [`Listening on ${[...names].join(', ')}`,
-        `Nothing since ${short(list.lastAt ?? all[0].beganAt)}.`];
+        `No events since ${short(list.lastAt ?? all[0].beganAt)}.`];
 }
 
 function tellEmpty(filtered) {
@@ -80,9 +80,9 @@ function draw() {
     $('tab-count').hidden = list.received === 0;
     $('older').hidden = list.gone === 0;
     $('older').textContent = `${list.gone.toLocaleString('en')} older events ` +
-        'are not shown: a replay brings them back';
+        'are not shown: replay to see them';
     $('pause').textContent = !list.paused ? 'Pause'
-        : heldCount() === 0 ? 'Go on' : `Go on (${heldCount()})`;
+        : heldCount() === 0 ? 'Resume' : `Resume (${heldCount()})`;
     $('pause').setAttribute('aria-pressed', String(list.paused));
     tellEmpty(filtered);
     speaking ??= setTimeout(speak, SPOKEN_MS);

@@ -101,7 +101,7 @@ class Connection {
         this.authorization = {'host': new URL(url).host, ...shown(key)};
         this.#on = on;
         this.#timer = setTimeout(() => this.end(new WeirError(
-            'ConnectionTimeout', `${url} does not answer`, {silent: true})),
+            'ConnectionTimeout', `${url} did not respond`, {silent: true})),
         OPEN_TIMEOUT_MS);
         const socket = new WebSocket(
             `${url.replace(/^http/, 'ws')}/event/realtime`, [PROTOCOL,
@@ -132,7 +132,7 @@ class Connection {
             message = JSON.parse(text);
         } catch {
             this.end(new WeirError('ConnectionLost',
-                `${this.url} does not speak JSON`));
+                `${this.url} sent invalid JSON`));
             return;
         }
         this.#heardAt = Date.now();
@@ -176,7 +176,7 @@ class Connection {
     check() {
         if (this.open && !this.#ended && this.#probe === null) {
             this.#probe = setTimeout(() => this.end(new WeirError(
-                'ConnectionLost', `${this.url} went silent`, {silent: true})),
+                'ConnectionLost', `${this.url} timed out`, {silent: true})),
             Math.min(PROBE_TIMEOUT_MS, this.#timeoutMs));
             this.send({type: 'connection_init', pace: true});
         }
@@ -733,7 +733,7 @@ export class Weir {
             // Sent and not answered: without keys, once more may be twice.
             if (publish.sent && !publish.message.idempotencyKeys) {
                 publish.settle(new WeirError('ConnectionLost',
-                    'the connection ended before the answer came'));
+                    'the connection closed before the response arrived'));
             }
             publish.sent = false;
         }
@@ -978,7 +978,7 @@ export class Weir {
         if (this.#waiting >= publishesMax || (this.#waiting > 0 &&
             this.#waitingBytes + bytes > publishBytesMax)) {
             throw new WeirError('TooManyPublishes',
-                `${this.#waiting} publishes wait for their answers`);
+                `${this.#waiting} publishes are awaiting a response`);
         }
         this.#waiting++;
         this.#waitingBytes += bytes;
@@ -989,7 +989,7 @@ export class Weir {
             const id = `p${++this.#lastId}`;
             const publish = {id, message, sent: false};
             const timer = setTimeout(() => publish.settle(new WeirError(
-                'PublishTimeout', 'no answer; it may be stored or not')),
+                'PublishTimeout', 'no response; the outcome is unknown')),
             this.#options.publishTimeoutMs);
 
             publish.settle = (error, result) => {
@@ -1112,7 +1112,7 @@ export class Weir {
     async #ask(url, body, timeoutMs, signal) {
         const abort = new AbortController();
         const timer = setTimeout(() => abort.abort(new WeirError(
-            'ConnectionTimeout', `${url} does not answer`, {again: true})),
+            'ConnectionTimeout', `${url} did not respond`, {again: true})),
         timeoutMs);
         const cancel = () => abort.abort(signal.reason);
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# Alerts for a cluster of weir, or a node alone. `critical` is for waking
-# somebody: events are refused, or soon will be. All else can wait for the day.
+# Alerts for a weir cluster or a single node. Page someone for `critical`: events
+# are being refused or soon will be. A `warning` can wait until working hours.
 groups:
   - name: weir
     rules:
@@ -9,10 +9,10 @@ groups:
         for: 2m
         labels: {severity: critical}
         annotations:
-          summary: '{{ $labels.instance }} takes no clients'
+          summary: '{{ $labels.instance }} is not ready'
           description: >-
-            It is down, still fetches what the others have, or has met none of
-            the nodes of cluster.join; its journal says which.
+            The node is down, is catching up, or fails its readiness check.
+            Request /readyz or read the node's log for the reason.
 
       - alert: WeirTooFewCopies
         expr: weir_copies_in_reach < weir_copies_needed
@@ -21,8 +21,8 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} refuses publishes: too few nodes'
           description: >-
-            Events need copies on more nodes than are in reach. `weir status`
-            tells which are missing: start them, or mend the network.
+            Too few nodes are reachable to store the required copies. Find the
+            missing nodes with `weir status`; start them or fix the network.
 
       - alert: WeirPublishesRefused
         expr: >-
@@ -33,9 +33,9 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} refuses publishes'
           description: >-
-            More than one of a hundred is answered by an error. Without another
-            alert beside this one, publishers do something wrong: the answers,
-            and for bad keys the journal, say what.
+            More than 1% of publishes fail. If no other alert is firing, the
+            requests are at fault: check the error responses, and keys.refused
+            in the node's log.
 
       - alert: WeirClockWrong
         expr: weir_cluster_clock_wrong == 1
@@ -43,7 +43,7 @@ groups:
         annotations:
           summary: "{{ $labels.instance }}'s clock is wrong"
           description: >-
-            It refuses publishes until its clock is that of the other nodes.
+            The node refuses publishes. Correct its clock and enable NTP.
 
       - alert: WeirLogFailed
         expr: increase(weir_log_failures_total[15m]) > 0
@@ -51,7 +51,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} could not write its log'
           description: >-
-            The disk is full or fails; the journal says which.
+            The disk is full or failing. The node's log has the error.
 
       - alert: WeirPeerBehind
         expr: weir_cluster_peer_behind_seconds > 30
@@ -59,20 +59,20 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: >-
-            {{ $labels.node }} lacks events that {{ $labels.instance }} has
+            {{ $labels.node }} lags behind {{ $labels.instance }}
           description: >-
-            The newest that it has are {{ $value | humanizeDuration }} older.
-            Its disk or the network between them is too slow.
+            The peer's newest event is {{ $value | humanizeDuration }} older.
+            Check its disk and the network between the two nodes.
 
       - alert: WeirMemberDead
         expr: weir_cluster_members{state="dead"} > 0
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} misses {{ $value }} nodes'
+          summary: '{{ $labels.instance }} sees {{ $value }} dead nodes'
           description: >-
-            Start them again, or have the cluster forget those that will not
-            come back: `weir cluster forget`.
+            Restart the nodes, or remove them with `weir cluster forget` if they
+            are gone permanently.
 
       - alert: WeirLogNearBound
         expr: >-
@@ -81,20 +81,20 @@ groups:
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} soon drops events before their time'
+          summary: '{{ $labels.instance }} will soon delete events early'
           description: >-
-            The log nears log.bytes_max or log.index_bytes_max. Raise that, or
-            keep events for less long.
+            The log is above 90% of log.bytes_max or log.index_bytes_max. Raise
+            the limit or shorten the retention.
 
       - alert: WeirEventsUnreadable
         expr: weir_repairs_wanted > 0
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} has damaged events'
+          summary: '{{ $labels.instance }} has corrupt events'
           description: >-
-            No node in reach has them whole. `weir log --check` lists them; look
-            at the disk as well.
+            No reachable node has an intact copy. List the events with
+            `weir log --check`, and check the disk.
 
       - alert: WeirPublishesSlow
         expr: >-
@@ -102,28 +102,29 @@ groups:
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} takes long to keep events safe'
+          summary: '{{ $labels.instance }} acknowledges publishes slowly'
           description: >-
-            One publish of a hundred waits for a second and more. Where
-            weir_copy_seconds is as high, another node or the network is slow,
-            otherwise this node's disk.
+            The 99th percentile of publish latency is above one second. If
+            weir_copy_seconds is also high, check the other nodes and the
+            network. Otherwise check this node's disk.
 
       - alert: WeirQueueNearBound
         expr: weir_queue_bytes > 0.8 * weir_queue_bytes_max
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} soon tells publishers to wait'
+          summary: '{{ $labels.instance }} has a nearly full publish queue'
           description: >-
-            More is published than its disk takes. What is over
-            limits.queue_bytes_max is refused.
+            Events arrive faster than the disk can store them. Publishes above
+            limits.queue_bytes_max are refused. Reduce the load or use a faster
+            disk.
 
       - alert: WeirConnectionsNearBound
         expr: weir_connections_open > 0.8 * weir_connections_max
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} soon refuses connections'
+          summary: '{{ $labels.instance }} will soon refuse connections'
           description: >-
             Raise limits.connections_max, or add a node.
 
@@ -133,10 +134,10 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} soon refuses connections'
+          summary: '{{ $labels.instance }} will soon refuse connections'
           description: >-
-            Each connection takes a file descriptor. Raise LimitNOFILE of its
-            unit, or add a node.
+            The node is running out of file descriptors. Raise LimitNOFILE in
+            its systemd unit, or add a node.
 
       - alert: WeirSinkBehind
         expr: max by (sink) (weir_sink_lag_seconds) > 300
@@ -145,8 +146,8 @@ groups:
         annotations:
           summary: 'The sink {{ $labels.sink }} is behind'
           description: >-
-            `weir sink ls` says why. Mend it before its events leave their
-            window.
+            `weir sink ls` shows the reason. Fix it before the retention of the
+            undelivered events ends.
 
       - alert: WeirSinkMissedEvents
         expr: increase(weir_sink_gaps_total[10m]) > 0
@@ -154,33 +155,33 @@ groups:
         annotations:
           summary: 'A sink at {{ $labels.instance }} has missed events'
           description: >-
-            They left the window first. `weir sink ls` says which sink; its
-            backend was told from where to where.
+            The events were deleted before delivery. `weir sink ls` shows which
+            sink; its endpoint was notified of the missing range.
 
       - alert: WeirSinkHasParkedEvents
         expr: max by (sink) (weir_sink_parked) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: 'The backend of {{ $labels.sink }} refuses events'
+          summary: 'The endpoint of {{ $labels.sink }} rejects events'
           description: >-
-            See `weir sink parked`, then `retry` or `drop` them.
+            List them with `weir sink parked`, then `retry` or `drop` them.
 
       - alert: WeirHandlerFails
         expr: rate(weir_handler_failures_total[5m]) > 0
         for: 10m
         labels: {severity: warning}
         annotations:
-          summary: 'A handler fails at {{ $labels.instance }}'
+          summary: 'A handler is failing on {{ $labels.instance }}'
           description: >-
-            The line handler.failed in its log says which, and why.
+            See handler.failed in the node's log for the handler and the reason.
 
       - alert: WeirCertificateExpires
         expr: weir_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         labels: {severity: warning}
         annotations:
           summary: >-
-            {{ $labels.instance }}'s certificate ends in
+            {{ $labels.instance }}'s certificate expires in
             {{ $value | humanizeDuration }}
           description: >-
-            Renew it, and have the node read it again: `systemctl reload weir`.
+            Renew the certificate, then run `systemctl reload weir`.

@@ -93,7 +93,7 @@ async function replays(browser, node) {
     await post(node, '/default/replay', 3);
     await arrive(page, ['3']);
     await subscribe(page, '/default/replay', 'after', 'nonsense');
-    await page.getByRole('alert').getByText('This is not a cursor').waitFor();
+    await page.getByRole('alert').getByText('The cursor is invalid').waitFor();
     return page;
 }
 
@@ -122,7 +122,7 @@ async function showsGaps(browser, node) {
     }
     await post(small, '/default/gap', 'last');
     await subscribed(page, '/default/gap', 'after', cursor);
-    await page.locator('.note.gap', {hasText: 'no longer kept'}).waitFor();
+    await page.locator('.note.gap', {hasText: 'no longer retained'}).waitFor();
     await page.locator('.event', {hasText: '"last"'}).waitFor();
     assert.deepStrictEqual(page.complaints, []);
     await page.context().close();
@@ -142,9 +142,9 @@ async function sorts(browser, node) {
     await tools.getByLabel('Filter').fill('');
     await tools.getByRole('button', {name: 'Pause'}).click();
     await publish(page, '/default/sort/a', '"plum"');
-    await tools.getByRole('button', {name: 'Go on (1)'}).waitFor();
+    await tools.getByRole('button', {name: 'Resume (1)'}).waitFor();
     await arrive(page, ['"apple"', '"pear"']);
-    await tools.getByRole('button', {name: 'Go on (1)'}).click();
+    await tools.getByRole('button', {name: 'Resume (1)'}).click();
     await arrive(page, ['"apple"', '"pear"', '"plum"']);
     await tools.getByRole('button', {name: 'Clear'}).click();
     assert.deepStrictEqual(await texts(page), []);
@@ -205,10 +205,10 @@ async function obeysKeys(browser, node) {
     await page.locator('#toast', {hasText: 'Cursor copied'})
         .waitFor({state: 'attached'});
     await keys.press('r');
-    await page.getByText('1 event came again, below').waitFor();
+    await page.getByText('1 event replayed again, below').waitFor();
     await arrive(page, ['"first"', '"second"']);
     await keys.press('Space');
-    await page.getByRole('button', {name: 'Go on'}).waitFor();
+    await page.getByRole('button', {name: 'Resume'}).waitFor();
     await keys.press('Space');
     await keys.press('?');
     await page.getByRole('dialog').waitFor();
@@ -217,7 +217,7 @@ async function obeysKeys(browser, node) {
     await keys.press('c');
     assert.deepStrictEqual(await texts(page), []);
     await keys.press('?');
-    await page.getByLabel('Single letters are shortcuts').uncheck();
+    await page.getByLabel('Enable single-key shortcuts').uncheck();
     await keys.press('Escape');
     await keys.press('s');
     await keys.press('?');
@@ -236,7 +236,7 @@ async function outlives(browser, node) {
     await page.locator('.away', {hasText: /Tried \d+ times/}).waitFor();
     await page.getByRole('button', {name: 'Try now'}).click();
     await node.start();
-    await page.locator('.away', {hasText: 'was away for'}).waitFor();
+    await page.locator('.away', {hasText: 'was unreachable for'}).waitFor();
     assert.strictEqual(await page.locator('.note').count(), 1);
     await publish(page, '/default/again', '2', 'WebSocket');
     await arrive(page, ['1', '2']);

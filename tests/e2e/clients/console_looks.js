@@ -30,7 +30,7 @@ async function leads(browser, node) {
     await ended;
     await page.getByLabel('API key').fill('wrong');
     await page.getByRole('button', {name: 'Connect', exact: true}).click();
-    await page.getByRole('alert').getByText('does not take the API key')
+    await page.getByRole('alert').getByText('rejected the API key')
         .waitFor();
     await connect(page, node);
     assert.ok(!await page.getByLabel('API key').isVisible());
@@ -48,7 +48,7 @@ async function explains(browser, node) {
     const said = page.locator('[role=alert]:visible');
 
     await subscribe(page, '/default/*/x');
-    await side(page, 'Subscribe').getByText('A channel is 1 to 5 names')
+    await side(page, 'Subscribe').getByText('A channel has 1 to 5 segments')
         .waitFor();
     assert.strictEqual(await said.count(), 1);
     await subscribed(page, '/default/fine');
@@ -91,7 +91,7 @@ async function foldsAway(browser, node) {
     await arrive(page, ['0', '1', '2']);
     await page.locator('.event').first().click();
     await page.getByRole('button', {name: 'Replay after this'}).click();
-    await page.getByText('2 events came again, below').waitFor();
+    await page.getByText('2 events replayed again, below').waitFor();
     await page.getByText('live from here').waitFor();
     await arrive(page, ['0', '1', '2']);
     await page.getByRole('button', {name: 'Show', exact: true}).click();
