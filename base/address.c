@@ -57,7 +57,7 @@ int address_parse(struct bytes text, struct address *ret, struct why *why)
     if (text.len == 0 || !split(text, &host, &port)) {
         return why_set(why,
                        RC_MALFORMED,
-                       "expects HOST:PORT, such as 127.0.0.1:8080, "
+                       "expected HOST:PORT, such as 127.0.0.1:8080, "
                        "0.0.0.0:8080 or [::]:8080");
     }
     if (host.len > ADDRESS_HOST_BYTES_MAX) {

@@ -11,7 +11,8 @@
 static void *not_null(void *memory, size_t size)
 {
     if (memory == NULL) {
-        fprintf(stderr, "weir: out of memory: no %zu bytes left\n", size);
+        fprintf(
+            stderr, "weir: out of memory: cannot allocate %zu bytes\n", size);
         abort();
     }
     return memory;

@@ -9,7 +9,7 @@
 _Noreturn void check_failed(const char *condition, const char *file, int line)
 {
     fprintf(stderr,
-            "weir: a bug: %s:%d: check failed: %s\n",
+            "weir: internal error: %s:%d: check failed: %s\n",
             file,
             line,
             condition);

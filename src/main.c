@@ -14,12 +14,12 @@
 
 const struct command main_command = {
     .name = "weir",
-    .summary = "A self-hosted event bridge that speaks the AWS AppSync Events "
-               "protocol.",
-    .details = "Begin with 'weir serve --dev DIR': a node to try, which says "
-               "at a terminal how.\n"
-               "'weir COMMAND --help' explains a command, weir(1) all of "
-               "them.\n",
+    .summary = "A self-hosted pub/sub server that speaks the AWS AppSync "
+               "Events protocol.",
+    .details =
+        "To try weir, run 'weir serve --dev DIR'; it prints the next steps.\n"
+        "See 'weir COMMAND --help' for one command, or weir(1) for all of "
+        "them.\n",
 };
 
 #define ROW(name) &name,
@@ -51,7 +51,7 @@ static bool reader_went_away(void)
 static int end(int status)
 {
     bool flushed = fflush(stdout) == 0;
-    const char *reason = flushed ? "some of it is lost" : strerror(errno);
+    const char *reason = flushed ? "some output was lost" : strerror(errno);
 
     if (status != 0 || (flushed && ferror(stdout) == 0) || reader_went_away()) {
         return status;

@@ -210,11 +210,11 @@ static int take_hello(struct feed *f, const struct peer_hello *hello)
     struct hub_link *old;
 
     if (hello->node == h->options.identity) {
-        refuse(l, PEER_FAULT_IDENTITY, "another node has your identity");
+        refuse(l, PEER_FAULT_IDENTITY, "another node has the same node ID");
         return RC_DENIED;
     }
     if (!membership_takes(h->membership, hello->node)) {
-        refuse(l, PEER_FAULT_FULL, "the cluster has no room for you");
+        refuse(l, PEER_FAULT_FULL, "the cluster has reached its member limit");
         return RC_DENIED;
     }
     if (l->member != 0 && l->member != hello->node) {

@@ -37,19 +37,25 @@ struct link_settings {
 };
 
 /* Why a link has ended; each is counted by its name. */
-#define LINK_END_MAP(X)                                                        \
-    X(LINK_OPEN, "open", "it has not ended")                                   \
-    X(LINK_END_FOREIGN, "foreign", "the peer speaks another protocol")         \
-    X(LINK_END_SECRET, "secret", "the peer has another cluster secret")        \
-    X(LINK_END_VERSION, "version", "the peer speaks no version that we speak") \
-    X(LINK_END_TAMPERED, "tampered", "bytes were changed on their way")        \
-    X(LINK_END_MALFORMED, "malformed", "the peer sent a malformed frame")      \
-    X(LINK_END_HANDSHAKE, "handshake_timeout", "the peer did not say hello")   \
-    X(LINK_END_SILENT, "silent", "the peer has been silent for too long")      \
-    X(LINK_END_CROWDED, "crowded", "it made room for those that came later")   \
-    X(LINK_END_REFUSED, "refused", "we refused the peer")                      \
-    X(LINK_END_ERROR, "error", "the peer refused us")                          \
-    X(LINK_END_GOODBYE, "goodbye", "the peer said goodbye")
+#define LINK_END_MAP(X)                                                     \
+    X(LINK_OPEN, "open", "the link is open")                                \
+    X(LINK_END_FOREIGN, "foreign", "the peer uses a different protocol")    \
+    X(LINK_END_SECRET, "secret", "the peer has a different cluster secret") \
+    X(LINK_END_VERSION,                                                     \
+      "version",                                                            \
+      "the peer has no protocol version in common with this node")          \
+    X(LINK_END_TAMPERED, "tampered", "data was modified in transit")        \
+    X(LINK_END_MALFORMED, "malformed", "the peer sent a malformed frame")   \
+    X(LINK_END_HANDSHAKE,                                                   \
+      "handshake_timeout",                                                  \
+      "the peer did not complete the handshake")                            \
+    X(LINK_END_SILENT, "silent", "the peer timed out")                      \
+    X(LINK_END_CROWDED,                                                     \
+      "crowded",                                                            \
+      "closed to make room for newer connections")                          \
+    X(LINK_END_REFUSED, "refused", "this node refused the peer")            \
+    X(LINK_END_ERROR, "error", "the peer refused this node")                \
+    X(LINK_END_GOODBYE, "goodbye", "the peer closed the link")
 
 enum link_end {
 #define X(name, label, text) name,

@@ -31,7 +31,7 @@ int regex_new(const char *pattern, struct regex **ret, struct why *why)
         (void)pcre2_get_error_message(error, reason, sizeof(reason));
         return why_set(why,
                        RC_MALFORMED,
-                       "no regular expression: %s, at character %zu",
+                       "invalid regular expression: %s, at character %zu",
                        (const char *)reason,
                        at);
     }

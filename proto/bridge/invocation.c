@@ -225,7 +225,7 @@ const char *invocation_entries(struct bytes events,
     if (!json_value_open(&j, events, JSON_ARRAY_BEGIN)) {
         return bytes_equal_text(events, "null")
                    ? NULL
-                   : "the answer has no array of events";
+                   : "the handler's response has no events array";
     }
     while (json_value_item(&j, &item)) {
         size_t i;
@@ -236,8 +236,9 @@ const char *invocation_entries(struct bytes events,
         (void)json_value_pick(item, names, v);
         i = index_of(v[ID], ids, count);
         if (i == count || seen[i]) {
-            return i == count ? "the answer has an id that no event has"
-                              : "the answer has an id twice";
+            return i == count
+                       ? "the handler's response has an unknown event id"
+                       : "the handler's response has a duplicate event id";
         }
         seen[i] = true;
         if (json_value_given(v[ERROR])) {

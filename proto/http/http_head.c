@@ -193,10 +193,10 @@ static inline bool byte_plain(uint8_t byte)
 static const char *pair_reason(uint8_t last, uint8_t byte)
 {
     if (last == '\r' && byte != '\n') {
-        return "a carriage return stands alone";
+        return "carriage return without a line feed";
     }
     if (last != '\r' && byte == '\n') {
-        return "a line feed stands alone";
+        return "line feed without a carriage return";
     }
     if (last == '\n' && (byte == ' ' || byte == '\t')) {
         return "a line begins with white space";
@@ -204,7 +204,7 @@ static const char *pair_reason(uint8_t last, uint8_t byte)
     /* From 0x80 on it is obs-text (RFC 9110, 5.5). */
     if (!byte_plain(byte) && byte < 0x80 && byte != ' ' && byte != '\t' &&
         byte != '\r' && byte != '\n') {
-        return "a byte is a control character";
+        return "the header section contains a control character";
     }
     return NULL;
 }

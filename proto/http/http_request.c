@@ -75,7 +75,7 @@ static int on_url(llhttp_t *parser, const char *at, size_t len)
 static int on_version_complete(llhttp_t *parser)
 {
     if (parser->http_major != 1 || parser->http_minor > 1) {
-        refuse(request_of(parser), 505, "only HTTP/1.0 and 1.1 are spoken");
+        refuse(request_of(parser), 505, "only HTTP/1.0 and 1.1 are supported");
         return HPE_USER;
     }
     return 0;
@@ -98,7 +98,7 @@ static int on_header_value(llhttp_t *parser, const char *at, size_t len)
     struct http_request *r = request_of(parser);
 
     if (r->phase == PHASE_HEAD && !http_head_value(&r->head, at, len)) {
-        refuse(r, 400, "a field has no name");
+        refuse(r, 400, "a header field has no name");
         return HPE_USER;
     }
     return 0;
@@ -325,7 +325,7 @@ static enum http_request_event receive_head(struct http_request *r,
         return head_complete(r);
     }
     if (r->head.raw.len == r->limits.head_bytes_max) {
-        refuse(r, 431, "the request head is too large");
+        refuse(r, 431, "the request headers are too large");
         return request_fail(r);
     }
     return HTTP_REQUEST_MORE;

@@ -68,7 +68,7 @@ static bool skip_origin(struct http_rules *rules, struct bytes *target)
         }
         if (!host_valid(bytes_of(target->data + origin, len - origin)) ||
             len == origin || target->data[origin] == ':') {
-            refuse(rules, 400, "the request target names no host");
+            refuse(rules, 400, "the request target has no valid host");
         }
         *target = bytes_from(*target, len);
         return true;
@@ -86,7 +86,7 @@ static void read_target(struct http_rules *rules,
     size_t path_len = 0;
 
     if (memchr(target.data, '#', target.len) != NULL) {
-        refuse(rules, 400, "the request target holds a fragment");
+        refuse(rules, 400, "the request target contains a fragment");
         return;
     }
     while (path_len < target.len && target.data[path_len] != '?') {
@@ -159,14 +159,15 @@ static void check_lines(struct http_rules *rules,
         }
     }
     if (raw.len < 4 || memcmp(raw.data + raw.len - 4, "\r\n\r\n", 4) != 0) {
-        refuse(rules, 400, "the head does not end with an empty line");
+        refuse(
+            rules, 400, "the header section does not end with an empty line");
     }
     for (size_t i = 0; i < head->field_count; i++) {
         struct bytes name;
 
         (void)http_head_at(head, i, &name);
         if (!token_valid(name) || raw.data[head->fields[i].name_end] != ':') {
-            refuse(rules, 400, "a field's name is malformed");
+            refuse(rules, 400, "a header name is malformed");
         }
     }
 }
@@ -192,13 +193,13 @@ static void check_framing(struct http_rules *rules,
     struct bytes coding = http_head_find(head, "transfer-encoding");
 
     if (codings + lengths > 1) {
-        refuse(rules, 400, "the body's length is told more than once");
+        refuse(rules, 400, "the body length is specified more than once");
     } else if (codings == 1 && version_minor == 0) {
-        refuse(rules, 400, "HTTP/1.0 has no transfer codings");
+        refuse(rules, 400, "HTTP/1.0 does not support Transfer-Encoding");
     } else if (codings == 1 && !last_is_chunked(coding)) {
         refuse(rules, 400, "the last transfer coding is not chunked");
     } else if (codings == 1 && !bytes_equal_nocase(coding, "chunked")) {
-        refuse(rules, 501, "no transfer coding but chunked is known");
+        refuse(rules, 501, "only the chunked transfer coding is supported");
     }
 }
 
@@ -209,9 +210,9 @@ static void check_host(struct http_rules *rules,
     size_t hosts = http_head_count(head, "host");
 
     if (hosts > 1 || (hosts == 0 && version_minor > 0)) {
-        refuse(rules, 400, "there must be exactly one Host field");
+        refuse(rules, 400, "there must be exactly one Host header");
     } else if (!host_valid(http_head_find(head, "host"))) {
-        refuse(rules, 400, "the Host field names no host");
+        refuse(rules, 400, "the Host header is invalid");
     }
 }
 
@@ -227,7 +228,7 @@ static void read_expect(struct http_rules *rules,
             continue;
         }
         if (!bytes_equal_nocase(value, "100-continue")) {
-            refuse(rules, 417, "the only expectation met is 100-continue");
+            refuse(rules, 417, "only Expect: 100-continue is supported");
         }
         /* RFC 9110, 10.1.1: ignored in HTTP/1.0. */
         rules->expects_continue = version_minor > 0;

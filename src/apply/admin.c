@@ -20,5 +20,6 @@ int admin_ask(const struct options *o,
     return url != NULL
                ? endpoint_ask(o, url, path, body, ret)
                : options_complain(
-                     o->command, "expects --url URL, of a node's admin.listen");
+                     o->command,
+                     "missing --url URL, the address of a node's admin.listen");
 }

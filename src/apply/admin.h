@@ -9,12 +9,12 @@
 #include "src/endpoint/endpoint.h"
 
 /* For their tables of options. */
-#define ADMIN_OPTIONS                                \
-    {"url",                                          \
-     "URL",                                          \
-     "A node's admin.listen; " ENVIRONMENT_ADMIN_URL \
-     ", or else WEIR_URL, when not given.",          \
-     false},                                         \
+#define ADMIN_OPTIONS                                                \
+    {"url",                                                          \
+     "URL",                                                          \
+     "URL of a node's admin.listen (default: " ENVIRONMENT_ADMIN_URL \
+     ", then WEIR_URL).",                                            \
+     false},                                                         \
         ENDPOINT_OPTIONS
 
 /* As endpoint_ask(). */

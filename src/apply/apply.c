@@ -13,51 +13,46 @@
 #define REQUEST_BYTES_MAX \
     (((size_t)8 << 20) - 16384) /* as nodes take by default */
 
-#define TEMPLATE_OPTIONS                                                      \
-    ADMIN_OPTIONS,                                                            \
-        {"stack",                                                             \
-         "NAME",                                                              \
-         "Which stack of an assembly; or what that of a file is called, in "  \
-         "place of the file's name up to its first dot.",                     \
-         false},                                                              \
-        {"parameter",                                                         \
-         "NAME=VALUE",                                                        \
-         "A parameter of the template, or one such as AWS::Region.",          \
-         true},                                                               \
-        {"lambda",                                                            \
-         "FUNCTION=URL",                                                      \
-         "What stands in for a Lambda function, by its ARN, its name or its " \
-         "id in the template.",                                               \
-         true},                                                               \
-        {"resource",                                                          \
-         "ID=VALUE",                                                          \
-         "What Ref gives for a resource of another service; with "            \
-         "ID.ATTRIBUTE, what Fn::GetAtt does.",                               \
-         true},                                                               \
-        {"ignore",                                                            \
-         "ID",                                                                \
-         "Leave out a resource that weir would refuse.",                      \
-         true},                                                               \
-    {                                                                         \
-        "json", NULL, "Print the node's answer, as JSON.", false              \
+#define TEMPLATE_OPTIONS                                                     \
+    ADMIN_OPTIONS,                                                           \
+        {"stack",                                                            \
+         "NAME",                                                             \
+         "Stack to use from a cloud assembly. For a file, the stack name "   \
+         "(default: the file name up to its first dot).",                    \
+         false},                                                             \
+        {"parameter",                                                        \
+         "NAME=VALUE",                                                       \
+         "Set a template parameter, or a pseudo parameter such as "          \
+         "AWS::Region.",                                                     \
+         true},                                                              \
+        {"lambda",                                                           \
+         "FUNCTION=URL",                                                     \
+         "Call URL instead of a Lambda function, given by its ARN, name or " \
+         "logical ID.",                                                      \
+         true},                                                              \
+        {"resource",                                                         \
+         "ID=VALUE",                                                         \
+         "Set the value of Ref for a resource of another service. Use "      \
+         "ID.ATTRIBUTE for Fn::GetAtt.",                                     \
+         true},                                                              \
+        {"ignore", "ID", "Skip a resource that weir would refuse.", true},   \
+    {                                                                        \
+        "json", NULL, "Print the node's response as JSON.", false            \
     }
 
 static const struct options_entry apply_entries[] = {
     TEMPLATE_OPTIONS,
-    {"plan", NULL, "Say what would change, and change nothing.", false},
-    {"delete",
-     NULL,
-     "Delete the stack; with --stack, PATH is not needed.",
-     false},
+    {"plan", NULL, "Show the changes without applying them.", false},
+    {"delete", NULL, "Delete the stack. PATH is optional with --stack.", false},
     {"revert-drift",
      NULL,
-     "Undo what others have done to its resources.",
+     "Revert changes made to the stack's resources outside the template.",
      false},
 };
 
 static const struct options_entry diff_entries[] = {
     TEMPLATE_OPTIONS,
-    {"fail", NULL, "Exit with 1 when anything differs.", false},
+    {"fail", NULL, "Exit with status 1 if there are differences.", false},
 };
 
 static int run_apply(const struct options *o);
@@ -65,14 +60,13 @@ static int run_diff(const struct options *o);
 
 const struct command apply_command = {
     .name = "weir apply",
-    .brief = "Make APIs, namespaces and keys of a template.",
+    .brief = "Create or update APIs, namespaces and keys from a template.",
     .operands = "PATH",
     .operands_max = 1,
     .summary =
-        "Make the cluster what PATH says, as a whole or not at all, and "
-        "print the outputs. PATH is a folder that 'cdk synth' has made, a "
-        "CloudFormation template in JSON or YAML, or a configuration file "
-        "of weir's. The key has to be an admin's.",
+        "Apply PATH to the cluster atomically and print the stack outputs. "
+        "PATH is a directory written by 'cdk synth', a CloudFormation template "
+        "in JSON or YAML, or a weir configuration file. Requires an admin key.",
     .details =
         "Example:\n"
         "  weir apply cdk.out --lambda Authorizer=http://127.0.0.1:3000\n",
@@ -83,13 +77,12 @@ const struct command apply_command = {
 
 const struct command apply_diff_command = {
     .name = "weir diff",
-    .brief = "Say how a cluster differs from a template.",
+    .brief = "Compare a cluster with a template.",
     .operands = "PATH",
     .operands_min = 1,
     .operands_max = 1,
-    .summary =
-        "Say what 'weir apply PATH' would change, and what others have done "
-        "to its resources since it was applied.",
+    .summary = "Show what 'weir apply PATH' would change, and any drift: "
+               "changes made to the stack's resources since it was applied.",
     .entries = diff_entries,
     .entry_count = sizeof(diff_entries) / sizeof(diff_entries[0]),
     .run = run_diff,
@@ -109,7 +102,7 @@ static bool add_pairs(const struct options *o,
 
         if (pair[len] != '=') {
             (void)options_complain(
-                o->command, "--%s: expects a name, '=' and a value", option);
+                o->command, "--%s: expected NAME=VALUE", option);
             return false;
         }
         json_edit_name(out, bytes_of(pair, len));
@@ -193,8 +186,8 @@ static void print_notes(const struct apply_source *s, struct bytes list)
     struct json j;
 
     if (s->is_settings) {
-        printf("note     what is a node's own, such as addresses and limits, "
-               "stays its file's\n");
+        printf("note     per-node settings, such as addresses and limits, are "
+               "not applied; set them in each node's file\n");
     }
     (void)json_value_open(&j, list, JSON_ARRAY_BEGIN);
     while (json_value_item(&j, &item)) {
@@ -229,7 +222,7 @@ static void print_answer(const struct apply_source *s,
                count == 1 ? "" : "s",
                plan ? "planned" : "applied");
     }
-    printf(drift_count > 0 ? "; --revert-drift undoes the drift\n" : "\n");
+    printf(drift_count > 0 ? "; --revert-drift reverts the drift\n" : "\n");
     (void)json_value_open(
         &j, json_value_find(answer, "outputs"), JSON_OBJECT_BEGIN);
     while (!plan && json_value_member(&j, &name, &value)) {
@@ -262,8 +255,7 @@ static int ask(const struct options *o,
     add_source(&s, asked);
     buffer_u8(asked, '}');
     if (asked->overflowed) {
-        say_line(o->command->name,
-                 "the template and its code have more than 8M");
+        say_line(o->command->name, "the template and its code exceed 8M");
         return 1;
     }
     status = admin_ask(o, "/control/apply", buffer_view(asked), ret);
@@ -283,7 +275,7 @@ static int run_apply(const struct options *o)
     bool deletes = options_has(o, "delete");
 
     if (o->operand_count == 0 && !(deletes && options_has(o, "stack"))) {
-        return options_complain(o->command, "expects PATH");
+        return options_complain(o->command, "missing PATH");
     }
     buffer_printf(&asked,
                   "{\"delete\":%s,\"revertDrift\":%s",

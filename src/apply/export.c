@@ -13,8 +13,8 @@ static const struct options_entry entries[] = {
     ADMIN_OPTIONS,
     {"secrets",
      NULL,
-     "Print the secrets and header fields of backends, which are parameters "
-     "otherwise.",
+     "Include backend secrets and headers. By default they become template "
+     "parameters.",
      false},
 };
 
@@ -22,12 +22,12 @@ static int run(const struct options *o);
 
 const struct command export_command = {
     .name = "weir export",
-    .brief = "Print a template of all that a cluster has.",
+    .brief = "Export a cluster's resources as a template.",
     .operands = "",
     .summary =
-        "Print a template that makes the cluster's APIs, namespaces, keys, "
-        "data sources, domain names and functions again, and the sinks of "
-        "its files and templates. APIs keep their ids; keys become others.",
+        "Print a template that recreates the cluster's APIs, namespaces, keys, "
+        "data sources, domain names and functions, and the sinks defined in "
+        "files and templates. APIs keep their IDs; keys get new values.",
     .entries = entries,
     .entry_count = sizeof(entries) / sizeof(entries[0]),
     .run = run,
@@ -48,7 +48,7 @@ static int run(const struct options *o)
         return status;
     }
     if (!json_valid(buffer_view(&answer))) {
-        say_line(o->command->name, "the server's answer is no JSON");
+        say_line(o->command->name, "the server's response is not JSON");
         return 1;
     }
     json_edit_pretty(buffer_view(&answer), &text);

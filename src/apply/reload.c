@@ -14,12 +14,12 @@ static int run(const struct options *o);
 
 const struct command reload_command = {
     .name = "weir reload",
-    .brief = "Have a node read its file again.",
+    .brief = "Reload a node's configuration.",
     .operands = "",
-    .summary =
-        "Have a node read its configuration and its certificate again, as "
-        "SIGHUP does, and say which settings take a restart. A file that "
-        "cannot be used changes nothing, and is told with line and reason.",
+    .summary = "Reload a node's configuration and TLS certificate, as SIGHUP "
+               "does, and list the changed settings that require a restart. If "
+               "the file is invalid, nothing changes and the command prints "
+               "the line and the reason.",
     .entries = entries,
     .entry_count = sizeof(entries) / sizeof(entries[0]),
     .run = run,
@@ -39,7 +39,7 @@ static int run(const struct options *o)
         &j, json_value_find(buffer_view(&answer), "restart"), JSON_ARRAY_BEGIN);
     while (json_value_item(&j, &name)) {
         say_json(stdout, name);
-        printf(" has changed, and takes a restart\n");
+        printf(" has changed and requires a restart\n");
     }
     return status;
 }

@@ -57,13 +57,15 @@ static int check_json(const char *path, struct bytes text, struct why *why)
          i++) {
         line += text.data[i] == '\n';
     }
-    return type == JSON_END ? 0
-                            : why_set(why,
-                                      RC_MALFORMED,
-                                      "%s:%u: not JSON, or over %d deep",
-                                      path,
-                                      line,
-                                      JSON_DEPTH_MAX);
+    return type == JSON_END
+               ? 0
+               : why_set(
+                     why,
+                     RC_MALFORMED,
+                     "%s:%u: invalid JSON, or nested more than %d levels deep",
+                     path,
+                     line,
+                     JSON_DEPTH_MAX);
 }
 
 static int read_json(const char *path, struct buffer *ret, struct why *why)
@@ -168,7 +170,7 @@ static int read_assets(struct apply_source *s, struct why *why)
     }
     buffer_u8(&s->assets, '}');
     return rc == 0 && s->assets.overflowed
-               ? why_set(why, RC_TOO_LARGE, "its code has more than 4M")
+               ? why_set(why, RC_TOO_LARGE, "its code exceeds 4M")
                : rc;
 }
 
@@ -185,7 +187,7 @@ static int read_settings(const char *path,
     settings_init(&s);
     ret->is_settings = true;
     rc = sodium_init() < 0
-             ? why_set(why, RC_IO, "the system gives no random numbers")
+             ? why_set(why, RC_IO, "cannot get random numbers from the system")
              : settings_file_parse(&s, path, text, NULL, why);
     if (rc == 0 && (settings_bridge_make(&s, why) != 0 ||
                     settings_auth_api(&s, why) != 0 ||
@@ -194,8 +196,7 @@ static int read_settings(const char *path,
     }
     export_template(&said, 0, true, &ret->template);
     return rc == 0 && ret->template.overflowed
-               ? why_set(
-                     why, RC_TOO_LARGE, "%s: it comes to more than 4M", path)
+               ? why_set(why, RC_TOO_LARGE, "%s: the result exceeds 4M", path)
                : rc;
 }
 
@@ -246,7 +247,10 @@ static int read_assembly(const char *dir,
     if (file_join(dir, "manifest.json", path, why) != 0 ||
         read_json(path, &manifest, why) != 0) {
         return why_wrap(
-            why, RC_MALFORMED, "'%s' is not what 'cdk synth' makes", dir);
+            why,
+            RC_MALFORMED,
+            "'%s' is not a cloud assembly; run 'cdk synth' to create one",
+            dir);
     }
     (void)json_value_open(&j,
                           json_value_find(buffer_view(&manifest), "artifacts"),
@@ -272,7 +276,7 @@ static int read_assembly(const char *dir,
         buffer_text(&names, names.len == 0 ? " none" : "");
         return why_set(why,
                        RC_NOT_FOUND,
-                       "--stack is to name one of the stacks in '%s':%.*s",
+                       "use --stack to select one of the stacks in '%s':%.*s",
                        dir,
                        (int)names.len,
                        (const char *)names.data);

@@ -42,10 +42,10 @@ static int next(struct yaml_reading *r, yaml_event_t *ret)
                ? 0
                : why_set(r->why,
                          RC_MALFORMED,
-                         "%zu: not YAML: %s",
+                         "%zu: invalid YAML: %s",
                          r->parser.problem_mark.line + 1,
                          r->parser.problem != NULL ? r->parser.problem
-                                                   : "no memory");
+                                                   : "out of memory");
 }
 
 static struct bytes text_of(const yaml_event_t *scalar)
@@ -75,7 +75,7 @@ static int print_alias(struct yaml_reading *r, const yaml_event_t *event)
 
     if (anchor == NULL) {
         return refuse(
-            r, event, "an alias needs an anchor that has ended before it");
+            r, event, "an alias must refer to a complete, earlier anchor");
     }
     if (buffer_reserve(r->out, anchor->len) !=
         NULL) { /* so that it does not move */
@@ -99,7 +99,7 @@ static int print_items(struct yaml_reading *r, bool mapping, unsigned depth)
            event.type != YAML_MAPPING_END_EVENT &&
            event.type != YAML_SEQUENCE_END_EVENT) {
         if (mapping && event.type != YAML_SCALAR_EVENT) {
-            return refuse(r, &event, "a key is a text");
+            return refuse(r, &event, "a mapping key must be a string");
         }
         if (mapping) {
             json_edit_name(r->out, text_of(&event));
@@ -159,7 +159,7 @@ static int print_node(struct yaml_reading *r,
     find_names(event, &anchor, &tag);
     calls = tag != NULL && tag[0] == '!' && tag[1] != '\0';
     if (depth > DEPTH_MAX) {
-        return refuse(r, event, "it is nested too deeply");
+        return refuse(r, event, "the document is nested too deeply");
     }
     if (calls) {
         buffer_text(r->out,
@@ -179,7 +179,8 @@ static int print_node(struct yaml_reading *r,
     }
     buffer_text(r->out, calls ? "}" : "");
     if (rc == 0 && r->out->overflowed) {
-        (void)refuse(r, event, "with its aliases, the template is too long");
+        (void)refuse(
+            r, event, "the template is too large after expanding aliases");
         return RC_TOO_LARGE;
     }
     if (rc == 0 && anchor != NULL) {
@@ -199,7 +200,7 @@ static int print_document(struct yaml_reading *r)
             continue;
         }
         if (had) {
-            return refuse(r, &event, "a template is one document");
+            return refuse(r, &event, "a template must be a single document");
         }
         had = true;
         if ((rc = next(r, &event)) != 0 ||
@@ -207,7 +208,7 @@ static int print_document(struct yaml_reading *r)
             return rc;
         }
     }
-    return rc != 0 || had ? rc : refuse(r, &event, "it is empty");
+    return rc != 0 || had ? rc : refuse(r, &event, "the document is empty");
 }
 
 static void free_anchor(struct map_node *node, void *anchors)

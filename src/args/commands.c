@@ -49,8 +49,7 @@ static int complain_of(const struct command *const *all,
         }
     }
     meant_question(&m, "", question);
-    return options_complain(
-        group, "there is no command '%s'%s", typed, question);
+    return options_complain(group, "unknown command '%s'%s", typed, question);
 }
 
 static void print_list(const struct command *const *all,
@@ -98,7 +97,7 @@ int commands_run(const struct command *const *all, int argc, char **argv)
                    : status;
     }
     if (argc < 2) {
-        return options_complain(c, "expects a command");
+        return options_complain(c, "missing command");
     }
     if (is_help(argv[1])) {
         print_list(all, c);

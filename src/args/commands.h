@@ -26,9 +26,6 @@ struct command {
                            is absent, it is the environment's */
     const struct options_entry *entries; /* besides --help and --version */
     size_t entry_count;
-    /* What takes more than a constant to say, behind the details; may be NULL.
-     */
-    void (*print_more)(struct buffer *out);
     /* Returns the exit status: 0, 1 when it could not do what it was asked, or
      * what options_complain() gives. NULL: it only stands for those below. */
     int (*run)(const struct options *o);

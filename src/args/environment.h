@@ -4,10 +4,12 @@
 #ifndef ARGS_ENVIRONMENT_H
 #define ARGS_ENVIRONMENT_H
 
-#define ENVIRONMENT_MAP(X)                                                   \
-    X(URL, "WEIR_URL", "URL, when there is none on the command line.")       \
-    X(API_KEY, "WEIR_API_KEY", "The API key, without --key and --key-file.") \
-    X(CA, "WEIR_CA", "With https, as --ca, when that is not given.")
+#define ENVIRONMENT_MAP(X)                                 \
+    X(URL, "WEIR_URL", "Default for URL.")                 \
+    X(API_KEY,                                             \
+      "WEIR_API_KEY",                                      \
+      "API key, used if --key and --key-file are absent.") \
+    X(CA, "WEIR_CA", "Default for --ca with https.")
 
 /* For the commands of the control plane, before WEIR_URL. */
 #define ENVIRONMENT_ADMIN_URL "WEIR_ADMIN_URL"

@@ -4,7 +4,6 @@
 #include "src/args/options.h"
 
 #include "base/check.h"
-#include "base/cleanup.h"
 #include "config.h"
 #include "src/args/environment.h"
 #include "src/args/meant.h"
@@ -14,10 +13,9 @@
 
 #define NAME_COLUMNS 26
 #define TEXT_COLUMNS 78
-#define MORE_BYTES_MAX 65536
 
 static const struct options_entry common[] = {
-    {.name = "help", .help = "Print this and exit."},
+    {.name = "help", .help = "Print this help and exit."},
     {.name = "version", .help = "Print the version and exit."},
 };
 
@@ -138,13 +136,6 @@ void options_print_help(const struct command *command, FILE *out)
     if (command->details != NULL) {
         fprintf(out, "\n%s", command->details);
     }
-    if (command->print_more != NULL) {
-        CLEANUP(buffer_done) struct buffer more;
-
-        buffer_init(&more, MORE_BYTES_MAX);
-        command->print_more(&more);
-        fprintf(out, "\n%.*s", (int)more.len, (const char *)more.data);
-    }
 }
 
 void options_print_version(FILE *out)
@@ -187,7 +178,7 @@ static int add_given(struct options *o,
 {
     if (!entry->repeats && options_has(o, entry->name)) {
         return options_complain(
-            o->command, "option '--%s' is given twice", entry->name);
+            o->command, "option '--%s' is given more than once", entry->name);
     }
     if (o->given_count == OPTIONS_GIVEN_MAX) {
         return options_complain(
@@ -218,7 +209,7 @@ static int complain_of(const struct options *o, struct bytes typed)
     }
     meant_question(&m, "--", question);
     return options_complain(command,
-                            "there is no option '%.*s'%s",
+                            "unknown option '%.*s'%s",
                             (int)typed.len,
                             (const char *)typed.data,
                             question);
@@ -305,10 +296,11 @@ static int take_url(struct options *o, char **argv)
         return 0;
     }
     if (url == NULL) {
-        return options_complain(o->command,
-                                "expects a URL, such as http://127.0.0.1:8080, "
-                                "here or in the environment variable %s",
-                                environment_entries[ENVIRONMENT_URL].name);
+        return options_complain(
+            o->command,
+            "missing URL: pass one such as http://127.0.0.1:8080, or set the "
+            "environment variable %s",
+            environment_entries[ENVIRONMENT_URL].name);
     }
     memmove(argv, argv + 1, (place - 1) * sizeof(*argv));
     argv[place - 1] = (char *)(uintptr_t)url;
@@ -323,7 +315,7 @@ static int count_operands(const struct options *o)
 
     if (o->operand_count < command->operands_min) {
         return options_complain(
-            command, "too few arguments, expects: %s", command->operands);
+            command, "too few arguments, expected: %s", command->operands);
     }
     if (o->operand_count > command->operands_max) {
         return options_complain(command,

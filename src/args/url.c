@@ -92,7 +92,7 @@ static int host_parse(struct bytes host, struct url *ret, struct why *why)
         if (!host_byte_valid(host.data[i], ret->host_is_ipv6)) {
             return why_set(why,
                            RC_MALFORMED,
-                           "the host '%.*s' has a character that no host has",
+                           "the host '%.*s' contains an invalid character",
                            (int)host.len,
                            (const char *)host.data);
         }
@@ -158,8 +158,8 @@ static int parse(struct bytes rest, struct url *ret, struct why *why)
     if (!path_known(rest)) {
         return why_set(why,
                        RC_MALFORMED,
-                       "nothing may follow the host and port but /event, not "
-                       "'%.*s'",
+                       "the only path allowed after the host and port is "
+                       "/event, not '%.*s'",
                        (int)rest.len,
                        (const char *)rest.data);
     }
@@ -183,7 +183,7 @@ int url_parse(const char *text, struct url *ret, struct why *why)
     int rc = parse(bytes_text(text), &url, why);
 
     if (rc != 0) {
-        return why_wrap(why, rc, "'%s' is not a server's URL", text);
+        return why_wrap(why, rc, "'%s' is not a valid server URL", text);
     }
     *ret = url;
     return 0;

@@ -16,43 +16,50 @@ static const struct options_entry entries[] = {
     ENDPOINT_OPTIONS,
     {"subscribers",
      "N",
-     "fanout and replay: how many subscribers (1000; replay: 10).",
+     "fanout, replay: number of subscribers (default: 1000; 10 for replay).",
      false},
-    {"events", "N", "replay: how many events (100000).", false},
-    {"publishers", "N", "publish: how many connections publish (50).", false},
-    {"connections", "N", "idle: how many connections (10000).", false},
-    {"channels", "N", "publish: over how many channels (100).", false},
-    {"subscribed", NULL, "publish: each channel has a subscriber.", false},
+    {"events", "N", "replay: number of events (default: 100000).", false},
+    {"publishers",
+     "N",
+     "publish: number of publishing connections (default: 50).",
+     false},
+    {"connections",
+     "N",
+     "idle: number of connections (default: 10000).",
+     false},
+    {"channels", "N", "publish: number of channels (default: 100).", false},
+    {"subscribed", NULL, "publish: add a subscriber to each channel.", false},
     {"window",
      "N",
-     "Events under way: end to end with fanout (16), for each publisher with "
-     "publish (1).",
+     "Events in flight: end to end for fanout (default: 16), per publisher for "
+     "publish (default: 1).",
      false},
     {"rate",
      "N",
-     "fanout: publish N events a second by a fixed schedule instead; latency "
-     "counts from the scheduled time.",
+     "fanout: publish N events per second on a fixed schedule. Latency is "
+     "measured from the scheduled time.",
      false},
     {"transport",
      "http|ws|nchan",
-     "What publishes: POST /event, a WebSocket, or POST /pub?id=CHANNEL with "
-     "the bare event as nginx's nchan takes it; http when not given.",
+     "How to publish: POST /event (http, the default), a WebSocket (ws), or "
+     "POST /pub?id=CHANNEL for nginx's nchan module (nchan).",
      false},
     {"channel",
      "PREFIX",
-     "Channels are PREFIX-000000 and on; new ones for each run when not given.",
+     "Name the channels PREFIX-000000 and so on (default: a new prefix for "
+     "each run).",
      false},
-    {"size", "BYTES", "Size of an event (128).", false},
-    {"seconds", "N", "How long to measure (5).", false},
-    {"warmup", "N", "Seconds of load before (1).", false},
+    {"size", "BYTES", "Event size (default: 128).", false},
+    {"seconds", "N", "Duration of the measurement (default: 5).", false},
+    {"warmup", "N", "Warm-up time in seconds (default: 1).", false},
     {"server-pid",
      "PID",
-     "Also report what this process uses: CPU time for each operation, memory "
-     "for each connection.",
+     "Also report this process's CPU time per operation and memory per "
+     "connection.",
      false},
     {"raw",
      NULL,
-     "Print plain numbers, with the unit in each name, as --json has them.",
+     "Print unscaled numbers with the unit in each name, as --json does.",
      false},
     {"json", NULL, "Print one JSON object.", false},
 };
@@ -61,24 +68,24 @@ static int run(const struct options *o);
 
 const struct command bench_command = {
     .name = "weir bench",
-    .brief = "Measure a server, and check what it delivers.",
+    .brief = "Benchmark a server and verify delivery.",
     .operands = "fanout|publish|idle|replay [URL]",
     .operands_min = 2,
     .operands_max = 2,
     .url_operand = 2,
-    .summary = "Put load on a server and measure it, and check that nothing is "
-               "lost, doubled or out of order.",
+    .summary = "Generate load, measure the server, and verify that no event is "
+               "lost, duplicated or out of order.",
     .details =
-        "fanout: one publisher, many subscribers of one channel.\n"
-        "publish: many publishers over many channels, each in a closed loop.\n"
-        "idle: many subscribed connections on which nothing happens.\n"
-        "replay: many subscribers read the same past again and again.\n"
-        "Exits with status 1 when anything was lost, doubled, out of order or\n"
-        "refused, or a connection dropped.\n\n"
+        "fanout: one publisher and many subscribers on one channel.\n"
+        "publish: many publishers on many channels, each in a closed loop.\n"
+        "idle: many subscribed connections with no traffic.\n"
+        "replay: many subscribers replay the same history repeatedly.\n"
+        "Exits with status 1 if an event was lost, duplicated, out of order "
+        "or\n"
+        "refused, or if a connection dropped.\n\n"
         "Examples:\n"
         "  weir bench fanout http://127.0.0.1:8080 --subscribers 1000\n"
-        "  weir bench publish http://127.0.0.1:8080 --server-pid 4242 "
-        "--json\n",
+        "  weir bench publish http://127.0.0.1:8080 --server-pid 4242 --json\n",
     .entries = entries,
     .entry_count = sizeof(entries) / sizeof(entries[0]),
     .run = run,
@@ -102,8 +109,8 @@ static int files_allow(const struct bench_settings *s, struct why *why)
     if (setrlimit(RLIMIT_NOFILE, &limit) != 0) {
         return why_set(why,
                        RC_DENIED,
-                       "it needs %llu open files: raise the hard limit "
-                       "(ulimit -Hn)",
+                       "the benchmark needs %llu open files: raise the hard "
+                       "limit (ulimit -Hn)",
                        (unsigned long long)wanted);
     }
     return 0;
@@ -150,7 +157,7 @@ static int measure_and_report(const struct bench_settings *s)
         (void)fwrite(text.data, 1, text.len, stdout);
         status = bench_report_faulty(report) ? 1 : 0;
         if (status != 0) {
-            (void)fputs("weir: the measurement has faults\n", stderr);
+            (void)fputs("weir: the benchmark detected errors\n", stderr);
         }
     }
     buffer_done(&text);

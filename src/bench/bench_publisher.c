@@ -305,7 +305,7 @@ static void http_received(void *context, struct bytes bytes)
         if (rc != 0) {
             struct why why;
 
-            rc = why_set(&why, rc, "the server's answer is not HTTP");
+            rc = why_set(&why, rc, "the server's response is not HTTP");
             bench_run_fail(p->run, rc, &why);
             return;
         }

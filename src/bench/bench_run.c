@@ -94,10 +94,10 @@ void bench_run_delayed(struct bench_run *run)
         return;
     }
     say_line("weir",
-             "the node delays publishes at a limit such as "
+             "the node is delaying publishes because of a rate limit such as "
              "limits.connection_publishes_per_second: %s",
              bench_settings_measures_publishes(run->settings)
-                 ? "the rates show that limit, and the latencies leave out "
+                 ? "the rates reflect that limit, and the latencies exclude "
                    "delayed publishes"
                  : "the run takes longer");
 }

@@ -109,7 +109,7 @@ int bench_server_sample(unsigned pid,
     (void)snprintf(path, sizeof(path), "/proc/%u/stat", pid);
     if (!file_read(path, text) ||
         !bench_server_ticks(text, &sample.user_ticks, &sample.system_ticks)) {
-        return why_set(why, RC_NOT_FOUND, "no process %u to look at", pid);
+        return why_set(why, RC_NOT_FOUND, "cannot find process %u", pid);
     }
     if (!threads_cpu(pid, &sample.cpu_ns)) {
         sample.cpu_ns = (sample.user_ticks + sample.system_ticks) *

@@ -70,7 +70,7 @@ static int misplaced(const struct options *o, enum bench_settings_mode mode)
         if (only[i].mode != mode && only[i].also != mode &&
             options_has(o, only[i].name)) {
             return options_complain(o->command,
-                                    "--%s is for '%s', not for '%s'",
+                                    "--%s applies to '%s', not to '%s'",
                                     only[i].name,
                                     modes[only[i].mode].name,
                                     modes[mode].name);
@@ -120,7 +120,7 @@ static int take_transport(const struct options *o, struct bench_settings *s)
         }
     }
     return options_complain(
-        o->command, "--transport is http, ws or nchan, not '%s'", name);
+        o->command, "--transport must be http, ws or nchan, not '%s'", name);
 }
 
 /* Channels that no run before had, unless they are named: a namespace may begin
@@ -154,10 +154,10 @@ int bench_settings_read(const struct options *o, struct bench_settings *ret)
         mode++;
     }
     if (mode == MODE_COUNT) {
-        return options_complain(o->command,
-                                "there is no measurement '%s': fanout, "
-                                "publish, idle or replay",
-                                o->operands[0]);
+        return options_complain(
+            o->command,
+            "unknown benchmark '%s': use fanout, publish, idle or replay",
+            o->operands[0]);
     }
     *ret = modes[mode].initial;
     ret->mode = (enum bench_settings_mode)mode;

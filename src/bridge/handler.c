@@ -26,39 +26,38 @@
 
 const struct command handler_command = {
     .name = "weir handler",
-    .brief = "Try the code of a namespace's handlers.",
-    .summary =
-        "Handlers see publishes and subscriptions before they are taken.",
+    .brief = "Test JavaScript handlers locally.",
+    .summary = "Handlers run before a publish or subscription is accepted.",
     .details = "Example:\n  weir handler test orders.js '{\"total\":12}'\n",
 };
 
 static const struct options_entry entries[] = {
     {"channel",
      "CHANNEL",
-     "Where it happens; /default/test when not given.",
+     "Channel of the request (default: /default/test).",
      false},
-    {"subscribe", NULL, "Try onSubscribe, which needs no EVENT.", false},
+    {"subscribe", NULL, "Run onSubscribe. No EVENT is needed.", false},
     {"result",
      "JSON",
-     "What its data source answers, as ctx.result; without it, what request() "
-     "asks for is shown.",
+     "Data source response to pass as ctx.result. Without it, the command "
+     "prints the result of request().",
      false},
-    {"any-syntax", NULL, "Take JavaScript that AWS would refuse.", false},
+    {"any-syntax", NULL, "Allow JavaScript syntax that AWS rejects.", false},
 };
 
 static int run(const struct options *o);
 
 const struct command handler_test_command = {
     .name = "weir handler test",
-    .brief = "Run a handler once, and show what comes of it.",
+    .brief = "Run a handler once and print its result.",
     .operands = "FILE [EVENT...]",
     .operands_min = 1,
     .operands_max = 1 + CLIENT_MSG_EVENTS_MOST,
-    .summary =
-        "Run the code in FILE: print its answer, and on standard error its "
-        "console and its time. An EVENT is JSON, or a file of it: the payload "
-        "of one event or, with a member events or info, the members of ctx. "
-        "With neither EVENT nor --subscribe the code is only checked.",
+    .summary = "Run the handler in FILE and print its result. Console output "
+               "and run time go to standard error. Each EVENT is JSON or the "
+               "name of a JSON file. It is an event payload or, if it has an "
+               "events or info member, the contents of ctx. Without EVENT or "
+               "--subscribe, the code is only validated.",
     .entries = entries,
     .entry_count = sizeof(entries) / sizeof(entries[0]),
     .run = run,
@@ -78,7 +77,7 @@ static int read_json(const char *word, struct buffer *ret, struct why *why)
                ? rc
                : why_set(why,
                          RC_MALFORMED,
-                         "'%s' is neither JSON nor a file of it",
+                         "'%s' is neither JSON nor a JSON file",
                          word);
 }
 
@@ -122,7 +121,7 @@ static int make_invocation(const struct options *o,
     if (channel_name_parse_pattern(
             bytes_text(channel != NULL ? channel : "/default/test"), &name) !=
         0) {
-        return why_set(why, RC_MALFORMED, "--channel: this is no channel");
+        return why_set(why, RC_MALFORMED, "--channel: invalid channel name");
     }
     invocation_begin(out, &caller, &name, publish);
     for (size_t i = 1; rc == 0 && i < o->operand_count; i++) {
@@ -144,7 +143,7 @@ static int make_invocation(const struct options *o,
         add_member(out, bytes_text("pretended"), buffer_view(&json));
     }
     return rc == 0 && out->overflowed
-               ? why_set(why, RC_TOO_LARGE, "the events are too long")
+               ? why_set(why, RC_TOO_LARGE, "the events are too large")
                : rc;
 }
 

@@ -119,8 +119,8 @@ static int read_sink(const struct options *o,
         rc = settings_find_set(&settings_titled_sink, sink, text, NULL, why);
     }
     if (rc == 0 && (sink->channels.count == 0 || sink->backend.url == NULL)) {
-        rc = why_set(
-            why, RC_MALFORMED, "expects --channel PATTERN and --to URL");
+        rc =
+            why_set(why, RC_MALFORMED, "missing --channel PATTERN or --to URL");
     }
     return rc;
 }
@@ -161,7 +161,7 @@ static int run_rewind(const struct options *o)
         return OPTIONS_EXIT_USAGE;
     }
     if (seconds == 0) {
-        return options_complain(o->command, "expects --seconds N");
+        return options_complain(o->command, "missing --seconds N");
     }
     buffer_printf(&request, ",\"seconds\":%" PRIu64, seconds);
     return tell(o, &request, "rewound");
@@ -190,7 +190,8 @@ static int run_mark(const struct options *o)
     CLEANUP(buffer_done) struct buffer request = begin(o);
 
     if (options_has(o, "all") == options_has(o, "id")) {
-        return options_complain(o->command, "expects --id IDENTIFIER or --all");
+        return options_complain(o->command,
+                                "give either --id IDENTIFIER or --all");
     }
     if (options_has(o, "all")) {
         buffer_text(&request, ",\"all\":true");
@@ -208,44 +209,46 @@ static const struct options_entry plain_entries[] = {ENDPOINT_OPTIONS};
 
 static const struct options_entry show_entries[] = {
     ENDPOINT_OPTIONS,
-    {"json", NULL, "Print JSON, for programs.", false},
+    {"json", NULL, "Print JSON.", false},
 };
 
 static const struct options_entry add_entries[] = {
     ENDPOINT_OPTIONS,
     {"channel",
      "PATTERN",
-     "Whose events are sent; may be given more than once.",
+     "Channel or pattern to deliver. May be repeated.",
      true},
-    {"to", "URL", "Where they are sent.", false},
+    {"to", "URL", "URL to deliver events to.", false},
     {"set",
      "NAME=VALUE",
-     "Set what the section of a sink would, see weir.conf(5); may be given "
-     "more than once.",
+     "Set a sink setting; see weir.conf(5). May be repeated.",
      true},
     {"replace",
      NULL,
-     "Take the place of a sink of this name, and go on where it is.",
+     "Replace an existing sink of this name and keep its position.",
      false},
 };
 
 static const struct options_entry rewind_entries[] = {
     ENDPOINT_OPTIONS,
-    {"seconds", "N", "How far back from now.", false},
+    {"seconds", "N", "Number of seconds before now to rewind to.", false},
 };
 
 static const struct options_entry mark_entries[] = {
     ENDPOINT_OPTIONS,
-    {"id", "IDENTIFIER", "This one.", false},
-    {"all", NULL, "All that are parked.", false},
+    {"id",
+     "IDENTIFIER",
+     "Select the parked event with this identifier.",
+     false},
+    {"all", NULL, "Select all parked events.", false},
 };
 
 const struct command sink_command = {
     .name = "weir sink",
-    .brief = "Have events delivered to HTTP backends.",
-    .summary =
-        "A sink delivers the events of some channels to a URL, in order and at "
-        "least once. Ask any node of its cluster, with an admin's key.",
+    .brief = "Manage sinks (webhooks).",
+    .summary = "A sink delivers the events of selected channels to a URL, in "
+               "order and at least once. These commands work at any node and "
+               "require an admin key.",
     .details = "Examples:\n"
                "  weir sink add billing --channel '/orders/*' "
                "--to https://billing.example/hook\n"
@@ -267,43 +270,43 @@ const struct command sink_command = {
         .run = function,                                     \
     }
 
-ACTION(ls, 1, show_entries, run_ls, "List the sinks, and how each is.", "");
-ACTION(show, 2, show_entries, run_show, "Show all about one sink.", "");
+ACTION(ls, 1, show_entries, run_ls, "List sinks and their status.", "");
+ACTION(show, 2, show_entries, run_show, "Show the details of a sink.", "");
 ACTION(add,
        2,
        add_entries,
        run_add,
        "Add a sink to the cluster.",
-       " It is sent the events from now on.");
+       " It delivers events published from now on.");
 ACTION(remove,
        2,
        plain_entries,
        run_plain,
        "Remove a sink.",
-       " Its cursor and its parked events go with it.");
+       " This also deletes its cursor and its parked events.");
 ACTION(pause,
        2,
        plain_entries,
        run_plain,
-       "Have a sink send nothing.",
-       " Its events wait in the log, as long as their window holds them.");
-ACTION(resume, 2, plain_entries, run_plain, "Have a paused sink go on.", "");
+       "Pause delivery.",
+       " Events stay in the log until their retention ends.");
+ACTION(resume, 2, plain_entries, run_plain, "Resume a paused sink.", "");
 ACTION(rewind,
        2,
        rewind_entries,
        run_rewind,
-       "Have a sink send events again.",
-       " One that is further behind stays where it is.");
+       "Redeliver recent events.",
+       " A sink that is already further behind does not move.");
 ACTION(parked,
        2,
        plain_entries,
        run_parked,
-       "List the events that a backend would not take.",
-       " Each is a line of JSON.");
+       "List parked (dead-letter) events.",
+       " Prints one line of JSON for each event that the endpoint rejected.");
 ACTION(retry,
        2,
        mark_entries,
        run_mark,
-       "Have parked events sent again.",
-       " They stay parked until they are taken.");
-ACTION(drop, 2, mark_entries, run_mark, "Give parked events up.", "");
+       "Retry parked events.",
+       " They stay parked until the endpoint accepts them.");
+ACTION(drop, 2, mark_entries, run_mark, "Discard parked events.", "");

@@ -100,7 +100,7 @@ static bool make_key(struct change *c,
         return change_refuse(
             c,
             CHANGE_KEY_VALIDITY,
-            "expires: an API key is valid for 1 to 365 days from now");
+            "expires: an API key must expire 1 to 365 days from now");
     }
     buffer_u8(made, '{');
     if (old != NULL) {
@@ -142,7 +142,7 @@ static bool make_code(struct change *c,
     if (!any && strlen(code) > CODE_BYTES_MAX) {
         return change_refuse(c,
                              CHANGE_BAD,
-                             "codeHandlers: expects %d bytes at most",
+                             "codeHandlers: expected at most %d bytes",
                              CODE_BYTES_MAX);
     }
     rc = c->world->try_code(
@@ -199,7 +199,7 @@ static bool has_room(struct change *c, const struct resource *r)
     return change_refuse(c,
                          r->kind == RESOURCE_KEY ? CHANGE_KEY_LIMIT
                                                  : CHANGE_QUOTA,
-                         "%s has room for %zu of the type %s",
+                         "%s can have at most %zu resources of type %s",
                          own ? "an API" : "a cluster",
                          type->count_max,
                          type->type != NULL ? type->type : type->word);
@@ -237,10 +237,11 @@ bool change_finish(struct change *c)
     /* One that a merge has left too large can still be made smaller. */
     if (put_bytes > bytes_of_all(&c->catalog.former, false) &&
         put_bytes + bytes_of_all(all, false) > CATALOG_BYTES_MAX) {
-        return change_refuse(c,
-                             CHANGE_QUOTA,
-                             "all resources together have %zu bytes at most",
-                             CATALOG_BYTES_MAX);
+        return change_refuse(
+            c,
+            CHANGE_QUOTA,
+            "the total size of all resources is limited to %zu bytes",
+            CATALOG_BYTES_MAX);
     }
     c->culprit = c->world->judge(c->world->context, &c->catalog, &c->why);
     c->error = c->culprit != NULL ? CHANGE_BAD : CHANGE_OK;

@@ -79,19 +79,19 @@ static int check_provider(struct bytes provider,
         if (configs[mode] != NULL &&
             (json_value_find(provider, configs[mode]).len > 0) !=
                 (own == AUTH_BIT(mode))) {
-            return REFUSE("authProviders: %s and %s go together",
+            return REFUSE("authProviders: %s and %s must be used together",
                           auth_rules_mode_name(mode),
                           configs[mode]);
         }
     }
     if ((own & AUTH_BIT(AUTH_CLIENT_CERTIFICATE)) != 0) {
-        return REFUSE(
-            "authProviders: CLIENT_CERTIFICATE is for the default API only");
+        return REFUSE("authProviders: CLIENT_CERTIFICATE is supported only for "
+                      "the default API");
     }
     if ((own & *seen & (AUTH_BIT(AUTH_AWS_LAMBDA) | AUTH_BIT(AUTH_AWS_IAM))) !=
         0) {
         return REFUSE(
-            "authProviders: AWS_LAMBDA and AWS_IAM are there once at most");
+            "authProviders: AWS_LAMBDA and AWS_IAM may each appear only once");
     }
     *seen |= own;
     return 0;
@@ -113,12 +113,12 @@ static int check_api(const struct resource *r, struct why *why)
         return 0;
     }
     if (!api_id_valid(bytes_text(r->name))) {
-        return REFUSE("an id is default, or " API_ID_PREFIX
-                      " and 22 small letters and digits");
+        return REFUSE("an API ID must be default, or " API_ID_PREFIX
+                      " followed by 22 lowercase letters and digits");
     }
     for (size_t i = 0; rc == 0 && i < sizeof(lists) / sizeof(lists[0]); i++) {
         rc = grounds_modes(json_value_find(config, lists[i])) == 0
-                 ? REFUSE("%s: may not be empty", lists[i])
+                 ? REFUSE("%s: must not be empty", lists[i])
                  : check_modes(r, config, lists[i], why);
     }
     (void)json_value_open(
@@ -160,9 +160,9 @@ static int check_handlers(const struct catalog *c,
             continue;
         }
         if (source == NULL) {
-            return REFUSE("handlerConfigs.%s: it needs a data source that the "
-                          "API does not have",
-                          name);
+            return REFUSE(
+                "handlerConfigs.%s: the data source does not exist in this API",
+                name);
         }
         if (direct && !json_value_is(json_value_find(source->spec, "type"),
                                      "AWS_LAMBDA")) {
@@ -176,8 +176,8 @@ static int check_handlers(const struct catalog *c,
         direct_count += direct;
     }
     return direct_count == 2 && has_code
-               ? REFUSE("codeHandlers: there may be none where both handlers "
-                        "are DIRECT")
+               ? REFUSE(
+                     "codeHandlers: not allowed when both handlers are DIRECT")
                : 0;
 }
 
@@ -192,13 +192,14 @@ static int check_source(const struct resource *r, struct why *why)
     for (size_t i = 0; i < sizeof(configs) / sizeof(configs[0]); i++) {
         if (json_value_is(json_value_find(r->spec, "type"), configs[i][0]) !=
             (json_value_find(r->spec, configs[i][1]).len > 0)) {
-            return REFUSE(
-                "the type %s and %s go together", configs[i][0], configs[i][1]);
+            return REFUSE("the type %s and %s must be used together",
+                          configs[i][0],
+                          configs[i][1]);
         }
     }
     return json_value_at(r->spec, "httpConfig.authorizationConfig").len > 0
                ? REFUSE("httpConfig.authorizationConfig: weir does not sign "
-                        "requests for AWS's services")
+                        "requests to AWS services")
                : 0;
 }
 

@@ -97,7 +97,7 @@ static bool read_page(const struct operation *o,
          *ret_count > PAGE_COUNT_MAX)) {
         return change_refuse(o->change,
                              CHANGE_BAD,
-                             "maxResults: expects 0 to %d",
+                             "maxResults: expected 0 to %d",
                              PAGE_COUNT_MAX);
     }
     if (token.count > 0) {
@@ -105,7 +105,9 @@ static bool read_page(const struct operation *o,
         if (!bytes_take(&name, TOKEN_SUM_LEN, &digits) ||
             !text_hex_u64(digits, &sum) || sum != hash_checksum(name)) {
             return change_refuse(
-                o->change, CHANGE_BAD, "nextToken: no list has given it");
+                o->change,
+                CHANGE_BAD,
+                "nextToken: not a token from a previous list response");
         }
     }
     *ret_after = texts_string(name);
@@ -165,7 +167,8 @@ static bool read_body(const struct operation *o, struct bytes *ret)
 {
     *ret = o->request->body.len > 0 ? o->request->body : bytes_text("{}");
     return (json_valid(*ret) && json_value_type(*ret) == JSON_OBJECT_BEGIN) ||
-           change_refuse(o->change, CHANGE_BAD, "the body is no JSON object");
+           change_refuse(
+               o->change, CHANGE_BAD, "the body is not a JSON object");
 }
 
 static bool read_spec(const struct operation *o,
@@ -223,7 +226,7 @@ static bool create(const struct operation *o)
         return change_refuse(o->change,
                              wish.kind == RESOURCE_SOURCE ? CHANGE_BAD
                                                           : CHANGE_CONFLICT,
-                             "a %s with the name %s exists already",
+                             "a %s with the name %s already exists",
                              type->word,
                              wish.name);
     }
@@ -286,10 +289,10 @@ static bool delete_one(const struct operation *o, const struct resource *r)
             o->change, CHANGE_BAD, "the default API cannot be deleted");
     }
     if (r->implied) {
-        return change_refuse(
-            o->change,
-            CHANGE_BAD,
-            "the default API has this namespace while it has no other");
+        return change_refuse(o->change,
+                             CHANGE_BAD,
+                             "this namespace is implicit and cannot be deleted "
+                             "while the default API has no other");
     }
     catalog_remove(&o->change->catalog, r);
     buffer_text(o->out, "{}");
@@ -326,8 +329,8 @@ static bool unknown(const struct operation *o)
 {
     return change_refuse(o->change,
                          CHANGE_OPERATION,
-                         "weir has the operations of Event APIs: APIs, channel "
-                         "namespaces, API keys, data sources and tags");
+                         "unsupported operation: weir supports Event APIs, "
+                         "channel namespaces, API keys, data sources and tags");
 }
 
 static bool retag(const struct operation *o,
@@ -384,7 +387,7 @@ static bool run_tags(const struct operation *o, const struct resource *r)
     return keys.count > 0 ? retag(o, r, tags, &keys)
                           : change_refuse(o->change,
                                           CHANGE_BAD,
-                                          "expects at least one tag");
+                                          "expected at least one tag");
 }
 
 /* By what follows the account, as people's regions and accounts are their own.
@@ -398,7 +401,7 @@ static bool run_arn(const struct operation *o, const char *arn)
     buffer_init(&own, SHAPE_BYTES_MAX);
     if (tail == NULL || strncmp(arn, "arn:", 4) != 0) {
         return change_refuse(
-            o->change, CHANGE_BAD, "resourceArn: expects an ARN");
+            o->change, CHANGE_BAD, "resourceArn: expected an ARN");
     }
     for (size_t i = 0; i < all->count; i++) {
         const struct resource *r = all->items[i];

@@ -69,16 +69,17 @@ static bool matches(const char *pattern, struct bytes text)
 static int check_text(const struct shape *s, const char *text, struct why *why)
 {
     if (text == NULL || !text_utf8_valid(bytes_text(text))) {
-        return REFUSE("expects a text");
+        return REFUSE("expected a string");
     }
     if (characters(bytes_text(text)) < s->least ||
         characters(bytes_text(text)) > s->most) {
-        return REFUSE(
-            "expects %" PRIu64 " to %" PRIu64 " characters", s->least, s->most);
+        return REFUSE("expected %" PRIu64 " to %" PRIu64 " characters",
+                      s->least,
+                      s->most);
     }
     return matches(s->pattern, bytes_text(text))
                ? 0
-               : REFUSE("has to match %s", s->pattern);
+               : REFUSE("must match %s", s->pattern);
 }
 
 /* YAML makes a number of what people mean as a text. */
@@ -110,7 +111,7 @@ static int read_number(const struct shape *s,
 
     if (!text_decimal(text != NULL ? bytes_text(text) : value, &number) ||
         number < s->least || number > s->most) {
-        return REFUSE("expects a whole number from %" PRIu64 " to %" PRIu64,
+        return REFUSE("expected an integer from %" PRIu64 " to %" PRIu64,
                       s->least,
                       s->most);
     }
@@ -141,7 +142,7 @@ static int read_list(const struct shape *s,
     buffer_u8(out, ']');
     return list && count >= s->least && count <= s->most
                ? 0
-               : REFUSE("expects a list of %" PRIu64 " to %" PRIu64 " items",
+               : REFUSE("expected a list of %" PRIu64 " to %" PRIu64 " items",
                         s->least,
                         s->most);
 }
@@ -187,7 +188,7 @@ static int read_tags(struct bytes value,
     if (list_tags(value, dialect, &given)) {
         value = buffer_view(&given);
     } else if (dialect == SHAPE_SDK) {
-        return REFUSE("expects an object of texts");
+        return REFUSE("expected an object of strings");
     }
     if (read_list(&tags, value, dialect, &list, why) != 0) {
         return RC_MALFORMED;
@@ -227,7 +228,7 @@ static int read_value(const struct shape *s,
     json_edit_compact(value, out);
     return json_value_type(value) == JSON_OBJECT_BEGIN
                ? 0
-               : REFUSE("expects an object");
+               : REFUSE("expected an object");
 }
 
 static int pick(const struct shape *members,
@@ -242,7 +243,7 @@ static int pick(const struct shape *members,
     struct json j;
 
     if (!json_value_open(&j, object, JSON_OBJECT_BEGIN)) {
-        return REFUSE("expects an object");
+        return REFUSE("expected an object");
     }
     while (json_value_member(&j, &token, &value)) {
         const struct shape *s = members;
@@ -257,8 +258,8 @@ static int pick(const struct shape *members,
             AUTO_FREE char *step = json_value_name(token);
 
             (void)REFUSE("%s",
-                         s->name == NULL ? "there is no such property"
-                                         : "is there twice");
+                         s->name == NULL ? "unknown property"
+                                         : "is given more than once");
             return within(step, why);
         }
         ret[s - members] = value;

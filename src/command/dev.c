@@ -33,7 +33,7 @@ int dev_home(char ret[FILE_PATH_BYTES_MAX], struct why *why)
                ? file_join(home, ".cache/weir/dev", ret, why)
                : why_set(why,
                          RC_NOT_FOUND,
-                         "there is neither HOME nor XDG_CACHE_HOME: name a "
+                         "neither HOME nor XDG_CACHE_HOME is set: specify a "
                          "directory");
 }
 
@@ -85,12 +85,13 @@ static int make_issuer(const struct dev *dev, struct why *why)
         return issuer_complete(dev->issuer, why);
     }
     if (public_key) {
-        return why_set(why,
-                       RC_NOT_FOUND,
-                       "'%s' is there without '%s': restore that, or remove it "
-                       "and 'api-key' beside it for new ones",
-                       dev->issuer_public,
-                       dev->issuer);
+        return why_set(
+            why,
+            RC_NOT_FOUND,
+            "'%s' exists but '%s' is missing: restore the missing file, or "
+            "remove the other one and 'api-key' to generate new ones",
+            dev->issuer_public,
+            dev->issuer);
     }
     return issuer_create(dev->issuer, why);
 }
@@ -264,12 +265,13 @@ void dev_greet(const struct dev *dev,
            "              defaultAuthMode: 'apiKey', apiKey: '...' }\n",
            tls_url);
     if (replay_ms >= 1000) {
-        printf("            It gets what it missed: each subscription begins "
-               "%" PRIu64 " s back,\n"
-               "            so that some events may come twice.\n",
+        printf("            Each subscription replays the last %" PRIu64
+               " s to cover missed events,\n"
+               "            so some events may arrive twice.\n",
                replay_ms / 1000);
     }
-    printf("  channels  /default/room, and below any other name\n\n");
+    printf(
+        "  channels  /default/room, or a channel in any other namespace\n\n");
 }
 
 int dev_prepare(struct dev *dev,

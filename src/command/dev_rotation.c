@@ -24,7 +24,8 @@ static int stage_paths(const struct dev *dev, struct dev *ret, struct why *why)
         size_t len = strlen(paths[i]);
 
         if (len + sizeof(STAGED) > FILE_PATH_BYTES_MAX) {
-            return why_set(why, RC_TOO_LARGE, "'%s' is too long", paths[i]);
+            return why_set(
+                why, RC_TOO_LARGE, "the path '%s' is too long", paths[i]);
         }
         memcpy(paths[i] + len, STAGED, sizeof(STAGED));
     }

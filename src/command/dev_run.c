@@ -25,16 +25,16 @@
 #define WAIT_S 30
 #define LOOK_US 20000
 
-#define DIR_OPTION                                                         \
-    {                                                                      \
-        "dir", "DIR",                                                      \
-            "The node's directory; weir/dev in the user's cache when not " \
-            "given.",                                                      \
-            false                                                          \
+#define DIR_OPTION                                                   \
+    {                                                                \
+        "dir", "DIR",                                                \
+            "Node directory (default: weir/dev in the user's cache " \
+            "directory).",                                           \
+            false                                                    \
     }
-#define JSON_OPTION                                                       \
-    {                                                                     \
-        "json", NULL, "Print one JSON object in place of exports.", false \
+#define JSON_OPTION                                                            \
+    {                                                                          \
+        "json", NULL, "Print one JSON object instead of shell exports.", false \
     }
 
 static const struct options_entry entries[] = {
@@ -43,9 +43,9 @@ static const struct options_entry entries[] = {
     /* From here on they are those of weir serve. */
     {"admin-listen",
      "HOST:PORT",
-     "Where to listen for the control plane; " ADMIN_LISTEN " when not given.",
+     "Control plane address (default: " ADMIN_LISTEN ").",
      false},
-    {"listen", "HOST:PORT", "As with weir serve.", false},
+    {"listen", "HOST:PORT", "See 'weir serve --help'.", false},
     {"tls-listen", "HOST:PORT", "Likewise.", false},
     {"replay", "DURATION", "Likewise.", false},
     {"config", "FILE", "Likewise.", false},
@@ -57,15 +57,14 @@ static int run_env(const struct options *o);
 
 const struct command dev_run_command = {
     .name = "weir dev",
-    .brief = "Run a node for development, in the place of AWS.",
+    .brief = "Run a local development node that replaces AWS.",
     .operands = "",
-    .summary = "Run 'weir serve --dev' with a control plane and a directory of "
-               "its own, and print what applications, AWS's SDKs and weir's "
-               "commands need to use it, as exports for a shell.",
-    .details = "  env      Print that again, for a node that runs.\n"
-               "  trust    Have this machine believe its certificate.\n"
-               "  untrust  Undo that.\n"
-               "\n"
+    .summary = "Run 'weir serve --dev' with a control plane and a default "
+               "directory. Print shell exports that point applications, AWS "
+               "SDKs and weir commands at the node.",
+    .details = "  env      Print the exports of a running node.\n"
+               "  trust    Trust the node's CA certificate on this machine.\n"
+               "  untrust  Stop trusting the node's CA certificate.\n\n"
                "Example:\n"
                "  weir dev >/dev/null & eval \"$(weir dev env)\"\n",
     .entries = entries,
@@ -75,10 +74,10 @@ const struct command dev_run_command = {
 
 const struct command dev_run_env_command = {
     .name = "weir dev env",
-    .brief = "Print that again, for a node that runs.",
+    .brief = "Print the exports of a running node.",
     .operands = "",
-    .summary = "Wait until the node of 'weir dev' is ready, for 30 seconds at "
-               "most, and print what that has printed.",
+    .summary = "Wait up to 30 seconds for the 'weir dev' node to be ready, "
+               "then print its shell exports.",
     .entries = entries,
     .entry_count = 2,
     .run = run_env,
@@ -248,8 +247,10 @@ static int run_env(const struct options *o)
     for (unsigned waited_us = 0; rc == 0 && !is_locked(r.file);
          waited_us += LOOK_US) {
         if (waited_us >= WAIT_S * 1000000) {
-            rc = why_set(
-                &why, RC_NOT_FOUND, "no 'weir dev' runs in '%s'", r.dir);
+            rc = why_set(&why,
+                         RC_NOT_FOUND,
+                         "no 'weir dev' node is running in '%s'",
+                         r.dir);
         }
         (void)usleep(LOOK_US);
     }

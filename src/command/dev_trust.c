@@ -11,7 +11,10 @@
 #include <stdio.h>
 
 static const struct options_entry entries[] = {
-    {"browsers", NULL, "Leave the system's store alone, also as root.", false},
+    {"browsers",
+     NULL,
+     "Change only the browsers, not the system trust store, even as root.",
+     false},
 };
 
 static int run_trust(const struct options *o);
@@ -19,14 +22,14 @@ static int run_untrust(const struct options *o);
 
 const struct command dev_trust_command = {
     .name = "weir dev trust",
-    .brief = "Have this machine believe its certificate.",
+    .brief = "Trust the node's CA certificate on this machine.",
     .operands = "[DIR]",
     .operands_max = 1,
     .summary =
-        "Have your Chromium and Firefox, and as root the system, "
-        "believe the certificate of the node that 'weir serve --dev "
-        "DIR' or 'weir dev' runs. Its authority, DIR/dev/ca.pem, can "
-        "sign for this machine, private networks and the node's host only.",
+        "Add the CA certificate of a 'weir serve --dev DIR' or 'weir dev' node "
+        "to the trust stores of Chromium and Firefox and, when run as root, of "
+        "the system. The CA, DIR/dev/ca.pem, can sign only for this machine, "
+        "private networks and the node's host.",
     .entries = entries,
     .entry_count = sizeof(entries) / sizeof(entries[0]),
     .run = run_trust,
@@ -34,10 +37,10 @@ const struct command dev_trust_command = {
 
 const struct command dev_trust_undo_command = {
     .name = "weir dev untrust",
-    .brief = "Undo that.",
+    .brief = "Stop trusting the node's CA certificate.",
     .operands = "[DIR]",
     .operands_max = 1,
-    .summary = "Undo what 'weir dev trust DIR' did.",
+    .summary = "Remove the CA certificate that 'weir dev trust DIR' added.",
     .entries = entries,
     .entry_count = sizeof(entries) / sizeof(entries[0]),
     .run = run_untrust,
@@ -57,15 +60,16 @@ static int find(const char *dir,
         rc = file_read(ret_file, &pem, why);
     }
     if (rc != 0) {
-        return why_wrap(why, rc, "'weir serve --dev' makes an authority");
+        return why_wrap(why, rc, "run 'weir serve --dev' first to create a CA");
     }
     if (!certificate_name(buffer_view(&pem), ret_name) ||
         strncmp(ret_name, DEV_AUTHORITY, strlen(DEV_AUTHORITY)) != 0 ||
         strchr(ret_name, '/') != NULL) {
-        return why_set(why,
-                       RC_MALFORMED,
-                       "'%s' is no authority of 'weir serve --dev'",
-                       ret_file);
+        return why_set(
+            why,
+            RC_MALFORMED,
+            "'%s' is not a CA certificate created by 'weir serve --dev'",
+            ret_file);
     }
     return 0;
 }
@@ -93,7 +97,7 @@ static int run_trust(const struct options *o)
 {
     int status = run(o, trust_add);
 
-    printf("Browsers that run notice when they are started again.\n");
+    printf("Restart running browsers to apply the change.\n");
     return status;
 }
 

@@ -11,13 +11,14 @@
 #include "src/command/pub_batch.h"
 #include "src/command/pub_source.h"
 #include "src/endpoint/endpoint.h"
+#include "src/endpoint/endpoint_ask.h"
 
 #include <stdlib.h>
 #include <sys/random.h>
 #include <unistd.h>
 
 #define EVENTS_OPERANDS_MAX 100000
-#define TOO_LARGE "the events of one request are too large to be sent"
+#define TOO_LARGE "the events are too large to send in one request"
 #define ANSWER_BYTES_MAX (2 * HTTP_CLIENT_ANSWER_BYTES_MAX)
 /* "KEY-N", with N of up to 20 digits. */
 #define KEY_BYTES_MAX (IDEMPOTENCY_KEY_BYTES_MAX - 1 - 20)
@@ -40,6 +41,7 @@ struct pub {
     struct pub_batches waiting;
     uv_timer_t patience; /* with a server from which nothing comes */
     uint64_t timeout_ms;
+    enum right denied; /* what the server refused; RIGHT_NONE: nothing */
     bool verbose;
     int status;
 };
@@ -49,19 +51,22 @@ static const struct options_entry entries[] = {
     {"ws", NULL, "Publish over a WebSocket instead of HTTP.", false},
     {"idempotency-key",
      "KEY",
-     "Publish the Nth event with the key KEY-N, so that running the command "
-     "again with the same events publishes none twice.",
+     "Give the Nth event the idempotency key KEY-N, so that repeating the "
+     "command with the same events creates no duplicates.",
      false},
     {"retry",
      NULL,
-     "Publish again what had no answer or was refused for now, until --timeout "
-     "has passed; events have keys, so that none is there twice.",
+     "Retry after a lost response or a temporary error, until --timeout "
+     "passes. Idempotency keys prevent duplicates.",
      false},
     {"timeout",
      "DURATION",
-     "How long to wait for the server's next answer; 60s when not given.",
+     "Time to wait for each response (default: 60s).",
      false},
-    {"verbose", NULL, "Print the identifier of each event, one a line.", false},
+    {"verbose",
+     NULL,
+     "Print the identifier of each event, one per line.",
+     false},
 };
 
 static int run(const struct options *o);
@@ -73,11 +78,11 @@ const struct command pub_command = {
     .operands_min = 2,
     .operands_max = 2 + EVENTS_OPERANDS_MAX,
     .url_operand = 1,
-    .summary = "Publish events, each a JSON text. Without any EVENT, publishes "
-               "each line of standard input as it comes.",
+    .summary = "Publish each EVENT, a JSON value, to CHANNEL. Without EVENT, "
+               "publish each line of standard input as it arrives.",
     .details =
-        "Exits with status 0 only when the server acknowledged every event.\n"
-        "An event that begins with '-' goes behind '--'.\n\n"
+        "Exits with status 0 only if the server acknowledged every event.\n"
+        "Put '--' before an event that begins with '-'.\n\n"
         "Examples:\n"
         "  weir pub http://127.0.0.1:8080 /default/room '{\"hello\":1}' '42'\n"
         "  journalctl -fo json | weir pub --key-file key "
@@ -122,7 +127,7 @@ static void fail_between(struct pub *p, const char *sentence)
     if (first > 1) {
         (void)snprintf(whole,
                        sizeof(whole),
-                       "%s; no answer for event %llu and those after it",
+                       "%s; no response for event %llu and later events",
                        sentence,
                        (unsigned long long)first);
         sentence = whole;
@@ -148,10 +153,8 @@ static void lose(struct pub *p, const char *sentence)
     disconnect(p);
     pub_batch_send_again(&p->waiting);
     ms = endpoint_backoff_ms(p->failures++);
-    say_line("weir",
-             "%s, trying again in %llu ms",
-             sentence,
-             (unsigned long long)ms);
+    say_line(
+        "weir", "%s, retrying in %llu ms", sentence, (unsigned long long)ms);
     check(uv_timer_start(&p->again, on_again, ms, 0) == 0);
     watch(p);
 }
@@ -165,8 +168,8 @@ static void on_timeout(uv_timer_t *timer)
     duration_print(p->timeout_ms, patience);
     (void)snprintf(sentence,
                    sizeof(sentence),
-                   p->failures > 0 ? "given up after %s"
-                                   : "nothing came from the server for %s",
+                   p->failures > 0 ? "gave up after %s"
+                                   : "no response from the server for %s",
                    patience);
     fail_between(p, sentence);
 }
@@ -193,7 +196,7 @@ static void answered(struct pub *p, const struct server_msg *msg)
     int rc;
 
     if (!pub_batch_awaits(&p->waiting)) {
-        fail(p, "the server answered what was not asked");
+        fail(p, "the server sent an unexpected response");
         return;
     }
     if (p->retries && pub_batch_refused_for_now(msg)) {
@@ -214,6 +217,9 @@ static void answered(struct pub *p, const struct server_msg *msg)
     if (rc != 0) {
         say_line("weir", "%s", why.text);
         p->status = 1;
+    }
+    if (bytes_equal_text(msg->error_type, "UnauthorizedException")) {
+        p->denied = RIGHT_PUBLISH;
     }
     if (rc == RC_DENIED || rc == RC_MALFORMED) {
         /* What holds for one request holds for the next: stop here. */
@@ -244,7 +250,7 @@ static void http_answered(void *context, int status, struct bytes body)
 
         (void)snprintf(sentence,
                        sizeof(sentence),
-                       "the server answered with HTTP status %d",
+                       "the server responded with HTTP status %d",
                        status);
         if (status >= 500) {
             lose(p, sentence); /* a proxy's, whose node is away */
@@ -277,6 +283,7 @@ static void closed(void *context, int rc, const struct why *why)
     /* An idle connection may end; the next event opens another. */
     if (unopened || !pub_batch_none(&p->waiting)) {
         if (rc == RC_DENIED) {
+            p->denied = p->over_ws ? RIGHT_CONNECT : RIGHT_NONE;
             fail_between(p, why->text);
         } else {
             lose(p, why->text);
@@ -410,6 +417,9 @@ static int publish(struct pub *p, const char *const *events, size_t count)
     (void)uv_run(&p->loop, UV_RUN_DEFAULT);
     check(uv_loop_close(&p->loop) == 0);
     pub_batch_done(&p->waiting);
+    if (p->denied != RIGHT_NONE) {
+        (void)endpoint_ask_explain(&p->endpoint, p->denied, p->channel);
+    }
     endpoint_done(&p->endpoint);
     return p->source.failed ? 1 : p->status;
 }
@@ -446,23 +456,24 @@ static int run(const struct options *o)
     struct why why;
 
     p.over_ws = options_has(o, "ws");
+    p.denied = RIGHT_NONE;
     p.verbose = options_has(o, "verbose");
     p.channel = o->operands[1];
     p.key = options_value(o, "idempotency-key");
     if (p.key != NULL && !key_usable(p.key)) {
-        return options_complain(o->command,
-                                "an idempotency key is 1 to %d characters of "
-                                "visible ASCII",
-                                KEY_BYTES_MAX);
+        return options_complain(
+            o->command,
+            "an idempotency key must be 1 to %d visible ASCII characters",
+            KEY_BYTES_MAX);
     }
     p.retries = options_has(o, "retry");
     if (p.retries && p.key == NULL) {
         p.key = make_own_key(&p);
     }
     if (!take_timeout(&p, options_value(o, "timeout"))) {
-        return options_complain(o->command,
-                                "--timeout takes a length of time, such as "
-                                "500ms, 15s or 5min");
+        return options_complain(
+            o->command,
+            "--timeout takes a duration, such as 500ms, 15s or 5min");
     }
     if (endpoint_init(&p.endpoint, &arguments, &why) != 0) {
         return options_complain(o->command, "%s", why.text);

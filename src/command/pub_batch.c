@@ -99,8 +99,8 @@ static bool is_json(const struct pub_batches *b,
         return true;
     }
     say_line("weir",
-             "event %" PRIu64 " is not JSON; a text has quotes of its own: "
-             "'\"hello\"'",
+             "event %" PRIu64
+             " is not JSON; a string needs its own quotes: '\"hello\"'",
              b->taken + 1 + count);
     pub_source_end(source);
     source->failed = true;
@@ -219,8 +219,8 @@ int pub_batch_judge(struct pub_batch batch,
     if (answer->successful_count + answer->failed_count != batch.count) {
         return why_set(why,
                        RC_MALFORMED,
-                       "the server's answer does not say what became of event "
-                       "%" PRIu64 " and those after it",
+                       "the server's response has no result for event %" PRIu64
+                       " and later events",
                        batch.first);
     }
     if (answer->failed_count > 0) {

@@ -8,7 +8,6 @@
 #include "src/command/serve_server.h"
 #include "src/io/os/logger.h"
 #include "src/settings/settings_doubts.h"
-#include "src/settings/settings_print.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -18,57 +17,63 @@
 static const struct options_entry entries[] = {
     {"dev",
      "DIR",
-     "Run for development with all data in DIR, which is made when absent: an "
-     "API key with every right in DIR/dev/api-key, an access key in "
-     "DIR/dev/aws-credentials, a CA in DIR/dev/ca.pem, "
-     "every namespace, a console at /console. With --config as well, the file "
-     "says the rest.",
+     "Run a development node with all data in DIR, which is created if "
+     "missing. It accepts every namespace, serves a console at /console, and "
+     "creates an API key with all permissions (DIR/dev/api-key), an AWS access "
+     "key (DIR/dev/aws-credentials) and a CA (DIR/dev/ca.pem). Add --config "
+     "for other settings.",
      false},
     {"listen",
      "HOST:PORT",
-     "With --dev: where to listen for HTTP; 127.0.0.1:8080 when not given.",
+     "With --dev: HTTP address (default: 127.0.0.1:8080).",
      false},
     {"tls-listen",
      "HOST:PORT",
-     "With --dev: where to listen for HTTPS; " SERVE_OPTIONS_TLS_LISTEN
-     " when not given.",
+     "With --dev: HTTPS address (default: " SERVE_OPTIONS_TLS_LISTEN ").",
      false},
     {"admin-listen",
      "HOST:PORT",
-     "Where to listen for the control plane, as the setting admin.listen.",
+     "Control plane address; same as the setting admin.listen.",
      false},
     {"replay",
      "DURATION",
-     "With --dev: how far back clients begin that know no cursors, such as "
-     "aws-amplify, so that they get what they missed; " SERVE_OPTIONS_REPLAY
-     " when not given, 0 for none.",
+     "With --dev: how much history to replay to clients that do not use "
+     "cursors, such as aws-amplify (default: " SERVE_OPTIONS_REPLAY
+     "; 0 disables it).",
      false},
     {"fixed-namespaces",
      NULL,
-     "With --dev: serve only \"default\" and the namespaces that are "
-     "configured, instead of every namespace.",
+     "With --dev: serve only \"default\" and the configured namespaces.",
      false},
     {"cluster-listen",
      "HOST:PORT",
-     "With --dev: where to listen for the cluster's other nodes.",
+     "With --dev: address for traffic between cluster nodes.",
      false},
     {"join",
      "HOST:PORT,...",
-     "With --dev: nodes of the cluster to find the others by.",
+     "With --dev: addresses of existing cluster nodes to join.",
      false},
     {"cluster-secret-file",
      "FILE",
-     "With --dev: the cluster's secret, as 'weir key secret' prints it.",
+     "With --dev: file with the cluster secret from 'weir key secret'.",
      false},
-    {"config", "FILE", "Run as the file says, see weir.conf(5).", false},
+    {"config",
+     "FILE",
+     "Read the configuration from FILE; see weir.conf(5).",
+     false},
     {"set",
      "NAME=VALUE",
-     "Set what the configuration file would, and wins over it; commas separate "
-     "the items of a list. May be given more than once.",
+     "Override a setting of the configuration file. Separate list items with "
+     "commas. May be repeated.",
      true},
     {"check",
      NULL,
-     "With --config: only check the file and those that it names.",
+     "With --config: validate the configuration and the files it refers to, "
+     "then exit.",
+     false},
+    {"list-settings",
+     NULL,
+     "List all settings with their defaults and allowed values, and exit.",
      false},
     {"sample-config",
      NULL,
@@ -82,14 +87,12 @@ const struct command serve_command = {
     .name = "weir serve",
     .brief = "Run a node.",
     .operands = "",
-    .summary =
-        "Run a node until SIGTERM or SIGINT. Once it accepts "
-        "connections it prints 'weir ready' and its URLs on standard "
-        "output. SIGHUP, or weir reload, makes it read its configuration "
-        "and its certificate again.",
+    .summary = "Run a node until SIGTERM or SIGINT. When the node accepts "
+               "connections, it prints 'weir ready' and its URLs on standard "
+               "output. SIGHUP or 'weir reload' reloads the configuration and "
+               "the TLS certificate.",
     .entries = entries,
     .entry_count = sizeof(entries) / sizeof(entries[0]),
-    .print_more = settings_print_help,
     .run = run,
 };
 
@@ -197,7 +200,7 @@ int serve_run(const struct options *o, const struct serve_herald *herald)
     int status;
 
     if (sodium_init() < 0) {
-        why_set(&why, RC_IO, "the system gives no random numbers");
+        why_set(&why, RC_IO, "cannot get random numbers from the system");
         return options_fail(o, &why);
     }
     if (!serve_options_read(o, &s.options, &status)) {

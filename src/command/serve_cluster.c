@@ -23,16 +23,17 @@ static int read_secret(const char *path, uint8_t *ret, struct why *why)
     if (rc == RC_MALFORMED) {
         return why_set(why,
                        rc,
-                       "'%s' does not hold the secret of a cluster, as 'weir "
-                       "key secret' prints it",
+                       "'%s' does not contain a cluster secret; create one "
+                       "with 'weir key secret'",
                        path);
     }
     /* A group may be the service's own. */
     if (rc == 0 && file_permits(path, 007)) {
-        return why_set(why,
-                       RC_DENIED,
-                       "'%s' can be read or changed by everybody; chmod o= it",
-                       path);
+        return why_set(
+            why,
+            RC_DENIED,
+            "'%s' is readable or writable by all users; run chmod o= on it",
+            path);
     }
     return rc;
 }
@@ -48,7 +49,7 @@ static int read_seed(const char *text, struct address *ret, struct why *why)
     if (name.len > ADDRESS_HOST_BYTES_MAX ||
         memchr(name.data, ':', name.len) != NULL) {
         return why_set(
-            why, RC_MALFORMED, "a service has a name and no port here");
+            why, RC_MALFORMED, "an SRV service name must not have a port");
     }
     memcpy(ret->host, name.data, name.len + 1);
     return 0;
@@ -68,7 +69,7 @@ static int read_seeds(const struct texts *join,
         if (seed->port == 0 && !service_is(seed->host)) {
             return why_set(why,
                            RC_MALFORMED,
-                           "cluster.join: '%s': nobody listens on port 0",
+                           "cluster.join: '%s': port 0 is not allowed",
                            join->items[i]);
         }
         ret->server.seed_count++;
@@ -88,7 +89,7 @@ static int read_urls(const struct texts *urls,
         if (len + more + 1 > GOSSIP_URLS_BYTES_MAX) {
             return why_set(why,
                            RC_TOO_LARGE,
-                           "cluster.urls: more than %d bytes in all",
+                           "cluster.urls: more than %d bytes in total",
                            GOSSIP_URLS_BYTES_MAX);
         }
         if (len > 0) {

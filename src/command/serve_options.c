@@ -23,12 +23,12 @@
 
 #include <time.h>
 
-static void print_sample(void)
+static void print_settings(void (*print)(struct buffer *out))
 {
     CLEANUP(buffer_done) struct buffer text;
 
     buffer_init(&text, SETTINGS_PRINT_BYTES_MAX);
-    settings_print_sample(&text);
+    print(&text);
     fwrite(text.data, 1, text.len, stdout);
 }
 
@@ -40,7 +40,7 @@ static int check_together(const struct options *o)
 
     if (!dev && !config) {
         return options_complain(o->command,
-                                "expects --dev DIR or --config FILE");
+                                "missing --dev DIR or --config FILE");
     }
     if (!dev &&
         (options_has(o, "listen") || options_has(o, "tls-listen") ||
@@ -49,15 +49,16 @@ static int check_together(const struct options *o)
         return options_complain(
             o->command,
             "--listen, --tls-listen, --replay, --cluster-listen, --join and "
-            "--cluster-secret-file go with --dev; with --config alone the file "
-            "says that");
+            "--cluster-secret-file require --dev; without it, use the settings "
+            "in the configuration file");
     }
     if (!dev && options_has(o, "fixed-namespaces")) {
         return options_complain(o->command,
-                                "--fixed-namespaces goes with --dev");
+                                "--fixed-namespaces requires --dev");
     }
     if (dev && options_has(o, "check")) {
-        return options_complain(o->command, "--check goes with --config alone");
+        return options_complain(o->command,
+                                "--check cannot be used with --dev");
     }
     return 0;
 }
@@ -127,9 +128,9 @@ static int take_all(const struct options *o, struct settings *s)
     bool secret = options_has(o, "cluster-secret-file");
 
     if (!clustered && (secret || options_has(o, "join"))) {
-        return options_complain(o->command,
-                                "--join and --cluster-secret-file go with "
-                                "--cluster-listen");
+        return options_complain(
+            o->command,
+            "--join and --cluster-secret-file require --cluster-listen");
     }
     if (clustered && !secret) {
         return options_complain(o->command,
@@ -308,7 +309,7 @@ static int check_files(const struct settings *s, struct why *why)
 
 static void say_doubt(const char *setting, const char *reason)
 {
-    say_line("weir serve", "doubtful: %s: %s", setting, reason);
+    say_line("weir serve", "warning: %s: %s", setting, reason);
 }
 
 /* Root reads every file, but a service manager starts the node as its user. */
@@ -355,8 +356,9 @@ bool serve_options_read(const struct options *o,
                         struct serve_options *ret,
                         int *ret_status)
 {
-    if (options_has(o, "sample-config")) {
-        print_sample();
+    if (options_has(o, "sample-config") || options_has(o, "list-settings")) {
+        print_settings(options_has(o, "sample-config") ? settings_print_sample
+                                                       : settings_print_help);
         *ret_status = 0;
         return false;
     }

@@ -118,7 +118,8 @@ static int check_issuers(const struct serve_reload *r,
                ? 0
                : why_set(why,
                          RC_MALFORMED,
-                         "it names no issuer any more, which takes a restart");
+                         "the configuration no longer lists any issuer; "
+                         "removing the last one requires a restart");
 }
 
 static int read_all(struct serve_reload *r,
@@ -159,7 +160,8 @@ const struct server_options *serve_server_reload(struct serve_reload *r,
     if (read_all(r, file, next, ret_restart, why) != 0 ||
         plane_take_file(&r->plane, &next->settings, cause, why) != 0) {
         logger_line(LOGGER_CONFIG_REFUSED,
-                    "reason=\"%s\" action=\"everything stays as it was\"",
+                    "reason=\"%s\" action=\"the previous configuration stays "
+                    "in effect\"",
                     why->text);
         free_reloaded(next);
         return NULL;

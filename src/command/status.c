@@ -14,22 +14,22 @@
 
 static const struct options_entry status_entries[] = {
     ENDPOINT_OPTIONS,
-    {"json", NULL, "Print JSON, for programs.", false},
-    {"short", NULL, "Print only the members, without the column clock.", false},
+    {"json", NULL, "Print JSON.", false},
+    {"short", NULL, "Print only the members, without the clock column.", false},
 };
 
 static int run_status(const struct options *o);
 
 const struct command status_command = {
     .name = "weir status",
-    .brief = "Show a cluster's members and what each has.",
+    .brief = "Show cluster members and their status.",
     .operands = "[URL]",
     .operands_min = 1,
     .operands_max = 1,
     .url_operand = 1,
-    .summary = "Show the cluster of the node at URL: its members, their states "
-               "and for how long, links and their lag, and how far each is "
-               "behind. The key must be an admin's.",
+    .summary = "Show the cluster as the node at URL sees it: each member's "
+               "state, time in that state, link, round-trip time and "
+               "replication lag. Requires an admin key.",
     .entries = status_entries,
     .entry_count = sizeof(status_entries) / sizeof(status_entries[0]),
     .run = run_status,
@@ -43,14 +43,14 @@ static int run_cluster(const struct options *o);
 
 const struct command status_cluster_command = {
     .name = "weir cluster",
-    .brief = "Tell a cluster of a node that is gone.",
+    .brief = "Remove a dead node from the cluster.",
     .operands = "forget [URL] NODE",
     .operands_min = 3,
     .operands_max = 3,
     .url_operand = 2,
-    .summary = "Tell the cluster of the node at URL that NODE, which is dead "
-               "or has left, will not come back: nobody waits for it any "
-               "more. The key must be an admin's.",
+    .summary =
+        "Remove NODE, which is dead or has left, from the cluster of the node "
+        "at URL. The other nodes stop waiting for it. Requires an admin key.",
     .entries = cluster_entries,
     .entry_count = sizeof(cluster_entries) / sizeof(cluster_entries[0]),
     .run = run_cluster,
@@ -76,7 +76,7 @@ static int print_short(struct bytes json)
 
     buffer_init(&table, HTTP_CLIENT_ANSWER_BYTES_MAX);
     if (!status_short_table(json, &table)) {
-        say_line("weir", "the server's answer is not a list of members");
+        say_line("weir", "the server's response is not a list of members");
         return 1;
     }
     print_body(false, buffer_view(&table));
@@ -117,11 +117,13 @@ static int run_cluster(const struct options *o)
 
     if (strcmp(o->operands[0], "forget") != 0) {
         return options_complain(
-            o->command, "there is no 'weir cluster %s'", o->operands[0]);
+            o->command, "unknown command 'weir cluster %s'", o->operands[0]);
     }
     if (!text_hex_u64(bytes_text(o->operands[2]), &node)) {
         return options_complain(
-            o->command, "'%s' is not the identity of a node", o->operands[2]);
+            o->command,
+            "'%s' is not a node ID; 'weir status' lists them",
+            o->operands[2]);
     }
     (void)snprintf(
         body, sizeof(body), "{\"node\":\"%016llx\"}", (unsigned long long)node);

@@ -9,6 +9,7 @@
 #include "src/command/sub_begin.h"
 #include "src/command/sub_channels.h"
 #include "src/command/sub_output.h"
+#include "src/endpoint/endpoint_ask.h"
 #include "src/endpoint/endpoint_list.h"
 
 #include <errno.h>
@@ -42,26 +43,31 @@ struct sub {
     bool reconnect;
     bool raw;
     bool ending;
+    const struct endpoint *denied_by; /* NULL: the key was not refused */
+    size_t denied_channel; /* its index; SIZE_MAX: the connection itself */
     int status;
 };
 
 static const struct options_entry entries[] = {
     ENDPOINT_OPTIONS,
-    {"count", "N", "End after N events.", false},
-    {"after", "CURSOR", "Begin after this cursor of an earlier line.", false},
-    {"last", "N", "Begin with the last N events.", false},
-    {"seconds", "N", "Begin with the events of the last N seconds.", false},
-    {"since", "TIME", "Begin with the events since then, in UTC.", false},
-    {"all", NULL, "Begin with all events that are kept.", false},
-    {"raw", NULL, "Print the events alone, without what is about them.", false},
-    {"no-reconnect", NULL, "End when the connection drops.", false},
+    {"count", "N", "Exit after N events.", false},
+    {"after",
+     "CURSOR",
+     "Resume after CURSOR, taken from an earlier line of output.",
+     false},
+    {"last", "N", "Replay the last N events first.", false},
+    {"seconds", "N", "Replay the last N seconds first.", false},
+    {"since", "TIME", "Replay the events since TIME (UTC) first.", false},
+    {"all", NULL, "Replay all retained events first.", false},
+    {"raw", NULL, "Print only the event payloads, without metadata.", false},
+    {"no-reconnect", NULL, "Exit if the connection drops.", false},
 };
 
 static int run(const struct options *o);
 
 const struct command sub_command = {
     .name = "weir sub",
-    .brief = "Subscribe, and print events as they come.",
+    .brief = "Subscribe and print events as they arrive.",
     .operands = "[URL[,URL...]] CHANNEL...",
     .operands_min = 2,
     .operands_max = 1 + SUB_CHANNELS_MAX,
@@ -70,13 +76,13 @@ const struct command sub_command = {
                "{\"channel\":...,\"event\":...,\"time\":...,"
                "\"identifier\":...,\"cursor\":...}.",
     .details =
-        "CHANNEL is one channel, /default/room, or all below one, "
-        "'/default/*'.\n"
-        "With several URLs, the next one is tried when one fails.\n"
-        "A connection that drops is made again, and goes on where it was; "
-        "events that\ncan no longer be had are told on standard error.\n"
-        "Ends with status 0 on SIGINT, SIGTERM, and when nobody reads its "
-        "output.\n\n"
+        "CHANNEL is a channel, /default/room, or a wildcard, '/default/*'.\n"
+        "With several URLs, the command tries the next one when one fails.\n"
+        "If the connection drops, it reconnects and resumes where it stopped. "
+        "It reports\n"
+        "events that are no longer available on standard error.\n"
+        "Exits with status 0 on SIGINT or SIGTERM, or when its output is "
+        "closed.\n\n"
         "Examples:\n"
         "  weir sub http://127.0.0.1:8080 /default/room\n"
         "  weir sub --last 10 http://a:8080,http://b:8080 /default/room\n"
@@ -130,12 +136,15 @@ static void on_closed(void *context, int rc, const struct why *why)
 {
     struct sub *s = context;
     unsigned rounds = endpoint_list_rounds(&s->servers);
+    const struct endpoint *server = endpoint_list_current(&s->servers);
     bool dropped = s->servers.succeeded;
     uint64_t ms;
 
     s->ws = NULL;
     if (!endpoint_list_failed(&s->servers, rc) || (dropped && !s->reconnect)) {
         say_line("weir", "%s", why->text);
+        s->denied_by = rc == RC_DENIED ? server : NULL;
+        s->denied_channel = SIZE_MAX;
         end(s, 1);
         return;
     }
@@ -179,7 +188,7 @@ static void event_print(struct sub *s,
         return;
     }
     if (sub_output_event(&s->output, channel, msg) != 0) {
-        say_line("weir", "an event came that is not JSON, ignoring");
+        say_line("weir", "ignoring an event that is not JSON");
         return;
     }
     s->printed++;
@@ -218,7 +227,7 @@ static void say_gap(const struct server_msg *msg, struct bytes channel)
     }
     say_line(
         "weir",
-        "gap in %.*s: %s can no longer be had (%.*s), after %.*s up to %.*s",
+        "gap in %.*s: %s no longer available (%.*s), after %.*s up to %.*s",
         (int)channel.len,
         (const char *)channel.data,
         count,
@@ -244,9 +253,9 @@ static void subscribed(struct sub *s,
              (int)channel.len,
              (const char *)channel.data);
     if (first && s->replays && msg->cursor.data == NULL) {
-        say_line("weir",
-                 "the server has no replay: what was published before does not "
-                 "come");
+        say_line(
+            "weir",
+            "the server does not support replay: only new events will arrive");
     }
 }
 
@@ -268,7 +277,11 @@ static void refused(struct sub *s, const struct server_msg *msg)
         return;
     }
     say_error(msg,
-              cursor ? "the server refuses the cursor" : "cannot subscribe");
+              cursor ? "the server refused the cursor" : "cannot subscribe");
+    if (bytes_equal_text(msg->error_type, "UnauthorizedException") &&
+        sub_channels_find(&s->channels, msg->id, &s->denied_channel)) {
+        s->denied_by = endpoint_list_current(&s->servers);
+    }
     end(s, 1);
 }
 
@@ -313,7 +326,7 @@ static void on_message(void *context, const struct server_msg *msg)
     case SERVER_MSG_BROADCAST_ERROR:
     case SERVER_MSG_ERROR:
     case SERVER_MSG_CONNECTION_ERROR:
-        say_error(msg, "the server reports");
+        say_error(msg, "server error");
         break;
     case SERVER_MSG_NONE:
     case SERVER_MSG_CONNECTION_ACK:
@@ -392,6 +405,26 @@ static void watch(struct sub *s)
     }
 }
 
+/* A replay, and resuming after a reconnect, also need the history permission.
+ */
+static void explain_denial(const struct sub *s)
+{
+    size_t i = s->denied_channel;
+    sigset_t none;
+
+    /* Nothing reads the signal descriptor now, and the server may be slow. */
+    (void)sigemptyset(&none);
+    check(sigprocmask(SIG_SETMASK, &none, NULL) == 0);
+    if (i == SIZE_MAX) {
+        (void)endpoint_ask_explain(s->denied_by, RIGHT_CONNECT, NULL);
+    } else if (!endpoint_ask_explain(
+                   s->denied_by, RIGHT_SUBSCRIBE, s->channels.names[i]) &&
+               (s->replays || s->channels.channels[i].subscribed)) {
+        (void)endpoint_ask_explain(
+            s->denied_by, RIGHT_HISTORY, s->channels.names[i]);
+    }
+}
+
 static int subscribe(struct sub *s)
 {
     check(uv_loop_init(&s->loop) == 0);
@@ -408,6 +441,9 @@ static int subscribe(struct sub *s)
         (void)fcntl(STDOUT_FILENO, F_SETFL, s->output_flags);
     }
     (void)close(s->signal_fd);
+    if (s->denied_by != NULL) {
+        explain_denial(s);
+    }
     sub_channels_done(&s->channels);
     endpoint_list_done(&s->servers);
     return s->status;

@@ -41,7 +41,7 @@ bool sub_begin_read(const struct options *o, char ret[SUB_BEGIN_BYTES_MAX])
     if (given > 1) {
         (void)options_complain(
             o->command,
-            "more than one of --after, --last, --seconds, --since and --all");
+            "give only one of --after, --last, --seconds, --since and --all");
         return false;
     }
     if (options_has(o, "all")) {
@@ -53,8 +53,8 @@ bool sub_begin_read(const struct options *o, char ret[SUB_BEGIN_BYTES_MAX])
 
         if (!timestamp_parse(bytes_text(since), &seconds)) {
             (void)options_complain(o->command,
-                                   "'%.100s' is not a time: 2026-01-31, or "
-                                   "2026-01-31T12:00:00Z",
+                                   "'%.100s' is not a time such as 2026-01-31 "
+                                   "or 2026-01-31T12:00:00Z",
                                    since);
             return false;
         }

@@ -39,8 +39,8 @@ static int key_set(struct endpoint *e,
         if (text.data[i] <= ' ' || text.data[i] > '~') {
             return why_set(why,
                            RC_MALFORMED,
-                           "the API key in %s holds white space or other "
-                           "characters that no key has",
+                           "the API key in %s contains white space or other "
+                           "invalid characters",
                            origin);
         }
     }
@@ -88,7 +88,7 @@ static int key_find(struct endpoint *e,
     }
     return why_set(why,
                    RC_NOT_FOUND,
-                   "there is no API key: give --key, --key-file or %s",
+                   "no API key: give --key or --key-file, or set %s",
                    environment_entries[ENVIRONMENT_API_KEY].name);
 }
 
@@ -126,7 +126,7 @@ int endpoint_init(struct endpoint *e,
     } else if (rc == 0 && arguments->ca_file != NULL) {
         rc = why_set(why,
                      RC_MALFORMED,
-                     "--ca is for https:// and wss://, and '%s' is neither",
+                     "--ca requires an https:// or wss:// URL, not '%s'",
                      arguments->url);
     }
     if (rc != 0) {

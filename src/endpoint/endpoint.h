@@ -28,14 +28,14 @@ struct endpoint_arguments {
 
 /* The entries of a command's option table that say these; the URL is one of
  * its operands. */
-#define ENDPOINT_OPTIONS                                                     \
-    {"key", "KEY", "The API key.", false},                                   \
-        {"key-file", "FILE", "Read the API key from FILE.", false},          \
-    {                                                                        \
-        "ca", "FILE",                                                        \
-            "With https, believe the certificate authorities in FILE (PEM) " \
-            "instead of the system's.",                                      \
-            false                                                            \
+#define ENDPOINT_OPTIONS                                                      \
+    {"key", "KEY", "The API key.", false},                                    \
+        {"key-file", "FILE", "Read the API key from FILE.", false},           \
+    {                                                                         \
+        "ca", "FILE",                                                         \
+            "With https, trust the CA certificates in FILE (PEM) instead of " \
+            "the system's.",                                                  \
+            false                                                             \
     }
 
 /* What the options say of it, which are borrowed. */

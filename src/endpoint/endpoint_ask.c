@@ -7,6 +7,7 @@
 #include "base/why.h"
 #include "proto/appsync/answer.h"
 #include "proto/appsync/server_msg.h"
+#include "proto/json/json.h"
 #include "proto/json/json_value.h"
 #include "src/args/commands.h"
 #include "src/args/say.h"
@@ -20,7 +21,7 @@
 #define CONTROL_TIMEOUT_MS 300000
 
 struct endpoint_request {
-    const struct command *command;
+    const char *who; /* prefix of error messages; NULL prints none */
     struct http_client *http;
     uv_timer_t timeout;
     uint64_t timeout_ms;
@@ -46,18 +47,16 @@ static void complain(const struct endpoint_request *r,
 
     buffer_init(&scratch, REFUSAL_BYTES_MAX);
     if (server_msg_parse(body, &scratch, &msg) == 0 && msg.error_count > 0) {
-        say_line(r->command->name,
+        say_line(r->who,
                  "%.*s: %.*s",
                  (int)msg.error_type.len,
                  (const char *)msg.error_type.data,
                  (int)msg.error_message.len,
                  (const char *)msg.error_message.data);
     } else if (message != NULL) {
-        say_line(r->command->name, "%s", message);
+        say_line(r->who, "%s", message);
     } else {
-        say_line(r->command->name,
-                 "the server answered with HTTP status %d",
-                 status);
+        say_line(r->who, "the server responded with HTTP status %d", status);
     }
 }
 
@@ -66,10 +65,10 @@ static void on_answer(void *context, int status, struct bytes body)
     struct endpoint_request *r = context;
 
     r->status = status == 200 ? 0 : 1;
-    if (status != 200) {
-        complain(r, status, body);
-    } else {
+    if (status == 200) {
         buffer_append(r->answer, body);
+    } else if (r->who != NULL) {
+        complain(r, status, body);
     }
     end(r);
 }
@@ -79,7 +78,9 @@ static void on_closed(void *context, int rc, const struct why *why)
     struct endpoint_request *r = context;
 
     (void)rc;
-    say_line(r->command->name, "%s", why->text);
+    if (r->who != NULL) {
+        say_line(r->who, "%s", why->text);
+    }
     uv_close((uv_handle_t *)&r->timeout, NULL);
 }
 
@@ -87,9 +88,11 @@ static void on_timeout(uv_timer_t *timer)
 {
     struct endpoint_request *r = timer->data;
 
-    say_line(r->command->name,
-             "no answer within %d seconds",
-             (int)(r->timeout_ms / 1000));
+    if (r->who != NULL) {
+        say_line(r->who,
+                 "no response within %d seconds",
+                 (int)(r->timeout_ms / 1000));
+    }
     end(r);
 }
 
@@ -98,29 +101,23 @@ static const struct http_client_events events = {
     .closed = on_closed,
 };
 
-int endpoint_ask_as(const struct command *command,
-                    const struct endpoint_arguments *arguments,
-                    const char *path,
-                    struct bytes body,
-                    struct buffer *ret)
+static int request(const char *who,
+                   const struct endpoint *endpoint,
+                   const char *path,
+                   struct bytes body,
+                   struct buffer *ret)
 {
     bool control = bytes_starts_with(bytes_text(path), bytes_text("/control/"));
-    struct endpoint_request r = {.command = command,
+    struct endpoint_request r = {.who = who,
                                  .timeout_ms =
                                      control ? CONTROL_TIMEOUT_MS : TIMEOUT_MS,
                                  .answer = ret,
                                  .status = 1};
-    struct http_client_options options;
-    struct endpoint endpoint;
-    struct why why;
+    struct http_client_options options = endpoint_http_options(endpoint);
     uv_loop_t loop;
 
     buffer_init(
         ret, control ? ANSWER_CONTROL_BYTES_MAX : HTTP_CLIENT_ANSWER_BYTES_MAX);
-    if (endpoint_init(&endpoint, arguments, &why) != 0) {
-        return options_complain(command, "%s", why.text);
-    }
-    options = endpoint_http_options(&endpoint);
     options.path = path;
     options.answer_bytes_max = ret->cap;
     options.get = body.len == 0;
@@ -132,8 +129,26 @@ int endpoint_ask_as(const struct command *command,
     check(http_client_post(r.http, body) == 0);
     uv_run(&loop, UV_RUN_DEFAULT);
     check(uv_loop_close(&loop) == 0);
-    endpoint_done(&endpoint);
     return r.status;
+}
+
+int endpoint_ask_as(const struct command *command,
+                    const struct endpoint_arguments *arguments,
+                    const char *path,
+                    struct bytes body,
+                    struct buffer *ret)
+{
+    struct endpoint endpoint;
+    struct why why;
+    int status;
+
+    if (endpoint_init(&endpoint, arguments, &why) != 0) {
+        buffer_init(ret, HTTP_CLIENT_ANSWER_BYTES_MAX);
+        return options_complain(command, "%s", why.text);
+    }
+    status = request(command->name, &endpoint, path, body, ret);
+    endpoint_done(&endpoint);
+    return status;
 }
 
 int endpoint_ask(const struct options *o,
@@ -145,4 +160,43 @@ int endpoint_ask(const struct options *o,
     struct endpoint_arguments arguments = endpoint_arguments(o, url);
 
     return endpoint_ask_as(o->command, &arguments, path, body, ret);
+}
+
+void endpoint_ask_can_path(enum right right,
+                           const struct channel_name *channel,
+                           char ret[ENDPOINT_ASK_CAN_PATH_BYTES])
+{
+    (void)snprintf(ret,
+                   ENDPOINT_ASK_CAN_PATH_BYTES,
+                   "/event/can?operation=%s%s%.*s",
+                   rights_name(right),
+                   channel->len > 0 ? "&channel=" : "",
+                   channel->len,
+                   channel->text);
+}
+
+bool endpoint_ask_explain(const struct endpoint *endpoint,
+                          enum right right,
+                          const char *channel)
+{
+    CLEANUP(buffer_done) struct buffer response = {0};
+    char path[ENDPOINT_ASK_CAN_PATH_BYTES];
+    struct channel_name name = {0};
+    AUTO_FREE char *reason = NULL;
+
+    if (right < RIGHTS_OF_CHANNELS &&
+        channel_name_parse_pattern(bytes_text(channel), &name) != 0) {
+        return false;
+    }
+    endpoint_ask_can_path(right, &name, path);
+    if (request(NULL, endpoint, path, bytes_of(NULL, 0), &response) != 0 ||
+        !json_valid(buffer_view(&response))) {
+        return false;
+    }
+    reason =
+        json_value_string(json_value_find(buffer_view(&response), "reason"));
+    if (reason != NULL) {
+        say_line("weir", "reason: %s", reason);
+    }
+    return reason != NULL;
 }

@@ -4,6 +4,8 @@
 #define ENDPOINT_ENDPOINT_ASK_H
 
 #include "base/buffer.h"
+#include "proto/appsync/channel_name.h"
+#include "proto/key/rights.h"
 #include "src/args/commands.h"
 #include "src/args/options.h"
 #include "src/endpoint/endpoint.h"
@@ -23,5 +25,20 @@ int endpoint_ask_as(const struct command *command,
                     const char *path,
                     struct bytes body,
                     struct buffer *ret);
+
+#define ENDPOINT_ASK_CAN_PATH_BYTES (64 + CHANNEL_NAME_BYTES_MAX)
+
+/* The path that checks one permission. `channel` is empty for a permission that
+ * has no channel. */
+void endpoint_ask_can_path(enum right right,
+                           const struct channel_name *channel,
+                           char ret[ENDPOINT_ASK_CAN_PATH_BYTES]);
+
+/* After a refusal: ask the server why the endpoint's key lacks a permission and
+ * print the reason on standard error. Returns false and prints nothing if the
+ * key has the permission or the server gives no reason, as AWS does not. */
+bool endpoint_ask_explain(const struct endpoint *endpoint,
+                          enum right right,
+                          const char *channel);
 
 #endif

@@ -57,7 +57,7 @@ static unsigned long own_pages(void)
     char *at;
 
     if (pread(statm_fd, text, sizeof(text) - 1, 0) <= 0) {
-        give_up("weir-js cannot see its memory without /proc");
+        give_up("weir-js needs /proc to measure its memory");
     }
     (void)strtoul(text, &at, 10);
     resident = strtoul(at, &at, 10);
@@ -73,10 +73,10 @@ static void on_tick(int number, siginfo_t *info, void *unused)
     }
     ticks_left -= 1 + info->si_overrun;
     if (ticks_left < 0) {
-        give_up("its code has run for longer than javascript.time_max");
+        give_up("the code ran longer than javascript.time_max");
     }
     if (own_pages() > pages_max) {
-        give_up("its code has taken more than javascript.memory_max");
+        give_up("the code used more memory than javascript.memory_max");
     }
 }
 
@@ -94,7 +94,7 @@ static void watch(void)
     if (sigaction(SIGPROF, &action, NULL) != 0 ||
         timer_create(CLOCK_THREAD_CPUTIME_ID, &event, &timer) != 0 ||
         timer_settime(timer, 0, &(struct itimerspec){tick, tick}, NULL) != 0) {
-        give_up("weir-js has no timer");
+        give_up("weir-js cannot create a timer");
     }
 }
 
@@ -103,7 +103,7 @@ static void *room_for(size_t len)
     void *memory = len <= 3 * WORKER_FRAME_BYTES_MAX ? malloc(len + 1) : NULL;
 
     if (memory == NULL) {
-        give_up("the answer is too long");
+        give_up("the response is too large");
     }
     return memory;
 }
@@ -124,7 +124,7 @@ static void put_value(enum worker_frame_kind kind, JSValueRef value)
     char *text;
 
     if (value == NULL || !JSValueIsString(context, value)) {
-        give_up("its code has broken the runtime");
+        give_up("the code broke the JavaScript runtime");
     }
     string = JSValueToStringCopy(context, value, NULL);
     size = JSStringGetMaximumUTF8CStringSize(string);
@@ -190,7 +190,7 @@ static JSValueRef on_host(JSContextRef caller,
 static JSObjectRef function_of(JSValueRef value)
 {
     if (value == NULL || !JSValueIsObject(context, value)) {
-        give_up("the runtime of weir-js does not start");
+        give_up("weir-js cannot start its JavaScript runtime");
     }
     return JSValueToObject(context, value, NULL);
 }
@@ -251,7 +251,8 @@ int main(int argc, char **argv)
     int ticks_max;
 
     if (argc != 3) {
-        (void)fputs("weir-js is started by weir: try 'weir handler test'\n",
+        (void)fputs("weir-js is started by weir; to test a handler, use 'weir "
+                    "handler test'\n",
                     stderr);
         return 2;
     }

@@ -147,7 +147,7 @@ function checkServices(nodes) {
     if (missing) refuseAt(node, missing);
     if (node.object?.name === 'util' &&
         MISSING_UTILS.includes(node.property?.name)) {
-      refuseAt(node, `weir has no util.${node.property.name}`);
+      refuseAt(node, `weir does not support util.${node.property.name}`);
     }
   }
 }

@@ -21,7 +21,7 @@ function kindOf(handler, name) {
       (typeof handler?.request !== 'function' ||
        typeof handler.response !== 'function')) {
     throw new TypeError(
-      `${name} is neither a function nor has it request() and response()`);
+      `${name} must be a function or have request() and response()`);
   }
   return typeof handler;
 }
@@ -35,7 +35,7 @@ function use(text) {
   current.make = compile(code, any);
   const { onPublish, onSubscribe } = current.make();
   if (!onPublish && !onSubscribe) {
-    throw new TypeError('it exports neither onPublish nor onSubscribe');
+    throw new TypeError('the code exports neither onPublish nor onSubscribe');
   }
   current.kinds = {
     onPublish: kindOf(onPublish, 'onPublish'),
@@ -47,7 +47,7 @@ function use(text) {
 
 // A promise would be a yes before the code has said no.
 function settled(value) {
-  if (value instanceof Promise) throw new TypeError('a handler cannot wait');
+  if (value instanceof Promise) throw new TypeError('a handler cannot be async');
   return value;
 }
 
@@ -60,7 +60,7 @@ function verdict(value) {
   }
   if (!publishes) return {};
   if (!Array.isArray(value ?? [])) {
-    throw new TypeError('onPublish returns an array of events, or null');
+    throw new TypeError('onPublish must return an array of events or null');
   }
   return { events: value ?? null };
 }
@@ -92,7 +92,7 @@ function run(text) {
   invocation.publishes = publishes;
   try {
     const handler = current.make()[name];
-    if (!handler) throw new TypeError(`it exports no ${name}`);
+    if (!handler) throw new TypeError(`the code exports no ${name}`);
     answer = typeof handler === 'function'
       ? verdict(handler(ctx)) : runWithSource(handler, ctx);
   } catch (error) {

@@ -7,7 +7,7 @@ const OWN_FIELDS = new RegExp('^(host|connection|content-length|expect|te|' +
 const PUT_EVENTS_MAX = 10;
 
 const noService = (name) =>
-  `${name} is no data source of weir's: HTTP, Lambda and EventBridge are`;
+  `${name} is not a supported data source: use HTTP, Lambda or EventBridge`;
 
 // A sentence, when the request is for a service that weir has not.
 function missingService({ operation, statements }) {
@@ -28,7 +28,7 @@ function pathOf(resourcePath, query) {
   const pairs = pairsOf(query)
     .map((pair) => pair.map(encodeURIComponent).join('=')).join('&');
   if (/^[^?]*\/(\.|%2e){2}([/?]|$)/i.test(path)) {
-    throw new Error('resourcePath has ".." in it');
+    throw new Error('resourcePath must not contain ".."');
   }
   return pairs ? path + (path.includes('?') ? '&' : '?') + pairs : path;
 }
@@ -36,7 +36,7 @@ function pathOf(resourcePath, query) {
 function fieldsOf(headers, hasBody) {
   const pairs = pairsOf(headers).filter(([name]) => !OWN_FIELDS.test(name));
   if (pairs.some(([name, value]) => /[:\n]/.test(name) || /\n/.test(value))) {
-    throw new Error('a header has a line break in it');
+    throw new Error('a header contains a line break');
   }
   if (hasBody && !pairs.some(([name]) => /^content-type$/i.test(name))) {
     pairs.push(['content-type', 'application/json']);
@@ -125,7 +125,7 @@ function sourceOf(request) {
   if (request.operation === 'Invoke') return 'lambda';
   if (request.operation === 'PutEvents') return 'eventBridge';
   if (request.operation || request.statements) {
-    throw new Error(missingService(request) || 'no such operation is known');
+    throw new Error(missingService(request) || 'unknown operation');
   }
   return request.method || request.resourcePath ? 'http' : null;
 }

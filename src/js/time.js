@@ -25,7 +25,7 @@ const zoneName = (timeZone, ms, timeZoneName) =>
     .formatToParts(ms).find(({ type }) => type === 'timeZoneName').value;
 
 function noLetter(letter) {
-  throw new RangeError(`weir knows no '${letter}' in the pattern of a time`);
+  throw new RangeError(`unsupported letter '${letter}' in a time pattern`);
 }
 
 function formatTime(ms, pattern, zone = 'UTC') {
@@ -77,7 +77,7 @@ function timeFields(text, pattern) {
 }
 
 function knownTime(ms) {
-  if (Number.isNaN(ms)) throw new RangeError('this is no such time');
+  if (Number.isNaN(ms)) throw new RangeError('invalid time');
   return ms;
 }
 

@@ -4,14 +4,14 @@
 
 const struct command key_command = {
     .name = "weir key",
-    .brief = "Make issuers of API keys, issue, show and revoke keys.",
-    .summary = "API keys are signed by an issuer and checked by nodes without "
-               "asking anyone.",
+    .brief = "Create issuers; issue, inspect and revoke API keys.",
+    .summary = "An issuer signs API keys. Nodes verify them locally with the "
+               "issuer's public key.",
     .details = "Examples:\n"
                "  weir key issuer issuer\n"
-               "  weir key issue --issuer issuer --publish '/orders/*' "
-               "--valid 90d --out api-key\n"
-               "  weir key show - < api-key\n"
-               "\nNodes believe the issuers in the settings keys.issuers and "
+               "  weir key issue --issuer issuer --publish '/orders/*' --valid "
+               "90d --out api-key\n"
+               "  weir key show - < api-key\n\n"
+               "Nodes trust the issuers in the settings keys.issuers and "
                "keys.issuer_files.\n",
 };

@@ -22,12 +22,12 @@
 static const struct options_entry entries[] = {
     {"url",
      "URL",
-     "Ask the node there, which knows its issuers, namespaces and revocations; "
-     "KEY may be a JWT then.",
+     "Ask the node at URL, which also checks issuers, namespaces and "
+     "revocations. With this option, KEY may be a JWT.",
      false},
     {"ca",
      "FILE",
-     "With https, the certificate authorities to believe.",
+     "With https, trust the CA certificates in FILE (PEM).",
      false},
 };
 
@@ -35,14 +35,14 @@ static int run(const struct options *o);
 
 const struct command key_can_command = {
     .name = "weir key can",
-    .brief = "Say whether a key may do something, and why not.",
+    .brief = "Check whether a key has a permission.",
     .operands = "KEY|- OPERATION [CHANNEL]",
     .operands_min = 2,
     .operands_max = 3,
-    .summary =
-        "Say yes, or no and why, and exit with 1 then. OPERATION is publish, "
-        "subscribe, history or presence, with a channel; or connect or admin. "
-        "Without --url it is what the key itself says.",
+    .summary = "Print yes, or print no with the reason and exit with status 1. "
+               "OPERATION is connect or admin, or one of publish, subscribe, "
+               "history and presence followed by a CHANNEL. Without --url, "
+               "only the contents of the key are checked.",
     .entries = entries,
     .entry_count = sizeof(entries) / sizeof(entries[0]),
     .run = run,
@@ -67,22 +67,23 @@ static int ask_key(struct bytes text,
     int rc = key_text_check(text, &key, &warrant);
 
     if (rc != 0) {
-        return say_no(rc == RC_DENIED
-                          ? "it is not signed by the issuer that it names"
-                          : "it is not a whole API key");
+        return say_no(
+            rc == RC_DENIED
+                ? "the key's signature does not match its issuer"
+                : "not a complete weir API key; to check a JWT, add --url");
     }
     grant_of_key(&grant, &key, key.warrant[0] != '\0' ? &warrant : NULL);
     reason = key.is_warrant
-                 ? "it is a warrant, which only issues keys"
+                 ? "this is a warrant, which can only be used to issue keys"
                  : grant_untimely(&grant, (uint64_t)time(NULL) * 1000);
     reason = reason != NULL ? reason : grant_lacks(&grant, right, channel);
     if (reason != NULL) {
         return say_no(reason);
     }
-    printf("yes: %s is valid, and has the right %s%s\n",
+    printf("yes: %s is valid and has the %s permission%s\n",
            grant.id,
            rights_name(right),
-           channel != NULL ? " there" : "");
+           channel != NULL ? " on this channel" : "");
     return 0;
 }
 
@@ -96,17 +97,11 @@ static int ask_node(const struct options *o,
                                             .key = key,
                                             .ca_file = options_value(o, "ca")};
     CLEANUP(buffer_done) struct buffer answer = {0};
-    char path[64 + CHANNEL_NAME_BYTES_MAX];
+    char path[ENDPOINT_ASK_CAN_PATH_BYTES];
     AUTO_FREE char *reason = NULL;
     int status;
 
-    (void)snprintf(path,
-                   sizeof(path),
-                   "/event/can?operation=%s%s%.*s",
-                   rights_name(right),
-                   channel->len > 0 ? "&channel=" : "",
-                   channel->len,
-                   channel->text);
+    endpoint_ask_can_path(right, channel, path);
     status =
         endpoint_ask_as(o->command, &node, path, bytes_of(NULL, 0), &answer);
     if (status != 0) {
@@ -118,7 +113,7 @@ static int ask_node(const struct options *o,
         return 0;
     }
     reason = json_value_string(json_value_find(buffer_view(&answer), "reason"));
-    return say_no(reason != NULL ? reason : "the server does not say why");
+    return say_no(reason != NULL ? reason : "the server gave no reason");
 }
 
 static int run(const struct options *o)
@@ -131,16 +126,17 @@ static int run(const struct options *o)
 
     if (!rights_parse(bytes_text(o->operands[1]), &right) ||
         (right < RIGHTS_OF_CHANNELS && !has_channel)) {
-        return options_complain(o->command,
-                                "expects publish, subscribe, history or "
-                                "presence and a channel; or connect or admin");
+        return options_complain(
+            o->command,
+            "expected connect or admin, or one of publish, subscribe, history "
+            "and presence followed by a channel");
     }
     if (right < RIGHTS_OF_CHANNELS &&
         (channel_name_parse_pattern(bytes_text(o->operands[2]), &channel) !=
              0 ||
          (right == RIGHT_PUBLISH && channel.wildcard))) {
         return options_complain(
-            o->command, "'%s' is no channel", o->operands[2]);
+            o->command, "'%s' is not a valid channel", o->operands[2]);
     }
     text = key_text_read(o->operands[0], &room);
     return options_has(o, "url")

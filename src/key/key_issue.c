@@ -27,55 +27,69 @@
 #define VALID_S (UINT64_C(365) * 24 * 3600) /* when nobody says */
 
 static const struct options_entry issue_entries[] = {
-    {"issuer", "FILE", "The issuer's secret, from 'weir key issuer'.", false},
+    {"issuer",
+     "FILE",
+     "The issuer's private key, from 'weir key issuer'.",
+     false},
     {"id",
      "ID",
-     "What lists and logs call the key: letters, digits, '.', '_', '-'; a "
-     "random one when not given.",
+     "Key ID shown in lists and logs: letters, digits, '.', '_' and '-' "
+     "(default: random).",
      false},
     {"api",
      "ID",
-     "The API that it opens; the default one when not given.",
+     "API that the key is valid for (default: the default API).",
      false},
     {"publish",
      "PATTERN",
-     "A channel, or channels such as /orders/*, to which it may publish; * is "
+     "Allow publishing to a channel or a pattern such as /orders/*; * matches "
      "every channel.",
      true},
     {"subscribe",
      "PATTERN",
-     "A channel or channels to which it may subscribe.",
+     "Allow subscribing to a channel or pattern.",
      true},
     {"history",
      "PATTERN",
-     "Those whose past it may read; as --subscribe when not given.",
+     "Allow history and replay on a channel or pattern (default: same as "
+     "--subscribe).",
      true},
-    {"presence", "PATTERN", "Those whose presence it may use; likewise.", true},
-    {"no-history", NULL, "It may read no past.", false},
-    {"no-presence", NULL, "It may use no presence.", false},
+    {"presence",
+     "PATTERN",
+     "Allow presence on a channel or pattern (default: same as --subscribe).",
+     true},
+    {"no-history", NULL, "Deny history and replay.", false},
+    {"no-presence", NULL, "Deny presence.", false},
     {"wildcard",
      "allow|deny",
-     "With deny it has to name each channel that it reads.",
+     "Allow or deny reading channels by wildcard.",
      false},
-    {"events-per-second", "N", "How many it may publish, at each node.", false},
-    {"bytes-per-second", "N", "And their bytes.", false},
+    {"events-per-second",
+     "N",
+     "Limit published events per second, per node.",
+     false},
+    {"bytes-per-second",
+     "N",
+     "Limit published bytes per second, per node.",
+     false},
     {"for-issuer",
      "FILE",
-     "Make a warrant instead: the issuer whose public key is in FILE may sign "
-     "keys within all this, and no node needs to know it.",
+     "Issue a warrant instead of a key. It lets the issuer whose public key is "
+     "in FILE sign keys within these permissions, without any change to the "
+     "nodes.",
      false},
-    {"warrant", "FILE", "The warrant by which the issuer signs.", false},
-    {"admin", NULL, "It may use what is for administrators.", false},
-    {"valid", "DURATION", "How long from now it is valid, such as 30d.", false},
+    {"warrant", "FILE", "Warrant that authorizes this issuer to sign.", false},
+    {"admin", NULL, "Allow administrative operations.", false},
+    {"valid", "DURATION", "Lifetime of the key, such as 30d.", false},
     {"expires",
      "TIME",
-     "When it stops being valid: 2026-12-31, 2026-12-31T12:00:00Z or Unix "
-     "seconds, or never; in a year when neither this nor --valid is given.",
+     "Expiry time: 2026-12-31, 2026-12-31T12:00:00Z, Unix seconds or never "
+     "(default: in one year).",
      false},
-    {"not-before", "TIME", "When it starts being valid.", false},
+    {"not-before", "TIME", "Time at which the key becomes valid.", false},
     {"out",
      "FILE",
-     "Write it into FILE, which must not exist and only its owner may read.",
+     "Write the key to FILE, a new file that only its owner can read.",
      false},
 };
 
@@ -86,7 +100,7 @@ const struct command key_issue_command = {
     .brief = "Issue an API key.",
     .operands = "",
     .summary =
-        "Issue an API key and print it. 'weir key revoke' takes it back.",
+        "Issue an API key and print it. Use 'weir key revoke' to revoke it.",
     .details = "Examples:\n"
                "  weir key issue --issuer issuer --publish '/orders/*' "
                "--valid 90d --out api-key\n"
@@ -113,12 +127,12 @@ static int take_grants(const struct options *o,
                 o->command, "more than %d --%s", API_KEY_GRANTS_MAX, name);
         }
         if (channel_name_parse_grant(bytes_text(text), &ret[count]) != 0) {
-            return options_complain(o->command,
-                                    "--%s: '%s' is neither a channel such as "
-                                    "/orders/new nor channels such as "
-                                    "/orders/*",
-                                    name,
-                                    text);
+            return options_complain(
+                o->command,
+                "--%s: '%s' is neither a channel such as /orders/new nor a "
+                "pattern such as /orders/*",
+                name,
+                text);
         }
         count++;
     }
@@ -158,14 +172,14 @@ static int take_times(const struct options *o,
     }
     if (valid != NULL && expires != NULL) {
         return options_complain(o->command,
-                                "--valid and --expires exclude each other");
+                                "--valid and --expires cannot be combined");
     }
     if (valid != NULL) {
         if (!duration_parse(bytes_text(valid), &ms) || ms < 1000) {
-            return options_complain(o->command,
-                                    "--valid: '%s' is not a length of time "
-                                    "such as 90s, 24h or 30d",
-                                    valid);
+            return options_complain(
+                o->command,
+                "--valid: '%s' is not a duration such as 90s, 24h or 30d",
+                valid);
         }
         key->expires_s = now_s + ms / 1000;
     }
@@ -203,10 +217,10 @@ static int take_id(const struct options *o, struct api_key *key)
         return 0;
     }
     if (!is_id(id)) {
-        return options_complain(o->command,
-                                "--id: expects 1 to %d letters, digits, '.', "
-                                "'_' and '-'",
-                                API_KEY_ID_BYTES_MAX);
+        return options_complain(
+            o->command,
+            "--id: expected 1 to %d letters, digits, '.', '_' and '-'",
+            API_KEY_ID_BYTES_MAX);
     }
     snprintf(key->id, sizeof(key->id), "%s", id);
     return 0;
@@ -222,7 +236,7 @@ static int take_bounds(const struct options *o, struct api_key *key)
     for (size_t i = 0; i < sizeof(apart) / sizeof(apart[0]); i++) {
         if (options_has(o, apart[i][0]) && options_has(o, apart[i][1])) {
             return options_complain(o->command,
-                                    "--%s and --%s exclude each other",
+                                    "--%s and --%s cannot be combined",
                                     apart[i][0],
                                     apart[i][1]);
         }
@@ -234,7 +248,7 @@ static int take_bounds(const struct options *o, struct api_key *key)
     key->wildcard_denied = wildcard != NULL && strcmp(wildcard, "allow") != 0;
     if (key->wildcard_denied && strcmp(wildcard, "deny") != 0) {
         return options_complain(o->command,
-                                "--wildcard: expects allow or deny");
+                                "--wildcard: expected allow or deny");
     }
     return option_number(
                o, "events-per-second", 1, UINT32_MAX, &key->events_per_s) &&
@@ -265,7 +279,7 @@ static int take_warrant(const char *path,
                secret + crypto_sign_SEEDBYTES,
                API_KEY_ISSUER_BYTES) != 0) {
         return why_set(
-            why, RC_DENIED, "'%s' is no warrant for this issuer", path);
+            why, RC_DENIED, "'%s' is not a warrant for this issuer", path);
     }
     memcpy(key->warrant, text.data, text.len);
     return 0;
@@ -303,8 +317,8 @@ static int take_api(const struct options *o, struct api_key *key)
     }
     if (!api_id_valid(bytes_text(id)) || options_has(o, "admin")) {
         return options_complain(o->command,
-                                "--api: expects the id of an API, and no "
-                                "--admin: admins are the default API's");
+                                "--api: expected an API ID, without --admin: "
+                                "admin keys belong to the default API");
     }
     memcpy(key->api, id, API_ID_LEN);
     return 0;
@@ -337,8 +351,8 @@ static int take_key(const struct options *o,
     key->admin = options_has(o, "admin");
     if (status == 0 && !key->admin && count == 0) {
         return options_complain(o->command,
-                                "the key would grant nothing: give --publish, "
-                                "--subscribe or --admin");
+                                "the key would have no permissions: give "
+                                "--publish, --subscribe or --admin");
     }
     return status;
 }
@@ -361,8 +375,8 @@ static int hand_out(const struct options *o,
     if (!options_has(o, "valid") && !options_has(o, "expires")) {
         timestamp_print(key->expires_s, end);
         say_line(o->command->name,
-                 "the key is valid until %s; --valid and --expires say "
-                 "otherwise",
+                 "the key is valid until %s; use --valid or --expires to "
+                 "change that",
                  end);
     }
     return 0;
@@ -378,7 +392,7 @@ static int run(const struct options *o)
     check(key != NULL);
     buffer_init(&text, API_KEY_TEXT_BYTES_MAX + 1);
     if (!options_has(o, "issuer")) {
-        return options_complain(o->command, "expects --issuer FILE");
+        return options_complain(o->command, "missing --issuer FILE");
     }
     status = take_key(o, (uint64_t)time(NULL), key);
     if (status != 0) {
@@ -388,11 +402,11 @@ static int run(const struct options *o)
         return options_fail(o, &why);
     }
     if (text.len > API_KEY_TEXT_BYTES_MAX || text.overflowed) {
-        why_set(&why,
-                RC_TOO_LARGE,
-                "the key would have more than %d characters: use fewer or "
-                "wider patterns",
-                API_KEY_TEXT_BYTES_MAX);
+        why_set(
+            &why,
+            RC_TOO_LARGE,
+            "the key would exceed %d characters: use fewer or wider patterns",
+            API_KEY_TEXT_BYTES_MAX);
         return options_fail(o, &why);
     }
     return hand_out(o, key, &text);

@@ -11,13 +11,14 @@ static int run(const struct options *o);
 
 const struct command key_issuer_command = {
     .name = "weir key issuer",
-    .brief = "Make an issuer: a secret and a public key.",
+    .brief = "Create an issuer key pair.",
     .operands = "FILE",
     .operands_min = 1,
     .operands_max = 1,
-    .summary = "Make an issuer: its secret in FILE, which must not exist, and "
-               "its public key in FILE.pub. Nodes are given the public key; "
-               "the secret stays with whoever issues keys.",
+    .summary =
+        "Create an issuer: write its private key to FILE, which must not "
+        "exist, and its public key to FILE.pub. Give the public key to the "
+        "nodes, and keep the private key where you issue API keys.",
     .run = run,
 };
 

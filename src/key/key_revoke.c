@@ -19,35 +19,40 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#define URL_OPTION                                                             \
-    {                                                                          \
-        "url", "URL", "A node of the cluster; WEIR_URL when not given.", false \
+#define URL_OPTION                                                           \
+    {                                                                        \
+        "url", "URL", "URL of any node in the cluster (default: WEIR_URL).", \
+            false                                                            \
     }
 
 static const struct options_entry revoke_entries[] = {
     URL_OPTION,
     ENDPOINT_OPTIONS,
-    {"token", NULL, "It is a token of an authorizer, not an id.", false},
+    {"token",
+     NULL,
+     "Treat the argument as an authorizer token, not an ID.",
+     false},
     {"until",
      "TIME",
-     "When it may be forgotten: 2026-12-31, 2026-12-31T12:00:00Z or Unix "
-     "seconds; when the key expires, or for an id never, when not given.",
+     "When the revocation ends: 2026-12-31, 2026-12-31T12:00:00Z or Unix "
+     "seconds (default: when the key expires; never for an ID).",
      false},
-    {"undo", NULL, "Let it in again.", false},
+    {"undo", NULL, "Cancel the revocation.", false},
 };
 
 static int run_revoke(const struct options *o);
 
 const struct command key_revoke_command = {
     .name = "weir key revoke",
-    .brief = "Take a key back, on all nodes and at once.",
+    .brief = "Revoke a credential on all nodes.",
     .operands = "KEY|ID|-",
     .operands_min = 1,
     .operands_max = 1,
-    .summary = "Have the cluster refuse one key, warrant or JWT, and end all "
-               "that is open by it. An ID is all that has it: keys and "
-               "warrants of that id, tokens of that sub or jti, an access key, "
-               "a certificate's name. The key that asks must be an admin's.",
+    .summary = "Revoke one key, warrant or JWT on all nodes, and close the "
+               "connections and subscriptions that use it. An ID revokes every "
+               "matching credential: keys and warrants with that ID, tokens "
+               "with that sub or jti, an access key, or a certificate name. "
+               "Requires an admin key.",
     .entries = revoke_entries,
     .entry_count = sizeof(revoke_entries) / sizeof(revoke_entries[0]),
     .run = run_revoke,
@@ -62,10 +67,9 @@ static int run_list(const struct options *o);
 
 const struct command key_revoke_list_command = {
     .name = "weir key revoked",
-    .brief = "List what was taken back.",
+    .brief = "List revocations.",
     .operands = "",
-    .summary = "List the revocations that a node knows. The key that asks must "
-               "be an admin's.",
+    .summary = "List the revocations known to a node. Requires an admin key.",
     .entries = list_entries,
     .entry_count = sizeof(list_entries) / sizeof(list_entries[0]),
     .run = run_list,
@@ -78,7 +82,7 @@ static int ask(const struct options *o, struct bytes body, struct buffer *ret)
                           : environment_value(ENVIRONMENT_URL);
 
     return url != NULL ? endpoint_ask(o, url, "/revocations", body, ret)
-                       : options_complain(o->command, "expects --url URL");
+                       : options_complain(o->command, "missing --url URL");
 }
 
 static void print(struct bytes revocation, bool undone)
@@ -89,10 +93,10 @@ static void print(struct bytes revocation, bool undone)
 
     say_text(stdout, bytes_text(id != NULL ? id : "?"));
     printf(bytes_equal_text(json_value_find(revocation, "all"), "true")
-               ? " (all of that id)"
+               ? " (all credentials with this ID)"
                : " (one credential)");
     if (undone) {
-        printf(" is revoked no more\n");
+        printf(" is no longer revoked\n");
     } else if (text_decimal(json_value_find(revocation, "until"), &until_s)) {
         timestamp_print(until_s, until);
         printf(" is revoked until %s\n", until);
@@ -119,7 +123,10 @@ static int run_revoke(const struct options *o)
     buffer_printf(&body, "{\"%s\":", whole ? "credential" : "id");
     json_value_quote(text, &body);
     if (until != NULL && !timestamp_parse(bytes_text(until), &until_s)) {
-        return options_complain(o->command, "--until: '%s' is no time", until);
+        return options_complain(
+            o->command,
+            "--until: '%s' is not a time such as 2026-12-31T12:00:00Z",
+            until);
     }
     if (until != NULL) {
         buffer_printf(&body, ",\"until\":%" PRIu64, until_s);

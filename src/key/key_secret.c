@@ -13,11 +13,11 @@ static int run(const struct options *o);
 
 const struct command key_secret_command = {
     .name = "weir key secret",
-    .brief = "Make a cluster's secret.",
+    .brief = "Generate a cluster secret.",
     .operands = "",
-    .summary = "Print a fresh secret for a cluster, which all its nodes are "
-               "given in a file. Who has it can join the cluster and read all "
-               "that its nodes say to each other.",
+    .summary = "Print a new cluster secret. Give every node the same secret in "
+               "a file. Anyone who has it can join the cluster and read all "
+               "traffic between the nodes.",
     .details = "Example:\n"
                "  (umask 077; weir key secret > cluster-secret)\n",
     .run = run,

@@ -20,13 +20,14 @@ static int run(const struct options *o);
 
 const struct command key_show_command = {
     .name = "weir key show",
-    .brief = "Print what a key says.",
+    .brief = "Print the contents of an API key.",
     .operands = "KEY|-",
     .operands_min = 1,
     .operands_max = 1,
-    .summary = "Print what an API key says; - reads it from standard input. "
-               "Exits with 1 when it is not signed by the issuer it names. "
-               "Whether a node believes that issuer is the node's to say.",
+    .summary = "Print the contents of an API key; - reads the key from "
+               "standard input. Exits with status 1 if the signature does not "
+               "match the key's issuer. To check whether a node accepts the "
+               "key, use 'weir key can --url'.",
     .run = run,
 };
 
@@ -97,7 +98,7 @@ static void print_key(const struct api_key *key, bool good, uint64_t now_s)
     printf("%-11s %s\n", "issuer", issuer);
     printf("%-11s %s\n",
            "signature",
-           good ? "good" : "BAD: not made by that issuer");
+           good ? "good" : "BAD: not signed by that issuer");
     for (enum right right = 0; right < RIGHTS_OF_CHANNELS; right++) {
         const struct api_key_grants *grants = &key->grants[right];
 
@@ -109,7 +110,7 @@ static void print_key(const struct api_key *key, bool good, uint64_t now_s)
     printf("%-11s %s\n", "admin", key->admin ? "yes" : "no");
     print_time("not before", key->not_before_s, "always");
     print_time(
-        "expires", key->expires_s, key->listed ? "when its API says" : "never");
+        "expires", key->expires_s, key->listed ? "set by its API" : "never");
     printf("%-11s %s\n", "valid now", validity(key, now_s));
 }
 
@@ -123,12 +124,15 @@ static int run(const struct options *o)
         key_text_check(key_text_read(o->operands[0], &room), &key, &warrant);
 
     if (rc == RC_MALFORMED) {
-        fprintf(stderr, "weir key show: this is not a whole API key\n");
+        fprintf(stderr,
+                "weir key show: not a complete weir API key; to check a JWT, "
+                "use 'weir key can --url'\n");
         return 1;
     }
     print_key(&key, rc == 0, now_s);
     if (key.warrant[0] != '\0') {
-        printf("\nand only within this warrant:\n");
+        printf("\n"
+               "limited by this warrant:\n");
         print_key(&warrant, rc == 0, now_s);
     }
     return rc == 0 ? 0 : 1;

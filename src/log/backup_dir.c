@@ -93,7 +93,7 @@ static int check_format(const char *dir, struct why *why)
     }
     return why_set(why,
                    RC_CORRUPT,
-                   "'%s' is damaged: it should hold the line '" FORMAT_PREFIX
+                   "'%s' is damaged: it should contain the line '" FORMAT_PREFIX
                    "1'",
                    path);
 }
@@ -125,8 +125,9 @@ int backup_dir_read_sums(const char *path,
         (rc == 0 && !read_sums(buffer_view(&text), ret))) {
         rc = why_set(why,
                      RC_CORRUPT,
-                     "'%s' is no whole backup: what 'weir log backup' "
-                     "finishes has a file " SUMS_NAME " of all others",
+                     "'%s' is not a complete backup: 'weir log backup' writes "
+                     "a " SUMS_NAME
+                     " file that lists all other files when it finishes",
                      path);
     }
     return rc;
@@ -179,13 +180,11 @@ int backup_dir_begin(struct backup_dir *d, const char *path, struct why *why)
     d->path = path;
     d->made = mkdir(path, 0700) == 0;
     if (!d->made && errno != EEXIST) {
-        return file_failed(why, "make directory", path);
+        return file_failed(why, "create directory", path);
     }
     if (!d->made && !is_empty(path)) {
-        return why_set(why,
-                       RC_EXISTS,
-                       "'%s' must be a new directory or an empty one",
-                       path);
+        return why_set(
+            why, RC_EXISTS, "'%s' must be a new or empty directory", path);
     }
     return 0;
 }
@@ -231,7 +230,7 @@ static int give(const struct backup_dir *d, struct why *why)
             return rc;
         }
         if (chown(path, owner.st_uid, owner.st_gid) != 0 && errno != ENOENT) {
-            return file_failed(why, "give away", path);
+            return file_failed(why, "change the owner of", path);
         }
     }
     return 0;

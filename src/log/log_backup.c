@@ -15,10 +15,10 @@ const struct command log_backup_command = {
     .operands = "DIR BACKUP",
     .operands_min = 2,
     .operands_max = 2,
-    .summary = "Copy what a node keeps in its data directory DIR, as it is at "
-               "one moment, to the new or empty directory BACKUP, and check "
-               "the copy. The node may be running. Its configuration, keys and "
-               "certificates are not in DIR, and not in the backup.",
+    .summary = "Copy a consistent snapshot of the data directory DIR to "
+               "BACKUP, a new or empty directory, and verify the copy. The "
+               "node may be running. Configuration, keys and certificates are "
+               "not in DIR and are not backed up.",
     .details = "Examples:\n"
                "  weir log backup /var/lib/weir /mnt/backup/monday\n"
                "  weir log restore /mnt/backup/monday /var/lib/weir\n",
@@ -124,7 +124,7 @@ static int run(const struct options *o)
         if (sums.there[i]) {
             printf("with %s%s\n",
                    backup_dir_names[i],
-                   i >= BACKUP_DIR_SECRET ? ", which is secret" : "");
+                   i >= BACKUP_DIR_SECRET ? ", which contains secrets" : "");
         }
     }
     return 0;

@@ -20,16 +20,17 @@
 #define LAST_MAX 1000000000
 
 static const struct options_entry entries[] = {
-    {"channels", NULL, "A line of JSON for each channel.", false},
+    {"channels", NULL, "Print one line of JSON per channel.", false},
     {"events",
      NULL,
-     "A line of JSON for each event, oldest first; of CHANNEL when given.",
+     "Print one line of JSON per event, oldest first, optionally for one "
+     "CHANNEL.",
      false},
-    {"last", "N", "With --events: only the last N.", false},
-    {"content", NULL, "With --events: what was published, too.", false},
+    {"last", "N", "With --events: print only the last N events.", false},
+    {"content", NULL, "With --events: include the payloads.", false},
     {"check",
      NULL,
-     "Verify every checksum; exit with 1 when a record is corrupt.",
+     "Verify every checksum; exit with status 1 if a record is corrupt.",
      false},
 };
 
@@ -37,21 +38,19 @@ static int run(const struct options *o);
 
 const struct command log_command = {
     .name = "weir log",
-    .brief = "Show what is on disk, and check it.",
+    .brief = "Inspect, verify, back up or restore the event log.",
     .operands = "DIR [CHANNEL]",
     .operands_min = 1,
     .operands_max = 2,
-    .summary = "Show what is on disk in the data directory DIR of a node, "
-               "which may be running. DIR may also be that of 'weir serve "
-               "--dev'.",
-    .details = "  backup   Copy what a node keeps, while it runs.\n"
-               "  restore  Fill a data directory from such a copy.\n"
-               "\n"
-               "Examples:\n"
-               "  weir log /var/lib/weir\n"
-               "  weir log /var/lib/weir --events --last 10 --content "
-               "/default/room\n"
-               "  weir log /var/lib/weir --check\n",
+    .summary = "Inspect the event log in the data directory DIR. The node may "
+               "be running. DIR may also be a 'weir serve --dev' directory.",
+    .details =
+        "  backup   Back up a data directory, even while its node runs.\n"
+        "  restore  Restore a data directory from a backup.\n\n"
+        "Examples:\n"
+        "  weir log /var/lib/weir\n"
+        "  weir log /var/lib/weir --events --last 10 --content /default/room\n"
+        "  weir log /var/lib/weir --check\n",
     .entries = entries,
     .entry_count = sizeof(entries) / sizeof(entries[0]),
     .run = run,
@@ -203,7 +202,7 @@ static int take_last(const struct options *o,
                          *ret_last == 0 || *ret_last > LAST_MAX)) {
         return why_set(why,
                        RC_MALFORMED,
-                       "--last expects a number from 1, not '%s'",
+                       "--last takes a number of at least 1, not '%s'",
                        text);
     }
     return 0;
@@ -265,12 +264,12 @@ static int check_together(const struct options *o)
 
     if (ways > 1) {
         return options_complain(
-            o->command, "--events, --channels and --check exclude each other");
+            o->command, "--events, --channels and --check cannot be combined");
     }
     if (!events && (o->operand_count == 2 || options_has(o, "last") ||
                     options_has(o, "content"))) {
         return options_complain(
-            o->command, "CHANNEL, --last and --content go with --events");
+            o->command, "CHANNEL, --last and --content require --events");
     }
     return 0;
 }

@@ -21,9 +21,9 @@ const struct command log_restore_command = {
     .operands = "BACKUP DIR",
     .operands_min = 2,
     .operands_max = 2,
-    .summary = "Fill the new or empty data directory DIR from what 'weir log "
-               "backup' made, and check all of it. A node that is started with "
-               "it is a new one that has the events of the old one.",
+    .summary = "Restore a backup made by 'weir log backup' into DIR, a new or "
+               "empty data directory, and verify it. A node started on DIR has "
+               "a new identity and the events of the old node.",
     .details = "Examples:\n"
                "  weir log restore /mnt/backup/monday /var/lib/weir\n",
     .run = run,
@@ -59,8 +59,8 @@ static int copy_checked(const char *from,
     if (rc == 0 && memcmp(found, sum, sizeof(found)) != 0) {
         rc = why_set(why,
                      RC_CORRUPT,
-                     "'%s' is damaged: it is not what was written when the "
-                     "backup was made; take another backup",
+                     "'%s' is damaged: it has changed since the backup was "
+                     "made; use another backup",
                      source);
     }
     return rc;

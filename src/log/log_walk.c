@@ -105,8 +105,8 @@ static void tell_trimmed(const struct log_walk *w, uint64_t from, uint64_t to)
     head = stat.first_place > 0 ? stat.first_place : stat.last_place + 1;
     if (head > from) {
         fprintf(stderr,
-                "weir log: events of places %" PRIu64 " to %" PRIu64
-                " left the log while it was read\n",
+                "weir log: events at positions %" PRIu64 " to %" PRIu64
+                " were deleted while the log was being read\n",
                 from,
                 head - 1 < to ? head - 1 : to);
     }

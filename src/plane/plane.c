@@ -238,8 +238,9 @@ static int take_file(struct plane *p,
         return why_set(why, RC_MALFORMED, "%s", c->why.text);
     }
     if (now.overflowed) {
-        return why_set(
-            why, RC_MALFORMED, "the names of its sections are too long");
+        return why_set(why,
+                       RC_MALFORMED,
+                       "the section names in the configuration are too long");
     }
     if (!bytes_equal(buffer_view(&before), buffer_view(&now))) {
         keep(&w, buffer_view(&now), first);
@@ -264,8 +265,8 @@ static void tell_overruled(const struct plane *p)
             !bytes_equal(there->spec, said.all.items[i]->spec)) {
             tell_of(LOGGER_CONFIG_OVERRULED,
                     said.all.items[i],
-                    there == NULL ? "the cluster has none"
-                                  : "the cluster has another");
+                    there == NULL ? "the resource does not exist in the cluster"
+                                  : "the cluster has a different definition");
         }
     }
 }
@@ -328,7 +329,7 @@ static void tell_changed(const struct plane *p, const struct catalog *c)
     if (c->unread > 0) {
         logger_line(
             LOGGER_CATALOG_FAULT,
-            "resources=%zu reason=\"this weir does not understand them\"",
+            "resources=%zu reason=\"this release does not support them\"",
             c->unread);
     }
 }
@@ -349,9 +350,10 @@ static const struct server_catalog *follow(void *context)
     }
     /* Stale rules refer to a replaced file, so they cannot stay. */
     if (check_format(&c, &why) != 0 && !p->stale) {
-        logger_line(LOGGER_CATALOG_FAULT,
-                    "reason=\"%s\" action=\"the previous rules stay\"",
-                    why.text);
+        logger_line(
+            LOGGER_CATALOG_FAULT,
+            "reason=\"%s\" action=\"the previous rules stay in effect\"",
+            why.text);
         return NULL;
     }
     plane_rules_done(&p->rules);
@@ -407,8 +409,9 @@ static void answer(void *context, struct call *call)
     find_dns(p, host, w.dns);
     if (run(&w.change, call, query, &kept) &&
         ((!call->answer.overflowed && !call->fields.overflowed) ||
-         change_refuse(
-             &w.change, CHANGE_BAD, "the query, or the answer, is too long"))) {
+         change_refuse(&w.change,
+                       CHANGE_BAD,
+                       "the query or the response is too large"))) {
         call->status = 200;
         if (kept) {
             keep(&w, bytes_of(NULL, 0), false);

@@ -55,7 +55,7 @@ static int add(struct catalog *c,
     if (object->overflowed) {
         return why_set(why,
                        RC_MALFORMED,
-                       "%s \"%.100s\": it has more than 4M",
+                       "%s \"%.100s\": the definition exceeds 4M",
                        type->word,
                        r.name);
     }

@@ -262,7 +262,7 @@ int plane_read_namespace(struct plane_reading *m,
         m->node->cluster.listen.host[0] == '\0') {
         rc = why_set(&m->why,
                      RC_MALFORMED,
-                     "copies: more than one needs cluster.listen");
+                     "copies: a value above 1 needs cluster.listen");
     }
     settle(n, &m->node->server);
     return rc != 0 ? rc : settings_bridge_handler(s, n, &m->why);

@@ -23,7 +23,7 @@ static const char *take_patterns(struct bytes value, struct texts *ret)
             continue;
         }
         if (channel_name_parse_grant(word, &pattern) != 0) {
-            return "expects channels and patterns, with spaces between";
+            return "expected channels and patterns separated by spaces";
         }
         texts_add(ret, word);
     }
@@ -51,14 +51,14 @@ static const char *take_own(struct auth_account *a,
     if (bytes_equal_text(name, "expires")) {
         return text_time_parse(value, &a->expires_ms) && a->expires_ms > 0
                    ? NULL
-                   : "expects a time such as 2026-01-31T12:00:00Z";
+                   : "expected a time such as 2026-01-31T12:00:00Z";
     }
     if (bytes_equal_text(name, "apis")) {
         return take_apis(value, &a->apis);
     }
     if (!rights_parse(name, &right) || right == RIGHT_CONNECT) {
-        return "weir_ goes on with publish, subscribe, history, presence, "
-               "admin, apis or expires";
+        return "weir_ must be followed by publish, subscribe, history, "
+               "presence, admin, apis or expires";
     }
     if (right != RIGHT_ADMIN) {
         return take_patterns(value, &a->patterns[right]);
@@ -66,7 +66,7 @@ static const char *take_own(struct auth_account *a,
     a->admin = bytes_equal_text(value, "true");
     return a->admin || bytes_equal_text(value, "false")
                ? NULL
-               : "expects true or false";
+               : "expected true or false";
 }
 
 static const char *take_line(struct auth_accounts *all, struct bytes line)
@@ -84,7 +84,7 @@ static const char *take_line(struct auth_accounts *all, struct bytes line)
     }
     if (all->count == 0 || !bytes_contain_text(line, "=") ||
         !bytes_split(&line, '=', &name)) {
-        return "expects [PROFILE], and NAME = VALUE below it";
+        return "expected [PROFILE] followed by NAME = VALUE lines";
     }
     a = &all->items[all->count - 1];
     name = bytes_trim(name);
@@ -92,7 +92,7 @@ static const char *take_line(struct auth_accounts *all, struct bytes line)
     if (bytes_equal_nocase(name, "aws_access_key_id")) {
         if (a->id != NULL || line.len == 0 ||
             auth_rules_account(all, line) != NULL) {
-            return "an access key id that is empty, or there twice";
+            return "empty or duplicate access key ID";
         }
         a->id = texts_string(line);
     } else if (bytes_equal_nocase(name, "aws_secret_access_key")) {

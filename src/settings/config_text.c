@@ -69,7 +69,7 @@ static struct bytes take_while(struct config_text *t, bool (*fits)(int c))
 
 static int expected(struct why *why, const char *what)
 {
-    return why_set(why, RC_MALFORMED, "expects %s", what);
+    return why_set(why, RC_MALFORMED, "expected %s", what);
 }
 
 static int take_quoted(struct config_text *t,
@@ -84,12 +84,13 @@ static int take_quoted(struct config_text *t,
     while (peek(t) != '"') {
         if (peek(t) == NONE || peek(t) == '\n') {
             return why_set(
-                why, RC_MALFORMED, "a quoted text does not end in its line");
+                why, RC_MALFORMED, "a quoted string must end on the same line");
         }
         if (peek(t) < ' ' || peek(t) == 0x7f) {
-            return why_set(why,
-                           RC_MALFORMED,
-                           "a quoted text cannot hold a control character");
+            return why_set(
+                why,
+                RC_MALFORMED,
+                "a quoted string cannot contain a control character");
         }
         step(t);
         len++;
@@ -112,7 +113,7 @@ static int take_word(struct config_text *t, struct bytes *ret, struct why *why)
             step(t);
             (void)take_while(t, is_name_byte);
             if (peek(t) != '}') {
-                return expected(why, "the name of a variable and '}' after ${");
+                return expected(why, "a variable name and '}' after ${");
             }
             step(t);
         }
@@ -127,7 +128,8 @@ static int take_value(struct config_text *t, struct bytes *ret, struct why *why)
         return take_quoted(t, ret, why);
     }
     if (!is_word_byte(peek(t))) {
-        return expected(why, "a value: a word, a \"quoted text\" or a [list]");
+        return expected(why,
+                        "a value: a word, a \"quoted string\" or a [list]");
     }
     return take_word(t, ret, why);
 }
@@ -149,7 +151,7 @@ static int take_list(struct config_text *t,
         if (item->value_count == CONFIG_TEXT_VALUES_MAX) {
             return why_set(why,
                            RC_TOO_LARGE,
-                           "a list holds at most %d values",
+                           "a list can have at most %d values",
                            CONFIG_TEXT_VALUES_MAX);
         }
         rc = take_value(t, &item->values[item->value_count], why);
@@ -172,7 +174,7 @@ static int open_section(struct config_text *t,
 {
     step(t);
     if (t->depth == CONFIG_TEXT_DEPTH_MAX) {
-        return why_set(why, RC_TOO_LARGE, "too many sections in each other");
+        return why_set(why, RC_TOO_LARGE, "sections are nested too deeply");
     }
     t->depth++;
     item->kind = CONFIG_TEXT_SECTION;
@@ -186,8 +188,8 @@ static int end_statement(struct config_text *t, struct why *why)
         step(t);
     } else if (peek(t) != '\n' && peek(t) != '}' && peek(t) != NONE) {
         return expected(why,
-                        "the end of the line or ';' after a value (a value "
-                        "with spaces or signs stands in quotes)");
+                        "the end of the line or ';' after a value (quote a "
+                        "value that contains spaces or punctuation)");
     }
     return 0;
 }
@@ -249,7 +251,7 @@ int config_text_next(struct config_text *t,
     }
     if (peek(t) == '}') {
         if (t->depth == 0) {
-            return why_set(why, RC_MALFORMED, "'}' ends no section");
+            return why_set(why, RC_MALFORMED, "'}' has no matching '{'");
         }
         step(t);
         t->depth--;

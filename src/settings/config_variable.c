@@ -30,8 +30,8 @@ static int put_variable(struct bytes name, struct buffer *out, struct why *why)
         memchr(name.data, '\0', name.len) != NULL) {
         return why_set(why,
                        RC_MALFORMED,
-                       "${NAME} needs the name of a variable of the "
-                       "environment; $${ stands for ${");
+                       "${NAME} needs the name of an environment variable; "
+                       "write $${ for a literal ${");
     }
     memcpy(text, name.data, name.len);
     text[name.len] = '\0';
@@ -43,8 +43,8 @@ static int put_variable(struct bytes name, struct buffer *out, struct why *why)
     if (!is_value(bytes_text(value))) {
         return why_set(why,
                        RC_MALFORMED,
-                       "the environment variable %s holds a control character "
-                       "or is not UTF-8",
+                       "the environment variable %s contains a control "
+                       "character or is not UTF-8",
                        text);
     }
     buffer_text(out, value);
@@ -67,7 +67,7 @@ static int replace(struct bytes value, struct buffer *out, struct why *why)
             int rc;
 
             if (end == NULL) {
-                return why_set(why, RC_MALFORMED, "'${' has no '}' behind it");
+                return why_set(why, RC_MALFORMED, "'${' has no closing '}'");
             }
             value = bytes_from(value, variable.len);
             check(bytes_take(&value, (size_t)(end - value.data), &taken));
@@ -102,7 +102,9 @@ int config_variable_replace(struct bytes *values,
         ends[i] = texts->len;
     }
     if (texts->overflowed) {
-        return why_set(why, RC_TOO_LARGE, "with its variables, it is too long");
+        return why_set(why,
+                       RC_TOO_LARGE,
+                       "the value is too long after expanding variables");
     }
     rest = buffer_view(texts);
     for (size_t i = 0, start = 0; i < count; start = ends[i++]) {

@@ -72,18 +72,17 @@ static int check_name(const struct settings *s,
                       struct why *why)
 {
     if (!is_namespace(name)) {
-        return why_set(
-            why,
-            RC_MALFORMED,
-            "'%.*s' is not the name of a namespace: 1 to 50 letters, "
-            "digits and '-', no '-' at either end",
-            (int)(name.len > 100 ? 100 : name.len),
-            (const char *)name.data);
+        return why_set(why,
+                       RC_MALFORMED,
+                       "'%.*s' is not a valid namespace name: use 1 to 50 "
+                       "letters, digits and '-', with no '-' at either end",
+                       (int)(name.len > 100 ? 100 : name.len),
+                       (const char *)name.data);
     }
     if (settings_namespace(s, name) != NULL) {
         return why_set(why,
                        RC_EXISTS,
-                       "namespace '%.*s' is there twice",
+                       "namespace '%.*s' is defined twice",
                        (int)name.len,
                        (const char *)name.data);
     }
@@ -129,8 +128,10 @@ int settings_add_function(struct settings *s,
     for (size_t i = 0; i < s->function_count; i++) {
         if (i + 1 == SETTINGS_FUNCTIONS_MAX ||
             bytes_equal_text(name, s->functions[i].name)) {
-            return why_set(
-                why, RC_EXISTS, "the function is there twice, or one too many");
+            return why_set(why,
+                           RC_EXISTS,
+                           "the function is defined twice, or there are too "
+                           "many functions");
         }
     }
     s->functions =
@@ -151,7 +152,8 @@ int settings_add_sink(struct settings *s,
 
     for (size_t i = 0; rc == 0 && i < s->sink_count; i++) {
         if (strcmp(sink.name, s->sinks[i].name) == 0) {
-            rc = why_set(why, RC_EXISTS, "sink '%s' is there twice", sink.name);
+            rc = why_set(
+                why, RC_EXISTS, "sink '%s' is defined twice", sink.name);
         }
     }
     if (rc == 0 && s->sink_count == SINK_COUNT_MAX) {

@@ -64,7 +64,7 @@ int settings_auth_add(struct settings *s,
     if (title.len == 0 || title.len > TITLE_BYTES_MAX) {
         return why_set(why,
                        RC_MALFORMED,
-                       "%s: a name has 1 to %d bytes",
+                       "%s: the name must be 1 to %d bytes",
                        table->of,
                        TITLE_BYTES_MAX);
     }
@@ -78,12 +78,13 @@ int settings_auth_add(struct settings *s,
                             title);
     }
     if (*ret == NULL) {
-        return why_set(why,
-                       RC_EXISTS,
-                       "%s '%.*s' is there twice, or one too many",
-                       table->of,
-                       (int)title.len,
-                       (const char *)title.data);
+        return why_set(
+            why,
+            RC_EXISTS,
+            "%s '%.*s' is defined twice, or there are too many such sections",
+            table->of,
+            (int)title.len,
+            (const char *)title.data);
     }
     settings_value_begin(table, *ret);
     return 0;
@@ -145,11 +146,12 @@ static int read_keys(struct auth_provider *p, struct why *why)
     }
     keys = jwks_parse(bytes_text(p->jwks_text));
     if (jwks_count(keys) == 0) {
-        rc = why_set(why,
-                     RC_MALFORMED,
-                     "'%s' is no JWK Set with a public key for signatures: RSA "
-                     "of 2048 bits or more, P-256, P-384, P-521 or Ed25519",
-                     p->jwks);
+        rc = why_set(
+            why,
+            RC_MALFORMED,
+            "'%s' is not a JWK Set with a supported public signing key: RSA of "
+            "2048 bits or more, P-256, P-384, P-521 or Ed25519",
+            p->jwks);
     }
     jwks_free(keys);
     return rc;
@@ -176,8 +178,9 @@ static int make_provider(struct auth_provider *p,
 
     if (p->issuer == NULL ||
         (p->jwks == NULL && !backend_url_valid(p->issuer))) {
-        rc = why_set(
-            why, RC_MALFORMED, "needs issuer and, unless that is a URL, jwks");
+        rc = why_set(why,
+                     RC_MALFORMED,
+                     "needs issuer, and also jwks unless issuer is a URL");
     }
     if (rc == 0 && p->jwks != NULL && !backend_url_valid(p->jwks)) {
         rc = read_keys(p, why);
@@ -263,8 +266,8 @@ static int make_arrival(const struct settings *s,
         if (!ip_network_parse(bytes_text(text), &r->proxies[r->proxy_count])) {
             return why_set(why,
                            RC_MALFORMED,
-                           "proxies.trusted: '%s' is no address, or network "
-                           "such as 10.0.0.0/8",
+                           "proxies.trusted: '%s' is not an IP address or a "
+                           "network such as 10.0.0.0/8",
                            text);
         }
     }
@@ -275,7 +278,7 @@ static int make_arrival(const struct settings *s,
     if (s->tls.context.client_ca_file == NULL &&
         (r->certificates.count > 0 || s->tls.context.client_required)) {
         return why_set(
-            why, RC_MALFORMED, "certificates of clients need tls.client_ca");
+            why, RC_MALFORMED, "client certificates need tls.client_ca");
     }
     return 0;
 }

@@ -43,13 +43,15 @@ static const char *contradiction(const struct server_hook *said,
     bool has_url = said->backend.url != NULL || said->unknown;
 
     if (coded == HANDLER_FUNCTION && has_url) {
-        return "url: the code has a function for this, which asks nobody";
+        return "url: not allowed, because the code handles this hook without a "
+               "data source";
     }
     if (coded != HANDLER_SOURCE && said->channel != NULL) {
         return "channel: needs code with request() and response()";
     }
     if (said->invoke == HANDLER_EVENT && (coded != HANDLER_NONE || !has_url)) {
-        return "invoke: event needs a url, and no code for this";
+        return "invoke: event needs a url and cannot be used with code for "
+               "this hook";
     }
     if (!has_url &&
         said->backend.headers.count + said->backend.secret_files.count > 0) {
@@ -72,7 +74,7 @@ static int make_hook(const struct settings *s,
         (channel_name_parse(bytes_text(said->channel), &hook->bus) != 0 ||
          !channel_name_scope(&hook->bus, s->api) ||
          settings_namespace(s, channel_name_namespace(&hook->bus)) == NULL)) {
-        wrong = "channel: expects a channel of one of the namespaces";
+        wrong = "channel: expected a channel in a configured namespace";
     }
     if (wrong != NULL) {
         return why_set(why, RC_MALFORMED, "%s", wrong);
@@ -172,7 +174,7 @@ int settings_bridge_sink(struct sink_options *sink,
         sink_options_print(sink, false, out);
     }
     return rc == 0 && out->overflowed
-               ? why_set(why, RC_TOO_LARGE, "its headers are too long")
+               ? why_set(why, RC_TOO_LARGE, "the headers are too long")
                : rc;
 }
 
@@ -229,8 +231,8 @@ static int check_http(const struct backend_http_options *o, struct why *why)
             if (!backend_reach_valid(lists[k]->items[i])) {
                 return why_set(why,
                                RC_MALFORMED,
-                               "backends: '%s' is no address, or network such "
-                               "as 10.0.0.0/8",
+                               "backends: '%s' is not an IP address or a "
+                               "network such as 10.0.0.0/8",
                                lists[k]->items[i]);
             }
         }
@@ -239,7 +241,7 @@ static int check_http(const struct backend_http_options *o, struct why *why)
                ? 0
                : why_set(why,
                          RC_NOT_FOUND,
-                         "backends.ca_file: there is no '%s'",
+                         "backends.ca_file: cannot find '%s'",
                          o->ca_file);
 }
 

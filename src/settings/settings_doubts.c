@@ -23,23 +23,23 @@ static const char *origin_fault(const char *origin)
         return NULL;
     }
     if (host == NULL) {
-        return "an origin begins with its scheme, such as https://";
+        return "an origin must begin with a scheme, such as https://";
     }
     host += strlen("://");
     if (strpbrk(host, "/?#") != NULL) {
-        return "an origin ends with its host or port, without a '/'";
+        return "an origin must end with its host or port, without a '/'";
     }
     if (strchr(host, '*') != NULL) {
-        return "* stands for every origin, and for no part of one";
+        return "* matches all origins and cannot be part of an origin";
     }
     if (strpbrk(origin, "ABCDEFGHIJKLMNOPQRSTUVWXYZ") != NULL) {
-        return "browsers send it in lower case";
+        return "browsers send origins in lower case";
     }
     if ((bytes_starts_with(whole, bytes_text("https:")) &&
          bytes_ends_with(whole, bytes_text(":443"))) ||
         (bytes_starts_with(whole, bytes_text("http:")) &&
          bytes_ends_with(whole, bytes_text(":80")))) {
-        return "browsers leave out the port that is the scheme's own";
+        return "browsers omit the scheme's default port";
     }
     return NULL;
 }
@@ -58,7 +58,7 @@ static void doubt_origins(const char *setting,
         if (fault != NULL) {
             (void)snprintf(reason,
                            sizeof(reason),
-                           "no page has the origin '%.200s': %s",
+                           "the origin '%.200s' can never match: %s",
                            origins->items[i],
                            fault);
             tell(setting, reason);
@@ -87,18 +87,20 @@ static void doubt_modes(const struct settings *s, doubt_teller *tell)
     }
     for (enum auth_mode mode = 0; mode < AUTH_MODE_COUNT; mode++) {
         if (((named ^ set_up) & AUTH_BIT(mode)) != 0) {
-            (void)snprintf(reason,
-                           sizeof(reason),
-                           "%s %s",
-                           auth_rules_mode_name(mode),
-                           (named & AUTH_BIT(mode)) != 0
-                               ? "is in a list of modes, but has no section"
-                               : "has a section, but is in no list of modes");
+            (void)snprintf(
+                reason,
+                sizeof(reason),
+                "%s %s",
+                auth_rules_mode_name(mode),
+                (named & AUTH_BIT(mode)) != 0
+                    ? "is listed as an auth mode but is not configured"
+                    : "is configured but not listed as an auth mode");
             tell("auth", reason);
         }
     }
     if (s->credentials_file != NULL && file_permits(s->credentials_file, 007)) {
-        tell("auth.iam.credentials_file", "everybody can read it; chmod o= it");
+        tell("auth.iam.credentials_file",
+             "the file is readable by all users; run chmod o= on it");
     }
 }
 
@@ -113,8 +115,8 @@ void settings_doubts_tell(const struct settings *s,
     if (s->issuers.count + s->issuer_files.count == 0 &&
         s->cluster.listen.host[0] == '\0') {
         tell("keys.issuers",
-             "there is none, so no API key opens anything; 'weir key issuer' "
-             "makes one");
+             "no issuer is configured, so no issued API key is accepted; "
+             "create one with 'weir key issuer'");
     }
     doubt_origins("cors.allowed_origins", &s->allowed_origins, tell);
     for (size_t i = 0; i < s->namespace_count; i++) {
@@ -129,8 +131,8 @@ void settings_doubts_tell(const struct settings *s,
     if (s->server.connections_max > most) {
         (void)snprintf(reason,
                        sizeof(reason),
-                       "there will be %zu at most, as the process may have %zu "
-                       "descriptors (ulimit -n, LimitNOFILE)",
+                       "lowered to %zu by the open-file limit of %zu (ulimit "
+                       "-n, LimitNOFILE)",
                        most,
                        descriptors);
         tell("limits.connections_max", reason);

@@ -126,12 +126,12 @@ static int take_setting(struct load *l,
     line = &lines[entry - table->entries];
     if (*line != 0) {
         return why_set(
-            why, RC_EXISTS, "%s: already set in line %u", name, *line);
+            why, RC_EXISTS, "%s: already set on line %u", name, *line);
     }
     *line = item->line;
     if (item->is_list && !settings_table_is_list(entry)) {
         return why_set(
-            why, RC_MALFORMED, "%s: expects one value, not a list", name);
+            why, RC_MALFORMED, "%s: expected one value, not a list", name);
     }
     rc = assign(entry, l->target, item, why);
     if (rc == 0 && settings_path_resolve(l->name, entry, l->target)) {
@@ -157,7 +157,7 @@ static int open_titled(struct load *l,
     if (!item->has_title) {
         return why_set(why,
                        RC_MALFORMED,
-                       "a %s needs its name: %s \"default\" { }",
+                       "a %s needs a name: %s \"default\" { }",
                        table->of,
                        table->of);
     }
@@ -201,10 +201,8 @@ static int open_section(struct load *l,
         }
     }
     (void)snprintf(l->section, sizeof(l->section), "%.100s.", name);
-    return settings_find_section(l->table,
-                                 bytes_text(name),
-                                 item->has_title ? " with a title" : "",
-                                 why);
+    return settings_find_section(
+        l->table, bytes_text(name), item->has_title ? " with a name" : "", why);
 }
 
 static void close_section(struct load *l)
@@ -301,14 +299,14 @@ static int check_cluster(struct load *l, struct why *why)
     if (l->copies_line > 0 && s->cluster.listen.host[0] == 0) {
         l->line = l->copies_line;
         return why_set(
-            why, RC_MALFORMED, "copies: more than one needs cluster.listen");
+            why, RC_MALFORMED, "copies: a value above 1 needs cluster.listen");
     }
     l->line = line_of(l, "cluster.listen");
     if (s->cluster.listen.host[0] != 0 && s->cluster_secret_file == NULL) {
         return why_set(why,
                        RC_MALFORMED,
-                       "cluster.listen: needs cluster.secret_file; 'weir key "
-                       "secret' makes a secret");
+                       "cluster.listen: needs cluster.secret_file; create a "
+                       "secret with 'weir key secret'");
     }
     l->line = line_of(l, "cluster.urls");
     for (size_t i = 0; i < s->cluster_urls.count; i++) {
@@ -354,7 +352,7 @@ static int check_together(struct load *l, struct why *why)
     if (s->dns != NULL && !is_dns(s->dns)) {
         return why_set(why,
                        RC_MALFORMED,
-                       "admin.dns: expects HOST[:PORT] or *.DOMAIN[:PORT]");
+                       "admin.dns: expected HOST[:PORT] or *.DOMAIN[:PORT]");
     }
     l->line = line_of(l, "admin.tls");
     if (s->server.admin_tls && s->tls.listen.host[0] == 0) {

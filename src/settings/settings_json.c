@@ -38,14 +38,18 @@ static const struct settings_entry *find(const struct settings_table *table,
     if (entry != NULL && entry->instead != NULL) {
         (void)why_set(why,
                       RC_MALFORMED,
-                      "%s: is for a node's file; say %s",
+                      "%s: allowed only in a configuration file; use %s",
                       name,
                       entry->instead);
         return NULL;
     }
     if (entry != NULL && table == &settings_table_node &&
         entry->scope == SETTINGS_OF_NODE) {
-        (void)why_set(why, RC_MALFORMED, "%s: is each node's own", name);
+        (void)why_set(
+            why,
+            RC_MALFORMED,
+            "%s: is a per-node setting; set it in the configuration file",
+            name);
         return NULL;
     }
     return entry;
@@ -82,8 +86,9 @@ static int assign(const struct settings_entry *entry,
         values[i] = bytes_text(words.items[i]);
     }
     return good ? settings_value_assign(entry, target, values, words.count, why)
-                : why_set(
-                      why, RC_MALFORMED, "expects a text, a number or a truth");
+                : why_set(why,
+                          RC_MALFORMED,
+                          "expected a string, a number or a boolean");
 }
 
 static int assign_keys(const struct settings_entry *entry,
@@ -98,7 +103,7 @@ static int assign_keys(const struct settings_entry *entry,
     p->jwks_text = carried ? texts_string(value) : NULL;
     return rc != 0 || carried || backend_url_valid(p->jwks)
                ? rc
-               : why_set(why, RC_MALFORMED, "expects a URL, or the keys");
+               : why_set(why, RC_MALFORMED, "expected a URL or a JWK Set");
 }
 
 static int read_provider(struct settings *s,
@@ -192,7 +197,7 @@ int settings_json_read(const struct settings_table *table,
     if (!json_value_open(&j, object, JSON_OBJECT_BEGIN)) {
         return object.len == 0
                    ? 0
-                   : why_set(why, RC_MALFORMED, "expects an object");
+                   : why_set(why, RC_MALFORMED, "expected an object");
     }
     while (rc == 0 && json_value_member(&j, &token, &value)) {
         AUTO_FREE char *own = json_value_name(token);

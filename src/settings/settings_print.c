@@ -84,7 +84,7 @@ static void print_entry(const struct settings_entry *entry,
     buffer_init(&bounds, 4 * COLUMNS);
     buffer_u8(&bounds, '(');
     settings_value_print_bounds(entry, &bounds);
-    buffer_text(&bounds, entry->again ? "; read again on SIGHUP)" : ")");
+    buffer_text(&bounds, entry->again ? "; reloadable)" : ")");
     print_comment(indent, buffer_view(&bounds), out);
     if (!set && (!list || entry->optional)) {
         buffer_printf(out, "%s#%s = %s\n", indent, name, placeholder(entry));
@@ -138,31 +138,37 @@ static void print_table(const struct settings_table *table,
 void settings_print_sample(struct buffer *out)
 {
     buffer_text(out,
-                "# Configuration of weir, weir.conf(5): every setting, as it "
-                "is when this file\n"
-                "# does not say. Check a file with: weir serve --config FILE "
-                "--check\n");
+                "# weir configuration with every setting at its default; see "
+                "weir.conf(5).\n"
+                "# Validate a file with: weir serve --config FILE --check\n");
     print_table(&settings_table_node, "", out);
     buffer_text(out,
-                "\n# A namespace for each first part of a channel's name; "
-                "without any there is\n# one, \"default\".\n"
+                "\n"
+                "# One section per namespace, the first segment of a channel "
+                "name. If no\n"
+                "# namespace is configured, \"default\" exists.\n"
                 "namespace \"default\" {\n");
     print_table(&settings_titled_namespace, "    ", out);
     buffer_text(out,
-                "}\n\n# A sink for each backend that is sent events.\n"
+                "}\n\n"
+                "# One section per sink, a webhook that receives events.\n"
                 "#sink \"NAME\" {\n");
     print_table(&settings_titled_sink, "#    ", out);
     buffer_text(out,
-                "#}\n\n# Each Lambda function that an API names, and what "
-                "stands in for it.\n#function \"NAME\" {\n");
+                "#}\n\n"
+                "# One section per Lambda function that an API uses: its HTTP "
+                "replacement.\n"
+                "#function \"NAME\" {\n");
     print_table(&settings_titled_function, "#    ", out);
-    buffer_text(out,
-                "#}\n\n# Each who signs JSON Web Tokens; user_pool has the "
-                "same settings.\n"
-                "#auth.oidc \"NAME\" {\n");
+    buffer_text(
+        out,
+        "#}\n\n"
+        "# One section per JWT provider; user_pool has the same settings.\n"
+        "#auth.oidc \"NAME\" {\n");
     print_table(&settings_titled_oidc, "#    ", out);
     buffer_text(out,
-                "#}\n\n# Each name in the certificates of clients.\n"
+                "#}\n\n"
+                "# One section per name in client certificates.\n"
                 "#auth.certificate \"NAME\" {\n");
     print_table(&settings_titled_certificate, "#    ", out);
     buffer_text(out, "#}\n");
@@ -188,10 +194,11 @@ static void print_help_of(const struct settings_table *table,
 
 void settings_print_help(struct buffer *out)
 {
-    buffer_text(out,
-                "Settings of a configuration file, what they are when it "
-                "does not say, and\nwhat they may be; weir.conf(5) explains "
-                "them. Those with * are read again on\nSIGHUP:\n");
+    buffer_text(
+        out,
+        "Settings with their defaults and allowed values; weir.conf(5) "
+        "describes them.\n"
+        "Settings marked * are reloadable with SIGHUP or 'weir reload':\n");
     print_help_of(&settings_table_node, out);
     for (size_t i = 0; settings_titled_all[i] != NULL; i++) {
         buffer_printf(out,

@@ -11,7 +11,7 @@
  * its sentence; what is not set stands as a comment. */
 void settings_print_sample(struct buffer *out);
 
-/* For --help: a line a setting. */
+/* For --list-settings: a line a setting. */
 void settings_print_help(struct buffer *out);
 
 #endif

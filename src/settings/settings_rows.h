@@ -64,19 +64,21 @@
  * AGAIN or API. */
 #define BACKEND(in, b, concurrency, how) \
     TEXT(in "url", b.url, "", \
-         "Where its backend is, by http or https.", how), \
+         "HTTP or HTTPS URL of the backend.", how), \
     DURATION(in "timeout", b.timeout_ms, "10s", 10, BACKEND_TIMEOUT_MS_MAX, \
-             "Time for a request and all of its answer.", how), \
+             "Timeout for a request, including the complete response.", how), \
     NUMBER(in "concurrency_max", b.concurrency_max, concurrency, 1, \
            BACKEND_CONCURRENCY_MAX, \
-           "Requests under way at once.", how), \
+           "Maximum number of concurrent requests.", how), \
     LIST(in "headers", b.headers, "", BACKEND_HEADERS_MAX, \
-         "Header fields of each request, as Name: value.", how), \
+         "Headers added to each request, as Name: value.", how), \
     PATHS(in "secret_files", b.secret_files, "", SIGNATURE_SECRETS_MAX, \
-         "Files with a secret each, by all of which requests are signed, " \
-         "as Standard Webhooks says.", how, INSTEAD("secrets")), \
+         "Files that each contain a signing secret. Requests are signed with " \
+         "every secret, in the Standard Webhooks " \
+         "format.", how, INSTEAD("secrets")), \
     LIST(in "secrets", b.secrets, "", SIGNATURE_SECRETS_MAX, \
-         "Such secrets themselves, best as ${NAME} of the environment.", how)
+         "Signing secrets given directly, preferably as ${NAME} environment " \
+         "variables.", how)
 
 /* clang-format on */
 

@@ -15,98 +15,103 @@
     BACKEND(in, h.backend, "256", AGAIN), \
     CHOICE(in "invoke", h.invoke, "request_response", \
            "request_response event", \
-           "Whether the backend's answer decides, or it is only told.", \
+           "With request_response, the backend's response decides the " \
+           "request. With event, the backend is only notified.", \
            AGAIN), \
     CHOICE(in "fail", h.fail, "closed", "closed open", \
-           "Whether a client is refused or let through when the handler " \
-           "gives no answer that is of use.", AGAIN), \
+           "Whether to refuse (closed) or allow (open) a request when the " \
+           "handler returns no usable response.", AGAIN), \
     BOOL(in "idempotent", h.backend.idempotent, "false", \
-         "Whether a request is sent once more whose connection broke after " \
-         "it may have reached the backend.", AGAIN), \
+         "Retry once if the connection broke after the request may have " \
+         "reached the backend.", AGAIN), \
     TEXT(in "channel", h.channel, "", \
-         "Where what code gives to PutEvents is published, as CloudEvents, " \
-         "for a sink to deliver.", AGAIN)
+         "Channel on which the code's PutEvents entries are published as " \
+         "CloudEvents, for a sink to deliver.", AGAIN)
 
 #define OWNER struct server_namespace
 static const struct settings_entry namespace_entries[] = {
     CHOICE("durability", rules.durability, "quorum", "quorum disk memory",
-           "When a publish is answered: quorum is once it is synced to the "
-           "disks of as many nodes as copies says; disk, of this one, which is "
-           "the same for a node on its own; memory is before that, so that a "
-           "crash may lose events that were answered but that nobody has "
-           "seen.",
+           "When a publish is acknowledged. With quorum, after it is synced to "
+           "disk on as many nodes as copies requires. With disk, after it is "
+           "synced on this node; on a standalone node this equals quorum. With "
+           "memory, before it is synced, so a crash can lose acknowledged "
+           "events that no subscriber has seen.",
            AGAIN),
     NUMBER("copies", rules.copies, "0", 0, EVENT_COPIES_MAX,
-           "How many nodes a quorum is; 0 is as cluster.copies says.",
+           "Number of nodes in a quorum; 0 means cluster.copies.",
            AGAIN),
     BOOL("history", rules.history, "true",
-         "Whether events can be had later; without it they are kept for "
-         "delivery only, and a subscriber that is slow is told of a gap.",
+         "Retain events for history and replay. If false, events are kept only "
+         "for live delivery, and a slow subscriber is told of a gap.",
          AGAIN),
     DURATION("age_max", window.age_max_ms, "24h", 0, 3650 * DAY,
-             "How long an event can be had, at most; log.age_max bounds it as "
-             "well. 0 is not at all, like history = false.",
+             "Retention time, also limited by log.age_max; 0 is the same as "
+             "history = false.",
              AGAIN),
     NUMBER("events_max", window.channel.events_max, "1000000", 0, 1000000000,
-           "How many of a channel's newest events can be had; 0 is none, like "
+           "Number of newest events retained per channel; 0 is the same as "
            "history = false.",
            AGAIN),
     SIZE("bytes_max", window.channel.bytes_max, "1G", 0, 16 * 1024 * G,
-         "Bytes of a channel's newest events, as they are on disk, that can be "
-         "had; 0 is none, like history = false.",
+         "Bytes of newest events retained per channel, as stored on disk; 0 is "
+         "the same as history = false.",
          AGAIN),
     NUMBER("log_share", window.channel.share, "1", 1, 1000,
-           "Its part of a full log beside the others' parts; who holds most "
-           "for its part loses its oldest events first, and the others lose "
-           "nothing.",
+           "Weight of this namespace in a full log. The namespace that uses "
+           "the most space relative to its weight loses its oldest events "
+           "first.",
            AGAIN),
     DURATION("replay", rules.replay_ms, "0", 0, 1 * DAY,
-             "Events of so many whole seconds that a new WebSocket "
-             "subscription is given first, when it asks for no replay and no "
-             "cursors, as AWS's clients do; 0 is none.",
+             "History, in whole seconds, replayed to a new WebSocket "
+             "subscription that requests neither replay nor cursors, as AWS "
+             "clients do; 0 disables it.",
              AGAIN),
     MODES("publish_auth", rules.publish_modes, "",
-          "The modes for publishing, in place of auth.publish.", AGAIN,
+          "Auth modes for publishing; overrides auth.publish.", AGAIN,
           INSTEAD("publishAuthModes")),
     MODES("subscribe_auth", rules.subscribe_modes, "",
-          "The modes for reading, in place of auth.subscribe.", AGAIN,
+          "Auth modes for reading; overrides auth.subscribe.", AGAIN,
           INSTEAD("subscribeAuthModes")),
     CHOICE("wildcard", rules.wildcard, "allow", "allow deny",
-           "Whether a reader may ask for many channels by a star.", AGAIN),
+           "Whether clients may read channels by wildcard.", AGAIN),
     LIST("origins", rules.origins, "", SETTINGS_LIST_MAX,
-         "Origins of the web pages that may use it, in place of "
+         "Web origins that may use this namespace; overrides "
          "cors.allowed_origins.", AGAIN, OPTIONAL),
     NUMBER("events_per_second", rules.rates.events_per_s, "0", 0, 1000000000,
-           "Events that all together may publish to it at this node; 0 is no "
-           "limit.", AGAIN),
+           "Events per second that all clients together may publish to the "
+           "namespace on this node; 0 means no limit.", AGAIN),
     SIZE("bytes_per_second", rules.rates.bytes_per_s, "0", 0, 8 * G,
-         "Their bytes; 0 is no limit.", AGAIN),
+         "Bytes per second that all clients together may publish to the "
+         "namespace on this node; 0 means no limit.", AGAIN),
     SIZE("log_bytes_max", rules.log_bytes_max, "0", 0, 16 * 1024 * G,
-         "Bytes that it may have on disk, where events stay until "
-         "log.age_max; more publishes are refused; 0 is no limit.", AGAIN),
+         "Disk quota of the namespace. Events count until log.age_max, and "
+         "publishes above the quota are refused; 0 means no limit.", AGAIN),
     NUMBER("channels_max", rules.channels_max, "0", 0, 1000000000,
-           "Channels that it may have there; 0 is no limit.", AGAIN),
+           "Maximum number of channels with events on disk; 0 means no "
+           "limit.", AGAIN),
     BOOL("presence", rules.presence, "false",
-         "Whether subscribers of a channel can ask who else is there.",
+         "Enable presence, which lets subscribers see who else is on a "
+         "channel.",
          AGAIN),
     DURATION("presence_grace", rules.presence_grace_ms, "5s", 0,
              10 * MINUTE,
-             "How long one who has given an id is still there after its "
-             "connection has ended.", AGAIN),
+             "How long a member with an id stays present after its connection "
+             "closes.", AGAIN),
     NUMBER("presence_members_max", rules.presence_members_max, "100", 0,
            NAMESPACE_MEMBERS_MAX,
-           "Of a channel with more members only their count is told.",
+           "Maximum number of members listed for a channel. Above it, only the "
+           "count is reported.",
            AGAIN),
     PATH("code", code_file, "",
-         "File of APPSYNC_JS that exports onPublish, onSubscribe or both; "
-         "needs the program weir-js.", AGAIN, INSTEAD("codeHandlers")),
+         "APPSYNC_JS file that exports onPublish, onSubscribe or both. "
+         "Requires the weir-js program.", AGAIN, INSTEAD("codeHandlers")),
     BOOL("any_syntax", any_syntax, "false",
-         "Whether that may be JavaScript which AWS would refuse, of up to "
-         "1M in place of 32K.", AGAIN),
+         "Allow JavaScript syntax that AWS rejects, and raise the code size "
+         "limit from 32K to 1M.", AGAIN),
     SIZE("handler_queue_bytes_max", handler_queue_bytes_max, "32M", 64 * K,
          64 * G,
-         "Bytes of requests that wait for its handlers; more are refused "
-         "as busy.", AGAIN),
+         "Maximum bytes of requests waiting for the namespace's handlers. "
+         "Further requests are refused as busy.", AGAIN),
     HOOK("on_publish.", hooks[HANDLER_PUBLISH]),
     HOOK("on_subscribe.", hooks[HANDLER_SUBSCRIBE]),
 };
@@ -115,37 +120,38 @@ static const struct settings_entry namespace_entries[] = {
 #define OWNER struct sink_options
 static const struct settings_entry sink_entries[] = {
     LIST("channels", channels, "", SUBSCRIPTION_PATTERNS_MAX,
-         "Channels, and patterns of them, whose events it is sent.", AGAIN),
+         "Channels and patterns whose events the sink delivers.", AGAIN),
     TEXT("api", api, "",
-         "The id of their API; without it, the default one.", AGAIN,
+         "ID of the API that the channels belong to. Defaults to the default "
+         "API.", AGAIN,
          INSTEAD("ApiId")),
     BACKEND("", backend, "8", AGAIN),
     CHOICE("format", format, "json", WEBHOOK_FORMATS,
-           "What a request looks like; cloudevents and cloudevents_binary "
-           "have one event each.", AGAIN),
+           "Request body format. With cloudevents and cloudevents_binary, each "
+           "request has one event.", AGAIN),
     TEXT("since", since, "",
-         "Where a new sink begins, such as 2026-01-31T12:00:00Z; without "
-         "it, one of a file is first sent all that the windows hold.",
+         "Start time of a new sink, such as 2026-01-31T12:00:00Z. If not set, "
+         "a sink defined in a file starts with all retained events.",
          AGAIN),
     NUMBER("batch_events_max", batch_events_max, "100", 1,
            SINK_BATCH_EVENTS_MAX,
-           "Events of one request.", AGAIN),
+           "Maximum number of events per request.", AGAIN),
     SIZE("batch_bytes_max", batch_bytes_max, "96K", 1 * K,
          SINK_BATCH_BYTES_MAX,
-         "Bytes of its body, unless one event has more.", AGAIN),
+         "Maximum body size, unless a single event is larger.", AGAIN),
     DURATION("batch_wait", batch_wait_ms, "10ms", 0, SINK_WAIT_MS_MAX,
-             "How long an event waits for others to fill a request.", AGAIN),
+             "How long an event waits for more events to fill a batch.", AGAIN),
     DURATION("retry_min", retry_min_ms, "250ms", 1, SINK_WAIT_MS_MAX,
-             "Time before a request is sent again; doubled each time, and "
-             "less by up to a half, by chance.", AGAIN),
+             "Delay before the first retry. It doubles with each retry, and "
+             "random jitter shortens it by up to half.", AGAIN),
     DURATION("retry_max", retry_max_ms, "30s", 1, SINK_WAIT_MS_MAX,
-             "What that time grows to.", AGAIN),
+             "Maximum delay between retries.", AGAIN),
     NUMBER("tries_max", tries_max, "10", 1, SINK_TRIES_MAX,
-           "How often one event alone is answered by 400, 409, 413, 422 or "
-           "500 before it is parked.", AGAIN),
+           "Number of times a single event may get status 400, 409, 413, 422 "
+           "or 500 before it is parked (dead-lettered).", AGAIN),
     NUMBER("parked_max", parked_max, "1000", 0, SINK_PARKED_MAX,
-           "Events that may be parked; one more is tried for ever, and "
-           "holds up its channel.", AGAIN),
+           "Maximum number of parked events. Above it, a failing event is "
+           "retried indefinitely and blocks its channel.", AGAIN),
 };
 #undef OWNER
 
@@ -158,72 +164,81 @@ static const struct settings_entry function_entries[] = {
 #define OWNER struct auth_provider
 static const struct settings_entry provider_entries[] = {
     TEXT("issuer", issuer, "",
-         "What its tokens have as iss.", AGAIN),
+         "Required value of the iss claim.", AGAIN),
     PATH("jwks", jwks, "",
-         "File or URL of its public keys; without it, the issuer is asked.",
+         "File or URL of the provider's JWK Set. If not set, OpenID discovery "
+         "is used.",
          AGAIN),
     DURATION("jwks_refresh", refresh_ms, "15min", 100, 1 * DAY,
-             "How often they are fetched again; what a key that is gone has "
-             "signed ends then.", AGAIN),
+             "Interval between key refreshes. Tokens signed by a removed key "
+             "stop working at the next refresh.", AGAIN),
     DURATION("jwks_refresh_min", refresh_min_ms, "5s", 100, 1 * HOUR,
-             "How often at most, for tokens with an unknown key id or after "
-             "a failure.", AGAIN),
+             "Minimum interval between key fetches caused by an unknown key ID "
+             "or a failure.", AGAIN),
     TEXT("client_id", client_id, "",
-         "A regular expression that aud, azp or client_id has to match.",
+         "Regular expression that aud, azp or client_id must match.",
          AGAIN),
     LIST("audience", audiences, "", SETTINGS_LIST_MAX,
-         "One of which aud has to have.", AGAIN),
+         "Accepted audiences; aud must contain one of them.", AGAIN),
     LIST("groups", groups, "", SETTINGS_LIST_MAX,
-         "One of which the claim groups, of a user pool cognito:groups, has "
-         "to have.", AGAIN),
+         "Accepted groups; the groups claim (cognito:groups for a user pool) "
+         "must contain one of them.", AGAIN),
     CHOICE("token_use", token_use, "any", "any id access",
-           "Which tokens of a user pool are taken.", AGAIN),
+           "Type of user pool token to accept.", AGAIN),
     DURATION("leeway", leeway_ms, "30s", 0, AUTH_LEEWAY_MS_MAX,
-             "How far nbf and iat may be ahead of this clock.", AGAIN),
+             "Clock skew allowed for nbf and iat.", AGAIN),
     DURATION("expiry_leeway", expiry_leeway_ms, "0", 0, AUTH_LEEWAY_MS_MAX,
-             "How long a token holds past its end.", AGAIN),
+             "How long a token is still accepted after it expires.", AGAIN),
     DURATION("iat_ttl", iat_ttl_ms, "0", 0, 3650 * DAY,
-             "How long after iat it ends at the latest; 0 leaves that to "
-             "exp.", AGAIN),
+             "Maximum token age, measured from iat; 0 relies on exp "
+             "alone.", AGAIN),
     DURATION("auth_ttl", auth_ttl_ms, "0", 0, 3650 * DAY,
-             "The same after auth_time.", AGAIN),
+             "Maximum time since auth_time; 0 relies on exp alone.", AGAIN),
     PATTERNS("publish", patterns[RIGHT_PUBLISH], "",
-             "Channels and patterns to which it may publish; where no right "
-             "at all is set it has them all, else only those that are.",
+             "Channels and patterns that the client may publish to. If no "
+             "permission is set, the client has all of them; otherwise it has "
+             "only those that are set.",
              AGAIN),
     PATTERNS("subscribe", patterns[RIGHT_SUBSCRIBE], "",
-             "To which it may subscribe; in each, ${NAME} is a claim.", AGAIN),
+             "Channels and patterns that the client may subscribe to. In all "
+             "patterns, ${NAME} is replaced by a claim.", AGAIN),
     PATTERNS("history", patterns[RIGHT_HISTORY], "",
-             "Whose past it may read; as subscribe, when not set.", AGAIN),
+             "Channels and patterns whose history the client may read. "
+             "Defaults to subscribe.", AGAIN),
     PATTERNS("presence", patterns[RIGHT_PRESENCE], "",
-             "Whose presence it may use; as subscribe, when not set.", AGAIN),
+             "Channels and patterns whose presence the client may use. "
+             "Defaults to subscribe.", AGAIN),
     TEXT("publish_claim", claims[RIGHT_PUBLISH], "",
-         "The claim that lists more patterns for publish.", AGAIN),
+         "Claim that lists additional patterns for publish.", AGAIN),
     TEXT("subscribe_claim", claims[RIGHT_SUBSCRIBE], "",
-         "The claim that lists more patterns for subscribe.", AGAIN),
+         "Claim that lists additional patterns for subscribe.", AGAIN),
     TEXT("history_claim", claims[RIGHT_HISTORY], "",
-         "The claim that lists more patterns for history.", AGAIN),
+         "Claim that lists additional patterns for history.", AGAIN),
     TEXT("presence_claim", claims[RIGHT_PRESENCE], "",
-         "The claim that lists more patterns for presence.", AGAIN),
+         "Claim that lists additional patterns for presence.", AGAIN),
     PATTERNS("within", within, "*",
-             "Patterns outside of which no token has any right.", AGAIN),
+             "Patterns that limit all permissions of all tokens from this "
+             "provider.", AGAIN),
 };
 #undef OWNER
 
 #define OWNER struct auth_account
 static const struct settings_entry certificate_entries[] = {
     PATTERNS("publish", patterns[RIGHT_PUBLISH], "",
-             "Channels and patterns to which it may publish; where no right "
-             "at all is set it has them all, else only those that are.",
+             "Channels and patterns that the client may publish to. If no "
+             "permission is set, the client has all of them; otherwise it has "
+             "only those that are set.",
              AGAIN),
     PATTERNS("subscribe", patterns[RIGHT_SUBSCRIBE], "",
-             "To which it may subscribe.", AGAIN),
+             "Channels and patterns that the client may subscribe to.", AGAIN),
     PATTERNS("history", patterns[RIGHT_HISTORY], "",
-             "Whose past it may read; as subscribe, when not set.", AGAIN),
+             "Channels and patterns whose history the client may read. "
+             "Defaults to subscribe.", AGAIN),
     PATTERNS("presence", patterns[RIGHT_PRESENCE], "",
-             "Whose presence it may use; as subscribe, when not set.", AGAIN),
+             "Channels and patterns whose presence the client may use. "
+             "Defaults to subscribe.", AGAIN),
     BOOL("admin", admin, "false",
-         "Whether it may use what is for administrators.", AGAIN),
+         "Allow administrative operations.", AGAIN),
 };
 #undef OWNER
 /* clang-format on */

@@ -159,9 +159,7 @@ static int assign_number(const struct settings_entry *entry,
     }
     if (entry->type == SETTINGS_DURATION && !duration_parse(text, &value)) {
         return malformed(
-            text,
-            "a length of time, such as 500ms, 15s, 5min, 24h or 30d",
-            why);
+            text, "a duration, such as 500ms, 15s, 5min, 24h or 30d", why);
     }
     if (value < entry->least || value > entry->most) {
         bool small = value < entry->least;
@@ -241,12 +239,12 @@ static int assign_choices(const struct settings_entry *entry,
 static int assign_text(struct bytes text, const char **ret, struct why *why)
 {
     if (text.len == 0) {
-        return why_set(why, RC_MALFORMED, "the text is empty");
+        return why_set(why, RC_MALFORMED, "the value is empty");
     }
     if (text.len > SETTINGS_VALUE_TEXT_BYTES_MAX) {
         return why_set(why,
                        RC_TOO_LARGE,
-                       "the text has more than %d bytes",
+                       "the value exceeds %d bytes",
                        SETTINGS_VALUE_TEXT_BYTES_MAX);
     }
     free((void *)(uintptr_t)*ret);
@@ -276,7 +274,7 @@ static int assign_list(const struct settings_entry *entry,
     if (count > entry->most) {
         return why_set(why,
                        RC_TOO_LARGE,
-                       "%zu items are more than %" PRIu64,
+                       "%zu items exceed the limit of %" PRIu64,
                        count,
                        entry->most);
     }
@@ -285,14 +283,14 @@ static int assign_list(const struct settings_entry *entry,
             values[i].len > SETTINGS_VALUE_TEXT_BYTES_MAX) {
             return why_set(why,
                            RC_MALFORMED,
-                           "item %zu is empty or has more than %d bytes",
+                           "item %zu is empty or exceeds %d bytes",
                            i + 1,
                            SETTINGS_VALUE_TEXT_BYTES_MAX);
         }
         if (entry->patterns && !claim_pattern_valid(values[i])) {
             return malformed(
                 values[i],
-                "a channel or pattern, with one ${CLAIM} in a segment at most",
+                "a channel or pattern with at most one ${CLAIM} per segment",
                 why);
         }
     }
@@ -319,7 +317,7 @@ int settings_value_assign(const struct settings_entry *entry,
         return assign_choices(entry, target, values, value_count, why);
     }
     if (value_count != 1) {
-        return why_set(why, RC_MALFORMED, "expects one value, not a list");
+        return why_set(why, RC_MALFORMED, "expected one value, not a list");
     }
     switch (entry->type) {
     case SETTINGS_BOOL:

@@ -21,15 +21,14 @@ static int run(const struct options *o);
 
 const struct command init_command = {
     .name = "weir init",
-    .brief = "Make a configuration, an issuer and first keys.",
+    .brief = "Create a configuration, an issuer and initial keys.",
     .operands = "DIR",
     .operands_min = 1,
     .operands_max = 1,
-    .summary =
-        "Make what a node needs in DIR, which is made when absent: "
-        "weir.conf, an issuer of API keys and two keys of it for a year, "
-        "admin-key for administrators and key, which may publish and "
-        "subscribe everywhere. Nothing that is there is changed.",
+    .summary = "Set up a node in DIR, which is created if missing. Writes "
+               "weir.conf, an issuer, and two API keys valid for one year: "
+               "admin-key for administration, and key for publishing and "
+               "subscribing on all channels. Existing files are never changed.",
     .details = "Example:\n"
                "  weir init node && weir serve --config node/weir.conf\n",
     .run = run,
@@ -44,16 +43,17 @@ static int find(const char *given, char *ret, struct why *why)
         return rc;
     }
     if (realpath(given, ret) == NULL) {
-        return why_set(why, RC_IO, "'%s' cannot be found", given);
+        return why_set(why, RC_IO, "cannot find '%s'", given);
     }
     for (const char *c = ret; *c != '\0'; c++) {
         if (*c == '"' || *c == '\'' || *c == '\\' || (uint8_t)*c < ' ' ||
             *c == 0x7f) {
-            return why_set(why,
-                           RC_MALFORMED,
-                           "the path of '%s' has a quote, a backslash or a "
-                           "control character, which weir.conf cannot hold",
-                           given);
+            return why_set(
+                why,
+                RC_MALFORMED,
+                "the path of '%s' contains a quote, a backslash or a control "
+                "character, which weir.conf does not support",
+                given);
         }
     }
     return 0;
@@ -98,14 +98,14 @@ static int make_config(const char *dir, struct why *why)
                   "# weir.conf(5) explains all settings; weir serve "
                   "--sample-config prints them.\n"
                   "data_dir = \"%s/data\"\n"
-                  "listen = 127.0.0.1:8080\n"
-                  "\n"
-                  "# Who signs API keys: weir key issue --issuer '%s/issuer'\n"
+                  "listen = 127.0.0.1:8080\n\n"
+                  "# Trusted issuers. To issue a key: weir key issue --issuer "
+                  "'%s/issuer'\n"
                   "keys {\n"
                   "    issuer_files = [\"%s/issuer.pub\"]\n"
-                  "}\n"
-                  "\n"
-                  "# Channels begin with a namespace, as /default/room does.\n"
+                  "}\n\n"
+                  "# The first segment of a channel, such as /default/room, is "
+                  "its namespace.\n"
                   "namespace \"default\" {\n"
                   "}\n",
                   dir,
@@ -135,7 +135,7 @@ static int run(const struct options *o)
     if (rc != 0) {
         return options_fail(o, &why);
     }
-    printf("A node is ready to be started, and its keys are good for %d days:\n"
+    printf("The node is ready to start. Its keys are valid for %d days:\n"
            "  weir serve --config '%s/weir.conf'\n"
            "  weir sub --key-file '%s/key' " URL " '/default/*'\n"
            "  weir pub --key-file '%s/key' " URL " /default/room '\"hello\"'\n",

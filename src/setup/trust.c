@@ -77,7 +77,7 @@ static void tell(struct trust_change *c,
         say_line(c->trust->who, "%s", why->text);
         return;
     }
-    printf("%s believes it%s: ", who, c->removes ? " no more" : "");
+    printf("%s %s the CA: ", who, c->removes ? "no longer trusts" : "trusts");
     say_text(stdout, bytes_text(where));
     printf("\n");
 }
@@ -112,14 +112,15 @@ static void change_database(struct trust_change *c,
         return;
     }
     if (run(c->removes ? remove : add) != 0) {
-        rc = why_set(&why,
-                     RC_DENIED,
-                     "certutil cannot change '%s', which may have a password: "
-                     "%s '%s' in the settings of %s, among its authorities",
-                     dir,
-                     c->removes ? "delete" : "import",
-                     c->removes ? t->name : t->file,
-                     browser);
+        rc = why_set(
+            &why,
+            RC_DENIED,
+            "certutil cannot change '%s', which may be password-protected: %s "
+            "'%s' under Authorities in the certificate settings of %s",
+            dir,
+            c->removes ? "delete" : "import",
+            c->removes ? t->name : t->file,
+            browser);
     }
     tell(c, browser, dir, rc, &why);
 }
@@ -186,8 +187,10 @@ static int make_database(const char *home, char *ret, struct why *why)
         (void)snprintf(database, sizeof(database), "sql:%s", ret);
         rc = run(make) == 0
                  ? 0
-                 : why_set(
-                       why, RC_IO, "certutil makes no database in '%s'", ret);
+                 : why_set(why,
+                           RC_IO,
+                           "certutil cannot create a database in '%s'",
+                           ret);
     }
     return rc;
 }
@@ -200,11 +203,12 @@ static void change_browsers(struct trust_change *c, const char *home)
     int rc;
 
     if (run(look) == NOT_THERE) {
-        rc = why_set(&why,
-                     RC_NOT_FOUND,
-                     "Chromium and Firefox were left as they are, for want of "
-                     "certutil: install it (Debian's libnss3-tools) and run "
-                     "this again, or see to it in their settings");
+        rc = why_set(
+            &why,
+            RC_NOT_FOUND,
+            "Chromium and Firefox were not changed because certutil is "
+            "missing: install it (libnss3-tools on Debian) and run this "
+            "command again, or use the browser's certificate settings");
         tell(c, "", "", rc, &why);
         return;
     }
@@ -251,14 +255,14 @@ static void change_system(struct trust_change *c)
     if (geteuid() != 0) {
         c->failed = c->failed || c->removes;
         say_line(c->trust->who,
-                 "the system's store, which curl and Python look in, was left "
-                 "as it is: that takes root, so run this with sudo as well");
+                 "the system trust store, which curl and Python use, was not "
+                 "changed: run this command again with sudo");
         return;
     }
     rc = change_file(c, path, &why);
     if (rc == 0 && run(update) != 0) {
         rc = why_set(
-            &why, RC_IO, SYSTEM_UPDATE " fails: run it by hand to see why");
+            &why, RC_IO, SYSTEM_UPDATE " failed: run it manually to see why");
     }
     tell(c, "The system", path, rc, &why);
 }

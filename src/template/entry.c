@@ -91,5 +91,5 @@ bool entry_outputs(struct template *t,
     buffer_u8(outputs, '}');
     buffer_u8(exports, '}');
     return good && ((!outputs->overflowed && !exports->overflowed) ||
-                    template_fail(t, t->text, "Outputs: they are too long"));
+                    template_fail(t, t->text, "Outputs: too large"));
 }

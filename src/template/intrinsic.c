@@ -43,7 +43,7 @@ static bool as_text(struct template *t,
                     char **ret)
 {
     *ret = json_value_word(buffer_view(json));
-    return *ret != NULL || template_fail(t, at, "expects a text");
+    return *ret != NULL || template_fail(t, at, "expected a string");
 }
 
 bool intrinsic_text(struct template *t, struct bytes value, char **ret)
@@ -113,7 +113,7 @@ static bool call_dotted(struct template *t,
                : template_fail(
                      t,
                      a[0],
-                     "Fn::GetAtt: expects a resource and an attribute");
+                     "Fn::GetAtt: expected a resource and an attribute");
 }
 
 static bool call_get(struct template *t,
@@ -172,7 +172,7 @@ static bool call_sub(struct template *t,
         }
         end = strchr(at, '}');
         if (end == NULL) {
-            return template_fail(t, a[0], "Fn::Sub: a ${ has no }");
+            return template_fail(t, a[0], "Fn::Sub: ${ has no closing }");
         }
         if (!substitute(t,
                         bytes_trim(bytes_of(at + 2, (size_t)(end - at - 2))),
@@ -228,7 +228,7 @@ static bool call_find(struct template *t,
                                           : json_value_find(found, key);
         if (found.len == 0) {
             return template_fail(
-                t, a[i], "Fn::FindInMap: there is no '%.100s'", key);
+                t, a[i], "Fn::FindInMap: '%.100s' not found", key);
         }
     }
     return intrinsic_value(t, found, out);
@@ -247,10 +247,8 @@ static bool call_import(struct template *t,
     value = t->host.exported(t->host.context, name);
     buffer_append(out, value);
     return value.len > 0 ||
-           template_fail(t,
-                         a[0],
-                         "Fn::ImportValue: no stack here exports '%.100s'",
-                         name);
+           template_fail(
+               t, a[0], "Fn::ImportValue: no stack exports '%.100s'", name);
 }
 
 static const struct intrinsic {
@@ -293,9 +291,9 @@ static bool call(struct template *t,
         }
         known = true;
     }
-    return known ? template_fail(t, argument, "%s: takes other arguments", name)
+    return known ? template_fail(t, argument, "%s: invalid arguments", name)
                  : template_fail(
-                       t, argument, "weir has no function %.100s", name);
+                       t, argument, "unsupported function %.100s", name);
 }
 
 /* A member or an item; nothing of it stays where it has no value. */
@@ -342,7 +340,10 @@ static bool work_out_object(struct template *t,
 
         if (strncmp(name, "Fn::", 4) == 0) {
             return template_fail(
-                t, value, "%.100s: stands beside other members", name);
+                t,
+                value,
+                "%.100s: must be the only member of its object",
+                name);
         }
         if (!add(t, name, value, out)) {
             return false;
@@ -366,7 +367,7 @@ static bool work_out(struct template *t, struct bytes value, struct buffer *out)
                template_fail(
                    t,
                    value,
-                   "weir resolves no dynamic references: make it a parameter");
+                   "dynamic references are not supported: use a parameter");
     }
     buffer_u8(out, '[');
     while (json_value_item(&j, &item)) {
@@ -387,8 +388,7 @@ bool intrinsic_value(struct template *t, struct bytes value, struct buffer *out)
         return false;
     }
     t->work_bytes += out->len - before;
-    return !out->overflowed ||
-           template_fail(t, value, "it comes to more than 4M");
+    return !out->overflowed || template_fail(t, value, "the result exceeds 4M");
 }
 
 static bool equals(struct template *t, const struct bytes *a, bool *ret)
@@ -424,8 +424,8 @@ static bool judge(struct template *t, struct bytes value, bool *ret)
         return template_fail(
             t,
             value,
-            "expects Fn::Equals of two values, Fn::And or Fn::Or of 2 to 10 "
-            "conditions, Fn::Not of one, or Condition");
+            "expected Fn::Equals with two values, Fn::And or Fn::Or with 2 to "
+            "10 conditions, Fn::Not with one, or Condition");
     }
     *ret = all;
     for (size_t i = 0; i < count; i++) {

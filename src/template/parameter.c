@@ -165,7 +165,7 @@ static bool check_one(struct template *t, const struct template_entry *p)
         broken = objection(p, text);
         if (!template_leave(t, broken == NULL)) {
             return template_fail(
-                t, p->body, "its value does not go with its %s", broken);
+                t, p->body, "the value violates its %s constraint", broken);
         }
     }
     return true;

@@ -77,7 +77,7 @@ static bool retains(struct stack *s,
                             strcmp(text, "RetainExceptOnCreate") == 0);
     return text == NULL || *ret || strcmp(text, "Delete") == 0 ||
            template_fail(
-               &s->template, said, "%s: expects Delete or Retain", policy);
+               &s->template, said, "%s: expected Delete or Retain", policy);
 }
 
 static bool put(struct stack *s, const struct template_entry *e)
@@ -111,7 +111,7 @@ static bool take_over(struct stack *s,
     s->change->error = CHANGE_CONFLICT;
     return template_fail(&s->template,
                          e->body,
-                         "the %s %.100s exists already%s%s",
+                         "the %s %.100s already exists%s%s",
                          resource_types[there->kind].word,
                          there->name,
                          there->stack[0] != '\0' ? ", in the stack " : "",
@@ -275,7 +275,8 @@ static bool work_through(struct stack *s,
     return good && entry_outputs(t, outputs, exports) &&
            (!(t->notes.overflowed || s->changes.overflowed ||
               s->drift.overflowed) ||
-            template_fail(t, t->text, "there is too much to say of it"));
+            template_fail(
+                t, t->text, "the list of changes and notes is too large"));
 }
 
 /* Where the culprit is the template's, say where. */
@@ -325,10 +326,11 @@ static bool apply(struct stack *s, bool keep, struct buffer *out)
             c, told ? CHANGE_BAD : c->error, "%s", s->template.why.text);
     }
     if (before == NULL && s->members.len == 0) {
-        template_note(&s->template,
-                      s->template.text,
-                      "there is no stack %s, and none is made",
-                      s->name);
+        template_note(
+            &s->template,
+            s->template.text,
+            "stack %s does not exist and has no resources, so none is made",
+            s->name);
     }
     record(s, before, buffer_view(&exports));
     if (!change_finish(c)) {
@@ -430,8 +432,8 @@ bool stack_run(struct change *c,
     if (!whole || !is_stack_name(name)) {
         return change_refuse(c,
                              CHANGE_BAD,
-                             "expects an object with the name of a stack: 1 to "
-                             "128 characters of ASCII, without spaces");
+                             "expected an object with a stack name of 1 to 128 "
+                             "ASCII characters, without spaces");
     }
     (void)text_decimal(v[LINE], &s.template.first_line);
     *ret_keep = !bytes_equal_text(v[PLAN], "true");

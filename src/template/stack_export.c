@@ -58,13 +58,12 @@ bool stack_export_check(struct stack *s,
 
             if (value.len > 0 &&
                 !bytes_equal(value, json_value_find(exports, name))) {
-                return template_fail(
-                    &s->template,
-                    s->template.text,
-                    "the export '%.100s' has to stay as it is: the stack %s "
-                    "imports it",
-                    name,
-                    r->name);
+                return template_fail(&s->template,
+                                     s->template.text,
+                                     "the export '%.100s' cannot change: the "
+                                     "stack %s imports it",
+                                     name,
+                                     r->name);
             }
         }
     }

@@ -26,7 +26,7 @@ static bool pass_over(struct stack *s,
         return template_fail(
             &s->template,
             e->body,
-            "weir has no %.100s; --ignore %.100s leaves it out",
+            "unsupported resource type %.100s; use --ignore %.100s to skip it",
             type,
             e->id);
     }
@@ -46,7 +46,7 @@ static bool add_code(struct stack *s,
 
     if (location == NULL) {
         return template_fail(
-            &s->template, at, "CodeS3Location: expects a text");
+            &s->template, at, "CodeS3Location: expected a string");
     }
     code = json_value_find(s->assets, location);
     if (code.len == 0 && strrchr(location, '/') != NULL) {
@@ -56,8 +56,8 @@ static bool add_code(struct stack *s,
     return code.len > 0 ||
            template_fail(&s->template,
                          at,
-                         "CodeS3Location: '%.200s' is no file beside the "
-                         "template, and no asset of its assembly",
+                         "CodeS3Location: '%.200s' is neither a file next to "
+                         "the template nor an asset of its cloud assembly",
                          location);
 }
 
@@ -92,7 +92,7 @@ static bool gather(struct stack *s,
     }
     buffer_u8(object, '}');
     return !object->overflowed ||
-           template_fail(&s->template, e->body, "it comes to more than 4M");
+           template_fail(&s->template, e->body, "the result exceeds 4M");
 }
 
 /* Where the request or the template knows its function, it has the URL itself.
@@ -149,7 +149,7 @@ static bool finish(struct stack *s,
     if (named == NULL && name != NULL && !is_id(name)) {
         return template_fail(&s->template,
                              json_value_at(e->body, "Metadata.Weir.Id"),
-                             "Id: that is none");
+                             "Id: not a valid ID");
     }
     if (name != NULL) {
         wish.name = name;
@@ -164,7 +164,7 @@ static bool finish(struct stack *s,
     add_function(s, &wish, &room);
     e->made = resource_new(&wish);
     return !room.overflowed ||
-           template_fail(&s->template, e->body, "it comes to more than 4M");
+           template_fail(&s->template, e->body, "the result exceeds 4M");
 }
 
 static bool work_out(struct template *t, struct bytes value, struct buffer *out)
@@ -172,7 +172,7 @@ static bool work_out(struct template *t, struct bytes value, struct buffer *out)
     return intrinsic_value(t, value, out) &&
            (!json_value_given(buffer_view(out)) ||
             json_value_type(buffer_view(out)) == JSON_OBJECT_BEGIN ||
-            template_fail(t, value, "expects an object"));
+            template_fail(t, value, "expected an object"));
 }
 
 static bool read_as(struct stack *s,
@@ -214,7 +214,7 @@ static bool read_as(struct stack *s,
                                   : id);
     }
     if (wish.api == NULL) {
-        return template_fail(t, written, "ApiId: expects the id of an API");
+        return template_fail(t, written, "ApiId: expected an API ID");
     }
     wish.spec = buffer_view(&spec);
     return finish(s, e, wish, buffer_view(&own));
@@ -245,12 +245,11 @@ bool stack_wish_read(struct stack *s, struct template_entry *e)
         json_edit_others(&strange, e->body, known);
         return strange.len == 0
                    ? read_as(s, e, kind)
-                   : template_fail(
-                         &s->template,
-                         e->body,
-                         "a resource has nothing but Type, Properties, "
-                         "DependsOn, Condition, Metadata, DeletionPolicy and "
-                         "UpdateReplacePolicy");
+                   : template_fail(&s->template,
+                                   e->body,
+                                   "a resource may have only Type, Properties, "
+                                   "DependsOn, Condition, Metadata, "
+                                   "DeletionPolicy and UpdateReplacePolicy");
     }
     return pass_over(s, e, type);
 }
@@ -272,8 +271,10 @@ static bool print_ignored(struct stack *s,
     if (json_value_find(s->values, key).len > 0) {
         buffer_clear(text);
         return json_value_text(json_value_find(s->values, key), text) ||
-               template_fail(
-                   &s->template, at, "the value of %.200s is no text", key);
+               template_fail(&s->template,
+                             at,
+                             "the value of %.200s is not a string",
+                             key);
     }
     if (json_value_is(type, "AWS::Lambda::Function") ||
         json_value_is(type, "AWS::Lambda::Alias")) {
@@ -291,8 +292,8 @@ static bool print_ignored(struct stack *s,
     } else if (!json_value_is(type, "AWS::IAM::Role")) {
         template_note(&s->template,
                       at,
-                      "%.150s has no value here but its name: --resource "
-                      "%.150s=VALUE gives it one",
+                      "%.150s has no value, so its name is used: set one with "
+                      "--resource %.150s=VALUE",
                       key,
                       key);
     }
@@ -413,8 +414,8 @@ void stack_wish_remark(struct stack *s, const struct template_entry *e)
         !grounds_function(&s->change->catalog, wish, &settings)) {
         template_note(t,
                       e->body,
-                      "no URL is known for %.200s, so its calls fail: --lambda "
-                      "%.100s=URL gives one",
+                      "no URL is configured for %.200s, so calls to it fail: "
+                      "set one with --lambda %.100s=URL",
                       arn,
                       strrchr(arn, ':') != NULL ? strrchr(arn, ':') + 1 : arn);
     }
@@ -427,13 +428,13 @@ void stack_wish_remark(struct stack *s, const struct template_entry *e)
         template_note(
             t,
             json_value_find(written, "CertificateArn"),
-            "CertificateArn is ignored: tls.certificate has to hold this name");
+            "CertificateArn is ignored: tls.certificate must cover this name");
     }
     if (json_value_find(wish->spec, "eventBridgeConfig").len > 0 &&
         json_value_at(wish->spec, "settings.channel").len == 0) {
         template_note(t,
                       e->body,
-                      "PutEvents fails without the setting channel, where the "
-                      "events are to go");
+                      "PutEvents fails until the channel setting names a "
+                      "destination for its events");
     }
 }

@@ -131,11 +131,14 @@ bool template_enter(struct template *t, struct bytes at)
 {
     t->work_bytes += WORK_BYTES_MIN + at.len;
     if (t->work_bytes > WORK_BYTES_MAX) {
-        return template_fail(t, at, "the template takes too much work");
+        return template_fail(t, at, "the template is too complex to evaluate");
     }
     if (t->depth == DEPTH_MAX) {
         return template_fail(
-            t, at, "values and references lead over %d deep", DEPTH_MAX);
+            t,
+            at,
+            "values and references are nested more than %d levels deep",
+            DEPTH_MAX);
     }
     t->depth++;
     return true;
@@ -166,15 +169,18 @@ static bool read_section(struct template *t,
 
     if (list->items != NULL ||
         !json_value_open(&j, object, JSON_OBJECT_BEGIN)) {
-        return template_fail(t, object, "%s: expects one object", title);
+        return template_fail(t, object, "%s: expected a single object", title);
     }
     list->items = alloc_raw(TEMPLATE_ENTRIES_MAX * sizeof(*list->items));
     while (json_value_member(&j, &name, &body)) {
         struct template_entry *e = &list->items[list->count];
 
         if (list->count == TEMPLATE_ENTRIES_MAX) {
-            return template_fail(
-                t, body, "%s: has room for %d", title, TEMPLATE_ENTRIES_MAX);
+            return template_fail(t,
+                                 body,
+                                 "%s: at most %d entries are allowed",
+                                 title,
+                                 TEMPLATE_ENTRIES_MAX);
         }
         *e = (struct template_entry){.id = json_value_name(name), .body = body};
         list->count++;
@@ -183,7 +189,7 @@ static bool read_section(struct template *t,
             return template_fail(
                 t,
                 body,
-                "%s: '%.100s' is there twice, or is no logical id",
+                "%s: '%.100s' is a duplicate or an invalid logical ID",
                 title,
                 e->id);
         }
@@ -206,9 +212,9 @@ static bool read_part(struct template *t, const char *name, struct bytes value)
                read_section(t, (enum template_section)i, value);
     }
     return strcmp(name, "Transform") == 0 || strcmp(name, "Hooks") == 0
-               ? template_fail(t, value, "%s: weir runs none", name)
+               ? template_fail(t, value, "%s: not supported", name)
                : template_fail(
-                     t, value, "a template has no section '%.100s'", name);
+                     t, value, "unknown template section '%.100s'", name);
 }
 
 bool template_open(struct template *t)
@@ -225,7 +231,7 @@ bool template_open(struct template *t)
     if (t->text.len > TEMPLATE_BYTES_MAX ||
         !json_value_open(&j, t->text, JSON_OBJECT_BEGIN)) {
         return template_fail(
-            t, t->text, "a template is an object of 4M at most");
+            t, t->text, "a template must be an object of at most 4M");
     }
     for (uint32_t i = 0; i < t->text.len; i++) {
         if (t->text.data[i] == '\n') {

@@ -13,7 +13,7 @@ bool text_function_print(struct template *t,
 {
     json_value_quote(buffer_view(text), out);
     return !text->overflowed ||
-           template_fail(t, at, "it comes to too long a text");
+           template_fail(t, at, "the resulting string is too long");
 }
 
 bool text_function_base64(struct template *t,
@@ -40,14 +40,15 @@ bool text_function_join(struct template *t,
     TEMPLATE_SCRATCH(text);
 
     if (!json_value_open(&j, list, JSON_ARRAY_BEGIN)) {
-        return template_fail(t, a[1], "Fn::Join: expects a list");
+        return template_fail(t, a[1], "Fn::Join: expected a list");
     }
     for (bool first = true; !text.overflowed && json_value_item(&j, &item);
          first = false) {
         AUTO_FREE char *word = json_value_word(item);
 
         if (word == NULL) {
-            return template_fail(t, a[1], "Fn::Join: expects a list of texts");
+            return template_fail(
+                t, a[1], "Fn::Join: expected a list of strings");
         }
         buffer_printf(&text, "%s%s", first ? "" : between, word);
     }
@@ -65,7 +66,7 @@ bool text_function_select(struct template *t,
     struct json j;
 
     if (!json_value_open(&j, list, JSON_ARRAY_BEGIN)) {
-        return template_fail(t, a[1], "Fn::Select: expects a list");
+        return template_fail(t, a[1], "Fn::Select: expected a list");
     }
     (void)text_decimal(bytes_text(number), &index);
     while (json_value_item(&j, &item)) {
@@ -89,7 +90,7 @@ bool text_function_split(struct template *t,
 
     if (text == NULL || between[0] == '\0') {
         return template_fail(
-            t, a[0], "Fn::Split: expects a delimiter and a text");
+            t, a[0], "Fn::Split: expected a delimiter and a string");
     }
     buffer_u8(out, '[');
     for (rest = bytes_text(text);;) {

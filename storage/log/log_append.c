@@ -107,16 +107,16 @@ int log_append_failed(struct log *log,
         (void)log_read_events(log, press, &pages);
         return why_set(why,
                        RC_NO_SPACE,
-                       "no room for new events in the log '%s' (%s): free "
-                       "space on its disk or raise its size; nothing was lost",
+                       "no space for new events in the log '%s' (%s): free "
+                       "disk space or raise log.bytes_max; nothing was lost",
                        log->dir,
                        mdb_strerror(error));
     }
     log->failed = true;
     return why_set(why,
                    RC_IO,
-                   "writing the log '%s' failed (%s): what reached the disk "
-                   "is unknown; check the disk, then start again",
+                   "writing the log '%s' failed (%s): the state on disk is "
+                   "unknown; check the disk, then restart the node",
                    log->dir,
                    mdb_strerror(error));
 }
@@ -200,7 +200,7 @@ int log_append(struct log *log,
         return why_set(
             why,
             RC_TOO_LARGE,
-            "an event's record exceeds %llu bytes, or a batch's %llu",
+            "an event record exceeds %llu bytes, or a batch exceeds %llu",
             (unsigned long long)LOG_RECORD_BYTES_MAX,
             (unsigned long long)LOG_BATCH_BYTES_MAX);
     }
@@ -262,7 +262,7 @@ int log_append_fork(struct log *log,
     if (!vector_raise(&log->forked, origin, sequence)) {
         return why_set(why,
                        RC_NO_SPACE,
-                       "the log '%s' has too many origins that forked",
+                       "the log '%s' has too many forked origins",
                        log->dir);
     }
     error = log_meta_commit(log, NULL);

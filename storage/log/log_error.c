@@ -44,10 +44,11 @@ int log_error_why(const struct log *log,
 
 int log_error_before(const struct log *log, struct why *why)
 {
-    return why_set(why,
-                   RC_IO,
-                   "the log '%s' failed before and takes no more events",
-                   log->dir);
+    return why_set(
+        why,
+        RC_IO,
+        "the log '%s' accepts no more events after an earlier failure",
+        log->dir);
 }
 
 /* After a failure to write the page that makes a commit valid, LMDB begins no

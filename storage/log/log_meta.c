@@ -258,8 +258,8 @@ int log_meta_load(struct log *log, MDB_txn *txn, struct why *why)
         !load_taken(log, txn)) {
         return why_set(why,
                        RC_CORRUPT,
-                       "the log '%s' has lost its identity; restore it, or "
-                       "start with another directory",
+                       "the log '%s' has no identity record; restore it from a "
+                       "backup, or use another directory",
                        log->dir);
     }
     /* Absent where nothing was ever answered before it was on disk. */

@@ -57,7 +57,7 @@ static int make_dir(const struct log *log, struct why *why)
     if (errno != EEXIST) {
         int error = errno;
 
-        log_error_why(log, error, "cannot make the log's directory", why);
+        log_error_why(log, error, "cannot create the log directory", why);
         return error == ENOENT ? RC_NOT_FOUND : (int)log_error_rc(error);
     }
     if (stat(log->dir, &found) != 0 || !S_ISDIR(found.st_mode)) {
@@ -71,8 +71,8 @@ static int lock_failed(const struct log *log, int error, struct why *why)
     if (log_error_rc(error) == RC_DENIED) {
         return why_set(why,
                        RC_DENIED,
-                       "cannot write in the log's directory '%s': %s; give "
-                       "weir a directory that it may write",
+                       "cannot write to the log directory '%s': %s; fix its "
+                       "permissions or use another directory",
                        log->dir,
                        strerror(error));
     }
@@ -88,7 +88,7 @@ static int busy(const struct log *log, int fd, struct why *why)
     }
     return why_set(why,
                    RC_BUSY,
-                   "the log '%s' is in use by process %d; stop that one or "
+                   "the log '%s' is in use by process %d; stop that process or "
                    "choose another directory",
                    log->dir,
                    atoi(text));
@@ -121,12 +121,12 @@ static int take_lock(struct log *log, struct why *why)
 
 static int no_space(const struct log *log, struct why *why)
 {
-    return why_set(why,
-                   RC_NO_SPACE,
-                   "no room for the log '%s': make some on its disk, at least "
-                   "%llu bytes",
-                   log->dir,
-                   (unsigned long long)(log->reserve_bytes + ROOM_BYTES));
+    return why_set(
+        why,
+        RC_NO_SPACE,
+        "no space for the log '%s': free at least %llu bytes on its disk",
+        log->dir,
+        (unsigned long long)(log->reserve_bytes + ROOM_BYTES));
 }
 
 /* LMDB maps its table of readers; a page of it that the disk cannot hold would
@@ -160,7 +160,7 @@ static int open_failed(const struct log *log, int error, struct why *why)
     if (log_error_rc(error) == RC_CORRUPT) {
         return why_set(why,
                        RC_CORRUPT,
-                       "'%s/data.mdb' is not a log (%s); weir leaves it alone, "
+                       "'%s/data.mdb' is not a log (%s); it was not changed, "
                        "choose another directory",
                        log->dir,
                        mdb_strerror(error));
@@ -199,8 +199,8 @@ static int measure(struct log *log, struct why *why)
     if ((uint64_t)file.st_size < used) {
         return why_set(why,
                        RC_CORRUPT,
-                       "'%s/data.mdb' is cut short: it has %lld of %llu "
-                       "bytes; restore it, or start with another directory",
+                       "'%s/data.mdb' is truncated: it has %lld of %llu bytes; "
+                       "restore it from a backup, or use another directory",
                        log->dir,
                        (long long)file.st_size,
                        (unsigned long long)used);
@@ -227,7 +227,7 @@ static int create(struct log *log, uint64_t new_origin, struct why *why)
     int error = mdb_txn_begin(log->env, NULL, 0, &txn);
 
     if (error != 0) {
-        return log_error_why(log, error, "cannot make the log", why);
+        return log_error_why(log, error, "cannot create the log", why);
     }
     error = open_databases(log, txn, MDB_CREATE);
     if (error == 0) {
@@ -237,7 +237,7 @@ static int create(struct log *log, uint64_t new_origin, struct why *why)
     if (error != 0) {
         return log_error_rc(error) == RC_NO_SPACE
                    ? no_space(log, why)
-                   : log_error_why(log, error, "cannot make the log", why);
+                   : log_error_why(log, error, "cannot create the log", why);
     }
     sync_dir(log->dir);
     return 0;
@@ -364,12 +364,12 @@ int log_open(struct log **ret,
     int rc;
 
     if (!options->read_only && options->bytes_max < LOG_BYTES_MIN) {
-        return why_set(why,
-                       RC_MALFORMED,
-                       "the log's size of %llu bytes is below the smallest, "
-                       "%llu",
-                       (unsigned long long)options->bytes_max,
-                       (unsigned long long)LOG_BYTES_MIN);
+        return why_set(
+            why,
+            RC_MALFORMED,
+            "the log size of %llu bytes is below the minimum of %llu",
+            (unsigned long long)options->bytes_max,
+            (unsigned long long)LOG_BYTES_MIN);
     }
     log = new_log(options);
     rc = options->read_only ? open_beside(log, options, why)

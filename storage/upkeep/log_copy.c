@@ -126,9 +126,9 @@ static int crowded(const struct log *log, struct why *why)
 {
     return why_set(why,
                    RC_NO_SPACE,
-                   "copying the log '%s' was given up: the node beside would "
-                   "have run out of room for new events; copy to a faster disk "
-                   "or another one, or give the node's more room",
+                   "copying the log '%s' was aborted because the running node "
+                   "would have run out of space; copy to a faster or separate "
+                   "disk, or free space on the node's disk",
                    log->dir);
 }
 

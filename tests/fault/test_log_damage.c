@@ -281,7 +281,7 @@ TAP_CASE(log_whose_file_is_cut_short_is_refused_and_left_alone)
 
     tap_equal(truncate(path_in(dir, "data.mdb"), 3 * 4096), 0);
     tap_equal(stat(path_in(dir, "data.mdb"), &before), 0);
-    fixture_open_fails(&options, RC_CORRUPT, "cut short");
+    fixture_open_fails(&options, RC_CORRUPT, "truncated");
     tap_equal(stat(path_in(dir, "data.mdb"), &after), 0);
     tap_equal(after.st_size, before.st_size);
     tap_equal(after.st_mtim.tv_nsec, before.st_mtim.tv_nsec);
@@ -353,7 +353,7 @@ TAP_CASE(log_refuses_a_budget_below_the_smallest)
     struct log_options options = fixture_options(dir);
 
     options.bytes_max = LOG_BYTES_MIN - 1;
-    fixture_open_fails(&options, RC_MALFORMED, "below the smallest");
+    fixture_open_fails(&options, RC_MALFORMED, "below the minimum");
     tap_check(access(dir, F_OK) != 0);
     options.bytes_max = LOG_BYTES_MIN;
     log_close(fixture_open_with(&options));

@@ -49,7 +49,7 @@ static uint64_t fill(struct log *log, uint64_t sequence)
         require(sequence < 10000);
     }
     require(rc == RC_NO_SPACE);
-    require(strstr(why.text, "no room") != NULL);
+    require(strstr(why.text, "no space") != NULL);
     return sequence;
 }
 

@@ -80,7 +80,7 @@ TAP_CASE(an_odd_identity_is_damage_in_format_1_too)
     struct log_options options =
         fixture_options(format_1_log(FIXTURE_ORIGIN + 1));
 
-    fixture_open_fails(&options, RC_CORRUPT, "has lost its identity");
+    fixture_open_fails(&options, RC_CORRUPT, "has no identity record");
 }
 
 TAP_CASE(a_reader_sees_every_event_and_leaves_the_format)

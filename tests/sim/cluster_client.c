@@ -348,8 +348,8 @@ void sim_client_answered(struct sim_client *c,
                          const struct message *m)
 {
     uint64_t number = s->number;
-    bool unknown = bytes_starts_with(
-        m->sentence, bytes_text("Too few nodes of the cluster c"));
+    bool unknown =
+        bytes_starts_with(m->sentence, bytes_text("Too few cluster nodes c"));
 
     if (good) {
         take_identifiers(c, s, m);

@@ -81,7 +81,7 @@ static void refused(const struct command *command,
 
 TAP_CASE(pub_wants_a_url_and_a_channel)
 {
-    refused(&pub_command, "expects a URL", NULL);
+    refused(&pub_command, "missing URL", NULL);
     refused(&pub_command, "too few", closed_url("http://"), NULL);
 }
 
@@ -93,7 +93,7 @@ TAP_CASE(pub_refuses_what_is_no_url)
 TAP_CASE(pub_refuses_options_that_it_does_not_have)
 {
     refused(&pub_command,
-            "no option '--count'",
+            "unknown option '--count'",
             closed_url("http://"),
             "/a/b",
             "--count",
@@ -133,24 +133,24 @@ TAP_CASE(sub_refuses_a_ca_that_is_not_there)
 TAP_CASE(bench_wants_a_measurement_that_it_knows)
 {
     refused(&bench_command,
-            "no measurement 'latency'",
+            "unknown benchmark 'latency'",
             "latency",
             closed_url("http://"),
             NULL);
-    refused(&bench_command, "expects a URL", "fanout", NULL);
+    refused(&bench_command, "missing URL", "fanout", NULL);
 }
 
 TAP_CASE(bench_refuses_options_of_another_measurement)
 {
     refused(&bench_command,
-            "--rate is for 'fanout', not for 'publish'",
+            "--rate applies to 'fanout', not to 'publish'",
             "publish",
             closed_url("http://"),
             "--rate",
             "50",
             NULL);
     refused(&bench_command,
-            "--connections is for 'idle', not for 'fanout'",
+            "--connections applies to 'idle', not to 'fanout'",
             "fanout",
             closed_url("http://"),
             "--connections",

@@ -228,7 +228,7 @@ TAP_CASE(certificate_refuses_an_authority_whose_key_is_anothers)
     mixed.key_pem = other.ca.key_pem;
     tap_equal(certificate_issue(&server_request, &mixed, &made, &why),
               RC_MALFORMED);
-    tap_check(strstr(why.text, "do not fit") != NULL);
+    tap_check(strstr(why.text, "do not match") != NULL);
     chain_done(&c);
     chain_done(&other);
 }

@@ -98,7 +98,7 @@ TAP_CASE(config_text_reads_quoted_text_with_signs_in_it)
 TAP_CASE(config_text_wants_quotes_around_a_value_with_brackets)
 {
     expect("a = \"[::1]:80\"", "set 1 a=[::1]:80;");
-    expect_refused("a = [::1]:80", 1, "stands in quotes");
+    expect_refused("a = [::1]:80", 1, "quote a value that contains");
 }
 
 TAP_CASE(config_text_reads_lists_over_lines)
@@ -118,25 +118,25 @@ TAP_CASE(config_text_reads_sections_with_and_without_title)
 TAP_CASE(config_text_refuses_what_is_not_closed)
 {
     expect_refused("a {\nb = 1\n", 3, "'}' to end a section");
-    expect_refused("a = \"b\nc\"", 1, "does not end in its line");
+    expect_refused("a = \"b\nc\"", 1, "must end on the same line");
     expect_refused("a = [b,\n c", 2, "',' or ']'");
     expect_refused("a = [", 1, "a value");
 }
 
 TAP_CASE(config_text_refuses_what_was_not_opened)
 {
-    expect_refused("a = 1\n}", 2, "ends no section");
-    expect_refused("a = 1 }", 1, "ends no section");
+    expect_refused("a = 1\n}", 2, "has no matching '{'");
+    expect_refused("a = 1 }", 1, "has no matching '{'");
     expect_refused("]", 1, "the name of a setting");
 }
 
 TAP_CASE(config_text_refuses_two_values)
 {
-    expect_refused("\na = b c", 2, "stands in quotes");
-    expect_refused("a = b = c", 1, "stands in quotes");
-    expect_refused("a = [b] c", 1, "stands in quotes");
+    expect_refused("\na = b c", 2, "quote a value that contains");
+    expect_refused("a = b = c", 1, "quote a value that contains");
+    expect_refused("a = [b] c", 1, "quote a value that contains");
     expect_refused("a = [b c]", 1, "',' or ']'");
-    expect_refused("a = b {", 1, "stands in quotes");
+    expect_refused("a = b {", 1, "quote a value that contains");
 }
 
 TAP_CASE(config_text_refuses_a_name_alone)
@@ -160,7 +160,7 @@ TAP_CASE(config_text_bounds_sections_in_each_other)
     expect("a{a{a{a{}}}}",
            "open 1 a;open 1 a;open 1 a;open 1 a;"
            "close 1;close 1;close 1;close 1;");
-    expect_refused("a{a{a{a{a{}}}}}", 1, "too many sections");
+    expect_refused("a{a{a{a{a{}}}}}", 1, "sections are nested too deeply");
 }
 
 static void make_list(struct buffer *text, size_t count)
@@ -199,8 +199,8 @@ TAP_CASE(config_text_leaves_variables_in_their_words)
     expect("a = $${B}", "set 1 a=$${B};");
     expect("a = $", "set 1 a=$;");
     expect("a $ { }", "open 1 a($);close 1;");
-    expect_refused("a = ${B", 1, "the name of a variable and '}'");
-    expect_refused("a = 1\nb = ${B C}", 2, "the name of a variable and '}'");
+    expect_refused("a = ${B", 1, "a variable name and '}'");
+    expect_refused("a = 1\nb = ${B C}", 2, "a variable name and '}'");
 }
 
 TAP_MAIN()

@@ -83,14 +83,16 @@ TAP_CASE(config_variable_refuses_what_is_not_there)
 {
     expect_refused("${UNSET}", RC_NOT_FOUND, "variable UNSET is not set");
     expect_refused("${}", RC_MALFORMED, "needs the name");
-    expect_refused("${A", RC_MALFORMED, "no '}'");
-    expect_refused("x${", RC_MALFORMED, "no '}'");
+    expect_refused("${A", RC_MALFORMED, "no closing '}'");
+    expect_refused("x${", RC_MALFORMED, "no closing '}'");
 }
 
 TAP_CASE(config_variable_refuses_values_that_no_file_could_hold)
 {
-    expect_refused("${LINES}", RC_MALFORMED, "LINES holds a control character");
-    expect_refused("${LATIN}", RC_MALFORMED, "LATIN holds a control character");
+    expect_refused(
+        "${LINES}", RC_MALFORMED, "LINES contains a control character");
+    expect_refused(
+        "${LATIN}", RC_MALFORMED, "LATIN contains a control character");
 }
 
 TAP_CASE(config_variable_bounds_what_comes_of_it)

@@ -122,7 +122,7 @@ HTTP_CASE(a_publish_that_waits_for_the_log_has_no_limit)
 WS_CASE(a_peer_that_does_not_say_goodbye_is_closed_at_the_close_limit)
 {
     shard_world_step(w, &(struct shard_input){.kind = SHARD_INPUT_DRAIN});
-    answered(p, "close 1001 the node stops\n");
+    answered(p, "close 1001 the node is shutting down\n");
     is_closed_after(p, w->options.limits.close_timeout_ms);
     tap_check(!p->half_closed);
 }

@@ -249,7 +249,7 @@ TAP_CASE(dev_says_when_the_secret_of_the_issuer_is_gone)
 
     prepare_at("secretless", "127.0.0.1", NOW_S, &dev);
     tap_equal(unlink(dev.issuer), 0);
-    expect_refused("secretless", "is there without");
+    expect_refused("secretless", "exists but");
 }
 
 TAP_CASE(dev_says_when_the_authority_cannot_be_used)
@@ -265,7 +265,7 @@ TAP_CASE(dev_says_when_the_authority_cannot_be_used)
 
 TAP_CASE(dev_says_when_its_directory_cannot_be_made)
 {
-    expect_refused("no/such/parent", "cannot make directory");
+    expect_refused("no/such/parent", "cannot create directory");
 }
 
 TAP_MAIN()

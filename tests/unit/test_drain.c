@@ -67,7 +67,7 @@ TAP_CASE(clients_leave_one_after_the_other_over_the_time_in_no_order)
     tap_check(in_order < 40);
     for (size_t i = 0; i < CLIENTS; i++) {
         tap_equal_text(bytes_text(shard_peer_lines(peers[i])),
-                       "close 1001 the node stops\n");
+                       "close 1001 the node is shutting down\n");
     }
     shard_world_free(w);
 }
@@ -107,7 +107,8 @@ TAP_CASE(those_still_there_get_what_comes)
         const char *lines = shard_peer_lines(peers[i]);
 
         got += strstr(lines, "\"event\":\"7\"") != NULL;
-        tap_check(strstr(lines, "close 1001 the node stops\n") != NULL);
+        tap_check(strstr(lines, "close 1001 the node is shutting down\n") !=
+                  NULL);
     }
     tap_equal(got, CLIENTS - 40);
     shard_world_free(w);
@@ -127,7 +128,7 @@ TAP_CASE(who_subscribes_while_the_node_stops_is_sent_away_at_once)
     shard_peer_subscribe(peers[1], "t", "/default/b");
     shard_world_settle(w);
     tap_equal_text(bytes_text(shard_peer_lines(peers[0])),
-                   "close 1001 the node stops\n");
+                   "close 1001 the node is shutting down\n");
     tap_check(strstr(shard_peer_lines(peers[1]), "publish_success") != NULL);
     tap_check(has_left(peers[1]));
     shard_world_free(w);
@@ -146,7 +147,7 @@ TAP_CASE(what_comes_behind_the_message_that_ends_a_connection_is_not_read)
     shard_world_settle(w);
     tap_equal(w->metrics.publishes, 0);
     tap_equal_text(bytes_text(shard_peer_lines(p)),
-                   "close 1001 the node stops\n");
+                   "close 1001 the node is shutting down\n");
     tap_check(!has_left(other));
     shard_world_free(w);
 }

@@ -88,7 +88,8 @@ TAP_CASE(sub_prefers_its_own_variables_and_leaves_what_is_escaped)
         value_of("{'Fn::Sub':'${P} ${R.A} ${!P} $ ${AWS::StackName}'}"),
         "'p R/A ${P} $ s'");
     tap_equal_text(value_of("{'Fn::Sub':['${P}',{'P':'${P}'}]}"), "'${P}'");
-    tap_equal_text(value_of("{'Fn::Sub':'${P'}"), "Fn::Sub: a ${ has no }");
+    tap_equal_text(value_of("{'Fn::Sub':'${P'}"),
+                   "Fn::Sub: ${ has no closing }");
 }
 
 TAP_CASE(texts_are_split_joined_picked_and_encoded)
@@ -102,9 +103,9 @@ TAP_CASE(texts_are_split_joined_picked_and_encoded)
     tap_equal_text(value_of("{'Fn::Select':[2,{'Ref':'L'}]}"),
                    "Fn::Select: the list has no item 2");
     tap_equal_text(value_of("{'Fn::Join':['-','a']}"),
-                   "Fn::Join: expects a list");
+                   "Fn::Join: expected a list");
     tap_equal_text(value_of("{'Fn::Split':['','a']}"),
-                   "Fn::Split: expects a delimiter and a text");
+                   "Fn::Split: expected a delimiter and a string");
 }
 
 TAP_CASE(only_the_branch_that_is_taken_is_worked_out)

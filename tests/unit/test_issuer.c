@@ -96,7 +96,7 @@ TAP_CASE(issuer_parse_warns_of_a_secret_in_the_wrong_place)
 
     tap_equal(issuer_parse(bytes_text("weirsecret1_AAAA"), key, &why),
               RC_MALFORMED);
-    tap_check(strstr(why.text, "secret") != NULL);
+    tap_check(strstr(why.text, "private key") != NULL);
     tap_check(strstr(why.text, "AAAA") == NULL);
 }
 

@@ -236,7 +236,7 @@ TAP_CASE(log_without_trims_fills_up_loses_nothing_and_goes_on_after_a_trim)
         tap_check(sequence < 10000);
     }
     tap_equal(rc, RC_NO_SPACE);
-    tap_check(strstr(why.text, "no room") != NULL);
+    tap_check(strstr(why.text, "no space") != NULL);
     tap_equal(fixture_try_append(log, sequence, 8, 60000, NULL), RC_NO_SPACE);
     found = fixture_read_all(log);
     tap_equal(found.count, sequence - 1);

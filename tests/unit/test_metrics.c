@@ -28,7 +28,7 @@ TAP_CASE(a_counter_prints_with_its_help_and_its_kind)
     out = print(sets, 1);
 
     tap_check(strstr(out,
-                     "# HELP weir_publishes_total Publish requests taken\n"
+                     "# HELP weir_publishes_total Publish requests received\n"
                      "# TYPE weir_publishes_total counter\n"
                      "weir_publishes_total 3\n") != NULL);
     tap_check(strstr(out, "# TYPE weir_connections_open gauge\n") != NULL);

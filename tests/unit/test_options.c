@@ -167,15 +167,15 @@ TAP_CASE(options_that_there_are_not_are_refused)
     struct line l;
 
     PARSE(&l, "--no", "one");
-    expect_usage(&l, "there is no option '--no'");
+    expect_usage(&l, "unknown option '--no'");
     PARSE(&l, "--fla", "one");
-    expect_usage(&l, "there is no option '--fla'; did you mean '--flag'?");
+    expect_usage(&l, "unknown option '--fla'; did you mean '--flag'?");
     PARSE(&l, "-file", "f");
-    expect_usage(&l, "there is no option '-file'; did you mean '--file'?");
+    expect_usage(&l, "unknown option '-file'; did you mean '--file'?");
     PARSE(&l, "-f", "one");
-    expect_usage(&l, "there is no option '-f'");
+    expect_usage(&l, "unknown option '-f'");
     PARSE(&l, "--=x", "one");
-    expect_usage(&l, "there is no option '--'");
+    expect_usage(&l, "unknown option '--'");
 }
 
 TAP_CASE(options_that_need_a_value_say_so)
@@ -199,9 +199,9 @@ TAP_CASE(options_given_twice_are_refused)
     struct line l;
 
     PARSE(&l, "one", "--file", "a", "--file", "a");
-    expect_usage(&l, "'--file' is given twice");
+    expect_usage(&l, "'--file' is given more than once");
     PARSE(&l, "one", "--flag", "--flag");
-    expect_usage(&l, "'--flag' is given twice");
+    expect_usage(&l, "'--flag' is given more than once");
 }
 
 TAP_CASE(options_count_operands)
@@ -209,7 +209,7 @@ TAP_CASE(options_count_operands)
     struct line l;
 
     PARSE(&l, "--flag");
-    expect_usage(&l, "too few arguments, expects: ONE [TWO]");
+    expect_usage(&l, "too few arguments, expected: ONE [TWO]");
     PARSE(&l, "one", "two", "three");
     expect_usage(&l, "unexpected argument 'three'");
 }
@@ -254,10 +254,10 @@ TAP_CASE(options_say_that_a_url_is_missing)
     parsed = &client;
     setenv("WEIR_URL", "", 1);
     PARSE(&l, "one", "two");
-    expect_usage(&l, "in the environment variable WEIR_URL");
+    expect_usage(&l, "set the environment variable WEIR_URL");
     unsetenv("WEIR_URL");
     PARSE(&l, "one", "two");
-    expect_usage(&l, "in the environment variable WEIR_URL");
+    expect_usage(&l, "set the environment variable WEIR_URL");
     PARSE(&l, "one", "http://a", "two");
     expect_operands(&l, "one", "http://a", "two");
     parsed = &command;

@@ -51,7 +51,7 @@ static void expect_origin(const char *origin, const char *words)
         return;
     }
     tap_check(strstr(doubts(text), words) != NULL);
-    tap_check(strstr(told, "cors.allowed_origins: no page has") == told);
+    tap_check(strstr(told, "cors.allowed_origins: the origin") == told);
     tap_check(strchr(told, '\n') == told + strlen(told) - 1);
 }
 
@@ -59,7 +59,7 @@ TAP_CASE(settings_doubts_nodes_that_no_key_opens)
 {
     expect_none(ISSUER);
     expect_none("limits.connections_max = 1\nkeys.issuer_files = f");
-    tap_check(strstr(doubts(""), "keys.issuers: there is none") == told);
+    tap_check(strstr(doubts(""), "keys.issuers: no issuer is") == told);
     expect_none("limits.connections_max = 1\n"
                 "cluster { listen = 127.0.0.1:1; secret_file = s }");
 }
@@ -74,11 +74,11 @@ TAP_CASE(settings_doubts_origins_that_no_page_has)
     expect_origin("chrome-extension://abc", NULL);
     expect_origin("https://a.example/", "without a '/'");
     expect_origin("https://a.example/app", "without a '/'");
-    expect_origin("a.example", "begins with its scheme");
-    expect_origin("https://*.example", "no part of one");
+    expect_origin("a.example", "must begin with a scheme");
+    expect_origin("https://*.example", "cannot be part of an origin");
     expect_origin("https://A.example", "lower case");
-    expect_origin("https://a.example:443", "scheme's own");
-    expect_origin("http://a.example:80", "scheme's own");
+    expect_origin("https://a.example:443", "scheme's default port");
+    expect_origin("http://a.example:80", "scheme's default port");
 }
 
 TAP_CASE(settings_doubts_more_connections_than_descriptors)
@@ -87,10 +87,9 @@ TAP_CASE(settings_doubts_more_connections_than_descriptors)
 
     tap_equal(setrlimit(RLIMIT_NOFILE, &few), 0);
     expect_none(ISSUER "shards = 1");
-    tap_check(
-        strstr(doubts("keys.issuer_files = f\nshards = 1"),
-               "limits.connections_max: there will be 184 at most, as the "
-               "process may have 256 descriptors") == told);
+    tap_check(strstr(doubts("keys.issuer_files = f\nshards = 1"),
+                     "limits.connections_max: lowered to 184 by the open-file "
+                     "limit of 256") == told);
 }
 
 TAP_MAIN()

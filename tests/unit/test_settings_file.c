@@ -75,45 +75,45 @@ TAP_CASE(settings_file_names_file_line_and_setting)
 
 TAP_CASE(settings_file_refuses_settings_that_there_are_not)
 {
-    expect_refused("limit = 1", "weir.conf:1: there is no setting 'limit'");
+    expect_refused("limit = 1", "weir.conf:1: unknown setting 'limit'");
     expect_refused("limits {\n shards = 1\n}",
-                   "weir.conf:2: there is no setting 'limits.shards'");
+                   "weir.conf:2: unknown setting 'limits.shards'");
     expect_refused("namespace a { shards = 1 }",
-                   "weir.conf:1: there is no setting 'shards' of a namespace");
+                   "weir.conf:1: unknown setting 'shards' of a namespace");
     expect_refused("limits {\n conections_max = 1\n}",
-                   "weir.conf:2: there is no setting 'limits.conections_max'; "
+                   "weir.conf:2: unknown setting 'limits.conections_max'; "
                    "did you mean 'limits.connections_max'?");
     expect_refused("namespace a { relpay = 1s }",
-                   "weir.conf:1: there is no setting 'relpay' of a namespace; "
+                   "weir.conf:1: unknown setting 'relpay' of a namespace; "
                    "did you mean 'replay'?");
 }
 
 TAP_CASE(settings_file_refuses_sections_that_there_are_not)
 {
     expect_refused("limit { }",
-                   "weir.conf:1: there is no section 'limit'; "
+                   "weir.conf:1: unknown section 'limit'; "
                    "did you mean 'limits'?");
-    expect_refused("lim { }", "weir.conf:1: there is no section 'lim'");
-    expect_refused("shards { }", "weir.conf:1: there is no section 'shards'");
+    expect_refused("lim { }", "weir.conf:1: unknown section 'lim'");
+    expect_refused("shards { }", "weir.conf:1: unknown section 'shards'");
     expect_refused("limits x { }",
-                   "weir.conf:1: there is no section 'limits' with a title");
+                   "weir.conf:1: unknown section 'limits' with a name");
     expect_refused("limits { limits { } }",
-                   "weir.conf:1: there is no section 'limits.limits'");
+                   "weir.conf:1: unknown section 'limits.limits'");
     expect_refused("namespace a { limits { } }",
-                   "weir.conf:1: there is no section 'limits' in a namespace");
+                   "weir.conf:1: unknown section 'limits' in a namespace");
     expect_refused(
         "limits { namespace a { } }",
-        "weir.conf:1: there is no section 'limits.namespace' with a title");
+        "weir.conf:1: unknown section 'limits.namespace' with a name");
 }
 
 TAP_CASE(settings_file_refuses_a_setting_twice)
 {
     expect_refused("shards = 1\nshards = 1\n",
-                   "weir.conf:2: shards: already set in line 1");
+                   "weir.conf:2: shards: already set on line 1");
     expect_refused("log.age_max = 1h\nlog { bytes_max = 1G\nage_max = 2h }",
-                   "weir.conf:3: log.age_max: already set in line 1");
+                   "weir.conf:3: log.age_max: already set on line 1");
     expect_refused("namespace a { durability = disk\ndurability = disk }",
-                   "weir.conf:2: durability: already set in line 1");
+                   "weir.conf:2: durability: already set on line 1");
 }
 
 TAP_CASE(settings_file_lets_each_namespace_set_the_same)
@@ -132,13 +132,13 @@ TAP_CASE(settings_file_lets_each_namespace_set_the_same)
 TAP_CASE(settings_file_refuses_namespaces_that_cannot_be)
 {
     expect_refused("namespace { }",
-                   "weir.conf:1: a namespace needs its name: namespace "
+                   "weir.conf:1: a namespace needs a name: namespace "
                    "\"default\" { }");
     expect_refused("namespace a { }\nnamespace a { }",
-                   "weir.conf:2: namespace 'a' is there twice");
+                   "weir.conf:2: namespace 'a' is defined twice");
     expect_refused("namespace \"a b\" { }",
-                   "weir.conf:1: 'a b' is not the name of a namespace: 1 to 50 "
-                   "letters, digits and '-', no '-' at either end");
+                   "weir.conf:1: 'a b' is not a valid namespace name: use 1 to "
+                   "50 letters, digits and '-', with no '-' at either end");
     expect_refused("namespace a { durability = tape }",
                    "weir.conf:1: durability: 'tape' is not one of: quorum "
                    "disk memory");
@@ -149,9 +149,9 @@ TAP_CASE(settings_file_refuses_namespaces_that_cannot_be)
 TAP_CASE(settings_file_refuses_lists_where_one_value_belongs)
 {
     expect_refused("shards = [1]",
-                   "weir.conf:1: shards: expects one value, not a list");
+                   "weir.conf:1: shards: expected one value, not a list");
     expect_refused("listen = []",
-                   "weir.conf:1: listen: expects one value, not a list");
+                   "weir.conf:1: listen: expected one value, not a list");
 }
 
 TAP_CASE(settings_file_takes_one_value_for_a_list)
@@ -165,7 +165,7 @@ TAP_CASE(settings_file_takes_one_value_for_a_list)
 
 TAP_CASE(settings_file_refuses_grammar_with_its_line)
 {
-    expect_refused("shards = 1\n}\n", "weir.conf:2: '}' ends no section");
+    expect_refused("shards = 1\n}\n", "weir.conf:2: '}' has no matching '{'");
 }
 
 TAP_CASE(settings_file_refuses_tls_without_certificate_or_key)
@@ -184,7 +184,7 @@ TAP_CASE(settings_file_refuses_a_part_of_a_cluster)
 
     expect_refused("\ncluster.listen = 127.0.0.1:7946",
                    "weir.conf:2: cluster.listen: needs cluster.secret_file; "
-                   "'weir key secret' makes a secret");
+                   "create a secret with 'weir key secret'");
     expect_refused("cluster.join = [192.0.2.1:7946]",
                    "weir.conf:1: cluster.join: needs cluster.listen");
     expect_refused("cluster { advertise = 192.0.2.1:7946 }",
@@ -194,7 +194,7 @@ TAP_CASE(settings_file_refuses_a_part_of_a_cluster)
     expect_refused("cluster.urls = http://a.example",
                    "weir.conf:1: cluster.urls: needs cluster.listen");
     expect_refused("namespace a { }\nnamespace b { copies = 2 }",
-                   "weir.conf:2: copies: more than one needs cluster.listen");
+                   "weir.conf:2: copies: a value above 1 needs cluster.listen");
     tap_equal(parse(&s,
                     "cluster { listen = 127.0.0.1:7946; secret_file = s\n"
                     "urls = [http://a.example, \"https://[2001:db8::1]\"] }",
@@ -207,8 +207,8 @@ TAP_CASE(settings_file_refuses_urls_that_are_none)
 {
     expect_refused("cluster { listen = 127.0.0.1:7946; secret_file = s\n"
                    "urls = [http://a.example, b.example] }",
-                   "weir.conf:2: cluster.urls: 'b.example' is not a server's "
-                   "URL: it must begin with http://, https://, ws:// or "
+                   "weir.conf:2: cluster.urls: 'b.example' is not a valid "
+                   "server URL: it must begin with http://, https://, ws:// or "
                    "wss://");
 }
 
@@ -226,11 +226,12 @@ TAP_CASE(settings_file_refuses_issuers_that_are_no_keys)
 {
     expect_refused("keys.issuers = [\"" ISSUER "\", \"x\"]",
                    "weir.conf:1: keys.issuers: item 2: not an issuer's public "
-                   "key: weirpublic1_ and 43 characters");
-    expect_refused("keys.issuers = weirsecret1_x",
-                   "weir.conf:1: keys.issuers: item 1: this is an issuer's "
-                   "secret; a node needs the public key, which begins with "
-                   "weirpublic1_");
+                   "key: expected weirpublic1_ followed by 43 characters");
+    expect_refused(
+        "keys.issuers = weirsecret1_x",
+        "weir.conf:1: keys.issuers: item 1: this is an issuer's private key; a "
+        "node needs the public key, which begins with "
+        "weirpublic1_");
 }
 
 TAP_CASE(settings_file_refuses_what_is_not_utf_8)
@@ -261,8 +262,8 @@ TAP_CASE(settings_file_puts_the_environment_into_values)
                    "is not set");
     expect_refused(
         "namespace \"${HOST_HERE}\" { }",
-        "weir.conf:1: '${HOST_HERE}' is not the name of a namespace: "
-        "1 to 50 letters, digits and '-', no '-' at either end");
+        "weir.conf:1: '${HOST_HERE}' is not a valid namespace name: use 1 to "
+        "50 letters, digits and '-', with no '-' at either end");
 }
 
 static int parse_set(struct settings *s,
@@ -311,12 +312,12 @@ TAP_CASE(settings_file_is_overruled_by_the_command_line)
 TAP_CASE(settings_file_tells_of_every_setting_that_is_wrong)
 {
     expect_refused("speed = 1\nshards = x\nlimits { head_bytes_max = 9G }\n",
-                   "weir.conf:1: there is no setting 'speed'; weir.conf:2: "
+                   "weir.conf:1: unknown setting 'speed'; weir.conf:2: "
                    "shards: 'x' is not a number; weir.conf:3: "
                    "limits.head_bytes_max: 9G is larger than 1M");
     expect_refused("shards = x\n}",
                    "weir.conf:1: shards: 'x' is not a number; weir.conf:2: '}' "
-                   "ends no section");
+                   "has no matching '{'");
 }
 
 static void expect_set_refused(const char *text,
@@ -339,15 +340,13 @@ TAP_CASE(settings_file_tells_the_command_line_s_faults_from_its_own)
     expect_set_refused("", "shards", true, "'shards' is not NAME=VALUE");
     expect_set_refused("", "shards=x", true, "shards: 'x' is not a number");
     expect_set_refused("", "shards=", true, "shards: '' is not a number");
-    expect_set_refused("",
-                       "shard=1",
-                       true,
-                       "there is no setting 'shard'; did you mean 'shards'?");
+    expect_set_refused(
+        "", "shard=1", true, "unknown setting 'shard'; did you mean 'shards'?");
     expect_set_refused("",
                        "cluster.listen=127.0.0.1:1",
                        true,
-                       "cluster.listen: needs cluster.secret_file; 'weir key "
-                       "secret' makes a secret");
+                       "cluster.listen: needs cluster.secret_file; create a "
+                       "secret with 'weir key secret'");
     expect_set_refused("\ncluster.join = a:1",
                        "shards=1",
                        false,

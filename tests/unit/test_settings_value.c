@@ -103,7 +103,7 @@ TAP_CASE(settings_say_what_is_wrong_with_a_value)
 {
     expect_refused("limits.body_bytes_max", "9G", "9G is larger than 64M");
     expect_refused("limits.body_bytes_max", "lots", "'lots' is not a size");
-    expect_refused("limits.idle_timeout", "5", "'5' is not a length of time");
+    expect_refused("limits.idle_timeout", "5", "'5' is not a duration");
     expect_refused("shards", "4K", "'4K' is not a number");
     expect_refused("websocket.compression", "1", "'1' is not true or false");
     expect_refused("log_level", "loud", "not one of: debug info warn error");

@@ -349,7 +349,7 @@ TAP_CASE(draining_closes_the_idle_and_says_goodbye_to_websockets)
     shard_world_turn(w);
     tap_check(idle->closed && kept->closed && !s->closed);
     tap_equal_text(bytes_text(shard_peer_lines(s)),
-                   "close 1001 the node stops\n");
+                   "close 1001 the node is shutting down\n");
     shard_peer_frame(s, 8, bytes_of("\x03\xe9", 2));
     shard_world_turn(w);
     tap_check(s->half_closed);
@@ -379,7 +379,7 @@ TAP_CASE(draining_waits_for_publishes_that_are_on_their_way)
     tap_check(http->half_closed);
     lines = shard_peer_lines(p);
     tap_check(strstr(lines, "{\"type\":\"publish_success\"") == lines);
-    tap_check(strstr(lines, "close 1001 the node stops\n") != NULL);
+    tap_check(strstr(lines, "close 1001 the node is shutting down\n") != NULL);
     shard_world_free(w);
 }
 
@@ -426,7 +426,7 @@ TAP_CASE(events_that_were_walked_before_the_goodbye_are_sent_before_it)
     lines = shard_peer_lines(p);
     tap_equal_text(bytes_text(lines),
                    "{\"type\":\"data\",\"id\":\"s\",\"event\":\"1\"}\n"
-                   "close 1001 the node stops\n");
+                   "close 1001 the node is shutting down\n");
     shard_world_free(w);
 }
 

@@ -607,7 +607,7 @@ TAP_CASE(tls_context_names_the_file_that_is_wrong)
     expect_context_failure(
         files.certificate, files.certificate, RC_MALFORMED, "TLS key");
     expect_context_failure(
-        files.other_ca, files.key, RC_MALFORMED, "fit the certificate");
+        files.other_ca, files.key, RC_MALFORMED, "match the certificate");
     tap_equal(tls_context_new_client(files.key, &c, &why), RC_MALFORMED);
     tap_equal(tls_context_new_client("/no/ca.pem", &c, &why), RC_NOT_FOUND);
     tap_check(c == NULL);

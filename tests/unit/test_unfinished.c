@@ -163,7 +163,7 @@ TAP_CASE(a_message_over_the_budget_is_closed_as_try_again_later)
     begin_message(p, 2048 * K);
     send_zeros(p, 1100 * K);
     tap_equal_text(bytes_text(shard_peer_lines(p)),
-                   "close 1013 too much at once: try again later\n");
+                   "close 1013 the server is busy: try again later\n");
     tap_equal(charged(w), 0);
     tap_check(!p->half_closed);
     send_zeros(p, 948 * K); /* which is read past, to the peer's close */

@@ -23,7 +23,7 @@ static void refused(const char *text, const char *part)
 
     tap_equal(url_parse(text, &url, &why), RC_MALFORMED);
     tap_check(strstr(why.text, part) != NULL);
-    tap_check(strstr(why.text, "is not a server's URL") != NULL);
+    tap_check(strstr(why.text, "is not a valid server URL") != NULL);
     tap_equal(url.port, 77);
 }
 

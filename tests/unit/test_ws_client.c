@@ -410,7 +410,7 @@ TAP_CASE(ws_client_does_not_take_a_message_that_is_not_json)
 {
     prepare();
     first_message = "hello";
-    fails(RC_MALFORMED, "no AppSync Events message");
+    fails(RC_MALFORMED, "invalid AppSync Events message");
 }
 
 TAP_CASE(ws_client_gives_up_a_server_that_falls_silent)

@@ -109,7 +109,7 @@ WS_CASE(an_id_of_the_longest_length_is_told_back_whole)
     answered_with(p, expected);
     id[CLIENT_MSG_ID_BYTES_MAX] = 'i';
     shard_peer_subscribe(p, id, "/default/a");
-    answered_with(p, "The member id must be 1 to 128");
+    answered_with(p, "The id must be 1 to 128");
 }
 
 WS_CASE(a_connection_holds_as_many_subscriptions_as_it_may)
@@ -182,7 +182,7 @@ WS_CASE(a_message_that_is_not_understood_is_an_error_and_the_next_is_read)
     shard_peer_say(p, "no json");
     shard_peer_frame(p, 2, bytes_text("{\"type\":\"connection_init\"}"));
     shard_peer_say(p, "{\"type\":\"ka\"}");
-    answered_with(p, "Binary messages are not understood");
+    answered_with(p, "Binary messages are not supported");
     subscribes(p, "s", "/default/a");
 }
 

@@ -147,10 +147,10 @@ static void let_go(struct backend_transfer *t)
 static const char *reason_of(const struct backend_transfer *t, CURLcode code)
 {
     if (t->denied) {
-        return "its address is one that backends may not have: backends.allow";
+        return "the address is blocked for backends; add it to backends.allow";
     }
     if (code == CURLE_WRITE_ERROR) {
-        return "the answer is too long";
+        return "the response is too large";
     }
     return curl_easy_strerror(
         code == CURLE_ABORTED_BY_CALLBACK ? CURLE_GOT_NOTHING : code);

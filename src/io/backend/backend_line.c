@@ -82,11 +82,11 @@ struct call *backend_line_next(struct backend_line *line)
         if (line->failures >= BACKEND_LINE_FAILURES_MAX &&
             now_ms < line->probe_ms) {
             metrics_add(line->all->metrics, backend_breaks, 1);
-            call_fail(call, "it seems to be down, and was not asked");
+            call_fail(call, "not attempted: the backend appears to be down");
         } else if (now_ms + o->timeout_ms / 2 > call->deadline_ms) {
             call_fail(call,
-                      call->again ? "no time was left for another try"
-                                  : "too many others were before it");
+                      call->again ? "no time was left for a retry"
+                                  : "timed out waiting behind other requests");
         } else {
             return line->open_count < o->concurrency_max ? call : NULL;
         }

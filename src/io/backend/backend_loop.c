@@ -119,7 +119,7 @@ static void take_call(struct backend_loop *loop, struct call *call)
     const struct backend_options *o = &call->backend->options;
 
     if (o->url == NULL && o->code == NULL) {
-        call_fail(call, "no URL is known for its Lambda function");
+        call_fail(call, "no URL is configured for the Lambda function");
         list_push_back(&loop->answered, &call->node);
     } else if (!backend_share_take(
                    &loop->share, call, uv_now(&loop->uv), &loop->answered)) {

@@ -121,8 +121,8 @@ int worker_start(const struct worker_options *options,
                ? file_failed(why, "start", WORKER_FRAME_PROGRAM)
                : why_set(why,
                          RC_NOT_FOUND,
-                         "code is run by the program weir-js, which is not "
-                         "here: install the package weir-js, or build again "
+                         "JavaScript handlers need the weir-js program, which "
+                         "is missing: install the weir-js package, or rebuild "
                          "after contrib/setup --js");
 }
 
@@ -190,7 +190,7 @@ int worker_ask(const struct worker *w,
                 log(text);
             }
         } else if (!read_more(w->fd, &in)) {
-            return why_set(why, RC_IO, "weir-js has not answered");
+            return why_set(why, RC_IO, "weir-js did not respond");
         }
     }
     if (got != WORKER_FRAME_ANSWER) {

@@ -123,7 +123,7 @@ static void lose(struct worker_hand *h, const char *reason, bool named)
 
 static void on_silence(uv_timer_t *timer)
 {
-    lose(timer->data, "its worker hangs", false);
+    lose(timer->data, "the JavaScript worker is not responding", false);
 }
 
 static void await_answers(struct worker_hand *h)
@@ -146,7 +146,8 @@ static void log_line(struct worker_hand *h, struct bytes text)
     pool->log_count = second == pool->log_second ? pool->log_count + 1 : 0;
     pool->log_second = second;
     if (pool->log_count == LOG_LINES_PER_SECOND) {
-        text = bytes_text("\"no more lines are written in this second\"");
+        text =
+            bytes_text("\"further console lines are dropped for this second\"");
     }
     if (pool->log_count <= LOG_LINES_PER_SECOND) {
         logger_line(LOGGER_HANDLER_CONSOLE,
@@ -168,7 +169,9 @@ static bool take_frame(struct worker_hand *h, uint8_t kind, struct bytes text)
         AUTO_FREE char *reason = texts_string(text);
 
         lose(h,
-             kind == WORKER_FRAME_LIMIT ? reason : "its worker talks nonsense",
+             kind == WORKER_FRAME_LIMIT
+                 ? reason
+                 : "the JavaScript worker sent an invalid message",
              true);
         return false;
     } else if (h->loads) {
@@ -178,7 +181,7 @@ static bool take_frame(struct worker_hand *h, uint8_t kind, struct bytes text)
         call->status = 200;
         buffer_append(&call->answer, text);
         if (call->answer.overflowed) {
-            call_fail(call, "the answer is too long");
+            call_fail(call, "the response is too large");
         }
         backend_line_end(h->line, call);
     }
@@ -203,8 +206,8 @@ static void on_read(uv_stream_t *pipe, ssize_t len, const uv_buf_t *room)
     (void)room;
     if (len < 0) {
         lose(h,
-             len == UV_ENOBUFS ? "the answer is too long"
-                               : "its worker has ended",
+             len == UV_ENOBUFS ? "the response is too large"
+                               : "the JavaScript worker exited",
              len == UV_ENOBUFS);
         return;
     }

@@ -103,7 +103,7 @@ static int find(const struct address *listen,
     if (error != 0) {
         return why_set(why,
                        RC_NOT_FOUND,
-                       "the cluster's address '%s': %s",
+                       "cluster address '%s': %s",
                        host,
                        gai_strerror(error));
     }
@@ -113,8 +113,8 @@ static int find(const struct address *listen,
     if (is_wildcard(ret)) {
         return why_set(why,
                        RC_MALFORMED,
-                       "the others cannot reach this node at '%s': listen "
-                       "at an address of its own, or set cluster.advertise",
+                       "other nodes cannot reach this node at '%s': listen on "
+                       "a specific address, or set cluster.advertise",
                        host);
     }
     return 0;
@@ -146,13 +146,13 @@ int cluster_address_await(const struct address *listen,
            advertise->host[0] != '\0') {
         if (!told) {
             logger_line(LOGGER_CLUSTER_NAMELESS,
-                        "reason=\"%s\" action=\"the node starts once it is "
-                        "known\"",
+                        "reason=\"%s\" action=\"the node starts when the name "
+                        "resolves\"",
                         unknown.text);
             told = true;
         }
         if (sigtimedwait(&ends, NULL, &pause) > 0) {
-            return why_set(why, RC_CLOSED, "stopped before it had started");
+            return why_set(why, RC_CLOSED, "stopped before startup finished");
         }
     }
     return rc == 0 ? 0 : why_set(why, rc, "%s", unknown.text);

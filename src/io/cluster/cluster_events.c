@@ -9,7 +9,7 @@
 
 static const char *end_text(enum link_end end)
 {
-    return end == LINK_OPEN ? "the connection broke" : link_end_text(end);
+    return end == LINK_OPEN ? "the connection was lost" : link_end_text(end);
 }
 
 static void tell_stranger(const struct hub_event *event)
@@ -17,8 +17,8 @@ static void tell_stranger(const struct hub_event *event)
     if (event->end == LINK_END_VERSION) {
         logger_flood(LOGGER_FLOOD_VERSION,
                      1,
-                     "node=%016llx reason=\"%s\" action=\"run releases that "
-                     "follow one another\"",
+                     "node=%016llx reason=\"%s\" action=\"run the same or "
+                     "consecutive releases on all nodes\"",
                      (unsigned long long)event->node,
                      end_text(event->end));
     } else {
@@ -33,9 +33,10 @@ static void tell_full(enum membership_event_kind kind)
                 "members=%zu reason=\"%s\"",
                 membership_settings_default.members_max,
                 kind == MEMBERSHIP_FULL
-                    ? "a node wants to join, and so many live already"
-                    : "the others have no room for this node: it serves "
-                      "nobody until one of them has ended");
+                    ? "a node tried to join, but the cluster has reached its "
+                      "member limit"
+                    : "the cluster has reached its member limit: this node "
+                      "serves no clients until another node stops");
 }
 
 static void tell_member(const struct hub *hub, const struct hub_event *event)
@@ -61,10 +62,9 @@ static void tell_alone(const struct hub *hub, bool joins)
     if (membership_reachable(members) == 1 &&
         (joins || membership_size(members) > 1)) {
         logger_line(LOGGER_CLUSTER_ALONE,
-                    "members=%zu reason=\"no other node has answered\" "
-                    "action=\"this one serves, and goes on looking for them; "
-                    "see that cluster.join, the secret and the network are "
-                    "right\"",
+                    "members=%zu reason=\"no other node has responded\" "
+                    "action=\"this node serves clients and keeps trying; check "
+                    "cluster.join, the cluster secret and the network\"",
                     membership_size(members));
     }
 }
@@ -98,9 +98,9 @@ void cluster_events_tell(const struct hub *hub,
         break;
     case HUB_DUPLICATE:
         logger_line(LOGGER_CLUSTER_DUPLICATE,
-                    "reason=\"another node that has been up for longer has "
-                    "this node's identity\" action=\"the node ends; give it "
-                    "a directory of its own\"");
+                    "reason=\"another node with the same node ID has been "
+                    "running longer\" action=\"this node exits; give it its "
+                    "own data directory\"");
         break;
     case HUB_READY:
         tell_alone(hub, joins);
@@ -115,12 +115,11 @@ void cluster_events_tell(const struct hub *hub,
 bool cluster_events_tell_reach(size_t reach, unsigned copies, bool enough)
 {
     if (enough && reach < copies) {
-        logger_line(
-            LOGGER_CLUSTER_REFUSES,
-            "reach=%zu copies=%u reason=\"fewer nodes are in reach than "
-            "events need copies\"",
-            reach,
-            copies);
+        logger_line(LOGGER_CLUSTER_REFUSES,
+                    "reach=%zu copies=%u reason=\"too few nodes are reachable "
+                    "to store the required copies\"",
+                    reach,
+                    copies);
     } else if (!enough && reach >= copies) {
         logger_line(
             LOGGER_CLUSTER_ACCEPTS, "reach=%zu copies=%u", reach, copies);
@@ -135,9 +134,8 @@ void cluster_events_tell_clock(bool is_wrong,
     if (is_wrong) {
         logger_line(LOGGER_CLUSTER_CLOCK,
                     "ahead_ms=%lld apart_ms_max=%llu reason=\"this node's "
-                    "clock is not that of the other nodes\" action=\"publishes "
-                    "are refused here; set the clock, and see that it is kept "
-                    "right\"",
+                    "clock differs from the other nodes\" action=\"this node "
+                    "refuses publishes; correct the clock and enable NTP\"",
                     (long long)ahead_ms,
                     (unsigned long long)apart_ms_max);
     } else {

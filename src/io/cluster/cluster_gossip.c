@@ -48,7 +48,7 @@ int cluster_gossip_listen(struct cluster_gossip *g,
     int error;
 
     if (getsockname(links_fd, (struct sockaddr *)&at, &len) != 0) {
-        return why_set(why, RC_IO, "cannot read the cluster's address");
+        return why_set(why, RC_IO, "cannot read the cluster address");
     }
     error = uv_udp_bind(&g->udp, (const struct sockaddr *)&at, 0);
     if (error == 0) {
@@ -59,7 +59,7 @@ int cluster_gossip_listen(struct cluster_gossip *g,
         cluster_address_print(&address, text);
         return why_set(why,
                        error == UV_EADDRINUSE ? RC_BUSY : RC_IO,
-                       "cannot listen for the cluster's datagrams on %s: %s",
+                       "cannot listen for cluster datagrams (UDP) on %s: %s",
                        text,
                        uv_strerror(error));
     }

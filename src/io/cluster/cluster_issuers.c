@@ -129,9 +129,8 @@ int cluster_issuers_open(struct cluster_issuers *i,
         } else if (rc == RC_CORRUPT) {
             rc = why_set(why,
                          RC_CORRUPT,
-                         "the list of issuers of API keys '%s' is damaged: "
-                         "remove it, and the node begins with those of its "
-                         "configuration",
+                         "the issuer list '%s' is damaged: remove it, and the "
+                         "node starts with the issuers in its configuration",
                          i->path);
         }
     }

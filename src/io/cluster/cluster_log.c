@@ -18,8 +18,8 @@ static void store(void *context, const struct peer_events *events)
     if (batch == NULL) {
         metrics_add(l->metrics, peer_events_refused, 1);
         logger_line(LOGGER_CLUSTER_EVENTS,
-                    "origin=%016llx reason=\"a record from a peer is not "
-                    "whole\" action=\"it is asked for again\"",
+                    "origin=%016llx reason=\"a record from a peer is corrupt\" "
+                    "action=\"the node requests it again\"",
                     (unsigned long long)events->origin);
         return;
     }
@@ -32,8 +32,8 @@ static void skip(void *context, uint64_t origin, uint64_t from, uint64_t to)
     struct cluster_log *l = context;
 
     logger_line(LOGGER_CLUSTER_GAP,
-                "origin=%016llx from=%016llx to=%016llx reason=\"no node in "
-                "reach has these events any more\"",
+                "origin=%016llx from=%016llx to=%016llx reason=\"no reachable "
+                "node still has these events\"",
                 (unsigned long long)origin,
                 (unsigned long long)from,
                 (unsigned long long)to);
@@ -50,15 +50,16 @@ static void forked(void *context, uint64_t origin, uint64_t from, uint64_t to)
     if (vector_get(&low, origin) >= to) {
         return; /* it is known */
     }
-    logger_line(LOGGER_CLUSTER_FORKED,
-                "origin=%016llx from=%016llx to=%016llx reason=\"the node of "
-                "this origin was set back to an older copy and took events "
-                "before it met those that have what it lost\" action=\"these "
-                "events are missing here, and subscribers are told so; to have "
-                "them, end this node and start it with an empty directory\"",
-                (unsigned long long)origin,
-                (unsigned long long)from,
-                (unsigned long long)to);
+    logger_line(
+        LOGGER_CLUSTER_FORKED,
+        "origin=%016llx from=%016llx to=%016llx reason=\"the origin node was "
+        "reset to an older copy of its data and accepted events before it "
+        "caught up\" action=\"these events are missing on this node and "
+        "subscribers are told of the gap; to recover them, restart this node "
+        "with an empty data directory\"",
+        (unsigned long long)origin,
+        (unsigned long long)from,
+        (unsigned long long)to);
     metrics_add(l->metrics, cluster_forks, 1);
     log_seek_skip(l->log, origin, to);
     log_inbox_store(

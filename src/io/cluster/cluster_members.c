@@ -32,11 +32,10 @@ static void tell_origins(const struct cluster_members *m)
     log_seek_vector(m->log, &have);
     metrics_set(m->metrics, cluster_origins, have.count);
     if (have.count > REPLICATION_ORIGINS_MAX) {
-        logger_line(
-            LOGGER_CLUSTER_ORIGINS,
-            "count=%zu reason=\"so many nodes have come and gone within "
-            "an hour that events of further ones are not taken\"",
-            have.count);
+        logger_line(LOGGER_CLUSTER_ORIGINS,
+                    "count=%zu reason=\"too many nodes joined and left within "
+                    "an hour; events from further new nodes are refused\"",
+                    have.count);
     }
 }
 

@@ -23,10 +23,11 @@ static void end_walk(struct cluster_repair *r)
         r->due_ms = clock_now().mono_ms + PAUSE_MS;
         metrics_set(r->metrics, repairs_wanted, r->holes_found);
         if (r->holes_found > 0 && r->holes_found != r->holes_told) {
-            logger_line(LOGGER_LOG_UNREPAIRED,
-                        "holes=%zu reason=\"no node in reach has these events "
-                        "whole\" action=\"they are asked for again\"",
-                        r->holes_found);
+            logger_line(
+                LOGGER_LOG_UNREPAIRED,
+                "holes=%zu reason=\"no reachable node has an intact copy of "
+                "these events\" action=\"the node requests them again\"",
+                r->holes_found);
         }
         r->holes_told = r->holes_found;
     }

@@ -23,8 +23,8 @@ static void tell(struct cluster_seed *seed, const char *reason)
 {
     if (reason != NULL && !seed->unknown) {
         logger_line(LOGGER_CLUSTER_SEED,
-                    "host=\"%s\" reason=\"%s\" action=\"it is looked up "
-                    "again now and then\"",
+                    "host=\"%s\" reason=\"%s\" action=\"the lookup is retried "
+                    "periodically\"",
                     seed->at.host,
                     reason);
     }
@@ -77,7 +77,7 @@ void cluster_seeds_look_up(struct cluster_seeds *s)
         }
         seed->lookup = lookup_begin(s->loop, &seed->at, on_found, seed);
         if (seed->lookup == NULL) {
-            tell(seed, "the system has no thread for it");
+            tell(seed, "cannot start a thread for the DNS lookup");
         }
     }
 }

@@ -286,8 +286,8 @@ void cluster_status_write(struct cluster_status *s,
     }
     if (hub_clock_is_wrong(hub)) {
         buffer_text(&s->forms[SHARD_CLUSTER_TEXT],
-                    "The clock of the node that was asked is not that of the "
-                    "others: it refuses publishes until it is set.\n");
+                    "This node's clock differs too much from the other nodes. "
+                    "It refuses publishes until the clock is corrected.\n");
     }
     end(s, hub_issuers(hub), &states);
     pthread_mutex_unlock(&s->lock);

@@ -63,9 +63,9 @@ void cluster_strangers_count(const struct hub *h,
     *told = datagrams + links;
     logger_flood(LOGGER_FLOOD_STRANGERS,
                  more,
-                 "datagrams=%llu connections=%llu since=start reason=\"they "
-                 "have another cluster secret, are of a much older or newer "
-                 "weir, or are no nodes\"",
+                 "datagrams=%llu connections=%llu since=start reason=\"the "
+                 "senders have a different cluster secret, run a much older or "
+                 "newer release, or are not weir nodes\"",
                  (unsigned long long)datagrams,
                  (unsigned long long)links);
 }

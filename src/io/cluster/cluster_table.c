@@ -71,8 +71,8 @@ int cluster_table_read(const char *path, struct buffer *ret, struct why *why)
         gossip_table_read(records, append_member, ret) != RC_OK) {
         return why_set(why,
                        RC_CORRUPT,
-                       "the list of the cluster's members '%s' is damaged: "
-                       "remove it, and name another node with --join",
+                       "the cluster member list '%s' is damaged: remove it, "
+                       "and name another node with cluster.join or --join",
                        path);
     }
     return 0;

@@ -90,14 +90,13 @@ int registry_file_open(struct registry_file *f,
         return file_too_new(why, f->path);
     }
     if (rc == 0 && !merge(registry, buffer_view(&file))) {
-        rc = why_set(
-            why,
-            RC_CORRUPT,
-            "'%s', which holds APIs, sinks and revocations, is damaged: move "
-            "it away, and the node has it again from the others; one on its "
-            "own then has only what its configuration says, and sinks begin "
-            "anew",
-            f->path);
+        rc = why_set(why,
+                     RC_CORRUPT,
+                     "'%s', which stores APIs, sinks and revocations, is "
+                     "damaged: move it away, and the node fetches it from its "
+                     "peers; a standalone node then keeps only what its "
+                     "configuration defines, and its sinks start over",
+                     f->path);
     }
     f->edition = registry_edition(registry);
     registry_kept(registry, f->edition);

@@ -139,7 +139,7 @@ static void defer_pending(struct pending *h)
     } while (h->next_place > from && h->next_place <= last);
     if (h->count > 0) {
         logger_line(LOGGER_LOG_HIDDEN,
-                    "events=%zu reason=\"not known to be on enough nodes\"",
+                    "events=%zu reason=\"not yet confirmed on enough nodes\"",
                     h->count);
     }
 }

@@ -70,8 +70,8 @@ static bool take(struct log_thread *t)
 static _Noreturn void end_process(const struct why *why)
 {
     logger_line(LOGGER_LOG_FAILED,
-                "reason=\"%s\" action=\"the node ends; unanswered publishes "
-                "may or may not be stored\"",
+                "reason=\"%s\" action=\"the node exits; unacknowledged "
+                "publishes may or may not be stored\"",
                 why->text);
     _exit(1);
 }
@@ -317,9 +317,8 @@ static void make_room(struct log_thread *t, const struct log_nodes *nodes)
     }
     if (crowd_ms > 0 && t->crowd_ms == 0) {
         logger_line(LOGGER_LOG_CROWDED,
-                    "hours=%llu reason=\"so many nodes have come and gone that "
-                    "older events are let go, to have room for those of new "
-                    "nodes\"",
+                    "hours=%llu reason=\"too many nodes joined and left; older "
+                    "events are deleted early to make room for new nodes\"",
                     (unsigned long long)((wall_ms - crowd_ms) / 3600000));
     }
     t->crowd_ms = crowd_ms;

@@ -67,7 +67,7 @@ void acceptor_refuse(struct acceptor *a, int fd)
     count(a);
     logger_flood(LOGGER_FLOOD_CONNECTIONS,
                  1,
-                 "reason=\"there are as many connections as there may be\"");
+                 "reason=\"the connection limit is reached\"");
 }
 
 static int open_spare(void)

@@ -114,7 +114,7 @@ static bool receive_one(struct http_client *c, struct bytes *rest)
         return false;
     }
     if (rc != 0 || c->waiting == 0) {
-        rc = why_set(&why, RC_MALFORMED, "the server's answer is not HTTP");
+        rc = why_set(&why, RC_MALFORMED, "the server's response is not HTTP");
         fail(c, rc, &why);
         return false;
     }

@@ -234,7 +234,7 @@ static void not_found(struct outbound *o, const char *reason)
 {
     o->rc = why_set(&o->why,
                     RC_NOT_FOUND,
-                    "cannot find the host '%s': %s",
+                    "cannot resolve the host '%s': %s",
                     o->target.host,
                     reason);
     fail(o);
@@ -260,7 +260,7 @@ static void resolve(struct outbound *o)
     (void)snprintf(at.host, sizeof(at.host), "%s", o->target.host);
     o->lookup = lookup_begin(o->timer.loop, &at, on_resolved, o);
     if (o->lookup == NULL) {
-        not_found(o, "the system has no thread for it");
+        not_found(o, "cannot start a thread for the DNS lookup");
     }
 }
 
@@ -270,7 +270,7 @@ static void on_late(uv_timer_t *timer)
 
     o->rc = why_set(&o->why,
                     RC_EXPIRED,
-                    "cannot connect to %s:%u: no answer within %d s",
+                    "cannot connect to %s:%u: no response within %d s",
                     o->target.host,
                     (unsigned)o->target.port,
                     OUTBOUND_CONNECT_MS_MAX / 1000);

@@ -138,7 +138,7 @@ static void on_opened(void *context)
     client_request_subprotocols(&c->options.who, &out);
     buffer_text(&out, "\r\n\r\n");
     if (send_out(c, &out) != 0) {
-        fail_text(c, "the API key is too long to be sent");
+        fail_text(c, "the API key is too long to send");
     }
 }
 
@@ -189,7 +189,7 @@ static bool on_message(void *context,
     buffer_init(&scratch, WS_CLIENT_MESSAGE_BYTES_MAX);
     if (kind == WS_STREAM_BINARY ||
         server_msg_parse(message, &scratch, &msg) != 0) {
-        fail_text(c, "the server sent what is no AppSync Events message");
+        fail_text(c, "the server sent an invalid AppSync Events message");
     } else if (c->phase == PHASE_OPEN) {
         c->events->message(c->context, &msg);
     } else {
@@ -258,7 +258,8 @@ static bool handshake_agreed(struct ws_client *c)
     }
     if (!bytes_equal(accept, bytes_of(c->accept, WS_ACCEPT_LEN)) ||
         !bytes_equal_text(protocol, "aws-appsync-event-ws")) {
-        fail_text(c, "the server's answer is no AppSync Events handshake");
+        fail_text(c,
+                  "the server's response is not an AppSync Events handshake");
         return false;
     }
     return true;
@@ -274,7 +275,7 @@ static struct bytes receive_handshake(struct ws_client *c, struct bytes bytes)
         return bytes_of(NULL, 0);
     }
     if (rc != 0) {
-        fail_text(c, "the server's answer is not HTTP");
+        fail_text(c, "the server's response is not HTTP");
         return bytes_of(NULL, 0);
     }
     if (!handshake_agreed(c)) {
@@ -328,13 +329,13 @@ static void on_timer(uv_timer_t *timer)
     if (c->phase != PHASE_OPEN) {
         rc = why_set(&why,
                      RC_EXPIRED,
-                     "the server did not answer within %d s",
+                     "the server did not respond within %d s",
                      WS_CLIENT_ACK_MS_MAX / 1000);
         fail(c, rc, &why);
     } else if (++c->silent_ticks > SILENCE_TICKS) {
         rc = why_set(&why,
                      RC_EXPIRED,
-                     "nothing came from the server for %llu s",
+                     "no data from the server for %llu s",
                      (unsigned long long)c->silence_ms / 1000);
         fail(c, rc, &why);
     }

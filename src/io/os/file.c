@@ -132,7 +132,7 @@ static int write_temporary(const char *path,
     CLEANUP(close_cleanup) int fd = -1;
 
     if (len >= FILE_PATH_BYTES_MAX) {
-        return why_set(why, RC_TOO_LARGE, "'%s' is too long a path", path);
+        return why_set(why, RC_TOO_LARGE, "the path '%s' is too long", path);
     }
     fd = mkostemp(ret, O_CLOEXEC);
     if (fd < 0) {
@@ -193,7 +193,7 @@ int file_make_directory(const char *path, struct why *why)
         return 0;
     }
     if (errno != EEXIST) {
-        return file_failed(why, "make directory", path);
+        return file_failed(why, "create directory", path);
     }
     if (stat(path, &stat_now) != 0) {
         return file_failed(why, "use", path);
@@ -247,7 +247,7 @@ int file_join(const char *directory,
 
     if (len < 0 || len >= FILE_PATH_BYTES_MAX) {
         return why_set(
-            why, RC_TOO_LARGE, "'%s/%s' is too long a path", directory, name);
+            why, RC_TOO_LARGE, "the path '%s/%s' is too long", directory, name);
     }
     return 0;
 }

@@ -37,14 +37,14 @@ int issuer_parse(struct bytes text,
     if (bytes_starts_with(text, bytes_text(SECRET_PREFIX))) {
         return why_set(why,
                        RC_MALFORMED,
-                       "this is an issuer's secret; a node needs the public "
-                       "key, which begins with " PUBLIC_PREFIX);
+                       "this is an issuer's private key; a node needs the "
+                       "public key, which begins with " PUBLIC_PREFIX);
     }
     if (secret_file_parse(text, PUBLIC_PREFIX, ret, ISSUER_PUBLIC_BYTES) != 0) {
         return why_set(why,
                        RC_MALFORMED,
-                       "not an issuer's public key: " PUBLIC_PREFIX
-                       " and 43 characters");
+                       "not an issuer's public key: expected " PUBLIC_PREFIX
+                       " followed by 43 characters");
     }
     return 0;
 }
@@ -57,7 +57,7 @@ static int find_public(const char *path,
 
     return len < FILE_PATH_BYTES_MAX
                ? 0
-               : why_set(why, RC_TOO_LARGE, "'%s' is too long a path", path);
+               : why_set(why, RC_TOO_LARGE, "the path '%s' is too long", path);
 }
 
 static int create_public(const char *path,
@@ -85,7 +85,7 @@ int issuer_create(const char *path, struct why *why)
         return rc;
     }
     if (file_exists(public_path)) {
-        return why_set(why, RC_EXISTS, "'%s' is there already", public_path);
+        return why_set(why, RC_EXISTS, "'%s' already exists", public_path);
     }
     check(sodium_init() >= 0);
     check(crypto_sign_keypair(public_key, secret) == 0);
@@ -139,16 +139,15 @@ int issuer_read_secret(const char *path,
     if (file_permits(path, 077)) {
         return why_set(why,
                        RC_DENIED,
-                       "'%s' can be read by others than its owner; chmod 600 "
-                       "it",
+                       "'%s' is readable by other users; run chmod 600 on it",
                        path);
     }
     rc = secret_file_read(path, parse_secret, ret, why);
     if (rc == RC_MALFORMED) {
         rc = why_set(why,
                      rc,
-                     "'%s' holds no issuer's secret; 'weir key issuer' makes "
-                     "one",
+                     "'%s' does not contain an issuer's private key; create "
+                     "one with 'weir key issuer'",
                      path);
     }
     return rc;

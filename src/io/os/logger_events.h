@@ -10,29 +10,31 @@
     X(ACCEPT_FAILED,                                                           \
       ERROR,                                                                   \
       "accept.failed",                                                         \
-      "Connections were turned away: the system has no descriptor or memory "  \
-      "for them. Raise the limit on open files (ulimit -n, LimitNOFILE), or "  \
-      "lower limits.connections_max.")                                         \
+      "Connections were refused because the system is out of file "            \
+      "descriptors or memory. Raise the open-file limit (ulimit -n, "          \
+      "LimitNOFILE), or lower limits.connections_max.")                        \
     X(ACCEPT_REFUSED,                                                          \
       WARN,                                                                    \
       "accept.refused",                                                        \
-      "Connections were turned away: there are limits.connections_max of "     \
-      "them. Raise it, or find out who opens so many.")                        \
+      "Connections were refused because limits.connections_max is reached. "   \
+      "Raise it, or find the client that opens so many.")                      \
     X(AUDIT_FAILED,                                                            \
       ERROR,                                                                   \
       "audit.failed",                                                          \
-      "The audit log cannot be written, or opened again. Clients are served "  \
-      "on; lines wait, and those without room are counted as lost.")           \
+      "The audit log cannot be written or reopened. The node keeps serving "   \
+      "clients and buffers the lines; lines that do not fit are counted as "   \
+      "lost.")                                                                 \
     X(AUTH_FAILED,                                                             \
       WARN,                                                                    \
       "auth.failed",                                                           \
-      "The keys of that provider could not be fetched, and the old ones "      \
-      "stay; or the authorizer gave no verdict, and a client was refused.")    \
+      "Fetching an identity provider's keys failed and the cached keys stay "  \
+      "in use, or the authorizer returned no decision and a client was "       \
+      "refused.")                                                              \
     X(CATALOG_CHANGED,                                                         \
       INFO,                                                                    \
       "catalog.changed",                                                       \
-      "APIs, namespaces or keys are others now, by this node or another. All " \
-      "nodes that have heard of it say the same sum.")                         \
+      "APIs, namespaces or keys were changed on this node or another. Nodes "  \
+      "that have the same catalog log the same sum.")                          \
     X(CATALOG_DELETED,                                                         \
       WARN,                                                                    \
       "catalog.deleted",                                                       \
@@ -41,110 +43,111 @@
     X(CATALOG_FAULT,                                                           \
       ERROR,                                                                   \
       "catalog.fault",                                                         \
-      "A resource is kept, but not in force here: it needs what was deleted "  \
-      "on the other side of a partition, or a newer weir has made it. "        \
-      "Change or delete it.")                                                  \
+      "A resource is stored but inactive on this node: it depends on a "       \
+      "resource that was deleted during a partition, or a newer release "      \
+      "created it. Update or delete it.")                                      \
     X(CLUSTER_ACCEPTS,                                                         \
       INFO,                                                                    \
       "cluster.accepts",                                                       \
-      "As many nodes are in reach as events need copies (cluster.copies).")    \
+      "Enough nodes are reachable again to store the required copies "         \
+      "(cluster.copies).")                                                     \
     X(CLUSTER_ALONE,                                                           \
       WARN,                                                                    \
       "cluster.alone",                                                         \
-      "No other node has answered since the start; this one serves alone, "    \
-      "and goes on looking. See that cluster.join, the secret and the "        \
-      "network are right.")                                                    \
+      "No other node has responded since startup. This node serves clients "   \
+      "alone and keeps trying. Check cluster.join, the cluster secret and "    \
+      "the network.")                                                          \
     X(CLUSTER_CLOCK,                                                           \
       ERROR,                                                                   \
       "cluster.clock",                                                         \
-      "This node's clock is further from the other nodes' than "               \
-      "cluster.clock_difference_max: publishes are refused here. Set it, and " \
-      "see that the machine asks for the time (NTP); cluster.clock_set says "  \
-      "that it is right.")                                                     \
+      "This node's clock differs from the other nodes by more than "           \
+      "cluster.clock_difference_max, so it refuses publishes. Correct the "    \
+      "clock and enable NTP; cluster.clock_set confirms the recovery.")        \
     X(CLUSTER_CLOCK_SET,                                                       \
       INFO,                                                                    \
       "cluster.clock_set",                                                     \
-      "This node's clock is that of the other nodes again.")                   \
+      "This node's clock agrees with the other nodes again.")                  \
     X(CLUSTER_DUPLICATE,                                                       \
       ERROR,                                                                   \
       "cluster.duplicate",                                                     \
-      "Another node has this one's identity and has been up for longer: this " \
-      "one ends. A copy of a data directory was started; give the new node "   \
+      "Another node with the same node ID has been running longer, so this "   \
+      "node exits. A copy of a data directory was started; give the new node " \
       "an empty one.")                                                         \
     X(CLUSTER_EVENTS,                                                          \
       WARN,                                                                    \
       "cluster.events",                                                        \
-      "A record from another node was not whole. It is asked for again; when " \
-      "this repeats, look at that node's memory and disk.")                    \
+      "A record from another node was corrupt and is requested again. If "     \
+      "this repeats, check that node's memory and disk.")                      \
     X(CLUSTER_FORKED,                                                          \
       ERROR,                                                                   \
       "cluster.forked",                                                        \
-      "A node was set back to an older copy of its data and took events "      \
-      "before it met those that had what it lost. Some of its events are "     \
-      "missing here, and subscribers are told so. To have them, end this "     \
-      "node and start it with an empty directory.")                            \
+      "A node was reset to an older copy of its data and accepted events "     \
+      "before it caught up. Some of its events are missing on this node, and " \
+      "subscribers are told of the gap. To recover them, restart this node "   \
+      "with an empty data directory.")                                         \
     X(CLUSTER_FULL,                                                            \
       WARN,                                                                    \
       "cluster.full",                                                          \
-      "As many nodes are in the cluster as there may be, and one more was "    \
-      "not taken: it says so as well, and is not ready. Those that have "      \
-      "ended do not count. End one, and the other joins by itself.")           \
+      "The cluster has reached its member limit and refused a new node, "      \
+      "which also logs this and is not ready. Stopped nodes do not count. "    \
+      "Stop one node, and the new one joins automatically.")                   \
     X(CLUSTER_GAP,                                                             \
       WARN,                                                                    \
       "cluster.gap",                                                           \
-      "No node in reach has certain events any more: this one was away for "   \
-      "longer than they are kept. Subscribers are told of the gap.")           \
+      "No reachable node still has some events, because this node was "        \
+      "offline for longer than their retention. Subscribers are told of the "  \
+      "gap.")                                                                  \
     X(CLUSTER_LINKED,                                                          \
       INFO,                                                                    \
       "cluster.linked",                                                        \
-      "There is a connection to another node.")                                \
+      "A link to another node was established.")                               \
     X(CLUSTER_MEMBER,                                                          \
       INFO,                                                                    \
       "cluster.member",                                                        \
-      "What is believed of another node has changed, such as from alive to "   \
-      "suspect.")                                                              \
+      "Another node's state changed, for example from alive to suspect.")      \
     X(CLUSTER_NAMELESS,                                                        \
       WARN,                                                                    \
       "cluster.nameless",                                                      \
-      "The name in cluster.advertise, by which the others reach this node, "   \
-      "is not known. It is looked up again each second, and the node does "    \
-      "not serve before it is.")                                               \
+      "The name in cluster.advertise does not resolve. The node retries "      \
+      "every second and serves no clients until it resolves.")                 \
     X(CLUSTER_ORIGINS,                                                         \
       WARN,                                                                    \
       "cluster.origins",                                                       \
-      "So many nodes have come and gone within an hour that events of "        \
-      "further ones are not taken. Let nodes keep their data directories "     \
-      "when they restart.")                                                    \
+      "Too many nodes joined and left within an hour, so events from further " \
+      "new nodes are refused. Keep each node's data directory across "         \
+      "restarts.")                                                             \
     X(CLUSTER_REFUSES,                                                         \
       WARN,                                                                    \
       "cluster.refuses",                                                       \
-      "Fewer nodes are in reach than events need copies (cluster.copies): "    \
-      "such publishes are refused. See in weir status which are missing; "     \
-      "cluster.accepts says that there are enough again.")                     \
+      "Too few nodes are reachable to store the required copies "              \
+      "(cluster.copies), so publishes that need them are refused. Run weir "   \
+      "status to see which nodes are missing; cluster.accepts confirms the "   \
+      "recovery.")                                                             \
     X(CLUSTER_SEED,                                                            \
       WARN,                                                                    \
       "cluster.seed",                                                          \
-      "An address of cluster.join could not be looked up. It is tried again "  \
-      "now and then.")                                                         \
+      "An address in cluster.join does not resolve. The lookup is retried "    \
+      "periodically.")                                                         \
     X(CLUSTER_STRANGER,                                                        \
       DEBUG,                                                                   \
       "cluster.stranger",                                                      \
-      "A connection from somebody who is no node of this cluster has ended.")  \
+      "A connection to the cluster port from an unauthenticated peer was "     \
+      "closed.")                                                               \
     X(CLUSTER_STRANGERS,                                                       \
       WARN,                                                                    \
       "cluster.strangers",                                                     \
-      "Somebody without this cluster's secret sends to its port: a node with " \
-      "another secret, or no node. Mend that node's secret, or keep "          \
-      "strangers away from the port.")                                         \
+      "The cluster port receives traffic without this cluster's secret, from " \
+      "a node with a different secret or from another program. Fix that "      \
+      "node's secret, or restrict access to the port.")                        \
     X(CLUSTER_TABLE,                                                           \
       ERROR,                                                                   \
       "cluster.table",                                                         \
-      "The list of the cluster's nodes could not be written to the data "      \
-      "directory. It is tried again; see its reason for what the disk said.")  \
+      "The cluster member list could not be written to the data directory. "   \
+      "The node retries; reason has the disk error.")                          \
     X(CLUSTER_UNLINKED,                                                        \
       INFO,                                                                    \
       "cluster.unlinked",                                                      \
-      "The connection to another node has ended; its reason says how.")        \
+      "A link to another node was closed; reason says why.")                   \
     X(CLUSTER_VERSION,                                                         \
       WARN,                                                                    \
       "cluster.version",                                                       \
@@ -160,37 +163,37 @@
     X(CONFIG_DOUBTFUL,                                                         \
       WARN,                                                                    \
       "config.doubtful",                                                       \
-      "A setting is allowed, but surely not what is wanted, such as an "       \
-      "origin "                                                                \
-      "that no page has. The line names it and says why; weir serve --check "  \
-      "says the same.")                                                        \
+      "A setting is valid but probably a mistake, such as an origin that can " \
+      "never match. The line names the setting and the reason; weir serve "    \
+      "--check prints the same warning.")                                      \
     X(CONFIG_OVERRULED,                                                        \
       WARN,                                                                    \
       "config.overruled",                                                      \
-      "The cluster has another value of something that this node's file "      \
-      "says, and the cluster's is in force. weir diff FILE shows it, and "     \
-      "weir apply FILE makes it the file's; or take it out of the file.")      \
+      "A resource in this node's configuration file differs from the "         \
+      "cluster's, and the cluster's is in effect. Run weir diff FILE to see "  \
+      "the difference, then run weir apply FILE or remove the section from "   \
+      "the file.")                                                             \
     X(CONFIG_REFUSED,                                                          \
       ERROR,                                                                   \
       "config.refused",                                                        \
-      "The configuration that was read again cannot be used, and all of the "  \
-      "old one stays in force. Mend what the line says, and send SIGHUP once " \
-      "more.")                                                                 \
+      "A reload failed because the configuration is invalid, and the "         \
+      "previous configuration stays in effect. Fix the reported error and "    \
+      "reload again.")                                                         \
     X(CONFIG_RELOADED,                                                         \
       INFO,                                                                    \
       "config.reloaded",                                                       \
-      "The configuration was read again, and is in force.")                    \
+      "The configuration was reloaded and is in effect.")                      \
     X(CONFIG_RESTART,                                                          \
       WARN,                                                                    \
       "config.restart",                                                        \
-      "The line names settings that have changed and are read only when the "  \
-      "node starts: until then they stay as they were.")                       \
+      "The listed settings changed but are read only at startup. They keep "   \
+      "their old values until the node restarts.")                             \
     X(CONNECTIONS_UNTOLD,                                                      \
       WARN,                                                                    \
       "connections.untold",                                                    \
-      "Events of /weir/connections were not taken by the log, for the "        \
-      "reason that a publish would be refused for. The next one says how "     \
-      "many.")                                                                 \
+      "Events for /weir/connections could not be stored, for a reason that "   \
+      "would also refuse a publish. The next stored event reports how many "   \
+      "were lost.")                                                            \
     X(DEV_CA_NOT_REPLACED,                                                     \
       ERROR,                                                                   \
       "dev.ca_not_replaced",                                                   \
@@ -204,13 +207,13 @@
     X(HANDLER_CONSOLE,                                                         \
       INFO,                                                                    \
       "handler.console",                                                       \
-      "The code of a namespace has written this to its console.")              \
+      "A handler's code wrote this text to its console.")                      \
     X(HANDLER_FAILED,                                                          \
       WARN,                                                                    \
       "handler.failed",                                                        \
-      "The handler of a namespace has given no answer that is of use; its "    \
-      "setting fail says what became of the request. See to its backend, or "  \
-      "its code.")                                                             \
+      "A handler returned no usable response. Its fail setting decides "       \
+      "whether the request was refused or allowed. Check its backend or its "  \
+      "code.")                                                                 \
     X(HANDLER_UNAVAILABLE,                                                     \
       ERROR,                                                                   \
       "handler.unavailable",                                                   \
@@ -220,71 +223,68 @@
     X(HANDLER_WORKER,                                                          \
       WARN,                                                                    \
       "handler.worker",                                                        \
-      "A worker for JavaScript has passed a limit, hung or ended, and is "     \
-      "replaced. Only the invocation fails that was the cause.")               \
+      "A JavaScript worker exceeded a limit, hung or exited, and is "          \
+      "replaced. Only the invocation that caused it fails.")                   \
     X(KEYS_ISSUERS,                                                            \
       WARN,                                                                    \
       "keys.issuers",                                                          \
-      "The cluster believes as many issuers of API keys as it can hold, and "  \
-      "one that this node's configuration names is not among them: its keys "  \
-      "are refused. Withdraw issuers that are not needed, then start the "     \
-      "node again.")                                                           \
+      "The cluster trusts the maximum number of issuers, so an issuer in "     \
+      "this node's configuration was not added and its keys are refused. "     \
+      "Withdraw unused issuers, then restart the node.")                       \
     X(KEYS_NOT_KEPT,                                                           \
       ERROR,                                                                   \
       "keys.not_kept",                                                         \
-      "Whose API keys the cluster believes could not be written to the data "  \
-      "directory. A node in a cluster tries again; see its reason for what "   \
-      "the disk said.")                                                        \
+      "The list of trusted issuers could not be written to the data "          \
+      "directory. A clustered node retries; reason has the disk error.")       \
     X(KEYS_REFUSED,                                                            \
       INFO,                                                                    \
       "keys.refused",                                                          \
-      "A request was refused for its key: none, a bad one, or one that does "  \
-      "not allow what was asked for. Once a minute at most, with how many "    \
-      "there were (times).")                                                   \
+      "A request was refused because its credential is missing, invalid or "   \
+      "lacks the permission. Logged at most once a minute; times has the "     \
+      "count.")                                                                \
     X(KEYS_WITHDRAWN,                                                          \
       WARN,                                                                    \
       "keys.withdrawn",                                                        \
-      "An issuer of API keys that this node's configuration names was "        \
-      "withdrawn in the cluster: its keys are refused everywhere. Take it "    \
-      "out of the configuration. If it is to be believed again, start the "    \
-      "node without it, and then once more with it.")                          \
+      "An issuer in this node's configuration was withdrawn from the "         \
+      "cluster, so all nodes refuse its keys. Remove it from the "             \
+      "configuration. To trust it again, start the node without it, then "     \
+      "again with it.")                                                        \
     X(LIMIT_HOLDS,                                                             \
       WARN,                                                                    \
       "limit.holds",                                                           \
-      "A limit is met. Of the log's two, the oldest events leave before "      \
-      "their time from now on; at the others, clients are told to try again "  \
-      "later. Raise the setting that it names, or find out who uses so much.") \
+      "A limit is reached. At the two log limits, the oldest events are "      \
+      "deleted early; at the others, clients are told to retry later. Raise "  \
+      "the named setting, or find the source of the load.")                    \
     X(LIMIT_NEAR,                                                              \
       WARN,                                                                    \
       "limit.near",                                                            \
-      "Four fifths of what a limit allows are used. Raise the setting that "   \
-      "is named before it is met.")                                            \
+      "Usage has reached 80 percent of a limit. Raise the named setting "      \
+      "before the limit is reached.")                                          \
     X(LOG_ACCEPTS,                                                             \
       INFO,                                                                    \
       "log.accepts",                                                           \
-      "The log takes events again, after log.refuses.")                        \
+      "The log accepts events again after log.refuses.")                       \
     X(LOG_CORRUPT,                                                             \
       WARN,                                                                    \
       "log.corrupt",                                                           \
-      "Records in the log are damaged; they are passed over, and made whole "  \
-      "from other nodes where those have them. See weir log --check, and "     \
-      "look at the disk.")                                                     \
+      "The log has corrupt records. The node skips them and repairs them "     \
+      "from other nodes where possible. Run weir log --check and check the "   \
+      "disk.")                                                                 \
     X(LOG_FAILED,                                                              \
       ERROR,                                                                   \
       "log.failed",                                                            \
-      "Writing to the disk failed, and the node ends: what is there is known " \
-      "only after a new start. Publishes without an answer may or may not be " \
-      "stored. Look at the disk before that start.")                           \
+      "A disk write failed and the node exits. Unacknowledged publishes may "  \
+      "or may not be stored. Check the disk before you restart the node.")     \
     X(LOG_HIDDEN,                                                              \
       INFO,                                                                    \
       "log.hidden",                                                            \
-      "After a start, events wait until it is known that enough nodes have "   \
-      "them.")                                                                 \
+      "After startup, some events stay hidden until enough nodes confirm "     \
+      "that they have them.")                                                  \
     X(LOG_LOST,                                                                \
       ERROR,                                                                   \
       "log.lost",                                                              \
-      "Events that were answered from memory, as their namespace's "           \
-      "durability allows, did not reach the disk. log.refuses says why.")      \
+      "Events acknowledged with durability = memory did not reach the disk; "  \
+      "log.refuses has the reason.")                                           \
     X(LOG_MIGRATED,                                                            \
       INFO,                                                                    \
       "log.migrated",                                                          \
@@ -298,108 +298,112 @@
     X(LOG_OPENED,                                                              \
       INFO,                                                                    \
       "log.opened",                                                            \
-      "The log is open: which it is and what it holds.")                       \
+      "The log was opened. The line shows its identity and size.")             \
     X(LOG_CROWDED,                                                             \
       WARN,                                                                    \
       "log.crowded",                                                           \
-      "So many nodes have come and gone that older events are let go before "  \
-      "their time, to have room for those of new nodes. Let nodes keep their " \
-      "data directories when they restart.")                                   \
+      "Too many nodes joined and left, so older events are deleted early to "  \
+      "make room for new nodes. Keep each node's data directory across "       \
+      "restarts.")                                                             \
     X(LOG_PRUNED,                                                              \
       INFO,                                                                    \
       "log.pruned",                                                            \
-      "Nodes that are gone for good were forgotten.")                          \
+      "The log dropped its records of permanently removed nodes.")             \
     X(LOG_READ,                                                                \
       ERROR,                                                                   \
       "log.read",                                                              \
-      "The log could not be read for a subscriber or another node. Look at "   \
-      "the disk.")                                                             \
+      "The log could not be read for a subscriber or another node. Check the " \
+      "disk.")                                                                 \
     X(LOG_REFUSES,                                                             \
       ERROR,                                                                   \
       "log.refuses",                                                           \
-      "The log takes no events, and publishers are told so: most often the "   \
-      "disk is full. Make room; log.accepts says that it was enough.")         \
-    X(LOG_REPAIRED, INFO, "log.repaired", "Damaged records were made whole.")  \
+      "The log cannot store events and publishes are refused, usually "        \
+      "because the disk is full. Free disk space; log.accepts confirms the "   \
+      "recovery.")                                                             \
+    X(LOG_REPAIRED, INFO, "log.repaired", "Corrupt records were repaired.")    \
     X(LOG_SCANNING,                                                            \
       INFO,                                                                    \
       "log.scanning",                                                          \
-      "The log is read at the start, and this is how far it has come.")        \
+      "Progress of reading the log at startup.")                               \
     X(LOG_UNREADABLE,                                                          \
       ERROR,                                                                   \
       "log.unreadable",                                                        \
-      "Whether an event with this idempotency key was stored could not be "    \
-      "read. Look at the disk.")                                               \
+      "An idempotency key could not be looked up in the log. Check the disk.") \
     X(LOG_REPAIR_FAILED,                                                       \
       ERROR,                                                                   \
       "log.unrepaired",                                                        \
-      "Whole records came from another node and could not be written. The "    \
-      "reason says why.")                                                      \
+      "Intact records from another node could not be written; reason says "    \
+      "why.")                                                                  \
     X(LOG_UNREPAIRED,                                                          \
       WARN,                                                                    \
       "log.unrepaired",                                                        \
-      "Records are damaged here, and no node in reach has them whole. They "   \
-      "are asked for again: start the nodes that are away.")                   \
+      "Some records are corrupt and no reachable node has an intact copy. "    \
+      "The node keeps requesting them; start any nodes that are down.")        \
     X(NODE_SANDBOX,                                                            \
       INFO,                                                                    \
       "node.sandbox",                                                          \
-      "As whom the node runs and what confines it, see doc/security.md. With " \
-      "uid=0 it still owns root's files: set sandbox.user.")                   \
+      "The user that the node runs as and its sandbox status; see "            \
+      "doc/security.md. With uid=0 the node still owns root's files: set "     \
+      "sandbox.user.")                                                         \
     X(NODE_STARTED,                                                            \
       INFO,                                                                    \
       "node.started",                                                          \
-      "Clients are served from now on: the version, where the node listens, "  \
-      "and what it may use.")                                                  \
-    X(NODE_STOPPED, INFO, "node.stopped", "The node has ended in order.")      \
+      "The node is serving clients. The line shows its version, addresses "    \
+      "and limits.")                                                           \
+    X(NODE_STOPPED, INFO, "node.stopped", "The node shut down cleanly.")       \
     X(NODE_STOPPING,                                                           \
       INFO,                                                                    \
       "node.stopping",                                                         \
-      "The node was told to end, and sends its clients away.")                 \
-    X(SINK_BEGUN, INFO, "sink.begun", "This node works a sink from now on.")   \
+      "The node was asked to stop and is disconnecting its clients.")          \
+    X(SINK_BEGUN,                                                              \
+      INFO,                                                                    \
+      "sink.begun",                                                            \
+      "This node now delivers the events of a sink.")                          \
     X(SINK_FAILED,                                                             \
       WARN,                                                                    \
       "sink.failed",                                                           \
-      "The backend of a sink has not taken a request, which is sent again. "   \
-      "Events wait in the log meanwhile: mend it within their window.")        \
+      "A sink's request failed and is retried. Events wait in the log; fix "   \
+      "the endpoint before their retention ends.")                             \
     X(SINK_GAP,                                                                \
       ERROR,                                                                   \
       "sink.gap",                                                              \
-      "Events have left the log, or are damaged, that a sink had yet to "      \
-      "deliver. Its backend is told so. Make the window longer than the "      \
-      "backend is ever away.")                                                 \
+      "Events that a sink had not yet delivered were deleted or are corrupt. " \
+      "The endpoint is told of the gap. Set a retention longer than the "      \
+      "longest expected outage.")                                              \
     X(SINK_NOT_KEPT,                                                           \
       ERROR,                                                                   \
       "sink.not_kept",                                                         \
-      "Sinks and their cursors could not be written to disk; it is tried "     \
-      "again. After a restart events may be delivered twice. Mend the file "   \
-      "or the directory that the reason names.")                               \
+      "Sinks and their cursors could not be written to disk, and the node "    \
+      "retries. Events may be delivered twice after a restart. Fix the file "  \
+      "or directory named in reason.")                                         \
     X(SINK_PARKED,                                                             \
       WARN,                                                                    \
       "sink.parked",                                                           \
-      "The backend of a sink would not take an event, which is put aside. "    \
-      "See weir sink parked.")                                                 \
+      "A sink's endpoint rejected an event, which is now parked "              \
+      "(dead-lettered). See weir sink parked.")                                \
     X(SINK_PAUSED,                                                             \
       WARN,                                                                    \
       "sink.paused",                                                           \
-      "The backend of a sink has answered 410, and is sent nothing more "      \
-      "until weir sink resume.")                                               \
+      "A sink's endpoint responded with 410, so the sink is paused until "     \
+      "weir sink resume.")                                                     \
     X(SINK_RECOVERED,                                                          \
       INFO,                                                                    \
       "sink.recovered",                                                        \
-      "The backend of a sink takes requests again.")                           \
+      "A sink's endpoint accepts requests again.")                             \
     X(TLS_RELOAD,                                                              \
       ERROR,                                                                   \
       "tls.reload",                                                            \
-      "The certificate could not be read again, and the old one stays in "     \
-      "use. Mend the files and send SIGHUP once more.")                        \
+      "The TLS certificate could not be reloaded, and the previous one stays " \
+      "in use. Fix the files and reload again.")                               \
     X(TLS_RELOADED,                                                            \
       INFO,                                                                    \
       "tls.reloaded",                                                          \
-      "The certificate was read again; new connections use it.")               \
+      "The TLS certificate was reloaded; new connections use it.")             \
     X(TOKENS_NOT_KEPT,                                                         \
       ERROR,                                                                   \
       "tokens.not_kept",                                                       \
-      "The secret of tokens could not be read or written: tokens end with "    \
-      "this run of the node. Mend the file, or its directory, that the "       \
-      "reason names.")
+      "The token secret could not be read or written, so stream tokens "       \
+      "become invalid when the node restarts. Fix the file or directory "      \
+      "named in reason.")
 
 #endif

@@ -37,12 +37,12 @@ void token_secret_find(const uint8_t *cluster_secret,
             path, 0600, PREFIX, bytes_of(ret, TOKEN_SECRET_BYTES), &why);
     } else if (rc == RC_MALFORMED) {
         rc = why_set(
-            &why, rc, "'%s' does not hold a secret of tokens: remove it", path);
+            &why, rc, "'%s' does not contain a token secret: remove it", path);
     }
     if (rc != 0) {
         logger_line(LOGGER_TOKENS_NOT_KEPT,
-                    "reason=\"%s\" action=\"tokens end with this run of the "
-                    "node\"",
+                    "reason=\"%s\" action=\"stream tokens become invalid when "
+                    "the node restarts\"",
                     why.text);
     }
 }

@@ -61,7 +61,7 @@ static int drop_capabilities(const struct sandbox_needs *needs, struct why *why)
     uint32_t had;
 
     if (syscall(SYS_capget, &header, sets) != 0) {
-        return failed(why, "find its capabilities");
+        return failed(why, "read the process capabilities");
     }
     had = sets[0].permitted;
     if ((had & ~kept) == 0 && sets[1].permitted == 0) {
@@ -76,7 +76,7 @@ static int drop_capabilities(const struct sandbox_needs *needs, struct why *why)
     sets[0].effective = sets[0].permitted = had & kept;
     return syscall(SYS_capset, &header, sets) == 0
                ? 0
-               : failed(why, "give up its capabilities");
+               : failed(why, "drop the process capabilities");
 }
 
 /* The system forgets the signal for a parent's death when the user changes. */
@@ -89,7 +89,7 @@ static int become(const struct passwd *user, struct why *why)
         (user->pw_name != NULL ? initgroups(user->pw_name, user->pw_gid)
                                : setgroups(0, NULL)) != 0 ||
         setgid(user->pw_gid) != 0 || setuid(user->pw_uid) != 0) {
-        return failed(why, "become another user");
+        return failed(why, "switch user");
     }
     (void)prctl(PR_SET_PDEATHSIG, signal, 0, 0, 0);
     return 0;
@@ -174,7 +174,7 @@ static int change_user(const char *name,
 
     if (name != NULL && user == NULL) {
         return why_set(
-            why, RC_NOT_FOUND, "sandbox.user: there is no '%s'", name);
+            why, RC_NOT_FOUND, "sandbox.user: unknown user '%s'", name);
     }
     made = make_directory(needs->data_dir);
     if (user == NULL) {
@@ -182,7 +182,7 @@ static int change_user(const char *name,
     }
     if (user != NULL && user->pw_uid != geteuid()) {
         rc = made && lchown(needs->data_dir, user->pw_uid, user->pw_gid) != 0
-                 ? failed(why, "hand over the data directory")
+                 ? failed(why, "change the owner of the data directory")
                  : become(user, why);
     }
     if (rc != 0 || (name != NULL && geteuid() == 0)) {

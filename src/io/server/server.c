@@ -146,11 +146,11 @@ static void serve_clients(struct server *server)
 
 static void stop_duplicate(struct server *server)
 {
-    server->rc = why_set(server->why,
-                         RC_EXISTS,
-                         "another node of the cluster has been up for longer "
-                         "with this node's identity: a directory was copied; "
-                         "give this node one of its own");
+    server->rc = why_set(
+        server->why,
+        RC_EXISTS,
+        "another node with the same node ID has been running longer, so a data "
+        "directory was copied; give this node its own data directory");
     begin_stop(server);
     begin_stop(server);
 }

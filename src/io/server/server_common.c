@@ -86,8 +86,8 @@ static void tell_opened(struct log *log)
                 (unsigned long long)stat.corrupt_count);
     if (stat.corrupt_count > 0) {
         logger_line(LOGGER_LOG_CORRUPT,
-                    "records=%llu action=\"they are kept and skipped; see "
-                    "weir log --check\"",
+                    "records=%llu action=\"the records are kept and skipped; "
+                    "see weir log --check\"",
                     (unsigned long long)stat.corrupt_count);
     }
 }

@@ -52,7 +52,7 @@ static bool reload(struct server_control *c,
     const struct server_options *next;
 
     if (c->stopping) {
-        (void)why_set(why, RC_CLOSED, "the node stops");
+        (void)why_set(why, RC_CLOSED, "the node is shutting down");
         return false;
     }
     file_watch_read(&c->files);
@@ -153,7 +153,8 @@ void server_control_answer(struct server_control *c, struct call *call)
         refuse(call,
                500,
                "InternalFailureException",
-               "It is done, but not on this node's disk yet: see its log");
+               "The change is applied but not yet saved to this node's disk: "
+               "see the node's log");
     }
     mailbox_post(c->threads->shards->mailboxes[call->shard],
                  &(struct mail){.kind = MAIL_CALL, .content = call},

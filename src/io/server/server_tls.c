@@ -26,9 +26,10 @@ void server_tls_reload(const struct server_common *common,
         return;
     }
     if (tls_context_new_server(&tls->context, &context, &why) != 0) {
-        logger_line(LOGGER_TLS_RELOAD,
-                    "reason=\"%s\" action=\"the old certificate stays\"",
-                    why.text);
+        logger_line(
+            LOGGER_TLS_RELOAD,
+            "reason=\"%s\" action=\"the previous certificate stays in use\"",
+            why.text);
         return;
     }
     for (unsigned i = 0; i < shards->count; i++) {

@@ -262,10 +262,10 @@ int certificate_issue(const struct certificate_request *request,
     buffer_init(&hosts, CERTIFICATE_HOSTS_MAX * 300);
     if (ca == NULL || ca_key == NULL || !X509_check_private_key(ca, ca_key)) {
         ERR_clear_error();
-        return why_set(why,
-                       RC_MALFORMED,
-                       "the authority's certificate and key cannot be read or "
-                       "do not fit each other");
+        return why_set(
+            why,
+            RC_MALFORMED,
+            "the CA certificate and key cannot be read or do not match");
     }
     rc = print_hosts(request, &hosts, why);
     if (rc == 0) {

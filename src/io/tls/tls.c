@@ -112,7 +112,7 @@ static int fail(struct tls *t)
     unsigned long code = ERR_peek_last_error();
 
     if (t->pending.overflowed) {
-        t->reason = "more to say than the limit allows";
+        t->reason = "pending TLS output exceeds the limit";
     } else if (ERR_GET_LIB(code) == ERR_LIB_SSL &&
                ERR_GET_REASON(code) == SSL_R_HTTP_REQUEST) {
         t->reason = "plain HTTP on the TLS port";

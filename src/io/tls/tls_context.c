@@ -130,14 +130,14 @@ static int server_files(SSL_CTX *ssl,
         return why_set(why,
                        RC_MALFORMED,
                        "TLS key '%s' cannot be used (it must be PEM without a "
-                       "passphrase, and fit the certificate): %s",
+                       "passphrase and match the certificate): %s",
                        key_file,
                        tls_context_reason());
     }
     if (!SSL_CTX_check_private_key(ssl)) {
         return why_set(why,
                        RC_MALFORMED,
-                       "TLS key '%s' is not the key of certificate '%s'",
+                       "TLS key '%s' does not match certificate '%s'",
                        key_file,
                        certificate_file);
     }
@@ -179,7 +179,7 @@ static int ask_clients(SSL_CTX *ssl,
     if (rc == 0 && !SSL_CTX_load_verify_file(ssl, o->client_ca_file)) {
         rc = why_set(why,
                      RC_MALFORMED,
-                     "tls.client_ca '%s' holds no PEM certificate: %s",
+                     "tls.client_ca '%s' contains no PEM certificate: %s",
                      o->client_ca_file,
                      tls_context_reason());
     }
@@ -239,7 +239,7 @@ int tls_context_new_client(const char *ca_file,
         if (rc == 0 && !SSL_CTX_load_verify_file(c->ssl, ca_file)) {
             rc = why_set(why,
                          RC_MALFORMED,
-                         "CA file '%s' holds no PEM certificate: %s",
+                         "CA file '%s' contains no PEM certificate: %s",
                          ca_file,
                          tls_context_reason());
         }

@@ -54,13 +54,16 @@ static void end(struct client *c, bool answered)
     const char *method = e->call->method;
 
     if (strcmp(method, "GET") != 0 && (!answered || e->call->status == 200)) {
-        audit(c,
-              &(struct audit_entry){
-                  .kind = AUDIT_ADMINISTERED,
-                  .operation = method,
-                  .grant = &e->who,
-                  .target = e->target,
-                  .reason = answered ? NULL : "left before the answer"});
+        audit(
+            c,
+            &(struct audit_entry){
+                .kind = AUDIT_ADMINISTERED,
+                .operation = method,
+                .grant = &e->who,
+                .target = e->target,
+                .reason = answered
+                              ? NULL
+                              : "the client disconnected before the response"});
     }
     free(e->target);
     errand_end(c);

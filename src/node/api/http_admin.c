@@ -115,8 +115,8 @@ static struct fault find_fault(const struct client *client, bool publishes)
     }
     if (readiness(client) == SHARD_ALONE) {
         return (struct fault){"alone",
-                              "This node is to join a cluster and has met none "
-                              "of its nodes yet"};
+                              "This node is configured to join a cluster but "
+                              "has not reached any member yet"};
     }
     if (lacks_javascript(o)) {
         return (struct fault){"javascript",
@@ -125,14 +125,14 @@ static struct fault find_fault(const struct client *client, bool publishes)
     }
     if (publishes && METRICS_SUM(all, count, cluster_clock_wrong) > 0) {
         return (struct fault){"clock",
-                              "This node's clock is not that of the others: it "
-                              "refuses publishes"};
+                              "This node refuses publishes: its clock differs "
+                              "from the other nodes"};
     }
     if (publishes && METRICS_SUM(all, count, copies_in_reach) <
                          METRICS_SUM(all, count, copies_needed)) {
         return (struct fault){"copies",
-                              "Fewer nodes are in reach than events need "
-                              "copies: it refuses publishes"};
+                              "This node refuses publishes: too few nodes are "
+                              "reachable to store the required copies"};
     }
     return (struct fault){NULL, NULL};
 }

@@ -151,7 +151,7 @@ static void cut(struct client *c, enum problem problem, const char *reason)
     if (!e->ended || e->busy) {
         (void)snprintf(words.message,
                        sizeof(words.message),
-                       "Nothing more was read: %s",
+                       "The server stopped reading: %s",
                        reason);
         answer_http_error(next_slot(e, 0), problem, &words);
         e->busy = false;
@@ -215,7 +215,7 @@ static void take_line(struct client *c, struct moment now)
     }
     c->pauses = 0;
     if (problem == PROBLEM_UNAUTHORIZED && !e->ended) {
-        cut(c, problem, "the key is no longer good");
+        cut(c, problem, "the key is no longer valid");
     } else if (problem != PROBLEM_NONE) {
         shard_count(c->shard, publishes_refused, 1);
         answer_http_error(next_slot(e, 0), problem, NULL);
@@ -247,7 +247,7 @@ static size_t receive_some(struct client *c, struct moment now, struct bytes in)
     } else if (bytes_ends_with(buffer_view(kept), bytes_text("\n"))) {
         take_line(c, now);
     } else if (kept->len == kept->cap) {
-        cut(c, PROBLEM_BODY_TOO_LARGE, "a line is over the size limit");
+        cut(c, PROBLEM_BODY_TOO_LARGE, "a line exceeds the size limit");
     } else if (kept->len > 0) {
         client_wait_start(c, CLIENT_WAIT_REQUEST, now);
     }
@@ -295,20 +295,20 @@ static void try_again(struct client *c, struct moment now)
 static void timeout(struct client *c, struct moment now)
 {
     shard_count(c->shard, timeouts, 1);
-    cut(c, PROBLEM_BUSY, "a line took too long to arrive, or to find room");
+    cut(c, PROBLEM_BUSY, "timed out receiving or queuing a line");
     flush(c, now);
 }
 
 static void refuse(struct client *c, struct moment now)
 {
-    cut(c, PROBLEM_BUSY, "too much at once");
+    cut(c, PROBLEM_BUSY, "the server is busy");
     buffer_done(&c->in);
     flush(c, now);
 }
 
 static void leave(struct client *c, struct moment now)
 {
-    cut(c, PROBLEM_BUSY, "the node stops");
+    cut(c, PROBLEM_BUSY, "the node is shutting down");
     flush(c, now);
 }
 

@@ -61,12 +61,13 @@ static enum problem realtime(struct client *c, struct moment now)
         !ws_accept_key_valid(
             http_request_field(c->request, "sec-websocket-key"))) {
         c->keep_alive = false;
-        http_answer(c,
-                    now,
-                    400,
-                    "text/plain",
-                    bytes_text("Sec-WebSocket-Key, base64 of 16 bytes, and "
-                               "Sec-WebSocket-Version are needed once each\n"));
+        http_answer(
+            c,
+            now,
+            400,
+            "text/plain",
+            bytes_text("send Sec-WebSocket-Key (16 bytes in base64) and "
+                       "Sec-WebSocket-Version exactly once each\n"));
         return PROBLEM_NONE;
     }
     return upgrade_accept(c, now);

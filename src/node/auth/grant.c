@@ -266,9 +266,9 @@ void grant_of_token(struct grant *g,
 const char *grant_untimely(const struct grant *g, uint64_t wall_ms)
 {
     if (wall_ms >= g->terms.end_ms) {
-        return "it has expired";
+        return "the credential has expired";
     }
-    return wall_ms < g->begin_ms ? "it is not valid yet" : NULL;
+    return wall_ms < g->begin_ms ? "the credential is not valid yet" : NULL;
 }
 
 const char *grant_lacks(const struct grant *g,
@@ -276,17 +276,16 @@ const char *grant_lacks(const struct grant *g,
                         const struct channel_name *channel)
 {
     static const char *const lacks[RIGHTS_OF_CHANNELS] = {
-        "it may not publish there",
-        "it may not subscribe there",
-        "it may not read history there",
-        "it may not use presence there",
+        "no publish permission for this channel",
+        "no subscribe permission for this channel",
+        "no history permission for this channel",
+        "no presence permission for this channel",
     };
     struct channel_name room;
     size_t len;
 
     if (channel == NULL) {
-        return right == RIGHT_ADMIN && !g->admin ? "it is not an admin's"
-                                                 : NULL;
+        return right == RIGHT_ADMIN && !g->admin ? "no admin permission" : NULL;
     }
     check(right < RIGHTS_OF_CHANNELS);
     len = rights_cover(
@@ -297,8 +296,10 @@ const char *grant_lacks(const struct grant *g,
     if (bytes_equal_text(channel_name_namespace(channel), NAMESPACE_SYSTEM) &&
         (right == RIGHT_PUBLISH || !g->system ||
          (!g->admin && len <= strlen(NAMESPACE_SYSTEM)))) {
-        return "that namespace is only read, by admins and keys that name it";
+        return "this namespace is read-only, and only for admins and keys that "
+               "name it explicitly";
     }
-    return channel->wildcard && g->wildcard_denied ? "it may not use wildcards"
-                                                   : NULL;
+    return channel->wildcard && g->wildcard_denied
+               ? "no permission to use wildcards"
+               : NULL;
 }

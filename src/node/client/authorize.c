@@ -106,12 +106,11 @@ static void identify(struct shard *shard,
     }
     ask->modes = ~allowed & ~AUTH_BIT(AUTH_AWS_LAMBDA);
     if (!modes_check(&shard->modes, ask, ret)) {
-        (void)mode_refuse(
-            ret,
-            PROBLEM_UNAUTHORIZED,
-            shows(ask)
-                ? "no mode, issuer or authorizer here takes what is shown"
-                : "no credential is shown");
+        (void)mode_refuse(ret,
+                          PROBLEM_UNAUTHORIZED,
+                          shows(ask) ? "no configured auth mode, issuer or "
+                                       "authorizer accepts this credential"
+                                     : "the request has no credential");
     }
 }
 
@@ -156,18 +155,22 @@ static bool forbids(const struct client *c,
 
     if (channel != NULL && rules == NULL) {
         return mode_refuse(
-            a, PROBLEM_NAMESPACE_UNKNOWN, "there is no such namespace");
+            a, PROBLEM_NAMESPACE_UNKNOWN, "the namespace does not exist");
     }
     if ((allowed & AUTH_BIT(g->terms.mode)) == 0) {
-        return mode_refuse(a, no, "its mode is not allowed for that");
+        return mode_refuse(
+            a,
+            no,
+            "the credential's auth mode is not allowed for this operation");
     }
     if (c->origin != 0 && is_foreign(c, ask, g)) {
         return mode_refuse(
-            a, PROBLEM_ORIGIN, "its page's origin is not allowed");
+            a, PROBLEM_ORIGIN, "the request's origin is not allowed");
     }
     if (channel != NULL && channel->wildcard &&
         (g->wildcard_denied || rules->wildcard == NAMESPACE_DENY)) {
-        return mode_refuse(a, PROBLEM_WILDCARD, "wildcards are denied");
+        return mode_refuse(
+            a, PROBLEM_WILDCARD, "the namespace denies wildcards");
     }
     for (unsigned more = ask->more_rights; lack == NULL && more != 0;
          more &= more - 1) {
@@ -331,7 +334,7 @@ enum problem authorize_ask(struct client *client, struct mode_ask *ask)
 
     complete(client, ask);
     shard->admitted = NULL;
-    shard->refused_for = "too much waits to be authorized";
+    shard->refused_for = "too many requests are waiting for authorization";
     shard->admitted_rules =
         ask->channel != NULL ? shard_rules_of(shard, ask->channel) : NULL;
     allowed = allowed_for(client, ask);

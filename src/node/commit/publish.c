@@ -112,8 +112,8 @@ const struct problem_words *publish_words(const struct publish *p,
                                           struct problem_words *ret)
 {
     static const struct problem_words shut_out = {
-        .message = "So many nodes have come and gone that the others take no "
-                   "events of this one: nothing was published, use another"};
+        .message = "The cluster tracks too many past nodes to accept events "
+                   "from this one: nothing was published, use another node"};
 
     ret->name[0] = ret->message[0] = '\0';
     if (p->words != NULL) {
@@ -123,8 +123,8 @@ const struct problem_words *publish_words(const struct publish *p,
     } else if (p->problem == PROBLEM_QUORUM && p->reach < p->copies) {
         (void)snprintf(ret->message,
                        sizeof(ret->message),
-                       "The event needs copies on %u nodes and %u %s in reach: "
-                       "nothing was published, try again later",
+                       "The event needs copies on %u nodes and %u %s "
+                       "reachable: nothing was published, try again later",
                        p->copies,
                        p->reach,
                        p->reach == 1 ? "is" : "are");

@@ -30,7 +30,7 @@ int backend_check(const struct backend_options *options, struct why *why)
         return why_set(
             why,
             RC_MALFORMED,
-            "url: expects http:// or https://, a host, and no spaces");
+            "url: expected http:// or https://, a host, and no spaces");
     }
     for (size_t i = 0; i < options->headers.count; i++) {
         if (!http_head_field_valid(bytes_text(options->headers.items[i]))) {
@@ -44,8 +44,8 @@ int backend_check(const struct backend_options *options, struct why *why)
         if (!signature_secret_valid(bytes_text(options->secrets.items[i]))) {
             return why_set(why,
                            RC_MALFORMED,
-                           "secret_files: item %zu is neither text of %d to %d "
-                           "bytes nor whsec_ and such a key in base64",
+                           "secret_files: item %zu must be %d to %d bytes of "
+                           "text, or whsec_ followed by such a key in base64",
                            i + 1,
                            SIGNATURE_SECRET_BYTES_MIN,
                            SIGNATURE_SECRET_BYTES_MAX);

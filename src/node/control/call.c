@@ -92,12 +92,12 @@ bool call_succeeded(const struct call *call, char ret[CALL_FAILURE_BYTES_MAX])
     if (call->status == 0) {
         memcpy(ret, call->failure, CALL_FAILURE_BYTES_MAX);
     } else if (call->status / 100 != 2) {
-        (void)snprintf(ret,
-                       CALL_FAILURE_BYTES_MAX,
-                       "the answer has status %d%s",
-                       call->status,
-                       call->status / 100 == 3 ? ", and no redirect is followed"
-                                               : "");
+        (void)snprintf(
+            ret,
+            CALL_FAILURE_BYTES_MAX,
+            "the response has status %d%s",
+            call->status,
+            call->status / 100 == 3 ? ", and redirects are not followed" : "");
     }
     return call->status / 100 == 2;
 }

@@ -18,163 +18,255 @@
 /* X(name, kind, help), in the order in which they are printed. A counter only
  * grows; a gauge of all shards is the sum of theirs, so each adds its own. A
  * "_timestamp_seconds" of 0 is none, and is not printed. */
-#define METRICS_MAP(X)                                                       \
-    X(connections_opened, "counter", "Connections accepted")                 \
-    X(connections_open, "gauge", "Connections open now")                     \
-    X(connections_max, "gauge", "How many there may be")                     \
-    X(connections_refused, "counter", "Connections over the limit")          \
-    X(connections_silent, "counter", "Connections of peers that vanished")   \
-    X(websockets_open, "gauge", "WebSocket connections open now")            \
-    X(subscriptions_open, "gauge", "Subscriptions open now")                 \
-    X(http_requests, "counter", "HTTP requests answered")                    \
-    X(http_faults, "counter", "HTTP requests that could not be read")        \
-    X(messages_in, "counter", "WebSocket messages read")                     \
-    X(publishes, "counter", "Publish requests taken")                        \
-    X(publishes_refused, "counter", "Publish requests answered by an error") \
-    X(publishes_delayed, "counter", "Publish requests delayed by pacing")    \
-    X(events, "counter", "Events accepted")                                  \
-    X(events_repeated, "counter", "Events not stored again: known by key")   \
-    X(peer_events, "counter", "Events that other nodes sent")                \
-    X(peer_events_refused, "counter", "Frames of them that were not whole")  \
-    X(cluster_datagrams, "counter", "Datagrams of other nodes")              \
-    X(cluster_datagrams_foreign, "counter", "Datagrams of no weir at all")   \
-    X(cluster_datagrams_secret, "counter", "Datagrams of another secret")    \
-    X(cluster_links_open, "gauge", "Links to other nodes open now")          \
-    X(copies_needed, "gauge", "The most copies that a namespace needs")      \
-    X(copies_in_reach, "gauge", "Nodes that can have one, this one too")     \
-    X(cluster_clock_apart_ms, "gauge", "This node's clock from the others'") \
-    X(cluster_clock_wrong, "gauge", "1: so far that publishes are refused")  \
-    X(cluster_forks, "counter", "Gaps left by nodes that were set back")     \
-    X(cluster_origins, "gauge", "Origins whose events are told apart")       \
-    X(cluster_links_foreign, "counter", "Connections of other protocols")    \
-    X(cluster_links_secret, "counter", "Connections with another secret")    \
-    X(cluster_links_broken, "counter", "Links with bytes that were changed") \
-    X(cluster_links_silent, "counter", "Links ended because of silence")     \
-    X(cluster_links_crowded, "counter", "Connections closed for newer ones") \
-    X(cluster_links_refused, "counter", "Links ended by refusing the peer")  \
-    X(deliveries, "counter", "Events sent to subscribers")                   \
-    X(replays_begun, "counter", "Times a subscription went to the log")      \
-    X(catchup_begun, "counter", "Of these, for a client that was too slow")  \
-    X(replay_pages, "counter", "Pages of the log read for subscriptions")    \
-    X(replay_records, "counter", "Events in these pages")                    \
-    X(gaps, "counter", "Gaps that subscribers were told of")                 \
-    X(catchup_lost, "counter", "Clients without cursors closed: a gap")      \
-    X(unfinished_bytes, "gauge", "Bytes of what has not wholly come")        \
-    X(unfinished_bytes_max, "gauge", "How many there may be")                \
-    X(unfinished_refused, "counter", "Of these, refused: over the budget")   \
-    X(unsent_bytes, "gauge", "Bytes that slow clients have yet to take")     \
-    X(queue_bytes, "gauge", "Bytes of publishes on their way")               \
-    X(queue_bytes_max, "gauge", "How many there may be")                     \
-    X(cluster_queue_bytes, "gauge", "The same, of what other nodes sent")    \
-    X(timeouts, "counter", "Connections closed because of a time limit")     \
-    X(keys_refused, "counter", "Credentials refused, of every mode")         \
-    X(keys_refused_again, "counter", "Of these, known to be bad")            \
-    X(keys_unchecked, "counter", "Of these, not checked: bad ones before")   \
-    X(answers_held, "counter", "Answers to bad keys that were held back")    \
-    X(leases_ended, "counter", "Connections and subscriptions cut short")    \
-    X(provider_failures, "counter", "Times that keys could not be had")      \
-    X(authorizer_inquiries, "counter", "Verdicts that shards waited for")    \
-    X(authorizer_failures, "counter", "Of these, without an answer of use")  \
-    X(audit_lines_lost, "counter", "Lines that the audit log lacks")         \
-    X(limited_connection_publishes, "counter", "Refused: its rate")          \
-    X(limited_key_events, "counter", "Refused: a key's rate of events")      \
-    X(limited_key_bytes, "counter", "Refused: a key's rate of bytes")        \
-    X(limited_address_events, "counter", "Refused: its rate of events")      \
-    X(limited_address_bytes, "counter", "Refused: its rate of bytes")        \
-    X(limited_namespace_events, "counter", "Refused: its rate of events")    \
-    X(limited_namespace_bytes, "counter", "Refused: its rate of bytes")      \
-    X(limited_namespace_log, "counter", "Refused: log_bytes_max")            \
-    X(limited_namespace_channels, "counter", "Refused: channels_max")        \
-    X(limited_address_connections, "counter", "Refused: too many at once")   \
-    X(limited_address_connects, "counter", "Refused: too many a second")     \
-    X(limited_subscriptions, "counter", "Refused: subscriptions_max")        \
-    X(limited_websockets, "counter", "Refused: websockets_per_second")       \
-    X(handler_invocations, "counter", "Times that a handler was invoked")    \
-    X(handler_refusals, "counter", "Of these, answered by no")               \
-    X(handler_failures, "counter", "Of these, without an answer of use")     \
-    X(handler_busy, "counter", "Invocations for which there was no room")    \
-    X(handler_queue_bytes, "gauge", "Bytes that wait for handlers")          \
-    X(handler_events_dropped, "counter", "Events that handlers left out")    \
-    X(handler_events_failed, "counter", "Events that they refused")          \
-    X(backend_requests_open, "gauge", "Requests to backends under way")      \
-    X(backend_breaks, "counter", "Calls failed at once: it seems down")      \
-    X(workers_ended, "counter", "Workers for JavaScript that were lost")     \
-    X(sink_requests, "counter", "Requests of sinks that this node works")    \
-    X(sink_failures, "counter", "Of these, not answered by 2xx")             \
-    X(sink_events, "counter", "Events that they delivered")                  \
-    X(sink_gaps, "counter", "Times that events were gone for a sink")        \
-    X(presence_seats, "gauge", "Seats of this node's subscribers")           \
-    X(connection_events_lost, "counter", "Those that the log did not take")  \
-    X(log_transactions, "counter", "Transactions of the log")                \
-    X(log_transaction_events, "counter", "Events in these transactions")     \
-    X(log_failures, "counter", "Transactions that the log refused")          \
-    X(events_lost,                                                           \
-      "counter",                                                             \
-      "Events answered from memory that the log then refused")               \
-    X(log_trimmed, "counter", "Events that left the window")                 \
-    X(log_corrupt_records, "gauge", "Records whose checksum does not fit")   \
-    X(records_repaired, "counter", "Corrupt records that were made whole")   \
-    X(repairs_wanted, "gauge", "Holes that no node in reach could fill")     \
-    X(log_record_bytes, "gauge", "Bytes of records in the window")           \
-    X(log_window_bytes, "gauge", "Bytes on disk that they take")             \
-    X(log_window_bytes_max, "gauge", "What that may become: log.bytes_max")  \
-    X(log_events, "gauge", "Events in the window")                           \
-    X(log_evicted, "counter", "Trimmed before older ones of others")         \
-    X(log_index_bytes, "gauge", "Memory for where events are, about")        \
-    X(log_index_bytes_max, "gauge", "What it may become")                    \
-    X(catalog_resources, "gauge", "APIs, namespaces, keys and the like")     \
-    X(catalog_faults, "gauge", "Of these, not in force: catalog.fault")      \
-    X(javascript_missing,                                                    \
-      "gauge",                                                               \
-      "1 if a namespace has JavaScript handlers and weir-js is missing")     \
-    X(certificate_expiry_timestamp_seconds,                                  \
-      "gauge",                                                               \
-      "When the TLS certificate ends")                                       \
-    X(process_start_time_seconds, "gauge", "When the process started")       \
-    X(process_cpu_ms, "counter", "Processor time that it has used")          \
-    X(process_resident_memory_bytes, "gauge", "Memory that it has")          \
-    X(process_open_fds, "gauge", "File descriptors that it has open")        \
-    X(process_max_fds, "gauge", "File descriptors that it may have open")
+#define METRICS_MAP(X)                                                         \
+    X(connections_opened, "counter", "Connections accepted")                   \
+    X(connections_open, "gauge", "Open client connections")                    \
+    X(connections_max, "gauge", "Maximum number of client connections")        \
+    X(connections_refused,                                                     \
+      "counter",                                                               \
+      "Connections refused at the connection limit")                           \
+    X(connections_silent,                                                      \
+      "counter",                                                               \
+      "Connections closed because the client stopped acknowledging data")      \
+    X(websockets_open, "gauge", "Open WebSocket connections")                  \
+    X(subscriptions_open, "gauge", "Open subscriptions")                       \
+    X(http_requests, "counter", "HTTP requests served")                        \
+    X(http_faults, "counter", "HTTP requests that could not be parsed")        \
+    X(messages_in, "counter", "WebSocket messages received")                   \
+    X(publishes, "counter", "Publish requests received")                       \
+    X(publishes_refused,                                                       \
+      "counter",                                                               \
+      "Publish requests that failed with an error")                            \
+    X(publishes_delayed, "counter", "Publish requests delayed by pacing")      \
+    X(events, "counter", "Events accepted")                                    \
+    X(events_repeated,                                                         \
+      "counter",                                                               \
+      "Duplicate events detected by idempotency key")                          \
+    X(peer_events, "counter", "Events received from other nodes")              \
+    X(peer_events_refused, "counter", "Corrupt event frames from other nodes") \
+    X(cluster_datagrams, "counter", "Datagrams received from other nodes")     \
+    X(cluster_datagrams_foreign,                                               \
+      "counter",                                                               \
+      "Datagrams that were not from a weir node")                              \
+    X(cluster_datagrams_secret,                                                \
+      "counter",                                                               \
+      "Datagrams with a different cluster secret")                             \
+    X(cluster_links_open, "gauge", "Open links to other nodes")                \
+    X(copies_needed,                                                           \
+      "gauge",                                                                 \
+      "Highest number of copies that a namespace needs")                       \
+    X(copies_in_reach, "gauge", "Reachable nodes, including this one")         \
+    X(cluster_clock_apart_ms,                                                  \
+      "gauge",                                                                 \
+      "Clock difference from the other nodes")                                 \
+    X(cluster_clock_wrong,                                                     \
+      "gauge",                                                                 \
+      "1 if clock skew makes this node refuse publishes")                      \
+    X(cluster_forks, "counter", "Gaps caused by nodes reset to older data")    \
+    X(cluster_origins, "gauge", "Event origins that this node tracks")         \
+    X(cluster_links_foreign,                                                   \
+      "counter",                                                               \
+      "Cluster connections that used a different protocol")                    \
+    X(cluster_links_secret,                                                    \
+      "counter",                                                               \
+      "Cluster connections with a different cluster secret")                   \
+    X(cluster_links_broken,                                                    \
+      "counter",                                                               \
+      "Links closed for modified or malformed data")                           \
+    X(cluster_links_silent, "counter", "Links closed after a timeout")         \
+    X(cluster_links_crowded,                                                   \
+      "counter",                                                               \
+      "Cluster connections closed to make room for newer ones")                \
+    X(cluster_links_refused,                                                   \
+      "counter",                                                               \
+      "Links closed because the peer was refused")                             \
+    X(deliveries, "counter", "Events sent to subscribers")                     \
+    X(replays_begun, "counter", "Replays started from the log")                \
+    X(catchup_begun,                                                           \
+      "counter",                                                               \
+      "Replays started because a client was too slow")                         \
+    X(replay_pages, "counter", "Log pages read for replays")                   \
+    X(replay_records, "counter", "Events read from the log for replays")       \
+    X(gaps, "counter", "Gaps reported to subscribers")                         \
+    X(catchup_lost,                                                            \
+      "counter",                                                               \
+      "Clients without cursors disconnected because of a gap")                 \
+    X(unfinished_bytes,                                                        \
+      "gauge",                                                                 \
+      "Bytes of partly received requests and messages")                        \
+    X(unfinished_bytes_max, "gauge", "Value of limits.unfinished_bytes_max")   \
+    X(unfinished_refused,                                                      \
+      "counter",                                                               \
+      "Requests and messages refused at limits.unfinished_bytes_max")          \
+    X(unsent_bytes, "gauge", "Bytes buffered for slow clients")                \
+    X(queue_bytes, "gauge", "Bytes of publishes in progress")                  \
+    X(queue_bytes_max, "gauge", "Value of limits.queue_bytes_max")             \
+    X(cluster_queue_bytes, "gauge", "Bytes of queued events from other nodes") \
+    X(timeouts, "counter", "Connections closed after a timeout")               \
+    X(keys_refused, "counter", "Credentials refused, in all auth modes")       \
+    X(keys_refused_again,                                                      \
+      "counter",                                                               \
+      "Credentials refused as already known to be invalid")                    \
+    X(keys_unchecked,                                                          \
+      "counter",                                                               \
+      "Credentials refused without a check after earlier failures")            \
+    X(answers_held,                                                            \
+      "counter",                                                               \
+      "Responses to invalid credentials that were delayed")                    \
+    X(leases_ended,                                                            \
+      "counter",                                                               \
+      "Connections and subscriptions closed when their authorization ended")   \
+    X(provider_failures,                                                       \
+      "counter",                                                               \
+      "Failed fetches of identity provider keys")                              \
+    X(authorizer_inquiries, "counter", "Authorizer decisions requested")       \
+    X(authorizer_failures,                                                     \
+      "counter",                                                               \
+      "Authorizer requests without a usable response")                         \
+    X(audit_lines_lost, "counter", "Audit log lines that were dropped")        \
+    X(limited_connection_publishes,                                            \
+      "counter",                                                               \
+      "Refusals by limits.connection_publishes_per_second")                    \
+    X(limited_key_events, "counter", "Refusals by a key's event rate limit")   \
+    X(limited_key_bytes, "counter", "Refusals by a key's byte rate limit")     \
+    X(limited_address_events,                                                  \
+      "counter",                                                               \
+      "Refusals by limits.address_events_per_second")                          \
+    X(limited_address_bytes,                                                   \
+      "counter",                                                               \
+      "Refusals by limits.address_bytes_per_second")                           \
+    X(limited_namespace_events,                                                \
+      "counter",                                                               \
+      "Refusals by a namespace's events_per_second")                           \
+    X(limited_namespace_bytes,                                                 \
+      "counter",                                                               \
+      "Refusals by a namespace's bytes_per_second")                            \
+    X(limited_namespace_log,                                                   \
+      "counter",                                                               \
+      "Refusals by a namespace's log_bytes_max")                               \
+    X(limited_namespace_channels,                                              \
+      "counter",                                                               \
+      "Refusals by a namespace's channels_max")                                \
+    X(limited_address_connections,                                             \
+      "counter",                                                               \
+      "Refusals by limits.address_connections_max")                            \
+    X(limited_address_connects,                                                \
+      "counter",                                                               \
+      "Refusals by limits.address_connections_per_second")                     \
+    X(limited_subscriptions,                                                   \
+      "counter",                                                               \
+      "Refusals by limits.subscriptions_max")                                  \
+    X(limited_websockets,                                                      \
+      "counter",                                                               \
+      "Refusals by limits.websockets_per_second")                              \
+    X(handler_invocations, "counter", "Handler invocations")                   \
+    X(handler_refusals,                                                        \
+      "counter",                                                               \
+      "Handler invocations that rejected the request")                         \
+    X(handler_failures,                                                        \
+      "counter",                                                               \
+      "Handler invocations without a usable response")                         \
+    X(handler_busy, "counter", "Handler invocations refused by a full queue")  \
+    X(handler_queue_bytes, "gauge", "Bytes of requests waiting for handlers")  \
+    X(handler_events_dropped, "counter", "Events dropped by handlers")         \
+    X(handler_events_failed, "counter", "Events rejected by handlers")         \
+    X(backend_requests_open, "gauge", "Backend requests in progress")          \
+    X(backend_breaks,                                                          \
+      "counter",                                                               \
+      "Calls not attempted because the backend appeared to be down")           \
+    X(workers_ended,                                                           \
+      "counter",                                                               \
+      "JavaScript workers that exited or were killed")                         \
+    X(sink_requests, "counter", "Sink requests sent by this node")             \
+    X(sink_failures, "counter", "Sink requests without a 2xx response")        \
+    X(sink_events, "counter", "Events delivered by sinks")                     \
+    X(sink_gaps, "counter", "Gaps in the events that sinks had to deliver")    \
+    X(presence_seats, "gauge", "Presence entries of this node's subscribers")  \
+    X(connection_events_lost,                                                  \
+      "counter",                                                               \
+      "Events for /weir/connections that could not be stored")                 \
+    X(log_transactions, "counter", "Log write transactions")                   \
+    X(log_transaction_events, "counter", "Events in log write transactions")   \
+    X(log_failures, "counter", "Log write transactions that failed")           \
+    X(events_lost,                                                             \
+      "counter",                                                               \
+      "Events acknowledged from memory that could not be stored")              \
+    X(log_trimmed, "counter", "Events deleted from the log by retention")      \
+    X(log_corrupt_records, "gauge", "Log records with a bad checksum")         \
+    X(records_repaired, "counter", "Corrupt log records that were repaired")   \
+    X(repairs_wanted,                                                          \
+      "gauge",                                                                 \
+      "Corrupt ranges that no reachable node could repair")                    \
+    X(log_record_bytes, "gauge", "Bytes of records in the log")                \
+    X(log_window_bytes, "gauge", "Disk space used by the records in the log")  \
+    X(log_window_bytes_max, "gauge", "Value of log.bytes_max")                 \
+    X(log_events, "gauge", "Events in the log")                                \
+    X(log_evicted,                                                             \
+      "counter",                                                               \
+      "Events deleted early because their namespace exceeded its log_share")   \
+    X(log_index_bytes, "gauge", "Approximate memory used by the log index")    \
+    X(log_index_bytes_max, "gauge", "Value of log.index_bytes_max")            \
+    X(catalog_resources,                                                       \
+      "gauge",                                                                 \
+      "APIs, namespaces, keys and other resources")                            \
+    X(catalog_faults,                                                          \
+      "gauge",                                                                 \
+      "Inactive resources; see the catalog.fault log event")                   \
+    X(javascript_missing,                                                      \
+      "gauge",                                                                 \
+      "1 if a namespace has JavaScript handlers and weir-js is missing")       \
+    X(certificate_expiry_timestamp_seconds,                                    \
+      "gauge",                                                                 \
+      "Expiry time of the TLS certificate")                                    \
+    X(process_start_time_seconds, "gauge", "Start time of the process")        \
+    X(process_cpu_ms, "counter", "CPU time used by the process")               \
+    X(process_resident_memory_bytes,                                           \
+      "gauge",                                                                 \
+      "Resident memory of the process")                                        \
+    X(process_open_fds, "gauge", "Open file descriptors")                      \
+    X(process_max_fds, "gauge", "Maximum number of open file descriptors")
 
 /* X(name, "histogram", help): how long things took, as metrics_took() counts
  * them. */
-#define METRICS_TIMES_MAP(X)                                          \
-    X(publish_ms,                                                     \
-      "histogram",                                                    \
-      "From taking a publish to answering that its events are safe")  \
-    X(copy_ms,                                                        \
-      "histogram",                                                    \
-      "From writing events to knowing that enough nodes have them")   \
-    X(deliver_ms,                                                     \
-      "histogram",                                                    \
-      "From events being safe to having written them to subscribers") \
-    X(replay_ms,                                                      \
-      "histogram",                                                    \
-      "From going to the log to being live again, of a subscription")
+#define METRICS_TIMES_MAP(X)                                             \
+    X(publish_ms,                                                        \
+      "histogram",                                                       \
+      "Time from receiving a publish to acknowledging it")               \
+    X(copy_ms,                                                           \
+      "histogram",                                                       \
+      "Time from writing events until enough nodes have confirmed them") \
+    X(deliver_ms,                                                        \
+      "histogram",                                                       \
+      "Time from committing events to sending them to subscribers")      \
+    X(replay_ms,                                                         \
+      "histogram",                                                       \
+      "Time from the start of a replay until the subscription is live")
 
 /* X(name, kind, help): those that somebody writes who knows them when they are
  * asked for, with metrics_family() and metrics_sample(). */
-#define METRICS_TOLD_MAP(X)                                                   \
-    X(build_info, "gauge", "1, with the version of weir")                     \
-    X(ready, "gauge", "Whether /readyz is good: 1 or 0")                      \
-    X(cluster_members, "gauge", "Nodes of the cluster, in each state")        \
-    X(cluster_peer_behind_ms, "gauge", "Age of what it lacks of this node's") \
-    X(sink_lag_ms, "gauge", "Age of the oldest event that it has to send")    \
-    X(sink_parked, "gauge", "Events that its backend would not take")         \
-    X(sink_paused, "gauge", "1: it sends nothing until it is resumed")        \
-    X(presence_bytes, "gauge", "Memory of this node's seats")                 \
-    X(presence_bytes_max, "gauge", "What it may become")                      \
-    X(registry_bytes, "gauge", "What all nodes share: the catalog, sinks")    \
+#define METRICS_TOLD_MAP(X)                                                    \
+    X(build_info, "gauge", "Always 1; the label has the version of weir")      \
+    X(ready, "gauge", "1 if /readyz reports ready, otherwise 0")               \
+    X(cluster_members, "gauge", "Cluster members by state")                    \
+    X(cluster_peer_behind_ms,                                                  \
+      "gauge",                                                                 \
+      "Time between the newest event on this node and the newest on the peer") \
+    X(sink_lag_ms, "gauge", "Age of a sink's oldest undelivered event")        \
+    X(sink_parked, "gauge", "Parked (dead-letter) events of a sink")           \
+    X(sink_paused, "gauge", "1 if the sink is paused, otherwise 0")            \
+    X(presence_bytes, "gauge", "Memory used by this node's presence entries")  \
+    X(presence_bytes_max, "gauge", "Value of limits.presence_bytes_max")       \
+    X(registry_bytes, "gauge", "Size of the shared catalog and sink state")    \
     METRICS_API_MAP(X)
 
 /* X(name, kind, help): those that each API has, with its id as a label. */
 #define METRICS_API_MAP(X)                                                \
-    X(api_websockets_open, "gauge", "Its WebSocket connections open now") \
-    X(api_subscriptions_open, "gauge", "Its subscriptions open now")      \
-    X(api_events, "counter", "Events that its clients were let publish")  \
-    X(api_deliveries, "counter", "Events sent to its subscribers")        \
-    X(api_refusals, "counter", "What its clients were not allowed")       \
-    X(api_limited, "counter", "What they were refused by a rate or quota")
+    X(api_websockets_open, "gauge", "Open WebSocket connections per API") \
+    X(api_subscriptions_open, "gauge", "Open subscriptions per API")      \
+    X(api_events, "counter", "Events accepted for publishing per API")    \
+    X(api_deliveries, "counter", "Events sent to subscribers per API")    \
+    X(api_refusals, "counter", "Authorization failures per API")          \
+    X(api_limited, "counter", "Refusals by a rate limit or quota per API")
 
 /* Up to which times, in milliseconds, a histogram tells them apart. */
 #define METRICS_TIMES_MS 1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 2000, 5000

@@ -121,7 +121,7 @@ bool handler_run_admit(struct handler_run *run, size_t held_bytes)
         shard_tell(run->shard,
                    SHARD_HANDLER_FAILED,
                    run->handler->name,
-                   "as much waits for it as handler_queue_bytes_max allows");
+                   "the handler's queue has reached handler_queue_bytes_max");
         handler_run_cancel(run);
         return false;
     }
@@ -205,7 +205,7 @@ static void judge(struct handler_run *run,
                                    run->ids.len / TEXT_UUID_LEN,
                                    entries);
     } else if (!says_nothing(text)) {
-        wrong = "the answer to a subscription is neither empty nor an error";
+        wrong = "the response to a subscription must be empty or an error";
     }
     if (wrong != NULL) {
         fail(run, hook_of(run)->fail, wrong);
@@ -235,7 +235,7 @@ static bool read_answer(struct handler_run *run,
         return false;
     }
     if (!json && text.len > 0) {
-        fail(run, hook_of(run)->fail, "the answer is not JSON");
+        fail(run, hook_of(run)->fail, "the response is not JSON");
         return false;
     }
     return true;
@@ -293,7 +293,8 @@ static void respond(struct handler_run *run)
 {
     buffer_u8(&run->invocation, '}');
     if (run->invocation.overflowed) {
-        fail(run, hook_of(run)->fail, "the data source's answer is too long");
+        fail(
+            run, hook_of(run)->fail, "the data source's response is too large");
     } else {
         hand_over(run, ask(run, run->handler->code, on_code));
     }
@@ -342,7 +343,7 @@ static const char *use_source(struct handler_run *run,
     const struct handler_hook *hook = hook_of(run);
 
     if (run->invocation.len == 0) {
-        return "only request() can ask for a data source";
+        return "only request() can call a data source";
     }
     run->invocation.len--;
     buffer_text(&run->invocation, ",\"state\":");
@@ -353,10 +354,10 @@ static const char *use_source(struct handler_run *run,
         return handler_source_put(run, answer[PUT], on_put);
     }
     if (hook->backend == NULL) {
-        return "its code asks a data source, and no url is set";
+        return "the code calls a data source, but no url is set";
     }
     if (!handler_source_valid(answer[ASK])) {
-        return "its request has a method, path or header that HTTP has not";
+        return "the code's request has an invalid HTTP method, path or header";
     }
     if (handler_source_waits(answer[ASK])) {
         handler_source_ask(answer[ASK], ask(run, hook->backend, on_source));
@@ -381,7 +382,7 @@ static void on_code(void *owner, const struct call *call)
     }
     if (answer[FAILED].len > 0) {
         failed = json_value_string(answer[FAILED]);
-        wrong = failed != NULL ? failed : "its code has failed";
+        wrong = failed != NULL ? failed : "the handler's code failed";
     } else if (answer[STATE].len > 0) {
         wrong = use_source(run, answer);
     } else {

@@ -107,12 +107,12 @@ const char *handler_source_put(struct handler_run *run,
         msg.events[msg.event_count++] = event;
     }
     if (bus->len == 0 || msg.event_count == 0) {
-        return "PutEvents needs events, and a channel to be set";
+        return "PutEvents needs events and the channel setting";
     }
     problem = publish_accept_own(
         run->shard->publishes, run->shard->now, bus, &msg, done, run);
     if (problem == PROBLEM_NAMESPACE_UNKNOWN) {
-        return "the namespace of its channel is gone";
+        return "the namespace of the PutEvents channel no longer exists";
     }
     return problem == PROBLEM_NONE ? NULL : problem_message_http(problem);
 }

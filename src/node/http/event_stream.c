@@ -252,7 +252,8 @@ static void keep_alive(struct client *client, struct moment now)
 
 static void leave(struct client *client, struct moment now)
 {
-    connection_event_goodbye(client, 1001, bytes_text("the node stops"));
+    connection_event_goodbye(
+        client, 1001, bytes_text("the node is shutting down"));
     http_answer_leave(client, now);
 }
 

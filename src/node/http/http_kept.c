@@ -24,7 +24,8 @@ struct kept_errand {
 static void look(struct client *client, struct moment now)
 {
     static const struct problem_words unkept = {
-        .message = "It is done, but not on this node's disk yet: see its log"};
+        .message = "The change is applied but not yet saved to this node's "
+                   "disk: see the node's log"};
     const struct kept_errand e = *(struct kept_errand *)errand_of(client);
     bool kept = registry_is_kept(client->shard->options.registry, e.edition);
 

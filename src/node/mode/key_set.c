@@ -93,7 +93,7 @@ static void on_keys(void *owner, const struct call *call)
         return;
     }
     keys = jwks_parse(text);
-    finish(set, call, keys == NULL ? "the answer is no JWK Set" : NULL);
+    finish(set, call, keys == NULL ? "the response is not a JWK Set" : NULL);
     if (keys == NULL || sent_ms < set->sent_ms) {
         jwks_free(keys);
         return;
@@ -136,12 +136,16 @@ static void on_configuration(void *owner, const struct call *call)
     if (p == NULL || !call_succeeded(call, failure)) {
         finish(owner, call, failure);
     } else if (!json_value_is(json_value_find(text, "issuer"), p->issuer)) {
-        finish(owner, call, "its openid-configuration names another issuer");
+        finish(owner,
+               call,
+               "the provider's openid-configuration has a different issuer");
     } else if (!backend_url_valid(url) ||
                (strncmp(p->issuer, "https", 5) == 0 &&
                 strncmp(url, "https", 5) != 0)) {
-        finish(
-            owner, call, "its jwks_uri is no URL, or less safe than its own");
+        finish(owner,
+               call,
+               "the provider's jwks_uri is not a URL, or is less secure than "
+               "the issuer URL");
     } else {
         get(owner, url, NULL, on_keys);
     }

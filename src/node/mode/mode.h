@@ -107,7 +107,8 @@ static inline bool mode_refuse(struct mode_answer *ret,
 
 static inline bool mode_refuse_limited(struct mode_answer *ret)
 {
-    return mode_refuse(ret, PROBLEM_BUSY, "too many bad keys came from there");
+    return mode_refuse(
+        ret, PROBLEM_BUSY, "too many invalid credentials from this address");
 }
 
 static inline const struct shard_rules *mode_api(const struct modes *m,

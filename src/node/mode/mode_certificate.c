@@ -44,9 +44,10 @@ static bool check_certificate(struct modes *m,
         struct grant grant;
 
         if (account == NULL) {
-            return mode_refuse(ret,
-                               PROBLEM_UNAUTHORIZED,
-                               "no name in the certificate is known here");
+            return mode_refuse(
+                ret,
+                PROBLEM_UNAUTHORIZED,
+                "no name in the client certificate is configured");
         }
         grant_of_account(&grant, AUTH_CLIENT_CERTIFICATE, account);
         grant.terms.end_ms = end_ms;

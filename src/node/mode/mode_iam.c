@@ -24,7 +24,7 @@
 #define SKEW_MS 300000
 
 /* The same for an unknown key as for a wrong secret. */
-#define MISMATCH "the signature is not that of a known access key"
+#define MISMATCH "the signature does not match any known access key"
 
 /* An access key, for the scope of one day. */
 struct iam_entry {
@@ -113,7 +113,8 @@ static const char *objection(const struct modes *m,
 
     if (!sigv4_parse(
             ask->shown.authorization, sigv4_field(r, "x-amz-date"), claim)) {
-        return "the signature is malformed, or leaves out host or x-amz-date";
+        return "the signature is malformed, or does not cover host or "
+               "x-amz-date";
     }
     if (!bytes_equal_text(claim->service, "appsync") ||
         !apis_serve(&m->options->rules, r->host)) {
@@ -121,13 +122,14 @@ static const char *objection(const struct modes *m,
     }
     if (claim->time_ms > now_ms + SKEW_MS ||
         now_ms > claim->time_ms + SKEW_MS) {
-        return "the signature is more than 5 minutes from this node's clock";
+        return "the signature's time differs from this node's clock by more "
+               "than 5 minutes";
     }
     if (ask->streamed) {
-        return "a stream of lines cannot be signed";
+        return "a streaming NDJSON request cannot be signed";
     }
     return ask->msg == NULL && has_unsigned(r, claim)
-               ? "a header that changes the request is not signed"
+               ? "a header that affects the request is not signed"
                : NULL;
 }
 
@@ -292,7 +294,7 @@ static bool admit(const struct modes *m,
            auth_rules_opens(entry->account, &mode_api(m, ask)->api) ||
            mode_refuse(ret,
                        PROBLEM_ACCESS_DENIED,
-                       "the access key is not for this API");
+                       "the access key is not valid for this API");
 }
 
 static bool check_proven(struct modes *m,

@@ -64,18 +64,18 @@ static const char *objection(const struct auth_provider *p, const struct jwt *t)
         p->token_use != AUTH_TOKEN_ID && json_value_is(t->token_use, "access");
 
     if (t->exp_ms == 0) {
-        return "the token has no exp";
+        return "the token has no exp claim";
     }
     if (!is_for_client(p->client_regex, t) || !has_one(t->aud, &p->audiences)) {
         return "the token is for another client or audience";
     }
     if ((pool || p->token_use != AUTH_TOKEN_ANY) && !id && !access) {
-        return "the token has another token_use";
+        return "the token has the wrong token_use";
     }
     if (p->groups.count > 0 &&
         !has_one(pool ? t->groups : json_value_find(t->claims, "groups"),
                  &p->groups)) {
-        return "the token has none of the groups";
+        return "the token has none of the required groups";
     }
     return NULL;
 }
@@ -114,12 +114,12 @@ static bool refuse(int rc,
     /* The provider may have published the token's key since the last fetch. */
     if (set->keys == NULL || (rc == RC_NOT_FOUND && set->failed)) {
         return mode_refuse(
-            ret, PROBLEM_AUTHORIZER, "the provider's keys cannot be had");
+            ret, PROBLEM_AUTHORIZER, "the provider's keys are unavailable");
     }
     ret->checked = rc == RC_DENIED;
     return mode_refuse(ret,
                        PROBLEM_UNAUTHORIZED,
-                       "no key of its provider has signed the token");
+                       "the token is not signed by any of the provider's keys");
 }
 
 static bool believe(struct modes *m,

@@ -14,11 +14,11 @@ static bool refuse(int rc, struct mode_answer *ret)
     if (rc == RC_BUSY) {
         return mode_refuse_limited(ret);
     }
-    return mode_refuse(
-        ret,
-        PROBLEM_UNAUTHORIZED,
-        rc == RC_DENIED ? "no issuer that is believed here has signed the key"
-                        : "what is shown as a key is none");
+    return mode_refuse(ret,
+                       PROBLEM_UNAUTHORIZED,
+                       rc == RC_DENIED
+                           ? "the key is not signed by a trusted issuer"
+                           : "the credential is not a valid API key");
 }
 
 static void grant_of_listed(const struct api *api,

@@ -112,7 +112,8 @@ static enum problem read_verdict(struct modes *m,
                                  struct buffer *identity)
 {
     char failure[CALL_FAILURE_BYTES_MAX] =
-        "the answer is no JSON object, is over 64K, or has a bad context";
+        "the response is not a JSON object, exceeds 64K, or has an invalid "
+        "context";
     struct authorizer_verdict verdict;
 
     if (call_denied(call)) {
@@ -268,8 +269,9 @@ static bool ask_anew(struct modes *m,
                          : NULL,
                      ask->right == RIGHT_PUBLISH);
     if (question.overflowed || m->inquiry_bytes > INQUIRY_BYTES_MAX) {
-        return mode_refuse(
-            ret, PROBLEM_BUSY, "too much waits for the authorizer");
+        return mode_refuse(ret,
+                           PROBLEM_BUSY,
+                           "too many requests are waiting for the authorizer");
     }
     ret->waiters = &inquire(m, api->auth, buffer_view(&question))->waiters;
     return mode_refuse(ret, PROBLEM_PENDING, NULL);
@@ -334,8 +336,8 @@ static bool check_verdict(struct modes *m,
            mode_refuse(ret,
                        v->problem,
                        v->problem == PROBLEM_AUTHORIZER
-                           ? "the authorizer gives no verdict"
-                           : "the authorizer says no");
+                           ? "the authorizer returned no decision"
+                           : "the authorizer denied the request");
 }
 
 static bool vouches(struct modes *m, const struct grant_terms *terms)

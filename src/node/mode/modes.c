@@ -115,8 +115,8 @@ static void judge(struct modes *m, struct mode_answer *answer)
         g->edition = m->edition;
     } else {
         reason = problem == PROBLEM_REVOKED
-                     ? "it was revoked, or the key that signed it was"
-                     : "it has expired";
+                     ? "the credential or its signing key was revoked"
+                     : "the credential has expired";
     }
     if (reason != NULL) {
         answer->checked = false;

@@ -26,12 +26,12 @@ static void tell(const struct client *c,
 
     shard_count(c->shard, leases_ended, 1);
     audit(c,
-          &(struct audit_entry){.kind = AUDIT_ENDED,
-                                .operation = rights_name(right),
-                                .channel = channel,
-                                .reason = reason[0] != '\0'
-                                              ? reason
-                                              : "There is no such namespace"});
+          &(struct audit_entry){
+              .kind = AUDIT_ENDED,
+              .operation = rights_name(right),
+              .channel = channel,
+              .reason =
+                  reason[0] != '\0' ? reason : "The namespace does not exist"});
 }
 
 void rules_end_client(struct client *c, enum problem problem)

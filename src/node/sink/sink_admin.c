@@ -75,10 +75,10 @@ static enum problem admit(const struct sink_request *r,
     sink_options_patterns(o, patterns);
     for (size_t i = 0; i < o->channels.count; i++) {
         if (shard_rules_of(shard, &patterns[i]) == NULL) {
-            return say(
-                r,
-                PROBLEM_SINK_MALFORMED,
-                "One of its channels is of a namespace that is not there");
+            return say(r,
+                       PROBLEM_SINK_MALFORMED,
+                       "One of the sink's channels is in a namespace that does "
+                       "not exist");
         }
     }
     if (strcmp(o->name, r->record.name) != 0) {
@@ -88,18 +88,18 @@ static enum problem admit(const struct sink_request *r,
         return PROBLEM_SINK_CONFLICT;
     }
     if (has(r, SINK_RECORD_DEFINITION, "")) {
-        return replaces
-                   ? PROBLEM_NONE
-                   : say(r,
-                         PROBLEM_SINK_CONFLICT,
-                         "There is a sink of this name: replace or remove it");
+        return replaces ? PROBLEM_NONE
+                        : say(r,
+                              PROBLEM_SINK_CONFLICT,
+                              "A sink with this name already exists: replace "
+                              "or remove it");
     }
     return registry_count(shard->options.registry, SINK_RECORD_DEFINITION "/") <
                    SINK_COUNT_MAX
                ? PROBLEM_NONE
                : say(r,
                      PROBLEM_SINK_CONFLICT,
-                     "There are as many sinks as there may be");
+                     "The sink limit is reached: remove a sink first");
 }
 
 /* One that takes the place of another, also of a file's, goes on from there. */
@@ -167,7 +167,7 @@ static enum problem pause_sink(const struct sink_request *r)
     sink_record_put(&r->record,
                     SINK_RECORD_PAUSED,
                     "",
-                    bytes_text("an operator has paused it"));
+                    bytes_text("paused by an operator"));
     return PROBLEM_NONE;
 }
 
@@ -197,7 +197,9 @@ static enum problem rewind_sink(const struct sink_request *r)
         return PROBLEM_SINK_MALFORMED;
     }
     if (!sink_record_cursor(&r->record, &cursor)) {
-        return say(r, PROBLEM_SINK_CONFLICT, "The sink has not begun yet");
+        return say(r,
+                   PROBLEM_SINK_CONFLICT,
+                   "The sink has not started yet: try again later");
     }
     problem = find(r, &o, &from, &start);
     if (problem == PROBLEM_NONE) {

@@ -55,7 +55,7 @@ int sink_options_name(struct sink_options *o,
         return why_set(
             why,
             RC_MALFORMED,
-            "the name of a sink is 1 to %d letters, digits, '-' and '_'",
+            "a sink name must be 1 to %d letters, digits, '-' and '_'",
             SINK_NAME_BYTES_MAX);
     }
     memcpy(o->name, name.data, name.len);
@@ -71,12 +71,12 @@ static int read_patterns(const struct sink_options *o,
         o->channels.count > SUBSCRIPTION_PATTERNS_MAX) {
         return why_set(why,
                        RC_MALFORMED,
-                       "channels: expects 1 to %d",
+                       "channels: expected 1 to %d items",
                        SUBSCRIPTION_PATTERNS_MAX);
     }
     if (o->api != NULL && !api_id_valid(bytes_text(o->api))) {
         return why_set(
-            why, RC_MALFORMED, "api: expects the id of an API, or nothing");
+            why, RC_MALFORMED, "api: expected an API ID or an empty value");
     }
     for (size_t i = 0; i < o->channels.count; i++) {
         if (channel_name_parse_pattern(bytes_text(o->channels.items[i]),
@@ -84,8 +84,8 @@ static int read_patterns(const struct sink_options *o,
             !channel_name_scope(&ret[i], o->api != NULL ? o->api : "")) {
             return why_set(why,
                            RC_MALFORMED,
-                           "channels: item %zu is no channel, or pattern below "
-                           "a namespace",
+                           "channels: item %zu is not a channel or a pattern "
+                           "within a namespace",
                            i + 1);
         }
         for (size_t k = 0; k < i; k++) {
@@ -93,7 +93,7 @@ static int read_patterns(const struct sink_options *o,
                             channel_name_view(&ret[i]))) {
                 return why_set(why,
                                RC_MALFORMED,
-                               "channels: item %zu is there twice",
+                               "channels: item %zu is a duplicate",
                                i + 1);
             }
         }
@@ -121,7 +121,7 @@ int sink_options_check(const struct sink_options *o, struct why *why)
     if (rc == 0 && o->since != NULL && !sink_options_since(o, &ms)) {
         rc = why_set(why,
                      RC_MALFORMED,
-                     "since: expects a time such as 2026-01-31T12:00:00Z");
+                     "since: expected a time such as 2026-01-31T12:00:00Z");
     }
     return rc != 0 ? rc : backend_check(&o->backend, why);
 }
@@ -254,7 +254,7 @@ int sink_options_parse(struct bytes definition,
             value < n->least || value > n->most) {
             return why_set(why,
                            RC_MALFORMED,
-                           "%s: expects %" PRIu64 " to %" PRIu64,
+                           "%s: expected %" PRIu64 " to %" PRIu64,
                            n->name,
                            n->least,
                            n->most);
@@ -272,7 +272,7 @@ int sink_options_parse(struct bytes definition,
             definition, "secrets", SIGNATURE_SECRETS_MAX, &backend->secrets)) {
         return why_set(why,
                        RC_MALFORMED,
-                       "format, channels, headers or secrets are wrong");
+                       "format, channels, headers or secrets is invalid");
     }
     rc = sink_options_name(ret, bytes_text(name != NULL ? name : ""), why);
     return rc != 0 ? rc : sink_options_check(ret, why);

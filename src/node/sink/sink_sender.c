@@ -85,7 +85,7 @@ static void note_recovery(struct sink_sender *s)
     s->failure[0] = '\0';
     if (s->told) {
         s->told = false;
-        tell(s, SHARD_SINK_RECOVERED, "nothing waits for another try");
+        tell(s, SHARD_SINK_RECOVERED, "no retries are pending");
     }
 }
 
@@ -132,7 +132,7 @@ static bool park(struct sink_batch *b, int status)
             (void)snprintf(
                 s->failure,
                 sizeof(s->failure),
-                "the answer has status %d, and no more can be parked",
+                "the response has status %d, and parked_max is reached",
                 status);
             return false;
         }

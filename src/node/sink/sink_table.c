@@ -152,8 +152,10 @@ static void begin(struct sink *s)
 
     s->work = sink_work_new(&s->record, buffer_view(&s->definition), &why);
     if (s->work != NULL) {
-        shard_tell(
-            shard, SHARD_SINK_BEGUN, s->record.name, "this node has its lease");
+        shard_tell(shard,
+                   SHARD_SINK_BEGUN,
+                   s->record.name,
+                   "this node holds the sink's lease");
         return;
     }
     shard_tell(shard, SHARD_SINK_FAILED, s->record.name, why.text);

@@ -61,7 +61,7 @@ static void leave(struct client *client, struct moment now)
     if (client->refusal != PROBLEM_NONE) {
         refuse(client, now);
     } else if (client->publishes_in_flight == 0) {
-        ws_output_close(client, now, 1001, "the node stops");
+        ws_output_close(client, now, 1001, "the node is shutting down");
     }
 }
 
@@ -334,7 +334,7 @@ static void answer(struct client *client,
 
 static void refuse_more(struct client *client, struct moment now)
 {
-    ws_output_close(client, now, 1013, "too much at once: try again later");
+    ws_output_close(client, now, 1013, "the server is busy: try again later");
 }
 
 static const struct protocol protocol = {
