@@ -415,6 +415,7 @@ E2E_TESTS = \
 	%D%/e2e/protocol.test \
 	%D%/e2e/operations.test \
 	%D%/e2e/presence.test \
+	%D%/e2e/resume.test \
 	%D%/e2e/pub_sub.test \
 	%D%/e2e/publishers.test \
 	%D%/e2e/repair.test \

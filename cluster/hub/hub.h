@@ -60,6 +60,7 @@ struct hub_options {
     /* Shared with the others; borrowed. A step is to follow their changes. */
     struct registry *registry;
     struct roster *roster;
+    struct registry *resumes; /* NULL: resume state is not shared */
     uint64_t random_seed;
     struct hub_settings settings;
     struct replication_options replication; /* identity is filled in */

@@ -13,6 +13,7 @@ void hub_link_free(struct hub_link *l)
 {
     link_free(l->link);
     buffer_done(&l->registry_held);
+    buffer_done(&l->resumes_held);
     free(l);
 }
 
@@ -124,6 +125,7 @@ struct hub_link *hub_link_begin(struct hub *h,
                        now);
     sodium_memzero(ephemeral, sizeof(ephemeral));
     buffer_init(&l->registry_held, REGISTRY_HELD_BYTES_MAX);
+    buffer_init(&l->resumes_held, REGISTRY_HELD_BYTES_MAX);
     h->link_count++;
     list_push_back(&h->links, &l->node);
     return l;
@@ -255,6 +257,10 @@ static int on_frame(void *context, const struct peer_frame *frame)
     if (frame->kind == PEER_REGISTRY) {
         return registry_hear(
             h->options.registry, &f->link->registry_held, frame->news);
+    }
+    if (frame->kind == PEER_RESUMES && h->options.resumes != NULL) {
+        return registry_hear(
+            h->options.resumes, &f->link->resumes_held, frame->news);
     }
     if (frame->kind == PEER_ROSTER) {
         return roster_merge(h->options.roster, f->link->member, frame->news);

@@ -34,6 +34,11 @@ void hub_share_send(struct hub *h, struct hub_link *l)
            roster_news(h->options.roster, l->member, &h->news)) {
         send_news(h, l, PEER_ROSTER);
     }
+    while (
+        h->options.resumes != NULL && link_takes_news(l->link) &&
+        registry_news(h->options.resumes, &l->resumes_told, true, &h->news)) {
+        send_news(h, l, PEER_RESUMES);
+    }
 }
 
 void hub_share_member(struct hub *h, uint64_t now_ms, uint64_t node)

@@ -26,9 +26,11 @@ struct hub_link {
     uint64_t issuers_told;       /* the edition that the peer has had */
     uint64_t registry_told;      /* likewise */
     struct buffer registry_held; /* of the peer's: registry_hear() */
-    bool told_members;           /* has said whom it knows */
-    bool blocked;                /* until hub_link_writable() */
-    bool ended;                  /* it waits in `closing` */
+    uint64_t resumes_told;       /* the same two for the resume state */
+    struct buffer resumes_held;
+    bool told_members; /* has said whom it knows */
+    bool blocked;      /* until hub_link_writable() */
+    bool ended;        /* it waits in `closing` */
     bool drained; /* output has left since replication was asked for more */
 };
 

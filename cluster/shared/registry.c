@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Entries stand in an array by their keys, and in a list by their editions. */
+/* Stamps, news and lookups, on the entries of registry_table. */
 #include "cluster/shared/registry.h"
 
 #include "base/alloc.h"
@@ -10,6 +10,7 @@
 #include "base/larger.h"
 #include "base/rc.h"
 #include "base/splitmix.h"
+#include "cluster/shared/registry_table.h"
 
 #include <stdatomic.h>
 #include <stdio.h>
@@ -22,35 +23,6 @@
 static const struct bytes more =
     BYTES_LITERAL("\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0"
                   "\5\0\0\0~more\0\0\0\0");
-
-struct registry_removals {
-    struct list entries;
-    size_t count;
-    uint64_t forgotten_stamp; /* the latest of those that made room */
-};
-
-struct registry_entry {
-    struct list by_edition;
-    struct list removal; /* with the others that have no value */
-    uint64_t edition;
-    uint64_t stamp;
-    uint64_t node;
-    struct bytes key;
-    struct bytes value; /* both behind this */
-};
-
-struct registry {
-    struct guard guard;
-    uint64_t node;
-    struct registry_entry **entries;
-    size_t count;
-    size_t capacity;
-    size_t bytes;
-    struct list editions;
-    struct registry_removals removals[2]; /* by is_whole() */
-    atomic_uint_least64_t edition;
-    atomic_uint_least64_t kept_edition;
-};
 
 struct registry *registry_new(uint64_t node, struct guard guard)
 {
@@ -76,99 +48,6 @@ void registry_free(struct registry *r)
     free(r);
 }
 
-/* Where the key is, or would be. */
-static size_t rank(const struct registry *r, struct bytes key)
-{
-    size_t low = 0;
-    size_t high = r->count;
-
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-
-        if (bytes_compare(r->entries[middle]->key, key) < 0) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
-}
-
-static struct registry_entry *find(const struct registry *r, struct bytes key)
-{
-    size_t at = rank(r, key);
-
-    return at < r->count && bytes_equal(r->entries[at]->key, key)
-               ? r->entries[at]
-               : NULL;
-}
-
-static size_t size_of(const struct registry_entry *e)
-{
-    return sizeof(*e) + e->key.len + e->value.len;
-}
-
-static bool is_whole(const struct registry_entry *e)
-{
-    return e->key.data[0] == '=';
-}
-
-static void take_out(struct registry *r, struct registry_entry *e)
-{
-    size_t at = rank(r, e->key);
-
-    r->count--;
-    memmove(r->entries + at, r->entries + at + 1, (r->count - at) * sizeof(e));
-    r->bytes -= size_of(e);
-    r->removals[is_whole(e)].count -= e->value.len == 0;
-    list_remove(&e->by_edition);
-    list_remove(&e->removal);
-    free(e);
-}
-
-static void remember_removal(struct registry *r, struct registry_entry *e)
-{
-    struct registry_removals *all = &r->removals[is_whole(e)];
-
-    list_push_back(&all->entries, &e->removal);
-    if (++all->count > REGISTRY_REMOVALS_MAX) {
-        e = list_entry(all->entries.next, struct registry_entry, removal);
-        all->forgotten_stamp = larger(all->forgotten_stamp, e->stamp);
-        take_out(r, e);
-    }
-}
-
-/* A copy of `given` takes the place of `old`, which may be NULL. */
-static void replace(struct registry *r,
-                    struct registry_entry *old,
-                    const struct registry_entry *given)
-{
-    struct registry_entry *e = alloc_raw(size_of(given));
-    uint8_t *behind = (uint8_t *)(e + 1);
-    size_t at = rank(r, given->key);
-
-    *e = *given;
-    e->key = bytes_keep(&behind, given->key);
-    e->value = bytes_keep(&behind, given->value);
-    e->edition = ++r->edition;
-    if (old != NULL) {
-        take_out(r, old);
-    }
-    if (r->count == r->capacity) {
-        r->capacity = r->capacity * 2 + 16;
-        r->entries = alloc_resize(r->entries, r->capacity * sizeof(e));
-    }
-    memmove(r->entries + at + 1, r->entries + at, (r->count - at) * sizeof(e));
-    r->entries[at] = e;
-    r->count++;
-    r->bytes += size_of(e);
-    list_push_back(&r->editions, &e->by_edition);
-    list_init(&e->removal);
-    if (e->value.len == 0) {
-        remember_removal(r, e);
-    }
-}
-
 static bool is_bounded(const struct registry_entry *e)
 {
     return e->key.len > 0 && e->key.len < REGISTRY_KEY_BYTES_MAX &&
@@ -184,7 +63,8 @@ static bool wins(const struct registry *r,
 {
     if (old == NULL) {
         return e->value.len > 0 ||
-               e->stamp > r->removals[is_whole(e)].forgotten_stamp;
+               e->stamp >
+                   r->removals[registry_table_is_whole(e)].forgotten_stamp;
     }
     if (e->stamp != old->stamp) {
         return e->stamp > old->stamp;
@@ -197,20 +77,22 @@ static bool wins(const struct registry *r,
 static uint64_t stamp_before(const struct registry *r,
                              const struct registry_entry *e)
 {
-    const struct registry_entry *old = find(r, e->key);
+    const struct registry_entry *old = registry_table_find(r, e->key);
 
     check(is_bounded(e));
-    return old != NULL ? old->stamp : r->removals[is_whole(e)].forgotten_stamp;
+    return old != NULL
+               ? old->stamp
+               : r->removals[registry_table_is_whole(e)].forgotten_stamp;
 }
 
 static bool put(struct registry *r, const struct registry_entry *e)
 {
-    struct registry_entry *old = find(r, e->key);
+    struct registry_entry *old = registry_table_find(r, e->key);
     bool changes = (e->value.len > 0 || (old != NULL && old->value.len > 0)) &&
                    wins(r, e, old);
 
     if (changes) {
-        replace(r, old, e);
+        registry_table_replace(r, old, e);
     }
     return changes;
 }
@@ -263,7 +145,7 @@ uint64_t registry_get(struct registry *r, const char *key, struct buffer *out)
     uint64_t version = 0;
 
     guard_lock(&r->guard);
-    e = find(r, bytes_text(key));
+    e = registry_table_find(r, bytes_text(key));
     if (e != NULL && e->value.len > 0) {
         uint64_t state = e->stamp ^ e->node;
 
@@ -302,7 +184,8 @@ bool registry_next(struct registry *r,
 
     (void)snprintf(after, sizeof(after), "%s%s", prefix, name);
     guard_lock(&r->guard);
-    at = rank(r, bytes_of(after, strlen(after) + 1)); /* its NUL: behind it */
+    at = registry_table_rank(
+        r, bytes_of(after, strlen(after) + 1)); /* its NUL: behind it */
     e = next_below(r, bytes_text(prefix), &at);
     if (e != NULL) {
         struct bytes rest = bytes_from(e->key, strlen(prefix));
@@ -320,12 +203,56 @@ size_t registry_count(struct registry *r, const char *prefix)
     size_t at;
 
     guard_lock(&r->guard);
-    at = rank(r, bytes_text(prefix));
+    at = registry_table_rank(r, bytes_text(prefix));
     while (next_below(r, bytes_text(prefix), &at) != NULL) {
         count++;
     }
     guard_unlock(&r->guard, false);
     return count;
+}
+
+/* Whether `count` entries from `at` on begin with `prefix`, removals too. */
+static bool spans(const struct registry *r,
+                  struct bytes prefix,
+                  size_t at,
+                  size_t count)
+{
+    return count > 0 && count <= r->count - at &&
+           bytes_starts_with(r->entries[at + count - 1]->key, prefix);
+}
+
+bool registry_reaches(struct registry *r, const char *prefix, size_t count)
+{
+    struct bytes start = bytes_text(prefix);
+    size_t found = 0;
+    size_t at;
+
+    guard_lock(&r->guard);
+    at = registry_table_rank(r, start);
+    if (spans(r,
+              start,
+              at,
+              count + r->removals[0].count + r->removals[1].count)) {
+        found = count;
+    } else if (spans(r, start, at, count)) {
+        while (found < count && next_below(r, start, &at) != NULL) {
+            found++;
+        }
+    }
+    guard_unlock(&r->guard, false);
+    return found == count;
+}
+
+void registry_forget(struct registry *r, const char *key)
+{
+    struct registry_entry *e;
+
+    guard_lock(&r->guard);
+    e = registry_table_find(r, bytes_text(key));
+    if (e != NULL) {
+        registry_table_delete(r, e);
+    }
+    guard_unlock(&r->guard, false);
 }
 
 void registry_copy(struct registry *r, const char *prefix, struct buffer *out)
@@ -334,7 +261,7 @@ void registry_copy(struct registry *r, const char *prefix, struct buffer *out)
     size_t at;
 
     guard_lock(&r->guard);
-    at = rank(r, bytes_text(prefix));
+    at = registry_table_rank(r, bytes_text(prefix));
     while ((e = next_below(r, bytes_text(prefix), &at)) != NULL) {
         buffer_blob(out, e->key);
         buffer_blob(out, e->value);
@@ -350,6 +277,11 @@ size_t registry_bytes(struct registry *r)
     bytes = r->bytes;
     guard_unlock(&r->guard, false);
     return bytes;
+}
+
+size_t registry_live_bytes(const struct registry *r)
+{
+    return r->live_bytes;
 }
 
 uint64_t registry_edition(const struct registry *r)
@@ -389,7 +321,9 @@ static bool is_told(const struct registry_entry *e, bool link)
 static struct list *piece_end(struct registry *r, struct list *node, bool link)
 {
     for (size_t bytes = more.len; node != &r->editions; node = node->next) {
-        bytes += is_told(entry_at(node), link) ? size_of(entry_at(node)) : 0;
+        bytes += is_told(entry_at(node), link)
+                     ? registry_table_size_of(entry_at(node))
+                     : 0;
         if (bytes > REGISTRY_NEWS_BYTES_MAX) {
             break;
         }
@@ -399,7 +333,7 @@ static struct list *piece_end(struct registry *r, struct list *node, bool link)
 
 static bool has_whole(struct registry *r, struct list *node)
 {
-    while (node != &r->editions && !is_whole(entry_at(node))) {
+    while (node != &r->editions && !registry_table_is_whole(entry_at(node))) {
         node = node->next;
     }
     return node != &r->editions;
@@ -458,9 +392,9 @@ int registry_merge(struct registry *r, struct bytes news)
             rc = RC_MALFORMED;
             break;
         }
-        old = find(r, e.key);
+        old = registry_table_find(r, e.key);
         if (wins(r, &e, old)) {
-            replace(r, old, &e);
+            registry_table_replace(r, old, &e);
             changed = true;
         }
     }

@@ -359,6 +359,7 @@ static const struct kind kinds[PEER_KIND_END] = {
     [PEER_SAFE] = CONTROL(vector, vector),
     [PEER_REGISTRY] = CONTROL(news, news),
     [PEER_ROSTER] = CONTROL(news, news),
+    [PEER_RESUMES] = CONTROL(news, news),
 };
 
 void peer_encode(const struct peer_frame *frame, struct buffer *out)

@@ -59,6 +59,7 @@ enum peer_kind {
     PEER_SAFE = 15,     /* as many nodes have this as its events need */
     PEER_REGISTRY = 16, /* what has changed in my copy of the registry */
     PEER_ROSTER = 17,   /* who has come to my channels, and who has gone */
+    PEER_RESUMES = 18,  /* what has changed in my copy of the resume state */
     PEER_KIND_END,      /* not on the wire: behind the last */
 };
 
@@ -134,7 +135,7 @@ struct peer_frame {
         struct peer_fetch fetch;
         struct bytes issuers; /* opaque here */
         struct bytes members; /* opaque here */
-        struct bytes news;    /* REGISTRY, ROSTER: opaque here */
+        struct bytes news;    /* REGISTRY, ROSTER, RESUMES: opaque here */
         struct {
             uint64_t nonce;   /* PING and PONG */
             uint64_t wall_ms; /* PONG: the sender's clock */

@@ -165,6 +165,17 @@ libnode_a_SOURCES = \
 	%D%/presence/presence.h \
 	%D%/presence/presence_text.c \
 	%D%/presence/presence_text.h \
+	%D%/resume/resume.c \
+	%D%/resume/resume.h \
+	%D%/resume/resume_entry.c \
+	%D%/resume/resume_entry.h \
+	%D%/resume/resume_record.c \
+	%D%/resume/resume_record.h \
+	%D%/resume/resume_session.c \
+	%D%/resume/resume_session.h \
+	%D%/resume/resume_state.h \
+	%D%/resume/resume_table.c \
+	%D%/resume/resume_table.h \
 	%D%/shard/deadline.c \
 	%D%/shard/deadline.h \
 	%D%/shard/drain.c \

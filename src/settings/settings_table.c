@@ -195,6 +195,16 @@ static const struct settings_entry node_entries[] = {
          "Memory for the presence of this node's subscribers, which is copied "
          "to every node. Further subscriptions are refused as busy.",
          AGAIN),
+    SIZE("limits.resume_bytes_max", server.limits.resume_bytes_max,
+         "32M", 1 * K, 128 * M,
+         "Memory for the resume state of the whole cluster, of which every "
+         "node has a copy; further subscriptions work but cannot be resumed.",
+         AGAIN),
+    NUMBER("limits.resume_principal_max", server.limits.resume_principal_max,
+           "50000", 1, 1000000,
+           "Resumable subscriptions of one principal in the cluster, open or "
+           "ended, where all clients of one API key are one principal; "
+           "further subscriptions work but cannot be resumed.", AGAIN),
     SIZE("limits.queue_bytes_max", server.queue_bytes_max, "64M", 1 * M, 64 * G,
          "Maximum bytes of accepted events not yet on disk, per node. Further "
          "publishes are refused as busy.",

@@ -66,6 +66,12 @@ static const struct settings_entry namespace_entries[] = {
              "subscription that requests neither replay nor cursors, as AWS "
              "clients do; 0 disables it.",
              AGAIN),
+    DURATION("resume", rules.resume_ms, "10min", 0, NAMESPACE_RESUME_MS_MAX,
+             "How long after a disconnect a WebSocket subscription without "
+             "cursors can continue where it stopped, by subscribing with the "
+             "same UUID as its id, as aws-amplify does; it needs history, "
+             "and 0 turns it off.",
+             AGAIN),
     MODES("publish_auth", rules.publish_modes, "",
           "Auth modes for publishing; overrides auth.publish.", AGAIN,
           INSTEAD("publishAuthModes")),

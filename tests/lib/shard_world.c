@@ -30,6 +30,8 @@ struct shard_world_options shard_world_defaults(void)
                    .subscriptions_max = 200,
                    .publishes_in_flight_max = 64,
                    .presence_bytes_max = 1 << 20,
+                   .resume_bytes_max = 1 << 20,
+                   .resume_principal_max = 1000,
                    .publish_events_max = CLIENT_MSG_EVENTS_MAX,
                    .request_timeout_ms = 15000,
                    .idle_timeout_ms = 75000,
@@ -220,6 +222,7 @@ static void make_shard(struct shard_world *w)
     options.token_secret = w->secret;
     options.limiter = w->limiter = limiter_new(1, (struct guard){0});
     options.registry = w->registry = registry_new(8, (struct guard){0});
+    options.resumes = w->resumes = registry_new(8, (struct guard){0});
     options.roster = w->roster = roster_new(1, 1, (struct guard){0});
     w->shard = shard_new(&options);
 }
@@ -268,6 +271,7 @@ void shard_world_free(struct shard_world *w)
 
     shard_free(w->shard);
     registry_free(w->registry);
+    registry_free(w->resumes);
     limiter_free(w->limiter);
     roster_free(w->roster);
     while ((node = list_pop_front(&w->waiting)) != NULL) {

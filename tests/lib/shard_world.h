@@ -58,6 +58,7 @@ struct shard_world {
     struct shard *shard;
     struct authority *authority;
     struct registry *registry;
+    struct registry *resumes;
     struct roster *roster;
     struct limiter *limiter;
     struct namespace_table namespaces;

@@ -200,6 +200,7 @@ static void begin_hub(struct world *w, struct world_node *n, bool joins)
         .entropy = entropy,
         .registry = n->registry,
         .roster = n->roster,
+        .resumes = n->resumes,
         .issuers = &n->disk.issuers,
     };
 
@@ -326,6 +327,7 @@ static void begin_shared(struct world *w, struct world_node *n)
     }
     n->registry = registry_new(n->identity, guard);
     n->roster = roster_new(1, n->run, guard);
+    n->resumes = registry_new(n->identity, guard);
     check(registry_merge(n->registry, buffer_view(kept)) == 0);
     n->kept_edition = registry_edition(n->registry);
     n->works_sinks = false;
@@ -385,6 +387,7 @@ void world_node_end(struct world *w, size_t node)
     hub_free(n->hub);
     registry_free(n->registry);
     roster_free(n->roster);
+    registry_free(n->resumes);
     commit_free(n->commit);
     n->hub = NULL;
     n->commit = NULL;

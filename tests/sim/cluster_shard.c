@@ -95,6 +95,7 @@ void world_shards_begin(struct world *w, struct world_node *n)
             .node = n->identity,
             .registry = n->registry,
             .roster = n->roster,
+            .resumes = n->resumes,
             .authority = w->authority,
             .token_secret = (const uint8_t *)w->key,
             .intake = &n->intake,

@@ -89,6 +89,7 @@ struct world_node {
     struct commit *commit;
     struct registry *registry;
     struct roster *roster;
+    struct registry *resumes;
     uint64_t kept_edition; /* of the registry, on its disk */
     bool has_news;         /* in either, for the hub */
     bool works_sinks;

@@ -396,6 +396,7 @@ static void make_hub(struct cluster_loop *c, struct bytes table)
         .entropy = entropy,
         .registry = c->options.registry,
         .roster = c->options.roster,
+        .resumes = c->options.resumes,
         .issuers = &c->options.issuers->set,
     };
 

@@ -17,6 +17,22 @@
 
 static const struct bytes first_line = BYTES_LITERAL("weir registry 1\n");
 
+const struct registry_file_kind registry_file_main = {
+    .name = REGISTRY_FILE_NAME,
+    .damaged = "which stores APIs, sinks and revocations, is damaged: move it "
+               "away, and the node fetches it from its peers; a standalone "
+               "node then keeps only what its configuration defines, and its "
+               "sinks start over",
+};
+
+const struct registry_file_kind registry_file_resume = {
+    .name = "resume",
+    .damaged = "which holds the positions of resumable subscriptions, is "
+               "damaged: move it away; a cluster node then gets the positions "
+               "from its peers, and on a single node those subscriptions "
+               "start with new events",
+};
+
 /* RC_AGAIN: the file ends within it. */
 static int take_piece(struct bytes *rest, struct bytes *ret_news)
 {
@@ -71,6 +87,7 @@ static bool merge(struct registry *registry, struct bytes rest)
 }
 
 int registry_file_open(struct registry_file *f,
+                       const struct registry_file_kind *kind,
                        const char *data_dir,
                        struct registry *registry,
                        struct why *why)
@@ -80,7 +97,7 @@ int registry_file_open(struct registry_file *f,
 
     *f = (struct registry_file){.registry = registry};
     buffer_init(&file, FILE_BYTES_MAX);
-    rc = file_join(data_dir, REGISTRY_FILE_NAME, f->path, why);
+    rc = file_join(data_dir, kind->name, f->path, why);
     if (rc != 0 || !file_exists(f->path)) {
         return rc;
     }
@@ -90,13 +107,7 @@ int registry_file_open(struct registry_file *f,
         return file_too_new(why, f->path);
     }
     if (rc == 0 && !merge(registry, buffer_view(&file))) {
-        rc = why_set(why,
-                     RC_CORRUPT,
-                     "'%s', which stores APIs, sinks and revocations, is "
-                     "damaged: move it away, and the node fetches it from its "
-                     "peers; a standalone node then keeps only what its "
-                     "configuration defines, and its sinks start over",
-                     f->path);
+        rc = why_set(why, RC_CORRUPT, "'%s', %s", f->path, kind->damaged);
     }
     f->edition = registry_edition(registry);
     registry_kept(registry, f->edition);

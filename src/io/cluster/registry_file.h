@@ -19,6 +19,15 @@
 
 #define REGISTRY_FILE_NAME "registry" /* in the data directory */
 
+/* What a file is called, and the rest of "'PATH', " when it is damaged. */
+struct registry_file_kind {
+    const char *name;
+    const char *damaged;
+};
+
+extern const struct registry_file_kind registry_file_main;
+extern const struct registry_file_kind registry_file_resume;
+
 struct registry_file {
     char path[FILE_PATH_BYTES_MAX];
     struct registry *registry;
@@ -29,6 +38,7 @@ struct registry_file {
 /* Merge what it has into the registry. RC_CORRUPT, RC_UNSUPPORTED (a newer
  * version), or as file_read(). */
 int registry_file_open(struct registry_file *f,
+                       const struct registry_file_kind *kind,
                        const char *data_dir,
                        struct registry *registry,
                        struct why *why);

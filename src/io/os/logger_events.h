@@ -355,6 +355,22 @@
       INFO,                                                                    \
       "node.stopping",                                                         \
       "The node was asked to stop and is disconnecting its clients.")          \
+    X(RESUME_LOST,                                                             \
+      WARN,                                                                    \
+      "resume.lost",                                                           \
+      "A client without cursors subscribed again and may have missed events. " \
+      "The client cannot be told. The line names the channel and the reason.") \
+    X(RESUME_NOT_SAVED,                                                        \
+      ERROR,                                                                   \
+      "resume.not_saved",                                                      \
+      "The node could not write its resume file and will try again. After a "  \
+      "restart, clients may miss events or get them twice. Repair the file "   \
+      "or directory that the reason names.")                                   \
+    X(RESUME_REFUSED,                                                          \
+      WARN,                                                                    \
+      "resume.refused",                                                        \
+      "A subscription works but cannot be resumed, because a limit is "        \
+      "reached. Raise the limit that the reason names, or shorten resume.")    \
     X(SINK_BEGUN,                                                              \
       INFO,                                                                    \
       "sink.begun",                                                            \

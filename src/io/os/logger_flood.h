@@ -31,6 +31,9 @@ enum logger_flood_kind {
     LOGGER_FLOOD_REGISTRY,    /* writes of its file that fail */
     LOGGER_FLOOD_AUTH,        /* providers and authorizers that fail */
     LOGGER_FLOOD_AUDIT,       /* writes of the audit log that do */
+    LOGGER_FLOOD_RESUME_LOST, /* resumes that missed events */
+    LOGGER_FLOOD_RESUME_FULL, /* subscriptions over the resume limits */
+    LOGGER_FLOOD_RESUME_FILE, /* failed writes of the resume file */
     LOGGER_FLOOD_COUNT,
 };
 

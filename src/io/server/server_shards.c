@@ -54,6 +54,12 @@ static void tell_news(enum shard_news news,
     case SHARD_CONNECTION_LOST:
         logger_flood(LOGGER_FLOOD_UNTOLD, 1, NEWS);
         break;
+    case SHARD_RESUME_LOST:
+        logger_flood(LOGGER_FLOOD_RESUME_LOST, 1, NEWS);
+        break;
+    case SHARD_RESUME_REFUSED:
+        logger_flood(LOGGER_FLOOD_RESUME_FULL, 1, NEWS);
+        break;
     case SHARD_SINK_GAP:
         logger_flood(LOGGER_FLOOD_SINK_GAPS, 1, NEWS);
         break;
@@ -100,6 +106,7 @@ static void complete(struct shard_options *o,
     o->node = common->node;
     o->registry = common->shared.registry;
     o->roster = common->shared.roster;
+    o->resumes = common->shared.resumes;
     o->limiter = common->shared.limiter;
     o->audit = audit_log_view(&common->audit);
     o->certified = certified;

@@ -19,17 +19,31 @@ static void lock_registry(void *context)
     pthread_mutex_lock(&((struct server_shared *)context)->registry_lock);
 }
 
-static void unlock_registry(void *context, bool changed)
+static void announce(struct server_shared *s, bool changed)
 {
-    struct server_shared *s = context;
-
-    pthread_mutex_unlock(&s->registry_lock);
     if (changed && s->cluster != NULL) {
         cluster_loop_wake(s->cluster);
     }
     if (changed && s->server != NULL && !atomic_exchange(&s->told, true)) {
         mailbox_post(s->server, &(struct mail){.kind = MAIL_SHARED}, 1);
     }
+}
+
+static void unlock_registry(void *context, bool changed)
+{
+    pthread_mutex_unlock(&((struct server_shared *)context)->registry_lock);
+    announce(context, changed);
+}
+
+static void lock_resumes(void *context)
+{
+    pthread_mutex_lock(&((struct server_shared *)context)->resumes_lock);
+}
+
+static void unlock_resumes(void *context, bool changed)
+{
+    pthread_mutex_unlock(&((struct server_shared *)context)->resumes_lock);
+    announce(context, changed);
 }
 
 static void lock_roster(void *context)
@@ -64,30 +78,43 @@ int server_shared_open(struct server_shared *s,
                        struct why *why)
 {
     uint64_t random[3];
+    int rc;
 
     randombytes_buf(random, sizeof(random));
     check(pthread_mutex_init(&s->registry_lock, NULL) == 0 &&
           pthread_mutex_init(&s->roster_lock, NULL) == 0 &&
+          pthread_mutex_init(&s->resumes_lock, NULL) == 0 &&
           pthread_mutex_init(&s->limiter_lock, NULL) == 0);
     s->registry =
         registry_new(node, (struct guard){s, lock_registry, unlock_registry});
+    s->resumes =
+        registry_new(node, (struct guard){s, lock_resumes, unlock_resumes});
     s->roster = roster_new(
         random[0], random[1], (struct guard){s, lock_roster, unlock_roster});
     s->limiter = limiter_new(
         random[2],
         (struct guard){&s->limiter_lock, lock_limiter, unlock_limiter});
-    return registry_file_open(&s->file, data_dir, s->registry, why);
+    rc = registry_file_open(
+        &s->file, &registry_file_main, data_dir, s->registry, why);
+    return rc != 0 ? rc
+                   : registry_file_open(&s->resumes_file,
+                                        &registry_file_resume,
+                                        data_dir,
+                                        s->resumes,
+                                        why);
 }
 
 void server_shared_close(struct server_shared *s)
 {
     if (s->registry != NULL) {
         registry_free(s->registry);
+        registry_free(s->resumes);
         roster_free(s->roster);
         limiter_free(s->limiter);
         pthread_mutex_destroy(&s->limiter_lock);
         pthread_mutex_destroy(&s->registry_lock);
         pthread_mutex_destroy(&s->roster_lock);
+        pthread_mutex_destroy(&s->resumes_lock);
     }
 }
 
@@ -97,14 +124,17 @@ void server_shared_watch(struct server_shared *s,
 {
     s->server = server;
     check(uv_timer_init(loop, &s->again) == 0);
-    s->again.data = s;
+    check(uv_timer_init(loop, &s->resumes_again) == 0);
+    s->again.data = s->resumes_again.data = s;
 }
 
 void server_shared_unwatch(struct server_shared *s)
 {
     (void)uv_timer_stop(&s->again);
+    (void)uv_timer_stop(&s->resumes_again);
     server_shared_save(s);
     uv_close((uv_handle_t *)&s->again, NULL);
+    uv_close((uv_handle_t *)&s->resumes_again, NULL);
 }
 
 static void on_again(uv_timer_t *timer)
@@ -112,14 +142,22 @@ static void on_again(uv_timer_t *timer)
     server_shared_save(timer->data);
 }
 
-void server_shared_save(struct server_shared *s)
+static void save(struct registry_file *file,
+                 uv_timer_t *again,
+                 enum logger_flood_kind failure)
 {
     struct why why;
 
-    atomic_store(&s->told, false);
-    if (!uv_is_active((uv_handle_t *)&s->again) &&
-        registry_file_save(&s->file, &why) != 0) {
-        logger_flood(LOGGER_FLOOD_REGISTRY, 1, "reason=\"%s\"", why.text);
-        (void)uv_timer_start(&s->again, on_again, AGAIN_MS, 0);
+    if (!uv_is_active((uv_handle_t *)again) &&
+        registry_file_save(file, &why) != 0) {
+        logger_flood(failure, 1, "reason=\"%s\"", why.text);
+        (void)uv_timer_start(again, on_again, AGAIN_MS, 0);
     }
+}
+
+void server_shared_save(struct server_shared *s)
+{
+    atomic_store(&s->told, false);
+    save(&s->file, &s->again, LOGGER_FLOOD_REGISTRY);
+    save(&s->resumes_file, &s->resumes_again, LOGGER_FLOOD_RESUME_FILE);
 }

@@ -18,11 +18,15 @@ struct cluster_loop;
 struct server_shared {
     struct registry *registry;
     struct roster *roster;
+    struct registry *resumes; /* src/node/resume/resume_record.h */
     struct limiter *limiter;
     pthread_mutex_t limiter_lock;
     pthread_mutex_t registry_lock;
     pthread_mutex_t roster_lock;
+    pthread_mutex_t resumes_lock;
     struct registry_file file;
+    struct registry_file resumes_file;
+    uv_timer_t resumes_again;
     uv_timer_t again; /* after a save that failed */
     atomic_bool told; /* MAIL_SHARED is on its way */
     /* Set while no other thread runs; NULL: nobody. */

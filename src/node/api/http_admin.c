@@ -72,6 +72,11 @@ enum problem http_admin_metrics(struct client *client, struct moment now)
     tell(text,
          METRICS_TOLD_presence_bytes_max,
          options->rules.limits->presence_bytes_max);
+    tell(
+        text, METRICS_TOLD_resume_bytes, registry_live_bytes(options->resumes));
+    tell(text,
+         METRICS_TOLD_resume_bytes_max,
+         options->rules.limits->resume_bytes_max);
     tell(text, METRICS_TOLD_registry_bytes, registry_bytes(options->registry));
 #define X(name, kind, help) \
     tell_apis(text, METRICS_TOLD_##name, &options->rules);

@@ -267,9 +267,11 @@ static bool drop_message(void *context,
                          enum ws_stream_kind kind,
                          struct bytes message)
 {
-    (void)context;
-    (void)kind;
-    (void)message;
+    struct client *c = context;
+
+    if (kind == WS_STREAM_PONG && c->protocol->pong != NULL) {
+        c->protocol->pong(c, message);
+    }
     return true;
 }
 
@@ -283,7 +285,7 @@ void client_read_past(struct client *c, struct bytes in)
     }
     buffer_init(&answer, 1024);
     (void)ws_stream_receive(
-        &c->ws, c->shard->ws_pool, in, &answer, drop_message, NULL);
+        &c->ws, c->shard->ws_pool, in, &answer, drop_message, c);
     buffer_done(&answer);
     if (c->ws.closed && c->out.len == 0) {
         move_to(&c->shard->queues.closing, &c->close_node);

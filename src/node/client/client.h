@@ -29,6 +29,7 @@
 struct connection_note;
 struct history;
 struct http_route;
+struct resume_session;
 struct shard;
 
 enum client_state {
@@ -98,6 +99,7 @@ struct client {
     struct list unfinished_node; /* while it is charged */
     bool blocked : 1;            /* the socket took less than it was given */
     bool held : 1;       /* is sent nothing, and not read, for a moment */
+    bool saving : 1;     /* is sent nothing yet: resume_table.h */
     bool keep_alive : 1; /* of the request being answered */
     bool head_only : 1;
     bool websocket : 1;   /* speaks, or spoke, WebSocket */
@@ -140,7 +142,8 @@ struct client {
 
     struct list replays;     /* of its subscriptions, the next to read first */
     struct history *history; /* while it asks for that */
-    struct connection_note *note; /* connection_event.h; may be NULL */
+    struct connection_note *note;  /* connection_event.h; may be NULL */
+    struct resume_session *resume; /* resume_session.h; may be NULL */
 
     struct list send_node;   /* has output this turn */
     struct list close_node;  /* is to be closed */

@@ -12,8 +12,8 @@
 struct client;
 struct publish;
 
-/* Functions are called for clients that do not close, but for `answer` and
- * `close`. */
+/* Functions are called for clients that do not close, but for `answer`, `pong`
+ * and `close`. */
 struct protocol {
     /* Bytes from its peer, borrowed. Returns how many were used: the others are
      * given again when they may be (client_resume()), or to the row that it has
@@ -53,6 +53,9 @@ struct protocol {
                    struct bytes message,
                    enum problem problem,
                    const struct problem_words *words);
+    /* A WebSocket pong has come while it closes. May be NULL. */
+    void (*pong)(struct client *client, struct bytes payload);
+
     /* It is about to be freed, and has no subscriptions. May be NULL. */
     void (*close)(struct client *client);
 };

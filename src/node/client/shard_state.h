@@ -53,6 +53,8 @@ struct shard {
     struct http_parsers *parsers;     /* http_parser.h */
     struct walk *walk;                /* walk.h */
     struct drain *drain;              /* drain.h */
+    struct resume_table *resumes;     /* resume_state.h */
+    uint64_t resume_due_ms;           /* for resume_table_tick() */
 };
 
 /* Count in this shard's metrics; `n` may be negative, for a gauge. */

@@ -91,6 +91,10 @@
     X(catchup_lost,                                                            \
       "counter",                                                               \
       "Clients without cursors disconnected because of a gap")                 \
+    X(resumes, "counter", "Subscriptions resumed by their id")                 \
+    X(resumes_lost, "counter", "Resumes that may have missed events")          \
+    X(resumes_refused, "counter", "Subscriptions over a resume limit")         \
+    X(resume_writes, "counter", "Positions written to the resume state")       \
     X(unfinished_bytes,                                                        \
       "gauge",                                                                 \
       "Bytes of partly received requests and messages")                        \
@@ -256,6 +260,8 @@
     X(sink_paused, "gauge", "1 if the sink is paused, otherwise 0")            \
     X(presence_bytes, "gauge", "Memory used by this node's presence entries")  \
     X(presence_bytes_max, "gauge", "Value of limits.presence_bytes_max")       \
+    X(resume_bytes, "gauge", "Memory of the cluster's resume state")           \
+    X(resume_bytes_max, "gauge", "The limit of that memory")                   \
     X(registry_bytes, "gauge", "Size of the shared catalog and sink state")    \
     METRICS_API_MAP(X)
 

@@ -17,6 +17,8 @@
 
 #define NAMESPACE_MEMBERS_MAX 1000 /* of a channel, that are listed */
 
+#define NAMESPACE_RESUME_MS_MAX (UINT64_C(24) * 3600 * 1000)
+
 /* The node's own: nobody else publishes there, and no star alone opens it. */
 #define NAMESPACE_SYSTEM "weir"
 
@@ -38,6 +40,7 @@ struct namespace_rules {
     bool history;       /* whether its events can be had later */
     uint64_t replay_ms; /* given to subscriptions that know no cursors; only
                            whole seconds of it */
+    uint64_t resume_ms; /* how long they can resume; 0: they cannot */
     bool presence;
     uint64_t presence_grace_ms;
     size_t presence_members_max;

@@ -36,7 +36,9 @@ struct shard_limits {
     uint16_t subscriptions_max;       /* a connection */
     uint16_t publishes_in_flight_max; /* a WebSocket connection */
     size_t publish_events_max;
-    size_t presence_bytes_max; /* of the node's seats */
+    size_t presence_bytes_max;   /* of the node's seats */
+    size_t resume_bytes_max;     /* of the cluster's resume state */
+    size_t resume_principal_max; /* records of one principal */
     uint64_t request_timeout_ms;
     uint64_t idle_timeout_ms;
     uint64_t write_timeout_ms;
@@ -161,6 +163,8 @@ enum shard_news {
     SHARD_AUTH_FAILED,
     SHARD_HANDLER_FAILED,
     SHARD_CONNECTION_LOST,
+    SHARD_RESUME_LOST,
+    SHARD_RESUME_REFUSED,
     SHARD_SINK_BEGUN,
     SHARD_SINK_FAILED,
     SHARD_SINK_RECOVERED,
@@ -210,6 +214,7 @@ struct shard_options {
     void (*told)(enum shard_news news, const char *name, const char *reason);
     struct registry *registry;
     struct roster *roster;
+    struct registry *resumes; /* resume_record.h; needed for resume_ms */
     struct limiter *limiter;
     struct shard_audit audit;
 

@@ -20,6 +20,7 @@ void replay_begin(struct subscription *subscription,
     replay->from_place = start->place;
     replay->since_place = start->since_place;
     replay->only_retained = start->only_retained;
+    replay->resumed = start->resumed;
     replay->at = vector_compact(&start->at);
     replay->last = start->last;
     replay->first_place = start->place + 1;

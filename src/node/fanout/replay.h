@@ -26,6 +26,7 @@ struct replay {
      * REPLAY_SLOW: nothing is, it is told that it was slow. */
     uint64_t since_place;
     bool only_retained; /* what had left its window by then is not missed */
+    bool resumed;       /* it began with replay_find_resumed() */
     struct vector *at;  /* compact: has seen, or was told that it cannot */
     uint64_t last; /* not 0: it reads back first, for so many events more */
     uint64_t first_place; /* with `last`: the oldest found so far */

@@ -200,6 +200,30 @@ enum problem replay_find(const struct shard_options *options,
                      options, &present, patterns, pattern_count, ret);
 }
 
+void replay_find_resumed(const struct shard_options *options,
+                         struct moment now,
+                         const struct vector *after,
+                         struct replay_start *ret)
+{
+    const struct shard_lookup *lookup = &options->lookup;
+    struct vector have;
+
+    (void)lookup->vector(lookup->context, &have);
+    *ret = (struct replay_start){.resumed = true};
+    for (size_t i = 0; i < after->count; i++) {
+        const struct vector_entry *e = &after->entries[i];
+        uint64_t had = vector_get(&have, e->origin);
+
+        if (lookup->knows(lookup->context, e->origin)) {
+            bool possible = e->sequence <= had ||
+                            may_come(options, now, &have, e->sequence);
+
+            (void)vector_set(&ret->at, e->origin, possible ? e->sequence : had);
+        }
+    }
+    ret->place = lookup->seek(lookup->context, &ret->at);
+}
+
 bool replay_find_retained(const struct shard_options *options,
                           const struct subscription *subscription)
 {

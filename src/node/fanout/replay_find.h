@@ -17,6 +17,7 @@ struct replay_start {
     uint64_t place; /* the first to read */
     uint64_t since_place;
     bool only_retained;
+    bool resumed;
     struct vector at;
     uint64_t last; /* not 0: yet to be found, so many events back; `at` is no
                       more than what the log has let go of */
@@ -35,6 +36,14 @@ enum problem replay_find(const struct shard_options *options,
                          const struct channel_name *patterns,
                          size_t pattern_count,
                          const struct replay_request *request,
+                         struct replay_start *ret);
+
+/* Where a subscription continues that has confirmed `after`. Its client cannot
+ * choose another start, so this never fails: the parts of `after` that this
+ * node cannot have are ignored, at the risk of duplicates. */
+void replay_find_resumed(const struct shard_options *options,
+                         struct moment now,
+                         const struct vector *after,
                          struct replay_start *ret);
 
 /* Whether all of its events can be had later: each of its namespaces has a

@@ -26,6 +26,7 @@
 #include "src/node/mode/modes.h"
 #include "src/node/presence/presence.h"
 #include "src/node/presence/presence_text.h"
+#include "src/node/resume/resume_table.h"
 #include "src/node/shard/deadline.h"
 #include "src/node/shard/drain.h"
 #include "src/node/shard/receive.h"
@@ -72,6 +73,7 @@ struct shard *shard_new(const struct shard_options *options)
     shard->handlers = handler_run_table_new(options->seed);
     shard->presences = presence_table_new(options->seed);
     shard->walk = walk_new();
+    resume_table_init(shard);
     return shard;
 }
 
@@ -91,6 +93,7 @@ void shard_free(struct shard *shard)
     if (shard == NULL) {
         return;
     }
+    resume_table_done(shard);
     for (uint32_t i = 0; i < shard->clients.slot_count; i++) {
         if (shard->clients.slots[i] != NULL) {
             empty(shard->clients.slots[i]);
@@ -164,7 +167,9 @@ static void count_unsent(struct client *c, size_t bytes)
 
 uint64_t shard_deadline_ms(const struct shard *shard)
 {
-    return smaller(smaller(drain_next_ms(shard), deadline_next_ms(shard)),
+    uint64_t due_ms = smaller(drain_next_ms(shard), deadline_next_ms(shard));
+
+    return smaller(smaller(due_ms, shard->resume_due_ms),
                    smaller(presence_due_ms(shard), sink_table_due_ms(shard)));
 }
 
@@ -174,6 +179,7 @@ static void tick(struct shard *shard, struct moment now)
     modes_tick(&shard->modes);
     deadline_expire(shard, now);
     presence_tick(shard);
+    resume_table_tick(shard);
     sink_table_tick(shard);
 }
 
@@ -259,7 +265,7 @@ bool shard_next_send(struct shard *shard,
     while ((node = list_pop_front(&shard->queues.sending)) != NULL) {
         struct client *c = list_entry(node, struct client, send_node);
 
-        if (c->blocked || c->held) {
+        if (c->blocked || c->held || c->saving) {
             delivery_render(c);
             count_unsent(c, c->blocked ? c->out.len : 0);
             continue;

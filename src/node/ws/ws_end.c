@@ -13,6 +13,7 @@
 #include "src/node/fanout/subscriber.h"
 #include "src/node/fanout/subscription.h"
 #include "src/node/presence/connection_event.h"
+#include "src/node/resume/resume_session.h"
 #include "src/node/ws/ws_output.h"
 
 static void report(struct subscription *s, enum problem problem)
@@ -26,6 +27,7 @@ void ws_end_connection(struct client *client,
                        enum problem problem)
 {
     check(problem != PROBLEM_NONE);
+    resume_session_flush(client); /* while it still gets events */
     if (client->refusal == PROBLEM_NONE) {
         client->refusal = problem;
     }
@@ -60,6 +62,7 @@ void ws_end_subscription(struct subscription *s,
         return;
     }
     delivery_render(c);
+    resume_session_flush(c);
     report(s, problem);
     subscriber_drop(s);
 }

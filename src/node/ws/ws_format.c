@@ -6,11 +6,16 @@
 #include "base/check.h"
 #include "proto/appsync/answer.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/fanout/replay.h"
 #include "src/node/fanout/subscription.h"
 #include "src/node/presence/connection_event.h"
 #include "src/node/presence/presence.h"
+#include "src/node/resume/resume.h"
+#include "src/node/resume/resume_session.h"
 #include "src/node/ws/ws_end.h"
 #include "src/node/ws/ws_output.h"
+
+#include <string.h>
 
 static void print_plain(struct buffer *out, const struct answer_event *event)
 {
@@ -37,7 +42,14 @@ static bool gap_plain(struct subscription *s,
                       struct moment now,
                       const struct answer_gap *gap)
 {
-    (void)gap;
+    if (s->replay->resumed) {
+        /* After a close it would resume into the same gap again. */
+        resume_lost(s,
+                    strcmp(gap->reason, "corrupt") == 0
+                        ? "a stored event is damaged"
+                        : "events have left the retention window");
+        return true;
+    }
     shard_count(s->client->shard, gaps, 1);
     shard_count(s->client->shard, catchup_lost, 1);
     ws_output_close(s->client, now, 1013, "events were missed");
@@ -73,6 +85,7 @@ static void presence(struct subscription *s, struct bytes json)
 
 static void dropped(struct subscription *s)
 {
+    resume_session_drop(s);
     presence_leave(s);
     connection_event_subscription(s, "unsubscribed");
 }

@@ -9,6 +9,7 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/delivery.h"
 #include "src/node/presence/connection_event.h"
+#include "src/node/resume/resume_session.h"
 
 struct buffer *ws_output_begin(struct client *client)
 {
@@ -47,6 +48,7 @@ void ws_output_close(struct client *client,
     if (client->state != CLIENT_WS_OPEN) {
         return;
     }
+    resume_session_flush(client);
     connection_event_goodbye(client, code, bytes_text(reason));
     if (!client->ignores_close) {
         ws_stream_close(&client->ws,

@@ -18,6 +18,7 @@
 #include "src/node/handler/handler_publish.h"
 #include "src/node/mode/mode.h"
 #include "src/node/presence/connection_event.h"
+#include "src/node/resume/resume_session.h"
 #include "src/node/ws/ws_end.h"
 #include "src/node/ws/ws_output.h"
 #include "src/node/ws/ws_renew.h"
@@ -228,7 +229,11 @@ static bool on_message(void *context,
     struct client_msg msg;
     enum problem problem;
 
-    if (kind == WS_STREAM_PONG || c->state == CLIENT_CLOSING) {
+    if (kind == WS_STREAM_PONG) {
+        resume_session_pong(c, message);
+        return true;
+    }
+    if (c->state == CLIENT_CLOSING) {
         return true; /* after our goodbye, only the peer's matters */
     }
     shard_count(c->shard, messages_in, 1);
@@ -337,6 +342,12 @@ static void refuse_more(struct client *client, struct moment now)
     ws_output_close(client, now, 1013, "the server is busy: try again later");
 }
 
+static void closed(struct client *client)
+{
+    resume_session_end(client);
+    connection_event_disconnected(client);
+}
+
 static const struct protocol protocol = {
     .receive = receive,
     .answer = answer,
@@ -346,7 +357,8 @@ static const struct protocol protocol = {
     .refuse = refuse_more,
     .leave = leave,
     .judged = judged,
-    .close = connection_event_disconnected,
+    .pong = resume_session_pong,
+    .close = closed,
 };
 
 void ws_session_begin(struct client *client,

@@ -21,6 +21,8 @@
 #include "src/node/mode/mode.h"
 #include "src/node/presence/connection_event.h"
 #include "src/node/presence/presence.h"
+#include "src/node/resume/resume.h"
+#include "src/node/resume/resume_session.h"
 #include "src/node/ws/ws_end.h"
 #include "src/node/ws/ws_format.h"
 #include "src/node/ws/ws_output.h"
@@ -71,9 +73,16 @@ static enum problem begin(struct client *c,
     struct replay_start start;
     struct presence *presence = NULL;
     struct subscription *s;
-    enum problem problem =
-        replay_find(&shard->options, shard->now, pattern, 1, &request, &start);
+    struct resume_claim claim = {0};
+    struct vector confirmed;
+    enum problem problem = PROBLEM_NONE;
 
+    if (plain && resume_find(c, msg->id, pattern, &claim, &confirmed)) {
+        replay_find_resumed(&shard->options, shard->now, &confirmed, &start);
+    } else {
+        problem = replay_find(
+            &shard->options, shard->now, pattern, 1, &request, &start);
+    }
     /* What was noted for this client is older than the subscription. */
     delivery_render(c);
     if (problem == PROBLEM_NONE) {
@@ -95,9 +104,10 @@ static enum problem begin(struct client *c,
     if (start.last == 0) {
         ws_format_subscribed(s, &start.at);
     }
-    if (request.kind != REPLAY_NONE) {
+    if (request.kind != REPLAY_NONE || start.resumed) {
         replay_begin(s, &start);
     }
+    resume_begin(s, &claim, &start.at);
     return PROBLEM_NONE;
 }
 
@@ -181,6 +191,7 @@ void ws_subscribe_end(struct client *c, const struct client_msg *msg)
         /* Its beginning is still looked for: it is here, with no event. */
         s->format->begun(s, &c->shard->fanout->vector);
     }
+    resume_session_cancel(s);
     subscriber_drop(s);
     answer_success(ws_output_begin(c), "unsubscribe_success", msg->id);
     ws_output_send(c);

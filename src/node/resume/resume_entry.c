@@ -1,0 +1,153 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The event path does nothing for an entry. A probe reads what the fan-out
+ * keeps anyway: after_place, or the vector of the replay. */
+#include "src/node/resume/resume_entry.h"
+
+#include "base/alloc.h"
+#include "src/node/client/shard_state.h"
+#include "src/node/fanout/replay.h"
+#include "src/node/fanout/subscription.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define NOT_LIVE UINT64_MAX
+
+struct resume_position *resume_entry_position(const struct vector *at)
+{
+    struct resume_position *p = alloc_raw(sizeof(*p));
+
+    *p = (struct resume_position){.references = 1, .at = vector_compact(at)};
+    return p;
+}
+
+struct resume_position *resume_entry_ref(struct resume_position *p)
+{
+    p->references++;
+    return p;
+}
+
+void resume_entry_unref(struct resume_position *p)
+{
+    if (p != NULL && --p->references == 0) {
+        free(p->at);
+        free(p);
+    }
+}
+
+struct resume_entry *resume_entry_new(struct subscription *s,
+                                      const struct vector *at)
+{
+    struct resume_entry *e = alloc_zero(sizeof(*e));
+
+    list_init(&e->node);
+    e->client = s->client;
+    e->subscription = s;
+    e->confirmed = resume_entry_position(at);
+    e->probed_place = s->replay == NULL ? s->after_place : NOT_LIVE;
+    return e;
+}
+
+void resume_entry_free(struct resume_entry *e)
+{
+    for (size_t i = 0; i < e->probe_count; i++) {
+        resume_entry_unref(e->probes[i]);
+    }
+    resume_entry_unref(e->confirmed);
+    list_remove(&e->node);
+    free(e);
+}
+
+bool resume_entry_covers(const struct resume_entry *e,
+                         const struct resume_position *p)
+{
+    return e->confirmed == p || vector_covers(e->confirmed->at, p->at);
+}
+
+/* A subscription can start ahead of its shard, and must not move back. */
+static void confirm(struct resume_entry *e, struct resume_position *p)
+{
+    struct resume_position *old = e->confirmed;
+    struct vector both;
+
+    if (old == p) {
+        return;
+    }
+    e->moved |= !vector_covers(old->at, p->at);
+    if (vector_covers(p->at, old->at)) {
+        e->confirmed = resume_entry_ref(p);
+    } else {
+        vector_copy(&both, old->at);
+        vector_merge(&both, p->at);
+        e->confirmed = resume_entry_position(&both);
+    }
+    resume_entry_unref(old);
+}
+
+bool resume_entry_probe(struct resume_entry *e,
+                        struct resume_position *walked,
+                        uint32_t ping,
+                        bool final)
+{
+    const struct subscription *s = e->subscription;
+    const struct replay *replay = s->replay;
+
+    if (replay == NULL && s->after_place == e->probed_place) {
+        /* It was sent nothing since the last probe. */
+        if (e->probe_count == 0) {
+            confirm(e, walked);
+        }
+        return false;
+    }
+    if (replay != NULL && vector_covers(e->confirmed->at, replay->at)) {
+        return false;
+    }
+    if (e->probe_count == RESUME_ENTRY_PROBES_MAX) {
+        if (!final) {
+            return false;
+        }
+        resume_entry_unref(e->probes[--e->probe_count]);
+    }
+    e->probes[e->probe_count] = replay == NULL
+                                    ? resume_entry_ref(walked)
+                                    : resume_entry_position(replay->at);
+    e->pings[e->probe_count++] = ping;
+    e->probed_place = replay == NULL ? s->after_place : NOT_LIVE;
+    return true;
+}
+
+void resume_entry_pong(struct resume_entry *e, uint32_t ping)
+{
+    while (e->probe_count > 0 && e->pings[0] <= ping) {
+        confirm(e, e->probes[0]);
+        resume_entry_unref(e->probes[0]);
+        e->probe_count--;
+        for (size_t i = 0; i < e->probe_count; i++) {
+            e->probes[i] = e->probes[i + 1];
+            e->pings[i] = e->pings[i + 1];
+        }
+    }
+}
+
+bool resume_entry_owns(const struct resume_entry *e, bool lapsed)
+{
+    struct resume_record_name latest = e->name;
+
+    if (!resume_record_latest(e->client->shard->options.resumes, &latest) ||
+        latest.claim < e->name.claim) {
+        return lapsed;
+    }
+    return memcmp(&latest, &e->name, sizeof(latest)) == 0;
+}
+
+void resume_entry_write(struct resume_entry *e, enum resume_record_state state)
+{
+    const struct shard *shard = e->client->shard;
+
+    e->record.state = state;
+    e->record.written_ms = shard->now.wall_ms;
+    e->moved = false;
+    resume_record_put(
+        shard->options.resumes, &e->name, &e->record, e->confirmed->at);
+    shard_count(shard, resume_writes, 1);
+}

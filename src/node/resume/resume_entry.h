@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a shard knows of one resumable subscription: the position that its
+ * client has confirmed, the positions that await a pong, and what its record
+ * says. An entry outlives its subscription until the last pong has come. */
+#ifndef NODE_RESUME_RESUME_ENTRY_H
+#define NODE_RESUME_RESUME_ENTRY_H
+
+#include "base/container/list.h"
+#include "src/node/resume/resume_record.h"
+
+struct client;
+struct subscription;
+
+/* Unanswered pings for one subscription. */
+#define RESUME_ENTRY_PROBES_MAX 4
+
+/* An immutable vector. Subscriptions that keep up share one. */
+struct resume_position {
+    size_t references;
+    struct vector *at; /* compact */
+};
+
+struct resume_entry {
+    struct list node; /* in its session */
+    struct client *client;
+    struct subscription *subscription; /* NULL: it has ended */
+    struct resume_record_name name;
+    struct resume_record record; /* as last written */
+    struct resume_position *confirmed;
+    struct resume_position *probes[RESUME_ENTRY_PROBES_MAX]; /* oldest first */
+    uint32_t pings[RESUME_ENTRY_PROBES_MAX]; /* the number of each one's ping */
+    uint64_t probed_place; /* after_place at the last probe, if it was live */
+    uint8_t probe_count;
+    uint8_t rounds_ended; /* since its subscription ended */
+    bool moved;           /* `confirmed` is ahead of the record */
+};
+
+/* A new position with one reference, another reference, and one less. The last
+ * accepts NULL. */
+struct resume_position *resume_entry_position(const struct vector *at);
+struct resume_position *resume_entry_ref(struct resume_position *p);
+void resume_entry_unref(struct resume_position *p);
+
+/* The entry of a subscription that starts at `at`. The caller links it, and
+ * sets its name and record. */
+struct resume_entry *resume_entry_new(struct subscription *s,
+                                      const struct vector *at);
+void resume_entry_free(struct resume_entry *e); /* and unlink it */
+
+/* Note how far the subscription has been sent events. `walked` is the shard's
+ * position. Returns true if the client must answer ping number `ping` to
+ * confirm that. Only a `final` probe replaces another when there is no room. */
+bool resume_entry_probe(struct resume_entry *e,
+                        struct resume_position *walked,
+                        uint32_t ping,
+                        bool final);
+
+/* The client has answered that ping, and so has received the earlier ones. */
+void resume_entry_pong(struct resume_entry *e, uint32_t ping);
+
+/* Whether the client has confirmed all that `p` covers. */
+bool resume_entry_covers(const struct resume_entry *e,
+                         const struct resume_position *p);
+
+/* Whether its record is the highest claim. If the record may have expired
+ * (`lapsed`), it is enough that there is no higher one. */
+bool resume_entry_owns(const struct resume_entry *e, bool lapsed);
+
+/* Write its record, with the confirmed position. */
+void resume_entry_write(struct resume_entry *e, enum resume_record_state state);
+
+#endif

@@ -1,0 +1,203 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* One ping serves all subscriptions of a connection. */
+#include "src/node/resume/resume_session.h"
+
+#include "base/alloc.h"
+#include "proto/ws/ws_frame.h"
+#include "src/node/client/shard_state.h"
+#include "src/node/fanout/delivery.h"
+#include "src/node/fanout/fanout_state.h"
+#include "src/node/resume/resume_state.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* A client may send pongs of its own, which confirm nothing. */
+static const struct bytes ping_prefix = BYTES_LITERAL("weir");
+
+struct resume_session *resume_session_of(struct client *c)
+{
+    struct resume_session *session = c->resume;
+
+    if (session == NULL) {
+        session = c->resume = alloc_zero(sizeof(*session));
+        session->client = c;
+        list_init(&session->entries);
+        list_init(&session->saving_node);
+        list_push_back(&c->shard->resumes->sessions, &session->node);
+    }
+    return session;
+}
+
+struct resume_position *resume_session_walked(struct shard *shard)
+{
+    struct resume_table *t = shard->resumes;
+    const struct vector *at = &shard->fanout->vector;
+
+    if (t->walked == NULL || t->walked->at->count != at->count ||
+        memcmp(t->walked->at, at, vector_bytes(at)) != 0) {
+        resume_entry_unref(t->walked);
+        t->walked = resume_entry_position(at);
+    }
+    return t->walked;
+}
+
+static void send_ping(struct client *c, uint32_t ping)
+{
+    uint8_t payload[8];
+
+    memcpy(payload, ping_prefix.data, ping_prefix.len);
+    for (size_t i = 0; i < sizeof(ping); i++) {
+        payload[ping_prefix.len + i] = (uint8_t)(ping >> (8 * i));
+    }
+    ws_frame_append(delivery_output(c),
+                    WS_FRAME_PING,
+                    bytes_of(payload, sizeof(payload)),
+                    NULL);
+}
+
+/* The fan-out skips a client that closes, so its subscriptions look idle while
+ * they miss events: they are not probed. */
+static void probe(struct client *c, struct resume_position *walked, bool final)
+{
+    struct resume_session *session = c->resume;
+    bool asks = false;
+
+    if (!client_subscribes(c) || c->ws.close_sent) {
+        return;
+    }
+    list_each(node, &session->entries)
+    {
+        struct resume_entry *e = list_entry(node, struct resume_entry, node);
+
+        if (e->subscription != NULL) {
+            asks |= resume_entry_probe(e, walked, session->ping + 1, final);
+        }
+    }
+    if (asks) {
+        send_ping(c, ++session->ping);
+    }
+}
+
+void resume_session_probe(struct client *c, struct resume_position *walked)
+{
+    if (c->resume != NULL) {
+        probe(c, walked, false);
+    }
+}
+
+void resume_session_flush(struct client *c)
+{
+    if (c->resume != NULL) {
+        probe(c, resume_session_walked(c->shard), true);
+    }
+}
+
+void resume_session_finish(struct resume_entry *e)
+{
+    if (resume_entry_owns(e, false)) {
+        resume_entry_write(e, RESUME_RECORD_ENDED);
+    }
+    resume_entry_free(e);
+}
+
+/* The last position is written at once: the client may be about to reconnect,
+ * and the socket may take seconds to close. */
+void resume_session_pong(struct client *c, struct bytes payload)
+{
+    struct bytes prefix;
+    uint32_t ping;
+
+    if (c->resume == NULL || !bytes_take(&payload, ping_prefix.len, &prefix) ||
+        !bytes_equal(prefix, ping_prefix) || !bytes_take_u32(&payload, &ping) ||
+        payload.len > 0 || ping > c->resume->ping) {
+        return;
+    }
+    list_each_safe(node, &c->resume->entries)
+    {
+        struct resume_entry *e = list_entry(node, struct resume_entry, node);
+
+        resume_entry_pong(e, ping);
+        if (e->probe_count == 0 &&
+            (e->subscription == NULL || !client_subscribes(c))) {
+            resume_session_finish(e);
+        }
+    }
+}
+
+static struct resume_entry *entry_of(const struct subscription *s)
+{
+    if (s->client->resume == NULL) {
+        return NULL;
+    }
+    list_each(node, &s->client->resume->entries)
+    {
+        struct resume_entry *e = list_entry(node, struct resume_entry, node);
+
+        if (e->subscription == s) {
+            return e;
+        }
+    }
+    return NULL;
+}
+
+void resume_session_drop(struct subscription *s)
+{
+    struct resume_entry *e = entry_of(s);
+
+    if (e == NULL) {
+        return;
+    }
+    e->subscription = NULL;
+    if (e->probe_count == 0) {
+        resume_session_finish(e);
+    }
+}
+
+void resume_session_cancel(struct subscription *s)
+{
+    const struct shard *shard = s->client->shard;
+    struct resume_entry *e = entry_of(s);
+
+    if (e == NULL) {
+        return;
+    }
+    if (resume_entry_owns(e, false)) {
+        struct resume_record_name name = e->name;
+
+        /* A lower claim would otherwise take its place. */
+        while (resume_record_latest(shard->options.resumes, &name) &&
+               name.claim <= e->name.claim) {
+            resume_record_remove(
+                shard->options.resumes, shard->now.wall_ms, &name);
+        }
+    }
+    resume_entry_free(e);
+}
+
+static void end(struct client *c, void (*dispose)(struct resume_entry *e))
+{
+    struct resume_session *session = c->resume;
+    struct list *node;
+
+    if (session == NULL) {
+        return;
+    }
+    while ((node = list_pop_front(&session->entries)) != NULL) {
+        dispose(list_entry(node, struct resume_entry, node));
+    }
+    list_remove(&session->node);
+    list_remove(&session->saving_node);
+    free(session);
+    c->resume = NULL;
+}
+
+void resume_session_end(struct client *c)
+{
+    end(c, resume_session_finish);
+}
+
+void resume_session_free(struct client *c)
+{
+    end(c, resume_entry_free);
+}

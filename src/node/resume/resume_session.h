@@ -1,0 +1,48 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Pings and pongs on a connection with resumable subscriptions. A pong proves
+ * that the client has received all that was sent before the ping; a completed
+ * write proves nothing, because a proxy may have taken the bytes.
+ *
+ * All functions but the first accept a client without a session. */
+#ifndef NODE_RESUME_RESUME_SESSION_H
+#define NODE_RESUME_RESUME_SESSION_H
+
+#include "base/bytes.h"
+
+struct client;
+struct resume_position;
+struct shard;
+struct subscription;
+
+/* The client's session, which is created if it has none. */
+struct resume_session *resume_session_of(struct client *c);
+
+/* The shard's current position, borrowed until the next call. */
+struct resume_position *resume_session_walked(struct shard *shard);
+
+/* Send a ping if the client has been sent events since the last one. */
+void resume_session_probe(struct client *c, struct resume_position *walked);
+
+/* The same, just before the server ends a subscription or the connection. Call
+ * it before the error or close frame, after which a client may not answer. */
+void resume_session_flush(struct client *c);
+
+void resume_session_pong(struct client *c, struct bytes payload);
+
+/* The subscription ends without an unsubscribe, and can be resumed. */
+void resume_session_drop(struct subscription *s);
+
+/* The client unsubscribes: the subscription cannot be resumed. */
+void resume_session_cancel(struct subscription *s);
+
+/* The connection has ended: write the last positions and free the session. */
+void resume_session_end(struct client *c);
+
+/* Free it and write nothing. */
+void resume_session_free(struct client *c);
+
+/* Write the last position of one entry, and free that. */
+struct resume_entry;
+void resume_session_finish(struct resume_entry *e);
+
+#endif
