@@ -54,7 +54,8 @@ async function explains(browser, node) {
     await subscribed(page, '/default/fine');
     assert.strictEqual(await said.count(), 0);
     await publish(page, '/default/*', '1');
-    await side(page, 'Publish').getByText('not to a wildcard').waitFor();
+    await side(page, 'Publish').getByText('cannot publish to a wildcard')
+        .waitFor();
     assert.strictEqual(await said.count(), 1);
     assert.strictEqual(await page.locator('.note').count(), 0);
     forgive(page, /a status of 400/);
