@@ -166,6 +166,8 @@ tests_sim_weir_sim_SOURCES = %D%/sim/weir_sim.c \
 	%D%/sim/cluster_net.c %D%/sim/cluster_net.h \
 	%D%/sim/cluster_node.c \
 	%D%/sim/cluster_pages.c %D%/sim/cluster_pages.h \
+	%D%/sim/cluster_resume.c \
+	%D%/sim/cluster_resume.h \
 	%D%/sim/cluster_rules.c \
 	%D%/sim/cluster_settle.c \
 	%D%/sim/cluster_shard.c \

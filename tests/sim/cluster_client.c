@@ -115,7 +115,9 @@ static void go_away(struct sim_client *c)
     buffer_clear(&c->in);
     for (size_t i = 0; i < CLIENT_SUBSCRIPTIONS; i++) {
         c->subscriptions[i].asked = false;
-        view_off(c->subscriptions[i].view);
+        if (c->subscriptions[i].view != NULL) { /* not in cluster_resume */
+ view_off(c->subscriptions[i].view);
+}
     }
     for (size_t i = 0; i < CLIENT_SENT_MAX; i++) {
         struct sim_sent *s = &c->sent[i];

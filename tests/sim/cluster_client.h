@@ -134,6 +134,9 @@ extern const struct sim_way sim_way_ws;       /* cluster_ws.c */
 extern const struct sim_way sim_way_stream;   /* cluster_http.c */
 extern const struct sim_way sim_way_requests; /* cluster_http.c */
 
+/* Take a whole WebSocket frame off `in`: its first byte, and its payload. */
+bool sim_way_ws_frame(struct bytes *in, uint8_t *ret_first, struct bytes *ret);
+
 /* For the ways. Send what is in `out`; it may publish from now on; it goes; it
  * was told what nobody may tell it. */
 void sim_client_write(struct sim_client *c);

@@ -310,6 +310,7 @@ const char *faults_name(size_t kind)
         [FAULTS_STORM] = "storm",
         [FAULTS_BRIDGE] = "bridge",
         [FAULTS_CATALOG] = "catalog",
+        [FAULTS_RESUME] = "resume",
     };
 
     if (kind < KIND_COUNT) {

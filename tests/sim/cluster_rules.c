@@ -35,6 +35,8 @@ static const struct shard_limits limits = {
     .send_buffer_max = 4096,
     .subscriptions_max = 20,
     .presence_bytes_max = 1 << 20,
+    .resume_bytes_max = 1 << 20,
+    .resume_principal_max = 1000,
     .publishes_in_flight_max = 4,
     .publish_events_max = CLIENT_MSG_EVENTS_MAX,
     .request_timeout_ms = 5000,
@@ -119,6 +121,7 @@ void world_rules_begin(struct world *w, struct world_node *n)
             .durability = told.durability,
             .copies = told.copies < w->count ? told.copies : (unsigned)w->count,
             .presence = w->sinks.len > 0,
+            .resume_ms = NAMESPACE_RESUME_MS_MAX,
             .history = told.window_max > 0};
         namespace_table_add(&n->namespaces, bytes_text(told.name), &rules);
         n->windows[i] =
@@ -145,6 +148,7 @@ void world_rules_done(struct world *w)
 {
     for (size_t i = 0; i < w->count; i++) {
         namespace_table_done(&w->nodes[i].namespaces);
+        buffer_done(&w->nodes[i].resumes_file);
     }
     authority_free(w->authority);
 }

@@ -75,6 +75,8 @@ struct world_node {
     bool distrusts; /* its configuration is without the stolen issuer */
     struct disk disk;
     struct buffer table; /* of members, as it is saved */
+    struct buffer resumes_file;
+    uint64_t resumes_identity; /* of the machine that has that file */
     uint64_t table_digest;
     int64_t wall_offset_ms;
     int64_t drift_permille; /* of its monotonic clock */
@@ -90,6 +92,7 @@ struct world_node {
     struct registry *registry;
     struct roster *roster;
     struct registry *resumes;
+    uint64_t resumes_edition; /* that its file has */
     uint64_t kept_edition; /* of the registry, on its disk */
     bool has_news;         /* in either, for the hub */
     bool works_sinks;
@@ -229,6 +232,7 @@ void world_node_plan_turn(struct world *w, size_t node, uint64_t at_ms);
 /* cluster_shard.c */
 void world_shards_begin(struct world *w, struct world_node *n);
 void world_shards_end(struct world_node *n);
+void world_shards_save(struct world_node *n); /* their resume state */
 void world_shards_drain(struct world *w, struct world_node *n);
 void world_shard_mail(struct world *w,
                       struct world_node *n,

@@ -259,7 +259,7 @@ static size_t frame_len(struct bytes in, size_t *ret_head)
     return in.len < *ret_head + len ? 0 : *ret_head + len;
 }
 
-static bool take_frame(struct sim_client *c, struct bytes *in)
+bool sim_way_ws_frame(struct bytes *in, uint8_t *ret_first, struct bytes *ret)
 {
     size_t head = 0;
     size_t len = frame_len(*in, &head);
@@ -268,12 +268,25 @@ static bool take_frame(struct sim_client *c, struct bytes *in)
     if (len == 0 || !bytes_take(in, len, &frame)) {
         return false;
     }
-    if ((frame.data[0] & 0x0f) == WS_FRAME_CLOSE) {
-        take_close(c, bytes_from(frame, head));
-    } else if ((frame.data[0] & COMPRESSED) != 0) {
-        take_compressed(c, bytes_from(frame, head));
+    *ret_first = frame.data[0];
+    *ret = bytes_from(frame, head);
+    return true;
+}
+
+static bool take_frame(struct sim_client *c, struct bytes *in)
+{
+    struct bytes payload;
+    uint8_t first;
+
+    if (!sim_way_ws_frame(in, &first, &payload)) {
+        return false;
+    }
+    if ((first & 0x0f) == WS_FRAME_CLOSE) {
+        take_close(c, payload);
+    } else if ((first & COMPRESSED) != 0) {
+        take_compressed(c, payload);
     } else {
-        take_text(c, bytes_from(frame, head));
+        take_text(c, payload);
     }
     return true;
 }

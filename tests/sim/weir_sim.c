@@ -18,6 +18,7 @@
 #include "tests/sim/cluster_catalog.h"
 #include "tests/sim/cluster_client.h"
 #include "tests/sim/cluster_faults.h"
+#include "tests/sim/cluster_resume.h"
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -54,6 +55,7 @@ struct sim {
     struct faults faults;
     struct sim_bridge bridge;
     struct sim_catalog catalog;
+    struct sim_resume resume;
     uint64_t publish_permille;     /* a step and node */
     char (*story)[SIM_LINE_BYTES]; /* a ring */
     size_t story_count;
@@ -175,6 +177,7 @@ static void step(struct sim *sim)
     clients_step(&sim->clients);
     sim_catalog_step(&sim->catalog);
     bridge_step(&sim->bridge);
+    sim_resume_step(&sim->resume);
 }
 
 static void rage(struct sim *sim)
@@ -224,7 +227,8 @@ static void settle(struct sim *sim)
             snprintf(text, sizeof(text), "a publish has no answer");
         } else if (steps % 20 == 0 && check_settled(&sim->check, text) &&
                    bridge_settled(&sim->bridge, text) &&
-                   sim_catalog_settled(&sim->catalog, text)) {
+                   sim_catalog_settled(&sim->catalog, text) &&
+ sim_resume_settled(&sim->resume, text)) {
             tell(sim, "all is settled");
             return;
         }
@@ -290,6 +294,7 @@ static void leave_out(struct sim *sim, uint64_t kinds)
                      &sim->check,
                      sim->seed,
                      sim->seed % 5 == 1 && (kinds >> FAULTS_CATALOG & 1) == 0);
+    sim_resume_init(&sim->resume, &sim->clients, sim->seed, sim->seed % 3 == 2 && (kinds >> FAULTS_RESUME & 1) == 0);
 }
 
 static struct sim *sim_run(uint64_t seed, const struct options *options)
@@ -345,6 +350,7 @@ static void sim_free(struct sim *sim)
 {
     world_done(&sim->world);
     bridge_done(&sim->bridge);
+    sim_resume_done(&sim->resume);
     clients_done(&sim->clients);
     check_done(&sim->check);
     faults_done(&sim->faults);
@@ -408,6 +414,7 @@ static int run_one(uint64_t seed, const struct options *options)
            sim->bridge.repeated,
            sim->bridge.gap_count / 2);
     printf("# %zu changes of stacks\n", sim->catalog.change_count);
+    printf("# %zu resumes by id, %zu events again\n", sim->resume.resumed, sim->resume.repeated);
     printf("# %s, trace %016" PRIx64 "\n",
            holds ? "all is well" : sim->check.wrong,
            sim->world.trace);

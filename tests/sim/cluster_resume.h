@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Clients without cursors that resume by their subscription id. They respond to
+ * pings, read slowly at times, lose traffic, and reconnect to any node.
+ *
+ * Under faults, such a client must get every event published after its first
+ * subscribe_success. The exceptions are events that a node has lost and counted
+ * as lost, and a reconnect to a node without its record. After the faults,
+ * every node must have the record, and a client that has been quiet for five
+ * seconds must get no event twice. */
+#ifndef TESTS_SIM_CLUSTER_RESUME_H
+#define TESTS_SIM_CLUSTER_RESUME_H
+
+#include "base/text.h"
+#include "tests/sim/cluster_client.h"
+
+#define SIM_RESUME_CLIENTS 3
+
+enum sim_resume_phase {
+    SIM_RESUME_FAULTS,
+    SIM_RESUME_FRESH, /* it has a new id, after the faults */
+    SIM_RESUME_EXACT, /* it has reconnected, and must get nothing twice */
+};
+
+struct sim_resume_client {
+    struct sim_client client; /* first: the world's callbacks get this */
+    struct sim_resume *all;
+    enum sim_resume_phase phase;
+    char id[TEXT_UUID_LEN + 1];
+    const char *pattern;
+    size_t shard;
+    bool known;      /* the node had its record when it subscribed */
+    bool asked;      /* and has not responded yet */
+    bool subscribed; /* on this connection */
+    bool swallows;   /* its proxy drops all traffic */
+    uint64_t due_after; /* the number of the last event that it need not get */
+    uint64_t event_ms;  /* when it was last subscribed or sent an event */
+    uint64_t *seen;     /* by event number: on which connection; 0: not yet */
+};
+
+struct sim_resume {
+    struct sim_clients *clients; /* NULL: this seed has no such clients */
+    uint64_t random;
+    uint64_t losses[WORLD_NODES_MAX][WORLD_SHARDS]; /* as last counted */
+    size_t resumed;
+    size_t repeated;
+    struct sim_resume_client list[SIM_RESUME_CLIENTS];
+};
+
+void sim_resume_init(struct sim_resume *r,
+                     struct sim_clients *clients,
+                     uint64_t seed,
+                     bool used);
+void sim_resume_done(struct sim_resume *r);
+void sim_resume_step(struct sim_resume *r);
+
+/* Whether all have what they are due; otherwise `ret` says who has not. */
+bool sim_resume_settled(struct sim_resume *r, char ret[CHECK_TEXT_BYTES]);
+
+#endif
