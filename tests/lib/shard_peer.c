@@ -256,6 +256,12 @@ static void print_frame(struct shard_peer *p,
             buffer_append(out, bytes_from(payload, 2));
         }
         break;
+    case WS_FRAME_PING:
+        buffer_text(out, "ping");
+        if (!p->ignores_pings) {
+            shard_peer_frame(p, WS_FRAME_PONG, payload);
+        }
+        break;
     case WS_FRAME_PONG:
         buffer_text(out, "pong ");
         buffer_append(out, payload);

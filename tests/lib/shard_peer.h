@@ -24,10 +24,11 @@ struct shard_peer {
     size_t sends;          /* writes that carried bytes */
     size_t largest_send;
     bool blocked;
-    bool half_closed; /* the shard shut its half */
-    bool closed;      /* the shard closed it */
-    bool ended;       /* the peer sends no more */
-    bool deflate;     /* agreed on */
+    bool half_closed;   /* the shard shut its half */
+    bool closed;        /* the shard closed it */
+    bool ended;         /* the peer sends no more */
+    bool ignores_pings; /* otherwise shard_peer_lines() sends the pongs */
+    bool deflate;       /* agreed on */
 };
 
 /* The peer sends; its bytes are read as the shard wants them. */
@@ -76,7 +77,8 @@ void shard_peer_publish(struct shard_peer *p,
                         const char *event);
 
 /* The whole frames that came since the last call, one a line: a text as it
- * stands, "close 1000 reason", "pong payload". Valid until the next call. */
+ * stands, "close 1000 reason", "pong payload", "ping". Valid until the next
+ * call. */
 const char *shard_peer_lines(struct shard_peer *p);
 
 #endif

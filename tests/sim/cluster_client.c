@@ -116,8 +116,8 @@ static void go_away(struct sim_client *c)
     for (size_t i = 0; i < CLIENT_SUBSCRIPTIONS; i++) {
         c->subscriptions[i].asked = false;
         if (c->subscriptions[i].view != NULL) { /* not in cluster_resume */
- view_off(c->subscriptions[i].view);
-}
+            view_off(c->subscriptions[i].view);
+        }
     }
     for (size_t i = 0; i < CLIENT_SENT_MAX; i++) {
         struct sim_sent *s = &c->sent[i];

@@ -17,7 +17,7 @@ enum {
     FAULTS_STORM,   /* faults come close, and the rare ones often: they meet */
     FAULTS_BRIDGE,  /* a sink and presence, in a quarter of the seeds */
     FAULTS_CATALOG, /* stacks are applied, in a fifth of them */
-    FAULTS_RESUME, /* clients resume by their ids, in a third of them */
+    FAULTS_RESUME,  /* clients resume by their ids, in a third of them */
     FAULTS_COUNT,
 };
 

@@ -93,8 +93,8 @@ struct world_node {
     struct roster *roster;
     struct registry *resumes;
     uint64_t resumes_edition; /* that its file has */
-    uint64_t kept_edition; /* of the registry, on its disk */
-    bool has_news;         /* in either, for the hub */
+    uint64_t kept_edition;    /* of the registry, on its disk */
+    bool has_news;            /* in either, for the hub */
     bool works_sinks;
     struct list calls;
     struct intake intake;

@@ -228,7 +228,7 @@ static void settle(struct sim *sim)
         } else if (steps % 20 == 0 && check_settled(&sim->check, text) &&
                    bridge_settled(&sim->bridge, text) &&
                    sim_catalog_settled(&sim->catalog, text) &&
- sim_resume_settled(&sim->resume, text)) {
+                   sim_resume_settled(&sim->resume, text)) {
             tell(sim, "all is settled");
             return;
         }
@@ -294,7 +294,10 @@ static void leave_out(struct sim *sim, uint64_t kinds)
                      &sim->check,
                      sim->seed,
                      sim->seed % 5 == 1 && (kinds >> FAULTS_CATALOG & 1) == 0);
-    sim_resume_init(&sim->resume, &sim->clients, sim->seed, sim->seed % 3 == 2 && (kinds >> FAULTS_RESUME & 1) == 0);
+    sim_resume_init(&sim->resume,
+                    &sim->clients,
+                    sim->seed,
+                    sim->seed % 3 == 2 && (kinds >> FAULTS_RESUME & 1) == 0);
 }
 
 static struct sim *sim_run(uint64_t seed, const struct options *options)
@@ -414,7 +417,9 @@ static int run_one(uint64_t seed, const struct options *options)
            sim->bridge.repeated,
            sim->bridge.gap_count / 2);
     printf("# %zu changes of stacks\n", sim->catalog.change_count);
-    printf("# %zu resumes by id, %zu events again\n", sim->resume.resumed, sim->resume.repeated);
+    printf("# %zu resumes by id, %zu events again\n",
+           sim->resume.resumed,
+           sim->resume.repeated);
     printf("# %s, trace %016" PRIx64 "\n",
            holds ? "all is well" : sim->check.wrong,
            sim->world.trace);

@@ -234,4 +234,37 @@ TAP_CASE(two_changes_that_one_node_gave_one_stamp_do_not_mix)
     registry_free(after);
 }
 
+TAP_CASE(removals_count_neither_as_names_nor_as_live_bytes)
+{
+    struct registry *r = new_registry(8);
+    size_t one;
+
+    registry_put(r, 1, "a1", bytes_text("v"));
+    one = registry_live_bytes(r);
+    registry_put(r, 1, "a2", bytes_text("v"));
+    registry_put(r, 1, "a3", bytes_text("v"));
+    registry_put(r, 1, "b1", bytes_text("v"));
+    tap_check(registry_reaches(r, "a", 3) && !registry_reaches(r, "a", 4));
+    registry_put(r, 1, "a2", bytes_of(NULL, 0));
+    tap_check(registry_reaches(r, "a", 2) && !registry_reaches(r, "a", 3));
+    tap_equal(registry_live_bytes(r), 3 * one);
+    registry_free(r);
+}
+
+TAP_CASE(a_forgotten_key_is_gone_here_and_stays_elsewhere)
+{
+    struct registry *here = new_registry(8);
+    struct registry *other = new_registry(16);
+    uint64_t edition = 0;
+
+    registry_put(here, 1, "a", bytes_text("v"));
+    tap_equal(tell(here, &edition, other), 1);
+    registry_forget(here, "a");
+    tap_equal(tell(here, &edition, other), 0);
+    tap_equal(registry_bytes(here), 0);
+    tap_check(registry_get(other, "a", NULL) != 0);
+    registry_free(here);
+    registry_free(other);
+}
+
 TAP_MAIN()

@@ -4,9 +4,7 @@
 #include "src/node/resume/resume.h"
 
 #include "base/cleanup.h"
-#include "base/event/event.h"
 #include "base/hash.h"
-#include "base/larger.h"
 #include "base/text.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/subscription.h"
@@ -99,21 +97,6 @@ void resume_lost(const struct subscription *s, const char *reason)
     tell(s, SHARD_RESUME_LOST, reason);
 }
 
-/* The limit that leaves no room for another record, or NULL. */
-static const char *limit_reached(const struct shard *shard, uint64_t principal)
-{
-    const struct shard_limits *limits = shard->options.rules.limits;
-    struct registry *r = shard->options.resumes;
-
-    if (registry_live_bytes(r) >= limits->resume_bytes_max) {
-        return "limits.resume_bytes_max is reached";
-    }
-    if (resume_record_reaches(r, principal, limits->resume_principal_max)) {
-        return "limits.resume_principal_max is reached";
-    }
-    return NULL;
-}
-
 static void add(struct subscription *s,
                 const struct resume_claim *claim,
                 const struct vector *at)
@@ -124,11 +107,8 @@ static void add(struct subscription *s,
 
     resume_table_start(shard);
     list_push_back(&resume_session_of(s->client)->entries, &e->node);
-    t->last_claim = event_sequence_next(
-        larger(t->last_claim, claim->name.claim), shard->now.wall_ms);
     e->name = claim->name;
-    e->name.claim = t->last_claim;
-    e->name.owner = t->owner;
+    resume_table_claim(shard, &e->name);
     e->record.first_claim = claim->age == RESUME_RECORD_VALID
                                 ? claim->record.first_claim
                                 : e->name.claim;
@@ -149,7 +129,7 @@ void resume_begin(struct subscription *s,
     if (!claim->resumable) {
         return;
     }
-    limit = replaces ? NULL : limit_reached(shard, claim->name.principal);
+    limit = replaces ? NULL : resume_entry_limit(shard, claim->name.principal);
     if (limit != NULL) {
         shard_count(shard, resumes_refused, 1);
         tell(s, SHARD_RESUME_REFUSED, limit);

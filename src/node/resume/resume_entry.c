@@ -119,6 +119,7 @@ bool resume_entry_probe(struct resume_entry *e,
 void resume_entry_pong(struct resume_entry *e, uint32_t ping)
 {
     while (e->probe_count > 0 && e->pings[0] <= ping) {
+        e->responded = true;
         confirm(e, e->probes[0]);
         resume_entry_unref(e->probes[0]);
         e->probe_count--;
@@ -129,15 +130,31 @@ void resume_entry_pong(struct resume_entry *e, uint32_t ping)
     }
 }
 
-bool resume_entry_owns(const struct resume_entry *e, bool lapsed)
+void resume_entry_challenge(struct resume_entry *e)
+{
+    e->probed_place = NOT_LIVE;
+}
+
+bool resume_entry_owns(const struct resume_entry *e)
 {
     struct resume_record_name latest = e->name;
 
-    if (!resume_record_latest(e->client->shard->options.resumes, &latest) ||
-        latest.claim < e->name.claim) {
-        return lapsed;
+    return resume_record_latest(e->client->shard->options.resumes, &latest) &&
+           memcmp(&latest, &e->name, sizeof(latest)) == 0;
+}
+
+const char *resume_entry_limit(const struct shard *shard, uint64_t principal)
+{
+    const struct shard_limits *limits = shard->options.rules.limits;
+    struct registry *r = shard->options.resumes;
+
+    if (registry_live_bytes(r) >= limits->resume_bytes_max) {
+        return "limits.resume_bytes_max is reached";
     }
-    return memcmp(&latest, &e->name, sizeof(latest)) == 0;
+    if (resume_record_reaches(r, principal, limits->resume_principal_max)) {
+        return "limits.resume_principal_max is reached";
+    }
+    return NULL;
 }
 
 void resume_entry_write(struct resume_entry *e, enum resume_record_state state)

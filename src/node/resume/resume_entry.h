@@ -9,6 +9,7 @@
 #include "src/node/resume/resume_record.h"
 
 struct client;
+struct shard;
 struct subscription;
 
 /* Unanswered pings for one subscription. */
@@ -33,6 +34,8 @@ struct resume_entry {
     uint8_t probe_count;
     uint8_t rounds_ended; /* since its subscription ended */
     bool moved;           /* `confirmed` is ahead of the record */
+    bool displaced;       /* its record is gone, or is not the highest claim */
+    bool responded;       /* a pong has come since this was last cleared */
 };
 
 /* A new position with one reference, another reference, and one less. The last
@@ -62,9 +65,14 @@ void resume_entry_pong(struct resume_entry *e, uint32_t ping);
 bool resume_entry_covers(const struct resume_entry *e,
                          const struct resume_position *p);
 
-/* Whether its record is the highest claim. If the record may have expired
- * (`lapsed`), it is enough that there is no higher one. */
-bool resume_entry_owns(const struct resume_entry *e, bool lapsed);
+/* Have the next probe send a ping, even if no event has been sent. */
+void resume_entry_challenge(struct resume_entry *e);
+
+/* Whether its record is the highest claim. */
+bool resume_entry_owns(const struct resume_entry *e);
+
+/* The limit that leaves a principal no room for another record, or NULL. */
+const char *resume_entry_limit(const struct shard *shard, uint64_t principal);
 
 /* Write its record, with the confirmed position. */
 void resume_entry_write(struct resume_entry *e, enum resume_record_state state);

@@ -95,7 +95,7 @@ void resume_session_flush(struct client *c)
 
 void resume_session_finish(struct resume_entry *e)
 {
-    if (resume_entry_owns(e, false)) {
+    if (resume_entry_owns(e)) {
         resume_entry_write(e, RESUME_RECORD_ENDED);
     }
     resume_entry_free(e);
@@ -162,7 +162,7 @@ void resume_session_cancel(struct subscription *s)
     if (e == NULL) {
         return;
     }
-    if (resume_entry_owns(e, false)) {
+    if (resume_entry_owns(e)) {
         struct resume_record_name name = e->name;
 
         /* A lower claim would otherwise take its place. */

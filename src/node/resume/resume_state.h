@@ -23,6 +23,7 @@ struct resume_session {
 struct resume_table {
     uint64_t owner;
     uint64_t last_claim;
+    uint64_t round_count;
     struct list sessions;
     struct list saving;
     uint64_t saving_ms;

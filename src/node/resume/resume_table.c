@@ -3,6 +3,7 @@
 #include "src/node/resume/resume_table.h"
 
 #include "base/alloc.h"
+#include "base/event/event.h"
 #include "base/hash.h"
 #include "base/larger.h"
 #include "src/node/client/shard_state.h"
@@ -19,6 +20,9 @@
 
 /* So long an ended subscription waits for its last pong. */
 #define ENDED_ROUNDS_MAX 3
+
+/* An entry that needs no write checks its claim once in so many rounds. */
+#define CHECK_ROUNDS 16
 
 static void schedule(struct shard *shard)
 {
@@ -97,38 +101,95 @@ void resume_table_start(struct shard *shard)
     }
 }
 
-/* Make the record true for the next mark. `lapsed`: the shard has been silent
- * for so long that nodes may have deleted the record. */
-static void settle(struct shard *shard, struct resume_entry *e, bool lapsed)
+void resume_table_claim(struct shard *shard, struct resume_record_name *name)
 {
-    enum resume_record_state state =
-        resume_entry_covers(e, shard->resumes->next_mark)
-            ? RESUME_RECORD_FOLLOWS
-            : RESUME_RECORD_LAGS;
+    struct resume_table *t = shard->resumes;
+
+    t->last_claim = event_sequence_next(larger(t->last_claim, name->claim),
+                                        shard->now.wall_ms);
+    name->claim = t->last_claim;
+    name->owner = t->owner;
+}
+
+/* The highest claim need not be the client's current connection: a stalled node
+ * can process an abandoned subscribe late. So a displaced entry claims its
+ * subscription back once the other has ended, if its own client still responds.
+ */
+static void reclaim(struct shard *shard,
+                    struct resume_entry *e,
+                    enum resume_record_state state)
+{
+    struct registry *r = shard->options.resumes;
+    struct resume_record_name latest = e->name;
+    bool found = resume_record_latest(r, &latest);
+    bool responded = e->displaced && e->responded;
+    struct resume_record other;
+    struct vector at;
+
+    e->displaced = true;
+    e->responded = false;
+    if (found
+            ? resume_record_get(r, shard->now.wall_ms, &latest, &other, &at) ==
+                      RESUME_RECORD_VALID &&
+                  other.state != RESUME_RECORD_ENDED
+            : resume_entry_limit(shard, e->name.principal) != NULL) {
+        return;
+    }
+    if (!responded) {
+        resume_entry_challenge(e);
+        return;
+    }
+    e->displaced = false;
+    e->name.claim = latest.claim;
+    resume_table_claim(shard, &e->name);
+    resume_entry_write(e, state);
+    if (found) {
+        resume_record_remove(r, shard->now.wall_ms, &latest);
+    }
+}
+
+/* Make the record true for the next mark. */
+static void settle(struct shard *shard, struct resume_entry *e)
+{
+    const struct resume_table *t = shard->resumes;
+    enum resume_record_state state = resume_entry_covers(e, t->next_mark)
+                                         ? RESUME_RECORD_FOLLOWS
+                                         : RESUME_RECORD_LAGS;
+    bool changed =
+        e->displaced || state != e->record.state ||
+        (state == RESUME_RECORD_LAGS && e->moved) ||
+        shard->now.wall_ms >= e->record.written_ms + RESUME_RECORD_RENEW_MS;
 
     if (e->subscription == NULL && ++e->rounds_ended >= ENDED_ROUNDS_MAX) {
         resume_session_finish(e);
         return;
     }
-    if (!lapsed && state == e->record.state &&
-        (state == RESUME_RECORD_FOLLOWS || !e->moved) &&
-        shard->now.wall_ms < e->record.written_ms + RESUME_RECORD_RENEW_MS) {
+    if (!changed &&
+        (e->name.subscription + t->round_count) % CHECK_ROUNDS != 0) {
         return;
     }
-    if (resume_entry_owns(e, lapsed)) {
+    if (!resume_entry_owns(e)) {
+        reclaim(shard, e, state);
+    } else if (changed) {
+        e->displaced = false;
         resume_entry_write(e, state);
-    } else {
-        resume_entry_free(e); /* another connection has taken it over */
     }
 }
 
-static void round_on(struct shard *shard)
+/* The wall clock counts too: it decides expiry, and it can jump. */
+static bool heartbeat_is_due(const struct shard *shard)
+{
+    struct moment marked = shard->resumes->marked;
+    uint64_t after_ms = RESUME_RECORD_HEARTBEAT_MS - RESUME_TABLE_ROUND_MS;
+
+    return shard->now.mono_ms >= marked.mono_ms + after_ms ||
+           shard->now.wall_ms >= marked.wall_ms + after_ms;
+}
+
+static void run_round(struct shard *shard)
 {
     struct resume_table *t = shard->resumes;
     struct resume_position *walked = resume_session_walked(shard);
-    bool lapsed = shard->now.wall_ms > t->marked.wall_ms +
-                                           RESUME_RECORD_HEARTBEAT_MS +
-                                           RESUME_RECORD_GRACE_MS;
 
     list_each(node, &t->sessions)
     {
@@ -137,17 +198,16 @@ static void round_on(struct shard *shard)
 
         list_each_safe(entry, &session->entries)
         {
-            settle(shard, list_entry(entry, struct resume_entry, node), lapsed);
+            settle(shard, list_entry(entry, struct resume_entry, node));
         }
         resume_session_probe(session->client, walked);
     }
-    if (lapsed || t->mark != t->next_mark ||
-        shard->now.mono_ms + RESUME_TABLE_ROUND_MS >=
-            t->marked.mono_ms + RESUME_RECORD_HEARTBEAT_MS) {
+    if (t->mark != t->next_mark || heartbeat_is_due(shard)) {
         write_mark(shard);
     }
     resume_entry_unref(t->next_mark);
     t->next_mark = resume_entry_ref(walked);
+    t->round_count++;
     t->round_ms = shard->now.mono_ms + RESUME_TABLE_ROUND_MS;
 }
 
@@ -224,7 +284,7 @@ void resume_table_tick(struct shard *shard)
         if (list_empty(&t->sessions)) {
             stop(t);
         } else {
-            round_on(shard);
+            run_round(shard);
         }
     }
     if (now_ms >= t->sweep_ms) {

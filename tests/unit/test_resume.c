@@ -1,0 +1,300 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Resume by subscription id on one shard, with a clock that the test moves. */
+#include "base/text.h"
+#include "proto/ws/ws_frame.h"
+#include "src/node/control/namespace.h"
+#include "src/node/resume/resume_record.h"
+#include "src/node/resume/resume_table.h"
+#include "tests/lib/shard_talk.h"
+
+#include <stdio.h>
+
+#define ID "0f8fad5b-d9cb-469f-a165-70867728950e"
+#define CHANNEL "/kept/a"
+#define WINDOW_MS 120000
+#define ROUND_MS RESUME_TABLE_ROUND_MS
+
+static struct shard_world *new_world(void)
+{
+    struct shard_world *w = shard_world_new(NULL);
+
+    namespace_table_add(
+        &w->namespaces,
+        bytes_text("kept"),
+        &(struct namespace_rules){.history = true, .resume_ms = WINDOW_MS});
+    return w;
+}
+
+#define RESUME_CASE(name) SHARD_CASE_IN(new_world(), name)
+
+/* A subscriber whose record is on disk. Its frames have not been read. */
+static struct shard_peer *join(struct shard_world *w, const char *id)
+{
+    struct shard_peer *p = shard_world_websocket(w);
+
+    shard_peer_subscribe(p, id, CHANNEL);
+    shard_world_settle(w);
+    registry_kept(w->resumes, registry_edition(w->resumes));
+    shard_world_wait(w, 1);
+    shard_world_settle(w);
+    return p;
+}
+
+static void publish(struct shard_world *w, const char *event)
+{
+    shard_world_publish(w, CHANNEL, event);
+    shard_world_settle(w);
+}
+
+static void cut(struct shard_peer *p)
+{
+    shard_world_settle(p->world);
+    shard_peer_end(p, true);
+    shard_world_settle(p->world);
+}
+
+/* Let time pass while `p` reads, and so responds to pings. */
+static void listen_for(struct shard_peer *p, uint64_t ms)
+{
+    for (; ms > 0; ms -= 100) {
+        shard_world_wait(p->world, 100);
+        (void)shard_peer_lines(p);
+        shard_world_turn(p->world);
+    }
+}
+
+/* How many of the log's events a node would replay if this one crashed now.
+ * There must be one record. */
+static size_t unconfirmed(struct shard_world *w)
+{
+    char key[REGISTRY_KEY_BYTES_MAX] = "";
+    struct resume_record_name name;
+    uint64_t *parts[] = {
+        &name.principal, &name.subscription, &name.claim, &name.owner};
+    struct resume_record record;
+    struct vector at;
+    size_t count = 0;
+
+    tap_equal(registry_count(w->resumes, "=s"), 1);
+    tap_check(registry_next(w->resumes, "=s", key));
+    for (size_t i = 0; i < 4; i++) {
+        tap_check(text_hex_u64(bytes_of(key + 16 * i, 16), parts[i]));
+    }
+    tap_equal(
+        resume_record_get(w->resumes, w->now.wall_ms, &name, &record, &at),
+        RESUME_RECORD_VALID);
+    for (size_t i = 0; i < w->log_count; i++) {
+        count += w->log[i]->sequence > vector_get(&at, w->log[i]->origin);
+    }
+    return count;
+}
+
+RESUME_CASE(only_a_pong_confirms_events)
+{
+    struct shard_peer *p = join(w, ID);
+
+    publish(w, "1");
+    listen_for(p, ROUND_MS);
+    publish(w, "2");
+    p->ignores_pings = true;
+    listen_for(p, 5 * ROUND_MS);
+    shard_peer_frame(p, WS_FRAME_PONG, bytes_text("its own"));
+    shard_peer_frame(p, WS_FRAME_PONG, bytes_of("weir\x7f\0\0\0", 8));
+    cut(p);
+    publish(w, "3");
+    heard(join(w, ID), SUBSCRIBED(ID) DATA(ID, "2") DATA(ID, "3"));
+}
+
+RESUME_CASE(a_crash_repeats_at_most_five_seconds_of_events)
+{
+    struct shard_peer *p = join(w, ID);
+
+    for (int i = 0; i < 200; i++) {
+        publish(w, "1");
+        listen_for(p, 100);
+        tap_check(unconfirmed(w) <= 50);
+    }
+}
+
+RESUME_CASE(a_client_that_lags_does_not_follow_the_mark)
+{
+    struct shard_peer *p = join(w, ID);
+
+    publish(w, "1");
+    shard_world_wait(w, 5 * ROUND_MS);
+    tap_equal(unconfirmed(w), 1);
+    listen_for(p, 2 * ROUND_MS);
+    tap_equal(unconfirmed(w), 0);
+}
+
+RESUME_CASE(writes_grow_neither_with_events_nor_with_subscribers)
+{
+    struct shard_peer *peers[20];
+    uint64_t writes;
+
+    for (int i = 0; i < 20; i++) {
+        char id[40];
+
+        (void)snprintf(id, sizeof(id), "00000000-0000-4000-8000-%012d", i);
+        peers[i] = join(w, id);
+    }
+    writes = w->metrics.resume_writes;
+    for (int step = 0; step < 100; step++) {
+        publish(w, "1");
+        shard_world_wait(w, ROUND_MS / 10);
+        for (int i = 0; i < 20; i++) {
+            (void)shard_peer_lines(peers[i]);
+        }
+    }
+    tap_check(w->metrics.resume_writes - writes <= 10);
+}
+
+RESUME_CASE(a_client_without_events_is_not_pinged_and_still_moves_on)
+{
+    struct shard_peer *p = join(w, ID);
+
+    shard_world_publish(w, "/kept/other", "1");
+    shard_world_settle(w);
+    shard_world_wait(w, 2 * ROUND_MS);
+    heard(p, SUBSCRIBED(ID));
+    tap_equal(unconfirmed(w), 0);
+}
+
+RESUME_CASE(a_blocked_client_gets_few_pings_and_misses_nothing)
+{
+    struct shard_peer *p;
+
+    w->options.limits.send_buffer_max = 1024;
+    p = join(w, ID);
+    shard_peer_block(p);
+    for (int i = 0; i < 40; i++) {
+        publish(w, "1");
+        shard_world_wait(w, ROUND_MS / 2);
+    }
+    p->ignores_pings = true;
+    shard_peer_allow(p, SIZE_MAX);
+    shard_world_settle(w);
+    tap_equal(times_heard(p, "ping"), 4);
+    cut(p);
+    tap_equal(times_heard(join(w, ID), "\"data\""), 40);
+}
+
+RESUME_CASE(a_drain_asks_for_a_last_pong_and_skips_no_later_event)
+{
+    struct shard_peer *p = join(w, ID);
+
+    publish(w, "1");
+    shard_world_step(w, &(struct shard_input){.kind = SHARD_INPUT_DRAIN});
+    publish(w, "2");
+    shard_world_wait(w, 2 * ROUND_MS);
+    tap_equal(unconfirmed(w), 2);
+    heard_of(p, DATA(ID, "1") "ping\nclose 1001");
+    shard_world_turn(w);
+    tap_equal(unconfirmed(w), 1);
+}
+
+RESUME_CASE(an_expired_key_leaves_no_duplicate)
+{
+    uint64_t end_s = SHARD_WORLD_WALL_MS / 1000 + 1;
+    struct shard_peer *p;
+
+    w->key = shard_world_key(w, NULL, "/*", false, end_s);
+    p = join(w, ID);
+    publish(w, "1");
+    shard_world_wait(w, 1000);
+    heard_of(p, DATA(ID, "1") "ping\n");
+    publish(w, "2");
+    tap_equal(unconfirmed(w), 1);
+}
+
+RESUME_CASE(the_first_response_waits_for_the_disk_but_not_for_long)
+{
+    struct shard_peer *p = shard_world_websocket(w);
+
+    shard_peer_subscribe(p, ID, CHANNEL);
+    shard_world_settle(w);
+    shard_world_wait(w, RESUME_TABLE_SAVING_MS_MAX - 1);
+    heard(p, "");
+    shard_world_wait(w, 1);
+    heard(p, SUBSCRIBED(ID));
+}
+
+RESUME_CASE(the_end_of_a_displaced_connection_changes_nothing)
+{
+    struct shard_peer *old = join(w, ID);
+    struct shard_peer *p;
+
+    publish(w, "1");
+    p = join(w, ID);
+    listen_for(p, 3 * ROUND_MS);
+    cut(old);
+    tap_equal(unconfirmed(w), 0);
+    shard_peer_unsubscribe(p, ID);
+    shard_world_settle(w);
+    tap_equal(registry_count(w->resumes, "=s"), 0);
+}
+
+RESUME_CASE(a_displaced_client_that_responds_takes_its_subscription_back)
+{
+    struct shard_peer *p = join(w, ID);
+
+    cut(join(w, ID));
+    publish(w, "1");
+    listen_for(p, 3 * WINDOW_MS);
+    cut(p);
+    publish(w, "2");
+    heard(join(w, ID), SUBSCRIBED(ID) DATA(ID, "2"));
+}
+
+RESUME_CASE(a_client_that_comes_too_late_is_counted)
+{
+    cut(join(w, ID));
+    publish(w, "1");
+    shard_world_wait(w, WINDOW_MS + 1);
+    heard(join(w, ID), SUBSCRIBED(ID));
+    tap_equal(w->metrics.resumes_lost, 1);
+    tap_equal(registry_count(w->resumes, "=s"), 1);
+}
+
+RESUME_CASE(a_gap_is_counted_and_does_not_close_the_connection)
+{
+    cut(join(w, ID));
+    publish(w, "1");
+    publish(w, "2");
+    shard_world_trim(w, 2);
+    heard(join(w, ID), SUBSCRIBED(ID) DATA(ID, "2"));
+    tap_equal(w->metrics.resumes_lost, 1);
+}
+
+RESUME_CASE(the_byte_limit_refuses_new_records_until_old_ones_expire)
+{
+    static const char other[] = "1f8fad5b-d9cb-469f-a165-70867728950e";
+
+    cut(join(w, ID));
+    w->options.limits.resume_bytes_max = registry_live_bytes(w->resumes);
+    cut(join(w, other));
+    cut(join(w, ID));
+    tap_equal(w->metrics.resumes_refused, 1);
+    tap_equal(w->metrics.resumes, 1);
+    shard_world_wait(w, 2 * WINDOW_MS + 2 * RESUME_TABLE_SWEEP_MS);
+    cut(join(w, other));
+    tap_equal(w->metrics.resumes_refused, 1);
+}
+
+RESUME_CASE(a_subscription_with_cursors_has_no_resume_state)
+{
+    struct shard_peer *p = shard_world_websocket(w);
+
+    shard_peer_say(p,
+                   "{\"type\":\"subscribe\",\"id\":\"" ID "\",\"cursor\":true,"
+                   "\"channel\":\"" CHANNEL "\","
+                   "\"authorization\":{\"x-api-key\":\"%s\"}}",
+                   w->key);
+    answered_with(p, "subscribe_success");
+    publish(w, "1");
+    shard_world_wait(w, 2 * ROUND_MS);
+    tap_equal(times_heard(p, "ping"), 0);
+    tap_equal(registry_edition(w->resumes), 0);
+}
+
+TAP_MAIN()
