@@ -365,6 +365,7 @@ E2E_TESTS = \
 	%D%/e2e/catalog_cluster.test \
 	%D%/e2e/provision.test \
 	%D%/e2e/weir_js.test \
+	%D%/e2e/amplify_faults.test \
 	%D%/e2e/keys.test \
 	%D%/compat/old_data.test \
 	%D%/e2e/proxies.test \
