@@ -31,7 +31,8 @@ static const struct settings_entry node_entries[] = {
            AGAIN),
     BOOL("watch_files", watch_files, "true",
          "Reload automatically when this file, or a file it refers to, has "
-         "changed and then stayed the same for a few seconds."),
+         "changed and then stayed the same for a few seconds. Such a reload "
+         "never deletes a namespace or sink."),
 
     LIST("hosts", hosts, "", SETTINGS_LIST_MAX,
          "Host names that clients may use besides IP addresses, such as "
