@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 // Looks at a page in Chromium and prints its text, as a line of JSON, whenever
-// that has changed: look.js URL
+// that has changed: look.js URL. Each line of standard input is typed into the
+// page's input field and submitted.
 'use strict';
 
 const path = require('path');
+const readline = require('readline');
 const {createRequire} = require('module');
 const {options} = require('./browser');
 
@@ -18,6 +20,10 @@ process.once('SIGTERM', () => process.exit());
     let seen;
 
     await page.goto(process.argv[2]);
+    readline.createInterface(process.stdin).on('line', async (line) => {
+        await page.fill('input', line);
+        await page.press('input', 'Enter');
+    });
     for (;;) {
         const change = await page.waitForFunction((last) => {
             const text = document.body.innerText;
