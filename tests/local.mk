@@ -335,6 +335,7 @@ LINT_TESTS = \
 	%D%/lint/hardening.test \
 	%D%/lint/headers.test \
 	%D%/lint/layers.test \
+	%D%/lint/links.test \
 	%D%/lint/listed.test \
 	%D%/lint/license.test \
 	%D%/lint/manual.test \
