@@ -32,7 +32,7 @@ module.exports = {listen};
 if (require.main === module) {
     globalThis.load = require('module').createRequire(
         `${process.env.clients}/x.js`);
-    globalThis.WebSocket = load('ws');
+    globalThis.WebSocket = globalThis.load('ws');
     process.on('disconnect', () => process.exit(0));
     process.on('message', () => process.send(globalThis.records));
     listen(JSON.parse(process.argv[2])).then(() => process.send('ready'));
