@@ -7,6 +7,8 @@ libstorage_a_SOURCES = \
 	%D%/index/index_channel.h \
 	%D%/index/index_check.c \
 	%D%/index/index_share.c \
+	%D%/index/duplicates.c \
+	%D%/index/duplicates.h \
 	%D%/index/key_table.c \
 	%D%/index/key_table.h \
 	%D%/log/log.c \

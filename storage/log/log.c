@@ -25,6 +25,8 @@ void log_close(struct log *log)
     }
     index_free(log->index);
     key_table_done(&log->keys);
+    buffer_done(&log->shared_hashes);
+    duplicates_done(&log->duplicates);
     pthread_rwlock_destroy(&log->map_lock);
     pthread_mutex_destroy(&log->known_lock);
     log_window_done(log);

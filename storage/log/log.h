@@ -120,7 +120,7 @@ int log_append(struct log *log,
 
 /* Give events new places at the end, because others became visible before them;
  * in one transaction. They are in the log at their places, and the newest of
- * their one origin. */
+ * their origins. */
 int log_move(struct log *log,
              struct event *const *events,
              size_t count,
@@ -230,15 +230,23 @@ int log_read_places(struct log *log,
                     struct why *why);
 
 /* Find the event of `channel` that has the idempotency key `key` and is in the
- * log; the first, should there be several. RC_NOT_FOUND also when its record is
- * corrupt: it is lost, and may be published again. RC_IO: not known. Only the
- * log thread. */
+ * log; the oldest, should there be several. RC_NOT_FOUND also when its record
+ * is corrupt: it is lost, and may be published again. RC_IO: not known. Only
+ * the log thread. */
 int log_find_key(struct log *log,
                  struct bytes channel,
                  struct bytes key,
                  uint64_t *ret_origin,
                  uint64_t *ret_sequence,
                  struct why *why);
+
+/* Whether the event at `place` is hidden from a reader, as duplicates_hidden()
+ * says (storage/index/duplicates.h); and whether any event may be. Any thread,
+ * also within a visitor. */
+bool log_find_is_duplicate(struct log *log,
+                           uint64_t place,
+                           const struct vector *after);
+bool log_find_any_duplicate(struct log *log);
 
 /* The first place >= `from` whose record is corrupt, UINT64_MAX: none. With
  * `nameless`, only those that were when the log opened, whose channel is not

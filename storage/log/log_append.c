@@ -157,6 +157,7 @@ void log_append_settle(struct log *log,
         events[n]->place = log->last_place + 1 + n;
         log_table_add(log, events[n]->place, &record);
     }
+    log_find_link(log);
     HOLD(&log->known_lock);
     log->last_place += count;
     log_visible_appended(log, events, count);

@@ -6,26 +6,36 @@
  * can no longer be read. */
 #include "base/check.h"
 #include "base/hash.h"
+#include "storage/hold.h"
 #include "storage/log/log_state.h"
 
-/* Places that share a hash: one, unless chance or a damaged record has it. */
-#define PLACES_MAX 16
+/* Places that share a hash: at most one for each node, unless chance or a
+ * damaged record has it. */
+#define PLACES_MAX 48
 
-/* The key is seeded, so nobody can choose channels and keys that are alike. The
- * length in front keeps "a" on "b/c" apart from "a/b" on "c". */
-static uint64_t hash_of(const struct log *log,
-                        struct bytes channel,
-                        struct bytes key)
+#define NAME_BYTES_MAX (1 + 2 * UINT8_MAX)
+
+/* The length in front keeps "a" on "b/c" apart from "a/b" on "c". */
+static struct bytes name_of(struct bytes channel,
+                            struct bytes key,
+                            uint8_t text[NAME_BYTES_MAX])
 {
-    uint8_t text[1 + 2 * UINT8_MAX];
-
     check(key.len > 0 && key.len <= UINT8_MAX);
     check(channel.len > 0 && channel.len <= UINT8_MAX);
     text[0] = (uint8_t)key.len;
     memcpy(text + 1, key.data, key.len);
     memcpy(text + 1 + key.len, channel.data, channel.len);
-    return hash_seeded(bytes_of(text, 1 + key.len + channel.len),
-                       log->key_seed);
+    return bytes_of(text, 1 + key.len + channel.len);
+}
+
+/* The key is seeded, so nobody can choose channels and keys that are alike. */
+static uint64_t hash_of(const struct log *log,
+                        struct bytes channel,
+                        struct bytes key)
+{
+    uint8_t text[NAME_BYTES_MAX];
+
+    return hash_seeded(name_of(channel, key, text), log->key_seed);
 }
 
 void log_find_add(struct log *log,
@@ -34,7 +44,13 @@ void log_find_add(struct log *log,
                   uint64_t place)
 {
     if (key.len > 0 && !log->read_only) {
-        key_table_add(&log->keys, hash_of(log, channel, key), place);
+        uint64_t hash = hash_of(log, channel, key);
+        uint64_t other;
+
+        if (key_table_find(&log->keys, hash, &other, 1) > 0) {
+            buffer_u64(&log->shared_hashes, hash);
+        }
+        key_table_add(&log->keys, hash, place);
     }
 }
 
@@ -45,16 +61,109 @@ void log_find_forget(struct log *log,
 {
     if (key.len > 0) {
         key_table_remove(&log->keys, hash_of(log, channel, key), place);
+        HOLD(&log->known_lock);
+        duplicates_leave(&log->duplicates, place);
     }
+}
+
+/* The records that have one hash. */
+struct alike {
+    size_t count;
+    struct alike_record {
+        struct duplicates_event event;
+        size_t name_len;
+        uint8_t name[NAME_BYTES_MAX];
+    } records[PLACES_MAX];
+};
+
+static bool collect(uint64_t place, const struct record *record, void *context)
+{
+    struct alike *alike = context;
+    struct alike_record *r = &alike->records[alike->count];
+
+    if (record->key.len > 0) {
+        r->event =
+            (struct duplicates_event){place, record->origin, record->sequence};
+        r->name_len = name_of(record->channel, record->key, r->name).len;
+        alike->count++;
+    }
+    return true;
+}
+
+static void link_equal(struct log *log, const struct alike *alike)
+{
+    HOLD(&log->known_lock);
+
+    for (size_t i = 1; i < alike->count; i++) {
+        for (size_t k = 0; k < i; k++) {
+            const struct alike_record *a = &alike->records[k];
+            const struct alike_record *b = &alike->records[i];
+
+            if (bytes_equal(bytes_of(a->name, a->name_len),
+                            bytes_of(b->name, b->name_len))) {
+                duplicates_link(&log->duplicates, &a->event, &b->event);
+                break;
+            }
+        }
+    }
+}
+
+/* If the log cannot be read, the hashes stay for the next call. Readers and
+ * log_find_key() report that failure. */
+void log_find_link(struct log *log)
+{
+    struct bytes rest = buffer_view(&log->shared_hashes);
+    uint64_t hash;
+
+    if (rest.len == 0) {
+        return;
+    }
+    while (bytes_take_u64(&rest, &hash)) {
+        uint64_t places[PLACES_MAX];
+        size_t count = key_table_find(&log->keys, hash, places, PLACES_MAX);
+        struct alike alike;
+
+        alike.count = 0;
+        if (log_read_places(log, places, count, collect, &alike, NULL) != 0) {
+            return;
+        }
+        link_equal(log, &alike);
+    }
+    buffer_clear(&log->shared_hashes);
+}
+
+bool log_find_any_duplicate(struct log *log)
+{
+    HOLD(&log->known_lock);
+
+    return duplicates_any(&log->duplicates);
+}
+
+bool log_find_is_duplicate(struct log *log,
+                           uint64_t place,
+                           const struct vector *after)
+{
+    HOLD(&log->known_lock);
+
+    return duplicates_hidden(
+        &log->duplicates, place, &log->visible.vector, after);
 }
 
 struct key_search {
     struct bytes channel;
     struct bytes key;
-    uint64_t place; /* of the first that has both; 0: none yet */
+    uint64_t place; /* of the oldest that has both; 0: none yet */
     uint64_t origin;
     uint64_t sequence;
 };
+
+/* By names and not by places, so that every node chooses the same. */
+static bool is_older(const struct record *record, const struct key_search *than)
+{
+    return record->sequence != than->sequence
+               ? record->sequence < than->sequence
+               : record->origin < than->origin;
+}
 
 static bool compare(uint64_t place, const struct record *record, void *context)
 {
@@ -62,7 +171,7 @@ static bool compare(uint64_t place, const struct record *record, void *context)
 
     if (bytes_equal(record->key, search->key) &&
         bytes_equal(record->channel, search->channel) &&
-        (search->place == 0 || place < search->place)) {
+        (search->place == 0 || is_older(record, search))) {
         search->place = place;
         search->origin = record->origin;
         search->sequence = record->sequence;

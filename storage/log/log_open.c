@@ -288,6 +288,7 @@ static struct log *new_log(const struct log_options *options)
     log->trim_floor = UINT64_MAX;
     log->index = index_new(options->index_seed);
     log->key_seed = options->index_seed;
+    buffer_init(&log->shared_hashes, SIZE_MAX / 4);
     log_window_init(log, options);
     pthread_mutex_init(&log->known_lock, NULL);
 

@@ -103,6 +103,7 @@ int log_scan(struct log *log,
         if (rc != 0) {
             return rc;
         }
+        log_find_link(log);
         tell_progress(&scan);
     } while (scan.done > done_before);
     raise_to_visible(log);

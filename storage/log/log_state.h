@@ -5,6 +5,8 @@
 #ifndef STORAGE_LOG_LOG_STATE_H
 #define STORAGE_LOG_LOG_STATE_H
 
+#include "base/buffer.h"
+#include "storage/index/duplicates.h"
 #include "storage/index/key_table.h"
 #include "storage/log/log.h"
 #include "storage/log/log_origin.h"
@@ -40,6 +42,7 @@ struct log {
     struct index *index;
     struct key_table keys; /* the log thread's */
     uint64_t key_seed;
+    struct buffer shared_hashes; /* for log_find_link(); the log thread's */
     char *dir;
     int lock_fd; /* -1 when read only */
     bool read_only;
@@ -79,6 +82,7 @@ struct log {
     struct log_thin *thin;
     size_t thin_count;
     uint64_t evicted_count;
+    struct duplicates duplicates;
     struct log_pruned pruned;
     struct vector forked;   /* of origins that forked, up to where they did */
     struct log_taken taken; /* the log thread's to write */
@@ -204,6 +208,10 @@ void log_find_forget(struct log *log,
                      struct bytes channel,
                      struct bytes key,
                      uint64_t place);
+
+/* After log_find_add(), outside of any read, and before the events are visible:
+ * note those that have the channel and key of another. */
+void log_find_link(struct log *log);
 
 /* Appending (log_append.c). */
 

@@ -11,6 +11,7 @@ int log_move(struct log *log,
              struct why *why)
 {
     bool any_damaged = log_corrupt_next(log, 0, false) != UINT64_MAX;
+    struct vector rewound;
     int rc;
 
     check(!log->read_only && count > 0);
@@ -21,10 +22,14 @@ int log_move(struct log *log,
     if (rc != 0) {
         return rc;
     }
-    log_origin_rewind(log, events[0]);
+    rewound.count = 0;
     for (size_t n = 0; n < count; n++) {
         const struct record record = record_of(events[n]);
 
+        if (!vector_knows(&rewound, record.origin)) {
+            (void)vector_set(&rewound, record.origin, 0);
+            log_origin_rewind(log, events[n]);
+        }
         log_table_remove(log, events[n]->place, &record);
         log_corrupt_forget(log, events[n]->place);
     }

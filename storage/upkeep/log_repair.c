@@ -269,6 +269,7 @@ static void settle(struct log *log, const struct mended *m)
     }
     log_find_forget(log, record->channel, record->key, m->place);
     log_find_add(log, record->channel, record->key, m->place);
+    log_find_link(log);
     log_origin_insert(log, record->origin, &event);
 }
 

@@ -165,4 +165,67 @@ TAP_CASE(log_find_key_knows_thousands_apart)
     fixture_close(log);
 }
 
+#define SECOND (FIXTURE_ORIGIN + EVENT_COPIES_MAX)
+
+static struct event *keyed(uint64_t origin, uint64_t sequence, const char *key)
+{
+    struct event *event = event_new_keyed(
+        bytes_text("/default/a"), bytes_text("1"), bytes_text(key));
+
+    event->origin = origin;
+    event->sequence = sequence;
+    return event;
+}
+
+TAP_CASE(of_two_events_with_one_key_a_reader_gets_one_also_after_a_restart)
+{
+    const char *dir = fixture_dir();
+    struct log *log = fixture_open(dir);
+    const struct vector none = {0};
+    struct vector elsewhere = {0};
+
+    fixture_put(log, keyed(SECOND, 9, "k"));
+    fixture_put(log, keyed(SECOND, 10, "l"));
+    tap_check(!log_find_any_duplicate(log));
+    fixture_put(log, keyed(FIXTURE_ORIGIN, 5, "k"));
+    tap_check(vector_raise(&elsewhere, FIXTURE_ORIGIN, 5));
+    for (int start = 0; start < 2; start++) {
+        tap_check(!log_find_is_duplicate(log, 1, &none));
+        tap_check(!log_find_is_duplicate(log, 2, &elsewhere));
+        tap_check(log_find_is_duplicate(log, 3, &none));
+        tap_check(log_find_is_duplicate(log, 1, &elsewhere));
+        tap_equal(find(log, "/default/a", "k"), 5);
+        fixture_close(log);
+        log = fixture_open(dir);
+    }
+    /* With the first gone, a reader who has not passed it gets the second. */
+    tap_equal(log_trim(log, UINT64_MAX, 1, NULL), 1);
+    tap_check(!log_find_is_duplicate(log, 3, &none));
+    tap_check(vector_raise(&elsewhere, SECOND, 9));
+    tap_check(log_find_is_duplicate(log, 3, &elsewhere));
+    tap_equal(log_trim(log, UINT64_MAX, 2, NULL), 2);
+    tap_check(!log_find_any_duplicate(log));
+    fixture_close(log);
+}
+
+TAP_CASE(events_of_two_origins_move_together_and_the_first_of_a_key_changes)
+{
+    struct log *log = fixture_open(fixture_dir());
+    struct event *events[] = {keyed(SECOND, 9, "k"),
+                              keyed(FIXTURE_ORIGIN, 5, "l")};
+
+    tap_equal(log_append(log, events, 2, NULL), 0);
+    fixture_put(log, keyed(SECOND + EVENT_COPIES_MAX, 7, "k"));
+    tap_check(log_find_is_duplicate(log, 3, NULL));
+    tap_equal(log_move(log, events, 2, NULL), 0);
+    tap_equal(events[0]->place, 4);
+    tap_equal(events[1]->place, 5);
+    tap_check(!log_find_is_duplicate(log, 3, NULL));
+    tap_check(log_find_is_duplicate(log, 4, NULL));
+    event_unref(events[0]);
+    event_unref(events[1]);
+    fixture_check(log);
+    fixture_close(log);
+}
+
 TAP_MAIN()

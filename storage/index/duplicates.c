@@ -1,0 +1,143 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Each group is a ring, and a map finds its members by their places. */
+#include "storage/index/duplicates.h"
+
+#include "base/alloc.h"
+#include "base/container/list.h"
+
+#include <stdlib.h>
+
+struct duplicate {
+    struct map_node node; /* unless it has left */
+    struct list ring;
+    struct duplicates_event event;
+    bool left;
+};
+
+static struct duplicate *member_of(struct list *ring)
+{
+    return list_entry(ring, struct duplicate, ring);
+}
+
+static struct duplicate *find(const struct duplicates *d, uint64_t place)
+{
+    struct map_node *node =
+        map_find(&d->by_place, bytes_of(&place, sizeof(place)));
+
+    return node == NULL ? NULL : map_entry(node, struct duplicate, node);
+}
+
+static struct duplicate *get(struct duplicates *d,
+                             const struct duplicates_event *event)
+{
+    struct duplicate *m = find(d, event->place);
+
+    if (m == NULL) {
+        m = alloc_zero(sizeof(*m));
+        m->event = *event;
+        list_init(&m->ring);
+        map_insert(&d->by_place,
+                   &m->node,
+                   bytes_of(&m->event.place, sizeof(m->event.place)));
+    }
+    return m;
+}
+
+/* An event that has moved is in its ring under its former place as well. */
+static void forget_former_place(struct duplicate *m)
+{
+    list_each_safe(node, &m->ring)
+    {
+        struct duplicate *other = member_of(node);
+
+        if (other->left && other->event.origin == m->event.origin &&
+            other->event.sequence == m->event.sequence) {
+            list_remove(node);
+            free(other);
+        }
+    }
+}
+
+void duplicates_link(struct duplicates *d,
+                     const struct duplicates_event *a,
+                     const struct duplicates_event *b)
+{
+    struct duplicate *one = get(d, a);
+    struct duplicate *other = get(d, b);
+
+    list_each(node, &one->ring)
+    {
+        if (node == &other->ring) {
+            return;
+        }
+    }
+    list_splice_back(&one->ring, &other->ring);
+    list_push_back(&one->ring, &other->ring);
+    forget_former_place(one);
+    forget_former_place(other);
+}
+
+void duplicates_leave(struct duplicates *d, uint64_t place)
+{
+    struct duplicate *m = find(d, place);
+
+    if (m == NULL) {
+        return;
+    }
+    map_remove(&d->by_place, &m->node);
+    m->left = true;
+    list_each(node, &m->ring)
+    {
+        if (!member_of(node)->left) {
+            return;
+        }
+    }
+    list_each_safe(node, &m->ring)
+    {
+        free(member_of(node));
+    }
+    free(m);
+}
+
+static void leave_visited(struct map_node *node, void *context)
+{
+    duplicates_leave(context,
+                     map_entry(node, struct duplicate, node)->event.place);
+}
+
+void duplicates_done(struct duplicates *d)
+{
+    map_each(&d->by_place, leave_visited, d);
+    map_done(&d->by_place);
+    *d = (struct duplicates){0};
+}
+
+static bool covers(const struct vector *v, const struct duplicate *m)
+{
+    return vector_get(v, m->event.origin) >= m->event.sequence;
+}
+
+/* A reader from the past cannot get an event that has left, so it gets the next
+ * of the group. */
+bool duplicates_hidden(const struct duplicates *d,
+                       uint64_t place,
+                       const struct vector *visible,
+                       const struct vector *after)
+{
+    const struct duplicate *m = find(d, place);
+
+    if (m == NULL) {
+        return false;
+    }
+    for (struct list *node = m->ring.next; node != &m->ring;
+         node = node->next) {
+        const struct duplicate *other = member_of(node);
+
+        if ((after != NULL && covers(after, other)) ||
+            ((after == NULL || !other->left) && other->event.place < place &&
+             covers(visible, other))) {
+            return true;
+        }
+    }
+    return false;
+}
