@@ -141,6 +141,16 @@ static void pack_nonce(const struct peer_frame *frame, struct buffer *out)
     put(frame, &message.base, out);
 }
 
+static void pack_lease(const struct peer_frame *frame, struct buffer *out)
+{
+    Weir__PeerLease message = WEIR__PEER_LEASE__INIT;
+
+    message.number = frame->lease.number;
+    message.urgent = frame->lease.urgent;
+    message.links = frame->lease.links;
+    put(frame, &message.base, out);
+}
+
 static void pack_goodbye(const struct peer_frame *frame, struct buffer *out)
 {
     Weir__PeerGoodbye message = WEIR__PEER_GOODBYE__INIT;
@@ -301,6 +311,16 @@ static bool unpack_nonce(const void *from, struct peer_frame *ret)
     return true;
 }
 
+static bool unpack_lease(const void *from, struct peer_frame *ret)
+{
+    const Weir__PeerLease *message = from;
+
+    ret->lease = (struct peer_lease){.number = message->number,
+                                     .urgent = message->urgent != 0,
+                                     .links = message->links};
+    return true;
+}
+
 static bool unpack_goodbye(const void *from, struct peer_frame *ret)
 {
     ret->goodbye = ((const Weir__PeerGoodbye *)from)->reason;
@@ -360,6 +380,9 @@ static const struct kind kinds[PEER_KIND_END] = {
     [PEER_REGISTRY] = CONTROL(news, news),
     [PEER_ROSTER] = CONTROL(news, news),
     [PEER_RESUMES] = CONTROL(news, news),
+    [PEER_ASK] = CONTROL(lease, lease),
+    [PEER_GRANT] = CONTROL(lease, lease),
+    [PEER_NOTED] = CONTROL(vector, vector),
 };
 
 void peer_encode(const struct peer_frame *frame, struct buffer *out)

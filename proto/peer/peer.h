@@ -60,8 +60,14 @@ enum peer_kind {
     PEER_REGISTRY = 16, /* what has changed in my copy of the registry */
     PEER_ROSTER = 17,   /* who has come to my channels, and who has gone */
     PEER_RESUMES = 18,  /* what has changed in my copy of the resume state */
+    PEER_ASK = 19,      /* tell me what you have, and grant me a lease */
+    PEER_GRANT = 20,    /* the response to ASK, after a HAVE */
+    PEER_NOTED = 21,    /* I know that these events of yours exist */
     PEER_KIND_END,      /* not on the wire: behind the last */
 };
+
+/* In HELLO: the sender responds to ASK. */
+#define PEER_FEATURE_LEASES UINT64_C(1)
 
 /* Who the sender is. Both vectors are without a floor (VECTOR_FLOOR), which is
  * each node's own. */
@@ -71,7 +77,7 @@ struct peer_hello {
     uint64_t node; /* its origin */
     uint64_t run;  /* random, new at each start */
     uint64_t wall_ms;
-    uint64_t features; /* bits; none yet */
+    uint64_t features; /* PEER_FEATURE_LEASES, or 0 */
     struct bytes name; /* UTF-8, for people; may be empty */
     size_t url_count;  /* where clients reach it */
     struct bytes urls[PEER_URLS_MAX];
@@ -98,6 +104,12 @@ struct peer_fetch {
     uint64_t origin;
     uint64_t after;
     uint64_t until;
+};
+
+struct peer_lease {
+    uint64_t number; /* of the ASK; GRANT repeats it */
+    bool urgent;     /* ASK: respond now; else together with the next HAVE */
+    uint64_t links;  /* GRANT: a digest of the sender and its linked peers */
 };
 
 /* Numbers that a reader does not know are to be taken as the first. */
@@ -127,15 +139,16 @@ struct peer_frame {
     void *message; /* what peer_frame_done() frees; NULL in a frame to encode */
     union {
         struct peer_hello hello;
-        struct vector vector; /* HAVE, SAFE: what has changed since the last;
-                                 WANT: of each origin, the events after */
+        struct vector vector; /* HAVE, SAFE, NOTED: what has changed since the
+                                 last; WANT: of each origin, the events after */
         struct peer_stop stop;
         struct peer_events events; /* EVENTS and FETCHED */
         struct peer_gap gap;
         struct peer_fetch fetch;
-        struct bytes issuers; /* opaque here */
-        struct bytes members; /* opaque here */
-        struct bytes news;    /* REGISTRY, ROSTER, RESUMES: opaque here */
+        struct peer_lease lease; /* ASK and GRANT */
+        struct bytes issuers;    /* opaque here */
+        struct bytes members;    /* opaque here */
+        struct bytes news;       /* REGISTRY, ROSTER, RESUMES: opaque here */
         struct {
             uint64_t nonce;   /* PING and PONG */
             uint64_t wall_ms; /* PONG: the sender's clock */

@@ -22,7 +22,9 @@ enum wire {
 #define VARINT_64_BYTES 10
 #define TAG_ORIGIN (1 << WIRE_BITS | WIRE_64)
 #define TAG_RECORD (2 << WIRE_BITS | WIRE_BYTES)
+#define TAG_AFTER (3 << WIRE_BITS | WIRE_BYTES)
 
+#define AFTER_ENTRY_BYTES (2 * sizeof(uint64_t))
 #define ORIGIN_FIELD_BYTES (1 + 8)
 #define RECORD_HEAD_BYTES_MAX (1 + 5)
 
@@ -76,9 +78,33 @@ static bool take_field(struct bytes *rest,
     }
 }
 
+static bool read_after(struct bytes field, struct vector *ret)
+{
+    struct vector_entry e = {0};
+
+    ret->count = 0;
+    while (field.len > 0) {
+        uint64_t last = e.origin;
+
+        if (!bytes_take_u64(&field, &e.origin) ||
+            !bytes_take_u64(&field, &e.sequence) || e.origin <= last ||
+            e.origin > EVENT_ORIGIN_MAX || ret->count == VECTOR_ORIGINS_MAX) {
+            return false;
+        }
+        ret->entries[ret->count++] = e;
+    }
+    return true;
+}
+
+void peer_events_after(const struct peer_events *events, struct vector *ret)
+{
+    check(read_after(events->after, ret));
+}
+
 bool peer_events_read(struct bytes body, struct peer_events *ret)
 {
     struct peer_events events = {.fields = body};
+    struct vector after;
     struct bytes record;
     uint64_t number;
     uint64_t tag;
@@ -94,12 +120,15 @@ bool peer_events_read(struct bytes body, struct peer_events *ret)
             events.count++;
         } else if (tag == TAG_ORIGIN) {
             events.origin = number;
-        } else if (tag >> WIRE_BITS <= TAG_RECORD >> WIRE_BITS) {
-            return false; /* one of these two, but of another type */
+        } else if (tag == TAG_AFTER) {
+            events.after = record;
+        } else if (tag >> WIRE_BITS <= TAG_AFTER >> WIRE_BITS) {
+            return false; /* one of these, but of another type */
         }
     }
     *ret = events;
-    return events.origin != 0 && events.origin <= EVENT_ORIGIN_MAX;
+    return events.origin != 0 && events.origin <= EVENT_ORIGIN_MAX &&
+           read_after(events.after, &after);
 }
 
 bool peer_events_next(struct peer_events *events, struct bytes *ret_record)
@@ -130,6 +159,25 @@ void peer_events_begin(struct peer_events_writer *w,
     buffer_u32(out, 0);
     buffer_u8(out, PEER_EVENTS);
     peer_events_none(origin, out);
+}
+
+void peer_events_follow(struct peer_events_writer *w,
+                        const struct vector *after)
+{
+    size_t len = after->count * AFTER_ENTRY_BYTES;
+
+    if (len == 0) {
+        return;
+    }
+    buffer_u8(w->out, TAG_AFTER);
+    for (; len >= 0x80; len >>= 7) {
+        buffer_u8(w->out, (uint8_t)(len | 0x80));
+    }
+    buffer_u8(w->out, (uint8_t)len);
+    for (size_t i = 0; i < after->count; i++) {
+        buffer_u64(w->out, after->entries[i].origin);
+        buffer_u64(w->out, after->entries[i].sequence);
+    }
 }
 
 uint8_t *peer_events_add(struct peer_events_writer *w, size_t len)

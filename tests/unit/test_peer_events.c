@@ -122,7 +122,7 @@ TAP_CASE(fields_may_come_in_any_order_and_unknown_ones_are_skipped)
     struct peer_events events;
     struct bytes record;
 
-    tap_check(READ("\x18\xff\1" RECORD "\x22\2xx" ORIGIN
+    tap_check(READ("\x38\xff\1" RECORD "\x22\2xx" ORIGIN
                    "\x2d\1\2\3\4\x31\1\2\3\4\5\6\7\x8" RECORD));
     tap_equal(events.origin, 1);
     tap_equal(events.count, 2);
@@ -170,7 +170,8 @@ TAP_CASE(a_known_field_of_another_type_is_malformed)
     tap_check(!READ(ORIGIN RECORD "\x0a\1x"));
     tap_check(!READ(ORIGIN RECORD "\x10\1"));
     tap_check(!READ(ORIGIN RECORD "\x15\1\2\3\4"));
-    tap_check(READ(ORIGIN RECORD "\x18\1"));
+    tap_check(READ(ORIGIN RECORD "\x38\1"));
+    tap_check(!READ(ORIGIN RECORD "\x18\1"));
 }
 
 TAP_CASE(a_tag_and_a_length_are_of_at_most_five_bytes)
@@ -255,6 +256,30 @@ TAP_CASE(a_frame_is_full_at_its_limit)
     rest = buffer_view(&out);
     tap_equal(peer_decode(&rest, &frame), 0);
     tap_equal(frame.events.count, writer.count);
+}
+
+TAP_CASE(the_events_that_a_frame_follows_are_read_back_and_checked)
+{
+    struct vector after = {0};
+    struct vector back;
+    struct peer_events events;
+    struct bytes body;
+
+    for (uint64_t origin = 1; origin <= VECTOR_ORIGINS_MAX; origin++) {
+        tap_check(vector_raise(&after, origin, 1000 + origin));
+    }
+    begin(7, PEER_FRAME_BYTES_MAX);
+    peer_events_follow(&writer, &after);
+    *peer_events_add(&writer, 1) = 'r';
+    peer_events_end(&writer);
+    body = bytes_from(buffer_view(&out), PEER_HEAD_BYTES);
+    tap_check(peer_events_read(body, &events));
+    tap_equal(events.count, 1);
+    peer_events_after(&events, &back);
+    tap_check(vector_equal(&back, &after));
+    out.data[events.after.data - out.data] = 2; /* an origin twice */
+    tap_check(!peer_events_read(body, &events));
+    tap_check(!READ(ORIGIN RECORD "\x1a\3abc"));
 }
 
 TAP_MAIN()
