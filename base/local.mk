@@ -14,6 +14,7 @@ libbase_a_SOURCES = \
 	%D%/event/event.c \
 	%D%/event/event.h \
 	%D%/event/hole.h \
+	%D%/event/order.h \
 	%D%/event/rank.h \
 	%D%/event/vector.c \
 	%D%/event/vector.h \

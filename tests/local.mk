@@ -133,6 +133,7 @@ UNIT_CLUSTER = \
 	%D%/unit/test_link \
 	%D%/unit/test_peer_clock \
 	%D%/unit/test_replication \
+	%D%/unit/test_replication_lease \
 	%D%/unit/test_member_list \
 	%D%/unit/test_membership \
 	%D%/unit/test_membership_table \
@@ -165,6 +166,7 @@ tests_sim_weir_sim_SOURCES = %D%/sim/weir_sim.c \
 	%D%/sim/cluster_message.c %D%/sim/cluster_message.h \
 	%D%/sim/cluster_net.c %D%/sim/cluster_net.h \
 	%D%/sim/cluster_node.c \
+	%D%/sim/cluster_order.c %D%/sim/cluster_order.h \
 	%D%/sim/cluster_pages.c %D%/sim/cluster_pages.h \
 	%D%/sim/cluster_resume.c \
 	%D%/sim/cluster_resume.h \
@@ -363,6 +365,7 @@ E2E_TESTS = \
 	%D%/e2e/windows.test \
 	%D%/e2e/cluster_netns.test \
 	%D%/e2e/cluster_life.test \
+	%D%/e2e/cluster_order.test \
 	%D%/e2e/catalog_cluster.test \
 	%D%/e2e/provision.test \
 	%D%/e2e/weir_js.test \
@@ -453,6 +456,7 @@ BENCH_TARGETS = \
 	%D%/bench/floor \
 	%D%/bench/lmdb_floor
 EXTRA_DIST += %D%/bench/ratios %D%/bench/slow_subscribers \
+	%D%/bench/order_ratios \
 	%D%/bench/cluster_ratios %D%/bench/hostile %D%/bench/bridge_ratios
 $(BENCH_TARGETS): FLOOR = $(LINK_PROGRAM)
 $(BENCH_TARGETS): $(PROGRAM_LIBS)

@@ -46,6 +46,7 @@ struct event {
     struct bytes content; /* JSON text, as it was published */
     struct bytes key;     /* idempotency key; len 0: none */
     bool gone;            /* see event_gone_of() */
+    bool duplicate;       /* not delivered: storage/index/duplicates.h */
     uint8_t data[];       /* what the three views point into */
 };
 

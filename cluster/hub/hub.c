@@ -6,6 +6,7 @@
 #include "base/buffer.h"
 #include "base/check.h"
 #include "base/event/event.h"
+#include "base/larger.h"
 #include "base/moment.h"
 #include "base/splitmix.h"
 #include "cluster/hub/hub_state.h"
@@ -248,6 +249,10 @@ void hub_step(struct hub *h, struct moment now, struct hub_input *in)
 {
     const struct membership_input leave = {.kind = MEMBERSHIP_INPUT_LEAVE};
 
+    if (now.mono_ms >= replication_deadline_ms(h->replication)) {
+        replication_expire(h->replication, now.mono_ms);
+        h->dirty = true;
+    }
     switch (in->kind) {
     case HUB_INPUT_TICK:
         tick(h, now);
@@ -295,6 +300,7 @@ uint64_t hub_deadline_ms(const struct hub *h)
 
     due = due < h->replication_due_ms ? due : h->replication_due_ms;
     due = due < h->connect_due_ms ? due : h->connect_due_ms;
+    due = smaller(due, replication_deadline_ms(h->replication));
     if (!h->ready && h->now_ms < ready_by_ms(h)) {
         due = due < ready_by_ms(h) ? due : ready_by_ms(h);
     }
@@ -330,7 +336,7 @@ bool hub_next_state(struct hub *h, struct hub_state *ret)
         return false;
     }
     h->dirty = false;
-    vector_copy(&ret->safe, replication_safe(h->replication));
+    replication_releasable(h->replication, &ret->safe);
     ret->reach = replication_shut_out(h->replication)
                      ? 0
                      : 1 + replication_takers(h->replication);
@@ -342,6 +348,19 @@ bool hub_next_state(struct hub *h, struct hub_state *ret)
     }
     h->state = *ret;
     h->state_told = true;
+    return true;
+}
+
+bool hub_next_order(struct hub *h, struct order_state *ret)
+{
+    replication_order(h->replication, membership_size(h->membership), ret);
+    if (h->order_told && ret->lease_until_ms == h->order.lease_until_ms &&
+        ret->round == h->order.round &&
+        vector_equal(&ret->needed, &h->order.needed)) {
+        return false;
+    }
+    order_state_copy(&h->order, ret);
+    h->order_told = true;
     return true;
 }
 

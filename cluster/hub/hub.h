@@ -10,7 +10,8 @@
  *     hub_link_next_output()  bytes for a connection
  *     hub_link_next_close()   a connection to close
  *     hub_connect_next()      a member to connect to
- *     hub_next_state()        what the committer should know
+ *     hub_next_order()        what the committer should know, which it must
+ *     hub_next_state()        be told in this order and before output leaves
  * Then call with TICK at hub_deadline_ms(), if not earlier. No function here
  * calls the hub's user back but those of `struct hub_options`, which must not
  * step the hub; what a pull leads to (a connection refused at once, say) is
@@ -88,7 +89,7 @@ enum hub_input_kind {
     HUB_INPUT_ACCEPTED,  /* somebody connected; `link` is set, or NULL: close */
     HUB_INPUT_BYTES,
     HUB_INPUT_CLOSED,    /* by the peer or the system; the link is gone */
-    HUB_INPUT_COMMITTED, /* the log has grown */
+    HUB_INPUT_COMMITTED, /* the log has grown, or `request` is another */
     HUB_INPUT_HAND_ON,   /* say when the others have all: HUB_HANDED_ON */
     HUB_INPUT_LEAVE,     /* say goodbye; HUB_GONE follows */
 };
@@ -159,7 +160,7 @@ bool hub_events_next(struct hub *h, struct hub_event *ret);
 
 /* What the committer needs to know (commit_cluster()). */
 struct hub_state {
-    struct vector safe;  /* replication_safe() */
+    struct vector safe;  /* replication_releasable() */
     size_t reach;        /* nodes that can have our next event, we included; 0:
                             see replication_shut_out() */
     bool clock_is_wrong; /* ours: no events are to be named by it */
@@ -167,6 +168,9 @@ struct hub_state {
 
 /* True when it differs from what was asked before. */
 bool hub_next_state(struct hub *h, struct hub_state *ret);
+
+/* The same for commit_order(). */
+bool hub_next_order(struct hub *h, struct order_state *ret);
 
 /* Whether clients may be served: we have what the others had when their links
  * opened, and all who live are linked or join_timeout_ms have passed, since the

@@ -97,7 +97,8 @@ struct hub_link *hub_link_begin(struct hub *h,
                                .version_least = settings->version_least,
                                .node = h->options.identity,
                                .run = h->options.run,
-                               .wall_ms = now.wall_ms};
+                               .wall_ms = now.wall_ms,
+                               .features = PEER_FEATURE_LEASES};
     uint8_t ephemeral[HANDSHAKE_EPHEMERAL_BYTES];
     struct hub_link *l;
 
@@ -273,7 +274,9 @@ static int on_frame(void *context, const struct peer_frame *frame)
     } else if (frame->kind == PEER_GAP) {
         replication_await(h->replication, !hub_links_with_all(h));
     }
-    h->dirty = h->dirty || frame->kind == PEER_SAFE || frame->kind == PEER_HAVE;
+    h->dirty = h->dirty || frame->kind == PEER_SAFE ||
+               frame->kind == PEER_HAVE || frame->kind == PEER_NOTED ||
+               frame->kind == PEER_GRANT;
     replication_frame(h->replication, f->now.mono_ms, f->link->peer, frame);
     return 0;
 }

@@ -70,6 +70,8 @@ struct hub {
     uint64_t now_ms;        /* of the last step */
     struct hub_state state; /* that was told last */
     bool state_told;
+    struct order_state order; /* likewise */
+    bool order_told;
     bool dirty; /* it may have changed */
     bool clock_is_wrong;
     bool ready;

@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/larger.h"
 
 #include <stdlib.h>
 
@@ -45,6 +46,7 @@ struct replication_peer *replication_open(struct replication *r,
     peer->have = hello->have;
     peer->had = hello->have;
     peer->told = *told;
+    replication_lease_open(r, peer, hello);
     list_push_back(&r->peers, &peer->entry);
     replication_prune(r);
     replication_committed(r, now_ms);
@@ -55,11 +57,16 @@ void replication_close(struct replication *r,
                        uint64_t now_ms,
                        struct replication_peer *peer)
 {
+    replication_lease_close(r, peer);
     replication_want_close(r, peer);
     replication_repair_close(r, peer);
     list_remove(&peer->entry);
     free(peer);
     replication_want_choose_all(r, now_ms);
+    list_each(node, &r->peers)
+    {
+        replication_lease_ask(r, replication_peer_of(node), false);
+    }
 }
 
 void replication_await(struct replication *r, bool somebody)
@@ -67,49 +74,9 @@ void replication_await(struct replication *r, bool somebody)
     r->awaits = somebody;
 }
 
-static void take_have(struct replication *r,
-                      uint64_t now_ms,
-                      struct replication_peer *peer,
-                      const struct vector *have)
-{
-    vector_merge(&peer->have, have);
-    replication_stream_had(peer, have);
-    replication_safe_look(r);
-    for (size_t i = 0; i < have->count; i++) {
-        replication_want_choose(r, now_ms, have->entries[i].origin);
-    }
-    replication_stream(r, peer);
-}
-
-void replication_frame(struct replication *r,
-                       uint64_t now_ms,
-                       struct replication_peer *peer,
-                       const struct peer_frame *frame)
-{
-    if (frame->kind == PEER_HAVE) {
-        take_have(r, now_ms, peer, &frame->vector);
-    } else if (frame->kind == PEER_SAFE) {
-        vector_merge(&r->safe, &frame->vector);
-    } else if (frame->kind == PEER_WANT) {
-        replication_stream_begin(r, peer, &frame->vector);
-    } else if (frame->kind == PEER_STOP) {
-        replication_stream_stop(peer, &frame->stop);
-        replication_stream(r, peer); /* others may have its room */
-    } else if (frame->kind == PEER_EVENTS) {
-        replication_want_came(r, frame->events.origin);
-        r->options.store(r->options.context, &frame->events);
-    } else if (frame->kind == PEER_GAP) {
-        replication_want_gap(r, now_ms, peer, &frame->gap);
-    } else if (frame->kind == PEER_FETCH) {
-        replication_repair_fetch(r, peer, &frame->fetch);
-    } else if (frame->kind == PEER_FETCHED) {
-        replication_repair_fetched(r, now_ms, peer, &frame->events);
-    }
-}
-
 /* What is new since the peer was `told`, of origins whose events need so many
- * copies at least. */
-static void tell(struct replication_peer *peer,
+ * copies at least. False: nothing was sent. */
+static bool tell(struct replication_peer *peer,
                  enum peer_kind kind,
                  const struct vector *all,
                  struct vector *told,
@@ -130,27 +97,117 @@ static void tell(struct replication_peer *peer,
             (void)vector_raise(&frame.vector, e->origin, e->sequence);
         }
     }
-    if (frame.vector.count > 0 && link_send(peer->link, &frame) == 0) {
-        vector_merge(told, &frame.vector);
+    if (frame.vector.count == 0 || link_send(peer->link, &frame) != 0) {
+        return false;
     }
+    vector_merge(told, &frame.vector);
+    return true;
 }
 
 /* Who has one of two copies knows of both; those who have one of more need not
- * all be linked. */
+ * all be linked. SAFE goes first: an event must not be known to be safe later
+ * than those that followed its acknowledgement. */
+static void announce(struct replication *r, struct replication_peer *peer)
+{
+    bool with_have = false;
+
+    (void)tell(peer, PEER_SAFE, &r->safe, &peer->told_safe, 3);
+    if (r->now_ms >= peer->lease.quiet_until_ms) {
+        with_have = tell(peer, PEER_HAVE, &r->have, &peer->told, 1);
+        replication_lease_grant(r, peer, with_have);
+    }
+    replication_lease_ask(r, peer, with_have);
+}
+
+static void take_have(struct replication *r,
+                      uint64_t now_ms,
+                      struct replication_peer *peer,
+                      const struct vector *have)
+{
+    vector_merge(&peer->have, have);
+    replication_lease_note(r, peer, have);
+    replication_stream_had(peer, have);
+    replication_safe_look(r);
+    for (size_t i = 0; i < have->count; i++) {
+        replication_want_choose(r, now_ms, have->entries[i].origin);
+    }
+    replication_stream(r, peer);
+}
+
+static void take_events(struct replication *r,
+                        const struct replication_peer *peer,
+                        struct peer_events events)
+{
+    struct vector expected;
+
+    if (!replication_want_came(r, peer, events.origin)) {
+        return;
+    }
+    replication_source_lacked(&peer->have, &r->have, events.origin, &expected);
+    events.expected = expected.count > 0 ? &expected : NULL;
+    events.exempt_to = replication_want_exempt(r, events.origin);
+    r->options.store(r->options.context, &events);
+}
+
+void replication_frame(struct replication *r,
+                       uint64_t now_ms,
+                       struct replication_peer *peer,
+                       const struct peer_frame *frame)
+{
+    r->now_ms = now_ms;
+    if (frame->kind == PEER_HAVE) {
+        take_have(r, now_ms, peer, &frame->vector);
+    } else if (frame->kind == PEER_SAFE) {
+        vector_merge(&r->safe, &frame->vector);
+    } else if (frame->kind == PEER_WANT) {
+        replication_stream_begin(r, peer, &frame->vector);
+    } else if (frame->kind == PEER_STOP) {
+        replication_stream_stop(peer, &frame->stop);
+        replication_stream(r, peer); /* others may have its room */
+    } else if (frame->kind == PEER_EVENTS) {
+        take_events(r, peer, frame->events);
+    } else if (frame->kind == PEER_GAP) {
+        replication_want_gap(r, now_ms, peer, &frame->gap);
+    } else if (frame->kind == PEER_FETCH) {
+        replication_repair_fetch(r, peer, &frame->fetch);
+    } else if (frame->kind == PEER_FETCHED) {
+        replication_repair_fetched(r, now_ms, peer, &frame->events);
+    } else if (frame->kind == PEER_ASK || frame->kind == PEER_GRANT ||
+               frame->kind == PEER_NOTED) {
+        replication_lease_frame(r, peer, frame);
+        replication_safe_look(r);
+        announce(r, peer);
+    }
+}
+
 void replication_pump(struct replication *r, struct replication_peer *peer)
 {
-    tell(peer, PEER_HAVE, &r->have, &peer->told, 1);
-    tell(peer, PEER_SAFE, &r->safe, &peer->told_safe, 3);
+    announce(r, peer);
     replication_stream(r, peer);
+}
+
+static void take_request(struct replication *r)
+{
+    struct order_request request = r->options.request(r->options.context);
+
+    r->round = request.round;
+    if (request.missing != 0) {
+        replication_want_follow(r, r->now_ms, request.missing);
+    }
 }
 
 void replication_committed(struct replication *r, uint64_t now_ms)
 {
     uint64_t floor = vector_get(&r->have, VECTOR_FLOOR);
 
+    r->now_ms = now_ms;
     r->options.have(r->options.context, &r->have);
     if (vector_get(&r->have, VECTOR_FLOOR) > floor) {
         replication_prune(r);
+    }
+    replication_lease_committed(r);
+    if (r->options.request != NULL) {
+        take_request(r);
     }
     replication_safe_look(r);
     list_each(node, &r->peers)
@@ -164,12 +221,48 @@ void replication_tick(struct replication *r, uint64_t now_ms)
 {
     /* What others have may have made something safe, or room on a link, while
      * our own log stood still. */
+    r->now_ms = now_ms;
     list_each(node, &r->peers)
     {
+        replication_lease_tick(r, replication_peer_of(node));
         replication_pump(r, replication_peer_of(node));
     }
     replication_want_tick(r, now_ms);
     replication_repair(r, now_ms);
+}
+
+void replication_expire(struct replication *r, uint64_t now_ms)
+{
+    r->now_ms = now_ms;
+    list_each(node, &r->peers)
+    {
+        announce(r, replication_peer_of(node));
+    }
+}
+
+uint64_t replication_deadline_ms(const struct replication *r)
+{
+    return replication_lease_deadline_ms(r);
+}
+
+void replication_order(const struct replication *r,
+                       size_t members,
+                       struct order_state *ret)
+{
+    replication_lease_state(r, members, ret);
+}
+
+void replication_releasable(const struct replication *r, struct vector *ret)
+{
+    vector_copy(ret, &r->safe);
+    for (size_t i = 0; i < ret->count; i++) {
+        struct vector_entry *e = &ret->entries[i];
+
+        if (event_origin_node(e->origin) == r->options.identity) {
+            e->sequence =
+                smaller(e->sequence, replication_lease_announced(r, e->origin));
+        }
+    }
 }
 
 bool replication_caught_up(const struct replication *r)

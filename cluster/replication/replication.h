@@ -9,6 +9,10 @@
  * node has; what it has on disk it tells everyone (HAVE), and from that follows
  * which events have as many copies as they need (SAFE).
  *
+ * Events that need the same number of copies, two or more, also keep their
+ * order across origins: each frame names the events that precede it in the
+ * sender's log, and the receiver stores those first (base/event/order.h).
+ *
  * The words for it, here and in the files behind this:
  *     choose    whom to ask for an origin
  *     ask       one peer for it (WANT): it streams what follows what we have
@@ -23,6 +27,7 @@
 
 #include "base/event/event.h"
 #include "base/event/hole.h"
+#include "base/event/order.h"
 #include "base/event/vector.h"
 #include "cluster/link/link.h"
 
@@ -86,6 +91,10 @@ struct replication_options {
      * asked for again. */
     void (*store)(void *context, const struct peer_events *events);
 
+    /* What the committer asks for; read by replication_committed(). NULL:
+     * nothing. */
+    struct order_request (*request)(void *context);
+
     /* Events of `origin` after `from`, up to and with `to`, are not to be had
      * of anybody in reach. To be taken when all up to `from` is there. */
     void (*skip)(void *context, uint64_t origin, uint64_t from, uint64_t to);
@@ -129,13 +138,14 @@ void replication_close(struct replication *r,
 void replication_await(struct replication *r, bool somebody);
 
 /* What a peer says: HAVE, SAFE, WANT, STOP, EVENTS, GAP, FETCH and FETCHED;
- * others are let be. */
+ * ASK, GRANT and NOTED. Others are let be. */
 void replication_frame(struct replication *r,
                        uint64_t now_ms,
                        struct replication_peer *peer,
                        const struct peer_frame *frame);
 
-/* Our log has grown: tell the others, and stream on. */
+/* Our log has grown, or the committer has a request: tell the others, and
+ * stream on. */
 void replication_committed(struct replication *r, uint64_t now_ms);
 
 /* The link has room again: tell and send what had none. */
@@ -145,6 +155,17 @@ void replication_pump(struct replication *r, struct replication_peer *peer);
  * twice a second. */
 void replication_tick(struct replication *r, uint64_t now_ms);
 
+/* Let promises to peers expire. Due at the deadline, which
+ * may be MOMENT_NEVER. */
+void replication_expire(struct replication *r, uint64_t now_ms);
+uint64_t replication_deadline_ms(const struct replication *r);
+
+/* What the committer must store before it names an event. `members`: how many
+ * nodes the cluster has, linked or not, this one included. */
+void replication_order(const struct replication *r,
+                       size_t members,
+                       struct order_state *ret);
+
 /* What a peer was last heard to have on disk. Valid until the next call that is
  * not const, as is what follows. */
 const struct vector *replication_peer_have(const struct replication_peer *peer);
@@ -153,6 +174,10 @@ const struct vector *replication_peer_have(const struct replication_peer *peer);
  * nodes have them on disk, as far as we or a peer have heard. Once safe, it
  * stays so, whoever ends. */
 const struct vector *replication_safe(const struct replication *r);
+
+/* The part of it that may be acknowledged: own events count once the peers that
+ * hold a lease know of them. It may be less than at an earlier call. */
+void replication_releasable(const struct replication *r, struct vector *ret);
 
 /* Whether we have all that the peers had when their links opened. */
 bool replication_caught_up(const struct replication *r);

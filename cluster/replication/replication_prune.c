@@ -32,6 +32,7 @@ void replication_prune(struct replication *r)
         vector_shed(&replication_peer_of(entry)->have, &r->have);
         vector_shed(&replication_peer_of(entry)->told, &r->have);
         vector_shed(&replication_peer_of(entry)->told_safe, &r->have);
+        vector_shed(&replication_peer_of(entry)->passed, &r->have);
     }
     vector_shed(&r->safe, &r->have);
     for (size_t i = 0; i < r->want_count; i++) {

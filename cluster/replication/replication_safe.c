@@ -18,6 +18,15 @@ static void note(uint64_t *most, size_t count, uint64_t sequence)
     }
 }
 
+/* HELLO says what a peer has but not what it knows to be safe, which comes
+ * before its first GRANT. Counting its copies earlier could make an event safe
+ * here before one that was acknowledged first. */
+static bool counts(const struct replication_peer *peer, uint64_t origin)
+{
+    return event_origin_copies(origin) == 2 || !peer->lease.supported ||
+           peer->lease.epoch != 0;
+}
+
 /* An event is on its own node's disk before that node sends it, so there is a
  * copy that need not be heard of. */
 static uint64_t find(const struct replication *r, uint64_t origin)
@@ -32,6 +41,9 @@ static uint64_t find(const struct replication *r, uint64_t origin)
     {
         const struct replication_peer *peer = replication_peer_of(entry);
 
+        if (!counts(peer, origin)) {
+            continue;
+        }
         if (peer->node != node) {
             note(most, others, vector_get(&peer->have, origin));
         }

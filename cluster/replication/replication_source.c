@@ -2,6 +2,25 @@
 /* Who has what we lack. */
 #include "cluster/replication/replication_state.h"
 
+void replication_source_lacked(const struct vector *all,
+                               const struct vector *have,
+                               uint64_t origin,
+                               struct vector *ret)
+{
+    unsigned copies = event_origin_copies(origin);
+
+    ret->count = 0;
+    for (size_t i = 0; i < all->count; i++) {
+        const struct vector_entry *e = &all->entries[i];
+
+        if (e->origin != origin && event_origin_copies(e->origin) == copies &&
+            e->sequence > vector_get(have, e->origin) &&
+            replication_takes(have, e->origin)) {
+            ret->entries[ret->count++] = *e;
+        }
+    }
+}
+
 const struct replication_gap *replication_source_gap(
     const struct replication_peer *peer, uint64_t origin, uint64_t sequence)
 {

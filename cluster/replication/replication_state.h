@@ -22,6 +22,10 @@ struct replication_want {
     uint64_t have;
     bool came;
     bool paused;
+
+    /* See replication_want_follow(): the peer is kept at least that far. */
+    uint64_t keep_until_ms;
+    uint64_t keep_to;
 };
 
 /* What a peer has said that it does not have, although it has what follows. */
@@ -41,6 +45,33 @@ struct replication_fetch {
     uint64_t since_ms;
 };
 
+/* The leases between us and one peer, in both directions. */
+struct replication_lease {
+    bool supported; /* false: the peer is of a release without them */
+
+    /* Ours. Only the response to the last request counts. */
+    bool asking; /* urgently */
+    uint64_t number;
+    uint64_t asked_ms;
+    uint64_t asked_round;
+    uint64_t asked_epoch;
+    uint64_t waited_ms;       /* for the response, while this process ran */
+    uint64_t counted_ms;      /* when `waited_ms` was last updated */
+    uint64_t noting_until_ms; /* the peer's promise may last until then */
+    uint64_t until_ms;        /* of the last GRANT, as are the next two */
+    uint64_t round;
+    uint64_t links;
+    uint64_t epoch;    /* the latest in which a request got its GRANT */
+    struct vector had; /* by the peer, at the first GRANT of that epoch */
+
+    /* The peer's. */
+    struct peer_lease wanted;
+    uint64_t wanted_until_ms; /* 0: no GRANT is owed */
+    uint64_t promised_until_ms;
+    uint64_t quiet_until_ms;          /* no HAVE is sent before */
+    uint64_t noted[EVENT_COPIES_MAX]; /* of our origins, by copies - 1 */
+};
+
 struct replication_peer {
     struct list entry;
     struct link *link;
@@ -54,7 +85,10 @@ struct replication_peer {
 
     /* What it wants of us: of each origin, up to where it was sent. */
     struct vector sent;
-    uint64_t next_place; /* of our log, to be looked at for it */
+    uint64_t next_place;  /* of our log, to be looked at for it */
+    struct vector passed; /* the records before that place which it lacked */
+
+    struct replication_lease lease;
 };
 
 struct replication {
@@ -69,12 +103,70 @@ struct replication {
     uint64_t fetch_after;  /* of the next ones */
     bool awaits;           /* see replication_await() */
     struct buffer scratch; /* one EVENTS frame */
+    uint64_t now_ms;       /* of the last call */
+
+    uint64_t follow_due_ms; /* see replication_want_follow() */
+    uint64_t follow_wait_ms;
+
+    uint64_t round;           /* the last that the committer asked for */
+    uint64_t epoch;           /* counts the links that have opened and closed */
+    uint64_t own_sum;         /* changes with each own event */
+    uint64_t active_until_ms; /* leases are renewed until then */
+    uint64_t promised_until_ms; /* the latest promise to any peer */
+    uint64_t frozen_until_ms;   /* the latest to a peer whose link has ended */
 };
 
 static inline struct replication_peer *replication_peer_of(struct list *entry)
 {
     return list_entry(entry, struct replication_peer, entry);
 }
+
+/* Whether a node that has `have` takes events of the origin. */
+static inline bool replication_takes(const struct vector *have, uint64_t origin)
+{
+    return have->count <= REPLICATION_ORIGINS_MAX || vector_knows(have, origin);
+}
+
+/* replication_lease.c: leases and rounds. */
+
+void replication_lease_open(struct replication *r,
+                            struct replication_peer *peer,
+                            const struct peer_hello *hello);
+void replication_lease_close(struct replication *r,
+                             const struct replication_peer *peer);
+
+/* ASK, GRANT or NOTED has come. */
+void replication_lease_frame(struct replication *r,
+                             struct replication_peer *peer,
+                             const struct peer_frame *frame);
+
+/* Confirm the peer's own events in a HAVE, if it may be waiting for that. */
+void replication_lease_note(struct replication *r,
+                            struct replication_peer *peer,
+                            const struct vector *have);
+
+/* Send a GRANT, or an ASK, if one is due. `with_have`: a HAVE is leaving, so
+ * those that are not urgent cost no write of their own. */
+void replication_lease_grant(struct replication *r,
+                             struct replication_peer *peer,
+                             bool with_have);
+void replication_lease_ask(struct replication *r,
+                           struct replication_peer *peer,
+                           bool with_have);
+
+void replication_lease_committed(struct replication *r);
+void replication_lease_tick(struct replication *r,
+                            struct replication_peer *peer);
+
+/* See replication_order(). */
+void replication_lease_state(const struct replication *r,
+                             size_t members,
+                             struct order_state *ret);
+
+/* Of an own origin, up to where all who hold a lease know of its events. */
+uint64_t replication_lease_announced(const struct replication *r,
+                                     uint64_t origin);
+uint64_t replication_lease_deadline_ms(const struct replication *r);
 
 /* replication_prune.c: list no origin that the log has pruned. */
 void replication_prune(struct replication *r);
@@ -97,8 +189,24 @@ void replication_want_choose(struct replication *r,
 /* The same for all origins that a peer has, or may come to have. */
 void replication_want_choose_all(struct replication *r, uint64_t now_ms);
 
-/* Events of the origin have come; whether they are taken, the log will say. */
-void replication_want_came(struct replication *r, uint64_t origin);
+/* Events of the origin have come; whether they are taken, the log will say.
+ * False: another peer is asked for them by now. */
+bool replication_want_came(struct replication *r,
+                           const struct replication_peer *peer,
+                           uint64_t origin);
+
+/* Other events wait for the next one of `missing`. Its sender may have stalled,
+ * or two senders may each wait for the other. One peer that has the event is
+ * asked for all origins with as many copies: its log has them in one order. */
+void replication_want_follow(struct replication *r,
+                             uint64_t now_ms,
+                             uint64_t missing);
+
+/* While following has not helped for long: up to where events of the origin
+ * need not wait for others; else 0. Two peers that have each dropped what the
+ * other sends first have no order in common, and these are the dropped events.
+ */
+uint64_t replication_want_exempt(const struct replication *r, uint64_t origin);
 
 /* A peer has nothing between two events of an origin. Another that has some of
  * it is asked; while one may still come that has, or until we have stored what
@@ -130,6 +238,13 @@ void replication_want_close(struct replication *r,
 void replication_want_check(const struct replication *r);
 
 /* replication_source.c: who has what we lack. */
+
+/* What `all` has and a node with `have` still has to get, of the other origins
+ * that need as many copies as `origin`. */
+void replication_source_lacked(const struct vector *all,
+                               const struct vector *have,
+                               uint64_t origin,
+                               struct vector *ret);
 
 /* The gap that the peer has behind `sequence`; NULL: it has what follows. */
 const struct replication_gap *replication_source_gap(

@@ -75,6 +75,33 @@ static bool bridge(struct stream_walk *w,
     return false;
 }
 
+/* Events that need copies follow what the walk has passed. Those that need none
+ * have no order across nodes but that of time. */
+static void write_after(struct stream_walk *w, uint64_t origin)
+{
+    struct vector after;
+
+    replication_source_lacked(&w->peer->passed, &w->peer->have, origin, &after);
+    peer_events_follow(&w->writer, &after);
+}
+
+/* A record that the peer lacks ends the frame of another origin, whose further
+ * events must be stored after it. */
+static bool pass(struct stream_walk *w, const struct replication_record *record)
+{
+    if (event_origin_copies(record->origin) == 1 ||
+        record->sequence <= vector_get(&w->peer->have, record->origin)) {
+        return true;
+    }
+    if (w->writing && w->origin != record->origin &&
+        event_origin_copies(w->origin) == event_origin_copies(record->origin) &&
+        !flush(w)) {
+        return false;
+    }
+    (void)vector_raise(&w->peer->passed, record->origin, record->sequence);
+    return true;
+}
+
 static bool add(struct stream_walk *w, const struct replication_record *record)
 {
     uint8_t *room;
@@ -82,6 +109,7 @@ static bool add(struct stream_walk *w, const struct replication_record *record)
     if (!w->writing) {
         buffer_clear(&w->replication->scratch);
         peer_events_begin(&w->writer, record->origin, &w->replication->scratch);
+        write_after(w, record->origin);
         w->writing = true;
         w->origin = record->origin;
         w->sent_before = vector_get(&w->peer->sent, record->origin);
@@ -183,6 +211,9 @@ static bool visit(void *context, const struct replication_record *record)
             return false;
         }
     }
+    if (!pass(w, record)) {
+        return false;
+    }
     w->peer->next_place = record->place + 1;
     return true;
 }
@@ -254,7 +285,6 @@ void replication_stream_begin(struct replication *r,
 {
     const struct replication_options *o = &r->options;
     struct vector after;
-    uint64_t place;
 
     for (size_t i = 0; i < want->count; i++) {
         (void)vector_set(
@@ -262,16 +292,15 @@ void replication_stream_begin(struct replication *r,
         link_inflight_forget(peer->link, want->entries[i].origin);
     }
     replication_stream_had(peer, &peer->have);
-    o->have(o->context, &after);
+    /* The walk has to pass all that the peer lacks, wanted of us or not. */
+    vector_copy(&after, &peer->have);
     for (size_t i = 0; i < peer->sent.count; i++) {
         (void)vector_set(&after,
                          peer->sent.entries[i].origin,
                          peer->sent.entries[i].sequence);
     }
-    place = o->seek(o->context, &after);
-    if (peer->next_place == 0 || place < peer->next_place) {
-        peer->next_place = place;
-    }
+    peer->next_place = o->seek(o->context, &after);
+    peer->passed.count = 0;
     replication_stream(r, peer);
 }
 

@@ -5,6 +5,10 @@
 
 #include "base/check.h"
 #include "base/event/rank.h"
+#include "base/larger.h"
+
+/* A peer that is followed keeps its origins for at least this long. */
+#define FOLLOW_KEEP_MS 500
 
 /* Where the origin's is, or would be. */
 static size_t place_of(const struct replication *r, uint64_t origin)
@@ -40,19 +44,17 @@ void replication_want_stop(const struct replication_want *want)
     (void)link_send(want->peer->link, &frame);
 }
 
-/* In place of whoever is asked now. A link that has no room is asked again by
- * the tick. */
-static void ask(struct replication *r,
-                uint64_t now_ms,
-                uint64_t origin,
-                struct replication_peer *peer)
+/* In place of whoever is asked now. NULL: there is no room for the origin. */
+static struct replication_want *assign(struct replication *r,
+                                       uint64_t now_ms,
+                                       uint64_t origin,
+                                       struct replication_peer *peer)
 {
     struct replication_want *want = find(r, origin);
-    struct peer_frame frame = {.kind = PEER_WANT};
 
     if (want == NULL) {
         if (r->want_count == VECTOR_ORIGINS_MAX) {
-            return;
+            return NULL;
         }
         want = add(r, origin);
     }
@@ -63,8 +65,110 @@ static void ask(struct replication *r,
                                       .peer = peer,
                                       .since_ms = now_ms,
                                       .have = vector_get(&r->have, origin)};
-    (void)vector_raise(&frame.vector, origin, want->have);
+    return want;
+}
+
+/* A link that has no room is asked again by the tick. */
+static void ask(struct replication *r,
+                uint64_t now_ms,
+                uint64_t origin,
+                struct replication_peer *peer)
+{
+    const struct replication_want *want = assign(r, now_ms, origin, peer);
+    struct peer_frame frame = {.kind = PEER_WANT};
+
+    if (want != NULL) {
+        (void)vector_raise(&frame.vector, origin, want->have);
+        (void)link_send(peer->link, &frame);
+    }
+}
+
+/* One frame for all origins: after the first of several, the peer could fill
+ * the link with events that wait for the others. */
+static void ask_all(struct replication *r,
+                    uint64_t now_ms,
+                    unsigned copies,
+                    struct replication_peer *peer)
+{
+    struct peer_frame frame = {.kind = PEER_WANT};
+
+    for (size_t i = 0; i < peer->have.count; i++) {
+        const struct vector_entry *e = &peer->have.entries[i];
+        struct replication_want *want;
+
+        if (event_origin_copies(e->origin) != copies ||
+            e->sequence <= vector_get(&r->have, e->origin) ||
+            !replication_takes(&r->have, e->origin)) {
+            continue;
+        }
+        want = assign(r, now_ms, e->origin, peer);
+        if (want != NULL) {
+            want->keep_until_ms = now_ms + FOLLOW_KEEP_MS;
+            want->keep_to = e->sequence;
+            (void)vector_raise(&frame.vector, e->origin, want->have);
+        }
+    }
     (void)link_send(peer->link, &frame);
+}
+
+/* Another than the current one, which may have stalled; but a peer with a gap
+ * will do, as it says so. NULL: no peer has more of the origin. */
+static struct replication_peer *whom_to_follow(struct replication *r,
+                                               uint64_t origin)
+{
+    const struct replication_want *want = find(r, origin);
+    struct replication_peer *current = want == NULL ? NULL : want->peer;
+    uint64_t have = vector_get(&r->have, origin);
+    struct replication_peer *const candidates[] = {
+        replication_source_whole(r, origin, have, current),
+        replication_source_best(r, origin, NULL),
+        current};
+
+    for (size_t i = 0; i < sizeof(candidates) / sizeof(candidates[0]); i++) {
+        if (candidates[i] != NULL &&
+            vector_get(&candidates[i]->have, origin) > have) {
+            return candidates[i];
+        }
+    }
+    return NULL;
+}
+
+/* The wait between two tries doubles, so that a slow peer has time to respond.
+ */
+void replication_want_follow(struct replication *r,
+                             uint64_t now_ms,
+                             uint64_t missing)
+{
+    struct replication_peer *peer =
+        now_ms < r->follow_due_ms ? NULL : whom_to_follow(r, missing);
+
+    if (peer == NULL) {
+        return;
+    }
+    r->follow_wait_ms = now_ms >= r->follow_due_ms + REPLICATION_RETRY_MS
+                            ? 2 * (ORDER_PATIENCE_MS + link_lag_ms(peer->link))
+                            : smaller(2 * r->follow_wait_ms + ORDER_PATIENCE_MS,
+                                      REPLICATION_RETRY_MS);
+    r->follow_due_ms = now_ms + r->follow_wait_ms;
+    ask_all(r, now_ms, event_origin_copies(missing), peer);
+}
+
+uint64_t replication_want_exempt(const struct replication *r, uint64_t origin)
+{
+    uint64_t to = 0;
+
+    if (r->follow_wait_ms < FOLLOW_KEEP_MS ||
+        r->now_ms >= r->follow_due_ms + REPLICATION_RETRY_MS) {
+        return 0;
+    }
+    list_each(node, &r->peers)
+    {
+        const struct replication_gap *gap = replication_source_gap(
+            replication_peer_of(node), origin, vector_get(&r->have, origin));
+
+        to = gap == NULL ? to : larger(to, gap->to);
+    }
+    return to;
 }
 
 static void pause(struct replication_want *want, uint64_t now_ms)
@@ -85,8 +189,11 @@ void replication_want_choose(struct replication *r,
     if (current != NULL && current->node == event_origin_node(origin)) {
         return; /* nobody is better */
     }
-    if (r->have.count > REPLICATION_ORIGINS_MAX &&
-        !vector_knows(&r->have, origin)) {
+    if (current != NULL && (now_ms < want->keep_until_ms ||
+                            vector_get(&r->have, origin) < want->keep_to)) {
+        return;
+    }
+    if (!replication_takes(&r->have, origin)) {
         return;
     }
     best = replication_source_best(r, origin, NULL);
@@ -124,13 +231,19 @@ void replication_want_close(struct replication *r,
     r->want_count = kept;
 }
 
-void replication_want_came(struct replication *r, uint64_t origin)
+bool replication_want_came(struct replication *r,
+                           const struct replication_peer *peer,
+                           uint64_t origin)
 {
     struct replication_want *want = find(r, origin);
 
+    if (want != NULL && want->peer != peer) {
+        return false;
+    }
     if (want != NULL) {
         want->came = true;
     }
+    return true;
 }
 
 /* Whether what is missing may come with a link that is not there yet; NULL: of

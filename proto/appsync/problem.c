@@ -171,6 +171,11 @@ static const struct problem_row table[PROBLEM_COUNT] = {
               "ServiceUnavailable",
               "Too few cluster nodes confirmed in time: the event may or may "
               "not be published later"),
+    [PROBLEM_BEHIND] =
+        ALIKE(503,
+              "ServiceUnavailable",
+              "This node could not catch up with the cluster in time: nothing "
+              "was published, retry or publish at another node"),
     [PROBLEM_CLOCK] =
         ALIKE(503,
               "ServiceUnavailable",

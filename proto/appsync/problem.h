@@ -59,6 +59,7 @@ enum problem {
     PROBLEM_STORAGE_READ,
     PROBLEM_QUORUM,         /* too few nodes in reach: not taken */
     PROBLEM_QUORUM_TIMEOUT, /* taken here, not known to be safe in time */
+    PROBLEM_BEHIND,         /* this node lacks earlier events: not taken */
     PROBLEM_CLOCK,          /* this node's is wrong: not taken */
     PROBLEM_EVENTS_BEYOND,  /* more than a setting above five allows */
     PROBLEM_CLOUDEVENT,

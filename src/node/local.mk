@@ -63,6 +63,12 @@ libnode_a_SOURCES = \
 	%D%/commit/batch.h \
 	%D%/commit/commit.c \
 	%D%/commit/commit.h \
+	%D%/commit/commit_own.c \
+	%D%/commit/commit_state.h \
+	%D%/commit/gate.c \
+	%D%/commit/gate.h \
+	%D%/commit/holdback.c \
+	%D%/commit/holdback.h \
 	%D%/commit/visibility.c \
 	%D%/commit/visibility.h \
 	%D%/commit/publish.c \

@@ -41,6 +41,7 @@ struct node {
     unsigned fetches; /* it was asked */
     bool deaf;        /* it answers no FETCH, as an older node */
 
+    struct order_request request; /* of its committer */
     struct cable cables[NODES_MAX];
 };
 
@@ -49,6 +50,7 @@ struct world {
     size_t count;
     uint64_t now_ms;
     size_t inflight_max;
+    uint64_t features; /* in each HELLO */
 };
 
 static inline uint64_t id(size_t node)
@@ -186,6 +188,11 @@ static inline void world_store(void *context, const struct peer_events *events)
     }
 }
 
+static inline struct order_request world_request(void *context)
+{
+    return ((const struct node *)context)->request;
+}
+
 static inline void world_forked(void *context,
                                 uint64_t origin,
                                 uint64_t from,
@@ -252,6 +259,7 @@ static inline struct replication_options world_options(struct world *w,
     options.seek = world_seek;
     options.read = world_read;
     options.store = world_store;
+    options.request = world_request;
     options.skip = world_skip;
     options.forked = world_forked;
     options.holes = world_holes;
@@ -322,6 +330,7 @@ static inline struct link *new_link(struct world *w, size_t from, size_t to)
                                .version_least = PEER_VERSION_LEAST,
                                .node = id(from),
                                .run = 1,
+                               .features = w->features,
                                .have = w->nodes[from].have};
     uint8_t psk[HANDSHAKE_PSK_BYTES] = {1};
     uint8_t ephemeral[HANDSHAKE_EPHEMERAL_BYTES] = {(uint8_t)(1 + from)};

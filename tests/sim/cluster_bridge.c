@@ -74,6 +74,22 @@ static bool is_excused(const struct sim_bridge *b, const struct check_event *e)
     return told || !e->stored || e->broken;
 }
 
+/* Whether neither the event nor a retry of it has had its turn. */
+static bool is_awaited(const struct sim_bridge *b, const struct check_event *e)
+{
+    const struct check_fact *fact = &b->check->facts[e->number];
+
+    for (size_t i = 0; i < fact->name_count; i++) {
+        const struct check_event *name = &b->check->events[fact->names[i]];
+
+        if (b->fates[fact->names[i]] != AWAITED ||
+            (is_excused(b, name) && (name == e || name->stored))) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static void check_order(struct sim_bridge *b, const struct check_event *e)
 {
     struct check *c = b->check;
@@ -86,7 +102,7 @@ static void check_order(struct sim_bridge *b, const struct check_event *e)
         const struct check_event *older = &c->events[o->events[end]];
 
         if (c->facts[older->number].channel == c->facts[e->number].channel) {
-            if (b->fates[o->events[end]] == AWAITED && !is_excused(b, older)) {
+            if (is_awaited(b, older)) {
                 check_wrong(c,
                             "the sink has event %" PRIu64 " before %" PRIu64,
                             e->number,
@@ -310,6 +326,24 @@ static bool nodes_agree(const struct world *w, char ret[CHECK_TEXT_BYTES])
     return holders == 1 || UNSETTLED("%zu nodes have the lease", holders);
 }
 
+/* The event, or a retry of it, was taken, parked or reported as missed. */
+static bool is_done(const struct sim_bridge *b, const struct check_event *e)
+{
+    const struct check *c = b->check;
+    const struct check_fact *fact = &c->facts[e->number];
+
+    for (size_t i = 0; i < fact->name_count; i++) {
+        const struct check_event *name = &c->events[fact->names[i]];
+
+        if (b->fates[fact->names[i]] == TAKEN ||
+            (is_excused(b, name) && (name == e || name->stored)) ||
+            is_parked(c->world, name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool bridge_settled(struct sim_bridge *b, char ret[CHECK_TEXT_BYTES])
 {
     const struct check *c = b->check;
@@ -317,8 +351,7 @@ bool bridge_settled(struct sim_bridge *b, char ret[CHECK_TEXT_BYTES])
     for (size_t i = 0; b->fates != NULL && i < c->event_count; i++) {
         const struct check_event *e = &c->events[i];
 
-        if (is_for_it(c->facts[e->number].channel) && b->fates[i] != TAKEN &&
-            !is_excused(b, e) && !is_parked(c->world, e)) {
+        if (is_for_it(c->facts[e->number].channel) && !is_done(b, e)) {
             return UNSETTLED("the sink lacks event %" PRIu64 ", %" PRIx64
                              "/%" PRIx64,
                              e->number,

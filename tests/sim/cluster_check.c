@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/event/vector.h"
+#include "tests/sim/cluster_order.h"
 #include "tests/sim/cluster_view.h"
 
 #include <inttypes.h>
@@ -95,8 +96,12 @@ uint64_t check_publish(struct check *c,
         return 0;
     }
     for (size_t i = 0; i < count; i++) {
-        c->facts[++c->fact_count] = (struct check_fact){
-            .channel = channel, .connection = connection, .attempts = 1};
+        c->facts[++c->fact_count] =
+            (struct check_fact){.channel = channel,
+                                .connection = connection,
+                                .attempts = 1,
+                                .sent_ms = c->world->now_ms,
+                                .sent_at = ++c->clock};
     }
     return first;
 }
@@ -267,6 +272,10 @@ void check_stored_as(struct check *c,
         check_wrong(
             c, "event %" PRIu64 " was answered, and not by its node", number);
     }
+    if (e != NULL) {
+        fact->acknowledged_at = ++c->clock;
+        fact->acknowledged_as = (uint32_t)(e - c->events);
+    }
     fact->fate = CHECK_SAFE;
     c->acknowledged++;
     c->repeated += fact->attempts > 1 && fact->name_count == 1;
@@ -358,6 +367,7 @@ static bool meet_record(void *context, const struct replication_record *r)
         e->stored = true;
         e->scan = c->scan_count;
         check_taken(c, scan->node, e);
+        order_named(c, scan->node, e);
         e->predecessor = r->predecessor;
         check_repeat(c, scan->node, r, e);
     } else if (e->predecessor != r->predecessor) {
@@ -392,12 +402,14 @@ void check_started(struct check *c, size_t node)
 static void note_left(struct check *c, size_t node)
 {
     vector_merge(&c->left[node], &c->world->nodes[node].disk.low);
+    vector_merge(&c->left_ever, &c->left[node]);
 }
 
 void check_stopped(struct check *c, size_t node)
 {
     scan(c, node);
     note_left(c, node);
+    order_look(c);
     if (atomic_load(&c->world->nodes[node].intake.bytes) != 0) {
         check_wrong(c, "node %zu: the intake leaks", node);
     }
@@ -443,6 +455,7 @@ void check_state(struct check *c, size_t node)
 {
     const struct hub_state *state = &c->world->nodes[node].state;
 
+    order_look(c);
     check_reach(c, node, state->reach);
     for (size_t i = 0, at = 0; i < state->safe.count; i++) {
         const struct vector_entry *e = &state->safe.entries[i];

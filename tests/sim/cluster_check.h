@@ -31,7 +31,12 @@ struct check_fact {
     unsigned attempts;
     unsigned doubts; /* attempts that may have stored it */
     bool given_up;   /* with its connection */
+    bool cut_off;    /* a node named it without an earlier acknowledged one */
     enum check_fate fate;
+    uint64_t sent_ms;
+    uint64_t sent_at;         /* by `clock` of the check, as is the next */
+    uint64_t acknowledged_at; /* 0: it was not */
+    uint32_t acknowledged_as; /* of events */
     size_t name_count;
     uint32_t names[CHECK_NAMES_MAX]; /* of events */
 };
@@ -83,6 +88,10 @@ struct check {
     size_t lost_count;
     struct vector left[WORLD_NODES_MAX]; /* up to where events ever had */
     struct vector safe[WORLD_NODES_MAX]; /* as the committer knows it */
+    struct vector left_ever; /* the same of any disk, lost ones included */
+    uint64_t clock;          /* counts publishes and acknowledgements */
+    uint64_t cut_until_ms[WORLD_NODES_MAX][WORLD_NODES_MAX]; /* node, peer */
+    bool linked[WORLD_NODES_MAX][WORLD_NODES_MAX];
     uint64_t scanned_place[WORLD_NODES_MAX];
     size_t scan_count;            /* of disks, so far */
     struct check_view *views;     /* CHECK_VIEWS of them */

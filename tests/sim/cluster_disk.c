@@ -41,6 +41,7 @@ void disk_done(struct disk *d)
     buffer_done(&d->registry);
     free(d->room);
     index_free(d->index);
+    duplicates_done(&d->duplicates);
     *d = (struct disk){0};
 }
 
@@ -52,6 +53,7 @@ void disk_copy(struct disk *to, const struct disk *from)
     to->capacity = from->count + 1;
     to->fault = DISK_GOOD;
     to->index = NULL;
+    to->duplicates = (struct duplicates){0};
     buffer_init(&to->registry, SIZE_MAX / 4);
     buffer_append(&to->registry, buffer_view(&from->registry));
     for (size_t i = 0; i < from->count; i++) {
@@ -67,8 +69,44 @@ static struct bytes channel_of(const struct disk_record *r)
     return bytes_of(r->channel, r->channel_len);
 }
 
+static bool has_key_of(const struct disk_record *r,
+                       const struct disk_record *other)
+{
+    return memcmp(r->key, other->key, sizeof(r->key)) == 0 && !r->damaged &&
+           bytes_equal(channel_of(r), channel_of(other));
+}
+
+/* With those of the first `count` records that have its key. */
+static void link_duplicates(struct disk *d,
+                            const struct disk_record *r,
+                            size_t count)
+{
+    for (size_t i = 0; r->key[0] != 0 && i < count; i++) {
+        const struct disk_record *other = &d->records[i];
+
+        if (has_key_of(other, r) && other != r) {
+            duplicates_link(
+                &d->duplicates,
+                &(struct duplicates_event){r->place, r->origin, r->sequence},
+                &(struct duplicates_event){
+                    other->place, other->origin, other->sequence});
+        }
+    }
+}
+
+bool disk_is_duplicate(const struct disk *d,
+                       uint64_t place,
+                       const struct vector *after)
+{
+    return duplicates_hidden(&d->duplicates,
+                             place,
+                             d->visible.all ? &d->have : &d->visible.vector,
+                             after);
+}
+
 static void open_index(struct disk *d)
 {
+    duplicates_done(&d->duplicates);
     index_free(d->index);
     d->index = index_new(d->identity);
     for (size_t i = 0; i < d->window_count; i++) {
@@ -81,6 +119,7 @@ static void open_index(struct disk *d)
         r->nameless = r->damaged;
         if (!r->damaged) {
             index_add(d->index, channel_of(r), r->place, r->len);
+            link_duplicates(d, r, i);
         }
     }
 }
@@ -204,6 +243,7 @@ static void add(struct disk *d, struct event *event)
     record_encode(event, r->bytes);
     keep_text(r, event->channel, event->key);
     index_add(d->index, event->channel, r->place, r->len);
+    link_duplicates(d, r, d->count);
     set(&d->have, event->origin, event->sequence);
     if (!vector_knows(&d->low, event->origin)) {
         know_low(d, event->origin, event->predecessor);
@@ -274,6 +314,7 @@ size_t disk_find_place(const struct disk *d, uint64_t place)
 static void drop(struct disk *d, size_t at, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
+        duplicates_leave(&d->duplicates, d->records[at + i].place);
         free(d->records[at + i].bytes);
     }
     if (count > 0) { /* most go at the head, before which nothing has to move */
@@ -290,8 +331,7 @@ static int move(void *context,
                 struct why *why)
 {
     struct disk *d = context;
-    const struct event *last = events[count - 1];
-    uint64_t had = vector_get(&d->have, last->origin);
+    struct vector moved = {0};
     int rc = fails(d, why);
 
     if (rc != 0) {
@@ -300,7 +340,8 @@ static int move(void *context,
     for (size_t i = 0; i < count; i++) {
         size_t at = disk_find_place(d, events[i]->place);
 
-        check(i == 0 || events[i]->sequence > events[i - 1]->sequence);
+        check(events[i]->sequence > vector_get(&moved, events[i]->origin));
+        set(&moved, events[i]->origin, events[i]->sequence);
         if (at < d->count && d->records[at].place == events[i]->place) {
             check(d->records[at].sequence == events[i]->sequence);
             index_remove(d->index,
@@ -311,8 +352,12 @@ static int move(void *context,
         }
         add(d, events[i]);
     }
-    if (had > last->sequence) {
-        know_low(d, last->origin, had);
+    for (size_t i = 0; i < moved.count; i++) {
+        uint64_t had = vector_get(&d->have, moved.entries[i].origin);
+
+        if (had > moved.entries[i].sequence) {
+            know_low(d, moved.entries[i].origin, had);
+        }
     }
     keep_visible(d);
     return synced(d, why);
@@ -352,19 +397,25 @@ static int find_key(void *context,
 {
     const struct disk *d = context;
     struct disk_record wanted;
+    int rc = RC_NOT_FOUND;
 
     keep_text(&wanted, channel, key);
     for (size_t i = 0; i < d->count; i++) {
         const struct disk_record *r = &d->records[i];
 
-        if (memcmp(r->key, wanted.key, sizeof(r->key)) == 0 && !r->damaged &&
-            bytes_equal(channel_of(r), channel)) {
+        if (has_key_of(r, &wanted) &&
+            (rc != 0 || r->sequence < *ret_sequence)) {
             *ret_origin = r->origin;
             *ret_sequence = r->sequence;
-            return 0;
+            rc = 0;
         }
     }
-    return RC_NOT_FOUND;
+    return rc;
+}
+
+static bool is_duplicate(void *context, const struct event *event)
+{
+    return disk_is_duplicate(context, event->place, NULL);
 }
 
 static uint64_t reserved(void *context)
@@ -390,6 +441,7 @@ struct commit_log disk_commit_log(struct disk *d)
                                .skip = skip,
                                .show = show,
                                .find_key = find_key,
+                               .is_duplicate = is_duplicate,
                                .reserved = reserved,
                                .reserve = reserve};
 }
@@ -576,6 +628,8 @@ void disk_mend(struct disk *d,
     r->damaged = false;
     r->nameless = false;
     r->mended_after = d->last_place;
+    duplicates_leave(&d->duplicates, r->place);
+    link_duplicates(d, r, d->count);
     lower(&d->nameless, record);
     lower(&d->low, record);
     note_lost(d, false);

@@ -11,6 +11,7 @@
 #include "cluster/issuers/issuer_set.h"
 #include "cluster/replication/replication.h"
 #include "src/node/commit/commit.h"
+#include "storage/index/duplicates.h"
 #include "storage/log/log.h"
 #include "storage/log/log_taken.h"
 
@@ -61,6 +62,7 @@ struct disk {
 
     /* Of who has it open. */
     struct index *index;
+    struct duplicates duplicates;
     struct vector low;
     struct vector nameless; /* up to there, whose events have gone is unknown */
     struct vector expected; /* origins of which events may come */
@@ -97,6 +99,11 @@ void disk_read(struct disk *d,
                void *visitor);
 
 void disk_show_now(const struct disk *d, struct log_visible *ret);
+
+/* As log_find_is_duplicate(). */
+bool disk_is_duplicate(const struct disk *d,
+                       uint64_t place,
+                       const struct vector *after);
 
 /* Know an origin of which no event has come yet. */
 void disk_expect(struct disk *d, uint64_t origin);

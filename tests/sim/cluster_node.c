@@ -93,6 +93,13 @@ static void store(void *context, const struct peer_events *events)
     take_batch(n, batch);
 }
 
+static struct order_request request(void *context)
+{
+    const struct world_node *n = context;
+
+    return commit_request(n->commit);
+}
+
 /* No node that is set back names events before it has met the others. */
 static void forked(void *context, uint64_t origin, uint64_t from, uint64_t to)
 {
@@ -192,6 +199,7 @@ static void begin_hub(struct world *w, struct world_node *n, bool joins)
                         .seek = seek,
                         .read = read,
                         .store = store,
+                        .request = request,
                         .skip = skip,
                         .forked = forked,
                         .holes = holes,
@@ -349,6 +357,7 @@ void world_node_begin(struct world *w, size_t node, bool joins)
     n->turn_ms = MOMENT_NEVER;
     n->storing = false;
     n->state_changed = false;
+    n->order_changed = false;
     n->ready = false;
     n->gone = false;
     n->left = false;
@@ -483,6 +492,10 @@ static void take_state(struct world *w, struct world_node *n)
 {
     struct hub_state state;
 
+    n->order_changed |= hub_next_order(n->hub, &n->order);
+    if (n->order_changed && commit_awaits_order(n->commit)) {
+        world_node_plan_turn(w, n->index, w->now_ms);
+    }
     if (hub_next_state(n->hub, &state)) {
         copy_state(&n->state, &state);
         n->state_changed = true;
@@ -595,6 +608,10 @@ void world_node_turn(struct world *w, size_t node)
     commit_publish(n->commit, &n->publishes);
     while ((entry = list_pop_front(&n->batches)) != NULL) {
         commit_store(n->commit, list_entry(entry, struct batch, node));
+    }
+    if (n->order_changed) {
+        commit_order(n->commit, &n->order);
+        n->order_changed = false;
     }
     if (n->state_changed) {
         copy_state(&n->told, &n->state);

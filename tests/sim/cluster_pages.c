@@ -48,13 +48,24 @@ static uint64_t taken_before(void *context, uint64_t ms)
     return place < d->last_place ? place : d->last_place;
 }
 
+static bool is_duplicate(void *context, uint64_t place)
+{
+    return disk_is_duplicate(context, place, NULL);
+}
+
 static uint64_t last(void *context, struct bytes channel, uint64_t count)
 {
     const struct disk *d = context;
     struct log_visible visible;
 
     disk_show_now(d, &visible);
-    return log_view_last(d->index, visible.place, channel, count);
+    return log_view_last(
+        &(struct log_view_channel){.index = d->index,
+                                   .channel = channel,
+                                   .visible_place = visible.place,
+                                   .is_duplicate = is_duplicate,
+                                   .context = context},
+        count);
 }
 
 static void vector_on_disk(const struct disk *d,
@@ -140,6 +151,7 @@ struct shard_lookup pages_lookup(struct disk *d)
 struct source {
     const struct disk *disk;
     struct log_visible visible;
+    const struct vector *after;
 };
 
 /* False: it is the last to be given. */
@@ -157,6 +169,8 @@ static bool take(const struct source *source,
     if (!log_visible_covers(
             &source->visible, found->place, found->origin, found->sequence)) {
         taken.state = EVENT_PENDING;
+    } else if (disk_is_duplicate(source->disk, found->place, source->after)) {
+        taken.state = EVENT_OTHER;
     }
     return log_page_take(reading, &taken);
 }
@@ -297,7 +311,7 @@ void pages_read(const struct disk *d,
                 const struct log_page_request *request,
                 struct log_page *page)
 {
-    struct source source = {.disk = d};
+    struct source source = {.disk = d, .after = request->at};
 
     disk_show_now(d, &source.visible);
     log_page_read(

@@ -5,14 +5,13 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "proto/appsync/cursor.h"
+#include "tests/sim/cluster_order.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 
 /* Clocks that are further apart are not promised to work. */
 #define CLOCKS_APART_MS_MAX (4 * 60 * 1000)
-
-enum { UNSEEN, SEEN, TOLD };
 
 void view_init(struct check_view *v, struct check *c, size_t index)
 {
@@ -35,6 +34,7 @@ static void forget(struct check_view *v)
     memset(v->last,
            0,
            CHECK_CONNECTIONS_MAX * WORLD_CHANNELS * sizeof(v->last[0]));
+    memset(v->newest, 0, sizeof(v->newest));
     v->begun = false;
     v->start = (struct vector){0};
     v->at = (struct vector){0};
@@ -98,6 +98,24 @@ static bool is_untold(const struct check_view *v, const struct check_event *e)
             world_rules_of(channel)->window_max != INDEX_UNLIMITED);
 }
 
+/* Of an event and its retries it gets one: another has had that turn. */
+static bool is_replaced(const struct check_view *v, size_t index)
+{
+    const struct check_fact *fact = fact_of(v, &v->check->events[index]);
+
+    for (size_t i = 0; i < fact->name_count; i++) {
+        size_t other = fact->names[i];
+        const struct check_event *e = &v->check->events[other];
+
+        if (other != index &&
+            (v->seen[other] != UNSEEN || is_past(v, other, e) ||
+             is_untold(v, e) || e->sequence <= vector_get(&v->at, e->origin))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Whether it is for it, and it is to see it or be told of it. */
 static bool is_wanted(const struct check_view *v, size_t index)
 {
@@ -105,7 +123,7 @@ static bool is_wanted(const struct check_view *v, size_t index)
 
     return v->seen[index] == UNSEEN && e->stored &&
            matches(v, fact_of(v, e)->channel) && !is_past(v, index, e) &&
-           !is_untold(v, e);
+           !is_untold(v, e) && !is_replaced(v, index);
 }
 
 /* Whether it misses one that its node says is behind it. What a node lost with
@@ -214,6 +232,7 @@ void view_on(struct check_view *v, size_t node, struct bytes cursor)
         check_wrong(
             v->check, "subscriber %zu does not go on where it was", v->index);
     }
+    v->resumed = at;
     if (!v->begun) {
         v->begun = true;
         v->start = at;
@@ -325,8 +344,9 @@ void view_data(struct check_view *v,
                c->events[index].origin,
                c->events[index].sequence);
     check_order(v, number);
-    advance(v, &at, &c->events[index]);
+    order_seen(v, &c->events[index]);
     v->seen[index] = SEEN;
+    advance(v, &at, &c->events[index]);
     c->seen++;
 }
 
@@ -384,7 +404,9 @@ static void tell(struct check_view *v,
         }
         if ((e->had >> v->node & 1) != 0) {
             told->most++;
-            told->past += is_past(v, index, e) || v->seen[index] == TOLD;
+            /* An event and its retry count as one or as two. */
+            told->past += is_past(v, index, e) || v->seen[index] == TOLD ||
+                          fact_of(v, e)->name_count > 1;
         }
         check_tell(c,
                    v->node,

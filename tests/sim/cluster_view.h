@@ -13,6 +13,8 @@ enum view_begin {
     VIEW_PAST,    /* all, or the last */
 };
 
+enum { UNSEEN, SEEN, TOLD }; /* in `seen` */
+
 struct check_view {
     struct check *check;
     size_t index;
@@ -28,6 +30,9 @@ struct check_view {
     uint64_t fact_then;
     struct vector start;
     struct vector at;
+    struct vector resumed; /* `at` when it came to this node */
+    /* By channel and copies: of all that it has seen, the last to be sent. */
+    const struct check_event *newest[WORLD_CHANNELS][EVENT_COPIES_MAX];
     uint8_t *seen;  /* by event: seen, or told that it is gone */
     uint32_t *last; /* by connection and channel: the last number */
 };

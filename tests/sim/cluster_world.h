@@ -112,6 +112,8 @@ struct world_node {
     uint64_t repair_ms; /* when holes are looked for again */
     bool state_changed;
     struct hub_state state;
+    bool order_changed;
+    struct order_state order;
     struct hub_state told; /* to the committer */
     struct vector walked;  /* what the shards have been given */
     uint64_t walked_place;

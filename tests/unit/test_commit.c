@@ -4,6 +4,7 @@
 #include "base/rc.h"
 #include "proto/appsync/client_msg.h"
 #include "src/node/commit/commit.h"
+#include "src/node/commit/holdback.h"
 #include "src/node/commit/publish.h"
 #include "storage/log/log.h"
 #include "tests/lib/publishes.h"
@@ -13,6 +14,7 @@
 #define IDENTITY UINT64_C(0x100)
 #define OWN (IDENTITY + 1) /* for events that need two copies */
 #define PEER UINT64_C(0x201)
+#define THIRD UINT64_C(0x301)
 #define EARLIER (UINT64_C(900000) << 16) /* a sequence of an earlier life */
 #define TIMEOUT_MS 1000
 #define EVENTS_MAX 128
@@ -146,6 +148,13 @@ static int find_key(void *context,
     return RC_NOT_FOUND;
 }
 
+static bool is_duplicate(void *context, const struct event *event)
+{
+    (void)context;
+    (void)event;
+    return false;
+}
+
 static uint64_t reserved(void *context)
 {
     (void)context;
@@ -178,6 +187,7 @@ static void say_answers(const struct batch *batch, const char *well)
         [PROBLEM_STORAGE] = ":refused",
         [PROBLEM_QUORUM] = ":unreachable",
         [PROBLEM_CLOCK] = ":untimely",
+        [PROBLEM_BEHIND] = ":behind",
         [PROBLEM_QUORUM_TIMEOUT] = ":unknown"};
 
     list_each(node, &batch->answers[0])
@@ -209,6 +219,7 @@ static void begin_as(bool alone, uint64_t reserved_before)
                 .skip = skip,
                 .show = show,
                 .find_key = find_key,
+                .is_duplicate = is_duplicate,
                 .reserved = reserved,
                 .reserve = reserve},
         .identity = IDENTITY,
@@ -677,8 +688,10 @@ TAP_CASE(an_older_own_event_does_not_come_behind_a_new_one)
     w.now.wall_ms = 900001;
     publish("new", COPIES_2);
     commit_store(w.commit, batch_of(OWN, bytes_text("old"), 0, EARLIER));
+    expect_after(0, "old", "");
+    tap_check(commit_waiting(w.commit));
     expect_after(0, "new", "new");
-    tap_equal(w.last_place, 1);
+    tap_equal(w.events[2]->predecessor, EARLIER);
     end();
 }
 
@@ -803,6 +816,124 @@ TAP_CASE(names_that_were_reserved_are_not_given_again)
     publish("b", EARLY);
     expect_after(0, "b", "b");
     tap_check(had(IDENTITY) > reserved_before);
+    end();
+}
+
+static struct vector *vector_of(uint64_t origin, uint64_t sequence)
+{
+    return vector_compact(
+        &(struct vector){.count = 1, .entries = {{origin, sequence}}});
+}
+
+TAP_CASE(a_peers_event_waits_for_the_one_that_it_follows)
+{
+    struct batch *b;
+
+    begin();
+    b = batch_of(THIRD, bytes_text("b"), 0, 5);
+    b->after = vector_of(PEER, 10);
+    commit_store(w.commit, b);
+    expect_after(0, "", "");
+    tap_check(!commit_waiting(w.commit));
+    tap_equal(commit_request(w.commit).missing, 0);
+    expect_after(ORDER_PATIENCE_MS, "", "");
+    tap_equal(commit_request(w.commit).missing, PEER);
+    from_peer("a", 0, 10);
+    expect_after(0, "a b", "");
+    tap_equal(commit_request(w.commit).missing, 0);
+    end();
+}
+
+TAP_CASE(unrelated_events_are_stored_by_time_if_they_come_soon_enough)
+{
+    const uint64_t ms = 1 << 16;
+    struct batch *b;
+
+    begin();
+    b = batch_of(THIRD, bytes_text("2"), 0, 2 * ms);
+    b->expected = vector_of(PEER, 9 * ms);
+    commit_store(w.commit, b);
+    b = batch_of(THIRD, bytes_text("4"), 2 * ms, 4 * ms);
+    b->expected = vector_of(PEER, 9 * ms);
+    commit_store(w.commit, b);
+    expect_after(0, "", "");
+    from_peer("1", 0, 1 * ms);
+    from_peer("3", 1 * ms, 3 * ms);
+    expect_after(0, "1 2 3", "");
+    expect_after(HOLDBACK_EXPECT_COPIES_MS, "4", "");
+    end();
+}
+
+static void order_is(uint64_t lease_until_ms, uint64_t round, uint64_t of_peer)
+{
+    commit_order(
+        w.commit,
+        &(struct order_state){
+            lease_until_ms, round, {.count = 1, .entries = {{PEER, of_peer}}}});
+}
+
+TAP_CASE(without_a_lease_a_publish_waits_for_a_round_and_for_what_it_finds)
+{
+    begin_clustered(3);
+    order_is(w.now.mono_ms, 0, 0);
+    publish("b", COPIES_2);
+    publish("local", DISK);
+    expect_after(0, "local", "local");
+    tap_equal(commit_request(w.commit).round, 1);
+    order_is(0, 1, 10);
+    expect_after(0, "", "");
+    tap_equal(had(OWN), 0);
+    order_is(0, 1, 20); /* what came later is not waited for */
+    from_peer("a", 0, 10);
+    copies_are_there(PEER, 10);
+    copies_are_there(OWN, UINT64_MAX);
+    expect_after(0, "a b", "b");
+    end();
+}
+
+TAP_CASE(a_node_that_cannot_catch_up_refuses_a_publish)
+{
+    begin_clustered(3);
+    order_is(MOMENT_NEVER, 0, 10);
+    publish("b", COPIES_2);
+    expect_after(0, "", "");
+    expect_after(TIMEOUT_MS, "", "b:behind");
+    tap_equal(had(OWN), 0);
+    end();
+}
+
+TAP_CASE(a_deferred_event_stays_before_those_that_are_still_hidden)
+{
+    begin_clustered(3);
+    from_peer("a", 0, 10);
+    step_after(0);
+    expect_after(TIMEOUT_MS, "", "");
+    commit_store(w.commit, batch_of(THIRD, bytes_text("b"), 0, 5));
+    copies_are_there(PEER, 10);
+    copies_are_there(THIRD, 5);
+    expect_after(0, "a b", "");
+    end();
+}
+
+TAP_CASE(a_retry_of_another_nodes_event_is_acknowledged_when_leases_are_over)
+{
+    struct batch *b;
+
+    begin_clustered(3);
+    b = batch_new(&w.intake, 1);
+    b->origin = PEER;
+    batch_add_event(b,
+                    event_new_keyed(bytes_text("/default/a"),
+                                    bytes_text("a"),
+                                    bytes_text("k")));
+    b->events[0]->origin = PEER;
+    b->events[0]->sequence = 10;
+    commit_store(w.commit, b);
+    copies_are_there(PEER, 10);
+    publish_keyed("again", COPIES_2, "k");
+    expect_after(0, "a", "");
+    expect_after(ORDER_PROMISE_MS, "", "again");
+    tap_equal(had(OWN), 0);
     end();
 }
 

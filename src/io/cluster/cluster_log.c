@@ -27,6 +27,13 @@ static void store(void *context, const struct peer_events *events)
     log_inbox_store(l->inbox, batch);
 }
 
+static struct order_request request(void *context)
+{
+    const struct cluster_log *l = context;
+
+    return log_inbox_request(l->inbox);
+}
+
 static void skip(void *context, uint64_t origin, uint64_t from, uint64_t to)
 {
     struct cluster_log *l = context;
@@ -154,6 +161,15 @@ static void repair(void *context,
     cluster_repair_fill(&l->repair, hole, events);
 }
 
+void cluster_log_tell_order(const struct cluster_log *l, struct hub *hub)
+{
+    struct order_state order;
+
+    if (hub_next_order(hub, &order)) {
+        log_inbox_order(l->inbox, &order);
+    }
+}
+
 struct replication_options cluster_log_functions(struct cluster_log *l)
 {
     return (struct replication_options){.context = l,
@@ -163,6 +179,7 @@ struct replication_options cluster_log_functions(struct cluster_log *l)
                                         .seek = seek,
                                         .read = read_log,
                                         .store = store,
+                                        .request = request,
                                         .skip = skip,
                                         .forked = forked,
                                         .holes = holes,

@@ -6,6 +6,7 @@
 #ifndef IO_CLUSTER_CLUSTER_LOG_H
 #define IO_CLUSTER_CLUSTER_LOG_H
 
+#include "cluster/hub/hub.h"
 #include "src/io/cluster/cluster_repair.h"
 
 struct cluster_log {
@@ -20,5 +21,8 @@ struct cluster_log {
 
 /* What replication asks and tells; `l` outlives it. */
 struct replication_options cluster_log_functions(struct cluster_log *l);
+
+/* After each step of the hub: pass hub_next_order() on to the log's thread. */
+void cluster_log_tell_order(const struct cluster_log *l, struct hub *hub);
 
 #endif

@@ -7,6 +7,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/cleanup.h"
+#include "base/larger.h"
 #include "src/io/cluster/cluster_address.h"
 #include "src/io/cluster/cluster_events.h"
 #include "src/io/cluster/cluster_gossip.h"
@@ -63,9 +64,8 @@ struct cluster_loop {
 
 static void post(struct cluster_loop *c, enum mail_kind kind)
 {
-    const struct mail mail = {.kind = kind, .content = c};
-
-    mailbox_post(c->options.server, &mail, 1);
+    mailbox_post(
+        c->options.server, &(struct mail){.kind = kind, .content = c}, 1);
 }
 
 static void end(struct cluster_loop *c)
@@ -216,10 +216,9 @@ static void on_hub_timer(uv_timer_t *timer);
 static void set_hub_timer(struct cluster_loop *c)
 {
     uint64_t now_ms = clock_now().mono_ms;
-    uint64_t due_ms = hub_deadline_ms(c->inlet.hub);
+    uint64_t due_ms = larger(hub_deadline_ms(c->inlet.hub), now_ms);
 
-    (void)uv_timer_start(
-        &c->hub_timer, on_hub_timer, due_ms > now_ms ? due_ms - now_ms : 0, 0);
+    (void)uv_timer_start(&c->hub_timer, on_hub_timer, due_ms - now_ms, 0);
 }
 
 static void step(void *context, struct hub_input *in)
@@ -230,6 +229,7 @@ static void step(void *context, struct hub_input *in)
     check(!c->stepping);
     c->stepping = true;
     hub_step(c->inlet.hub, clock_now(), in);
+    cluster_log_tell_order(&c->log, c->inlet.hub);
     tell_state(c); /* before clients are told that we are ready */
     follow_issuers(c);
     while (hub_events_next(c->inlet.hub, &event)) {

@@ -62,6 +62,11 @@ static int find_key(void *context,
     return rc;
 }
 
+static bool is_duplicate(void *context, const struct event *event)
+{
+    return log_find_is_duplicate(context, event->place, NULL);
+}
+
 static uint64_t reserved(void *context)
 {
     return log_reserved(context);
@@ -162,6 +167,7 @@ struct commit *log_commit_new(const struct log_thread_options *options,
                 .skip = skip,
                 .show = show,
                 .find_key = find_key,
+                .is_duplicate = is_duplicate,
                 .reserved = reserved,
                 .reserve = reserve},
         .alone = !options->clustered,

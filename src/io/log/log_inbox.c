@@ -152,6 +152,40 @@ void log_inbox_cluster(struct log_inbox *in, const struct log_cluster *cluster)
     unlock_and_wake(in);
 }
 
+void log_inbox_order(struct log_inbox *in, const struct order_state *order)
+{
+    bool wake;
+
+    pthread_mutex_lock(&in->mutex);
+    order_state_copy(&in->work.order, order);
+    in->work.order_changed = true;
+    wake = in->awaits_order;
+    pthread_mutex_unlock(&in->mutex);
+    if (wake) {
+        pthread_cond_signal(&in->wake);
+    }
+}
+
+struct order_request log_inbox_request(struct log_inbox *in)
+{
+    struct order_request request;
+
+    pthread_mutex_lock(&in->mutex);
+    request = in->request;
+    pthread_mutex_unlock(&in->mutex);
+    return request;
+}
+
+void log_inbox_ask(struct log_inbox *in,
+                   struct order_request request,
+                   bool awaits_order)
+{
+    pthread_mutex_lock(&in->mutex);
+    in->request = request;
+    in->awaits_order = awaits_order;
+    pthread_mutex_unlock(&in->mutex);
+}
+
 void log_inbox_flush(struct log_inbox *in, struct mailbox *shown)
 {
     pthread_mutex_lock(&in->mutex);
@@ -181,7 +215,8 @@ static bool is_idle(const struct log_inbox *in, size_t under_way)
     return (list_empty(&w->publishes) || gathers(in, under_way)) &&
            list_empty(&w->batches) && list_empty(&w->mends) &&
            w->windows == NULL && w->nodes == NULL && !w->cluster_changed &&
-           w->shown == NULL && !in->stopping;
+           w->shown == NULL && !(w->order_changed && in->awaits_order) &&
+           !in->stopping;
 }
 
 static void wait_idle(struct log_inbox *in, size_t under_way, uint64_t until_ms)
@@ -199,6 +234,24 @@ static void wait_idle(struct log_inbox *in, size_t under_way, uint64_t until_ms)
     until.tv_sec = (time_t)(until_ms / 1000);
     until.tv_nsec = (long)(until_ms % 1000) * 1000000;
     pthread_cond_timedwait(&in->wake, &in->mutex, &until);
+}
+
+static void take_cluster(struct log_inbox *in,
+                         struct log_work *ret,
+                         struct log_cluster *ret_cluster)
+{
+    struct log_work *w = &in->work;
+
+    ret->cluster_changed = w->cluster_changed;
+    if (w->cluster_changed) {
+        *ret_cluster = in->cluster;
+        w->cluster_changed = false;
+    }
+    ret->order_changed = w->order_changed;
+    if (w->order_changed) {
+        order_state_copy(&ret->order, &w->order);
+        w->order_changed = false;
+    }
 }
 
 bool log_inbox_take(struct log_inbox *in,
@@ -234,11 +287,7 @@ bool log_inbox_take(struct log_inbox *in,
     }
     ret->shown = w->shown;
     w->shown = NULL;
-    ret->cluster_changed = w->cluster_changed;
-    if (w->cluster_changed) {
-        *ret_cluster = in->cluster;
-        w->cluster_changed = false;
-    }
+    take_cluster(in, ret, ret_cluster);
     goes_on = !in->stopping;
     pthread_mutex_unlock(&in->mutex);
     return goes_on;

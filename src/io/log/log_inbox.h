@@ -14,6 +14,7 @@
 #include "src/io/os/mailbox.h"
 
 #include "base/container/list.h"
+#include "base/event/order.h"
 #include "base/event/vector.h"
 #include "src/io/log/log_mend.h"
 #include "src/node/commit/batch.h"
@@ -39,7 +40,9 @@ struct log_work {
     uint64_t *nodes; /* see log_inbox_prune(); NULL: nothing to prune */
     size_t node_count;
     bool cluster_changed;
-    struct mailbox *shown; /* see log_inbox_flush(); NULL: nobody waits */
+    bool order_changed;
+    struct order_state order; /* see commit_order() */
+    struct mailbox *shown;    /* see log_inbox_flush(); NULL: nobody waits */
 };
 
 struct log_inbox {
@@ -51,6 +54,8 @@ struct log_inbox {
     size_t wake_count;    /* so many events are worth waking the thread */
     struct log_cluster cluster;
     bool stopping;
+    bool awaits_order;            /* a new one is worth waking the thread */
+    struct order_request request; /* see log_inbox_request() */
 
     atomic_size_t mending; /* mends that are not done */
     atomic_size_t mended;  /* records, ever */
@@ -86,6 +91,18 @@ void log_inbox_windows(struct log_inbox *in,
 
 /* In place of what was said before. */
 void log_inbox_cluster(struct log_inbox *in, const struct log_cluster *cluster);
+
+/* Likewise. The thread takes it with its next turn, and is woken only while
+ * publishes wait for it. */
+void log_inbox_order(struct log_inbox *in, const struct order_state *order);
+
+/* What the committer asks of replication. */
+struct order_request log_inbox_request(struct log_inbox *in);
+
+/* For the log's thread alone, after a step. */
+void log_inbox_ask(struct log_inbox *in,
+                   struct order_request request,
+                   bool awaits_order);
 
 /* Post MAIL_SHOWN there, once the shards have been sent what is safe by now. */
 void log_inbox_flush(struct log_inbox *in, struct mailbox *shown);

@@ -39,6 +39,7 @@ struct log_thread {
     uint64_t crowd_ms; /* what is older goes, for the room of its origins */
     unsigned commits;  /* since the last trim */
     size_t appended;   /* events, since then */
+    uint64_t round;    /* the last that replication was woken for */
     bool refusing;     /* said so already */
 };
 
@@ -56,6 +57,9 @@ static bool take(struct log_thread *t)
     commit_publish(t->commit, &t->work.publishes);
     while ((node = list_pop_front(&t->work.batches)) != NULL) {
         commit_store(t->commit, list_entry(node, struct batch, node));
+    }
+    if (t->work.order_changed) {
+        commit_order(t->commit, &t->work.order);
     }
     if (t->work.cluster_changed) {
         commit_cluster(t->commit, &cluster.safe, cluster.reach);
@@ -145,6 +149,17 @@ static void deliver(struct log_thread *t)
     }
 }
 
+/* Whether replication has something to do about the order of events. */
+static bool ask_cluster(struct log_thread *t)
+{
+    struct order_request request = commit_request(t->commit);
+    bool is_new = request.round != t->round || request.missing != 0;
+
+    t->round = request.round;
+    log_inbox_ask(&t->inbox, request, commit_awaits_order(t->commit));
+    return is_new;
+}
+
 /* One turn: what waits goes into the log, what has become visible out to the
  * shards. */
 static void commit(struct log_thread *t, bool appends)
@@ -157,7 +172,7 @@ static void commit(struct log_thread *t, bool appends)
     log_window_now(t->options.log, now);
     rc = commit_step(t->commit, now, &why);
     appended = commit_take_appended(t->commit);
-    if (appends) {
+    if (appends && (rc != 0 || appended > 0)) {
         note_result(t, rc, &why);
     } else if (rc == RC_IO) {
         end_process(&why);
@@ -168,7 +183,7 @@ static void commit(struct log_thread *t, bool appends)
         mailbox_post(t->work.shown, &(struct mail){.kind = MAIL_SHOWN}, 1);
     }
     t->appended += appended;
-    if (appended > 0 && t->on_append != NULL) {
+    if (t->on_append != NULL && (ask_cluster(t) || appended > 0)) {
         t->on_append(t->on_append_context);
     }
     if (appends) {

@@ -49,22 +49,46 @@ static int vector_at(void *context, uint64_t place, struct vector *ret)
     return rc;
 }
 
-uint64_t log_view_last(struct index *index,
-                       uint64_t visible_place,
-                       struct bytes channel,
-                       uint64_t count)
+/* How many events of the channel after `place` readers do not get. */
+static uint64_t count_hidden(const struct log_view_channel *c, uint64_t place)
 {
     uint64_t places[LOG_PAGE_PLACES_MAX];
-    uint64_t place = visible_place;
-    size_t later;
+    uint64_t hidden = 0;
+    size_t count;
 
     do {
-        later = index_after(index, channel, place, places, LOG_PAGE_PLACES_MAX);
-        count += later;
-        place = later > 0 ? places[later - 1] : place;
-    } while (later == LOG_PAGE_PLACES_MAX);
-    place = index_nth_last(index, channel, count);
-    return place <= visible_place ? place : 0;
+        count = index_after(
+            c->index, c->channel, place, places, LOG_PAGE_PLACES_MAX);
+        for (size_t i = 0; i < count; i++) {
+            place = places[i];
+            hidden +=
+                place > c->visible_place ||
+                (c->is_duplicate != NULL && c->is_duplicate(c->context, place));
+        }
+    } while (count == LOG_PAGE_PLACES_MAX);
+    return hidden;
+}
+
+uint64_t log_view_last(const struct log_view_channel *c, uint64_t count)
+{
+    uint64_t hidden = count_hidden(c, c->visible_place);
+    uint64_t place = index_nth_last(c->index, c->channel, count + hidden);
+
+    while (c->is_duplicate != NULL && place > 0) {
+        uint64_t more = count_hidden(c, place - 1);
+
+        if (more <= hidden) {
+            break;
+        }
+        hidden = more;
+        place = index_nth_last(c->index, c->channel, count + hidden);
+    }
+    return place <= c->visible_place ? place : 0;
+}
+
+static bool is_duplicate(void *context, uint64_t place)
+{
+    return log_find_is_duplicate(context, place, NULL);
 }
 
 static uint64_t last(void *context, struct bytes channel, uint64_t count)
@@ -72,7 +96,15 @@ static uint64_t last(void *context, struct bytes channel, uint64_t count)
     struct log_visible visible;
 
     log_visible_now(context, &visible);
-    return log_view_last(log_index(context), visible.place, channel, count);
+    return log_view_last(
+        &(struct log_view_channel){
+            .index = log_index(context),
+            .channel = channel,
+            .visible_place = visible.place,
+            .is_duplicate =
+                log_find_any_duplicate(context) ? is_duplicate : NULL,
+            .context = context},
+        count);
 }
 
 uint64_t log_view_retained_from(struct index *index,
@@ -144,6 +176,7 @@ struct source {
     struct log *log;
     struct log_visible visible;
     struct log_page_reading *reading;
+    const struct vector *after; /* NULL: no event is a duplicate */
 };
 
 static int read_failed(int rc, const struct why *why)
@@ -169,6 +202,9 @@ static bool visit(uint64_t place, const struct record *record, void *context)
         found.state = EVENT_PENDING;
     } else if (record->gone) {
         found.state = EVENT_GONE;
+    } else if (source->after != NULL && record->key.len > 0 &&
+               log_find_is_duplicate(source->log, place, source->after)) {
+        found.state = EVENT_OTHER;
     }
     return log_page_take(source->reading, &found);
 }
@@ -259,6 +295,7 @@ void log_view_read(struct log *log,
     struct source source = {.log = log};
 
     log_visible_now(log, &source.visible);
+    source.after = log_find_any_duplicate(log) ? request->at : NULL;
     log_page_read(
         &(struct log_page_source){.context = &source,
                                   .visible_place = source.visible.place,

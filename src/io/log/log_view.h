@@ -14,13 +14,19 @@ void log_view_read(struct log *log,
                    const struct log_page_request *request,
                    struct log_page *page);
 
+/* One channel in the index. */
+struct log_view_channel {
+    struct index *index;
+    struct bytes channel;
+    uint64_t visible_place;
+    bool (*is_duplicate)(void *context, uint64_t place); /* NULL: none is */
+    void *context;
+};
+
 /* What the index alone says, so that the simulator need not say it again: the
- * oldest of a channel's last `count` that are visible, 0: none is; where what
+ * oldest of a channel's last `count` that readers get, 0: none is; where what
  * the windows hold begins, of a wildcard only by age. */
-uint64_t log_view_last(struct index *index,
-                       uint64_t visible_place,
-                       struct bytes channel,
-                       uint64_t count);
+uint64_t log_view_last(const struct log_view_channel *c, uint64_t count);
 uint64_t log_view_retained_from(struct index *index,
                                 uint64_t visible_place,
                                 const struct channel_name *patterns,

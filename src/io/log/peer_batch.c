@@ -26,9 +26,18 @@ struct batch *peer_batch_new(struct intake *intake,
 {
     struct batch *batch = batch_new(intake, shard_count);
     struct peer_events rest = *events;
+    struct vector after;
     struct bytes bytes;
 
     batch->origin = events->origin;
+    peer_events_after(events, &after);
+    if (after.count > 0) {
+        batch->after = vector_compact(&after);
+        batch->exempt_to = events->exempt_to;
+    }
+    if (events->expected != NULL) {
+        batch->expected = vector_compact(events->expected);
+    }
     while (peer_events_next(&rest, &bytes)) {
         struct event *event = event_of(bytes, events->origin);
 

@@ -94,6 +94,8 @@ void batch_unref(struct batch *batch)
     intake_release(batch->intake, batch->bytes);
     free(batch->events);
     free(batch->have);
+    free(batch->after);
+    free(batch->expected);
     free(batch);
 }
 
@@ -171,6 +173,20 @@ bool batch_begin_after(struct batch *batch, uint64_t last)
 {
     batch_drop_until(batch, last);
     return batch->event_count > 0 && batch->events[0]->predecessor <= last;
+}
+
+struct batch *batch_split(struct batch *batch, uint64_t sequence)
+{
+    struct batch *front = batch_new(batch->intake, batch->shard_count);
+
+    front->origin = batch->origin;
+    for (size_t i = 0;
+         i < batch->event_count && batch->events[i]->sequence <= sequence;
+         i++) {
+        batch_add_event(front, event_ref(batch->events[i]));
+    }
+    batch_drop_until(batch, sequence);
+    return front;
 }
 
 bool batch_chained(const struct batch *batch)

@@ -29,16 +29,20 @@ struct batch {
     atomic_uint refs;
     struct list node; /* of whose turn it is, see visibility.h */
     struct intake *intake;
-    size_t bytes;        /* charged to the intake */
-    size_t discharged;   /* taken off it for a while */
-    size_t record_bytes; /* of its events in the log, at most */
-    uint64_t origin;     /* of its events; 0: of answers only */
-    uint64_t skip_from;  /* no events: those after it, */
-    uint64_t skip_to;    /* and up to there, are lost; else 0 */
-    bool forked;         /* a skip of what its own origin went on without */
-    struct vector *have; /* what is listed from now on; or NULL */
-    uint64_t added_ms;   /* to the visibility */
-    uint64_t safe_ms;    /* when it was handed to the shards */
+    size_t bytes;            /* charged to the intake */
+    size_t discharged;       /* taken off it for a while */
+    size_t record_bytes;     /* of its events in the log, at most */
+    uint64_t origin;         /* of its events; 0: of answers only */
+    uint64_t skip_from;      /* no events: those after it, */
+    uint64_t skip_to;        /* and up to there, are lost; else 0 */
+    bool forked;             /* a skip of what its own origin went on without */
+    struct vector *have;     /* what is listed from now on; or NULL */
+    struct vector *after;    /* of a peer's: to be stored first; or NULL */
+    uint64_t exempt_to;      /* events up to there need not wait for `after` */
+    struct vector *expected; /* other events on their way here; or NULL */
+    bool deferred;           /* see visibility.h */
+    uint64_t added_ms;       /* to the visibility */
+    uint64_t safe_ms;        /* when it was handed to the shards */
     uint32_t shard_count;
     size_t repeated_count; /* events that were there already */
     size_t early_count;    /* publishes that need not wait for the disk */
@@ -111,6 +115,10 @@ void batch_drop_until(struct batch *batch, uint64_t sequence);
  * origin is had. False: nothing is left, or something is missing in between. An
  * origin that was set back names an older predecessor, and that follows. */
 bool batch_begin_after(struct batch *batch, uint64_t last);
+
+/* Move its first events, up to and with `sequence`, into a new batch, whose
+ * reference is the caller's. The charge stays with the rest. */
+struct batch *batch_split(struct batch *batch, uint64_t sequence);
 
 /* Whether its events are of one origin, in order, and none is missing between
  * two. (An origin that was set back names an older predecessor.) */

@@ -1,28 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* One turn: an own batch of each origin and those of the peers, one append. */
-#include "src/node/commit/commit.h"
-
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/larger.h"
 #include "base/rc.h"
+#include "src/node/commit/commit_state.h"
 
 #include <stdlib.h>
-
-/* Own events are told apart by how many copies they need: at `copies - 1`. */
-enum { LOCAL, OWN_COUNT = EVENT_COPIES_MAX };
-
-struct commit {
-    struct commit_options options;
-    struct visibility visibility;
-    struct sequencer sequencers[OWN_COUNT];
-    struct list publishes[OWN_COUNT];
-    struct list foreign; /* batches of peers, in the order they came */
-    size_t reach;
-    bool clock_is_wrong;
-    bool refused; /* the log took nothing, the last time */
-    size_t appended;
-    size_t lost;
-};
 
 struct commit *commit_new(const struct commit_options *options)
 {
@@ -31,7 +15,9 @@ struct commit *commit_new(const struct commit_options *options)
 
     c->options = *options;
     c->reach = 1;
+    c->order.lease_until_ms = MOMENT_NEVER;
     visibility_init(&c->visibility,
+                    options->identity,
                     &options->visible,
                     options->visible_place,
                     options->quorum_timeout_ms,
@@ -40,12 +26,13 @@ struct commit *commit_new(const struct commit_options *options)
         uint64_t origin = event_origin_of(options->identity, i + 1);
 
         list_init(&c->publishes[i]);
+        gate_init(&c->gates[i], i + 1);
         sequencer_init(&c->sequencers[i],
                        origin,
                        log->last_sequence(log->context, origin),
                        i == LOCAL ? log->reserved(log->context) : 0);
     }
-    list_init(&c->foreign);
+    holdback_init(&c->foreign);
     return c;
 }
 
@@ -55,9 +42,10 @@ void commit_free(struct commit *c)
         return;
     }
     for (size_t i = 0; i < OWN_COUNT; i++) {
+        gate_remove(&c->gates[i], true, &c->publishes[i]);
         publish_free_all(&c->publishes[i], c->options.intake);
     }
-    batch_unref_all(&c->foreign);
+    holdback_clear(&c->foreign);
     visibility_done(&c->visibility);
     free(c);
 }
@@ -71,13 +59,18 @@ void commit_publish(struct commit *c, struct list *publishes)
 
         check(publish->copies >= 1 && publish->copies <= EVENT_COPIES_MAX);
         publish->reach = (unsigned)c->reach;
-        list_push_back(&c->publishes[publish->copies - 1], node);
+        if (publish->copies == 1 || c->options.alone) {
+            list_push_back(&c->publishes[publish->copies - 1], node);
+        } else {
+            list_push_back(&c->gates[publish->copies - 1].arrived, node);
+            c->gates_used = c->gates_due = true;
+        }
     }
 }
 
 void commit_store(struct commit *c, struct batch *batch)
 {
-    list_push_back(&c->foreign, &batch->node);
+    holdback_add(&c->foreign, batch);
 }
 
 void commit_defer(struct commit *c, struct batch *batch)
@@ -107,7 +100,7 @@ static void show(struct commit *c)
     const struct commit_log *log = &c->options.log;
 
     log->show(log->context,
-              c->visibility.alone && list_empty(&c->visibility.deferred),
+              c->visibility.alone && c->visibility.deferred_count == 0,
               c->visibility.visible_place,
               &c->visibility.visible);
 }
@@ -132,154 +125,60 @@ void commit_clock(struct commit *c, bool is_wrong)
     c->clock_is_wrong = is_wrong;
 }
 
-static enum problem refusal(const struct commit *c, size_t kind)
+void commit_order(struct commit *c, const struct order_state *order)
 {
-    if (c->clock_is_wrong) {
-        return PROBLEM_CLOCK;
-    }
-    return !c->options.alone &&
-                   (kind >= c->reach ||
-                    (kind != LOCAL && visibility_stuck(&c->visibility)))
-               ? PROBLEM_QUORUM
-               : PROBLEM_NONE;
+    order_state_copy(&c->order, order);
+    c->gates_due = c->gates_used;
 }
 
-/* While much waits for copies, further publishes wait before they are named. */
-static bool takes(const struct commit *c, size_t kind)
+bool commit_awaits_order(const struct commit *c)
 {
-    return !list_empty(&c->publishes[kind]) &&
-           (kind == LOCAL || !visibility_full(&c->visibility) ||
-            refusal(c, kind) != PROBLEM_NONE);
+    return c->gates_used;
+}
+
+struct order_request commit_request(const struct commit *c)
+{
+    return c->request;
 }
 
 bool commit_waiting(const struct commit *c)
 {
-    size_t kind = 0;
-
-    while (kind < OWN_COUNT && !takes(c, kind)) {
-        kind++;
-    }
-    return kind < OWN_COUNT || !list_empty(&c->foreign);
+    return c->foreign.may_go || commit_own_waiting(c);
 }
 
-/* How far ahead of the clock sequences are reserved for answers that do not
- * wait for the disk; renewed, with a commit, when half of it is gone. */
-#define RESERVE_MS UINT64_C(5000)
-
-/* What one transaction of this turn is made of. */
-struct turn {
-    size_t answered; /* events whose publishers were, before the log has them */
-    struct batch *own[OWN_COUNT]; /* NULL: nothing waits there */
-    struct list foreign;
-    struct event **events;
-    size_t event_count;
-    struct vector taken; /* up to where it has events; long, so it is last */
-};
-
-static void note_taken(struct turn *turn, const struct batch *batch)
+static uint64_t position(void *context, uint64_t origin)
 {
-    if (batch->event_count > 0) {
+    const struct commit_turn *turn = context;
+    const struct commit_log *log = &turn->commit->options.log;
+
+    return vector_knows(&turn->taken, origin)
+               ? vector_get(&turn->taken, origin)
+               : log->last_sequence(log->context, origin);
+}
+
+static void take_foreign(struct commit_turn *turn,
+                         const struct holdback_log *log,
+                         struct moment now)
+{
+    struct commit *c = turn->commit;
+    struct batch *batch;
+    size_t bytes = 0;
+
+    while (bytes < BATCH_FOREIGN_BYTES_MAX &&
+           (batch = holdback_take(&c->foreign, log, now.mono_ms)) != NULL) {
+        if (!visibility_has_room(&c->visibility, batch)) {
+            batch_unref(batch);
+            continue;
+        }
+        bytes += batch->record_bytes;
         (void)vector_raise(&turn->taken,
                            batch->origin,
                            batch->events[batch->event_count - 1]->sequence);
+        list_push_back(&turn->foreign, &batch->node);
     }
 }
 
-static int find_key(void *context,
-                    struct bytes channel,
-                    struct bytes key,
-                    uint64_t *ret_origin,
-                    uint64_t *ret_sequence)
-{
-    struct commit *c = context;
-    const struct commit_log *log = &c->options.log;
-    int rc =
-        log->find_key(log->context, channel, key, ret_origin, ret_sequence);
-
-    /* The first one's own publisher was told that its outcome is unknown, and
-     * it still is. */
-    if (rc == 0 && !list_empty(&c->visibility.deferred) &&
-        visibility_hides(&c->visibility, *ret_origin, *ret_sequence)) {
-        return RC_BUSY;
-    }
-    return rc;
-}
-
-static void take_own(struct commit *c,
-                     struct moment now,
-                     size_t kind,
-                     struct turn *turn)
-{
-    const struct sequencer_known known = {
-        .seed = c->options.seed, .find = find_key, .context = c};
-    enum problem problem = refusal(c, kind);
-    struct batch *batch;
-
-    if (!takes(c, kind)) {
-        return;
-    }
-    batch = batch_new(c->options.intake, c->options.shard_count);
-    if (problem != PROBLEM_NONE) {
-        batch_refuse(batch, &c->publishes[kind], problem);
-        visibility_answer(&c->visibility, batch);
-        return;
-    }
-    batch->origin = c->sequencers[kind].origin;
-    sequencer_fill(
-        &c->sequencers[kind], now, &c->publishes[kind], &known, batch);
-    turn->own[kind] = batch;
-    note_taken(turn, batch);
-}
-
-/* Those whose namespace says memory have their answers now, unless the log is
- * full, or a crash could make their names another event's. */
-static void answer_early(struct commit *c, struct turn *turn)
-{
-    const struct commit_log *log = &c->options.log;
-    struct batch *batch = turn->own[LOCAL];
-    uint64_t last = c->sequencers[LOCAL].last_given;
-    uint64_t reserved;
-
-    if (batch == NULL || batch->early_count == 0) {
-        return;
-    }
-    reserved = log->reserved(log->context);
-    if (last <= reserved && !c->refused) {
-        c->options.answer(c->options.answer_context,
-                          batch_split_early(batch, &turn->answered));
-    }
-    if (last + (RESERVE_MS / 2 << 16) > reserved) {
-        log->reserve(log->context, last + (RESERVE_MS << 16));
-    }
-}
-
-/* Up to the next skip, which begins the next turn. */
-static void take_foreign(struct commit *c, struct turn *turn)
-{
-    const struct commit_log *log = &c->options.log;
-    size_t bytes = 0;
-
-    while (!list_empty(&c->foreign) && bytes < BATCH_FOREIGN_BYTES_MAX) {
-        struct batch *batch = list_entry(c->foreign.next, struct batch, node);
-        uint64_t stored = log->last_sequence(log->context, batch->origin);
-        uint64_t taken = vector_get(&turn->taken, batch->origin);
-
-        if (batch->skip_to > 0) {
-            return;
-        }
-        list_remove(&batch->node);
-        if (batch_begin_after(batch, stored > taken ? stored : taken) &&
-            visibility_has_room(&c->visibility, batch)) {
-            bytes += batch->record_bytes;
-            note_taken(turn, batch);
-            list_push_back(&turn->foreign, &batch->node);
-        } else {
-            batch_unref(batch);
-        }
-    }
-}
-
-static void add_events(struct turn *turn, const struct batch *batch)
+static void add_events(struct commit_turn *turn, const struct batch *batch)
 {
     if (batch != NULL && batch->event_count > 0) {
         memcpy(turn->events + turn->event_count,
@@ -289,7 +188,7 @@ static void add_events(struct turn *turn, const struct batch *batch)
     }
 }
 
-static void gather(struct turn *turn)
+static void gather(struct commit_turn *turn)
 {
     size_t count = 1;
 
@@ -301,16 +200,18 @@ static void gather(struct turn *turn)
         count += list_entry(node, struct batch, node)->event_count;
     }
     turn->events = alloc_raw(count * sizeof(struct event *));
-    for (size_t i = 0; i < OWN_COUNT; i++) {
-        add_events(turn, turn->own[i]);
-    }
     list_each(node, &turn->foreign)
     {
         add_events(turn, list_entry(node, struct batch, node));
     }
+    for (size_t i = 0; i < OWN_COUNT; i++) {
+        add_events(turn, turn->own[i]);
+    }
 }
 
-static void settle_own(struct commit *c, struct turn *turn, struct moment now)
+static void settle_own(struct commit *c,
+                       struct commit_turn *turn,
+                       struct moment now)
 {
     for (size_t i = 0; i < OWN_COUNT; i++) {
         struct batch *batch = turn->own[i];
@@ -351,10 +252,10 @@ static int take_skip(struct commit *c,
         rc = log->skip(log->context, batch, why);
     }
     if (rc != 0) {
+        batch_unref(batch);
         return rc;
     }
     c->appended++;
-    list_remove(&batch->node);
     if (follows && !batch->forked) {
         restore(c, batch);
         visibility_add(&c->visibility, batch, now);
@@ -367,29 +268,28 @@ static int take_skip(struct commit *c,
 /* Skips are no part of the events' transaction: each may be refused alone. */
 static int take_skips(struct commit *c, struct moment now, struct why *why)
 {
+    struct batch *batch;
     int rc = 0;
 
-    while (rc == 0 && !list_empty(&c->foreign)) {
-        struct batch *batch = list_entry(c->foreign.next, struct batch, node);
-
-        if (batch->skip_to == 0) {
-            break;
-        }
+    while (rc == 0 && (batch = holdback_take_skip(&c->foreign)) != NULL) {
         rc = take_skip(c, batch, now, why);
     }
     return rc;
 }
 
-static void settle(struct commit *c, struct turn *turn, struct moment now)
+static void settle(struct commit *c,
+                   struct commit_turn *turn,
+                   struct moment now)
 {
     struct list *node;
 
-    settle_own(c, turn, now);
     while ((node = list_pop_front(&turn->foreign)) != NULL) {
         restore(c, list_entry(node, struct batch, node));
         visibility_add(
             &c->visibility, list_entry(node, struct batch, node), now);
     }
+    settle_own(c, turn, now);
+    c->full &= turn->event_count == 0;
     c->appended += turn->event_count;
     metrics_add(c->options.metrics, log_transaction_events, turn->event_count);
     metrics_add(c->options.metrics, log_transactions, turn->event_count > 0);
@@ -397,16 +297,23 @@ static void settle(struct commit *c, struct turn *turn, struct moment now)
 
 /* Own publishes are answered. What the peers sent is dropped: they are asked
  * again, and would not stop sending it into a queue. */
-static void refuse(struct commit *c, struct turn *turn, struct moment now)
+static void refuse(struct commit *c,
+                   struct commit_turn *turn,
+                   struct moment now)
 {
     for (size_t i = 0; i < OWN_COUNT; i++) {
         if (turn->own[i] != NULL) {
             batch_fail(turn->own[i], PROBLEM_STORAGE);
             visibility_add(&c->visibility, turn->own[i], now);
         }
+        if (i != LOCAL && !c->options.alone && !list_empty(&c->publishes[i])) {
+            gate_return(&c->gates[i], &c->publishes[i]);
+            c->gates_used = c->gates_due = true;
+        }
     }
+    c->full = true;
     batch_unref_all(&turn->foreign);
-    batch_unref_all(&c->foreign);
+    holdback_clear(&c->foreign);
     metrics_add(c->options.metrics, log_failures, 1);
     metrics_add(c->options.metrics, events_lost, turn->answered);
     c->lost += turn->answered;
@@ -423,33 +330,41 @@ static int move_deferred(struct commit *c, struct moment now, struct why *why)
            (count = visibility_to_move(&c->visibility, &events)) > 0) {
         rc = log->move(log->context, events, count, why);
         if (rc == 0) {
-            visibility_moved(&c->visibility, events[0]->origin, now);
+            visibility_moved(&c->visibility, now);
         }
         free(events);
     }
     return rc;
 }
 
+static void note_missing(struct commit *c, struct moment now)
+{
+    c->stepped_ms = now.mono_ms;
+    c->request.missing = holdback_missing(&c->foreign, now.mono_ms);
+    if (c->request.missing == 0 && !c->foreign.may_go) {
+        c->request.missing = commit_own_missing(c, now.mono_ms);
+    }
+}
+
 int commit_step(struct commit *c, struct moment now, struct why *why)
 {
     const struct commit_log *log = &c->options.log;
-    struct turn turn;
+    struct commit_turn turn;
+    const struct holdback_log stored = {.position = position, .context = &turn};
     int skip_rc = take_skips(c, now, why);
     int rc = 0;
 
-    memset(&turn, 0, offsetof(struct turn, taken.entries));
+    memset(&turn, 0, offsetof(struct commit_turn, taken.entries));
     if (skip_rc == RC_IO) {
         return RC_IO;
     }
     if (skip_rc != 0) {
-        batch_unref_all(&c->foreign);
+        holdback_clear(&c->foreign);
     }
     list_init(&turn.foreign);
-    for (size_t kind = 0; kind < OWN_COUNT; kind++) {
-        take_own(c, now, kind, &turn);
-    }
-    answer_early(c, &turn);
-    take_foreign(c, &turn);
+    turn.commit = c;
+    take_foreign(&turn, &stored, now);
+    commit_own_take(&turn, &stored, now);
     gather(&turn);
     if (turn.event_count > 0) {
         rc = log->append(log->context, turn.events, turn.event_count, why);
@@ -464,12 +379,17 @@ int commit_step(struct commit *c, struct moment now, struct why *why)
     }
     visibility_advance(&c->visibility, now);
     show(c);
+    note_missing(c, now);
     return rc != 0 ? rc : skip_rc;
 }
 
 uint64_t commit_deadline_ms(const struct commit *c)
 {
-    return visibility_deadline_ms(&c->visibility);
+    uint64_t due_ms = visibility_deadline_ms(&c->visibility);
+
+    return c->gates_used || !holdback_empty(&c->foreign)
+               ? smaller(due_ms, c->stepped_ms + ORDER_PATIENCE_MS)
+               : due_ms;
 }
 
 size_t commit_under_way(const struct commit *c)
@@ -479,7 +399,19 @@ size_t commit_under_way(const struct commit *c)
 
 struct batch *commit_take(struct commit *c)
 {
-    return visibility_take(&c->visibility);
+    const struct commit_log *log = &c->options.log;
+    struct batch *batch = visibility_take(&c->visibility);
+    size_t count = batch == NULL || c->options.alone ? 0 : batch->event_count;
+
+    for (size_t i = 0; i < count; i++) {
+        struct event *event = batch->events[i];
+
+        if (event->key.len > 0 && log->is_duplicate(log->context, event)) {
+            event->duplicate = true;
+            metrics_add(c->options.metrics, events_duplicate, 1);
+        }
+    }
+    return batch;
 }
 
 size_t commit_take_appended(struct commit *c)

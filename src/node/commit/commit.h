@@ -13,6 +13,7 @@
 #ifndef NODE_COMMIT_COMMIT_H
 #define NODE_COMMIT_COMMIT_H
 
+#include "base/event/order.h"
 #include "base/moment.h"
 #include "base/why.h"
 #include "src/node/commit/sequencer.h"
@@ -34,8 +35,8 @@ struct commit_log {
                   size_t count,
                   struct why *why);
 
-    /* Give events that are in the log, all of one origin, new places at the
-     * end. */
+    /* Give events that are in the log, the newest of their origins, new places
+     * at the end. */
     int (*move)(void *context,
                 struct event *const *events,
                 size_t count,
@@ -58,6 +59,10 @@ struct commit_log {
                     struct bytes key,
                     uint64_t *ret_origin,
                     uint64_t *ret_sequence);
+
+    /* Whether a visible event has the channel and key of one at a lower place.
+     */
+    bool (*is_duplicate)(void *context, const struct event *event);
 
     /* Names that the local origin may have given away, see log_reserve(). */
     uint64_t (*reserved)(void *context);
@@ -98,7 +103,8 @@ void commit_free(struct commit *c);
 void commit_publish(struct commit *c, struct list *publishes);
 
 /* Take over a batch of one peer's origin: events in their order, or a skip.
- * What does not follow from what the log has is dropped: it will be sent again.
+ * It is stored after the events that it follows (holdback.h). What does not
+ * follow from what the log has of its origin is dropped: it will be sent again.
  */
 void commit_store(struct commit *c, struct batch *batch);
 
@@ -121,6 +127,17 @@ void commit_prune(struct commit *c, const struct vector *have);
  * At first there is this node only. */
 void commit_cluster(struct commit *c, const struct vector *safe, size_t reach);
 
+/* What the log must have before publishes that need copies are named (gate.h).
+ * At first there is nothing. It must be at least as new as the last call of
+ * commit_publish(). */
+void commit_order(struct commit *c, const struct order_state *order);
+
+/* Whether publishes wait for commit_order(). */
+bool commit_awaits_order(const struct commit *c);
+
+/* What replication is to do, as of the last step. */
+struct order_request commit_request(const struct commit *c);
+
 /* While this node's clock is wrong, its publishes are refused with
  * PROBLEM_CLOCK. What peers send is taken. */
 void commit_clock(struct commit *c, bool is_wrong);
@@ -135,8 +152,8 @@ bool commit_waiting(const struct commit *c);
  * the process must end. */
 int commit_step(struct commit *c, struct moment now, struct why *why);
 
-/* When to step next although nothing comes, on the monotonic clock, as copies
- * have had their time then; MOMENT_NEVER. */
+/* When to step next although nothing comes, on the monotonic clock, as a wait
+ * ends then; MOMENT_NEVER. */
 uint64_t commit_deadline_ms(const struct commit *c);
 
 /* How many own events are on disk and wait for copies, those deferred not

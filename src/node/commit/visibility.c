@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* One queue in the order of places, and a second one of what it went past. */
+/* One queue in the order of places, in which what was passed is marked. */
 #include "src/node/commit/visibility.h"
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/event/order.h"
+#include "base/larger.h"
 
 static struct batch *batch_entry(struct list *node)
 {
@@ -33,24 +35,26 @@ static uint64_t last_place(const struct batch *b)
 }
 
 void visibility_init(struct visibility *f,
+                     uint64_t identity,
                      const struct vector *visible,
                      uint64_t visible_place,
                      uint64_t timeout_ms,
                      bool alone)
 {
-    *f = (struct visibility){.alone = alone,
+    *f = (struct visibility){.identity = identity,
+                             .alone = alone,
                              .visible = *visible,
                              .visible_place = visible_place,
                              .timeout_ms = timeout_ms};
-    list_init(&f->waiting);
-    list_init(&f->deferred);
+    list_init(&f->pending);
+    list_init(&f->late);
     list_init(&f->ready);
 }
 
 void visibility_done(struct visibility *f)
 {
-    batch_unref_all(&f->waiting);
-    batch_unref_all(&f->deferred);
+    batch_unref_all(&f->pending);
+    batch_unref_all(&f->late);
     batch_unref_all(&f->ready);
 }
 
@@ -75,13 +79,21 @@ static void count(struct visibility *f, struct batch *b, bool more)
 
 static bool is_deferred(const struct visibility *f, uint64_t origin)
 {
-    list_each(node, &f->deferred)
-    {
-        if (batch_entry(node)->origin == origin) {
+    for (struct list *node = f->pending.next;
+         f->deferred_count > 0 && node != &f->pending;
+         node = node->next) {
+        if (batch_entry(node)->deferred &&
+            batch_entry(node)->origin == origin) {
             return true;
         }
     }
     return false;
+}
+
+static void set_deferred(struct visibility *f, struct batch *b, bool deferred)
+{
+    f->deferred_count += (size_t)deferred - (size_t)b->deferred;
+    b->deferred = deferred;
 }
 
 void visibility_answer(struct visibility *f, struct batch *answers)
@@ -102,11 +114,10 @@ static void fail_answers(struct visibility *f, struct batch *b)
 void visibility_defer(struct visibility *f, struct batch *batch)
 {
     count(f, batch, true);
-    if (batch->event_count == 0 && !is_deferred(f, batch->origin)) {
-        list_push_back(&f->waiting, &batch->node); /* nothing is before it */
-    } else {
-        list_push_back(&f->deferred, &batch->node);
-    }
+    /* A skip with nothing before it needs no new place. */
+    set_deferred(
+        f, batch, batch->event_count > 0 || is_deferred(f, batch->origin));
+    list_push_back(&f->pending, &batch->node);
 }
 
 void visibility_prune(struct visibility *f, struct batch *prune)
@@ -120,7 +131,7 @@ uint64_t visibility_last(const struct visibility *f, uint64_t origin)
 {
     uint64_t last = vector_get(&f->visible, origin);
 
-    list_each(node, &f->deferred)
+    list_each(node, &f->pending)
     {
         const struct batch *b = batch_entry(node);
 
@@ -142,7 +153,7 @@ void visibility_add(struct visibility *f,
     }
     count(f, batch, true);
     batch->added_ms = now.mono_ms;
-    list_push_back(&f->waiting, &batch->node);
+    list_push_back(&f->pending, &batch->node);
 }
 
 void visibility_safe(struct visibility *f, const struct vector *safe)
@@ -193,21 +204,61 @@ static bool is_visible(const struct visibility *f, const struct publish *p)
     return true;
 }
 
-static void check_repeats(const struct visibility *f, struct batch *b)
+/* Whether it repeats an event that another node took, and that needs copies. */
+static bool repeats_foreign(const struct visibility *f, const struct publish *p)
+{
+    for (size_t i = 0; i < p->count; i++) {
+        uint64_t origin;
+        uint64_t sequence;
+
+        if (p->items[i].outcome.problem == PROBLEM_NONE &&
+            event_from_uuid(
+                p->items[i].outcome.identifier, &origin, &sequence) &&
+            needs_copies(origin) && event_origin_node(origin) != f->identity) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The node that took the event may not have acknowledged it, and then a third
+ * node with a lease may not know of it. That lease is over after this wait. */
+static void answer_late(struct visibility *f,
+                        const struct batch *b,
+                        struct publish *p,
+                        struct moment now)
+{
+    struct batch *late = batch_new(b->intake, b->shard_count);
+
+    late->added_ms = now.mono_ms;
+    list_remove(&p->node);
+    list_push_back(&late->answers[p->shard], &p->node);
+    late->bytes = p->bytes;
+    intake_add(late->intake, late->bytes);
+    list_push_back(&f->late, &late->node);
+}
+
+static void check_repeats(struct visibility *f,
+                          struct batch *b,
+                          struct moment now)
 {
     for (uint32_t i = 0; b->repeated_count > 0 && i < b->shard_count; i++) {
-        list_each(node, &b->answers[i])
+        list_each_safe(node, &b->answers[i])
         {
             struct publish *p = list_entry(node, struct publish, node);
 
             if (p->problem == PROBLEM_NONE && !is_visible(f, p)) {
                 p->problem = PROBLEM_QUORUM_TIMEOUT;
             }
+            if (p->problem == PROBLEM_NONE && !f->alone &&
+                repeats_foreign(f, p)) {
+                answer_late(f, b, p, now);
+            }
         }
     }
 }
 
-static void show(struct visibility *f, struct batch *b)
+static void show(struct visibility *f, struct batch *b, struct moment now)
 {
     if (b->event_count > 0 &&
         b->events[0]->predecessor > vector_get(&f->visible, b->origin)) {
@@ -220,32 +271,49 @@ static void show(struct visibility *f, struct batch *b)
     if (b->event_count > 0) {
         f->visible_place = last_place(b);
     }
-    check_repeats(f, b);
+    check_repeats(f, b, now);
     list_push_back(&f->ready, &b->node);
 }
 
 static void defer_origin(struct visibility *f, uint64_t origin)
 {
-    list_each_safe(node, &f->waiting)
+    list_each(node, &f->pending)
     {
         struct batch *b = batch_entry(node);
 
-        if (b->origin == origin && has_content(b)) {
-            list_remove(node);
+        if (b->origin == origin && has_content(b) && !b->deferred) {
             fail_answers(f, b);
-            list_push_back(&f->deferred, node);
+            set_deferred(f, b, true);
         }
     }
 }
 
+static unsigned copies_bit(const struct batch *b)
+{
+    return 1u << event_origin_copies(b->origin);
+}
+
+/* Deferred events that are safe, and could not be moved because the disk is
+ * full, must not be passed by those that need as many copies. */
 void visibility_advance(struct visibility *f, struct moment now)
 {
-    while (!list_empty(&f->waiting)) {
-        struct batch *b = batch_entry(f->waiting.next);
+    unsigned unmoved = 0;
 
-        if (is_safe(f, b)) {
+    while (!list_empty(&f->late) &&
+           now.mono_ms - batch_entry(f->late.next)->added_ms >=
+               ORDER_PROMISE_MS) {
+        list_push_back(&f->ready, list_pop_front(&f->late));
+    }
+    list_each_safe(node, &f->pending)
+    {
+        struct batch *b = batch_entry(node);
+
+        if (b->deferred) {
+            unmoved |= b->event_count > 0 && is_safe(f, b) ? copies_bit(b) : 0;
+        } else if (is_safe(f, b) &&
+                   (b->event_count == 0 || (unmoved & copies_bit(b)) == 0)) {
             list_remove(&b->node);
-            show(f, b);
+            show(f, b, now);
         } else if (now.mono_ms - b->added_ms >= f->timeout_ms) {
             defer_origin(f, b->origin);
         } else {
@@ -258,11 +326,12 @@ size_t visibility_waiting(const struct visibility *f, uint64_t node)
 {
     size_t event_count = 0;
 
-    list_each(entry, &f->waiting)
+    list_each(entry, &f->pending)
     {
         const struct batch *b = batch_entry(entry);
 
-        if (needs_copies(b->origin) && event_origin_node(b->origin) == node) {
+        if (!b->deferred && needs_copies(b->origin) &&
+            event_origin_node(b->origin) == node) {
             event_count += b->event_count;
         }
     }
@@ -271,46 +340,54 @@ size_t visibility_waiting(const struct visibility *f, uint64_t node)
 
 uint64_t visibility_deadline_ms(const struct visibility *f)
 {
-    return list_empty(&f->waiting)
-               ? MOMENT_NEVER
-               : batch_entry(f->waiting.next)->added_ms + f->timeout_ms;
+    uint64_t due_ms =
+        list_empty(&f->late)
+            ? MOMENT_NEVER
+            : batch_entry(f->late.next)->added_ms + ORDER_PROMISE_MS;
+
+    list_each(node, &f->pending)
+    {
+        if (!batch_entry(node)->deferred) {
+            return smaller(due_ms, batch_entry(node)->added_ms + f->timeout_ms);
+        }
+    }
+    return due_ms;
 }
 
-/* The first origin of which something deferred is safe; 0: none. Each origin's
- * batches are in order, so its first decides. */
-static uint64_t origin_to_move(const struct visibility *f)
+/* The first deferred batch that is safe; NULL. It is its origin's first, as an
+ * origin becomes safe in order. */
+static struct batch *first_to_move(const struct visibility *f)
 {
-    struct vector seen;
+    for (struct list *node = f->pending.next;
+         f->deferred_count > 0 && node != &f->pending;
+         node = node->next) {
+        struct batch *b = batch_entry(node);
 
-    seen.count = 0;
-    list_each(node, &f->deferred)
-    {
-        const struct batch *b = batch_entry(node);
-
-        if (!vector_knows(&seen, b->origin) && is_safe(f, b)) {
-            return b->origin;
+        if (b->deferred && b->event_count > 0 && is_safe(f, b)) {
+            return b;
         }
-        (void)vector_raise(&seen, b->origin, 1);
     }
-    return 0;
+    return NULL;
 }
 
 size_t visibility_to_move(const struct visibility *f,
                           struct event ***ret_events)
 {
-    uint64_t origin = origin_to_move(f);
-    struct event **events;
+    struct batch *first = first_to_move(f);
+    struct event **events = NULL;
     size_t event_count = 0;
 
-    if (origin == 0) {
+    if (first == NULL) {
         return 0;
     }
     events = alloc_raw((f->unsafe_events + 1) * sizeof(struct event *));
-    list_each(node, &f->deferred)
-    {
-        const struct batch *b = batch_entry(node);
+    for (struct list *node = &first->node; node != &f->pending;
+         node = node->next) {
+        const struct batch *b = list_entry(node, struct batch, node);
 
-        for (size_t i = 0; b->origin == origin && i < b->event_count; i++) {
+        for (size_t i = 0;
+             copies_bit(b) == copies_bit(first) && i < b->event_count;
+             i++) {
             check(event_count < f->unsafe_events);
             events[event_count++] = b->events[i];
         }
@@ -319,18 +396,42 @@ size_t visibility_to_move(const struct visibility *f,
     return event_count;
 }
 
-void visibility_moved(struct visibility *f, uint64_t origin, struct moment now)
+/* An origin with deferred events before the first that moved stays deferred. */
+void visibility_moved(struct visibility *f, struct moment now)
 {
-    list_each_safe(node, &f->deferred)
-    {
+    struct batch *first = first_to_move(f);
+    unsigned bit = copies_bit(first);
+    struct list *node = &first->node;
+    struct vector behind;
+    struct list moved;
+
+    list_init(&moved);
+    while (node != &f->pending) {
         struct batch *b = batch_entry(node);
 
-        if (b->origin == origin) {
-            list_remove(node);
-            b->added_ms = now.mono_ms;
-            list_push_back(&f->waiting, node);
+        node = node->next;
+        if (copies_bit(b) == bit) {
+            list_remove(&b->node);
+            list_push_back(&moved, &b->node);
         }
     }
+    behind.count = 0;
+    list_each(entry, &f->pending)
+    {
+        if (batch_entry(entry)->deferred) {
+            (void)vector_set(&behind, batch_entry(entry)->origin, 0);
+        }
+    }
+    list_each(entry, &moved)
+    {
+        struct batch *b = batch_entry(entry);
+
+        if (b->deferred && !vector_knows(&behind, b->origin)) {
+            set_deferred(f, b, false);
+            b->added_ms = now.mono_ms;
+        }
+    }
+    list_splice_back(&f->pending, &moved);
 }
 
 struct batch *visibility_take(struct visibility *f)
@@ -348,7 +449,7 @@ bool visibility_full(const struct visibility *f)
 
 bool visibility_stuck(const struct visibility *f)
 {
-    return visibility_full(f) && !list_empty(&f->deferred);
+    return visibility_full(f) && f->deferred_count > 0;
 }
 
 /* Once its origin is deferred, a batch is as well, safe or not. */
@@ -359,17 +460,13 @@ bool visibility_has_room(const struct visibility *f, const struct batch *b)
     if (f->unsafe_bytes < VISIBILITY_BYTES_MAX) {
         return true;
     }
-    list_each(node, &f->deferred)
+    list_each(node, &f->pending)
     {
-        const struct batch *d = batch_entry(node);
+        const struct batch *p = batch_entry(node);
 
-        bytes += d->origin == b->origin ? d->record_bytes : 0;
-    }
-    list_each(node, &f->waiting)
-    {
-        const struct batch *w = batch_entry(node);
-
-        bytes += w->origin == b->origin && !is_safe(f, w) ? w->record_bytes : 0;
+        if (p->origin == b->origin && (p->deferred || !is_safe(f, p))) {
+            bytes += p->record_bytes;
+        }
     }
     return bytes < VISIBILITY_BYTES_MAX;
 }

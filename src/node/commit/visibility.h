@@ -8,8 +8,11 @@
  * copies do not come, the origin is deferred. Its publishers, and those who
  * published the same once more meanwhile, are told that the outcome is unknown,
  * the others go on, and what was deferred takes new places at the end once it
- * is safe after all, so that whoever walks places meets every event, and each
- * origin's in order.
+ * is safe after all, so that whoever walks places meets every event. The hidden
+ * events behind it that need as many copies move with it and keep their order.
+ *
+ * Only an event that is not safe is ever passed. Nobody has been told that it
+ * is stored, so no later publish has to follow it.
  *
  * Pure: no clock, no disk. Belongs to the log thread. */
 #ifndef NODE_COMMIT_VISIBILITY_H
@@ -26,21 +29,24 @@
 #define VISIBILITY_BYTES_MAX BATCH_BYTES_MAX
 
 struct visibility {
-    struct list waiting;  /* batches on disk, in the order of their places */
-    struct list deferred; /* batches that were passed, each origin's in order */
-    struct list ready;    /* to be delivered, in order */
-    bool alone;           /* there is no cluster: all is safe that is on disk */
-    struct vector safe;   /* up to where there are as many copies as needed */
+    struct list pending;   /* batches on disk, in the order of their places */
+    size_t deferred_count; /* of those: passed, and in need of new places */
+    struct list late;      /* answers that wait for ORDER_PROMISE_MS */
+    struct list ready;     /* to be delivered, in order */
+    uint64_t identity;     /* of this node */
+    bool alone;         /* there is no cluster: all is safe that is on disk */
+    struct vector safe; /* up to where there are as many copies as needed */
     struct vector visible; /* of each origin, up to where it is visible */
     uint64_t visible_place;
     uint64_t timeout_ms;  /* that copies may take */
-    size_t unsafe_events; /* in `waiting` and `deferred`, that need copies */
+    size_t unsafe_events; /* in `pending`, that need copies */
     size_t unsafe_bytes;
 };
 
 /* `visible`, `visible_place`: what was visible before the start; copied.
  * Copies have `timeout_ms` to come; `alone`: no event needs any. */
 void visibility_init(struct visibility *f,
+                     uint64_t identity,
                      const struct vector *visible,
                      uint64_t visible_place,
                      uint64_t timeout_ms,
@@ -82,16 +88,15 @@ void visibility_advance(struct visibility *f, struct moment now);
  * MOMENT_NEVER: nothing waits. */
 uint64_t visibility_deadline_ms(const struct visibility *f);
 
-/* Of one origin all events that are deferred, when the first of them has become
- * safe: they are to be given new places, then visibility_moved() puts them in.
- * The array is the caller's to free, the events are borrowed. 0: nothing to
- * move, and no array. */
+/* When a deferred event has become safe: it and the hidden events behind it
+ * that need as many copies, in their order. They are to be given new places,
+ * then visibility_moved() puts them in. The array is the caller's to free, the
+ * events are borrowed. 0: nothing to move, and no array. */
 size_t visibility_to_move(const struct visibility *f,
                           struct event ***ret_events);
 
-/* They have their new places: the origin's deferred batches wait at the end
- * again, in their order, and it is deferred no more. */
-void visibility_moved(struct visibility *f, uint64_t origin, struct moment now);
+/* They have their new places, and wait at the end again. */
+void visibility_moved(struct visibility *f, struct moment now);
 
 /* The next to deliver, whose reference is the caller's; NULL. */
 struct batch *visibility_take(struct visibility *f);

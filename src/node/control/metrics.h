@@ -42,6 +42,9 @@
     X(events_repeated,                                                         \
       "counter",                                                               \
       "Duplicate events detected by idempotency key")                          \
+    X(events_duplicate,                                                        \
+      "counter",                                                               \
+      "Retries that two nodes stored and readers get once")                    \
     X(peer_events, "counter", "Events received from other nodes")              \
     X(peer_events_refused, "counter", "Corrupt event frames from other nodes") \
     X(cluster_datagrams, "counter", "Datagrams received from other nodes")     \

@@ -199,7 +199,10 @@ void fanout_walk(struct shard *shard, const struct event *event)
     walked.sequence_before = vector_get(&f->vector, event->origin);
     walked.suffix_count = 0;
     (void)vector_raise(&f->vector, event->origin, event->sequence);
-    count = subscription_topics(&f->subscriptions, event->channel, topics);
+    count =
+        event->duplicate
+            ? 0
+            : subscription_topics(&f->subscriptions, event->channel, topics);
     for (size_t i = 0; i < count; i++) {
         walk_topic(shard, topics[i], &walked);
     }

@@ -52,7 +52,8 @@ static enum event_state state_of(const struct log_page_reading *r,
     const struct log_page_request *q = r->request;
     enum event_state state;
 
-    if (!q->back && vector_get(q->at, record->origin) >= record->sequence) {
+    if (record->state == EVENT_OTHER ||
+        (!q->back && vector_get(q->at, record->origin) >= record->sequence)) {
         return EVENT_OTHER;
     }
     if (record->state == EVENT_GONE) {

@@ -113,7 +113,7 @@ struct log_page_source {
     uint64_t (*next_corrupt)(void *context, uint64_t from, bool nameless);
 };
 
-/* A record that is whole. Its state is PENDING, GONE or anything else, its
+/* A record that is whole. Its state is PENDING, GONE, OTHER or RETAINED, its
  * bytes are copied when they are needed. False: it is the last to be given. */
 bool log_page_take(struct log_page_reading *reading,
                    const struct log_page_record *record);

@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What replication and the committer tell each other to keep events in order
+ * across nodes. doc/replication.md explains the design.
+ *
+ * A node may name an event that needs copies only when its log has every event
+ * that was acknowledged, anywhere, before that publish arrived. Replication
+ * knows which events those may be while it holds a lease from all peers.
+ * Without a lease it finds out in a round: one request to each peer. */
+#ifndef BASE_EVENT_ORDER_H
+#define BASE_EVENT_ORDER_H
+
+#include "base/event/vector.h"
+
+/* A lease lasts this long from the moment it was requested. The peer that
+ * grants it honours it a little longer, as clocks may run at different rates.
+ * The second value is also the longest that a stalled node delays others. */
+#define ORDER_LEASE_MS 60
+#define ORDER_PROMISE_MS 70
+
+/* An event that others wait for is requested from another peer after this. */
+#define ORDER_PATIENCE_MS 20
+
+/* From replication. `needed` covers all acknowledged events: at any moment
+ * before `lease_until_ms`, and at the moment when `round` was asked for. */
+struct order_state {
+    uint64_t lease_until_ms; /* on the monotonic clock */
+    uint64_t round;          /* the last that is complete */
+    struct vector needed;
+};
+
+/* From the committer. */
+struct order_request {
+    uint64_t round;   /* the last that was asked for; counts from 1 */
+    uint64_t missing; /* an origin whose next event is overdue; 0: none */
+};
+
+static inline void order_state_copy(struct order_state *to,
+                                    const struct order_state *from)
+{
+    to->lease_until_ms = from->lease_until_ms;
+    to->round = from->round;
+    vector_copy(&to->needed, &from->needed);
+}
+
+#endif

@@ -1,0 +1,221 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* This node's publishes in a turn: through the gate, then named or refused. */
+#include "base/rc.h"
+#include "src/node/commit/commit_state.h"
+#include "src/node/commit/repeats.h"
+
+/* How far ahead of the clock sequences are reserved for answers that do not
+ * wait for the disk; renewed, with a commit, when half of it is gone. */
+#define RESERVE_MS UINT64_C(5000)
+
+static enum problem refusal(const struct commit *c, size_t kind)
+{
+    if (c->clock_is_wrong) {
+        return PROBLEM_CLOCK;
+    }
+    return !c->options.alone &&
+                   (kind >= c->reach ||
+                    (kind != LOCAL && visibility_stuck(&c->visibility)))
+               ? PROBLEM_QUORUM
+               : PROBLEM_NONE;
+}
+
+/* While much waits for copies, further publishes wait before they are named. */
+static bool takes(const struct commit *c, size_t kind)
+{
+    return !list_empty(&c->publishes[kind]) &&
+           (kind == LOCAL || !visibility_full(&c->visibility) ||
+            refusal(c, kind) != PROBLEM_NONE);
+}
+
+bool commit_own_waiting(const struct commit *c)
+{
+    size_t kind = 0;
+
+    while (kind < OWN_COUNT && !takes(c, kind)) {
+        kind++;
+    }
+    return kind < OWN_COUNT || c->gates_due;
+}
+
+/* Keys are looked up in the log, and among the peers' events of this turn. */
+struct key_lookup {
+    const struct commit_turn *turn;
+    struct repeats foreign;
+    bool filled;
+};
+
+static const struct event *find_foreign(struct key_lookup *l,
+                                        struct bytes channel,
+                                        struct bytes key)
+{
+    const struct event wanted = {.channel = channel, .key = key};
+
+    for (struct list *node = l->turn->foreign.next;
+         !l->filled && node != &l->turn->foreign;
+         node = node->next) {
+        const struct batch *b = list_entry(node, struct batch, node);
+
+        for (size_t i = 0; i < b->event_count; i++) {
+            if (b->events[i]->key.len <= EVENT_KEY_BYTES_MAX &&
+                repeats_find(&l->foreign, b->events[i]) == NULL) {
+                repeats_add(&l->foreign, b->events[i]);
+            }
+        }
+    }
+    l->filled = true;
+    return repeats_find(&l->foreign, &wanted);
+}
+
+static int find_key(void *context,
+                    struct bytes channel,
+                    struct bytes key,
+                    uint64_t *ret_origin,
+                    uint64_t *ret_sequence)
+{
+    struct key_lookup *lookup = context;
+    const struct commit *c = lookup->turn->commit;
+    const struct commit_log *log = &c->options.log;
+    const struct event *event;
+    int rc =
+        log->find_key(log->context, channel, key, ret_origin, ret_sequence);
+
+    if (rc == RC_NOT_FOUND &&
+        (event = find_foreign(lookup, channel, key)) != NULL) {
+        *ret_origin = event->origin;
+        *ret_sequence = event->sequence;
+        rc = 0;
+    }
+    /* The first one's own publisher was told that its outcome is unknown, and
+     * it still is. */
+    if (rc == 0 && c->visibility.deferred_count > 0 &&
+        visibility_hides(&c->visibility, *ret_origin, *ret_sequence)) {
+        return RC_BUSY;
+    }
+    return rc;
+}
+
+static void refuse(struct commit *c,
+                   struct list *publishes,
+                   enum problem problem)
+{
+    while (!list_empty(publishes)) {
+        struct batch *batch =
+            batch_new(c->options.intake, c->options.shard_count);
+
+        batch_refuse(batch, publishes, problem);
+        visibility_answer(&c->visibility, batch);
+    }
+}
+
+/* A log that is full cannot get what the publishes wait for. */
+static void pass_gate(struct commit *c,
+                      const struct gate_turn *turn,
+                      size_t kind)
+{
+    struct gate *gate = &c->gates[kind];
+    struct list given_up;
+
+    if (refusal(c, kind) != PROBLEM_NONE) {
+        gate_remove(gate, true, &c->publishes[kind]);
+        return;
+    }
+    list_init(&given_up);
+    gate_pass(gate, turn, &c->publishes[kind]);
+    if (c->full && gate->missing != 0) {
+        gate_remove(gate, true, &given_up);
+        refuse(c, &given_up, PROBLEM_STORAGE);
+    } else if (gate_waits(gate) &&
+               turn->now_ms - gate->since_ms >= c->options.quorum_timeout_ms) {
+        enum problem problem =
+            gate->missing != 0 ? PROBLEM_BEHIND : PROBLEM_QUORUM_TIMEOUT;
+
+        gate_remove(gate, true, &given_up);
+        refuse(c, &given_up, problem);
+    }
+    c->gates_used |= gate_waits(gate);
+}
+
+static void take_own(struct commit_turn *turn, struct moment now, size_t kind)
+{
+    struct commit *c = turn->commit;
+    struct key_lookup lookup = {.turn = turn};
+    const struct sequencer_known known = {
+        .seed = c->options.seed, .find = find_key, .context = &lookup};
+    struct sequencer *sequencer = &c->sequencers[kind];
+    enum problem problem = refusal(c, kind);
+
+    if (problem != PROBLEM_NONE) {
+        refuse(c, &c->publishes[kind], problem);
+        return;
+    }
+    /* A node that was set back first stores what it gets back from a peer. */
+    if (vector_knows(&turn->taken, sequencer->origin)) {
+        return;
+    }
+    turn->own[kind] = batch_new(c->options.intake, c->options.shard_count);
+    turn->own[kind]->origin = sequencer->origin;
+    repeats_init(&lookup.foreign, c->options.seed);
+    sequencer_fill(
+        sequencer, now, &c->publishes[kind], &known, turn->own[kind]);
+    repeats_done(&lookup.foreign);
+}
+
+/* Those whose namespace says memory have their answers now, unless the log is
+ * full, or a crash could make their names another event's. */
+static void answer_early(struct commit *c, struct commit_turn *turn)
+{
+    const struct commit_log *log = &c->options.log;
+    struct batch *batch = turn->own[LOCAL];
+    uint64_t last = c->sequencers[LOCAL].last_given;
+    uint64_t reserved;
+
+    if (batch == NULL || batch->early_count == 0) {
+        return;
+    }
+    reserved = log->reserved(log->context);
+    if (last <= reserved && !c->refused) {
+        c->options.answer(c->options.answer_context,
+                          batch_split_early(batch, &turn->answered));
+    }
+    if (last + (RESERVE_MS / 2 << 16) > reserved) {
+        log->reserve(log->context, last + (RESERVE_MS << 16));
+    }
+}
+
+void commit_own_take(struct commit_turn *turn,
+                     const struct holdback_log *log,
+                     struct moment now)
+{
+    struct commit *c = turn->commit;
+    const struct gate_turn gate_turn = {.order = &c->order,
+                                        .log = log,
+                                        .now_ms = now.mono_ms,
+                                        .round = &c->request.round};
+    bool gates_used = c->gates_used;
+
+    c->gates_used = false;
+    c->gates_due = false;
+    for (size_t kind = LOCAL + 1; gates_used && kind < OWN_COUNT; kind++) {
+        pass_gate(c, &gate_turn, kind);
+    }
+    for (size_t kind = 0; kind < OWN_COUNT; kind++) {
+        if (takes(c, kind)) {
+            take_own(turn, now, kind);
+        }
+    }
+    answer_early(c, turn);
+}
+
+uint64_t commit_own_missing(const struct commit *c, uint64_t now_ms)
+{
+    for (size_t kind = LOCAL + 1; c->gates_used && kind < OWN_COUNT; kind++) {
+        const struct gate *gate = &c->gates[kind];
+
+        if (gate->missing != 0 &&
+            now_ms - gate->since_ms >= ORDER_PATIENCE_MS) {
+            return gate->missing;
+        }
+    }
+    return 0;
+}
