@@ -43,17 +43,17 @@ static struct duplicate *get(struct duplicates *d,
     return m;
 }
 
-/* An event that has moved is in its ring under its former place as well. */
-static void forget_former_place(struct duplicate *m)
+/* An event that has moved is in its ring once more, as one that has left. That
+ * member must not count as being before any other. */
+static void note_move(struct duplicate *m)
 {
-    list_each_safe(node, &m->ring)
+    list_each(node, &m->ring)
     {
-        struct duplicate *other = member_of(node);
+        struct duplicate *former = member_of(node);
 
-        if (other->left && other->event.origin == m->event.origin &&
-            other->event.sequence == m->event.sequence) {
-            list_remove(node);
-            free(other);
+        if (former->left && former->event.origin == m->event.origin &&
+            former->event.sequence == m->event.sequence) {
+            former->event.place = UINT64_MAX;
         }
     }
 }
@@ -73,8 +73,8 @@ void duplicates_link(struct duplicates *d,
     }
     list_splice_back(&one->ring, &other->ring);
     list_push_back(&one->ring, &other->ring);
-    forget_former_place(one);
-    forget_former_place(other);
+    note_move(one);
+    note_move(other);
 }
 
 void duplicates_leave(struct duplicates *d, uint64_t place)

@@ -31,7 +31,8 @@ static struct queue *find(const struct holdback *h, uint64_t origin)
 {
     list_each(node, &h->queues)
     {
-        if (queue_of(node)->origin == origin) {
+        if (queue_of(node)->origin == origin &&
+            !list_empty(&queue_of(node)->batches)) {
             return queue_of(node);
         }
     }
@@ -48,13 +49,23 @@ static struct batch *take_out(struct holdback *h, struct batch *batch)
     return batch;
 }
 
-static void free_queue(struct holdback *h, struct queue *q)
+static void empty_queue(struct holdback *h, struct queue *q)
 {
     while (!list_empty(&q->batches)) {
         batch_unref(take_out(h, batch_of(q->batches.next)));
     }
-    list_remove(&q->node);
-    free(q);
+}
+
+/* Between calls, no queue is empty. */
+static void free_empty_queues(struct holdback *h)
+{
+    list_each_safe(node, &h->queues)
+    {
+        if (list_empty(&queue_of(node)->batches)) {
+            list_remove(node);
+            free(queue_of(node));
+        }
+    }
 }
 
 void holdback_init(struct holdback *h)
@@ -65,10 +76,11 @@ void holdback_init(struct holdback *h)
 
 void holdback_clear(struct holdback *h)
 {
-    list_each_safe(node, &h->queues)
+    list_each(node, &h->queues)
     {
-        free_queue(h, queue_of(node));
+        empty_queue(h, queue_of(node));
     }
+    free_empty_queues(h);
     h->may_go = false;
 }
 
@@ -114,9 +126,7 @@ static struct batch *take_head(struct holdback *h, struct queue *q)
     struct batch *batch = take_out(h, batch_of(q->batches.next));
 
     q->waits = false;
-    if (list_empty(&q->batches)) {
-        free_queue(h, q);
-    }
+    free_empty_queues(h);
     return batch;
 }
 
@@ -190,7 +200,7 @@ static void look_at_head(struct holdback *h,
 }
 
 /* The head of the queue if it can be stored now; NULL. Drops what the log has,
- * or what does not follow from it, and frees a queue that becomes empty. */
+ * or what does not follow from it. */
 static struct batch *ready_head(struct holdback *h,
                                 struct queue *q,
                                 const struct holdback_log *log,
@@ -211,7 +221,6 @@ static struct batch *ready_head(struct holdback *h,
         }
         batch_unref(take_out(h, b));
     }
-    free_queue(h, q);
     return NULL;
 }
 
@@ -230,10 +239,13 @@ static void discharge(struct holdback *h, struct queue *q)
 static void hold(struct holdback *h, uint64_t now_ms)
 {
     h->may_go = false;
-    list_each_safe(node, &h->queues)
+    list_each(node, &h->queues)
     {
         struct queue *q = queue_of(node);
 
+        if (list_empty(&q->batches)) {
+            continue;
+        }
         if (!q->waits) {
             h->may_go = true;
             continue;
@@ -241,9 +253,10 @@ static void hold(struct holdback *h, uint64_t now_ms)
         discharge(h, q);
         if (h->held_bytes > HOLDBACK_BYTES_MAX ||
             now_ms - q->since_ms >= HOLDBACK_MS_MAX) {
-            free_queue(h, q);
+            empty_queue(h, q);
         }
     }
+    free_empty_queues(h);
 }
 
 struct batch *holdback_take(struct holdback *h,
@@ -255,7 +268,7 @@ struct batch *holdback_take(struct holdback *h,
     uint64_t second = UINT64_MAX;
     struct batch *batch;
 
-    list_each_safe(node, &h->queues)
+    list_each(node, &h->queues)
     {
         batch = ready_head(h, queue_of(node), log, now_ms);
         if (batch != NULL) {
@@ -276,6 +289,7 @@ struct batch *holdback_take(struct holdback *h,
     second |= UINT16_MAX;
     second = is_exempt(batch) ? smaller(second, batch->exempt_to) : second;
     if (batch->events[batch->event_count - 1]->sequence > second) {
+        free_empty_queues(h);
         return batch_split(batch, second);
     }
     return take_head(h, oldest);
