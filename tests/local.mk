@@ -180,7 +180,7 @@ tests_sim_weir_sim_SOURCES = %D%/sim/weir_sim.c \
 $(SIM_CLUSTER): FLOOR = $(LINK_PROGRAM)
 $(SIM_CLUSTER): $(PROGRAM_LIBS)
 
-# A table for doc/performance.md, printed by hand.
+# A benchmark that doc/performance.md lists; it is run by hand.
 SIM_TABLES = %D%/sim/membership_table
 tests_sim_membership_table_SOURCES = %D%/sim/membership_table.c \
 	%D%/sim/membership_world.c %D%/sim/membership_world.h \
@@ -455,7 +455,7 @@ BENCH_TARGETS = \
 	%D%/bench/bench_auth \
 	%D%/bench/floor \
 	%D%/bench/lmdb_floor
-EXTRA_DIST += %D%/bench/ratios %D%/bench/slow_subscribers \
+EXTRA_DIST += %D%/bench/figures %D%/bench/ratios %D%/bench/slow_subscribers \
 	%D%/bench/order_ratios \
 	%D%/bench/cluster_ratios %D%/bench/hostile %D%/bench/bridge_ratios
 $(BENCH_TARGETS): FLOOR = $(LINK_PROGRAM)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What membership costs and how fast it is, by the size of the cluster, in
- * simulated time: membership_table [NODES...]. For doc/performance.md. */
+ * simulated time: membership_table [NODES...]. */
 #include "base/check.h"
 #include "tests/sim/membership_world.h"
 
