@@ -288,6 +288,9 @@ void hub_link_bytes(struct hub *h,
 {
     struct feed feed = {.hub = h, .now = now, .link = l};
 
+    if (l->peer != NULL) {
+        replication_heard(l->peer, now.mono_ms);
+    }
     if (!l->ended) {
         (void)link_feed(l->link, now, bytes, on_frame, &feed);
     }

@@ -180,6 +180,12 @@ void replication_frame(struct replication *r,
     }
 }
 
+void replication_heard(struct replication_peer *peer, uint64_t now_ms)
+{
+    peer->lease.waited_ms = 0;
+    peer->lease.counted_ms = now_ms;
+}
+
 void replication_pump(struct replication *r, struct replication_peer *peer)
 {
     announce(r, peer);

@@ -144,6 +144,10 @@ void replication_frame(struct replication *r,
                        struct replication_peer *peer,
                        const struct peer_frame *frame);
 
+/* Bytes have come from the peer. While they do it is not cut off, however much
+ * stands before the response that we wait for. */
+void replication_heard(struct replication_peer *peer, uint64_t now_ms);
+
 /* Our log has grown, or the committer has a request: tell the others, and
  * stream on. */
 void replication_committed(struct replication *r, uint64_t now_ms);

@@ -17,7 +17,7 @@
 #define RENEW_MS (ORDER_LEASE_MS / 4)
 #define ACTIVE_MS 1000
 
-/* A peer that leaves a request unanswered for so long counts as cut off. One
+/* A peer that sends nothing for so long after a request counts as cut off. One
  * tick adds at most SILENT_STEP_MS, so a pause of this process is not enough.
  */
 #define SILENT_MS 800

@@ -55,7 +55,7 @@ struct replication_lease {
     uint64_t asked_ms;
     uint64_t asked_round;
     uint64_t asked_epoch;
-    uint64_t waited_ms;       /* for the response, while this process ran */
+    uint64_t waited_ms;       /* in silence, while this process ran */
     uint64_t counted_ms;      /* when `waited_ms` was last updated */
     uint64_t noting_until_ms; /* the peer's promise may last until then */
     uint64_t until_ms;        /* of the last GRANT, as are the next two */

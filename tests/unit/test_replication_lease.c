@@ -172,6 +172,21 @@ TAP_CASE(a_pause_of_this_process_does_not_make_its_peers_cut_off)
     end(&w);
 }
 
+TAP_CASE(a_peer_that_still_sends_is_not_cut_off)
+{
+    struct world w;
+
+    begin_linked(&w);
+    ask_round(&w, 0);
+    for (int i = 0; i < 5; i++) {
+        w.now_ms += 500;
+        replication_tick(w.nodes[0].replication, w.now_ms);
+        replication_heard(w.nodes[0].cables[1].peer, w.now_ms);
+    }
+    tap_equal(order_of(&w, 0).round, 0);
+    end(&w);
+}
+
 TAP_CASE(peers_of_an_earlier_release_are_not_waited_for)
 {
     struct world w;
