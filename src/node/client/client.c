@@ -159,12 +159,6 @@ static void move_to(struct list *list, struct list *node)
     list_push_back(list, node);
 }
 
-bool client_subscribes(const struct client *c)
-{
-    return (c->state == CLIENT_WS_OPEN && c->refusal == PROBLEM_NONE) ||
-           c->state == CLIENT_STREAM || c->state == CLIENT_HISTORY;
-}
-
 bool client_takes_page(const struct client *c)
 {
     return client_subscribes(c) && c->out.len == 0 && c->first_delivery == 0 &&

@@ -196,7 +196,11 @@ struct buffer *client_output(struct client *c);
 
 /* Whether it may be sent events now: a WebSocket, an event stream, or a history
  * that is being made; none that closes or whose credential has expired. */
-bool client_subscribes(const struct client *c);
+static inline bool client_subscribes(const struct client *c)
+{
+    return (c->state == CLIENT_WS_OPEN && c->refusal == PROBLEM_NONE) ||
+           c->state == CLIENT_STREAM || c->state == CLIENT_HISTORY;
+}
 
 /* Whether it may be given a page of the log: all that it had to get is out. */
 bool client_takes_page(const struct client *c);
