@@ -51,7 +51,9 @@ void registry_table_delete(struct registry *r, struct registry_entry *e)
     size_t at = registry_table_rank(r, e->key);
 
     r->count--;
-    memmove(r->entries + at, r->entries + at + 1, (r->count - at) * sizeof(e));
+    memmove(r->entries + at,
+            r->entries + at + 1,
+            (r->count - at) * sizeof(struct registry_entry *));
     release(r, e);
 }
 
@@ -84,10 +86,12 @@ void registry_table_replace(struct registry *r,
     } else {
         if (r->count == r->capacity) {
             r->capacity = r->capacity * 2 + 16;
-            r->entries = alloc_resize(r->entries, r->capacity * sizeof(e));
+            r->entries = alloc_resize(
+                r->entries, r->capacity * sizeof(struct registry_entry *));
         }
-        memmove(
-            r->entries + at + 1, r->entries + at, (r->count - at) * sizeof(e));
+        memmove(r->entries + at + 1,
+                r->entries + at,
+                (r->count - at) * sizeof(struct registry_entry *));
         r->count++;
     }
     r->entries[at] = e;

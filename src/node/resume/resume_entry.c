@@ -116,17 +116,26 @@ bool resume_entry_probe(struct resume_entry *e,
     return true;
 }
 
+/* A later probe covers the earlier ones. */
 void resume_entry_pong(struct resume_entry *e, uint32_t ping)
 {
-    while (e->probe_count > 0 && e->pings[0] <= ping) {
-        e->responded = true;
-        confirm(e, e->probes[0]);
-        resume_entry_unref(e->probes[0]);
-        e->probe_count--;
-        for (size_t i = 0; i < e->probe_count; i++) {
-            e->probes[i] = e->probes[i + 1];
-            e->pings[i] = e->pings[i + 1];
-        }
+    uint8_t count = 0;
+
+    while (count < e->probe_count && e->pings[count] <= ping) {
+        count++;
+    }
+    if (count == 0) {
+        return;
+    }
+    e->responded = true;
+    confirm(e, e->probes[count - 1]);
+    for (size_t i = 0; i < count; i++) {
+        resume_entry_unref(e->probes[i]);
+    }
+    e->probe_count -= count;
+    for (size_t i = 0; i < e->probe_count; i++) {
+        e->probes[i] = e->probes[count + i];
+        e->pings[i] = e->pings[count + i];
     }
 }
 
