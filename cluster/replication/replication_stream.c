@@ -284,7 +284,6 @@ void replication_stream_begin(struct replication *r,
                               const struct vector *want)
 {
     const struct replication_options *o = &r->options;
-    struct vector after;
 
     for (size_t i = 0; i < want->count; i++) {
         (void)vector_set(
@@ -292,14 +291,9 @@ void replication_stream_begin(struct replication *r,
         link_inflight_forget(peer->link, want->entries[i].origin);
     }
     replication_stream_had(peer, &peer->have);
-    /* The walk has to pass all that the peer lacks, wanted of us or not. */
-    vector_copy(&after, &peer->have);
-    for (size_t i = 0; i < peer->sent.count; i++) {
-        (void)vector_set(&after,
-                         peer->sent.entries[i].origin,
-                         peer->sent.entries[i].sequence);
-    }
-    peer->next_place = o->seek(o->context, &after);
+    /* The walk has to pass all that the peer has not stored: also what it does
+     * not want of us, and what it was sent and may yet drop. */
+    peer->next_place = o->seek(o->context, &peer->have);
     peer->passed.count = 0;
     replication_stream(r, peer);
 }
