@@ -227,7 +227,7 @@ static void say_gap(const struct server_msg *msg, struct bytes channel)
     }
     say_line(
         "weir",
-        "gap in %.*s: %s no longer available (%.*s), after %.*s up to %.*s",
+        "gap in %.*s: %s can no longer be had (%.*s), after %.*s up to %.*s",
         (int)channel.len,
         (const char *)channel.data,
         count,
