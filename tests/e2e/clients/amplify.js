@@ -22,7 +22,7 @@ const apps = [
 async function serve({library, socket, signal}) {
     const node = await new Weir(settings).start();
     const app = fork(path.join(__dirname, 'amplify_app.js'),
-        [library, socket, node.tlsUrl, node.key],
+        [library, socket, node.tlsUrl, node.key, signal],
         {env: {...process.env, NODE_EXTRA_CA_CERTS: node.ca}});
     const title = `${library}, ${socket}:`;
 

@@ -10,7 +10,7 @@ const {inspect} = require('util');
 const tap = require('./tap');
 
 const client = createRequire(path.join(process.env.clients, 'x.js'));
-const [library, socket, url, key] = process.argv.slice(2);
+const [library, socket, url, key, signal] = process.argv.slice(2);
 const QUICK_MS = 12000; // less than amplify waits by itself
 const RECONNECT_MS = 20000;
 const RESTARTS_MAX = 3;
@@ -307,9 +307,8 @@ async function restart() {
     await restarted;
 }
 
-// What is published while it is away is not for it; from the first event that it
-// sees on it misses none. amplify tries once, and on a busy machine now and then
-// not even that: then it is done again.
+// It misses nothing, and gets an event twice only after a kill. amplify tries
+// once, and on a busy machine now and then not even that: then it is done again.
 async function reconnect(restarts = RESTARTS_MAX) {
     const room = await collect('/default/lasting');
 
@@ -333,10 +332,10 @@ async function reconnect(restarts = RESTARTS_MAX) {
         return;
     }
     await post('/default/lasting', [next, next + 1, next + 2]);
-    const first = room.list[0];
-    const wanted = [];
+    const repeated = signal === 'SIGKILL' && room.list[0] === 'before';
+    const wanted = repeated ? ['before'] : [];
 
-    for (let i = first; i < next + 3; i++) {
+    for (let i = 0; i < next + 3; i++) {
         wanted.push(i);
     }
     await arrive(room, wanted);
