@@ -332,8 +332,8 @@ async function reconnect(restarts = RESTARTS_MAX) {
         return;
     }
     await post('/default/lasting', [next, next + 1, next + 2]);
-    const repeated = signal === 'SIGKILL' && room.list[0] === 'before';
-    const wanted = repeated ? ['before'] : [];
+    const earlier = room.list.filter((e) => /^(probe \d+|before)$/.test(e));
+    const wanted = signal === 'SIGKILL' ? [...new Set(earlier)] : [];
 
     for (let i = 0; i < next + 3; i++) {
         wanted.push(i);
