@@ -17,6 +17,10 @@
 #define RENEW_MS (ORDER_LEASE_MS / 4)
 #define ACTIVE_MS 1000
 
+/* While a peer's events reach our disk this fast, the HAVE that follows is
+ * confirmation enough, and NOTED would only cost both nodes a wakeup. */
+#define PROMPT_MS 2
+
 /* A peer that sends nothing for so long after a request counts as cut off. One
  * tick adds at most SILENT_STEP_MS, so a pause of this process is not enough.
  */
@@ -125,9 +129,10 @@ void replication_lease_note(struct replication *r,
                             struct replication_peer *peer,
                             const struct vector *have)
 {
+    struct replication_lease *l = &peer->lease;
     struct peer_frame frame;
 
-    if (r->now_ms >= peer->lease.noting_until_ms) {
+    if (r->now_ms >= l->noting_until_ms) {
         return;
     }
     frame.kind = PEER_NOTED;
@@ -141,10 +146,20 @@ void replication_lease_note(struct replication *r,
             (void)vector_raise(&frame.vector, e->origin, e->sequence);
         }
     }
-    /* Without room on the link, the promise ends by its expiry. */
-    if (frame.vector.count > 0) {
-        (void)link_send(peer->link, &frame);
+    if (frame.vector.count == 0) {
+        return;
     }
+    if (l->timed.origin == 0 &&
+        frame.vector.entries[0].sequence >
+            vector_get(&r->have, frame.vector.entries[0].origin)) {
+        l->timed = frame.vector.entries[0];
+        l->timed_ms = r->now_ms;
+        if (l->prompt) {
+            return;
+        }
+    }
+    /* Without room on the link, the promise ends by its expiry. */
+    (void)link_send(peer->link, &frame);
 }
 
 void replication_lease_grant(struct replication *r,
@@ -181,6 +196,16 @@ void replication_lease_committed(struct replication *r)
     for (unsigned copies = 2; copies <= EVENT_COPIES_MAX; copies++) {
         own +=
             vector_get(&r->have, event_origin_of(r->options.identity, copies));
+    }
+    list_each(entry, &r->peers)
+    {
+        struct replication_lease *l = &replication_peer_of(entry)->lease;
+
+        if (l->timed.origin != 0 &&
+            vector_get(&r->have, l->timed.origin) >= l->timed.sequence) {
+            l->prompt = r->now_ms - l->timed_ms <= PROMPT_MS;
+            l->timed.origin = 0;
+        }
     }
     if (own != r->own_sum) {
         r->own_sum = own;

@@ -64,6 +64,11 @@ struct replication_lease {
     uint64_t epoch;    /* the latest in which a request got its GRANT */
     struct vector had; /* by the peer, at the first GRANT of that epoch */
 
+    /* How long its events take to reach our disk, measured on one at a time. */
+    struct vector_entry timed; /* origin 0: none is under way */
+    uint64_t timed_ms;
+    bool prompt; /* the last one took at most PROMPT_MS */
+
     /* The peer's. */
     struct peer_lease wanted;
     uint64_t wanted_until_ms; /* 0: no GRANT is owed */
