@@ -186,6 +186,14 @@ bool visibility_hides(const struct visibility *f,
     return sequence > vector_get(&f->visible, origin);
 }
 
+static bool is_stored_as(const struct publish_item *item,
+                         uint64_t *ret_origin,
+                         uint64_t *ret_sequence)
+{
+    return item->outcome.problem == PROBLEM_NONE &&
+           event_from_uuid(item->outcome.identifier, ret_origin, ret_sequence);
+}
+
 /* Whether all that it was answered with, of this turn or found in the log, is
  * visible: what was found may have been deferred since. */
 static bool is_visible(const struct visibility *f, const struct publish *p)
@@ -194,9 +202,7 @@ static bool is_visible(const struct visibility *f, const struct publish *p)
         uint64_t origin;
         uint64_t sequence;
 
-        if (p->items[i].outcome.problem == PROBLEM_NONE &&
-            event_from_uuid(
-                p->items[i].outcome.identifier, &origin, &sequence) &&
+        if (is_stored_as(&p->items[i], &origin, &sequence) &&
             visibility_hides(f, origin, sequence)) {
             return false;
         }
@@ -211,9 +217,7 @@ static bool repeats_foreign(const struct visibility *f, const struct publish *p)
         uint64_t origin;
         uint64_t sequence;
 
-        if (p->items[i].outcome.problem == PROBLEM_NONE &&
-            event_from_uuid(
-                p->items[i].outcome.identifier, &origin, &sequence) &&
+        if (is_stored_as(&p->items[i], &origin, &sequence) &&
             needs_copies(origin) && event_origin_node(origin) != f->identity) {
             return true;
         }
