@@ -518,6 +518,7 @@ void check_stored(struct check *c, size_t node)
 {
     const struct world_node *n = &c->world->nodes[node];
 
+    order_look(c);
     scan(c, node);
     note_left(c, node);
     check_bounds(c, node);
