@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Probes for the JSON that clients get over HTTP, WebSocket and SSE."""
 import json
+import time
 import urllib.parse
 
 from lib import tap
@@ -18,7 +19,9 @@ def connect(r, key=None):
 def receive(r, ws, *types):
     """Record frames until one of each type has arrived."""
     missing = set(types)
+    deadline = time.monotonic() + SETTLE_S  # keepalives prevent a timeout
     while missing:
+        tap.true(time.monotonic() < deadline, f"frames of {missing}")
         frame = ws.message()
         r.members(f"WebSocket {frame['type']}", frame)
         tap.true(frame["type"] in types or "errors" not in frame, f"{frame}")
@@ -38,7 +41,9 @@ def stream(r, query):
 
 def read_stream(r, source, kind):
     """Record messages until one of that type has arrived."""
+    deadline = time.monotonic() + SETTLE_S
     while True:
+        tap.true(time.monotonic() < deadline, f"a message of type {kind}")
         message = source.event()
         if message.field("data"):
             name = message.field("event") or "message"
