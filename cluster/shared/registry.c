@@ -131,7 +131,7 @@ void registry_put_all(struct registry *r,
     for (struct bytes rest = changes; take_change(&rest, &e);) {
         before = larger(before, stamp_before(r, &e));
     }
-    e.stamp = first ? FIRST_STAMP - smaller(wall_ms, FIRST_STAMP)
+    e.stamp = first ? FIRST_STAMP - smaller(wall_ms, FIRST_STAMP - 1)
                     : event_sequence_next(before, wall_ms);
     while (take_change(&changes, &e)) {
         changed |= put(r, &e);
@@ -388,7 +388,7 @@ int registry_merge(struct registry *r, struct bytes news)
 
         if (!bytes_take_u64(&news, &e.stamp) ||
             !bytes_take_u64(&news, &e.node) || !take_change(&news, &e) ||
-            !is_bounded(&e)) {
+            !is_bounded(&e) || (e.stamp == 0 && e.value.len > 0)) {
             rc = RC_MALFORMED;
             break;
         }

@@ -93,7 +93,7 @@ uint64_t registry_edition(const struct registry *r);
  * They are for a `link`, or for a file. False: there are none. Each is
  *     u64 stamp, u64 node, blob key, blob value      (buffer_blob())
  * While keys that are whole remain to be told, the first is a removal of
- * "~more" at stamp 0, which changes nothing. */
+ * "~more" at stamp 0, which changes nothing. No value has stamp 0. */
 bool registry_news(struct registry *r,
                    uint64_t *edition,
                    bool link,

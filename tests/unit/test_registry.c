@@ -3,6 +3,7 @@
 #include "base/buffer.h"
 #include "base/cleanup.h"
 #include "base/guard.h"
+#include "base/rc.h"
 #include "base/splitmix.h"
 #include "cluster/shared/registry.h"
 #include "tests/lib/tap.h"
@@ -218,6 +219,24 @@ TAP_CASE(what_is_first_gives_way_to_all_that_is_there_whatever_the_clocks_say)
     tap_check(has(old, "2 13") && has(fresh, "2 13"));
     registry_free(old);
     registry_free(fresh);
+}
+
+/* A removal at stamp 0 is not remembered. It would replace such a value only
+ * when it is heard again, so nodes would disagree. */
+TAP_CASE(a_value_without_a_stamp_is_malformed)
+{
+    const struct bytes news = BYTES_LITERAL("\0\0\0\0\0\0\0\0\1\0\0\0\0\0\0\0"
+                                            "\1\0\0\0k\1\0\0\0v");
+    struct registry *r = new_registry(8);
+    struct registry *wrong_clock = new_registry(16);
+
+    tap_equal(registry_merge(r, news), RC_MALFORMED);
+    tap_equal(registry_edition(r), 0);
+    put_all(wrong_clock, UINT64_C(1) << 48, "1", true);
+    exchange(r, wrong_clock);
+    tap_check(has(r, "1"));
+    registry_free(r);
+    registry_free(wrong_clock);
 }
 
 TAP_CASE(two_changes_that_one_node_gave_one_stamp_do_not_mix)
