@@ -21,15 +21,23 @@
  * confirmation enough, and NOTED would only cost both nodes a wakeup. */
 #define PROMPT_MS 2
 
-/* A peer that sends nothing for so long after a request counts as cut off. One
- * tick adds at most SILENT_STEP_MS, so a pause of this process is not enough.
- */
+/* A peer that sends nothing for so long after a request counts as cut off. */
 #define SILENT_MS 800
-#define SILENT_STEP_MS 600
 
-static bool is_silent(const struct replication_lease *l)
+/* So long without a tick means that this process was paused. The peer's
+ * response may be unread, so it gets until the tick after the next. */
+#define PAUSE_MS SILENT_MS
+
+static bool was_paused(const struct replication *r,
+                       const struct replication_lease *l)
 {
-    return l->waited_ms >= SILENT_MS;
+    return r->now_ms >= l->counted_ms + PAUSE_MS;
+}
+
+static bool is_silent(const struct replication *r,
+                      const struct replication_lease *l)
+{
+    return l->waited_ms >= SILENT_MS && !was_paused(r, l);
 }
 
 /* Equal at two nodes when both are linked with the same set of nodes. */
@@ -247,7 +255,9 @@ void replication_lease_tick(struct replication *r,
     struct replication_lease *l = &peer->lease;
 
     if (l->asking) {
-        l->waited_ms += smaller(r->now_ms - l->counted_ms, SILENT_STEP_MS);
+        l->waited_ms = was_paused(r, l)
+                           ? SILENT_MS / 2
+                           : l->waited_ms + (r->now_ms - l->counted_ms);
         l->counted_ms = r->now_ms;
     }
 }
@@ -285,7 +295,7 @@ static uint64_t round_done(const struct replication *r, size_t members)
     {
         const struct replication_lease *l = &replication_peer_of(entry)->lease;
 
-        if (l->supported && !is_silent(l)) {
+        if (l->supported && !is_silent(r, l)) {
             heard++;
             second = smaller(second, larger(lowest, l->round));
             slowest = l->round < lowest ? l : slowest;
@@ -321,7 +331,7 @@ void replication_lease_state(const struct replication *r,
 
         if (!peer->lease.supported ||
             (!leased &&
-             (is_silent(&peer->lease) || peer->lease.round < ret->round))) {
+             (is_silent(r, &peer->lease) || peer->lease.round < ret->round))) {
             continue;
         }
         for (size_t i = 0; i < peer->have.count; i++) {

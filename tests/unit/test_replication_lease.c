@@ -172,6 +172,28 @@ TAP_CASE(a_pause_of_this_process_does_not_make_its_peers_cut_off)
     end(&w);
 }
 
+TAP_CASE(after_a_pause_peers_that_were_cut_off_get_time_to_be_heard)
+{
+    struct world w;
+
+    begin_linked(&w);
+    ask_round(&w, 0);
+    for (int i = 0; i < 2; i++) {
+        w.now_ms += 500;
+        replication_tick(w.nodes[0].replication, w.now_ms);
+    }
+    tap_equal(order_of(&w, 0).round, 1);
+    w.now_ms += 60000;
+    ask_round(&w, 0);
+    tap_check(order_of(&w, 0).round < 2);
+    replication_tick(w.nodes[0].replication, w.now_ms);
+    tap_check(order_of(&w, 0).round < 2);
+    w.now_ms += 500;
+    replication_tick(w.nodes[0].replication, w.now_ms);
+    tap_equal(order_of(&w, 0).round, 2);
+    end(&w);
+}
+
 TAP_CASE(a_peer_that_still_sends_is_not_cut_off)
 {
     struct world w;
