@@ -249,7 +249,7 @@ void hub_step(struct hub *h, struct moment now, struct hub_input *in)
 {
     const struct membership_input leave = {.kind = MEMBERSHIP_INPUT_LEAVE};
 
-    if (now.mono_ms >= replication_deadline_ms(h->replication)) {
+    if (now.mono_ms >= replication_lease_deadline_ms(h->replication)) {
         replication_expire(h->replication, now.mono_ms);
         h->dirty = true;
     }
@@ -300,7 +300,7 @@ uint64_t hub_deadline_ms(const struct hub *h)
 
     due = due < h->replication_due_ms ? due : h->replication_due_ms;
     due = due < h->connect_due_ms ? due : h->connect_due_ms;
-    due = smaller(due, replication_deadline_ms(h->replication));
+    due = smaller(due, replication_lease_deadline_ms(h->replication));
     if (!h->ready && h->now_ms < ready_by_ms(h)) {
         due = due < ready_by_ms(h) ? due : ready_by_ms(h);
     }
@@ -353,7 +353,8 @@ bool hub_next_state(struct hub *h, struct hub_state *ret)
 
 bool hub_next_order(struct hub *h, struct order_state *ret)
 {
-    replication_order(h->replication, membership_size(h->membership), ret);
+    replication_lease_state(
+        h->replication, membership_size(h->membership), ret);
     if (h->order_told && ret->lease_until_ms == h->order.lease_until_ms &&
         ret->round == h->order.round &&
         vector_equal(&ret->needed, &h->order.needed)) {

@@ -246,18 +246,6 @@ void replication_expire(struct replication *r, uint64_t now_ms)
     }
 }
 
-uint64_t replication_deadline_ms(const struct replication *r)
-{
-    return replication_lease_deadline_ms(r);
-}
-
-void replication_order(const struct replication *r,
-                       size_t members,
-                       struct order_state *ret)
-{
-    replication_lease_state(r, members, ret);
-}
-
 void replication_releasable(const struct replication *r, struct vector *ret)
 {
     vector_copy(ret, &r->safe);

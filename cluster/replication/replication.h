@@ -162,13 +162,13 @@ void replication_tick(struct replication *r, uint64_t now_ms);
 /* Let promises to peers expire. Due at the deadline, which
  * may be MOMENT_NEVER. */
 void replication_expire(struct replication *r, uint64_t now_ms);
-uint64_t replication_deadline_ms(const struct replication *r);
+uint64_t replication_lease_deadline_ms(const struct replication *r);
 
 /* What the committer must store before it names an event. `members`: how many
  * nodes the cluster has, linked or not, this one included. */
-void replication_order(const struct replication *r,
-                       size_t members,
-                       struct order_state *ret);
+void replication_lease_state(const struct replication *r,
+                             size_t members,
+                             struct order_state *ret);
 
 /* What a peer was last heard to have on disk. Valid until the next call that is
  * not const, as is what follows. */

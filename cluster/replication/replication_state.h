@@ -163,15 +163,9 @@ void replication_lease_committed(struct replication *r);
 void replication_lease_tick(struct replication *r,
                             struct replication_peer *peer);
 
-/* See replication_order(). */
-void replication_lease_state(const struct replication *r,
-                             size_t members,
-                             struct order_state *ret);
-
 /* Of an own origin, up to where all who hold a lease know of its events. */
 uint64_t replication_lease_announced(const struct replication *r,
                                      uint64_t origin);
-uint64_t replication_lease_deadline_ms(const struct replication *r);
 
 /* replication_prune.c: list no origin that the log has pruned. */
 void replication_prune(struct replication *r);
