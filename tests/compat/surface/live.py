@@ -9,7 +9,7 @@ import traceback
 from lib.backend import Backend
 from lib.cluster import Cluster
 from lib.control import administered
-from lib.node import Node
+from lib.node import ONE_SHARD, Node
 from surface import (backend_json, client_json, command_json, control_json,
                      operations, routes)
 from surface.recorder import Recorder
@@ -20,7 +20,7 @@ FAILURES = []
 
 
 def start_node(backend):
-    return administered(Node(f"""
+    return administered(Node(ONE_SHARD + f"""
         auth {{ publish = [API_KEY, AWS_LAMBDA]
                 lambda.url = "{backend.url}/authorizer" }}
         namespace "default" {{}}

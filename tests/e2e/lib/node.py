@@ -22,6 +22,10 @@ BUILD = pathlib.Path(os.environ.get("top_builddir", "."))
 PROGRAM = os.environ.get("WEIR") or str((BUILD / "weir").resolve())
 SANITIZED = bool(os.environ.get("sanitizers"))
 
+# For tests that expect an exact gap right after a publish. Another shard may
+# lag behind the log, and then still delivers the removed events live.
+ONE_SHARD = "shards = 1\n"
+
 if not os.access(PROGRAM, os.X_OK):
     sys.exit(f"Bail out! there is no {PROGRAM}: run this in the folder of a "
              "build, or say in WEIR where it is")
