@@ -594,7 +594,8 @@ planted: $(SIM_CLUSTER)
 FUZZ_SECONDS = 60
 FUZZ_SEED = 0
 FUZZ_RUNS = $(FUZZ_TARGETS:=.run)
-.PHONY: fuzz $(FUZZ_RUNS)
+FUZZ_FIXED = $(FUZZ_TARGETS:=.fixed)
+.PHONY: fuzz $(FUZZ_RUNS) fuzz-fixed $(FUZZ_FIXED)
 if FUZZER
 fuzz: $(FUZZ_RUNS)
 $(FUZZ_RUNS): %.run: %
@@ -606,8 +607,23 @@ $(FUZZ_RUNS): %.run: %
 	  tests/fuzz/found/$$name $(srcdir)/tests/fuzz/corpus/$$name \
 	  >tests/fuzz/$$name.out 2>&1 || \
 	  { tail -n 50 tests/fuzz/$$name.out; exit 1; }
+
+# A search that depends neither on the machine's speed, nor on compared
+# addresses (-use_cmp), nor on the order of a directory. A few targets still
+# take one of two paths.
+FUZZ_INPUTS = $(if $(filter %_bridge %_shard,$*),1000,$(if $(filter \
+	%_control %_gossip %_handshake %_settings %_ws_stream,$*),8000,100000))
+fuzz-fixed: $(FUZZ_FIXED)
+$(FUZZ_FIXED): %.fixed: %
+	@name=$(patsubst fuzz_%,%,$(notdir $<)); \
+	echo "fuzz: $$name, $(FUZZ_INPUTS) inputs"; \
+	./$< -runs=$(FUZZ_INPUTS) -timeout=60 -seed=1 -use_cmp=0 \
+	  -rss_limit_mb=1024 -artifact_prefix=tests/fuzz/$$name- \
+	  -seed_inputs=$$(LC_ALL=C ls $(srcdir)/tests/fuzz/corpus/$$name/* | \
+	    paste -sd,) >tests/fuzz/$$name.out 2>&1 || \
+	  { tail -n 50 tests/fuzz/$$name.out; exit 1; }
 else
-fuzz:
+fuzz fuzz-fixed:
 	@echo 'configure with CC=clang --enable-fuzzer first' >&2; exit 1
 endif
 
