@@ -207,7 +207,8 @@ int serve_run(const struct options *o, const struct serve_herald *herald)
         return status;
     }
     logger_init(STDERR_FILENO, s.options.settings.log_level);
-    settings_doubts_tell(&s.options.settings, serve_server_doubt);
+    settings_doubts_tell(
+        &s.options.settings, s.options.is_dev, serve_server_doubt);
     if (serve_clustered(&s, &why) != 0) {
         status = options_fail(o, &why);
     }

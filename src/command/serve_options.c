@@ -348,7 +348,7 @@ static int read_config(const struct options *o, struct settings *s)
         settings_auth_make(s, &why) != 0) {
         return options_fail(o, &why);
     }
-    settings_doubts_tell(s, say_doubt);
+    settings_doubts_tell(s, false, say_doubt);
     return 0;
 }
 

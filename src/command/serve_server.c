@@ -175,7 +175,8 @@ const struct server_options *serve_server_reload(struct serve_reload *r,
                     (int)ret_restart->len - 1,
                     (const char *)ret_restart->data);
     }
-    settings_doubts_tell(&next->settings, serve_server_doubt);
+    settings_doubts_tell(
+        &next->settings, r->options->is_dev, serve_server_doubt);
     free_reloaded(r->last);
     r->last = next;
     return &next->server.options;

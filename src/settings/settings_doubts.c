@@ -66,7 +66,9 @@ static void doubt_origins(const char *setting,
     }
 }
 
-static void doubt_modes(const struct settings *s, doubt_teller *tell)
+static void doubt_modes(const struct settings *s,
+                        bool is_dev,
+                        doubt_teller *tell)
 {
     const struct auth_rules *r = s->server.auth;
     unsigned named = s->auth.connect_modes | s->auth.publish_modes |
@@ -84,6 +86,9 @@ static void doubt_modes(const struct settings *s, doubt_teller *tell)
     }
     for (size_t i = 0; i < r->provider_count; i++) {
         set_up |= AUTH_BIT(r->providers[i].mode);
+    }
+    if (is_dev) {
+        named |= set_up & AUTH_BIT(AUTH_AWS_IAM);
     }
     for (enum auth_mode mode = 0; mode < AUTH_MODE_COUNT; mode++) {
         if (((named ^ set_up) & AUTH_BIT(mode)) != 0) {
@@ -105,6 +110,7 @@ static void doubt_modes(const struct settings *s, doubt_teller *tell)
 }
 
 void settings_doubts_tell(const struct settings *s,
+                          bool is_dev,
                           void (*tell)(const char *setting, const char *reason))
 {
     char reason[REASON_BYTES_MAX];
@@ -122,7 +128,7 @@ void settings_doubts_tell(const struct settings *s,
     for (size_t i = 0; i < s->namespace_count; i++) {
         doubt_origins("origins", &s->namespaces[i].rules.origins, tell);
     }
-    doubt_modes(s, tell);
+    doubt_modes(s, is_dev, tell);
     for (size_t i = 0; i < s->from_working_directory.count; i++) {
         tell(s->from_working_directory.items[i],
              "its relative path is resolved against the working directory, "

@@ -7,8 +7,10 @@
 #include "src/settings/settings.h"
 
 /* Call `tell` for each, with its name and a sentence. Asks the system how many
- * descriptors the process may have, and nobody else. */
+ * descriptors the process may have, and nobody else. `is_dev`: the node made
+ * its own access key, which may stay unused. */
 void settings_doubts_tell(const struct settings *s,
+                          bool is_dev,
                           void (*tell)(const char *setting,
                                        const char *reason));
 

@@ -28,7 +28,7 @@ static const char *doubts(const char *text)
     told[0] = '\0';
     settings_init(&s);
     tap_equal(settings_file_parse(&s, "f", bytes_text(text), NULL, NULL), 0);
-    settings_doubts_tell(&s, tell);
+    settings_doubts_tell(&s, false, tell);
     settings_done(&s);
     return told;
 }
