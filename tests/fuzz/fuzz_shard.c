@@ -46,6 +46,7 @@ struct run {
     uint8_t states[EVENTS_MAX]; /* of the log's events */
     size_t stated;
     bool draining;
+    bool resumable; /* subscription ids are UUIDs */
 };
 
 static uint8_t next(struct run *r)
@@ -163,6 +164,7 @@ static void read_frames(struct run *r, struct who *w)
             break; /* its reason may hold anything */
         }
         check(strncmp(lines, "pong", 4) == 0 ||
+              (r->resumable && strncmp(lines, "ping\n", 5) == 0) ||
               strncmp(lines, "{\"type\":\"", 9) == 0);
         w->owed -= is_answer(lines);
         lines = strchr(lines, '\n') + 1;
@@ -331,9 +333,13 @@ static void say_message(struct run *r, struct who *w)
                                         ",\"replay\":{\"seconds\":1}",
                                         "",
                                         ",\"cursor\":true"};
-    char id[2] = {(char)('a' + pick(r, 4)), '\0'};
+    char id[] = "a0000000-0000-4000-8000-000000000000";
     char from[1024];
 
+    id[0] = (char)('a' + pick(r, 4));
+    if (!r->resumable) {
+        id[1] = '\0';
+    }
     w->owed++;
     switch (pick(r, 5)) {
     case 0:
@@ -588,11 +594,13 @@ static void begin_world(struct run *r)
 {
     struct shard_world_options options = shard_world_defaults();
     const struct namespace_rules rules[] = {
-        {.history = false}, {.history = true, .replay_ms = 10000}};
-    const struct namespace_rules light = {.durability = NAMESPACE_MEMORY,
-                                          .history = true};
+        {.history = false},
+        {.history = true, .replay_ms = 10000, .resume_ms = 60000}};
+    const struct namespace_rules light = {
+        .durability = NAMESPACE_MEMORY, .history = true, .resume_ms = 3000};
     uint8_t kind = next(r);
 
+    r->resumable = (kind & 128) != 0;
     options.compression = (kind & 1) != 0;
     options.clustered = (kind & 2) != 0;
     options.intake_bytes_max = INTAKE_BYTES_MAX;
