@@ -407,6 +407,17 @@ void world_node_end(struct world *w, size_t node)
     publish_free_all(&n->publishes, &n->intake);
 }
 
+static void note_link(const struct world *w,
+                      struct world_node *n,
+                      uint64_t peer)
+{
+    for (size_t i = 0; i < w->count; i++) {
+        if (w->nodes[i].identity == peer) {
+            n->linked_ms[i] = w->now_ms;
+        }
+    }
+}
+
 static void take_events(struct world *w, struct world_node *n)
 {
     struct hub_event event;
@@ -425,6 +436,7 @@ static void take_events(struct world *w, struct world_node *n)
                      (unsigned long long)event.node);
             break;
         case HUB_LINKED:
+            note_link(w, n, event.node);
             snprintf(text,
                      sizeof(text),
                      "linked with %llx",

@@ -19,6 +19,7 @@ static bool is_disturbed(const struct world *w, size_t node, size_t peer)
            w->nodes[peer].paused_until_ms > w->now_ms;
 }
 
+/* After a loss of power, a link to the peer's former process stays open. */
 static bool is_linked(const struct world *w, size_t node, size_t peer)
 {
     struct hub_link_stat stat;
@@ -27,7 +28,8 @@ static bool is_linked(const struct world *w, size_t node, size_t peer)
         return false;
     }
     hub_link_stat(w->nodes[node].hub, w->nodes[peer].identity, &stat);
-    return stat.open && w->nodes[peer].started_ms < w->now_ms;
+    return stat.open && w->nodes[peer].started_ms < w->now_ms &&
+           w->nodes[peer].started_ms <= w->nodes[node].linked_ms[peer];
 }
 
 void order_look(struct check *c)

@@ -84,6 +84,7 @@ struct world_node {
     /* Of a process. */
     uint64_t run; /* 0: does not run */
     uint64_t started_ms;
+    uint64_t linked_ms[WORLD_NODES_MAX]; /* when it last linked with each */
     uint64_t paused_until_ms;
     struct namespace_table namespaces;
     struct log_window windows[WORLD_NAMESPACES];
