@@ -349,15 +349,18 @@ static void skip_of_peer(uint64_t from, uint64_t to)
     commit_store(w.commit, batch_new_skip(&w.intake, 1, PEER, from, to));
 }
 
-/* As after a start: an event of the peer that was not visible. */
-static void defer(const char *content, uint64_t predecessor, uint64_t sequence)
+/* As after a start: an event that was not visible. */
+static void defer_batch(struct batch *batch)
 {
-    struct batch *batch =
-        batch_of(PEER, bytes_text(content), predecessor, sequence);
     struct why why;
 
     tap_equal(append(NULL, batch->events, 1, &why), 0);
     commit_defer(w.commit, batch);
+}
+
+static void defer(const char *content, uint64_t predecessor, uint64_t sequence)
+{
+    defer_batch(batch_of(PEER, bytes_text(content), predecessor, sequence));
 }
 
 static void copies_are_there(uint64_t origin, uint64_t sequence)
@@ -912,6 +915,24 @@ TAP_CASE(a_deferred_event_stays_before_those_that_are_still_hidden)
     copies_are_there(PEER, 10);
     copies_are_there(THIRD, 5);
     expect_after(0, "a b", "");
+    end();
+}
+
+TAP_CASE(an_own_event_from_before_the_start_is_not_passed)
+{
+    begin_clustered(3);
+    defer("a", 0, 10);
+    defer_batch(batch_of(OWN, bytes_text("b"), 0, EARLIER));
+    defer("c", 10, 20);
+    commit_store(w.commit, batch_of(THIRD, bytes_text("d"), 0, 5));
+    copies_are_there(PEER, 20);
+    copies_are_there(THIRD, 5);
+    expect_after(0, "a", "");
+    publish("e", DISK);
+    expect_after(TIMEOUT_MS, "e", "e");
+    expect_after(TIMEOUT_MS, "", "");
+    copies_are_there(OWN, EARLIER);
+    expect_after(0, "b c d", "");
     end();
 }
 

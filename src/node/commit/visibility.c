@@ -111,13 +111,21 @@ static void fail_answers(struct visibility *f, struct batch *b)
     visibility_answer(f, answers);
 }
 
-void visibility_defer(struct visibility *f, struct batch *batch)
+static void add_deferred(struct visibility *f, struct batch *batch)
 {
     count(f, batch, true);
     /* A skip with nothing before it needs no new place. */
     set_deferred(
         f, batch, batch->event_count > 0 || is_deferred(f, batch->origin));
     list_push_back(&f->pending, &batch->node);
+}
+
+void visibility_defer(struct visibility *f, struct batch *batch)
+{
+    if (batch->origin == event_origin_of(f->identity, 2)) {
+        f->restored_sequence = last_sequence(batch);
+    }
+    add_deferred(f, batch);
 }
 
 void visibility_prune(struct visibility *f, struct batch *prune)
@@ -148,7 +156,7 @@ void visibility_add(struct visibility *f,
 {
     if (has_content(batch) && is_deferred(f, batch->origin)) {
         fail_answers(f, batch);
-        visibility_defer(f, batch);
+        add_deferred(f, batch);
         return;
     }
     count(f, batch, true);
@@ -297,8 +305,15 @@ static unsigned copies_bit(const struct batch *b)
     return 1u << event_origin_copies(b->origin);
 }
 
-/* Deferred events that are safe, and could not be moved because the disk is
- * full, must not be passed by those that need as many copies. */
+/* Such deferred events must not be passed by those that need as many copies. */
+static bool may_be_acknowledged(const struct visibility *f,
+                                const struct batch *b)
+{
+    return b->event_count > 0 &&
+           (is_safe(f, b) || (b->origin == event_origin_of(f->identity, 2) &&
+                              last_sequence(b) <= f->restored_sequence));
+}
+
 void visibility_advance(struct visibility *f, struct moment now)
 {
     unsigned unmoved = 0;
@@ -312,17 +327,19 @@ void visibility_advance(struct visibility *f, struct moment now)
     {
         struct batch *b = batch_entry(node);
 
-        if (b->deferred) {
-            unmoved |= b->event_count > 0 && is_safe(f, b) ? copies_bit(b) : 0;
-        } else if (is_safe(f, b) &&
-                   (b->event_count == 0 || (unmoved & copies_bit(b)) == 0)) {
+        if (!b->deferred && is_safe(f, b) &&
+            (b->event_count == 0 || (unmoved & copies_bit(b)) == 0)) {
             list_remove(&b->node);
             show(f, b, now);
-        } else if (now.mono_ms - b->added_ms >= f->timeout_ms) {
-            defer_origin(f, b->origin);
-        } else {
-            return;
+            continue;
         }
+        if (!b->deferred) {
+            if (now.mono_ms - b->added_ms < f->timeout_ms) {
+                return;
+            }
+            defer_origin(f, b->origin);
+        }
+        unmoved |= may_be_acknowledged(f, b) ? copies_bit(b) : 0;
     }
 }
 
@@ -358,17 +375,22 @@ uint64_t visibility_deadline_ms(const struct visibility *f)
     return due_ms;
 }
 
-/* The first deferred batch that is safe; NULL. It is its origin's first, as an
- * origin becomes safe in order. */
+/* The first deferred batch that is safe and may move; NULL. It is its origin's
+ * first, as an origin becomes safe in order. */
 static struct batch *first_to_move(const struct visibility *f)
 {
+    unsigned held = 0;
+
     for (struct list *node = f->pending.next;
          f->deferred_count > 0 && node != &f->pending;
          node = node->next) {
         struct batch *b = batch_entry(node);
 
-        if (b->deferred && b->event_count > 0 && is_safe(f, b)) {
-            return b;
+        if (b->deferred && may_be_acknowledged(f, b)) {
+            if (is_safe(f, b) && (held & copies_bit(b)) == 0) {
+                return b;
+            }
+            held |= copies_bit(b);
         }
     }
     return NULL;
