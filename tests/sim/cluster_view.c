@@ -107,7 +107,7 @@ static bool is_replaced(const struct check_view *v, size_t index)
         size_t other = fact->names[i];
         const struct check_event *e = &v->check->events[other];
 
-        if (other != index &&
+        if (other != index && v->seen[other] != PASSED &&
             (v->seen[other] != UNSEEN || is_past(v, other, e) ||
              is_untold(v, e) || e->sequence <= vector_get(&v->at, e->origin))) {
             return true;
@@ -164,6 +164,23 @@ static bool goes_back(const struct check_view *v, const struct vector *to)
     return false;
 }
 
+/* A damaged event hides its retry, and its own gap is reported only with the
+ * next event of its origin, which may come later. */
+static bool repeats_damaged(const struct check_view *v, size_t index)
+{
+    const struct check_fact *fact = fact_of(v, &v->check->events[index]);
+
+    for (size_t i = 0; i < fact->name_count; i++) {
+        size_t other = fact->names[i];
+
+        if (other != index && v->check->events[other].broken &&
+            misses(v, other)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* It is told to be at `to` now, `event` being what it is told of. */
 static void advance(struct check_view *v,
                     const struct vector *to,
@@ -186,7 +203,12 @@ static void advance(struct check_view *v,
         for (; first < end; first++) {
             const struct check_event *e = &v->check->events[o->events[first]];
 
-            if (e != event && misses(v, o->events[first])) {
+            if (e == event || !misses(v, o->events[first])) {
+                continue;
+            }
+            if (repeats_damaged(v, o->events[first])) {
+                v->seen[o->events[first]] = PASSED;
+            } else {
                 check_wrong(v->check,
                             "subscriber %zu (%s) at node %zu missed event "
                             "%" PRIu64 ", %" PRIx64 "/%" PRIx64,

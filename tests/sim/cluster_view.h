@@ -13,7 +13,8 @@ enum view_begin {
     VIEW_PAST,    /* all, or the last */
 };
 
-enum { UNSEEN, SEEN, TOLD }; /* in `seen` */
+/* In `seen`. PASSED: hidden as the duplicate of an event that is still due. */
+enum { UNSEEN, SEEN, TOLD, PASSED };
 
 struct check_view {
     struct check *check;
