@@ -597,31 +597,30 @@ FUZZ_RUNS = $(FUZZ_TARGETS:=.run)
 FUZZ_FIXED = $(FUZZ_TARGETS:=.fixed)
 .PHONY: fuzz $(FUZZ_RUNS) fuzz-fixed $(FUZZ_FIXED)
 if FUZZER
+FUZZ_NAME = $(patsubst fuzz_%,%,$(notdir $<))
+FUZZ_CORPUS = $(srcdir)/tests/fuzz/corpus/$(FUZZ_NAME)
+FUZZ_PROGRAM = ./$< -timeout=10 -rss_limit_mb=1024 \
+	-artifact_prefix=tests/fuzz/$(FUZZ_NAME)-
+FUZZ_REPORT = >tests/fuzz/$(FUZZ_NAME).out 2>&1 || \
+	{ tail -n 50 tests/fuzz/$(FUZZ_NAME).out; exit 1; }
 fuzz: $(FUZZ_RUNS)
 $(FUZZ_RUNS): %.run: %
-	@name=$(patsubst fuzz_%,%,$(notdir $<)); \
-	echo "fuzz: $$name, $(FUZZ_SECONDS) s"; \
-	$(MKDIR_P) tests/fuzz/found/$$name; \
-	./$< -max_total_time=$(FUZZ_SECONDS) -timeout=10 -seed=$(FUZZ_SEED) \
-	  -rss_limit_mb=1024 -artifact_prefix=tests/fuzz/$$name- \
-	  tests/fuzz/found/$$name $(srcdir)/tests/fuzz/corpus/$$name \
-	  >tests/fuzz/$$name.out 2>&1 || \
-	  { tail -n 50 tests/fuzz/$$name.out; exit 1; }
+	@echo "fuzz: $(FUZZ_NAME), $(FUZZ_SECONDS) s"
+	@$(MKDIR_P) tests/fuzz/found/$(FUZZ_NAME)
+	@$(FUZZ_PROGRAM) -max_total_time=$(FUZZ_SECONDS) -seed=$(FUZZ_SEED) \
+	  tests/fuzz/found/$(FUZZ_NAME) $(FUZZ_CORPUS) $(FUZZ_REPORT)
 
-# A search that depends neither on the machine's speed, nor on compared
-# addresses (-use_cmp), nor on the order of a directory. A few targets still
-# take one of two paths.
+# fuzz-fixed depends neither on the machine's speed, nor on compared addresses
+# (-use_cmp), nor on the order of a directory. A few targets still vary slightly
+# between runs.
 FUZZ_INPUTS = $(if $(filter %_bridge %_shard,$*),1000,$(if $(filter \
 	%_control %_gossip %_handshake %_settings %_ws_stream,$*),8000,100000))
 fuzz-fixed: $(FUZZ_FIXED)
 $(FUZZ_FIXED): %.fixed: %
-	@name=$(patsubst fuzz_%,%,$(notdir $<)); \
-	echo "fuzz: $$name, $(FUZZ_INPUTS) inputs"; \
-	./$< -runs=$(FUZZ_INPUTS) -timeout=60 -seed=1 -use_cmp=0 \
-	  -rss_limit_mb=1024 -artifact_prefix=tests/fuzz/$$name- \
-	  -seed_inputs=$$(LC_ALL=C ls $(srcdir)/tests/fuzz/corpus/$$name/* | \
-	    paste -sd,) >tests/fuzz/$$name.out 2>&1 || \
-	  { tail -n 50 tests/fuzz/$$name.out; exit 1; }
+	@echo "fuzz: $(FUZZ_NAME), $(FUZZ_INPUTS) inputs"
+	@$(FUZZ_PROGRAM) -runs=$(FUZZ_INPUTS) -seed=1 -use_cmp=0 \
+	  -seed_inputs=$$(LC_ALL=C ls $(FUZZ_CORPUS)/* | paste -sd,) \
+	  $(FUZZ_REPORT)
 else
 fuzz fuzz-fixed:
 	@echo 'configure with CC=clang --enable-fuzzer first' >&2; exit 1
