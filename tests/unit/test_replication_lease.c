@@ -48,6 +48,13 @@ static void later(struct world *w, uint64_t ms)
     }
 }
 
+/* Node 0 gets its next tick after that long. */
+static void tick_after(struct world *w, uint64_t ms)
+{
+    w->now_ms += ms;
+    replication_tick(w->nodes[0].replication, w->now_ms);
+}
+
 /* Three linked nodes, with no lease or promise left. */
 static void begin_linked(struct world *w)
 {
@@ -163,11 +170,9 @@ TAP_CASE(a_pause_of_this_process_does_not_make_its_peers_cut_off)
 
     begin_linked(&w);
     ask_round(&w, 0);
-    w.now_ms += 60000;
-    replication_tick(w.nodes[0].replication, w.now_ms);
+    tick_after(&w, 60000);
     tap_equal(order_of(&w, 0).round, 0);
-    w.now_ms += 500;
-    replication_tick(w.nodes[0].replication, w.now_ms);
+    tick_after(&w, 500);
     tap_equal(order_of(&w, 0).round, 1);
     end(&w);
 }
@@ -179,17 +184,15 @@ TAP_CASE(after_a_pause_peers_that_were_cut_off_get_time_to_be_heard)
     begin_linked(&w);
     ask_round(&w, 0);
     for (int i = 0; i < 2; i++) {
-        w.now_ms += 500;
-        replication_tick(w.nodes[0].replication, w.now_ms);
+        tick_after(&w, 500);
     }
     tap_equal(order_of(&w, 0).round, 1);
     w.now_ms += 60000;
     ask_round(&w, 0);
     tap_check(order_of(&w, 0).round < 2);
-    replication_tick(w.nodes[0].replication, w.now_ms);
+    tick_after(&w, 0);
     tap_check(order_of(&w, 0).round < 2);
-    w.now_ms += 500;
-    replication_tick(w.nodes[0].replication, w.now_ms);
+    tick_after(&w, 500);
     tap_equal(order_of(&w, 0).round, 2);
     end(&w);
 }
@@ -201,8 +204,7 @@ TAP_CASE(a_peer_that_still_sends_is_not_cut_off)
     begin_linked(&w);
     ask_round(&w, 0);
     for (int i = 0; i < 5; i++) {
-        w.now_ms += 500;
-        replication_tick(w.nodes[0].replication, w.now_ms);
+        tick_after(&w, 500);
         replication_heard(w.nodes[0].cables[1].peer, w.now_ms);
     }
     tap_equal(order_of(&w, 0).round, 0);
