@@ -24,8 +24,8 @@
 /* A peer that sends nothing for so long after a request counts as cut off. */
 #define SILENT_MS 800
 
-/* So long without a tick means that this process was paused. The peer's
- * response may be unread, so it gets until the tick after the next. */
+/* A gap this long between ticks means that this process was paused. A peer's
+ * response may still be unread, so the peer gets one more tick to be heard. */
 #define PAUSE_MS SILENT_MS
 
 static bool was_paused(const struct replication *r,

@@ -305,7 +305,8 @@ static unsigned copies_bit(const struct batch *b)
     return 1u << event_origin_copies(b->origin);
 }
 
-/* Such deferred events must not be passed by those that need as many copies. */
+/* Events that need as many copies must not pass such a deferred batch. A safe
+ * one stays deferred when the disk is too full to move it. */
 static bool may_be_acknowledged(const struct visibility *f,
                                 const struct batch *b)
 {

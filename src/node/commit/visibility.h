@@ -12,9 +12,9 @@
  * events behind it that need as many copies move with it and keep their order.
  *
  * Only an event that is not safe is ever passed. Nobody has been told that it
- * is stored, so no later publish has to follow it. An own event with two copies
- * that is hidden at the start is an exception: it may have been acknowledged,
- * and only a peer can confirm it, whereas a peer's events are safe at once.
+ * is stored, so no later publish has to follow it. This node's two-copy events
+ * that are hidden at startup are never passed: the node may have acknowledged
+ * them, and it learns that they are safe only from a peer.
  *
  * Pure: no clock, no disk. Belongs to the log thread. */
 #ifndef NODE_COMMIT_VISIBILITY_H
@@ -43,7 +43,9 @@ struct visibility {
     uint64_t timeout_ms;  /* that copies may take */
     size_t unsafe_events; /* in `pending`, that need copies */
     size_t unsafe_bytes;
-    uint64_t restored_sequence; /* the last such own event; 0: none */
+
+    /* This node's last two-copy event that was hidden at startup; 0: none. */
+    uint64_t restored_sequence;
 };
 
 /* `visible`, `visible_place`: what was visible before the start; copied.
