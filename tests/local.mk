@@ -237,6 +237,7 @@ UNIT_NODE = \
 
 UNIT_IO = \
 	%D%/unit/test_acceptor \
+	%D%/unit/test_backend_fields \
 	%D%/unit/test_backend_reach \
 	%D%/unit/test_certificate \
 	%D%/unit/test_clock \

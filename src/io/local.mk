@@ -1,5 +1,7 @@
 noinst_LIBRARIES += libio.a
 libio_a_SOURCES = \
+	%D%/backend/backend_fields.c \
+	%D%/backend/backend_fields.h \
 	%D%/backend/backend_http.c \
 	%D%/backend/backend_http.h \
 	%D%/backend/backend_line.c \

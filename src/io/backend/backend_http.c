@@ -9,9 +9,8 @@
 #include "base/check.h"
 #include "base/container/list.h"
 #include "base/larger.h"
-#include "base/text.h"
 #include "config.h"
-#include "proto/bridge/signature.h"
+#include "src/io/backend/backend_fields.h"
 #include "src/io/os/clock.h"
 #include "src/node/control/backend.h"
 
@@ -318,37 +317,19 @@ void backend_http_close(struct backend_http *http)
     buffer_done(&http->text);
 }
 
-static void add_field(struct backend_transfer *t, const char *line)
-{
-    t->fields = curl_slist_append(t->fields, line);
-    check(t->fields != NULL);
-}
-
 static void set_fields(struct backend_transfer *t)
 {
-    const struct call *call = t->call;
-    const struct backend_options *o = &call->backend->options;
     struct buffer *text = &t->http->text;
-    char id[TEXT_UUID_LEN];
     char *rest;
 
-    text_uuid(call->id, id);
     buffer_clear(text);
-    signature_fields(&o->secrets,
-                     bytes_of(id, sizeof(id)),
-                     clock_now().wall_ms / 1000,
-                     buffer_view(&call->body),
-                     text);
-    buffer_append(text, buffer_view(&call->fields));
+    backend_fields_print(t->call, clock_now().wall_ms / 1000, text);
     buffer_u8(text, '\0');
     for (char *line = strtok_r((char *)text->data, "\n", &rest); line != NULL;
          line = strtok_r(NULL, "\n", &rest)) {
-        add_field(t, line);
+        t->fields = curl_slist_append(t->fields, line);
+        check(t->fields != NULL);
     }
-    for (size_t i = 0; i < o->headers.count; i++) {
-        add_field(t, o->headers.items[i]);
-    }
-    add_field(t, "Expect:"); /* none */
     SET(t, HTTPHEADER, t->fields);
 }
 

@@ -24,6 +24,42 @@ bool backend_url_valid(const char *text)
            text_utf8_valid(url);
 }
 
+bool backend_header_reserved(struct bytes name)
+{
+    static const char *const reserved[] = {"content-length",
+                                           "transfer-encoding",
+                                           "webhook-id",
+                                           "webhook-signature",
+                                           "webhook-timestamp"};
+
+    for (size_t i = 0; i < sizeof(reserved) / sizeof(reserved[0]); i++) {
+        if (bytes_equal_nocase(name, reserved[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static struct bytes name_of(struct bytes line)
+{
+    struct bytes name = line;
+
+    (void)bytes_split(&line, ':', &name);
+    return name;
+}
+
+bool backend_has_header(const struct backend_options *options,
+                        struct bytes line)
+{
+    for (size_t i = 0; i < options->headers.count; i++) {
+        if (bytes_alike(name_of(bytes_text(options->headers.items[i])),
+                        name_of(line))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 int backend_check(const struct backend_options *options, struct why *why)
 {
     if (!backend_url_valid(options->url)) {

@@ -40,6 +40,15 @@ bool backend_url_valid(const char *text);
 /* Whether the URL, headers and secrets can be used. RC_MALFORMED. */
 int backend_check(const struct backend_options *options, struct why *why);
 
+/* Whether the node alone may set the header with this name: it frames the body
+ * or belongs to the signature. */
+bool backend_header_reserved(struct bytes name);
+
+/* Whether a configured header has the name of `line`, which is "Name: value" or
+ * a name alone. */
+bool backend_has_header(const struct backend_options *options,
+                        struct bytes line);
+
 /* With one reference, and the name "OWNER.ROLE". All is copied. */
 struct backend *backend_new(const char *owner,
                             const char *role,

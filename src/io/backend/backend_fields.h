@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The headers of an outbound request, as libcurl takes them. A configured
+ * header replaces the call's own of that name, in any letter case, and either
+ * replaces libcurl's default. Nothing replaces a header that
+ * backend_header_reserved() names. */
+#ifndef IO_BACKEND_BACKEND_FIELDS_H
+#define IO_BACKEND_BACKEND_FIELDS_H
+
+#include "base/buffer.h"
+#include "src/node/control/call.h"
+
+/* Append the lines for CURLOPT_HTTPHEADER, each with a line feed. The request
+ * is signed for the time `unix_s`. */
+void backend_fields_print(const struct call *call,
+                          uint64_t unix_s,
+                          struct buffer *out);
+
+#endif
