@@ -25,6 +25,8 @@ libbase_a_SOURCES = \
 	%D%/container/heap.h \
 	%D%/histogram.c \
 	%D%/histogram.h \
+	%D%/input/plain_text.c \
+	%D%/input/plain_text.h \
 	%D%/larger.h \
 	%D%/container/list.h \
 	%D%/container/map.c \

@@ -39,6 +39,9 @@ bool text_utf8_valid(struct bytes text);
  * empty; 0 when there is none. */
 size_t text_utf8_len(struct bytes text);
 
+/* Write a code point as UTF-8, and return the number of bytes. */
+size_t text_utf8_encode(uint32_t point, uint8_t out[4]);
+
 #define TEXT_UUID_LEN 36
 
 /* 16 bytes as 8-4-4-4-12 lower-case hex; writes TEXT_UUID_LEN, no NUL. */

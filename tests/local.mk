@@ -44,6 +44,7 @@ UNIT_BASE = \
 	%D%/unit/test_list \
 	%D%/unit/test_map \
 	%D%/unit/test_moment \
+	%D%/unit/test_plain_text \
 	%D%/unit/test_rc \
 	%D%/unit/test_text \
 	%D%/unit/test_vector \
@@ -322,6 +323,7 @@ FUZZ_TARGETS = \
 	%D%/fuzz/fuzz_json \
 	%D%/fuzz/fuzz_jwt \
 	%D%/fuzz/fuzz_peer \
+	%D%/fuzz/fuzz_plain_text \
 	%D%/fuzz/fuzz_query \
 	%D%/fuzz/fuzz_record \
 	%D%/fuzz/fuzz_server_msg \
@@ -374,6 +376,7 @@ E2E_TESTS = \
 	%D%/e2e/keys.test \
 	%D%/compat/old_data.test \
 	%D%/e2e/proxies.test \
+	%D%/e2e/saved_files.test \
 	%D%/e2e/share.test \
 	%D%/e2e/vanished.test \
 	%D%/e2e/console.test \

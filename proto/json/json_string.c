@@ -4,6 +4,7 @@
 #include "proto/json/json_string.h"
 
 #include "base/check.h"
+#include "base/text.h"
 
 #include <endian.h>
 
@@ -141,30 +142,6 @@ static size_t escape_unit_len(struct bytes text, size_t at)
                : 6;
 }
 
-static size_t utf8_encode(uint32_t point, uint8_t out[4])
-{
-    if (point < 0x80) {
-        out[0] = (uint8_t)point;
-        return 1;
-    }
-    if (point < 0x800) {
-        out[0] = (uint8_t)(0xc0 | point >> 6);
-        out[1] = (uint8_t)(0x80 | (point & 0x3f));
-        return 2;
-    }
-    if (point < 0x10000) {
-        out[0] = (uint8_t)(0xe0 | point >> 12);
-        out[1] = (uint8_t)(0x80 | (point >> 6 & 0x3f));
-        out[2] = (uint8_t)(0x80 | (point & 0x3f));
-        return 3;
-    }
-    out[0] = (uint8_t)(0xf0 | point >> 18);
-    out[1] = (uint8_t)(0x80 | (point >> 12 & 0x3f));
-    out[2] = (uint8_t)(0x80 | (point >> 6 & 0x3f));
-    out[3] = (uint8_t)(0x80 | (point & 0x3f));
-    return 4;
-}
-
 /* Write the character that such an escape stands for and step over it. Returns
  * how many bytes it is. */
 static size_t escape_unit_decode(struct bytes inside,
@@ -181,7 +158,7 @@ static size_t escape_unit_decode(struct bytes inside,
         point = 0x10000 + ((point - 0xd800) << 10) +
                 ((uint32_t)hex4(inside, begin + 8) - 0xdc00);
     }
-    return utf8_encode(point, out);
+    return text_utf8_encode(point, out);
 }
 
 /* How many bytes the escape at `at` takes, of either kind; 0: malformed. */

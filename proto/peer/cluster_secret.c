@@ -3,6 +3,7 @@
  * of the secret are wiped. */
 #include "proto/peer/cluster_secret.h"
 
+#include "base/input/plain_text.h"
 #include "base/text.h"
 
 #include <assert.h>
@@ -24,13 +25,6 @@ void cluster_secret_print(const uint8_t secret[CLUSTER_SECRET_BYTES],
     ret[TEXT_LEN] = '\0';
 }
 
-static struct bytes without_line_end(struct bytes text)
-{
-    text.len -= text.len > 0 && text.data[text.len - 1] == '\n';
-    text.len -= text.len > 0 && text.data[text.len - 1] == '\r';
-    return text;
-}
-
 int cluster_secret_parse(struct bytes text, uint8_t ret[CLUSTER_SECRET_BYTES])
 {
     uint8_t secret[CLUSTER_SECRET_BYTES + 1];
@@ -38,7 +32,7 @@ int cluster_secret_parse(struct bytes text, uint8_t ret[CLUSTER_SECRET_BYTES])
     size_t len = 0;
     bool good;
 
-    text = without_line_end(text);
+    text = plain_text_trim(text);
     if (text.len != TEXT_LEN ||
         !text_base64url_decode(bytes_from(text, PREFIX_LEN), secret, &len) ||
         len != CLUSTER_SECRET_BYTES) {

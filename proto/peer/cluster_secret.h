@@ -20,7 +20,7 @@
 void cluster_secret_print(const uint8_t secret[CLUSTER_SECRET_BYTES],
                           char ret[CLUSTER_SECRET_TEXT_BYTES]);
 
-/* The secret from its line, whose end may be there or not. RC_MALFORMED: not
+/* The secret from its line, with any blank space around it. RC_MALFORMED: not
  * the one text that cluster_secret_print() makes of some secret. */
 int cluster_secret_parse(struct bytes text, uint8_t ret[CLUSTER_SECRET_BYTES]);
 

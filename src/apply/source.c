@@ -70,7 +70,7 @@ static int check_json(const char *path, struct bytes text, struct why *why)
 
 static int read_json(const char *path, struct buffer *ret, struct why *why)
 {
-    int rc = file_read(path, ret, why);
+    int rc = file_read_text(path, ret, why);
 
     return rc != 0 ? rc : check_json(path, buffer_view(ret), why);
 }
@@ -88,7 +88,7 @@ static int add_asset(struct apply_source *s,
     if (rc != 0 || !file_exists(path)) {
         return rc; /* the node says where it is missed, if it is */
     }
-    rc = file_read(path, &code, why);
+    rc = file_read_text(path, &code, why);
     if (rc == 0 && !text_utf8_valid(buffer_view(&code))) {
         rc = why_set(why, RC_MALFORMED, "'%s' is not UTF-8 text", path);
     }
@@ -207,14 +207,12 @@ static int read_file(const char *path,
 {
     CLEANUP(buffer_wipe) struct buffer file = {.cap = TEMPLATE_BYTES_MAX};
     bool yaml = ends(path, ".yaml") || ends(path, ".yml");
-    int rc = file_read(path, &file, why);
+    int rc = file_read_text(path, &file, why);
     struct bytes text = buffer_view(&file);
 
     if (rc != 0) {
         return rc;
     }
-    text = bytes_from(
-        text, bytes_starts_with(text, bytes_text("\xef\xbb\xbf")) ? 3 : 0);
     if (ends(path, ".json") || (!yaml && json_valid(text))) {
         buffer_append(&ret->template, text);
         rc = check_json(path, text, why);

@@ -71,7 +71,7 @@ static int read_json(const char *word, struct buffer *ret, struct why *why)
     if (json_valid(bytes_text(word)) || !file_exists(word)) {
         buffer_text(ret, word);
     } else {
-        rc = file_read(word, ret, why);
+        rc = file_read_text(word, ret, why);
     }
     return rc != 0 || json_valid(buffer_view(ret))
                ? rc

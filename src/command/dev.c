@@ -142,8 +142,8 @@ static int read_pair(const char *path,
 
     buffer_init(&ret->pem, CERTIFICATE_PEM_BYTES_MAX);
     buffer_init(&ret->key_pem, CERTIFICATE_PEM_BYTES_MAX);
-    rc = file_read(path, &ret->pem, why);
-    return rc != 0 ? rc : file_read(key_path, &ret->key_pem, why);
+    rc = file_read_text(path, &ret->pem, why);
+    return rc != 0 ? rc : file_read_text(key_path, &ret->key_pem, why);
 }
 
 /* The certificate's file is written last, so it tells whether both are there.
@@ -246,7 +246,7 @@ void dev_greet(const struct dev *dev,
     struct why why;
 
     buffer_init(&key, API_KEY_TEXT_BYTES_MAX + 2);
-    if (file_read(dev->api_key, &key, &why) != 0) {
+    if (file_read_text(dev->api_key, &key, &why) != 0) {
         return; /* somebody has just taken it away */
     }
     buffer_u8(&key, '\0');

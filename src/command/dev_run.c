@@ -133,7 +133,7 @@ static void add_credentials(const struct serve_options *o, struct buffer *out)
     CLEANUP(buffer_wipe) struct buffer key = {.cap = TEXT_BYTES_MAX};
     struct why why;
 
-    if (file_read(o->dev.api_key, &key, &why) != 0) {
+    if (file_read_text(o->dev.api_key, &key, &why) != 0) {
         say_line(dev_run_command.name, "%s", why.text);
     }
     json_edit_name(out,

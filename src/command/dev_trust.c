@@ -57,7 +57,7 @@ static int find(const char *dir,
 
     buffer_init(&pem, CERTIFICATE_PEM_BYTES_MAX);
     if (rc == 0) {
-        rc = file_read(ret_file, &pem, why);
+        rc = file_read_text(ret_file, &pem, why);
     }
     if (rc != 0) {
         return why_wrap(why, rc, "run 'weir serve --dev' first to create a CA");

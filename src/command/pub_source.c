@@ -4,6 +4,7 @@
  */
 #include "src/command/pub_source.h"
 
+#include "base/input/plain_text.h"
 #include "src/args/say.h"
 
 #include <errno.h>
@@ -33,13 +34,20 @@ void pub_source_end(struct pub_source *s)
     s->input = NULL;
 }
 
-static void fail(struct pub_source *s, int rc)
+static void fail(struct pub_source *s, int rc, const struct bytes *line)
 {
     if (rc == RC_TOO_LARGE) {
         say_line("weir",
                  "line %llu is longer than %d bytes",
                  (unsigned long long)s->line,
                  PUB_SOURCE_LINE_BYTES_MAX);
+    } else if (rc == RC_UNSUPPORTED) {
+        say_line(
+            "weir",
+            "line %llu is %s, but events must be UTF-8; convert the input, "
+            "for example with iconv",
+            (unsigned long long)s->line,
+            plain_text_encoding(*line));
     } else {
         say_line("weir", "cannot read standard input: %s", strerror(errno));
     }
@@ -53,12 +61,17 @@ static bool next_line(struct pub_source *s, struct bytes *ret)
     do {
         rc = line_input_next(s->input, ret);
         s->line += rc == 0 || rc == RC_TOO_LARGE;
-    } while (rc == 0 && bytes_trim(*ret).len == 0);
+        if (rc == 0 && plain_text_encoding(*ret) != NULL) {
+            rc = RC_UNSUPPORTED;
+        } else if (rc == 0) {
+            *ret = plain_text_trim(*ret);
+        }
+    } while (rc == 0 && ret->len == 0);
     if (rc == 0 || rc == RC_AGAIN) {
         return rc == 0;
     }
     if (rc != RC_CLOSED) {
-        fail(s, rc);
+        fail(s, rc, ret);
     }
     pub_source_end(s);
     return false;

@@ -4,8 +4,11 @@
 #include "src/endpoint/endpoint.h"
 
 #include "base/check.h"
+#include "base/cleanup.h"
+#include "base/input/plain_text.h"
 #include "proto/key/api_key.h"
 #include "src/args/environment.h"
+#include "src/io/os/file.h"
 
 #include <errno.h>
 #include <sodium.h>
@@ -21,10 +24,7 @@ static int key_set(struct endpoint *e,
                    const char *origin,
                    struct why *why)
 {
-    while (text.len > 0 && strchr(" \t\r\n", text.data[text.len - 1]) != NULL) {
-        text.len--;
-    }
-    text = bytes_trim(text);
+    text = plain_text_trim(text);
     if (text.len == 0) {
         return why_set(why, RC_MALFORMED, "the API key in %s is empty", origin);
     }
@@ -50,22 +50,16 @@ static int key_set(struct endpoint *e,
 
 static int key_from_file(struct endpoint *e, const char *path, struct why *why)
 {
-    char text[API_KEY_TEXT_BYTES_MAX + 64];
+    CLEANUP(buffer_wipe)
+    struct buffer text = {.cap = 2 * API_KEY_TEXT_BYTES_MAX};
     char origin[WHY_BYTES_MAX / 2];
-    FILE *file = fopen(path, "re");
-    size_t len;
+    int rc = file_read_text(path, &text, why);
 
-    if (file == NULL) {
-        return why_set(why,
-                       RC_NOT_FOUND,
-                       "cannot read the key file '%s': %s",
-                       path,
-                       strerror(errno));
+    if (rc != 0) {
+        return why_wrap(why, rc, "cannot read the key file");
     }
-    len = fread(text, 1, sizeof(text), file);
-    (void)fclose(file);
     (void)snprintf(origin, sizeof(origin), "'%s'", path);
-    return key_set(e, bytes_of(text, len), origin, why);
+    return key_set(e, buffer_view(&text), origin, why);
 }
 
 static int key_find(struct endpoint *e,

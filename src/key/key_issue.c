@@ -3,6 +3,7 @@
 #include "base/buffer.h"
 #include "base/check.h"
 #include "base/cleanup.h"
+#include "base/input/plain_text.h"
 #include "base/rc.h"
 #include "base/why.h"
 #include "proto/key/api_key.h"
@@ -269,11 +270,11 @@ static int take_warrant(const char *path,
     int rc;
 
     buffer_init(&file, API_KEY_WARRANT_BYTES_MAX);
-    rc = file_read(path, &file, why);
+    rc = file_read_text(path, &file, why);
     if (rc != 0) {
         return rc;
     }
-    text = bytes_chomp(buffer_view(&file));
+    text = plain_text_trim(buffer_view(&file));
     if (api_key_read(text, &warrant) != 0 || !warrant.is_warrant ||
         memcmp(warrant.delegate,
                secret + crypto_sign_SEEDBYTES,

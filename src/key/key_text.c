@@ -3,24 +3,31 @@
 #include "src/key/key_text.h"
 
 #include "base/check.h"
+#include "base/input/plain_text.h"
 #include "base/rc.h"
 #include "proto/auth/jwt.h"
+#include "src/args/say.h"
+#include "src/io/os/file.h"
 #include "src/node/auth/authority.h"
 
-#include <stdio.h>
 #include <string.h>
+#include <unistd.h>
+
+#define BLANK_BYTES_MAX 64 /* around the longest credential */
 
 struct bytes key_text_read(const char *word, struct buffer *ret)
 {
-    buffer_init(ret, JWT_BYTES_MAX + 3);
+    struct why why;
+
+    buffer_init(ret, JWT_BYTES_MAX + BLANK_BYTES_MAX);
     if (strcmp(word, "-") != 0) {
         buffer_text(ret, word);
-    } else {
-        buffer_advance(
-            ret, fread(buffer_reserve(ret, ret->cap), 1, ret->cap, stdin));
+    } else if (file_read_text_fd(STDIN_FILENO, "standard input", ret, &why) !=
+               0) {
+        say_line("weir key", "%s", why.text);
+        return bytes_of(NULL, 0);
     }
-    return ret->len < ret->cap ? bytes_chomp(buffer_view(ret))
-                               : bytes_of(NULL, 0);
+    return plain_text_trim(buffer_view(ret));
 }
 
 int key_text_check(struct bytes text,

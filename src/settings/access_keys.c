@@ -2,6 +2,7 @@
 /* Read here and in place: a library would leave copies of the secrets about. */
 #include "src/settings/access_keys.h"
 
+#include "base/input/plain_text.h"
 #include "base/rc.h"
 #include "base/text.h"
 #include "base/texts.h"
@@ -63,10 +64,8 @@ static const char *take_own(struct auth_account *a,
     if (right != RIGHT_ADMIN) {
         return take_patterns(value, &a->patterns[right]);
     }
-    a->admin = bytes_equal_text(value, "true");
-    return a->admin || bytes_equal_text(value, "false")
-               ? NULL
-               : "expected true or false";
+    return plain_text_boolean(value, &a->admin) ? NULL
+                                                : "expected true or false";
 }
 
 static const char *take_line(struct auth_accounts *all, struct bytes line)
@@ -87,8 +86,8 @@ static const char *take_line(struct auth_accounts *all, struct bytes line)
         return "expected [PROFILE] followed by NAME = VALUE lines";
     }
     a = &all->items[all->count - 1];
-    name = bytes_trim(name);
-    line = bytes_trim(line);
+    name = plain_text_trim(name);
+    line = plain_text_trim(line);
     if (bytes_equal_nocase(name, "aws_access_key_id")) {
         if (a->id != NULL || line.len == 0 ||
             auth_rules_account(all, line) != NULL) {
@@ -115,8 +114,7 @@ int access_keys_parse(struct bytes text,
     for (unsigned number = 1; bytes_split(&text, '\n', &line); number++) {
         const char *wrong = NULL;
 
-        line.len -= bytes_ends_with(line, bytes_text("\r"));
-        line = bytes_trim(line);
+        line = plain_text_trim(line);
         if (line.len > 0 && line.data[0] != '#' && line.data[0] != ';') {
             wrong = text_utf8_valid(line) ? take_line(ret, line) : "not UTF-8";
         }

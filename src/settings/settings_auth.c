@@ -138,7 +138,7 @@ static int read_keys(struct auth_provider *p, struct why *why)
 
     buffer_init(&text, JWKS_BYTES_MAX);
     if (p->jwks_text == NULL) {
-        rc = file_read(p->jwks, &text, why);
+        rc = file_read_text(p->jwks, &text, why);
         if (rc != 0) {
             return rc;
         }
@@ -211,8 +211,7 @@ static int read_access_keys(const char *path,
     int rc;
 
     buffer_init(&text, ACCESS_KEYS_BYTES_MAX);
-    (void)buffer_reserve(&text, text.cap); /* so that it leaves no copies */
-    rc = file_read(path, &text, why);
+    rc = file_read_text(path, &text, why);
     if (rc == 0) {
         r->credentials = locked = alloc_secret(text.len);
         rc = access_keys_parse(

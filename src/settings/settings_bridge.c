@@ -4,6 +4,7 @@
 #include "src/settings/settings_bridge.h"
 
 #include "base/cleanup.h"
+#include "base/input/plain_text.h"
 #include "base/larger.h"
 #include "base/rc.h"
 #include "proto/appsync/channel_name.h"
@@ -12,6 +13,7 @@
 #include "src/io/backend/backend_reach.h"
 #include "src/io/backend/worker.h"
 #include "src/io/os/file.h"
+#include "src/io/os/secret_file.h"
 #include "src/io/server/server.h"
 #include "src/node/control/backend.h"
 #include "src/node/control/handler.h"
@@ -20,20 +22,55 @@
 
 static const char *const hook_names[] = {"on_publish", "on_subscribe"};
 
-int settings_bridge_secrets(struct backend_options *o, struct why *why)
+/* Earlier releases signed with a file's bytes as saved, byte order mark
+ * included. A receiver may verify with those, so they go to `as_saved`. */
+static int read_secret(const char *path,
+                       struct texts *secrets,
+                       struct texts *as_saved,
+                       struct why *why)
 {
-    for (size_t i = 0; i < o->secret_files.count; i++) {
-        CLEANUP(buffer_wipe) struct buffer text;
-        int rc;
+    CLEANUP(buffer_wipe) struct buffer file = {.cap = SECRET_FILE_BYTES_MAX};
+    CLEANUP(buffer_wipe) struct buffer text = {.cap = 2 * file.cap};
+    int rc = file_read(path, &file, why);
+    struct bytes saved = bytes_chomp(buffer_view(&file));
+    struct bytes secret;
 
-        buffer_init(&text, 2 * SIGNATURE_SECRET_BYTES_MAX);
-        rc = file_read(o->secret_files.items[i], &text, why);
-        if (rc != 0) {
-            return rc;
-        }
-        texts_add(&o->secrets, bytes_chomp(buffer_view(&text)));
+    if (rc != 0) {
+        return rc;
+    }
+    rc = plain_text_decode(buffer_view(&file), &text, why);
+    if (rc != 0) {
+        return why_wrap(why, rc, "'%s'", path);
+    }
+    secret = plain_text_trim(buffer_view(&text));
+    if (bytes_equal(saved, secret) || !signature_secret_valid(saved)) {
+        texts_add(secrets, secret);
+    } else if (signature_secret_valid(secret)) {
+        texts_add(secrets, secret);
+        texts_add(as_saved, saved);
+    } else {
+        texts_add(secrets, saved);
     }
     return 0;
+}
+
+int settings_bridge_secrets(struct backend_options *o, struct why *why)
+{
+    CLEANUP(texts_done) struct texts as_saved = {0};
+    int rc = 0;
+
+    for (size_t i = 0; rc == 0 && i < o->secret_files.count; i++) {
+        rc = read_secret(o->secret_files.items[i], &o->secrets, &as_saved, why);
+    }
+    if (rc == 0 && as_saved.count > 0 &&
+        o->secrets.count + as_saved.count > SIGNATURE_SECRETS_MAX) {
+        return why_set(why,
+                       RC_MALFORMED,
+                       "secret_files: remove the byte order marks and other "
+                       "invisible characters from the files");
+    }
+    texts_add_all(&o->secrets, &as_saved);
+    return rc;
 }
 
 /* NULL: they go together. */

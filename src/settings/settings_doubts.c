@@ -4,6 +4,8 @@
  * serialisation"). */
 #include "src/settings/settings_doubts.h"
 
+#include "base/cleanup.h"
+#include "base/input/plain_text.h"
 #include "base/texts.h"
 #include "src/io/os/file.h"
 #include "src/io/os/machine.h"
@@ -109,6 +111,52 @@ static void doubt_modes(const struct settings *s,
     }
 }
 
+static void doubt_backend(const char *section,
+                          const char *title,
+                          const struct backend_options *o,
+                          doubt_teller *tell)
+{
+    char reason[REASON_BYTES_MAX];
+
+    for (size_t i = 0; o->secret_files.count > 0 && i < o->secrets.count; i++) {
+        struct bytes secret = bytes_text(o->secrets.items[i]);
+
+        if (plain_text_trim(secret).len != secret.len ||
+            bytes_contain_text(secret, "\r")) {
+            (void)snprintf(reason,
+                           sizeof(reason),
+                           "a secret file of %s \"%.200s\" has a byte order "
+                           "mark or other invisible characters, so requests "
+                           "are signed both with and without them; remove them",
+                           section,
+                           title);
+            tell("secret_files", reason);
+            return;
+        }
+    }
+}
+
+static void doubt_backends(const struct settings *s, doubt_teller *tell)
+{
+    doubt_backend("auth", "lambda", &s->lambda, tell);
+    for (size_t i = 0; i < s->sink_count; i++) {
+        doubt_backend("sink", s->sinks[i].name, &s->sinks[i].backend, tell);
+    }
+    for (size_t i = 0; i < s->function_count; i++) {
+        const struct settings_function *f = &s->functions[i];
+
+        doubt_backend("function", f->name, &f->backend, tell);
+    }
+    for (size_t i = 0; i < s->namespace_count; i++) {
+        const struct server_namespace *n = &s->namespaces[i];
+        AUTO_FREE char *name = texts_string(n->window.name_space);
+
+        for (size_t k = 0; k < HANDLER_OPERATIONS; k++) {
+            doubt_backend("namespace", name, &n->hooks[k].backend, tell);
+        }
+    }
+}
+
 void settings_doubts_tell(const struct settings *s,
                           bool is_dev,
                           void (*tell)(const char *setting, const char *reason))
@@ -129,6 +177,7 @@ void settings_doubts_tell(const struct settings *s,
         doubt_origins("origins", &s->namespaces[i].rules.origins, tell);
     }
     doubt_modes(s, is_dev, tell);
+    doubt_backends(s, tell);
     for (size_t i = 0; i < s->from_working_directory.count; i++) {
         tell(s->from_working_directory.items[i],
              "its relative path is resolved against the working directory, "

@@ -447,7 +447,7 @@ int settings_file_read(struct settings *s,
     int rc;
 
     buffer_init(&text, SETTINGS_FILE_BYTES_MAX);
-    rc = file_read(path, &text, why);
+    rc = file_read_text(path, &text, why);
     if (rc != 0) {
         return rc;
     }

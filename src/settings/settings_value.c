@@ -5,6 +5,7 @@
 #include "base/address.h"
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/input/plain_text.h"
 #include "base/text.h"
 #include "base/texts.h"
 #include "proto/auth/claim_pattern.h"
@@ -179,18 +180,9 @@ static int assign_number(const struct settings_entry *entry,
 
 static int assign_bool(struct bytes text, bool *ret, struct why *why)
 {
-    static const char *const words[][2] = {
-        {"false", "true"}, {"no", "yes"}, {"off", "on"}};
-
-    for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
-        for (int value = 0; value < 2; value++) {
-            if (bytes_equal_text(text, words[i][value])) {
-                *ret = value == 1;
-                return 0;
-            }
-        }
-    }
-    return malformed(text, "true or false", why);
+    return plain_text_boolean(text, ret)
+               ? 0
+               : malformed(text, "true or false", why);
 }
 
 static int find_choice(const struct settings_entry *entry,

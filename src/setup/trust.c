@@ -235,7 +235,7 @@ static int change_file(const struct trust_change *c,
     if (c->removes) {
         return unlink(path) == 0 ? 0 : file_failed(why, "remove", path);
     }
-    rc = file_read(c->trust->file, &pem, why);
+    rc = file_read_text(c->trust->file, &pem, why);
     return rc == 0 ? file_write(path, 0644, buffer_view(&pem), why) : rc;
 }
 

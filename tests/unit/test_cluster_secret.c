@@ -39,6 +39,7 @@ TAP_CASE(what_was_printed_is_read_back_with_its_line_end_or_without)
     tap_equal(parse(TEXT), 0);
     tap_equal(parse(TEXT "\n"), 0);
     tap_equal(parse(TEXT "\r\n"), 0);
+    tap_equal(parse(" " TEXT " \n\n"), 0);
 }
 
 TAP_CASE(no_other_text_is_a_secret)
@@ -46,9 +47,7 @@ TAP_CASE(no_other_text_is_a_secret)
     tap_equal(parse(""), RC_MALFORMED);
     tap_equal(parse("\n"), RC_MALFORMED);
     tap_equal(parse("weircluster1_"), RC_MALFORMED);
-    tap_equal(parse(TEXT "\n\n"), RC_MALFORMED);
-    tap_equal(parse(" " TEXT), RC_MALFORMED);
-    tap_equal(parse(TEXT " "), RC_MALFORMED);
+    tap_equal(parse(TEXT "\n" TEXT), RC_MALFORMED);
     tap_equal(parse(TEXT_PADDED), RC_MALFORMED);
     tap_equal(parse(TEXT "A"), RC_MALFORMED);
     tap_equal(parse("weirsecret12_AAECAwQFBgcICQoLDA0ODxAREhMUFRYXGBkaGxwdHh8"),

@@ -108,4 +108,19 @@ TAP_CASE(pub_source_ends_at_an_input_that_cannot_be_read)
     tap_check(source.failed);
 }
 
+TAP_CASE(pub_source_reads_lines_as_windows_saves_them)
+{
+    read_all(file_of("\xef\xbb\xbf[1]\r\n\r\n2 \r\n\r\n", 0));
+    tap_equal_text(bytes_text(taken), "[1];2;");
+    tap_check(!source.failed);
+}
+
+TAP_CASE(pub_source_ends_at_utf16)
+{
+    read_all(file_of("\xff\xfex\n2\n", 0));
+    tap_equal_text(bytes_text(taken), "");
+    tap_check(source.failed);
+    tap_equal(source.line, 1);
+}
+
 TAP_MAIN()

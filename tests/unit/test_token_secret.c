@@ -65,7 +65,7 @@ TAP_CASE(a_file_that_holds_none_stays_and_the_secret_is_this_run_s)
         "weirtoken1_\n",
         "weirtoken1_AAAA\n",
         "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA\n",
-        "weirtoken1_AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA\n\n",
+        "weirtoken1_AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA\nA\n",
         "weirtoken1_AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA",
     };
     uint8_t one[TOKEN_SECRET_BYTES];

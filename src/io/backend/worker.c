@@ -259,7 +259,7 @@ int worker_load(const struct worker *w,
 
     buffer_init(&text,
                 any_syntax ? WORKER_ANY_CODE_BYTES_MAX : WORKER_CODE_BYTES_MAX);
-    rc = file_read(path, &text, why);
+    rc = file_read_text(path, &text, why);
     if (rc == 0) {
         use = worker_use(name, path, buffer_view(&text), any_syntax);
         rc = worker_try(w, use, ret->kinds, why);

@@ -5,10 +5,13 @@
 
 #include "base/check.h"
 #include "base/cleanup.h"
+#include "base/input/plain_text.h"
+#include "base/larger.h"
 #include "base/text.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <sodium.h>
 #include <stdio.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -50,35 +53,71 @@ static void close_cleanup(int *fd)
     }
 }
 
+static int read_all(int fd,
+                    const char *name,
+                    struct buffer *ret,
+                    struct why *why)
+{
+    uint8_t some[READ_BYTES];
+    ssize_t n;
+
+    do {
+        n = read(fd, some, sizeof(some));
+        buffer_append(ret, bytes_of(some, n > 0 ? (size_t)n : 0));
+    } while (!ret->overflowed && (n > 0 || (n < 0 && errno == EINTR)));
+    sodium_memzero(some, sizeof(some));
+    if (ret->overflowed) {
+        return RC_TOO_LARGE;
+    }
+    return n < 0 ? file_failed(why, "read", name) : 0;
+}
+
+static int too_large(struct why *why, const char *name, size_t cap)
+{
+    return why_set(
+        why, RC_TOO_LARGE, "'%s' is larger than %zu bytes", name, cap);
+}
+
 int file_read(const char *path, struct buffer *ret, struct why *why)
 {
     CLEANUP(close_cleanup) int fd = open(path, O_RDONLY | O_CLOEXEC);
-    uint8_t some[READ_BYTES];
+    int rc =
+        fd < 0 ? file_failed(why, "open", path) : read_all(fd, path, ret, why);
 
-    if (fd < 0) {
-        return file_failed(why, "open", path);
-    }
-    for (;;) {
-        ssize_t n = read(fd, some, sizeof(some));
+    return rc == RC_TOO_LARGE ? too_large(why, path, ret->cap) : rc;
+}
 
-        if (n < 0 && errno == EINTR) {
-            continue;
-        }
-        if (n < 0) {
-            return file_failed(why, "read", path);
-        }
-        if (n == 0) {
-            return 0;
-        }
-        buffer_append(ret, bytes_of(some, (size_t)n));
-        if (ret->overflowed) {
-            return why_set(why,
-                           RC_TOO_LARGE,
-                           "'%s' is larger than %zu bytes",
-                           path,
-                           ret->cap);
-        }
+int file_read_text_fd(int fd,
+                      const char *name,
+                      struct buffer *ret,
+                      struct why *why)
+{
+    CLEANUP(buffer_wipe) struct buffer saved;
+    struct stat found;
+    int rc;
+
+    /* A buffer that grows would leave copies of a secret in freed memory. */
+    buffer_init(&saved, PLAIN_TEXT_SAVED_BYTES_MAX(ret->cap));
+    if (fstat(fd, &found) == 0) {
+        (void)buffer_reserve(
+            &saved, smaller((size_t)found.st_size + READ_BYTES, saved.cap));
     }
+    rc = read_all(fd, name, &saved, why);
+    if (rc == 0) {
+        rc = plain_text_decode(buffer_view(&saved), ret, why);
+    }
+    if (rc == RC_UNSUPPORTED) {
+        return why_wrap(why, rc, "'%s'", name);
+    }
+    return rc == RC_TOO_LARGE ? too_large(why, name, ret->cap) : rc;
+}
+
+int file_read_text(const char *path, struct buffer *ret, struct why *why)
+{
+    CLEANUP(close_cleanup) int fd = open(path, O_RDONLY | O_CLOEXEC);
+
+    return fd < 0 ? file_failed(why, "open", path)
+                  : file_read_text_fd(fd, path, ret, why);
 }
 
 static int write_all(int fd, struct bytes content)

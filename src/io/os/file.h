@@ -17,6 +17,18 @@
  * stands in `ret`. */
 int file_read(const char *path, struct buffer *ret, struct why *why);
 
+/* As file_read(), for every file that people write or copy: `ret` gets UTF-8
+ * with LF line ends, however the file was saved (plain_text_decode()). The cap
+ * applies to that text. RC_UNSUPPORTED: the file is not text. Use
+ * plain_text_trim() on a file that holds one value, such as a secret. */
+int file_read_text(const char *path, struct buffer *ret, struct why *why);
+
+/* The same from a descriptor, up to its end. Messages call it `name`. */
+int file_read_text_fd(int fd,
+                      const char *name,
+                      struct buffer *ret,
+                      struct why *why);
+
 /* Write a file of permissions `mode`, whatever the umask, in place of any older
  * one, and sync it and its directory. RC_NOT_FOUND (the directory), RC_DENIED,
  * RC_NO_SPACE, RC_IO, RC_TOO_LARGE (the path): the old file is there, or, if

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/cleanup.h"
+#include "base/input/plain_text.h"
 #include "src/io/os/file.h"
 #include "src/io/os/secret_file.h"
 
@@ -98,16 +99,6 @@ int issuer_create(const char *path, struct why *why)
     return rc;
 }
 
-/* Empty lines behind a key are borne. */
-static struct bytes without_ends(struct bytes text)
-{
-    while (text.len > 0 && (text.data[text.len - 1] == '\n' ||
-                            text.data[text.len - 1] == '\r')) {
-        text.len--;
-    }
-    return text;
-}
-
 int issuer_read_public(const char *path,
                        uint8_t ret[ISSUER_PUBLIC_BYTES],
                        struct why *why)
@@ -116,18 +107,17 @@ int issuer_read_public(const char *path,
     int rc;
 
     buffer_init(&text, SECRET_FILE_BYTES_MAX);
-    rc = file_read(path, &text, why);
+    rc = file_read_text(path, &text, why);
     if (rc != 0) {
         return rc;
     }
-    rc = issuer_parse(without_ends(buffer_view(&text)), ret, why);
+    rc = issuer_parse(plain_text_trim(buffer_view(&text)), ret, why);
     return rc == 0 ? 0 : why_wrap(why, rc, "'%s'", path);
 }
 
 static int parse_secret(struct bytes text, uint8_t *ret)
 {
-    return secret_file_parse(
-        without_ends(text), SECRET_PREFIX, ret, ISSUER_SECRET_BYTES);
+    return secret_file_parse(text, SECRET_PREFIX, ret, ISSUER_SECRET_BYTES);
 }
 
 int issuer_read_secret(const char *path,

@@ -3,18 +3,11 @@
 #include "src/io/os/secret_file.h"
 
 #include "base/check.h"
+#include "base/input/plain_text.h"
 #include "base/text.h"
 #include "src/io/os/file.h"
 
 #include <sodium.h>
-
-static void wipe(struct buffer *text)
-{
-    if (text->data != NULL) {
-        sodium_memzero(text->data, text->capacity);
-    }
-    buffer_done(text);
-}
 
 void secret_file_print(const char *prefix, struct bytes key, struct buffer *out)
 {
@@ -37,8 +30,7 @@ int secret_file_parse(struct bytes text,
     size_t found = 0;
     bool good;
 
-    text.len -= text.len > 0 && text.data[text.len - 1] == '\n';
-    text = bytes_trim(text);
+    text = plain_text_trim(text);
     if (!bytes_starts_with(text, bytes_text(prefix))) {
         return RC_MALFORMED;
     }
@@ -65,7 +57,7 @@ int secret_file_create(const char *path,
     secret_file_print(prefix, key, &text);
     buffer_u8(&text, '\n');
     rc = file_create(path, mode, buffer_view(&text), why);
-    wipe(&text);
+    buffer_wipe(&text);
     return rc;
 }
 
@@ -78,12 +70,12 @@ int secret_file_read(const char *path,
     int rc;
 
     buffer_init(&text, SECRET_FILE_BYTES_MAX);
-    rc = file_read(path, &text, why);
+    rc = file_read_text(path, &text, why);
     if (rc == RC_TOO_LARGE) {
         rc = RC_MALFORMED;
     } else if (rc == 0) {
-        rc = parse(buffer_view(&text), ret);
+        rc = parse(plain_text_trim(buffer_view(&text)), ret);
     }
-    wipe(&text);
+    buffer_wipe(&text);
     return rc;
 }

@@ -30,9 +30,9 @@ int secret_file_create(const char *path,
                        struct bytes key,
                        struct why *why);
 
-/* Have `parse` read a file's text into `ret`; the text is wiped when it
+/* Have `parse` read a file's trimmed text into `ret`; the text is wiped when it
  * returns. RC_MALFORMED, without a sentence: it says so, or the file is too
- * long for a key; else as file_read(). */
+ * long for a key; else as file_read_text(). */
 int secret_file_read(const char *path,
                      int (*parse)(struct bytes text, uint8_t *ret),
                      uint8_t *ret,
