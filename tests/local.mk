@@ -284,6 +284,7 @@ UNIT_PROGRAM = \
 	%D%/unit/test_duration \
 	%D%/unit/test_endpoint \
 	%D%/unit/test_endpoint_list \
+	%D%/unit/test_key_store \
 	%D%/unit/test_line_input \
 	%D%/unit/test_log_walk \
 	%D%/unit/test_meant \

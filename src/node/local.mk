@@ -155,6 +155,8 @@ libnode_a_SOURCES = \
 	%D%/http/upgrade.h \
 	%D%/mode/key_set.c \
 	%D%/mode/key_set.h \
+	%D%/mode/key_store.c \
+	%D%/mode/key_store.h \
 	%D%/mode/mode.h \
 	%D%/mode/mode_certificate.c \
 	%D%/mode/mode_iam.c \

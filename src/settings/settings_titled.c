@@ -179,8 +179,8 @@ static const struct settings_entry provider_entries[] = {
              "Interval between key refreshes. Tokens signed by a removed key "
              "stop working at the next refresh.", AGAIN),
     DURATION("jwks_refresh_min", refresh_min_ms, "5s", 100, 1 * HOUR,
-             "Minimum interval between key fetches caused by an unknown key ID "
-             "or a failure.", AGAIN),
+             "Minimum interval between key fetches caused by a failure or by a "
+             "token that no known key verifies.", AGAIN),
     TEXT("client_id", client_id, "",
          "Regular expression that aud, azp or client_id must match.",
          AGAIN),

@@ -11,6 +11,7 @@
 #include "src/node/commit/publish.h"
 #include "src/node/control/limiter.h"
 #include "src/node/control/shard_options.h"
+#include "src/node/mode/key_store.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -221,6 +222,7 @@ static void make_shard(struct shard_world *w)
     options.node = 8;
     options.token_secret = w->secret;
     options.limiter = w->limiter = limiter_new(1, (struct guard){0});
+    options.keys = w->key_store = key_store_new((struct guard){0});
     options.registry = w->registry = registry_new(8, (struct guard){0});
     options.resumes = w->resumes = registry_new(8, (struct guard){0});
     options.roster = w->roster = roster_new(1, 1, (struct guard){0});
@@ -273,6 +275,7 @@ void shard_world_free(struct shard_world *w)
     registry_free(w->registry);
     registry_free(w->resumes);
     limiter_free(w->limiter);
+    key_store_free(w->key_store);
     roster_free(w->roster);
     while ((node = list_pop_front(&w->waiting)) != NULL) {
         struct publish *publish = list_entry(node, struct publish, node);

@@ -61,6 +61,7 @@ struct shard_world {
     struct registry *resumes;
     struct roster *roster;
     struct limiter *limiter;
+    struct key_store *key_store;
     struct namespace_table namespaces;
     struct intake intake;
     struct intake unfinished;

@@ -25,6 +25,7 @@
 #include "src/io/server/server_supervisor.h"
 #include "src/io/server/server_tls.h"
 #include "src/node/auth/revocation.h"
+#include "src/node/mode/key_store.h"
 
 #include <signal.h>
 #include <sodium.h>
@@ -45,6 +46,7 @@ struct server {
     struct tls_context *tls_context; /* of the start; NULL: none */
     unsigned shards_running;
     uint64_t revocations; /* the edition of the registry that shards know of */
+    uint64_t keys;        /* and that of the key store */
     uv_loop_t uv;
     struct mailbox mailbox;
     struct signals signals;
@@ -171,11 +173,16 @@ static void take_stopped(struct server *server, const void *who)
     close_handles(server);
 }
 
-static void tell_revocations(struct server *server)
+/* Revocations and a provider's new keys can end or admit clients anywhere. */
+static void tell_shards(struct server *server)
 {
+    uint64_t keys = key_store_edition(server->common.shared.keys);
+
     if (registry_changed(server->common.shared.registry,
                          REVOCATION_PREFIX,
-                         &server->revocations)) {
+                         &server->revocations) ||
+        keys != server->keys) {
+        server->keys = keys;
         server_shards_tell(&server->shards, MAIL_SHARED);
     }
 }
@@ -195,9 +202,9 @@ static void on_mail(void *context)
             server_supervisor_alive(&server->supervisor);
         } else if (mail[i].kind == MAIL_SHARED) {
             /* They do not wait for the disk; and more may come meanwhile. */
-            tell_revocations(server);
+            tell_shards(server);
             server_shared_save(&server->common.shared);
-            tell_revocations(server);
+            tell_shards(server);
             server_control_follow(&server->control);
             mailbox_post(
                 server->shards.mailboxes[SHARD_LOOP_OF_SINKS], &mail[i], 1);

@@ -108,6 +108,7 @@ static void complete(struct shard_options *o,
     o->roster = common->shared.roster;
     o->resumes = common->shared.resumes;
     o->limiter = common->shared.limiter;
+    o->keys = common->shared.keys;
     o->audit = audit_log_view(&common->audit);
     o->certified = certified;
     o->token_secret = common->token_secret;

@@ -9,6 +9,7 @@
 #include "src/io/cluster/cluster_loop.h"
 #include "src/io/os/logger_flood.h"
 #include "src/node/control/limiter.h"
+#include "src/node/mode/key_store.h"
 
 #include <sodium.h>
 
@@ -61,6 +62,17 @@ static void unlock_roster(void *context, bool changed)
     }
 }
 
+static void lock_keys(void *context)
+{
+    pthread_mutex_lock(&((struct server_shared *)context)->keys_lock);
+}
+
+static void unlock_keys(void *context, bool changed)
+{
+    pthread_mutex_unlock(&((struct server_shared *)context)->keys_lock);
+    announce(context, changed);
+}
+
 static void lock_limiter(void *lock)
 {
     pthread_mutex_lock(lock);
@@ -84,6 +96,7 @@ int server_shared_open(struct server_shared *s,
     check(pthread_mutex_init(&s->registry_lock, NULL) == 0 &&
           pthread_mutex_init(&s->roster_lock, NULL) == 0 &&
           pthread_mutex_init(&s->resumes_lock, NULL) == 0 &&
+          pthread_mutex_init(&s->keys_lock, NULL) == 0 &&
           pthread_mutex_init(&s->limiter_lock, NULL) == 0);
     s->registry =
         registry_new(node, (struct guard){s, lock_registry, unlock_registry});
@@ -94,6 +107,7 @@ int server_shared_open(struct server_shared *s,
     s->limiter = limiter_new(
         random[2],
         (struct guard){&s->limiter_lock, lock_limiter, unlock_limiter});
+    s->keys = key_store_new((struct guard){s, lock_keys, unlock_keys});
     rc = registry_file_open(
         &s->file, &registry_file_main, data_dir, s->registry, why);
     return rc != 0 ? rc
@@ -111,6 +125,8 @@ void server_shared_close(struct server_shared *s)
         registry_free(s->resumes);
         roster_free(s->roster);
         limiter_free(s->limiter);
+        key_store_free(s->keys);
+        pthread_mutex_destroy(&s->keys_lock);
         pthread_mutex_destroy(&s->limiter_lock);
         pthread_mutex_destroy(&s->registry_lock);
         pthread_mutex_destroy(&s->roster_lock);

@@ -20,6 +20,8 @@ struct server_shared {
     struct roster *roster;
     struct registry *resumes; /* src/node/resume/resume_record.h */
     struct limiter *limiter;
+    struct key_store *keys;
+    pthread_mutex_t keys_lock;
     pthread_mutex_t limiter_lock;
     pthread_mutex_t registry_lock;
     pthread_mutex_t roster_lock;

@@ -91,6 +91,7 @@ static void complete(const struct client *c, struct mode_ask *ask)
         !refusals_allow(&c->shard->refusals, &c->address, c->shard->now);
     ask->waited = c->pauses > 0;
     ask->verdicts = c->verdicts;
+    ask->key_fetch = ask->waited ? c->key_fetch : 0;
 }
 
 /* Other modes are tried too, to tell a good credential in the wrong place from
@@ -183,11 +184,23 @@ static bool forbids(const struct client *c,
                        lack);
 }
 
+/* Remember which responses count as newer than the request. */
+static void count_pause(struct client *c, const struct mode_answer *a)
+{
+    if (c->pauses++ == 0) {
+        c->verdicts = c->shard->modes.verdicts;
+        c->key_fetch = 0;
+    }
+    if (c->key_fetch == 0) {
+        c->key_fetch = a->key_fetch;
+    }
+}
+
 /* What waits is a stranger's: if it is long, it has a stranger's part of the
  * room. */
 static enum problem pause(struct client *c,
                           const struct mode_ask *ask,
-                          struct list *waiters)
+                          const struct mode_answer *a)
 {
     struct intake *budget = c->shard->options.unfinished;
     struct bytes message =
@@ -198,9 +211,7 @@ static enum problem pause(struct client *c,
     if (c->pauses == PAUSES_MAX) {
         return PROBLEM_BUSY;
     }
-    if (c->pauses++ == 0) {
-        c->verdicts = c->shard->modes.verdicts;
-    }
+    count_pause(c, a);
     if (ask->streamed) {
         return PROBLEM_PENDING;
     }
@@ -215,7 +226,7 @@ static enum problem pause(struct client *c,
     behind = (uint8_t *)(w + 1);
     w->client_id = c->id;
     w->message = bytes_keep(&behind, message);
-    list_push_back(waiters, &w->node);
+    list_push_back(a->waiters, &w->node);
     client_pause(c);
     return PROBLEM_PENDING;
 }
@@ -244,8 +255,8 @@ static void count_failure(struct client *c, const struct mode_answer *a)
     shard_count(shard, keys_refused, 1);
     shard_count(shard, keys_refused_again, a->known);
     shard_count(shard, keys_unchecked, a->problem == PROBLEM_BUSY);
-    if (a->problem == PROBLEM_AUTHORIZER) {
-        return; /* no fault of the client's */
+    if (a->problem == PROBLEM_AUTHORIZER && !a->checked) {
+        return; /* no fault of the client's, and it has cost little */
     }
     refusals_add(&shard->refusals, &c->address, shard->now, a->checked);
     if (refusals_slow(&shard->refusals, &c->address, shard->now)) {
@@ -340,11 +351,14 @@ enum problem authorize_ask(struct client *client, struct mode_ask *ask)
     allowed = allowed_for(client, ask);
     identify(shard, ask, allowed, &answer);
     if (answer.problem == PROBLEM_PENDING) {
-        return pause(client, ask, answer.waiters);
+        return pause(client, ask, &answer);
     }
     identified = answer.problem == PROBLEM_NONE;
     if (identified && answer.grant == NULL) {
         check(ask->early);
+        if (answer.waiters != NULL) {
+            count_pause(client, &answer);
+        }
         return PROBLEM_NONE;
     }
     if (!identified) {

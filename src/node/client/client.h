@@ -123,6 +123,7 @@ struct client {
     uint8_t pauses;         /* of this request, to be authorized */
     uint8_t delays;         /* of its current publish (pace.h) */
     uint32_t verdicts;      /* that the shard had before the first of those */
+    uint32_t key_fetch;     /* that decides about its token (key_store.h) */
     enum problem refusal;   /* the request's, or the WebSocket's: to be told */
     uint16_t publishes_in_flight;
     uint16_t subscription_count;

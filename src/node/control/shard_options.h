@@ -23,6 +23,7 @@
 
 struct authority;
 struct intake;
+struct key_store;
 struct registry;
 struct roster;
 
@@ -216,6 +217,7 @@ struct shard_options {
     struct roster *roster;
     struct registry *resumes; /* resume_record.h; needed for resume_ms */
     struct limiter *limiter;
+    struct key_store *keys; /* needed for JWT providers */
     struct shard_audit audit;
 
     /* What the certificate of a socket's peer says, if TLS has found it good:

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* OpenID Connect Discovery 1.0, 4. The calls are shared (call.h), so that a
- * provider is asked once for all shards. */
+/* Discovery follows OpenID Connect Discovery 1.0, section 4. */
 #include "src/node/mode/key_set.h"
 
 #include "base/alloc.h"
@@ -27,82 +26,118 @@ static const struct auth_provider *provider_of(const struct key_set *set)
     return apis_provider(&set->modes->options->rules, set->source);
 }
 
+static void follow(struct key_set *set)
+{
+    uint32_t finished = set->view.finished;
+    CLEANUP(buffer_done) struct buffer text;
+
+    buffer_init(&text, JWKS_BYTES_MAX);
+    key_store_follow(set->entry, &set->view, &text);
+    if (text.len > 0) {
+        jwks_free(set->keys);
+        set->keys = jwks_parse(buffer_view(&text));
+        set->modes->edition++;
+    }
+    if (set->view.finished != finished) {
+        list_splice_back(&set->modes->woken, &set->waiters);
+    }
+}
+
+static bool is_behind(const struct modes *m)
+{
+    return !list_empty(&m->key_sets) &&
+           m->keys_edition != key_store_edition(m->options->keys);
+}
+
+void key_set_follow(struct modes *m)
+{
+    if (!is_behind(m)) {
+        return;
+    }
+    m->keys_edition = key_store_edition(m->options->keys);
+    list_each(node, &m->key_sets)
+    {
+        struct key_set *set = list_entry(node, struct key_set, node);
+
+        if (set->entry != NULL) {
+            follow(set);
+        }
+    }
+}
+
 struct key_set *key_set_of(struct modes *m,
-                           const struct auth_provider *provider)
+                           const struct auth_provider *provider,
+                           const char *issuer)
 {
     struct key_set *set;
 
+    key_set_follow(m);
+    issuer = provider->jwks != NULL ? provider->issuer : issuer;
     list_each(node, &m->key_sets)
     {
         set = list_entry(node, struct key_set, node);
-        if (set->source == provider->keys_source) {
+        if (set->source == provider->keys_source &&
+            strcmp(set->issuer, issuer) == 0) {
             return set;
         }
     }
     set = alloc_zero(sizeof(*set));
     set->modes = m;
     set->source = provider->keys_source;
-    set->refresh_ms = MOMENT_NEVER;
-    if (provider->jwks_text != NULL) {
-        set->keys = jwks_parse(bytes_text(provider->jwks_text));
-        set->quiet_ms = MOMENT_NEVER;
-    }
+    set->issuer = alloc_text(issuer);
     list_init(&set->waiters);
     list_push_back(&m->key_sets, &set->node);
+    if (provider->jwks_text != NULL) {
+        set->keys = jwks_parse(bytes_text(provider->jwks_text));
+        set->view.due_ms = MOMENT_NEVER;
+    } else {
+        set->entry = key_store_open(
+            m->options->keys, set->source ^ hash_name(bytes_text(issuer)));
+        follow(set);
+    }
     return set;
 }
 
-static void finish(struct key_set *set,
-                   const struct call *call,
-                   const char *failure)
+/* An empty `text` is a failure. */
+static void finish(struct key_set *set, struct bytes text)
 {
     const struct auth_provider *p = provider_of(set);
-    struct modes *m = set->modes;
-    uint64_t again_ms =
-        m->now->mono_ms + larger(call->lasts_ms - call->age_ms, 1);
+    struct key_store_result result = {.text = text};
 
+    if (p != NULL) {
+        result.refresh_ms = p->refresh_ms;
+        result.refresh_min_ms = p->refresh_min_ms;
+        result.retry = set->keys != NULL || strcmp(set->issuer, p->issuer) == 0;
+    }
     set->fetching = false;
-    set->failed = failure != NULL;
+    key_store_finish(set->entry, &result, set->modes->now->mono_ms);
+    key_set_follow(set->modes);
+}
 
-    list_splice_back(&m->woken, &set->waiters);
+static void fail(struct key_set *set, const char *reason)
+{
+    const struct shard_options *options = set->modes->options;
+    const struct auth_provider *p = provider_of(set);
 
-    if (p == NULL) {
-        return;
+    if (p != NULL) {
+        metrics_add(options->metrics, provider_failures, 1);
+        shard_options_tell(options, SHARD_AUTH_FAILED, p->name, reason);
     }
-    if (set->for_token || failure != NULL) {
-        set->quiet_ms = again_ms;
-    }
-    set->refresh_ms =
-        failure != NULL ? again_ms : m->now->mono_ms + p->refresh_ms;
-    if (failure != NULL) {
-        metrics_add(m->options->metrics, provider_failures, 1);
-        shard_options_tell(m->options, SHARD_AUTH_FAILED, p->name, failure);
-    }
+    finish(set, bytes_of(NULL, 0));
 }
 
 static void on_keys(void *owner, const struct call *call)
 {
     struct bytes text = buffer_view(&call->answer);
-    struct key_set *set = owner;
-    uint64_t sent_ms = set->modes->now->mono_ms - call->age_ms;
-    char failure[CALL_FAILURE_BYTES_MAX];
-    struct jwks *keys;
+    char failure[CALL_FAILURE_BYTES_MAX] = "the response is not a JWK Set";
+    struct jwks *keys = call_succeeded(call, failure) ? jwks_parse(text) : NULL;
 
-    if (!call_succeeded(call, failure)) {
-        finish(set, call, failure);
-        return;
-    }
-    keys = jwks_parse(text);
-    finish(set, call, keys == NULL ? "the response is not a JWK Set" : NULL);
-    if (keys == NULL || sent_ms < set->sent_ms) {
+    if (keys == NULL) {
+        fail(owner, failure);
+    } else {
         jwks_free(keys);
-        return;
+        finish(owner, text);
     }
-    jwks_free(set->keys);
-    set->modes->edition += set->text_name != hash_name(text);
-    set->text_name = hash_name(text);
-    set->keys = keys;
-    set->sent_ms = sent_ms;
 }
 
 static void get(struct key_set *set,
@@ -117,72 +152,109 @@ static void get(struct key_set *set,
     const struct auth_provider *p = provider_of(set);
     struct backend *backend = backend_new(p->name, "keys", &options);
     struct call *call = call_new(set->modes->calls, backend, done, set);
-    const uint64_t what[] = {
-        set->source, hash_name(bytes_text(url)), set->for_token};
 
     call->method = alloc_text("GET");
     call->path = path != NULL ? alloc_text(path) : NULL;
-    call_share(call, bytes_of(what, sizeof(what)), p->refresh_min_ms, NULL);
     backend_unref(backend);
 }
 
 static void on_configuration(void *owner, const struct call *call)
 {
     struct bytes text = buffer_view(&call->answer);
-    const struct auth_provider *p = provider_of(owner);
+    struct key_set *set = owner;
     AUTO_FREE char *url = json_value_string(json_value_find(text, "jwks_uri"));
     char failure[CALL_FAILURE_BYTES_MAX] = "";
 
-    if (p == NULL || !call_succeeded(call, failure)) {
-        finish(owner, call, failure);
-    } else if (!json_value_is(json_value_find(text, "issuer"), p->issuer)) {
-        finish(owner,
-               call,
-               "the provider's openid-configuration has a different issuer");
+    if (provider_of(set) == NULL || !call_succeeded(call, failure)) {
+        fail(set, failure);
+    } else if (!json_value_is(json_value_find(text, "issuer"), set->issuer)) {
+        fail(set, "the provider's openid-configuration has a different issuer");
     } else if (!backend_url_valid(url) ||
-               (strncmp(p->issuer, "https", 5) == 0 &&
+               (strncmp(set->issuer, "https", 5) == 0 &&
                 strncmp(url, "https", 5) != 0)) {
-        finish(owner,
-               call,
-               "the provider's jwks_uri is not a URL, or is less secure than "
-               "the issuer URL");
+        fail(set,
+             "the provider's jwks_uri is not a URL, or is less secure than the "
+             "issuer URL");
     } else {
-        get(owner, url, NULL, on_keys);
+        get(set, url, NULL, on_keys);
     }
 }
 
-static void fetch(struct key_set *set, bool for_token)
+static void fetch_if_due(struct key_set *set)
 {
-    const struct auth_provider *p = provider_of(set);
+    uint64_t now_ms = set->modes->now->mono_ms;
+    const struct auth_provider *p;
 
+    if (set->view.due_ms > now_ms ||
+        !key_store_claim(set->entry, &set->view, now_ms)) {
+        return;
+    }
+    p = provider_of(set);
     set->fetching = true;
-    set->for_token = for_token;
-    set->refresh_ms = MOMENT_NEVER;
     if (p->jwks != NULL) {
         get(set, p->jwks, NULL, on_keys);
     } else if (p->mode == AUTH_AMAZON_COGNITO_USER_POOLS) {
-        get(set, p->issuer, "/.well-known/jwks.json", on_keys);
+        get(set, set->issuer, "/.well-known/jwks.json", on_keys);
     } else {
         get(set,
-            p->issuer,
+            set->issuer,
             "/.well-known/openid-configuration",
             on_configuration);
     }
 }
 
-bool key_set_want(struct key_set *set)
+enum key_store_verdict key_set_miss(struct key_set *set,
+                                    struct bytes token,
+                                    uint32_t *fetch)
 {
-    if (!set->fetching && set->modes->now->mono_ms >= set->quiet_ms) {
-        fetch(set, set->keys != NULL);
+    enum key_store_verdict verdict;
+
+    if (set->entry == NULL) {
+        return KEY_STORE_INVALID;
     }
-    return set->fetching;
+    verdict = key_store_miss(set->entry,
+                             &set->view,
+                             hash_name(token),
+                             fetch,
+                             set->modes->now->mono_ms);
+    fetch_if_due(set);
+    return verdict;
+}
+
+bool key_set_has_signer(struct modes *m,
+                        const struct auth_provider *provider,
+                        uint64_t signer)
+{
+    bool fetched = false;
+    struct key_set *set;
+
+    list_each(node, &m->key_sets)
+    {
+        set = list_entry(node, struct key_set, node);
+        if (set->source == provider->keys_source) {
+            if (jwks_has(set->keys, signer)) {
+                return true;
+            }
+            fetched |= set->keys != NULL;
+        }
+    }
+    if (fetched) {
+        return false;
+    }
+    /* A new set is due at once, so the next tick fetches it. */
+    set = key_set_of(m, provider, provider->issuer);
+    return set->keys == NULL || jwks_has(set->keys, signer);
 }
 
 static void free_set(struct key_set *set)
 {
     list_splice_back(&set->modes->woken, &set->waiters);
     list_remove(&set->node);
+    if (set->entry != NULL) {
+        key_store_close(set->entry);
+    }
     jwks_free(set->keys);
+    free(set->issuer);
     free(set);
 }
 
@@ -192,22 +264,25 @@ void key_set_tick(struct modes *m)
     {
         struct key_set *set = list_entry(node, struct key_set, node);
 
-        if (!set->fetching && provider_of(set) == NULL) {
+        if (set->fetching) {
+            continue;
+        }
+        if (provider_of(set) == NULL) {
             free_set(set);
-        } else if (set->refresh_ms <= m->now->mono_ms) {
-            fetch(set, false);
+        } else {
+            fetch_if_due(set);
         }
     }
 }
 
 uint64_t key_set_due_ms(const struct modes *m)
 {
-    uint64_t due_ms = MOMENT_NEVER;
+    uint64_t due_ms = is_behind(m) ? m->now->mono_ms : MOMENT_NEVER;
 
     list_each(node, &m->key_sets)
     {
-        due_ms =
-            smaller(due_ms, list_entry(node, struct key_set, node)->refresh_ms);
+        due_ms = smaller(due_ms,
+                         list_entry(node, struct key_set, node)->view.due_ms);
     }
     return due_ms;
 }

@@ -43,12 +43,13 @@ struct mode_ask {
     const struct ip *address;
 
     /* How. */
-    unsigned modes;    /* that are tried */
-    bool early;        /* by a head alone: nobody is asked, no body is there */
-    bool streamed;     /* its body never is, as a whole */
-    bool limited;      /* what costs much is not checked (refusals.h) */
-    bool waited;       /* for verdicts: those after that one are for it, */
-    uint32_t verdicts; /* however short their lives */
+    unsigned modes;     /* that are tried */
+    bool early;         /* by a head alone: nobody is asked, no body is there */
+    bool streamed;      /* its body never is, as a whole */
+    bool limited;       /* what costs much is not checked (refusals.h) */
+    bool waited;        /* for verdicts: those after that one are for it, */
+    uint32_t verdicts;  /* however short their lives */
+    uint32_t key_fetch; /* from the request's first answer, if it waited */
 };
 
 /* Zeroed before. With neither a grant nor a problem, it is too early to say. */
@@ -57,6 +58,7 @@ struct mode_answer {
     enum problem problem;
     const char *reason;   /* for people */
     struct list *waiters; /* PROBLEM_PENDING: where to wait */
+    uint32_t key_fetch;   /* with `waiters`: see key_store_miss() */
     bool checked;         /* finding out has cost a signature, or a call */
     bool known;           /* it was remembered as bad */
 };
@@ -75,8 +77,9 @@ struct modes {
     struct list woken;   /* waiters whose answers have come */
     struct buffer text;
 
-    struct list key_sets;       /* key_set.c */
-    struct sigv4 *sigv4;        /* mode_iam.c; NULL until it is needed */
+    struct list key_sets;  /* key_set.c */
+    uint64_t keys_edition; /* of the key store, when the sets followed it */
+    struct sigv4 *sigv4;   /* mode_iam.c; NULL until it is needed */
     struct grant_cache denials; /* mode_lambda.c, as the rest */
     struct map inquiries;
     size_t inquiry_bytes;

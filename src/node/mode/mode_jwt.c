@@ -98,6 +98,8 @@ static const struct auth_provider *provider_of(const struct auth_rules *rules,
     return NULL;
 }
 
+/* No known key verifies the token. The provider may have published a key since
+ * the last fetch, under a new ID or under an old one. */
 static bool refuse(int rc,
                    struct key_set *set,
                    const struct mode_ask *ask,
@@ -107,16 +109,23 @@ static bool refuse(int rc,
         return mode_refuse(
             ret, PROBLEM_UNAUTHORIZED, "the token's alg is not accepted");
     }
-    if (rc == RC_NOT_FOUND && key_set_want(set)) {
+    ret->checked = rc == RC_DENIED;
+    ret->key_fetch = ask->key_fetch;
+    switch (key_set_miss(set, ask->shown.authorization, &ret->key_fetch)) {
+    case KEY_STORE_WAIT:
         ret->waiters = &set->waiters;
         return ask->early || mode_refuse(ret, PROBLEM_PENDING, NULL);
-    }
-    /* The provider may have published the token's key since the last fetch. */
-    if (set->keys == NULL || (rc == RC_NOT_FOUND && set->failed)) {
+    case KEY_STORE_UNREACHABLE:
         return mode_refuse(
             ret, PROBLEM_AUTHORIZER, "the provider's keys are unavailable");
+    case KEY_STORE_TOO_SOON:
+        return mode_refuse(ret,
+                           PROBLEM_AUTHORIZER,
+                           "no known key verifies the token, and "
+                           "jwks_refresh_min does not allow another fetch yet");
+    case KEY_STORE_INVALID:
+        break;
     }
-    ret->checked = rc == RC_DENIED;
     return mode_refuse(ret,
                        PROBLEM_UNAUTHORIZED,
                        "the token is not signed by any of the provider's keys");
@@ -129,6 +138,7 @@ static bool believe(struct modes *m,
 {
     struct grant_cache_entry *entry;
     const struct auth_provider *p;
+    AUTO_FREE char *issuer = NULL;
     const char *reason = NULL;
     struct key_set *set;
     struct grant grant;
@@ -146,7 +156,8 @@ static bool believe(struct modes *m,
     if (ask->limited) {
         return mode_refuse_limited(ret);
     }
-    set = key_set_of(m, p);
+    issuer = json_value_string(token.iss);
+    set = key_set_of(m, p, issuer);
     rc = jwks_verify(set->keys, &token, &signer);
     if (rc != 0) {
         return refuse(rc, set, ask, ret);
@@ -181,22 +192,12 @@ static bool check_token(struct modes *m,
     return true;
 }
 
-/* Keys that have moved to another URL are believed until they are had. */
 static bool vouches(struct modes *m, const struct grant_terms *terms)
 {
     const struct auth_provider *p =
         apis_provider(&m->options->rules, terms->source);
-    struct key_set *set;
 
-    if (p == NULL) {
-        return false;
-    }
-    set = key_set_of(m, p);
-    if (set->keys == NULL) {
-        (void)key_set_want(set);
-        return true;
-    }
-    return jwks_has(set->keys, terms->signer);
+    return p != NULL && key_set_has_signer(m, p, terms->signer);
 }
 
 const struct mode mode_jwt = {check_token, vouches};

@@ -85,6 +85,7 @@ unsigned modes_allowed(const struct shard_rules *rules,
 
 static void look(struct modes *m)
 {
+    key_set_follow(m);
     m->edition += revocation_look(&m->revocations, m->options->registry);
     if (m->key_end_ms <= m->now->wall_ms) {
         m->edition += m->key_end_ms > 0;
@@ -171,5 +172,6 @@ uint64_t modes_due_ms(const struct modes *m)
     if (m->key_end_ms > 0) {
         due_ms = smaller(due_ms, moment_mono_ms(*m->now, m->key_end_ms));
     }
-    return m->reviewed != m->edition ? m->now->mono_ms : due_ms;
+    return m->reviewed != m->edition || !list_empty(&m->woken) ? m->now->mono_ms
+                                                               : due_ms;
 }

@@ -177,6 +177,7 @@ static void tick(struct shard *shard, struct moment now)
 {
     drain_on(shard, now);
     modes_tick(&shard->modes);
+    authorize_wake(shard, false);
     deadline_expire(shard, now);
     presence_tick(shard);
     resume_table_tick(shard);
