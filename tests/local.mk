@@ -428,6 +428,7 @@ E2E_TESTS = \
 	%D%/e2e/ports.test \
 	%D%/e2e/protocol.test \
 	%D%/e2e/operations.test \
+	%D%/e2e/outbound.test \
 	%D%/e2e/presence.test \
 	%D%/e2e/resume.test \
 	%D%/e2e/pub_sub.test \

@@ -8,6 +8,8 @@ libio_a_SOURCES = \
 	%D%/backend/backend_line.h \
 	%D%/backend/backend_loop.c \
 	%D%/backend/backend_loop.h \
+	%D%/backend/backend_pool.c \
+	%D%/backend/backend_pool.h \
 	%D%/backend/backend_reach.c \
 	%D%/backend/backend_reach.h \
 	%D%/backend/backend_share.c \

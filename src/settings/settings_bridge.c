@@ -123,6 +123,7 @@ static int make_hook(const struct settings *s,
     }
     rc = settings_bridge_secrets(&said->backend, why);
     said->backend.breaks = true;
+    said->backend.status_only = said->invoke == HANDLER_EVENT;
     hook->backend = backend_new(h->name, hook_names[operation], &said->backend);
     hook->kind = hook->kind == HANDLER_NONE ? HANDLER_DIRECT : hook->kind;
     return rc != 0 || said->backend.url == NULL
@@ -301,6 +302,9 @@ int settings_bridge_make(struct settings *s, struct why *why)
 
 void settings_bridge_files(const struct settings *s, struct texts *files)
 {
+    if (s->server.backends.http.ca_file != NULL) {
+        texts_add(files, bytes_text(s->server.backends.http.ca_file));
+    }
     for (size_t i = 0; i < s->namespace_count; i++) {
         const struct server_namespace *n = &s->namespaces[i];
 

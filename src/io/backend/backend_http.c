@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* libcurl's sockets are in an epoll of their own, which the loop watches: it
- * lets go of each after every request, and a uv_poll_t for each would cost
- * three more system calls every time. */
+/* Easy handles are reused, so every request sets all options that can differ.
+ */
 #include "src/io/backend/backend_http.h"
 
 #include "base/alloc.h"
@@ -11,30 +10,31 @@
 #include "base/larger.h"
 #include "config.h"
 #include "src/io/backend/backend_fields.h"
+#include "src/io/backend/backend_pool.h"
 #include "src/io/os/clock.h"
 #include "src/node/control/backend.h"
 
 #include <curl/curl.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/epoll.h>
-#include <unistd.h>
-
-#define EVENTS_MAX 256
-#define CONNECTIONS_KEPT_MAX 1024L
 
 /* Less than most servers keep an idle connection, Node's five seconds. */
 #define IDLE_SECONDS_MAX 4L
+
+/* A body that nobody needs is read only to keep its connection, and only up to
+ * this size and for about this long. */
+#define UNUSED_BODY_BYTES_MAX ((size_t)64 << 10)
+#define UNUSED_BODY_MS 100
 
 #define SET(t, option, value) \
     check(curl_easy_setopt((t)->easy, CURLOPT_##option, value) == CURLE_OK)
 
 struct backend_http {
     const struct backend_http_options *options;
-    CURLM *multi;
-    int epoll_fd; /* -1: there was no descriptor yet */
-    uv_poll_t poll;
-    uv_timer_t timer;
+    struct backend_pools pools;
+    uv_timer_t unused_bodies;
+    uint64_t renewals;
     struct list open;
     struct list spare;
     struct buffer text;
@@ -43,21 +43,82 @@ struct backend_http {
 struct backend_transfer {
     struct list node;
     struct backend_http *http;
+    uint64_t renewals; /* of `http`, when this was created */
     CURL *easy;
+    struct backend_pool *pool; /* NULL: it is not running */
     struct curl_slist *fields;
     struct backend_line *line;
     struct call *call;
     bool sent;
     bool denied;
-    bool headed; /* the head of the answer has wholly come */
+    int status; /* 0 until the final response's headers are complete */
+    uint64_t status_ms;
+    size_t unused_bytes;
+    char error[CURL_ERROR_SIZE];
 };
+
+static struct backend_transfer *transfer_at(struct list *node)
+{
+    return list_entry(node, struct backend_transfer, node);
+}
+
+static uint64_t now_ms(const struct backend_http *http)
+{
+    return uv_now(http->unused_bodies.loop);
+}
+
+/* Whether the rest of the response may be abandoned. A server that responds
+ * early still gets the whole request. */
+static bool may_abandon(const struct backend_transfer *t)
+{
+    curl_off_t uploaded = 0;
+
+    (void)curl_easy_getinfo(t->easy, CURLINFO_SIZE_UPLOAD_T, &uploaded);
+    return (size_t)uploaded >= t->call->body.len;
+}
 
 static size_t on_body(char *data, size_t one, size_t len, void *context)
 {
-    struct buffer *answer = &((struct backend_transfer *)context)->call->answer;
+    struct backend_transfer *t = context;
+    struct buffer *answer = &t->call->answer;
 
+    if (t->call->backend->options.status_only) {
+        t->unused_bytes += len;
+        return t->unused_bytes > UNUSED_BODY_BYTES_MAX && may_abandon(t) ? 0
+                                                                         : len;
+    }
     buffer_append(answer, bytes_of(data, one * len));
     return answer->overflowed ? 0 : len;
+}
+
+/* Servers that put a charset into Content-Encoding mean no coding. */
+static bool names_charset_as_coding(struct bytes line)
+{
+    struct bytes name;
+
+    return bytes_split(&line, ':', &name) &&
+           bytes_equal_nocase(name, "content-encoding") &&
+           (bytes_equal_nocase(bytes_trim(bytes_chomp(line)), "utf-8") ||
+            bytes_equal_nocase(bytes_trim(bytes_chomp(line)), "utf8"));
+}
+
+static void on_unused_bodies(uv_timer_t *timer);
+
+static void end_head(struct backend_transfer *t)
+{
+    uv_timer_t *timer = &t->http->unused_bodies;
+    long status = 0;
+
+    (void)curl_easy_getinfo(t->easy, CURLINFO_RESPONSE_CODE, &status);
+    if (status < 200) {
+        return;
+    }
+    t->status = (int)status;
+    t->status_ms = now_ms(t->http);
+    if (t->call->backend->options.status_only &&
+        !uv_is_active((uv_handle_t *)timer)) {
+        (void)uv_timer_start(timer, on_unused_bodies, UNUSED_BODY_MS, 0);
+    }
 }
 
 /* They are kept also where nobody wants them, which bounds what libcurl keeps.
@@ -68,8 +129,12 @@ static size_t on_field(char *data, size_t one, size_t len, void *context)
     struct call *call = t->call;
     struct bytes line = bytes_of(data, one * len);
 
-    t->headed = (t->headed && !bytes_starts_with(line, bytes_text("HTTP/"))) ||
-                bytes_equal_text(line, "\r\n") || bytes_equal_text(line, "\n");
+    if (t->status == 0 &&
+        (bytes_equal_text(line, "\r\n") || bytes_equal_text(line, "\n"))) {
+        end_head(t);
+    } else if (names_charset_as_coding(line)) {
+        SET(t, HTTP_CONTENT_DECODING, 0L);
+    }
     buffer_append(&call->answer_fields, line);
     return call->answer_fields.overflowed ? 0 : len;
 }
@@ -101,8 +166,9 @@ static int on_request(
     (void)to_port;
     (void)from_port;
     t->sent = true;
-    return again && !t->line->multiplexes ? CURL_PREREQFUNC_ABORT
-                                          : CURL_PREREQFUNC_OK;
+    return again && t->line->version != BACKEND_LINE_HTTP_2
+               ? CURL_PREREQFUNC_ABORT
+               : CURL_PREREQFUNC_OK;
 }
 
 static struct backend_transfer *new_transfer(struct backend_http *http)
@@ -110,9 +176,11 @@ static struct backend_transfer *new_transfer(struct backend_http *http)
     struct backend_transfer *t = alloc_zero(sizeof(*t));
 
     t->http = http;
+    t->renewals = http->renewals;
     t->easy = curl_easy_init();
     check(t->easy != NULL);
     SET(t, PRIVATE, t);
+    SET(t, ERRORBUFFER, t->error);
     SET(t, WRITEFUNCTION, on_body);
     SET(t, WRITEDATA, t);
     SET(t, HEADERFUNCTION, on_field);
@@ -134,25 +202,71 @@ static struct backend_transfer *new_transfer(struct backend_http *http)
     return t;
 }
 
-static void let_go(struct backend_transfer *t)
+static void free_transfer(struct backend_transfer *t)
 {
-    (void)curl_multi_remove_handle(t->http->multi, t->easy);
+    list_remove(&t->node);
+    curl_easy_cleanup(t->easy);
+    free(t);
+}
+
+/* An easy handle keeps TLS sessions, which must not outlive a renewal: a
+ * resumed session is not checked against the new CA certificates. */
+static void release(struct backend_transfer *t)
+{
+    if (t->pool != NULL) {
+        backend_pool_remove(t->pool, t->easy);
+    }
     curl_slist_free_all(t->fields);
     t->fields = NULL;
+    if (t->renewals != t->http->renewals) {
+        free_transfer(t);
+        return;
+    }
     list_remove(&t->node);
     list_push_back(t->http->spare.next, &t->node);
 }
 
-static const char *reason_of(const struct backend_transfer *t, CURLcode code)
+/* libcurl's details are used only where they cannot repeat the URL or the
+ * response. */
+static const char *detail_of(const struct backend_transfer *t, CURLcode code)
 {
+    long number = 0;
+
+    if (code == CURLE_COULDNT_CONNECT) {
+        (void)curl_easy_getinfo(t->easy, CURLINFO_OS_ERRNO, &number);
+        return number != 0 ? uv_strerror(uv_translate_sys_error((int)number))
+                           : "";
+    }
+    return code == CURLE_PEER_FAILED_VERIFICATION ||
+                   code == CURLE_SSL_CONNECT_ERROR ||
+                   code == CURLE_SSL_CERTPROBLEM || code == CURLE_RECV_ERROR ||
+                   code == CURLE_SEND_ERROR
+               ? t->error
+               : "";
+}
+
+static void fail(const struct backend_transfer *t, CURLcode code)
+{
+    const char *detail = detail_of(t, code);
+    char reason[CALL_FAILURE_BYTES_MAX];
+
     if (t->denied) {
-        return "the address is blocked for backends; add it to backends.allow";
+        call_fail(
+            t->call,
+            "the address is blocked for backends; add it to backends.allow");
+    } else if (code == CURLE_WRITE_ERROR) {
+        call_fail(t->call, "the response is too large");
+    } else {
+        (void)snprintf(reason,
+                       sizeof(reason),
+                       "%.80s%s%.170s",
+                       curl_easy_strerror(code == CURLE_ABORTED_BY_CALLBACK
+                                              ? CURLE_GOT_NOTHING
+                                              : code),
+                       detail[0] != '\0' ? ": " : "",
+                       detail);
+        call_fail(t->call, reason);
     }
-    if (code == CURLE_WRITE_ERROR) {
-        return "the response is too large";
-    }
-    return curl_easy_strerror(
-        code == CURLE_ABORTED_BY_CALLBACK ? CURLE_GOT_NOTHING : code);
 }
 
 static bool may_try_again(const struct backend_transfer *t, CURLcode code)
@@ -162,111 +276,85 @@ static bool may_try_again(const struct backend_transfer *t, CURLcode code)
            (!t->sent || t->call->backend->options.idempotent);
 }
 
+static void take_response(const struct backend_transfer *t)
+{
+    curl_off_t after_s = 0;
+    long version = 0;
+
+    t->call->status = t->status;
+    (void)curl_easy_getinfo(t->easy, CURLINFO_HTTP_VERSION, &version);
+    t->line->version = version == CURL_HTTP_VERSION_2_0 ? BACKEND_LINE_HTTP_2
+                                                        : BACKEND_LINE_HTTP_1;
+    (void)curl_easy_getinfo(t->easy, CURLINFO_RETRY_AFTER, &after_s);
+    t->call->retry_after_ms =
+        after_s > 0 ? smaller(after_s, UINT32_MAX) * 1000 : 0;
+}
+
+/* After a timeout libcurl closes an HTTP/1 connection, but of HTTP/2 only the
+ * stream. It does not tell the version without a response, and the server may
+ * have changed its version since the last one. */
+static void distrust_connection(const struct backend_transfer *t)
+{
+    const char *url = t->call->backend->options.url;
+
+    if (t->line->version == BACKEND_LINE_HTTP_1) {
+        t->line->version = BACKEND_LINE_HTTP_UNKNOWN;
+    } else if (bytes_starts_with(bytes_text(url), bytes_text("https:"))) {
+        backend_pool_avoid(t->pool, url);
+    }
+}
+
 static void finish(struct backend_transfer *t, CURLcode code)
 {
+    struct backend_line *line = t->line;
     struct call *call = t->call;
-    curl_off_t after_s = 0;
-    long number = 0;
+    bool again = false;
 
-    /* libcurl takes half a head for all of an answer, which would be a yes. */
-    if (code == CURLE_OK && t->headed) {
-        (void)curl_easy_getinfo(t->easy, CURLINFO_RESPONSE_CODE, &number);
-        call->status = (int)number;
-        (void)curl_easy_getinfo(t->easy, CURLINFO_HTTP_VERSION, &number);
-        t->line->multiplexes = number == CURL_HTTP_VERSION_2_0;
-        (void)curl_easy_getinfo(t->easy, CURLINFO_RETRY_AFTER, &after_s);
-        call->retry_after_ms =
-            after_s > 0 ? smaller(after_s, UINT32_MAX) * 1000 : 0;
-    }
-    if (call->status == 0) {
-        call_fail(call,
-                  reason_of(t, code == CURLE_OK ? CURLE_PARTIAL_FILE : code));
-    }
-    let_go(t);
-    if (code != CURLE_OK && may_try_again(t, code)) {
-        call->again = true;
-        backend_line_return(t->line, call);
+    /* libcurl reports success for a response that ends within its headers. */
+    if (t->status != 0 &&
+        (code == CURLE_OK || call->backend->options.status_only)) {
+        take_response(t);
     } else {
-        backend_line_end(t->line, call);
+        fail(t, code == CURLE_OK ? CURLE_PARTIAL_FILE : code);
+        again = code != CURLE_OK && may_try_again(t, code);
+        if (code == CURLE_OPERATION_TIMEDOUT && t->sent) {
+            distrust_connection(t);
+        }
+    }
+    release(t);
+    if (again) {
+        call->again = true;
+        backend_line_return(line, call);
+    } else {
+        backend_line_end(line, call);
     }
 }
 
-static void act(struct backend_http *http, curl_socket_t fd, int events)
+static void on_done(CURL *easy, CURLcode code)
 {
-    const CURLMsg *message;
-    int count;
+    char *t = NULL;
 
-    (void)curl_multi_socket_action(http->multi, fd, events, &count);
-    while ((message = curl_multi_info_read(http->multi, &count)) != NULL) {
-        char *t = NULL;
-
-        (void)curl_easy_getinfo(message->easy_handle, CURLINFO_PRIVATE, &t);
-        finish((void *)t, message->data.result);
-    }
+    (void)curl_easy_getinfo(easy, CURLINFO_PRIVATE, &t);
+    finish((void *)t, code);
 }
 
-static void on_ready(uv_poll_t *poll, int status, int readable)
-{
-    struct backend_http *http = poll->data;
-    struct epoll_event ready[EVENTS_MAX];
-    int count = epoll_wait(http->epoll_fd, ready, EVENTS_MAX, 0);
-
-    (void)status;
-    (void)readable;
-    for (int i = 0; i < count; i++) {
-        uint32_t events = ready[i].events;
-
-        act(http,
-            ready[i].data.fd,
-            (events & EPOLLOUT ? CURL_CSELECT_OUT : 0) |
-                (events & ~EPOLLOUT ? CURL_CSELECT_IN : 0));
-    }
-}
-
-/* What cannot be watched ends with its time. */
-static int on_socket(
-    CURL *easy, curl_socket_t fd, int what, void *context, void *own)
-{
-    const struct backend_http *http = context;
-    struct epoll_event event = {.events = (what & CURL_POLL_IN ? EPOLLIN : 0) |
-                                          (what & CURL_POLL_OUT ? EPOLLOUT : 0),
-                                .data.fd = fd};
-
-    (void)easy;
-    (void)own;
-    if (what == CURL_POLL_REMOVE) {
-        (void)epoll_ctl(http->epoll_fd, EPOLL_CTL_DEL, fd, NULL);
-    } else if (epoll_ctl(http->epoll_fd, EPOLL_CTL_ADD, fd, &event) != 0) {
-        (void)epoll_ctl(http->epoll_fd, EPOLL_CTL_MOD, fd, &event);
-    }
-    return 0;
-}
-
-static int on_timeout_change(CURLM *multi, long ms, void *context);
-
-/* The loop's clock is coarser than libcurl's, which does not say again what it
- * has said: a timer that came early would be the last. */
-static void on_timer(uv_timer_t *timer)
+static void on_unused_bodies(uv_timer_t *timer)
 {
     struct backend_http *http = timer->data;
-    long ms = -1;
 
-    act(http, CURL_SOCKET_TIMEOUT, 0);
-    (void)curl_multi_timeout(http->multi, &ms);
-    (void)on_timeout_change(http->multi, ms == 0 ? 1 : ms, http);
-}
+    list_each_safe(node, &http->open)
+    {
+        struct backend_transfer *t = transfer_at(node);
 
-static int on_timeout_change(CURLM *multi, long ms, void *context)
-{
-    struct backend_http *http = context;
-
-    (void)multi;
-    if (ms < 0) {
-        (void)uv_timer_stop(&http->timer);
-    } else {
-        (void)uv_timer_start(&http->timer, on_timer, (uint64_t)ms, 0);
+        if (t->status == 0 || !t->call->backend->options.status_only) {
+            continue;
+        }
+        if (now_ms(http) - t->status_ms >= UNUSED_BODY_MS && may_abandon(t)) {
+            finish(t, CURLE_OK);
+        } else {
+            (void)uv_timer_start(timer, on_unused_bodies, UNUSED_BODY_MS, 0);
+        }
     }
-    return 0;
 }
 
 struct backend_http *backend_http_new(
@@ -276,19 +364,26 @@ struct backend_http *backend_http_new(
 
     check(curl_global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK);
     http->options = options;
-    http->epoll_fd = -1;
-    http->multi = curl_multi_init();
-    check(http->multi != NULL && uv_timer_init(uv, &http->timer) == 0);
-    http->timer.data = http;
+    backend_pool_init_all(&http->pools, uv, on_done);
+    check(uv_timer_init(uv, &http->unused_bodies) == 0);
+    http->unused_bodies.data = http;
     list_init(&http->open);
     list_init(&http->spare);
     buffer_init(&http->text, CALL_BODY_BYTES_MAX);
-    curl_multi_setopt(http->multi, CURLMOPT_SOCKETFUNCTION, on_socket);
-    curl_multi_setopt(http->multi, CURLMOPT_SOCKETDATA, http);
-    curl_multi_setopt(http->multi, CURLMOPT_TIMERFUNCTION, on_timeout_change);
-    curl_multi_setopt(http->multi, CURLMOPT_TIMERDATA, http);
-    curl_multi_setopt(http->multi, CURLMOPT_MAXCONNECTS, CONNECTIONS_KEPT_MAX);
     return http;
+}
+
+void backend_http_renew(struct backend_http *http)
+{
+    if (http == NULL) {
+        return;
+    }
+    http->renewals++;
+    list_each_safe(node, &http->spare)
+    {
+        free_transfer(transfer_at(node));
+    }
+    backend_pool_retire_all(&http->pools);
 }
 
 void backend_http_close(struct backend_http *http)
@@ -296,24 +391,13 @@ void backend_http_close(struct backend_http *http)
     if (http == NULL) {
         return;
     }
+    backend_http_renew(http);
     list_each_safe(node, &http->open)
     {
-        let_go(list_entry(node, struct backend_transfer, node));
+        release(transfer_at(node));
     }
-    list_each_safe(node, &http->spare)
-    {
-        struct backend_transfer *t =
-            list_entry(node, struct backend_transfer, node);
-
-        curl_easy_cleanup(t->easy);
-        free(t);
-    }
-    curl_multi_cleanup(http->multi);
-    uv_close((uv_handle_t *)&http->timer, NULL);
-    if (http->epoll_fd >= 0) {
-        uv_close((uv_handle_t *)&http->poll, NULL);
-        close(http->epoll_fd);
-    }
+    backend_pool_close_all(&http->pools);
+    uv_close((uv_handle_t *)&http->unused_bodies, NULL);
     buffer_done(&http->text);
 }
 
@@ -346,10 +430,10 @@ static void set_request(struct backend_transfer *t)
     }
     buffer_u8(url, '\0');
     SET(t, URL, (char *)url->data);
-    SET(t, PIPEWAIT, (long)t->line->multiplexes);
-    SET(t,
-        TIMEOUT_MS,
-        (long)larger(call->deadline_ms - uv_now(t->http->timer.loop), 1));
+    SET(t, PIPEWAIT, (long)(t->line->version == BACKEND_LINE_HTTP_2));
+    SET(t, ACCEPT_ENCODING, call->backend->options.status_only ? NULL : "");
+    SET(t, HTTP_CONTENT_DECODING, 1L);
+    SET(t, TIMEOUT_MS, (long)larger(call->deadline_ms - now_ms(t->http), 1));
     SET(t, CUSTOMREQUEST, call->method);
     SET(t, POSTFIELDSIZE, (long)call->body.len);
     SET(t, POSTFIELDS, call->body.len > 0 ? (const char *)call->body.data : "");
@@ -359,34 +443,26 @@ static void set_request(struct backend_transfer *t)
     }
 }
 
-static bool watch(struct backend_http *http)
-{
-    if (http->epoll_fd < 0 &&
-        (http->epoll_fd = epoll_create1(EPOLL_CLOEXEC)) >= 0) {
-        check(uv_poll_init(http->timer.loop, &http->poll, http->epoll_fd) == 0);
-        http->poll.data = http;
-        check(uv_poll_start(&http->poll, UV_READABLE, on_ready) == 0);
-    }
-    return http->epoll_fd >= 0;
-}
-
 void backend_http_send(struct backend_http *http,
                        struct backend_line *line,
                        struct call *call)
 {
     struct list *spare = list_pop_front(&http->spare);
     struct backend_transfer *t =
-        spare != NULL ? list_entry(spare, struct backend_transfer, node)
-                      : new_transfer(http);
+        spare != NULL ? transfer_at(spare) : new_transfer(http);
 
     list_push_back(&http->open, &t->node);
     t->line = line;
     t->call = call;
-    t->sent = t->denied = t->headed = false;
+    t->sent = t->denied = false;
+    t->status = 0;
+    t->unused_bytes = 0;
+    t->error[0] = '\0';
     set_request(t);
     set_fields(t);
-    if (!watch(http) ||
-        curl_multi_add_handle(http->multi, t->easy) != CURLM_OK) {
+    t->pool =
+        backend_pool_add(&http->pools, call->backend->options.url, t->easy);
+    if (t->pool == NULL) {
         finish(t, CURLE_FAILED_INIT);
     }
 }

@@ -25,6 +25,10 @@ struct backend_http_options {
 struct backend_http *backend_http_new(
     uv_loop_t *uv, const struct backend_http_options *options);
 
+/* Later requests use new connections and read the CA certificates again.
+ * Accepts NULL. */
+void backend_http_renew(struct backend_http *http);
+
 /* Forget all calls; for free() when the loop has ended. Accepts NULL. */
 void backend_http_close(struct backend_http *http);
 

@@ -16,6 +16,12 @@
 #define BACKEND_LINE_FAILURES_MAX 5
 #define BACKEND_LINE_BREAK_MS 1000
 
+enum backend_line_version {
+    BACKEND_LINE_HTTP_UNKNOWN,
+    BACKEND_LINE_HTTP_1,
+    BACKEND_LINE_HTTP_2,
+};
+
 struct backend_lines {
     uv_loop_t *uv; /* for its time */
     struct metrics *metrics;
@@ -33,7 +39,7 @@ struct backend_line {
     size_t open_count;
     unsigned failures;
     uint64_t probe_ms;
-    bool multiplexes; /* its last answer came by HTTP/2 */
+    enum backend_line_version version; /* of its last response */
 };
 
 void backend_line_init_all(struct backend_lines *all,

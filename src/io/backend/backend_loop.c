@@ -57,6 +57,11 @@ void backend_loop_call(struct backend_loop *loop, struct list *calls)
     }
 }
 
+void backend_loop_renew(struct backend_loop *loop)
+{
+    mailbox_post(&loop->mailbox, &(struct mail){.kind = MAIL_TLS}, 1);
+}
+
 /* Whether it has had a worker. */
 static bool serve(struct backend_loop *loop, struct backend_line *line)
 {
@@ -136,6 +141,10 @@ static void on_mail(void *context)
     for (size_t i = 0; i < count; i++) {
         if (mail[i].kind == MAIL_CALL) {
             take_call(loop, mail[i].content);
+            continue;
+        }
+        if (mail[i].kind == MAIL_TLS) {
+            backend_http_renew(loop->http);
             continue;
         }
         check(mail[i].kind == MAIL_LEAVE);

@@ -26,6 +26,9 @@ struct backend_loop *backend_loop_start(
 /* From any thread: take a list of calls; each comes back as MAIL_CALL. */
 void backend_loop_call(struct backend_loop *loop, struct list *calls);
 
+/* From any thread: later calls read the CA certificates again. */
+void backend_loop_renew(struct backend_loop *loop);
+
 /* End at once, forget the calls that are here, and free. Accepts NULL. */
 void backend_loop_stop(struct backend_loop *loop);
 

@@ -42,7 +42,6 @@ struct server {
     struct server_shards shards;
     struct server_threads threads;
     struct server_ports ports;
-    struct backend_loop *backends;
     struct tls_context *tls_context; /* of the start; NULL: none */
     unsigned shards_running;
     uint64_t revocations; /* the edition of the registry that shards know of */
@@ -305,7 +304,7 @@ static void start(struct server *server)
 
     backends.metrics = server->common.backend_metrics;
     backends.shards = server->shards.mailboxes;
-    options.backends = server->backends = backend_loop_start(&backends);
+    options.backends = threads->backends = backend_loop_start(&backends);
     server->common.shared.cluster = threads->cluster;
     options.shard.cluster = server_cluster_view(threads);
     options.log_inbox = log_thread_inbox(threads->log_thread);
@@ -332,7 +331,7 @@ static void take_apart(struct server *server)
 {
     server_shards_join(&server->shards);
     log_thread_stop(server->threads.log_thread);
-    backend_loop_stop(server->backends);
+    backend_loop_stop(server->threads.backends);
     cluster_loop_free(server->threads.cluster);
     server->common.shared.cluster = NULL;
     server_ports_close(&server->ports);

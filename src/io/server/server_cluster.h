@@ -12,6 +12,7 @@ struct server_threads {
     struct server_common *common;
     struct server_shards *shards;
     struct log_thread *log_thread;
+    struct backend_loop *backends; /* NULL until the node has started */
     struct mailbox *server;
     struct cluster_loop *cluster; /* NULL: a node on its own */
 };

@@ -67,6 +67,7 @@ static bool reload(struct server_control *c,
         audit_log_note(&common->audit, "reload");
     }
     server_tls_reload(common, c->threads->shards);
+    server_tls_reload_backends(common, c->threads->backends);
     return next != NULL;
 }
 

@@ -43,3 +43,22 @@ void server_tls_reload(const struct server_common *common,
     logger_line(
         LOGGER_TLS_RELOADED, "file=\"%s\"", tls->context.certificate_file);
 }
+
+void server_tls_reload_backends(const struct server_common *common,
+                                struct backend_loop *backends)
+{
+    const char *ca_file = common->options->backends.http.ca_file;
+    struct tls_context *context = NULL;
+    struct why why;
+
+    if (ca_file != NULL &&
+        tls_context_new_client(ca_file, &context, &why) != 0) {
+        logger_line(LOGGER_TLS_RELOAD,
+                    "reason=\"backends.ca_file: %s\" action=\"the CA "
+                    "certificates that were already read stay in use\"",
+                    why.text);
+    } else if (backends != NULL) {
+        backend_loop_renew(backends);
+    }
+    tls_context_unref(context);
+}

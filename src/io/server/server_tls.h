@@ -16,4 +16,9 @@ void server_tls_reload(const struct server_common *common,
 void server_tls_count(const struct server_common *common,
                       const struct tls_context *context);
 
+/* Make outbound requests read the CA certificates again, unless
+ * backends.ca_file is unusable. `backends` may be NULL. */
+void server_tls_reload_backends(const struct server_common *common,
+                                struct backend_loop *backends);
+
 #endif

@@ -24,8 +24,9 @@ struct backend_options {
     struct texts headers;      /* "name: value" */
     struct texts secret_files; /* as settings name them; read into */
     struct texts secrets;      /* see signature.h */
-    bool idempotent; /* a call that may have reached it may be made again */
-    bool breaks;     /* calls fail at once while it seems to be down */
+    bool idempotent;  /* a call that may have reached it may be made again */
+    bool status_only; /* the status decides; a response body is ignored */
+    bool breaks;      /* calls fail at once while it seems to be down */
 };
 
 struct backend {

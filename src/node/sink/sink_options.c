@@ -243,7 +243,7 @@ int sink_options_parse(struct bytes definition,
     struct backend_options *backend = &ret->backend;
     int rc;
 
-    *ret = (struct sink_options){0};
+    *ret = (struct sink_options){.backend.status_only = true};
     backend->url = json_value_string(json_value_find(definition, "url"));
     ret->api = json_value_string(json_value_find(definition, "api"));
     ret->since = json_value_string(json_value_find(definition, "since"));

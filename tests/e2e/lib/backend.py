@@ -75,9 +75,9 @@ class Backend(socketserver.ThreadingTCPServer):
     allow_reuse_address = daemon_threads = True
     request_queue_size = 512
 
-    def __init__(self, answer=None, host="127.0.0.1"):
-        self.host, self.port = host, free_port(host)
-        self.url = f"http://{host}:{self.port}"
+    def __init__(self, answer=None, host="127.0.0.1", tls=None):
+        self.host, self.port, self.tls = host, free_port(host), tls
+        self.url = f"http{'s' if tls else ''}://{host}:{self.port}"
         self.answer = answer or self.take
         self.requests, self.connections, self.taken = [], [], []
         self.target, self.target_lock = None, threading.Lock()
@@ -87,6 +87,13 @@ class Backend(socketserver.ThreadingTCPServer):
         super().__init__((self.host, self.port), Request)
         threading.Thread(target=self.serve_forever, args=(0.05,),
                          daemon=True).start()
+
+    def get_request(self):
+        connection, address = super().get_request()
+        if self.tls:
+            connection = self.tls.wrap_socket(connection, server_side=True,
+                                              do_handshake_on_connect=False)
+        return connection, address
 
     def down(self):
         self.shutdown()
@@ -150,12 +157,19 @@ MISCHIEF = {
     "closes": says(b""),
     "talks nonsense": says(b"SSH-2.0\r\n\r\n"),
     "half a head": says(b"HTTP/1.1 200 OK\r\ncontent-le"),
-    "half a body": says(b"HTTP/1.1 200 OK\r\ncontent-length: 9\r\n\r\n{}"),
-    "an endless body": endless(b"\r\n", b"        "),
     "an endless head": endless(b"", b"a: b\r\n"),
     "redirects to itself": lambda r: (307, b"", ("location", r.path)),
     "redirects to another server": redirects,
     "is unavailable": lambda _: (503, b""),
+}
+
+# A 200 with an unusable body: a delivery for a sink, a failure for the others.
+BAD_BODIES = {
+    "half a body": says(b"HTTP/1.1 200 OK\r\ncontent-length: 9\r\n\r\n{}"),
+    "an endless body": endless(b"\r\n", b"        "),
+    "bad chunks": says(b"HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n"
+                       b"no\r\n"),
+    "false gzip": lambda _: (200, b"no gzip at all", ("content-encoding", "gzip")),
 }
 
 
