@@ -116,6 +116,7 @@ libprogram_a_SOURCES = \
 	%D%/key/key_issuer.c \
 	%D%/key/key_revoke.c \
 	%D%/key/key_secret.c \
+	%D%/key/key_segment.c \
 	%D%/key/key_show.c \
 	%D%/key/key_text.c \
 	%D%/key/key_text.h \

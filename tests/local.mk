@@ -72,6 +72,7 @@ UNIT_PROTO = \
 	%D%/unit/test_http_response \
 	%D%/unit/test_http_rules \
 	%D%/unit/test_idempotency \
+	%D%/unit/test_claim \
 	%D%/unit/test_json \
 	%D%/unit/test_json_edit \
 	%D%/unit/test_json_grammar \
@@ -443,6 +444,7 @@ E2E_TESTS = \
 	%D%/e2e/sinks.test \
 	%D%/e2e/sinks_cluster.test \
 	%D%/e2e/bridge_storm.test \
+	%D%/e2e/claims.test \
 	%D%/e2e/jwt.test \
 	%D%/e2e/limits.test \
 	%D%/e2e/modes.test \

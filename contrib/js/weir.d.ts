@@ -149,6 +149,13 @@ export class WeirError extends Error {
     readonly gap?: Gap;
 }
 
+/**
+ * The channel segment that `${NAME|segment}` stands for in a permission when
+ * the token's claim has this value. Throws a TypeError for an empty string,
+ * and for a number that is not a safe integer.
+ */
+export function channelSegment(claim: string | number | bigint): string;
+
 export class Weir {
     constructor(options: Options);
     readonly state: State;

@@ -10,6 +10,7 @@ are tried, and subscriptions that go on where they were. Standard library only.
 import base64
 import contextlib
 import dataclasses
+import hashlib
 import hmac
 import http.client
 import json
@@ -17,9 +18,10 @@ import random
 import time
 import urllib.parse
 import uuid
-from typing import Optional
+from typing import Optional, Union
 
-__all__ = ["Client", "Event", "Gap", "Page", "Refused", "verify"]
+__all__ = ["Client", "Event", "Gap", "Page", "Refused", "channel_segment",
+           "verify"]
 
 _BROKEN = (OSError, http.client.HTTPException)
 _SILENCE_S = 45  # a stream has a comment every 15
@@ -242,6 +244,16 @@ def _items(fields):
         if ended.kind == "ServiceUnavailable":  # the authorizer has failed
             ended.status = 503
         raise ended
+
+
+def channel_segment(claim: Union[str, int]) -> str:
+    """The channel segment that ${NAME|segment} stands for in a permission when
+    the token's claim has this value."""
+    if isinstance(claim, bool) or not isinstance(claim, (str, int)):
+        raise TypeError("the claim must be a string or an integer")
+    if claim == "":
+        raise ValueError("an empty claim has no channel segment")
+    return hashlib.sha256(f"{claim}".encode()).hexdigest()[:40]
 
 
 def verify(secret, headers, body, tolerance_s=300):

@@ -5,13 +5,22 @@
 #include "base/check.h"
 #include "base/cleanup.h"
 #include "base/text.h"
-#include "base/texts.h"
 #include "proto/appsync/channel_name.h"
+#include "proto/auth/claim.h"
 #include "proto/json/json.h"
 #include "proto/json/json_value.h"
 
+#include <string.h>
+
 /* Arrays in several places multiply. */
 #define STEPS_MAX 1024
+
+#define MAPPED "|segment"
+
+struct claim_place {
+    struct bytes name;
+    bool mapped;
+};
 
 struct claim_filling {
     struct bytes claims;
@@ -25,7 +34,7 @@ struct claim_filling {
  * none, and all was appended. */
 static bool take_place(struct bytes *rest,
                        struct buffer *out,
-                       struct bytes *ret_name)
+                       struct claim_place *ret)
 {
     const uint8_t *at = memmem(rest->data, rest->len, "${", 2);
     size_t len = at != NULL ? (size_t)(at - rest->data) : rest->len;
@@ -36,27 +45,31 @@ static bool take_place(struct bytes *rest,
     }
     buffer_append(out, bytes_of(rest->data, len));
     *rest = bytes_from(*rest, len + 2);
-    return bytes_split(rest, '}', ret_name);
+    check(bytes_split(rest, '}', &ret->name));
+    ret->mapped = bytes_ends_with(ret->name, bytes_text(MAPPED));
+    ret->name.len -= ret->mapped ? strlen(MAPPED) : 0;
+    return true;
 }
 
 bool claim_pattern_valid(struct bytes pattern)
 {
     CLEANUP(buffer_done) struct buffer text;
     struct channel_name parsed;
-    struct bytes name;
+    struct claim_place place;
     size_t behind = 0;
 
-    buffer_init(&text, pattern.len + 1);
-    while (pattern.len > 0 && take_place(&pattern, &text, &name)) {
-        if (name.len == 0 ||
+    buffer_init(&text, pattern.len + CHANNEL_NAME_BYTES_MAX);
+    while (pattern.len > 0 && take_place(&pattern, &text, &place)) {
+        if (place.name.len == 0 ||
             (behind > 0 && !bytes_contain_text(
                                bytes_from(buffer_view(&text), behind), "/"))) {
             return false;
         }
-        buffer_u8(&text, 'x');
+        buffer_printf(&text, "%0*d", place.mapped ? CLAIM_SEGMENT_LEN : 1, 0);
         behind = text.len;
     }
-    return channel_name_parse_grant(buffer_view(&text), &parsed) == 0;
+    return !text.overflowed &&
+           channel_name_parse_grant(buffer_view(&text), &parsed) == 0;
 }
 
 static void add(struct bytes text, enum right right, struct buffer *rights)
@@ -68,20 +81,50 @@ static void add(struct bytes text, enum right right, struct buffer *rights)
     }
 }
 
-static void fill(struct claim_filling *f, struct bytes rest);
+/* An empty string is no identity: providers send it for a missing e-mail
+ * address, and all such users would share a channel. */
+static bool append_mapped(struct bytes value, struct buffer *out)
+{
+    CLEANUP(buffer_done) struct buffer text = {.cap = value.len};
+    char segment[CLAIM_SEGMENT_LEN];
 
-static void put(struct claim_filling *f, struct bytes value, struct bytes rest)
+    if (json_value_type(value) == JSON_NUMBER) {
+        buffer_append(&text, value);
+    } else if (!json_value_text(value, &text) || text.len == 0) {
+        return false;
+    }
+    claim_segment(buffer_view(&text), segment);
+    buffer_append(out, bytes_of(segment, sizeof(segment)));
+    return true;
+}
+
+static bool append_plain(struct bytes value, struct buffer *out)
 {
     AUTO_FREE char *string = json_value_string(value);
     struct bytes segment = string != NULL ? bytes_text(string) : value;
-    size_t len = f->text.len;
     struct channel_name alone;
     uint64_t number;
 
-    if ((string != NULL || text_decimal(value, &number)) &&
-        channel_name_parse(segment, &alone) == 0 &&
-        alone.namespace_len == segment.len) {
-        buffer_append(&f->text, segment);
+    if ((string == NULL && !text_decimal(value, &number)) ||
+        channel_name_parse(segment, &alone) != 0 ||
+        alone.namespace_len != segment.len) {
+        return false;
+    }
+    buffer_append(out, segment);
+    return true;
+}
+
+static void fill(struct claim_filling *f, struct bytes rest);
+
+static void put(struct claim_filling *f,
+                struct bytes value,
+                bool mapped,
+                struct bytes rest)
+{
+    size_t len = f->text.len;
+
+    if (mapped ? append_mapped(value, &f->text)
+               : append_plain(value, &f->text)) {
         fill(f, rest);
         f->text.len = len;
     }
@@ -89,23 +132,22 @@ static void put(struct claim_filling *f, struct bytes value, struct bytes rest)
 
 static void fill(struct claim_filling *f, struct bytes rest)
 {
-    AUTO_FREE char *claim = NULL;
+    struct claim_place place;
     struct bytes value;
     struct json j;
 
-    if (rest.len == 0 || !take_place(&rest, &f->text, &value)) {
+    if (rest.len == 0 || !take_place(&rest, &f->text, &place)) {
         check(!f->text.overflowed);
         add(buffer_view(&f->text), f->right, f->rights);
         return;
     }
-    claim = texts_string(value);
-    value = json_value_find(f->claims, claim);
+    value = claim_find(f->claims, place.name);
     if (!json_value_open(&j, value, JSON_ARRAY_BEGIN)) {
-        put(f, value, rest);
+        put(f, value, place.mapped, rest);
         return;
     }
     while (f->steps++ < STEPS_MAX && json_value_item(&j, &value)) {
-        put(f, value, rest);
+        put(f, value, place.mapped, rest);
     }
 }
 
@@ -140,4 +182,164 @@ void claim_pattern_list(struct bytes value,
 
         add(bytes_text(one != NULL ? one : ""), right, rights);
     }
+}
+
+static bool looks_mapped(struct bytes text)
+{
+    for (size_t i = 0; i < text.len; i++) {
+        if (strchr("0123456789abcdef", text.data[i]) == NULL) {
+            return false;
+        }
+    }
+    return text.len == CLAIM_SEGMENT_LEN;
+}
+
+/* `affixes` is the length of the text around the placeholder in its segment. */
+static bool needs_mapping(struct bytes value, size_t affixes)
+{
+    CLEANUP(buffer_done) struct buffer text = {.cap = CHANNEL_NAME_BYTES_MAX};
+
+    return !(append_plain(value, &text) &&
+             text.len + affixes <= CHANNEL_NAME_SEGMENT_BYTES_MAX) &&
+           append_mapped(value, &text);
+}
+
+/* `asked` is what the channel has in the placeholder's position, if known. */
+static void explain_place(const struct claim_place *place,
+                          struct bytes value,
+                          struct bytes asked,
+                          size_t affixes,
+                          struct buffer *out)
+{
+    CLEANUP(buffer_done) struct buffer unused = {.cap = CLAIM_SEGMENT_LEN};
+    const char *name = (const char *)place->name.data;
+    int len = (int)place->name.len;
+    struct json j;
+    bool array = json_value_open(&j, value, JSON_ARRAY_BEGIN);
+    bool unfit = needs_mapping(value, affixes);
+
+    if (!json_value_given(value)) {
+        buffer_printf(out, "the token has no claim %.*s", len, name);
+        return;
+    }
+    if (!array && !append_mapped(value, &unused)) {
+        buffer_printf(out,
+                      "the claim %.*s is empty, or not a string or a number",
+                      len,
+                      name);
+        return;
+    }
+    while (array && !unfit && json_value_item(&j, &value)) {
+        unfit = needs_mapping(value, affixes);
+    }
+    if (place->mapped && asked.len > 0 && !looks_mapped(asked)) {
+        buffer_printf(out,
+                      "the channel must contain the claim %.*s as 'weir key "
+                      "segment' prints it",
+                      len,
+                      name);
+    } else if (!place->mapped && unfit) {
+        buffer_printf(out,
+                      "the claim %.*s is not a valid channel segment; map it "
+                      "with ${%.*s" MAPPED "} in the pattern",
+                      len,
+                      name,
+                      len,
+                      name);
+    }
+}
+
+/* Split off the next segment. A claim's name may contain slashes. */
+static struct bytes take_segment(struct bytes *rest)
+{
+    bool inside = false;
+    struct bytes segment = bytes_of(rest->data, 0);
+
+    for (; segment.len < rest->len; segment.len++) {
+        uint8_t c = rest->data[segment.len];
+
+        if (c == '/' && !inside) {
+            break;
+        }
+        inside = c == '{' || (inside && c != '}');
+    }
+    *rest = bytes_from(*rest, segment.len + (segment.len < rest->len));
+    return segment;
+}
+
+/* Whether some value could make the pattern's `segment` equal `asked`. */
+static bool explain_segment(struct bytes segment,
+                            struct bytes claims,
+                            struct bytes asked,
+                            struct buffer *out)
+{
+    CLEANUP(buffer_done) struct buffer front = {.cap = segment.len};
+    struct claim_place place;
+    size_t affixes;
+
+    if (!take_place(&segment, &front, &place)) {
+        return bytes_equal(segment, asked);
+    }
+    affixes = front.len + segment.len;
+    if (asked.len <= affixes ||
+        !bytes_starts_with(asked, buffer_view(&front)) ||
+        !bytes_ends_with(asked, segment)) {
+        return false;
+    }
+    if (out->len == 0) {
+        explain_place(&place,
+                      claim_find(claims, place.name),
+                      bytes_of(asked.data + front.len, asked.len - affixes),
+                      affixes,
+                      out);
+    }
+    return true;
+}
+
+static bool explain_unfilled(struct bytes pattern,
+                             struct bytes claims,
+                             struct buffer *out)
+{
+    CLEANUP(buffer_done) struct buffer unused = {.cap = pattern.len};
+    struct claim_place place;
+    size_t before = out->len;
+
+    while (out->len == before && pattern.len > 0 &&
+           take_place(&pattern, &unused, &place)) {
+        explain_place(
+            &place, claim_find(claims, place.name), bytes_of(NULL, 0), 0, out);
+    }
+    return out->len > before;
+}
+
+bool claim_pattern_explain(struct bytes pattern,
+                           struct bytes claims,
+                           const struct channel_name *channel,
+                           struct buffer *out)
+{
+    CLEANUP(buffer_done) struct buffer reason = {.cap = 2 * pattern.len + 128};
+    struct bytes rest;
+    struct bytes asked;
+
+    if (channel == NULL) {
+        return explain_unfilled(pattern, claims, out);
+    }
+    rest = bytes_from(channel_name_view(channel), 1);
+    pattern = bytes_from(pattern, pattern.data[0] == '/');
+    while (bytes_split(&rest, '/', &asked)) {
+        struct bytes segment = take_segment(&pattern);
+
+        if (bytes_equal_text(segment, "*")) {
+            break;
+        }
+        if (segment.len == 0 || bytes_equal_text(asked, "*") ||
+            !explain_segment(segment, claims, asked, &reason)) {
+            return false;
+        }
+    }
+    if (pattern.len > 0 || reason.len == 0) {
+        return false;
+    }
+    buffer_append(out, buffer_view(&reason));
+    return true;
 }

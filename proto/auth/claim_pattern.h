@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Patterns with places for claims: "/users/${sub}/inbox". A value that is not
- * one segment of a channel fills no place, so none makes a pattern wider than
- * its author meant. An array fills it with each of its items. */
+/* Patterns with placeholders for claims: "/users/${sub}/inbox". A value that is
+ * not one channel segment fills no placeholder, so it cannot widen a pattern.
+ * "${sub|segment}" takes any value, through claim_segment(). An array fills a
+ * placeholder with each of its items. */
 #ifndef PROTO_AUTH_CLAIM_PATTERN_H
 #define PROTO_AUTH_CLAIM_PATTERN_H
 
@@ -23,5 +24,13 @@ void claim_pattern_fill(struct bytes pattern,
 void claim_pattern_list(struct bytes value,
                         enum right right,
                         struct buffer *rights);
+
+/* If a valid pattern has the shape of `channel` but a claim cannot fill it, or
+ * the channel lacks the mapped form, append the reason and return true. The
+ * reason names the claim but never its value. A NULL channel is any. */
+bool claim_pattern_explain(struct bytes pattern,
+                           struct bytes claims,
+                           const struct channel_name *channel,
+                           struct buffer *out);
 
 #endif

@@ -69,6 +69,7 @@ struct command {
     X(key_revoke_command)      \
     X(key_revoke_list_command) \
     X(key_secret_command)      \
+    X(key_segment_command)     \
     X(log_command)             \
     X(log_backup_command)      \
     X(log_restore_command)     \

@@ -90,6 +90,36 @@ int settings_auth_add(struct settings *s,
     return 0;
 }
 
+int settings_auth_add_role(struct auth_provider *p,
+                           struct bytes title,
+                           void **ret,
+                           struct why *why)
+{
+    if (title.len == 0 || title.len > TITLE_BYTES_MAX) {
+        return why_set(why,
+                       RC_MALFORMED,
+                       "role: the name must be 1 to %d bytes",
+                       TITLE_BYTES_MAX);
+    }
+    if (p->role_count == AUTH_ROLES_MAX) {
+        return why_set(why,
+                       RC_TOO_LARGE,
+                       "a provider can have at most %d roles",
+                       AUTH_ROLES_MAX);
+    }
+    for (size_t i = 0; i < p->role_count; i++) {
+        if (bytes_equal_text(title, p->roles[i].name)) {
+            return why_set(
+                why, RC_EXISTS, "role '%s' is defined twice", p->roles[i].name);
+        }
+    }
+    p->roles = alloc_resize(p->roles, (p->role_count + 1) * sizeof(*p->roles));
+    p->roles[p->role_count] = (struct auth_role){.name = texts_string(title)};
+    *ret = &p->roles[p->role_count++];
+    settings_value_begin(&settings_titled_role, *ret);
+    return 0;
+}
+
 static uint64_t mix(uint64_t source, struct bytes more)
 {
     const uint64_t both[] = {source, hash_name(more)};
@@ -167,6 +197,30 @@ static int make_regex(const char *name,
     return rc == 0 ? 0 : why_wrap(why, rc, "%s", name);
 }
 
+/* Roles extend the source only where there are some: stored resume records
+ * depend on the sources that earlier releases computed. */
+static int make_roles(struct auth_provider *p, struct why *why)
+{
+    for (size_t i = 0; i < p->role_count; i++) {
+        const struct auth_role *role = &p->roles[i];
+        size_t patterns = 0;
+
+        for (enum right right = 0; right < RIGHTS_OF_CHANNELS; right++) {
+            patterns += role->patterns[right].count;
+        }
+        if (patterns == 0) {
+            return why_set(why,
+                           RC_MALFORMED,
+                           "role \"%s\": needs a channel in publish, "
+                           "subscribe, history or presence",
+                           role->name);
+        }
+        p->source +=
+            mix_text(source_of(&settings_titled_role, role), role->name);
+    }
+    return 0;
+}
+
 static int make_provider(struct auth_provider *p,
                          const char *api,
                          struct why *why)
@@ -186,6 +240,7 @@ static int make_provider(struct auth_provider *p,
         rc = read_keys(p, why);
     }
     p->source = mix_text(source_of(table, p), api);
+    rc = rc == 0 ? make_roles(p, why) : rc;
     p->keys_source =
         mix_text(mix_text(mix_text(p->mode, p->issuer), p->jwks), p->jwks_text);
     return rc == 0 ? 0 : why_wrap(why, rc, "%s \"%s\"", table->of, p->name);

@@ -19,6 +19,12 @@ int settings_auth_add(struct settings *s,
                       void **ret,
                       struct why *why);
 
+/* The same for a role of a provider. */
+int settings_auth_add_role(struct auth_provider *p,
+                           struct bytes title,
+                           void **ret,
+                           struct why *why);
+
 /* Complete the server's auth rules: what an API has of them, or that and all
  * that is the node's own. Once. */
 int settings_auth_api(struct settings *s, struct why *why);

@@ -45,6 +45,7 @@ struct load {
     char section[NAME_BYTES_MAX];       /* "limits." while inside limits */
     unsigned lines[ENTRIES_MAX]; /* where each entry was set; 0: nowhere */
     unsigned titled_lines[ENTRIES_MAX];
+    unsigned role_lines[ENTRIES_MAX];
     unsigned copies_line; /* that wants some of a namespace; 0: none does */
     unsigned line;        /* that a complaint is about */
     const char *name;     /* of the file */
@@ -104,13 +105,19 @@ static int assign(const struct settings_entry *entry,
         entry, target, item->values, item->value_count, why);
 }
 
+static unsigned *lines_of(struct load *l, const struct settings_table *table)
+{
+    return table == &settings_table_node    ? l->lines
+           : table == &settings_titled_role ? l->role_lines
+                                            : l->titled_lines;
+}
+
 static int take_setting(struct load *l,
                         struct config_text_item *item,
                         struct why *why)
 {
     const struct settings_table *table = l->table;
-    unsigned *lines =
-        table == &settings_table_node ? l->lines : l->titled_lines;
+    unsigned *lines = lines_of(l, table);
     char name[NAME_BYTES_MAX];
     const struct settings_entry *entry;
     unsigned *line;
@@ -170,11 +177,13 @@ static int open_titled(struct load *l,
     } else if (table == &settings_titled_namespace) {
         rc = settings_add_namespace(l->settings, item->title, &name_space, why);
         l->target = name_space;
+    } else if (table == &settings_titled_role) {
+        rc = settings_auth_add_role(l->target, item->title, &l->target, why);
     } else {
         rc =
             settings_auth_add(l->settings, table, item->title, &l->target, why);
     }
-    memset(l->titled_lines, 0, sizeof(l->titled_lines));
+    memset(lines_of(l, table), 0, sizeof(l->titled_lines));
     l->table = table;
     l->section[0] = '\0';
     return rc;
@@ -199,6 +208,10 @@ static int open_section(struct load *l,
             strcmp(name, settings_titled_all[i]->of) == 0) {
             return open_titled(l, settings_titled_all[i], item, why);
         }
+    }
+    if (settings_table_has_roles(l->table) &&
+        strcmp(name, settings_titled_role.of) == 0) {
+        return open_titled(l, &settings_titled_role, item, why);
     }
     (void)snprintf(l->section, sizeof(l->section), "%.100s.", name);
     return settings_find_section(

@@ -52,6 +52,9 @@ int settings_find_section(const struct settings_table *table,
          i++) {
         meant_offer(&m, bytes_text(settings_titled_all[i]->of));
     }
+    if (settings_table_has_roles(table)) {
+        meant_offer(&m, bytes_text(settings_titled_role.of));
+    }
     for (size_t i = 0; i < table->count; i++) {
         const char *whole = table->entries[i].name;
         const char *dot = strrchr(whole, '.');
@@ -65,7 +68,7 @@ int settings_find_section(const struct settings_table *table,
             meant_offer(&m, section);
         }
     }
-    if (may_be) {
+    if (may_be || settings_table_has_roles(table)) {
         meant_question(&m, "", question);
     }
     return why_set(why,

@@ -149,6 +149,34 @@ static int read_providers(struct settings *s,
     return 0;
 }
 
+static int read_roles(struct auth_provider *p,
+                      struct bytes object,
+                      struct why *why)
+{
+    struct json_token name;
+    struct bytes value;
+    struct json j;
+
+    if (!json_value_open(&j, object, JSON_OBJECT_BEGIN)) {
+        return why_set(
+            why, RC_MALFORMED, "role: expected an object of roles by name");
+    }
+    while (json_value_member(&j, &name, &value)) {
+        AUTO_FREE char *title = json_value_name(name);
+        void *role;
+        int rc = settings_auth_add_role(p, bytes_text(title), &role, why);
+
+        if (rc != 0) {
+            return rc;
+        }
+        rc = settings_json_read(&settings_titled_role, "", value, role, why);
+        if (rc != 0) {
+            return why_wrap(why, rc, "role \"%.200s\"", title);
+        }
+    }
+    return 0;
+}
+
 static int read_member(const struct settings_table *table,
                        const char *name,
                        struct bytes value,
@@ -159,6 +187,10 @@ static int read_member(const struct settings_table *table,
     char section[NAME_BYTES_MAX + 1];
     int rc;
 
+    if (settings_table_has_roles(table) &&
+        strcmp(name, settings_titled_role.of) == 0) {
+        return read_roles(target, value, why);
+    }
     if (json_value_type(value) == JSON_OBJECT_BEGIN &&
         settings_table_find(table, name) == NULL) {
         bool oidc = strcmp(name, settings_titled_oidc.of) == 0;
@@ -292,6 +324,19 @@ static void print_providers(const struct auth_rules *r,
     buffer_text(out, any ? "}" : "");
 }
 
+static void print_roles(const struct auth_provider *p, struct buffer *out)
+{
+    if (p->role_count == 0) {
+        return;
+    }
+    json_edit_value(out, settings_titled_role.of, bytes_text("{"));
+    for (size_t i = 0; i < p->role_count; i++) {
+        json_edit_name(out, bytes_text(p->roles[i].name));
+        settings_json_print(&settings_titled_role, &p->roles[i], out);
+    }
+    buffer_u8(out, '}');
+}
+
 void settings_json_print(const struct settings_table *table,
                          const void *target,
                          struct buffer *out)
@@ -324,6 +369,8 @@ void settings_json_print(const struct settings_table *table,
 
         print_providers(r, AUTH_OPENID_CONNECT, out);
         print_providers(r, AUTH_AMAZON_COGNITO_USER_POOLS, out);
+    } else if (settings_table_has_roles(table)) {
+        print_roles(target, out);
     }
     buffer_u8(out, '}');
     settings_value_free(table, initial);

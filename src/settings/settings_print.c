@@ -166,7 +166,10 @@ void settings_print_sample(struct buffer *out)
         "# One section per JWT provider; user_pool has the same settings.\n"
         "#auth.oidc \"NAME\" {\n");
     print_table(&settings_titled_oidc, "#    ", out);
+    buffer_text(out, "#    role \"NAME\" {\n");
+    print_table(&settings_titled_role, "#        ", out);
     buffer_text(out,
+                "#    }\n"
                 "#}\n\n"
                 "# One section per name in client certificates.\n"
                 "#auth.certificate \"NAME\" {\n");
@@ -206,5 +209,7 @@ void settings_print_help(struct buffer *out)
                       settings_titled_all[i]->of);
         print_help_of(settings_titled_all[i], out);
     }
+    buffer_text(out, "\nSettings of each role \"NAME\" { } of a provider:\n");
+    print_help_of(&settings_titled_role, out);
     check(!out->overflowed);
 }

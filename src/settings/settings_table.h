@@ -90,7 +90,16 @@ extern const struct settings_table settings_titled_oidc;
 extern const struct settings_table settings_titled_user_pool;
 extern const struct settings_table settings_titled_certificate;
 
-/* All but the node's, and a NULL. */
+/* struct auth_role: a section within a provider's. */
+extern const struct settings_table settings_titled_role;
+
+static inline bool settings_table_has_roles(const struct settings_table *table)
+{
+    return table == &settings_titled_oidc ||
+           table == &settings_titled_user_pool;
+}
+
+/* All but the node's and the role's, and a NULL. */
 extern const struct settings_table *const settings_titled_all[];
 
 static inline bool settings_table_is_list(const struct settings_entry *entry)

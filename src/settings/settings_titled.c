@@ -207,7 +207,8 @@ static const struct settings_entry provider_entries[] = {
              AGAIN),
     PATTERNS("subscribe", patterns[RIGHT_SUBSCRIBE], "",
              "Channels and patterns that the client may subscribe to. In all "
-             "patterns, ${NAME} is replaced by a claim.", AGAIN),
+             "patterns, ${NAME} is replaced by a claim, and ${NAME|segment} by "
+             "what 'weir key segment' prints for it.", AGAIN),
     PATTERNS("history", patterns[RIGHT_HISTORY], "",
              "Channels and patterns whose history the client may read. "
              "Defaults to subscribe.", AGAIN),
@@ -225,6 +226,31 @@ static const struct settings_entry provider_entries[] = {
     PATTERNS("within", within, "*",
              "Patterns that limit all permissions of all tokens from this "
              "provider.", AGAIN),
+};
+#undef OWNER
+
+#define OWNER struct auth_role
+static const struct settings_entry role_entries[] = {
+    TEXT("claim", claim, "roles",
+         "Claim that lists the token's roles, groups or scopes, such as scope "
+         "or realm_access.roles.", AGAIN),
+    LIST("values", values, "", SETTINGS_LIST_MAX,
+         "The role applies if the claim has one of these values. Defaults to "
+         "the role's name.", AGAIN, OPTIONAL),
+    BOOL("split", split, "true",
+         "Treat a claim that is one string as a space-separated list. Turn it "
+         "off if the provider's role names contain spaces.", AGAIN),
+    PATTERNS("publish", patterns[RIGHT_PUBLISH], "",
+             "Channels and patterns that the role adds for publishing.", AGAIN),
+    PATTERNS("subscribe", patterns[RIGHT_SUBSCRIBE], "",
+             "Channels and patterns that the role adds for subscribing.",
+             AGAIN),
+    PATTERNS("history", patterns[RIGHT_HISTORY], "",
+             "Channels and patterns that the role adds for history. Defaults "
+             "to subscribe, unless the provider sets history.", AGAIN),
+    PATTERNS("presence", patterns[RIGHT_PRESENCE], "",
+             "Channels and patterns that the role adds for presence. Defaults "
+             "to subscribe, unless the provider sets presence.", AGAIN),
 };
 #undef OWNER
 
@@ -258,6 +284,7 @@ const struct settings_table settings_titled_oidc =
     TABLE("auth.oidc", provider_entries);
 const struct settings_table settings_titled_user_pool =
     TABLE("auth.user_pool", provider_entries);
+const struct settings_table settings_titled_role = TABLE("role", role_entries);
 const struct settings_table settings_titled_certificate =
     TABLE("auth.certificate", certificate_entries);
 

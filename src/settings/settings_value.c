@@ -282,7 +282,8 @@ static int assign_list(const struct settings_entry *entry,
         if (entry->patterns && !claim_pattern_valid(values[i])) {
             return malformed(
                 values[i],
-                "a channel or pattern with at most one ${CLAIM} per segment",
+                "a channel or pattern with at most one ${CLAIM} per segment; "
+                "${CLAIM|segment} takes 40 of a segment's 50 characters",
                 why);
         }
     }

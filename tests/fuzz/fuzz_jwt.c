@@ -13,6 +13,8 @@
 #include "src/node/auth/revocation.h"
 #include "src/node/control/auth_rules.h"
 
+#include <string.h>
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 
 static void encode(struct bytes part, const char *behind, struct buffer *out)
@@ -25,19 +27,29 @@ static void encode(struct bytes part, const char *behind, struct buffer *out)
 
 static void as_grant(const struct jwt *token, struct bytes any_pattern)
 {
-    static char own[] = "/u/${sub}/g-${groups}";
+    static char own[] = "/u/${sub|segment}/g-${realm.groups}";
     static char all[] = "*";
     static char claim[] = "read";
+    struct auth_role role = {
+        .name = claim,
+        .claim = (char[]){"realm.groups"},
+        .split = true,
+        .patterns = {[RIGHT_HISTORY] = {(char *[]){own}, 1}}};
     const struct auth_provider provider = {.mode =
                                                AUTH_AMAZON_COGNITO_USER_POOLS,
                                            .patterns = {{(char *[]){own}, 1}},
                                            .claims = {NULL, claim},
+                                           .roles = &role,
+                                           .role_count = 1,
                                            .within = {(char *[]){all}, 1}};
     struct bytes pattern;
     struct bytes rest;
     enum right right;
+    char reason[GRANT_REASON_BYTES_MAX];
+    struct channel_name channel;
     struct grant g;
 
+    check(channel_name_parse(bytes_text("/u/a/g-b"), &channel) == 0);
     grant_of_token(&g, &provider, token);
     for (rest = buffer_view(&g.rights);
          rights_next(&rest, &right, &pattern) && right == RIGHT_PUBLISH;) {
@@ -50,7 +62,14 @@ static void as_grant(const struct jwt *token, struct bytes any_pattern)
         }
         check(count == 4);
     }
+    check(strpbrk(grant_explain(
+                      &g, &provider, RIGHT_HISTORY, &channel, "no", reason),
+                  "\"\\\n") == NULL);
     if (claim_pattern_valid(any_pattern)) {
+        (void)claim_pattern_explain(
+            any_pattern, token->claims, &channel, &g.question);
+        (void)claim_pattern_explain(
+            any_pattern, token->claims, NULL, &g.question);
         claim_pattern_fill(
             any_pattern, token->claims, RIGHT_PUBLISH, &g.rights);
     }

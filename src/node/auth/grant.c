@@ -9,10 +9,10 @@
 #include "base/larger.h"
 #include "base/moment.h"
 #include "base/texts.h"
-#include "proto/auth/claim_pattern.h"
 #include "proto/json/json.h"
 #include "proto/json/json_value.h"
 #include "src/node/auth/authority.h"
+#include "src/node/auth/permissions.h"
 #include "src/node/control/namespace.h"
 
 #include <inttypes.h>
@@ -117,58 +117,17 @@ void grant_of_key(struct grant *g,
     }
 }
 
-static void fill(const struct texts *patterns,
-                 struct bytes claims,
-                 enum right right,
-                 struct buffer *rights)
-{
-    for (size_t i = 0; i < patterns->count; i++) {
-        claim_pattern_fill(
-            bytes_text(patterns->items[i]), claims, right, rights);
-    }
-}
-
-/* Where nothing is said of any right, all is allowed, as at AWS. History and
- * presence of which nothing is said go with subscribing. */
-static void take_patterns(struct grant *g,
-                          const struct texts *patterns,
-                          char *const *listing,
-                          struct bytes claims)
-{
-    bool said[RIGHTS_OF_CHANNELS];
-    bool any = false;
-
-    for (enum right right = 0; right < RIGHTS_OF_CHANNELS; right++) {
-        said[right] = texts_given(&patterns[right]) || listing[right] != NULL;
-        any |= said[right];
-    }
-    for (enum right right = 0; right < RIGHTS_OF_CHANNELS; right++) {
-        enum right as =
-            said[right] || right == RIGHT_PUBLISH ? right : RIGHT_SUBSCRIBE;
-
-        if (!any) {
-            claim_pattern_fill(bytes_text("*"), claims, right, &g->rights);
-        }
-        fill(&patterns[as], claims, right, &g->rights);
-        if (listing[as] != NULL) {
-            claim_pattern_list(
-                json_value_find(claims, listing[as]), right, &g->rights);
-        }
-    }
-}
-
 void grant_of_account(struct grant *g,
                       enum auth_mode mode,
                       const struct auth_account *account)
 {
-    static char *const none[RIGHTS_OF_CHANNELS];
     struct buffer *out = &g->identity;
 
     grant_init(g, mode, account->source, bytes_text(account->id));
     g->terms.end_ms = limiter_stricter(MOMENT_NEVER, account->expires_ms);
     g->admin = account->admin;
     g->system = true;
-    take_patterns(g, account->patterns, none, bytes_of(NULL, 0));
+    permissions_of_account(account, &g->rights);
     buffer_text(out, "\"username\":");
     json_value_quote(bytes_text(account->id), out);
     if (mode == AUTH_AWS_IAM) {
@@ -244,10 +203,8 @@ void grant_of_token(struct grant *g,
     AUTO_FREE char *sub = json_value_string(token->sub);
     AUTO_FREE char *jti = json_value_string(token->jti);
     uint64_t name = hash_name(token->signed_text);
-    CLEANUP(buffer_done) struct buffer bounds;
     char id[GRANT_ID_BYTES_MAX + 1];
 
-    buffer_init(&bounds, RIGHTS_BYTES_MAX);
     grant_init(g,
                provider->mode,
                provider->source,
@@ -255,11 +212,7 @@ void grant_of_token(struct grant *g,
     g->terms.names[GRANT_CREDENTIAL] = name;
     g->terms.names[GRANT_OTHER] = jti != NULL ? name_of_id(bytes_text(jti)) : 0;
     take_times(g, provider, token);
-    take_patterns(g, provider->patterns, provider->claims, token->claims);
-    for (enum right right = 0; right < RIGHTS_OF_CHANNELS; right++) {
-        fill(&provider->within, token->claims, right, &bounds);
-    }
-    rights_narrow(&g->rights, buffer_view(&bounds));
+    permissions_of_token(provider, token->claims, &g->rights);
     print_identity(provider->mode, token, &g->identity);
 }
 
@@ -302,4 +255,46 @@ const char *grant_lacks(const struct grant *g,
     return channel->wildcard && g->wildcard_denied
                ? "no permission to use wildcards"
                : NULL;
+}
+
+const char *grant_explain(const struct grant *g,
+                          const struct auth_provider *provider,
+                          enum right right,
+                          const struct channel_name *channel,
+                          const char *lack,
+                          char room[GRANT_REASON_BYTES_MAX])
+{
+    CLEANUP(buffer_done) struct buffer identity = {.cap = g->identity.len + 2};
+    CLEANUP(buffer_done) struct buffer detail = {.cap = RIGHTS_BYTES_MAX};
+    struct channel_name unscoped;
+
+    if (channel != NULL) {
+        channel = channel_name_unscoped(channel, &unscoped);
+        if (rights_cover(buffer_view(&g->rights), right, channel) > 0) {
+            return lack;
+        }
+    }
+    buffer_u8(&identity, '{');
+    buffer_append(&identity, buffer_view(&g->identity));
+    buffer_u8(&identity, '}');
+    if (!permissions_explain(provider,
+                             json_value_find(buffer_view(&identity), "claims"),
+                             right,
+                             channel,
+                             &detail)) {
+        return lack;
+    }
+    /* Reasons are logged and sent between quotes, without escaping. */
+    for (size_t i = 0; i < detail.len; i++) {
+        if (detail.data[i] != ' ' && !is_plain(bytes_of(&detail.data[i], 1))) {
+            detail.data[i] = '?';
+        }
+    }
+    (void)snprintf(room,
+                   GRANT_REASON_BYTES_MAX,
+                   "%s: %.*s",
+                   lack,
+                   (int)detail.len,
+                   (const char *)detail.data);
+    return room;
 }

@@ -13,6 +13,7 @@
 #include "src/node/control/limiter.h"
 
 #define GRANT_ID_BYTES_MAX API_KEY_ID_BYTES_MAX
+#define GRANT_REASON_BYTES_MAX 320
 #define GRANT_IDENTITY_BYTES_MAX ((size_t)256 << 10)
 
 /* By which it can be revoked: a hash_name() each, or 0. */
@@ -86,5 +87,15 @@ const char *grant_untimely(const struct grant *g, uint64_t wall_ms);
 const char *grant_lacks(const struct grant *g,
                         enum right right,
                         const struct channel_name *channel);
+
+/* For a token of `provider` that lacks a channel permission: the reason `lack`,
+ * extended in `room` by the claim or role that is the cause, if there is one.
+ * `channel` is NULL if it has that permission on no channel at all. */
+const char *grant_explain(const struct grant *g,
+                          const struct auth_provider *provider,
+                          enum right right,
+                          const struct channel_name *channel,
+                          const char *lack,
+                          char room[GRANT_REASON_BYTES_MAX]);
 
 #endif

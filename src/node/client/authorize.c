@@ -141,6 +141,23 @@ static bool is_foreign(const struct client *c,
         c, wide ? &as_the_api : c->shard->admitted_rules, standing);
 }
 
+static const char *explain(struct shard *shard,
+                           const struct grant *g,
+                           enum right right,
+                           const struct channel_name *channel,
+                           const char *lack)
+{
+    const struct auth_provider *provider =
+        (AUTH_BIT(g->terms.mode) & AUTH_JWT_MODES) != 0
+            ? apis_provider(&shard->options.rules, g->terms.source)
+            : NULL;
+
+    return provider != NULL && right < RIGHTS_OF_CHANNELS
+               ? grant_explain(
+                     g, provider, right, channel, lack, shard->lack_text)
+               : lack;
+}
+
 /* Whether who it is may not do that. */
 static bool forbids(const struct client *c,
                     const struct mode_ask *ask,
@@ -152,7 +169,8 @@ static bool forbids(const struct client *c,
     const struct grant *g = a->grant;
     enum problem no =
         channel != NULL ? PROBLEM_FORBIDDEN : PROBLEM_UNAUTHORIZED;
-    const char *lack = grant_lacks(g, ask->right, channel);
+    enum right right = ask->right;
+    const char *lack = grant_lacks(g, right, channel);
 
     if (channel != NULL && rules == NULL) {
         return mode_refuse(
@@ -175,13 +193,14 @@ static bool forbids(const struct client *c,
     }
     for (unsigned more = ask->more_rights; lack == NULL && more != 0;
          more &= more - 1) {
-        lack = grant_lacks(g, (enum right)__builtin_ctz(more), channel);
+        right = (enum right)__builtin_ctz(more);
+        lack = grant_lacks(g, right, channel);
     }
     return lack != NULL &&
            mode_refuse(a,
                        g->terms.mode == AUTH_AWS_IAM ? PROBLEM_ACCESS_DENIED
                                                      : no,
-                       lack);
+                       explain(c->shard, g, right, channel, lack));
 }
 
 /* Remember which responses count as newer than the request. */
@@ -266,12 +285,12 @@ static void count_failure(struct client *c, const struct mode_answer *a)
 
 static void tell_refused(const struct client *c,
                          const struct mode_ask *ask,
-                         const struct mode_answer *a,
+                         const struct grant *grant,
+                         const char *reason,
                          bool identified)
 {
     const struct shard_options *options = &c->shard->options;
-    struct shard_refusal refusal = {.address = &c->address,
-                                    .reason = a->reason};
+    struct shard_refusal refusal = {.address = &c->address, .reason = reason};
 
     shard_count_api(c, api_refusals, 1);
     if (identified && ask->channel != NULL) {
@@ -283,9 +302,9 @@ static void tell_refused(const struct client *c,
     audit(c,
           &(struct audit_entry){.kind = AUDIT_REFUSED,
                                 .operation = rights_name(ask->right),
-                                .grant = a->grant,
+                                .grant = grant,
                                 .channel = ask->channel,
-                                .reason = a->reason});
+                                .reason = reason});
 }
 
 static void tell_granted(const struct client *c,
@@ -375,7 +394,7 @@ enum problem authorize_ask(struct client *client, struct mode_ask *ask)
         return PROBLEM_NONE;
     }
     shard->refused_for = answer.reason;
-    tell_refused(client, ask, &answer, identified);
+    tell_refused(client, ask, answer.grant, answer.reason, identified);
     return answer.problem;
 }
 
@@ -396,10 +415,20 @@ enum problem authorize_head(struct client *client,
     const struct grant *grant = client->shard->admitted;
 
     client->publisher = grant != NULL || problem != PROBLEM_NONE;
-    return grant != NULL && right == RIGHT_PUBLISH &&
-                   !authorize_publishes(client, grant)
-               ? PROBLEM_FORBIDDEN
-               : problem;
+    if (grant == NULL || right != RIGHT_PUBLISH ||
+        authorize_publishes(client, grant)) {
+        return problem;
+    }
+    tell_refused(client,
+                 &ask,
+                 grant,
+                 explain(client->shard,
+                         grant,
+                         right,
+                         NULL,
+                         "no publish permission in any existing namespace"),
+                 true);
+    return PROBLEM_FORBIDDEN;
 }
 
 bool authorize_publishes(const struct client *client, const struct grant *grant)

@@ -28,8 +28,22 @@ struct auth_rules *auth_rules_ref(struct auth_rules *r)
     return r;
 }
 
+static void free_role(struct auth_role *role)
+{
+    for (size_t i = 0; i < RIGHTS_OF_CHANNELS; i++) {
+        texts_done(&role->patterns[i]);
+    }
+    free(role->name);
+    free(role->claim);
+    texts_done(&role->values);
+}
+
 static void free_provider(struct auth_provider *p)
 {
+    for (size_t i = 0; i < p->role_count; i++) {
+        free_role(&p->roles[i]);
+    }
+    free(p->roles);
     for (size_t i = 0; i < RIGHTS_OF_CHANNELS; i++) {
         texts_done(&p->patterns[i]);
         free(p->claims[i]);

@@ -37,6 +37,7 @@ enum auth_mode {
     (AUTH_BIT(AUTH_OPENID_CONNECT) | AUTH_BIT(AUTH_AMAZON_COGNITO_USER_POOLS))
 
 #define AUTH_PROVIDERS_MAX 64
+#define AUTH_ROLES_MAX 256     /* of each provider */
 #define AUTH_ACCOUNTS_MAX 1024 /* of each kind */
 #define AUTH_PROXIES_MAX 64
 #define AUTH_LEEWAY_MS_MAX 300000
@@ -45,6 +46,15 @@ enum auth_token_use {
     AUTH_TOKEN_ANY,
     AUTH_TOKEN_ID,
     AUTH_TOKEN_ACCESS,
+};
+
+/* Further permissions for tokens whose claim has one of some values. */
+struct auth_role {
+    char *name;
+    char *claim;
+    struct texts values; /* not given: the name */
+    bool split;
+    struct texts patterns[RIGHTS_OF_CHANNELS];
 };
 
 /* Somebody who signs JSON Web Tokens. It owns all that it points to. */
@@ -66,6 +76,8 @@ struct auth_provider {
     struct texts patterns[RIGHTS_OF_CHANNELS]; /* claim_pattern.h */
     char *claims[RIGHTS_OF_CHANNELS];          /* that list patterns */
     struct texts within;
+    struct auth_role *roles;
+    size_t role_count;
 
     /* Made of that. */
     struct regex *client_regex;

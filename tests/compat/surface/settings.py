@@ -43,9 +43,8 @@ def scratch_file():
 def complaint(name):
     """What the parser says about a file with only that setting."""
     file = scratch_file()
-    section, titled, rest = name.partition(".*.")
-    file.write_text(f'{section} "x" {{ {rest} = 1 }}\n' if titled
-                    else f"{name} = 1\n")
+    file.write_text(name.replace(".*.", ' "x" { ') + " = 1" +
+                    " }" * name.count(".*.") + "\n")
     return subprocess.run([PROGRAM, "serve", "--config", file, "--check"],
                           capture_output=True, text=True, check=False,
                           timeout=SETTLE_S).stderr

@@ -145,6 +145,13 @@ def publish(node, who, channel="/default/a", *events):
                compact({"channel": channel, "events": events or ["1"]}))
 
 
+def why_not(node, token, operation, channel):
+    """The node's reason for refusing that, or None if it allows it."""
+    query = urllib.parse.urlencode({"operation": operation, "channel": channel})
+    answer = ask(node, Shown(token), "GET", f"/event/can?{query}").json()
+    return None if answer["allowed"] else answer["reason"]
+
+
 def stream(node, who, query):
     target = f"/event/stream?{query}"
     return EventStream(node, target, fields_of(who, "", "GET", target),

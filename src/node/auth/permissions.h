@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The channel permissions (rights.h) that the settings give to an account or a
+ * token. Settings that name no permission and no role allow everything, as at
+ * AWS. History and presence default to subscribe. */
+#ifndef NODE_AUTH_PERMISSIONS_H
+#define NODE_AUTH_PERMISSIONS_H
+
+#include "base/buffer.h"
+#include "proto/key/rights.h"
+#include "src/node/control/auth_rules.h"
+
+void permissions_of_account(const struct auth_account *account,
+                            struct buffer *rights);
+
+/* The union of the provider's permissions, those of each role that the token
+ * has and those that it lists itself, limited by `within`. */
+void permissions_of_token(const struct auth_provider *provider,
+                          struct bytes claims,
+                          struct buffer *rights);
+
+/* For a token that lacks `right` on the unscoped `channel`, or with NULL on all
+ * channels: append the claim, role or limit that is the cause. False: there is
+ * no more to say than that it is not granted. */
+bool permissions_explain(const struct auth_provider *provider,
+                         struct bytes claims,
+                         enum right right,
+                         const struct channel_name *channel,
+                         struct buffer *out);
+
+#endif
