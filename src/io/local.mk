@@ -67,6 +67,8 @@ libio_a_SOURCES = \
 	%D%/net/listener.h \
 	%D%/net/liveness.c \
 	%D%/net/liveness.h \
+	%D%/net/localhost.c \
+	%D%/net/localhost.h \
 	%D%/net/lookup.c \
 	%D%/net/lookup.h \
 	%D%/net/service.c \

@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "src/io/net/localhost.h"
 #include "src/io/net/service.h"
 
 #include <pthread.h>
@@ -49,7 +50,10 @@ static int find_host(const struct address *at, struct addrinfo **found)
         found = &(*found)->ai_next;
     }
     (void)snprintf(port, sizeof(port), "%u", at->port);
-    return getaddrinfo(at->host, port, &hints, found);
+    return getaddrinfo(localhost_subdomain(at->host) ? "localhost" : at->host,
+                       port,
+                       &hints,
+                       found);
 }
 
 /* One server that is known is enough. */
