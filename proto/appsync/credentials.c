@@ -21,6 +21,8 @@ static bool keep(struct bytes name,
         field = &pairs->api_key;
     } else if (bytes_equal_nocase(name, "authorization")) {
         field = &pairs->authorization;
+    } else if (bytes_equal_nocase(name, "host")) {
+        pairs->host = json_text(value, scratch);
     }
     if (field == NULL) {
         return true;

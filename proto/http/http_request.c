@@ -33,8 +33,7 @@ struct http_request {
     const char *reason;
     uint32_t target;
     uint32_t target_end;
-    struct bytes path;
-    struct bytes query;
+    struct http_rules rules;
     struct http_body body;
     uint8_t last; /* the byte before the next byte of framing */
     bool keep_alive;
@@ -262,26 +261,23 @@ static enum http_request_event head_complete(struct http_request *r)
         .version_minor = r->parser.http_minor,
         .options = r->parser.method == HTTP_OPTIONS,
     };
-    struct http_rules rules;
 
     /* A request line without a version passes for HTTP/0.9 in llhttp, which
      * then does not call back. */
     if (on_version_complete(&r->parser) != 0) {
         return request_fail(r);
     }
-    http_rules_apply(&r->head, &line, &rules);
-    if (rules.status != 0) {
-        refuse(r, rules.status, rules.reason);
+    http_rules_apply(&r->head, &line, &r->rules);
+    if (r->rules.status != 0) {
+        refuse(r, r->rules.status, r->rules.reason);
         return request_fail(r);
     }
-    r->path = rules.path;
-    r->query = rules.query;
     r->keep_alive = llhttp_should_keep_alive(&r->parser) &&
                     (r->parser.flags & F_CONNECTION_CLOSE) == 0;
     r->upgrade = r->parser.method == HTTP_GET && line.version_minor == 1 &&
                  http_head_has_token(&r->head, "connection", "upgrade") &&
                  http_head_has_token(&r->head, "upgrade", "websocket");
-    r->expects = rules.expects_continue;
+    r->expects = r->rules.expects_continue;
     return body_begin(r);
 }
 
@@ -428,16 +424,22 @@ const char *http_request_method_name(const struct http_request *r)
     return llhttp_method_name((llhttp_method_t)r->parser.method);
 }
 
+struct bytes http_request_authority(const struct http_request *r)
+{
+    check(head_stands(r));
+    return r->rules.authority;
+}
+
 struct bytes http_request_path(const struct http_request *r)
 {
     check(head_stands(r));
-    return r->path;
+    return r->rules.path;
 }
 
 struct bytes http_request_query(const struct http_request *r)
 {
     check(head_stands(r));
-    return r->query;
+    return r->rules.query;
 }
 
 struct bytes http_request_body(const struct http_request *r)

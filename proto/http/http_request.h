@@ -87,6 +87,9 @@ struct bytes http_request_path(const struct http_request *r);  /* no query */
 struct bytes http_request_query(const struct http_request *r); /* after '?' */
 struct bytes http_request_body(const struct http_request *r);
 
+/* The host and port of an absolute-form target; len 0 for any other. */
+struct bytes http_request_authority(const struct http_request *r);
+
 /* After BODY and READY: whether the peer expects the connection to stay open
  * for another request (RFC 9112, 9.3). */
 bool http_request_keep_alive(const struct http_request *r);

@@ -70,6 +70,7 @@ static bool skip_origin(struct http_rules *rules, struct bytes *target)
             len == origin || target->data[origin] == ':') {
             refuse(rules, 400, "the request target has no valid host");
         }
+        rules->authority = bytes_of(target->data + origin, len - origin);
         *target = bytes_from(*target, len);
         return true;
     }

@@ -23,8 +23,9 @@ struct http_rules {
     int status; /* 0, or what to refuse the request with: 400, 417, 501 */
     const char *reason;
     bool expects_continue;
-    struct bytes path;  /* views into the head, or "/" */
-    struct bytes query; /* without '?' */
+    struct bytes path;      /* views into the head, or "/" */
+    struct bytes authority; /* of an absolute-form target; else len 0 */
+    struct bytes query;     /* without '?' */
 };
 
 /* The status for what llhttp itself refused: 505 for a version, 501 for a

@@ -17,14 +17,14 @@ static struct bytes take_last(struct bytes *rest, char separator)
     return last;
 }
 
-static struct bytes node_of(struct bytes element)
+static struct bytes parameter(struct bytes element, const char *wanted)
 {
     while (element.len > 0) {
         struct bytes value = take_last(&element, ';');
         struct bytes name;
 
         if (bytes_split(&value, '=', &name) &&
-            bytes_equal_nocase(name, "for")) {
+            bytes_equal_nocase(name, wanted)) {
             return value.len > 1 && value.data[0] == '"'
                        ? bytes_of(value.data + 1, value.len - 2)
                        : value;
@@ -43,11 +43,21 @@ bool forwarded_walk(enum forwarded_field field,
         struct bytes hop = take_last(&value, ',');
 
         *ret = (struct ip){{0}};
-        if (!ip_parse_authority(field == FORWARDED_X ? hop : node_of(hop),
-                                ret) ||
+        if (!ip_parse_authority(
+                field == FORWARDED_X ? hop : parameter(hop, "for"), ret) ||
             !ip_within(ret, trusted, trusted_count)) {
             return false;
         }
     }
     return true;
+}
+
+struct bytes forwarded_host(enum forwarded_field field, struct bytes value)
+{
+    struct bytes first = {0};
+
+    while (value.len > 0) {
+        first = take_last(&value, ',');
+    }
+    return field == FORWARDED_X ? first : parameter(first, "host");
 }

@@ -23,4 +23,8 @@ bool forwarded_walk(enum forwarded_field field,
                     size_t trusted_count,
                     struct ip *ret);
 
+/* The Host that the first proxy received, from the value of X-Forwarded-Host or
+ * Forwarded; len 0: not given. The client can forge it. */
+struct bytes forwarded_host(enum forwarded_field field, struct bytes value);
+
 #endif
