@@ -391,6 +391,7 @@ E2E_TESTS = \
 	%D%/compat/pacing.test \
 	%D%/compat/surface.test \
 	%D%/e2e/amplify.test \
+	%D%/e2e/api_hosts.test \
 	%D%/e2e/apis.test \
 	%D%/e2e/apply.test \
 	%D%/e2e/arrival.test \

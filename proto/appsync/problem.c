@@ -273,6 +273,21 @@ static const struct problem_row table[PROBLEM_COUNT] = {
               "subscribe, history or presence with a channel"),
     [PROBLEM_API_UNKNOWN] =
         ALIKE(404, "NotFoundException", "There is no API with this id"),
+    [PROBLEM_API_MISMATCH] =
+        ALIKE(400,
+              "BadRequestException",
+              "The host in the authorization object belongs to another API "
+              "than this connection"),
+    [PROBLEM_API_AMBIGUOUS] =
+        ALIKE(400,
+              "BadRequestException",
+              "This request fits several APIs: start its path with /apis/ID or "
+              "/apis/default, or give each API a host name with admin.dns"),
+    [PROBLEM_HOST_REPLACED] =
+        ALIKE(421,
+              "BadRequestException",
+              "A proxy replaced the Host header, which selects the API: "
+              "configure the proxy to pass it on"),
     [PROBLEM_CHANNEL_TOO_LONG] =
         ALIKE(400,
               "BadRequestException",

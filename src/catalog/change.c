@@ -12,6 +12,7 @@
 #include "proto/key/api_key.h"
 #include "src/catalog/grounds.h"
 #include "src/node/auth/authority.h"
+#include "src/node/control/auth_rules.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -176,6 +177,9 @@ const struct resource *change_put(struct change *c, const struct resource *wish)
         (r.kind == RESOURCE_NAMESPACE && !make_code(c, wish, old, &made))) {
         return NULL;
     }
+    if (old == NULL && r.kind == RESOURCE_API) {
+        (void)snprintf(c->created_api, sizeof(c->created_api), "%s", r.name);
+    }
     r.made = buffer_view(&made);
     r.created_s = old != NULL && !old->implied ? old->created_s : c->now_s;
     r.modified_s = c->now_s;
@@ -276,6 +280,17 @@ void change_dns(const struct change *c, const char *api, struct buffer *out)
     } else {
         buffer_printf(out, "%s" API_ID_PATH "%s", dns, api);
     }
+}
+
+bool change_needs_host(const struct change *c, const struct resource *api)
+{
+    unsigned modes =
+        grounds_modes(json_value_at(api->spec, "eventConfig.authProviders"));
+
+    return c->world->dns[0] != '*' && strcmp(api->name, API_ID_DEFAULT) != 0 &&
+           catalog_first(&c->catalog, RESOURCE_ASSOCIATION, api->name) ==
+               NULL &&
+           !(c->world->keys_select_api && modes == AUTH_BIT(AUTH_API_KEY));
 }
 
 /* Of "code:LINE:COLUMN: ...". */

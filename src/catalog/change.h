@@ -51,6 +51,8 @@ struct change_world {
     const struct resource *(*judge)(void *context,
                                     const struct catalog *c,
                                     struct why *why);
+
+    bool keys_select_api; /* as at the shared host of api_choice.h */
 };
 
 struct change {
@@ -58,6 +60,7 @@ struct change {
     struct catalog catalog;
     uint64_t now_s;
     bool imports; /* keys are made again, and may be near their ends */
+    char created_api[CHANGE_NAME_BYTES_MAX]; /* the latest; "": none */
 
     /* After a failure, with which all functions here return false or NULL. */
     enum change_error error;
@@ -91,6 +94,9 @@ uint64_t change_key_end_s(const struct resource *key);
 
 /* Append what clients put between "https://" and "/event" to reach an API. */
 void change_dns(const struct change *c, const char *api, struct buffer *out);
+
+/* Whether a client that drops /apis/ID from its endpoint misses this API. */
+bool change_needs_host(const struct change *c, const struct resource *api);
 
 /* Append the body of an answer that tells of the failure; returns its
  * status. */

@@ -6,6 +6,8 @@
 #include "base/buffer.h"
 #include "base/check.h"
 #include "base/cleanup.h"
+#include "proto/proxy/ip.h"
+#include "src/io/net/localhost.h"
 #include "src/io/os/issuer.h"
 #include "src/io/tls/certificate.h"
 #include "src/setup/key_file.h"
@@ -19,7 +21,7 @@
 #define AUTHORITY_DAYS 3650
 #define SERVER_DAYS 397 /* more, and browsers refuse it */
 #define SERVER_DAYS_LEFT_MIN 30
-#define HOSTS_MAX 4
+#define HOSTS_MAX 6
 
 int dev_home(char ret[FILE_PATH_BYTES_MAX], struct why *why)
 {
@@ -207,17 +209,25 @@ static int make_certificates(struct dev *dev,
                              uint64_t now_s,
                              struct why *why)
 {
-    const char *hosts[HOSTS_MAX] = {"localhost", "127.0.0.1", "::1", tls_host};
+    const char *hosts[HOSTS_MAX] = {
+        "localhost", "127.0.0.1", "::1", "*." DEV_DOMAIN};
     struct certificate_request request = {
         .name = "weir development server",
         .hosts = hosts,
-        .host_count = is_wildcard(tls_host) ? HOSTS_MAX - 1 : HOSTS_MAX,
+        .host_count = HOSTS_MAX - 2,
         .from_s = now_s - DAY_S,
         .until_s = now_s + SERVER_DAYS * DAY_S,
     };
     CLEANUP(certificate_done) struct certificate authority = {0};
-    int rc = make_authority(dev, &request, now_s, &authority, why);
+    int rc;
 
+    if (!is_wildcard(tls_host)) {
+        hosts[request.host_count++] = tls_host;
+    }
+    if (dev->dns_host[0] != '\0') {
+        hosts[request.host_count++] = dev->dns_host;
+    }
+    rc = make_authority(dev, &request, now_s, &authority, why);
     if (rc != 0) {
         return rc;
     }
@@ -226,6 +236,35 @@ static int make_certificates(struct dev *dev,
     return dev->ca_outgrown
                ? 0
                : make_server(dev, &request, now_s, &authority, why);
+}
+
+void dev_choose_dns(struct dev *dev, const char *tls_host, const char *dns)
+{
+    struct bytes host = ip_without_port(bytes_text(dns != NULL ? dns : ""));
+
+    if (bytes_starts_with(host, bytes_text("["))) {
+        host = bytes_of(host.data + 1, host.len - 2);
+    }
+    (void)snprintf(dev->dns_host,
+                   sizeof(dev->dns_host),
+                   "%.*s",
+                   (int)host.len,
+                   (const char *)host.data);
+    dev->has_subdomains =
+        dns == NULL &&
+        (strcmp(tls_host, "127.0.0.1") == 0 || strcmp(tls_host, "::1") == 0 ||
+         strcmp(tls_host, "localhost") == 0) &&
+        localhost_resolves("default." DEV_DOMAIN);
+}
+
+const char *dev_shared_host(const struct dev *dev, const char *tls_host)
+{
+    const char *host = dev->dns_host[0] != '\0' ? dev->dns_host : tls_host;
+
+    if (dev->has_subdomains || host[0] == '*') {
+        return NULL;
+    }
+    return is_wildcard(host) || strchr(host, ':') != NULL ? "" : host;
 }
 
 void dev_print_quoted(const char *text)

@@ -160,6 +160,9 @@ static int serve(struct serve *s,
     s->reload = (struct serve_reload){.options = o, .cluster = cluster};
     plane_init(&s->reload.plane, &o->settings);
     server.options.loop.shard.console = o->is_dev;
+    server.options.loop.shard.shared_host =
+        o->is_dev ? dev_shared_host(&o->dev, o->settings.tls.listen.host)
+                  : NULL;
     server.options.cluster = cluster;
     server.options.plane = plane_view(&s->reload.plane);
     server.options.on_ready = on_ready;

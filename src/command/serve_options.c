@@ -205,6 +205,7 @@ static int begin_dev(const struct options *o,
     set(s, "auth.iam.credentials_file", dev->aws_credentials);
     s->auth.connect_modes |= AUTH_BIT(AUTH_AWS_IAM);
     s->auth.publish_modes = s->auth.subscribe_modes = s->auth.connect_modes;
+    s->keys_select_api = true;
     s->server.any_namespace = !options_has(o, "fixed-namespaces");
     own_files(dev, s);
     return config != NULL ? settings_file_read(s, config, NULL, why) : 0;
@@ -224,18 +225,23 @@ static int read_dev(const struct options *o, struct serve_options *ret)
     if (status != 0) {
         return status;
     }
+    own_files(&ret->dev, s);
+    status = read_settings(o, NULL, s);
+    if (status != 0) {
+        return status;
+    }
+    if (s->server.listen.host[0] == '\0') {
+        return options_complain(o->command,
+                                "a development node cannot have listen = none");
+    }
+    dev_choose_dns(&ret->dev, s->tls.listen.host, s->dns);
+    s->dns_domain = ret->dev.has_subdomains ? DEV_DOMAIN : NULL;
     if (dev_prepare(
             &ret->dev, s->tls.listen.host, (uint64_t)time(NULL), &why) != 0) {
         return options_fail(o, &why);
     }
     ret->is_dev = true;
-    own_files(&ret->dev, s);
-    status = read_settings(o, NULL, s);
-    if (status == 0 && s->server.listen.host[0] == '\0') {
-        return options_complain(o->command,
-                                "a development node cannot have listen = none");
-    }
-    return status;
+    return 0;
 }
 
 int serve_options_issuers(const struct settings *s,
@@ -395,6 +401,7 @@ int serve_options_read_again(const struct serve_options *o,
         check(rc != 0 ||
               take_all(o->command_line, ret) == 0); /* as at the start */
         own_files(&o->dev, ret);
+        ret->dns_domain = o->settings.dns_domain;
     }
     if (rc == 0) {
         rc = load_settings(

@@ -42,6 +42,8 @@ libnode_a_SOURCES = \
 	%D%/auth/revocation.h \
 	%D%/auth/token.c \
 	%D%/auth/token.h \
+	%D%/client/api_choice.c \
+	%D%/client/api_choice.h \
 	%D%/client/arrival.c \
 	%D%/client/arrival.h \
 	%D%/client/audit.c \

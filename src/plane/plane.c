@@ -107,6 +107,12 @@ static void find_dns(const struct plane *p,
     if (said != NULL) {
         (void)snprintf(
             ret, ADDRESS_URL_BYTES_MAX, "%.*s", (int)strcspn(said, "/"), said);
+    } else if (p->file->dns_domain != NULL) {
+        (void)snprintf(ret,
+                       ADDRESS_URL_BYTES_MAX,
+                       "*.%s:%u",
+                       p->file->dns_domain,
+                       p->clients.port);
     } else if (everywhere && host.len > 0) {
         (void)snprintf(ret,
                        ADDRESS_URL_BYTES_MAX,
@@ -139,8 +145,13 @@ static void begin_work(struct plane_work *w,
 {
     *w = (struct plane_work){
         .plane = p, .node = node, .now_ms = clock_now().wall_ms};
-    w->world = (struct change_world){
-        w, randombytes_buf, p->issuer, w->dns, try_code, judge};
+    w->world = (struct change_world){w,
+                                     randombytes_buf,
+                                     p->issuer,
+                                     w->dns,
+                                     try_code,
+                                     judge,
+                                     node->keys_select_api};
     w->change = (struct change){.world = &w->world, .now_s = w->now_ms / 1000};
     catalog_read(&w->change.catalog, p->registry);
 }
@@ -395,6 +406,20 @@ static bool run(struct change *c,
     return operation_run(c, &request, &call->answer);
 }
 
+/* CreateApi has no field for a note, so the log is where its caller can look.
+ */
+static void tell_without_host(const struct change *c)
+{
+    const struct resource *api =
+        catalog_find(&c->catalog, RESOURCE_API, "", c->created_api);
+
+    if (api != NULL && change_needs_host(c, api)) {
+        logger_line(LOGGER_CATALOG_NO_HOST_NAME,
+                    "api=%s action=\"set admin.dns to *.DOMAIN\"",
+                    api->name);
+    }
+}
+
 static void answer(void *context, struct call *call)
 {
     struct bytes host = buffer_view(&call->fields);
@@ -415,6 +440,7 @@ static void answer(void *context, struct call *call)
         call->status = 200;
         if (kept) {
             keep(&w, bytes_of(NULL, 0), false);
+            tell_without_host(&w.change);
         }
         return;
     }

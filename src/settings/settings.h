@@ -32,6 +32,8 @@ struct settings {
     enum logger_level log_level;
     bool watch_files;
     const char *dns;
+    const char *dns_domain; /* of APIs without `dns`; set by --dev */
+    bool keys_select_api;   /* see api_choice.h; set by --dev */
     struct texts allowed_origins;
     struct texts hosts;
     struct texts proxies;

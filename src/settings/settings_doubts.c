@@ -157,6 +157,15 @@ static void doubt_backends(const struct settings *s, doubt_teller *tell)
     }
 }
 
+static void doubt_dns(const char *dns, doubt_teller *tell)
+{
+    if (dns != NULL && dns[0] == '*' && strchr(dns + 2, '.') == NULL) {
+        tell("admin.dns",
+             "TLS clients reject a wildcard directly below a top-level name; "
+             "add a label, as in *.weir.localhost");
+    }
+}
+
 void settings_doubts_tell(const struct settings *s,
                           bool is_dev,
                           void (*tell)(const char *setting, const char *reason))
@@ -177,6 +186,7 @@ void settings_doubts_tell(const struct settings *s,
         doubt_origins("origins", &s->namespaces[i].rules.origins, tell);
     }
     doubt_modes(s, is_dev, tell);
+    doubt_dns(s->dns, tell);
     doubt_backends(s, tell);
     for (size_t i = 0; i < s->from_working_directory.count; i++) {
         tell(s->from_working_directory.items[i],

@@ -73,7 +73,8 @@ static const struct settings_entry node_entries[] = {
     TEXT("admin.dns", dns, "",
          "API endpoint that the control plane reports: HOST[:PORT], to which "
          "/apis/ID is appended, or *.DOMAIN[:PORT], where the API ID replaces "
-         "the star. Defaults to the listen address.", AGAIN),
+         "the star. Clients that keep only the host need the second form. "
+         "Defaults to the listen address.", AGAIN),
     LIST("proxies.trusted", proxies, "", AUTH_PROXIES_MAX,
          "Addresses or networks, such as 10.0.0.0/8, of proxies that are "
          "trusted to report the client's address.", AGAIN),

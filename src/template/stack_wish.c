@@ -408,6 +408,7 @@ void stack_wish_remark(struct stack *s, const struct template_entry *e)
     struct bytes written = json_value_find(e->body, "Properties");
     AUTO_FREE char *arn = grounds_arn(wish);
     struct template *t = &s->template;
+    struct member_entry member;
     TEMPLATE_SCRATCH(settings);
 
     if (arn != NULL &&
@@ -418,6 +419,14 @@ void stack_wish_remark(struct stack *s, const struct template_entry *e)
                       "set one with --lambda %.100s=URL",
                       arn,
                       strrchr(arn, ':') != NULL ? strrchr(arn, ':') + 1 : arn);
+    }
+    if (wish->kind == RESOURCE_API && !member_find(s->before, wish, &member) &&
+        change_needs_host(s->change, wish)) {
+        template_note(t,
+                      e->body,
+                      "Dns.Http ends in /apis/ID, which some clients drop, "
+                      "such as AWS's Swift client: set admin.dns to *.DOMAIN "
+                      "to give each API a host name");
     }
     if (json_value_at(wish->spec, "eventConfig.logConfig").len > 0) {
         template_note(t,

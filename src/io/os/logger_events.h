@@ -40,6 +40,11 @@
       "catalog.deleted",                                                       \
       "This node has deleted a namespace or sink for the whole cluster. The "  \
       "other nodes log only catalog.changed.")                                 \
+    X(CATALOG_NO_HOST_NAME,                                                    \
+      WARN,                                                                    \
+      "catalog.no_host_name",                                                  \
+      "A new API is reachable only under the path /apis/ID, which some "       \
+      "clients drop. Set admin.dns to *.DOMAIN to give each API a host name.") \
     X(CATALOG_FAULT,                                                           \
       ERROR,                                                                   \
       "catalog.fault",                                                         \

@@ -138,9 +138,15 @@ static void extend(X509 *x, X509 *issuer, int nid, const char *value)
     X509_EXTENSION_free(extension);
 }
 
-/* Letters, digits, '-' and '.': as a name may stand in a certificate. */
-static bool is_dns_name(const char *host)
+static const char *without_star(const char *host)
 {
+    return strncmp(host, "*.", 2) == 0 ? host + 2 : host;
+}
+
+/* Letters, digits, '-' and '.': as a name may stand in a certificate. */
+static bool is_dns_name(const char *name)
+{
+    const char *host = without_star(name);
     size_t len = strlen(host);
 
     return len > 0 && len <= 253 && host[0] != '.' &&
@@ -186,7 +192,7 @@ static void permit(X509 *x, const struct certificate_request *request)
                               ? "255.255.255.255"
                               : "ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff");
         } else if (is_dns_name(host)) {
-            buffer_printf(&hosts, ",permitted;DNS:%s", host);
+            buffer_printf(&hosts, ",permitted;DNS:%s", without_star(host));
         }
     }
     buffer_u8(&hosts, 0);

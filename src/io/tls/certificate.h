@@ -19,7 +19,7 @@ struct certificate {
 
 struct certificate_request {
     const char *name;         /* common name */
-    const char *const *hosts; /* DNS names and IP addresses */
+    const char *const *hosts; /* DNS names, *.DOMAIN and IP addresses */
     size_t host_count;
     uint64_t from_s; /* Unix time */
     uint64_t until_s;

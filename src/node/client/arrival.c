@@ -8,6 +8,7 @@
 #include "base/texts.h"
 #include "proto/http/http_request.h"
 #include "proto/proxy/forwarded.h"
+#include "src/node/client/api_choice.h"
 #include "src/node/client/client.h"
 #include "src/node/client/limit.h"
 #include "src/node/client/shard_state.h"
@@ -88,29 +89,6 @@ static bool is_own(const struct client *c, struct bytes origin)
                        http_request_field(c->request, "host"));
 }
 
-/* By its path, or else its Host. */
-static enum problem find_api(struct client *c)
-{
-    const struct shard_rules *all = &c->shard->options.rules;
-    struct bytes host = http_request_field(c->request, "host");
-    struct bytes path = http_request_path(c->request);
-    struct bytes id;
-    uint16_t api = apis_of_host(all, host);
-
-    c->api = 0;
-    if (host.data != NULL && !apis_serve(all, host)) {
-        return PROBLEM_HOST;
-    }
-    if (api_id_take_path(&path, &id)) {
-        api = apis_find(all, id);
-    }
-    if (api == APIS_NONE) {
-        return PROBLEM_API_UNKNOWN;
-    }
-    c->api = api;
-    return PROBLEM_NONE;
-}
-
 enum problem arrival_request(struct client *client)
 {
     struct bytes origin = http_request_field(client->request, "origin");
@@ -123,7 +101,7 @@ enum problem arrival_request(struct client *client)
     client->origin = origin.len == 0 || is_own(client, origin)
                          ? 0
                          : arrival_origin_name(client->shard, origin);
-    problem = find_api(client);
+    problem = api_choice_make(client);
     return problem == PROBLEM_NONE && client->proxied ? take_forwarded(client)
                                                       : problem;
 }

@@ -13,6 +13,7 @@
 #include "proto/json/json_value.h"
 #include "proto/key/api_key.h"
 #include "src/node/auth/refusals.h"
+#include "src/node/client/api_choice.h"
 #include "src/node/client/arrival.h"
 #include "src/node/client/audit.h"
 #include "src/node/client/client.h"
@@ -172,6 +173,9 @@ static bool forbids(const struct client *c,
     enum right right = ask->right;
     const char *lack = grant_lacks(g, right, channel);
 
+    if (api_choice_refuses(c, ask, a)) {
+        return true;
+    }
     if (channel != NULL && rules == NULL) {
         return mode_refuse(
             a, PROBLEM_NAMESPACE_UNKNOWN, "the namespace does not exist");

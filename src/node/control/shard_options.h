@@ -235,6 +235,7 @@ struct shard_options {
     bool compression;    /* take permessage-deflate when it is offered */
     bool console;        /* serve the page of console.h */
     bool metric_aliases; /* /metrics includes metrics_aliases.h */
+    const char *shared_host; /* api_choice.h; NULL: none, "": every host */
     enum shard_other_origins other_origins;
     enum shard_on_expiry on_expiry;
     uint64_t history_wait_ms_max; /* 0: HISTORY_WAIT_MS_DEFAULT */

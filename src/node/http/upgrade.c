@@ -7,6 +7,7 @@
 #include "proto/http/http_reply.h"
 #include "proto/ws/ws_accept.h"
 #include "proto/ws/ws_deflate.h"
+#include "src/node/client/api_choice.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
 #include "src/node/client/limit.h"
@@ -51,6 +52,7 @@ static enum problem admit(struct client *c, bool *ret_offered)
     if (!*ret_offered) {
         return PROBLEM_SUBPROTOCOL;
     }
+    api_choice_follow_key(c, ask.shown.api_key);
     return authorize_ask(c, &ask);
 }
 
