@@ -208,10 +208,12 @@ UNIT_NODE = \
 	%D%/unit/test_http_answer \
 	%D%/unit/test_http_api \
 	%D%/unit/test_http_judge \
+	%D%/unit/test_http_lines \
 	%D%/unit/test_http_publish \
 	%D%/unit/test_intake \
 	%D%/unit/test_lease \
 	%D%/unit/test_limiter \
+	%D%/unit/test_line_queue \
 	%D%/unit/test_log_page \
 	%D%/unit/test_metrics \
 	%D%/unit/test_namespace \

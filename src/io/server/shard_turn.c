@@ -31,6 +31,9 @@ static void send_all(const struct shard_turn *turn)
             stream_read(&s->stream, shard_wants_read(client));
         }
     } while (shard_walk(turn->shard, turn->now));
+    while (shard_next_read(turn->shard, &opaque)) {
+        stream_read(&((struct socket *)opaque)->stream, true);
+    }
 }
 
 /* A few pages, so that live traffic is not kept waiting; true when there were

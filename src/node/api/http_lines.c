@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The parser is given no more than a line at a time, so what cannot be used yet
- * waits where any client's bytes do. The id of a publish is its line's number.
- */
+ * waits where any client's bytes do, unless it is read ahead (line_request.h).
+ * The id of a publish is its line's number. */
 #include "src/node/api/http_lines.h"
 
 #include "base/larger.h"
@@ -10,7 +10,6 @@
 #include "proto/appsync/client_msg.h"
 #include "proto/http/http_body.h"
 #include "proto/http/http_head.h"
-#include "proto/http/http_reply.h"
 #include "proto/http/http_request.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
@@ -20,22 +19,25 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/client/unfinished.h"
 #include "src/node/commit/publish.h"
+#include "src/node/control/intake.h"
 #include "src/node/handler/handler_publish.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/http/http_query.h"
+#include "src/node/http/line_request.h"
+#include "src/node/http/line_response.h"
 #include "src/node/mode/mode.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#define TYPE "application/x-ndjson"
-
 /* Of lines that are not answered yet. */
 #define AWAITED_MAX 256
 #define AWAITED_BYTES_MAX ((size_t)2 << 20)
 
-#define ANSWER_BYTES_MAX ((size_t)1 << 20)
 #define BUSY_MS 10 /* before a line is offered again that found no room */
+
+/* What is parsed at once of the bytes that were read ahead. */
+#define AHEAD_STEP_BYTES ((size_t)64 * 1024)
 
 struct lines_slot {
     size_t line_bytes;
@@ -46,7 +48,11 @@ struct lines_errand {
     struct errand errand;
     struct channel_name channel; /* len 0: each line says */
     bool busy;                   /* a whole line waits for room */
-    bool ended;                  /* no more is read */
+    bool ended;                  /* no more is parsed */
+    bool complete;               /* the response's end is in the output */
+    uint64_t retry_ms;           /* when to continue; MOMENT_NEVER */
+    struct line_request request;
+    struct line_response response;
     uint64_t read_count;
     uint64_t answered_count;
     size_t awaited_bytes;
@@ -65,7 +71,7 @@ bool http_lines_asked(const struct http_request *request)
 {
     return bytes_equal_nocase(http_head_media_type(
                                   http_request_field(request, "content-type")),
-                              TYPE) &&
+                              LINE_RESPONSE_TYPE) &&
            http_request_method(request) == HTTP_REQUEST_POST &&
            is_event_path(http_request_path(request));
 }
@@ -81,7 +87,7 @@ static struct buffer *next_slot(struct lines_errand *e, size_t line_bytes)
 
     slot->line_bytes = line_bytes;
     e->awaited_bytes += line_bytes;
-    buffer_init(&slot->answer, ANSWER_BYTES_MAX);
+    buffer_init(&slot->answer, LINE_QUEUE_LINE_BYTES_MAX);
     return &slot->answer;
 }
 
@@ -92,20 +98,36 @@ static void close_errand(struct client *c)
     while (e->answered_count < e->read_count) {
         buffer_done(&slot_of(e, e->answered_count++)->answer);
     }
+    line_request_done(&e->request);
+    line_response_done(&e->response);
+    c->duplex = false;
     errand_end(c);
 }
 
-/* An empty one is the last. HTTP/1.0 has none, and ends with its connection. */
-static void send_chunk(struct client *c, struct bytes bytes)
+static size_t held(const struct client *c)
 {
-    struct buffer *out = client_output(c);
-    bool chunked = !http_request_1_0(c->request);
+    const struct lines_errand *e = errand_of(c);
 
-    if (chunked) {
-        buffer_printf(out, "%zx\r\n", bytes.len);
-    }
-    buffer_append(out, bytes);
-    buffer_text(out, chunked ? "\r\n" : "");
+    return e->request.ahead.capacity + e->response.queue.bytes;
+}
+
+/* Whether `more` bytes leave half of the node's budget to other requests. */
+static bool has_budget(const struct client *c, size_t more)
+{
+    const struct intake *budget = c->shard->options.unfinished;
+
+    return budget->bytes + more <= budget->bytes_max / 2;
+}
+
+/* Whether the client must read results before more lines are published. */
+static bool is_full(const struct client *c)
+{
+    const struct lines_errand *e = errand_of(c);
+    size_t bytes = e->response.queue.bytes;
+
+    return bytes > 0 && (e->request.unread == 0 ||
+                         bytes >= c->shard->options.unfinished->bytes_max / 8 ||
+                         (bytes > UNFINISHED_SMALL_BYTES && !has_budget(c, 0)));
 }
 
 /* Send the answers whose turn has come; the last one ends the errand. */
@@ -114,21 +136,31 @@ static void flush(struct client *c, struct moment now)
     struct lines_errand *e = errand_of(c);
     struct lines_slot *slot;
 
+    if (line_request_takes_response(&e->request) || (is_full(c) && !e->ended)) {
+        line_response_start(&e->response, c, now);
+    }
     while (e->answered_count < e->read_count &&
            (slot = slot_of(e, e->answered_count))->answer.len > 0) {
         buffer_u8(&slot->answer, '\n');
-        send_chunk(c, buffer_view(&slot->answer));
+        line_response_add(&e->response, c, buffer_view(&slot->answer));
         buffer_done(&slot->answer);
         e->awaited_bytes -= slot->line_bytes;
         e->answered_count++;
     }
-    if (c->out.overflowed) {
-        client_abort(c);
-    } else if (e->ended && !e->busy && e->answered_count == e->read_count) {
-        send_chunk(c, bytes_of(NULL, 0));
+    if (line_response_flush(&e->response, c) && e->ended && !e->busy &&
+        e->answered_count == e->read_count && !e->complete) {
+        line_response_end(c);
+        e->complete = true;
+    }
+    if (e->complete && line_request_may_close(&e->request, c->out.len == 0)) {
         close_errand(c);
         c->keep_alive = c->keep_alive && !c->shard->draining;
         http_answer_done(c, now);
+        client_send(c);
+        client_resume(c);
+    } else if (e->retry_ms != MOMENT_NEVER ||
+               e->request.look_ms != MOMENT_NEVER) {
+        client_timer_start(c, smaller(e->retry_ms, e->request.look_ms));
     }
 }
 
@@ -137,11 +169,13 @@ static void end_reading(struct client *c)
     struct lines_errand *e = errand_of(c);
 
     e->ended = true;
-    c->state = CLIENT_HTTP_WAITING;
+    if (e->request.unread == 0) {
+        c->state = CLIENT_HTTP_WAITING;
+    }
     client_wait_stop(c);
 }
 
-/* The rest is not read, and a last line says why. */
+/* The rest is dropped, and a last line says why. */
 static void cut(struct client *c, enum problem problem, const char *reason)
 {
     struct lines_errand *e = errand_of(c);
@@ -155,8 +189,9 @@ static void cut(struct client *c, enum problem problem, const char *reason)
                        reason);
         answer_http_error(next_slot(e, 0), problem, &words);
         e->busy = false;
-        client_timer_stop(c);
+        line_request_discard(&e->request, c->shard->now);
         end_reading(c);
+        client_resume(c);
     }
 }
 
@@ -210,7 +245,7 @@ static void take_line(struct client *c, struct moment now)
               limit_is_rate(problem);
     if (e->busy) {
         client_wait_start(c, CLIENT_WAIT_REQUEST, now);
-        client_timer_start(c, now.mono_ms + BUSY_MS);
+        e->retry_ms = now.mono_ms + BUSY_MS;
         return;
     }
     c->pauses = 0;
@@ -242,6 +277,7 @@ static size_t receive_some(struct client *c, struct moment now, struct bytes in)
     if (event == HTTP_REQUEST_FAILED) {
         cut(c, PROBLEM_MESSAGE_MALFORMED, http_request_reason(c->request));
     } else if (event == HTTP_REQUEST_READY) {
+        line_request_end(&((struct lines_errand *)errand_of(c))->request);
         end_reading(c);
         take_line(c, now);
     } else if (bytes_ends_with(buffer_view(kept), bytes_text("\n"))) {
@@ -254,19 +290,70 @@ static size_t receive_some(struct client *c, struct moment now, struct bytes in)
     return used;
 }
 
-static size_t receive(struct client *c, struct moment now, struct bytes in)
+static bool takes_lines(const struct client *c)
+{
+    const struct lines_errand *e = errand_of(c);
+
+    return !e->ended && !e->busy &&
+           e->read_count - e->answered_count < AWAITED_MAX &&
+           e->awaited_bytes < AWAITED_BYTES_MAX && !is_full(c);
+}
+
+/* The sender's timeouts do not run while it waits for the node. */
+static size_t parse(struct client *c, struct moment now, struct bytes in)
 {
     const struct lines_errand *e = errand_of(c);
     size_t used = 0;
 
-    while (used < in.len && !e->ended && !e->busy &&
-           e->read_count - e->answered_count < AWAITED_MAX &&
-           e->awaited_bytes < AWAITED_BYTES_MAX &&
-           c->out.len <= c->shard->options.rules.limits->send_buffer_max) {
+    while (used < in.len && takes_lines(c)) {
         used += receive_some(c, now, bytes_from(in, used));
     }
+    if (used < in.len && !e->busy) {
+        client_wait_stop(c);
+    } else if (c->wait == CLIENT_WAIT_NONE && !e->ended) {
+        client_wait_start(c, CLIENT_WAIT_IDLE, now);
+    }
+    return used;
+}
+
+static size_t receive(struct client *c, struct moment now, struct bytes in)
+{
+    struct lines_errand *e = errand_of(c);
+    struct line_request *r = &e->request;
+    size_t used = line_request_ahead(r).len == 0 ? parse(c, now, in) : 0;
+
+    line_request_count(r, used);
+    if (e->ended) {
+        size_t dropped = smaller(in.len - used, r->unread);
+
+        line_request_count(r, dropped);
+        used += dropped;
+        if (r->unread == 0) {
+            c->state = CLIENT_HTTP_WAITING;
+        }
+    } else if (!e->response.started && has_budget(c, in.len)) {
+        used += line_request_read_ahead(r, bytes_from(in, used));
+    }
+    client_read_again(c);
     flush(c, now);
     return used;
+}
+
+static void resume(struct client *c, struct moment now)
+{
+    struct lines_errand *e = errand_of(c);
+    struct bytes ahead = line_request_ahead(&e->request);
+
+    (void)line_response_flush(&e->response, c);
+    if (ahead.len > 0) {
+        ahead.len = smaller(ahead.len, AHEAD_STEP_BYTES);
+        e->request.ahead_used += parse(c, now, ahead);
+        line_request_trim(&e->request);
+    }
+    if (line_request_ahead(&e->request).len > 0 && takes_lines(c)) {
+        e->retry_ms = now.mono_ms + 1;
+    }
+    flush(c, now);
 }
 
 static void answer(struct client *c,
@@ -285,11 +372,48 @@ static void answer(struct client *c,
     }
 }
 
-static void try_again(struct client *c, struct moment now)
+static void on_timer(struct client *c, struct moment now)
 {
-    take_line(c, now);
-    flush(c, now);
+    struct lines_errand *e = errand_of(c);
+
+    if (!line_request_look(&e->request, now, c->in.len > 0)) {
+        client_abort(c);
+        return;
+    }
+    if (e->retry_ms <= now.mono_ms) {
+        e->retry_ms = MOMENT_NEVER;
+        if (e->busy) {
+            take_line(c, now);
+        }
+    }
     client_resume(c);
+}
+
+/* A client that still sends may mean to read afterwards. If its results leave
+ * no room for that, the rest of its body is dropped so that it can. */
+static bool stalled(struct client *c, struct moment now)
+{
+    struct lines_errand *e = errand_of(c);
+    bool sends = !e->ended && e->request.unread > 0;
+
+    (void)now;
+    if (sends && is_full(c)) {
+        cut(c, PROBLEM_BUSY, "too many results are unread");
+    }
+    client_resume(c);
+    return line_request_take_progress(&e->request) || sends;
+}
+
+static void input_ended(struct client *c, struct moment now)
+{
+    struct lines_errand *e = errand_of(c);
+
+    c->keep_alive = false;
+    if (e->request.unread > 0) {
+        line_request_end(&e->request);
+        cut(c, PROBLEM_MESSAGE_MALFORMED, "the request body is incomplete");
+    }
+    flush(c, now);
 }
 
 static void timeout(struct client *c, struct moment now)
@@ -302,7 +426,10 @@ static void timeout(struct client *c, struct moment now)
 static void refuse(struct client *c, struct moment now)
 {
     cut(c, PROBLEM_BUSY, "the server is busy");
+    line_request_count(&((struct lines_errand *)errand_of(c))->request,
+                       c->in.len);
     buffer_done(&c->in);
+    client_read_again(c);
     flush(c, now);
 }
 
@@ -312,22 +439,28 @@ static void leave(struct client *c, struct moment now)
     flush(c, now);
 }
 
+static const struct protocol_duplex duplex = {
+    .resume = resume,
+    .stalled = stalled,
+    .input_ended = input_ended,
+    .held = held,
+};
+
 static const struct protocol protocol = {
     .receive = receive,
     .answer = answer,
     .timeout = timeout,
-    .timer = try_again,
+    .timer = on_timer,
     .refuse = refuse,
     .leave = leave,
+    .duplex = &duplex,
     .close = close_errand,
 };
 
 enum problem http_lines(struct client *client, struct moment now)
 {
-    bool chunked = !http_request_1_0(client->request);
     struct channel_name channel;
     struct lines_errand *e;
-    struct buffer *out;
     enum problem problem = http_query_channel(client, &channel);
 
     if (problem == PROBLEM_NONE && channel.len > 0) {
@@ -340,18 +473,17 @@ enum problem http_lines(struct client *client, struct moment now)
         return problem;
     }
     http_answer_continue(client);
-    client->keep_alive = chunked && http_request_keep_alive(client->request);
-    out = http_answer_begin(client, now, 200, "no-store, no-transform");
-    http_reply_field(out, "content-type", bytes_text(TYPE));
-    http_reply_field(out, "x-accel-buffering", bytes_text("no"));
-    if (chunked) {
-        http_reply_field(out, "transfer-encoding", bytes_text("chunked"));
-    }
-    http_reply_end(out);
+    client->keep_alive = !http_request_1_0(client->request) &&
+                         http_request_keep_alive(client->request);
     http_body_stream(http_request_incoming(client->request));
     e = errand_begin(client, sizeof(*e), close_errand);
     e->errand.protocol = protocol;
     e->channel = channel;
+    e->retry_ms = MOMENT_NEVER;
+    line_request_init(&e->request, client, now);
+    line_response_init(&e->response);
+    client->duplex = true;
     client_wait_start(client, CLIENT_WAIT_IDLE, now);
+    flush(client, now);
     return PROBLEM_NONE;
 }

@@ -22,6 +22,7 @@ void client_queues_init(struct client_queues *q)
     list_init(&q->sending);
     list_init(&q->closing);
     list_init(&q->resumes);
+    list_init(&q->reading);
     list_init(&q->blocked);
     list_init(&q->held);
     q->held_count = 0;
@@ -59,6 +60,7 @@ struct client *client_new(struct shard *shard, uint64_t id, void *socket)
     list_init(&c->send_node);
     list_init(&c->close_node);
     list_init(&c->resume_node);
+    list_init(&c->read_node);
     list_init(&c->unfinished_node);
     lease_holder_init(&c->lease);
     ws_stream_init(&c->ws, false);
@@ -113,6 +115,7 @@ void client_free(struct client *c)
     list_remove(&c->send_node);
     list_remove(&c->close_node);
     list_remove(&c->resume_node);
+    list_remove(&c->read_node);
     lease_release(&shard->leases, &c->lease);
     http_request_free(c->request);
     ws_stream_done(&c->ws, shard->ws_pool);
@@ -251,10 +254,15 @@ void client_timer_stop(struct client *c)
 
 void client_resume(struct client *c)
 {
-    if ((c->in.len > 0 || c->unfinished_bytes > 0) &&
+    if ((c->in.len > 0 || c->unfinished_bytes > 0 || c->duplex) &&
         list_empty(&c->resume_node)) {
         list_push_back(&c->shard->queues.resumes, &c->resume_node);
     }
+}
+
+void client_read_again(struct client *c)
+{
+    move_to(&c->shard->queues.reading, &c->read_node);
 }
 
 static bool drop_message(void *context,

@@ -120,6 +120,7 @@ struct client {
     bool peer_done : 1;   /* the peer sends nothing more */
     bool leaving : 1;     /* sent away, once it has its answers */
     bool ignores_close : 1; /* never answers a close frame (upgrade.c) */
+    bool duplex : 1;        /* see protocol_duplex */
     uint8_t gate;           /* enum client_gate */
     uint8_t pauses;         /* of this request, to be authorized */
     uint8_t delays;         /* of its current publish (pace.h) */
@@ -150,6 +151,7 @@ struct client {
     struct list send_node;   /* has output this turn */
     struct list close_node;  /* is to be closed */
     struct list resume_node; /* its bytes are used next */
+    struct list read_node;   /* its socket is to be read again */
 };
 
 /* The clients of a shard, by what is to be done with them. */
@@ -158,6 +160,7 @@ struct client_queues {
     struct list closing; /* are to be closed, all is out */
     struct list resumes; /* what they sent is used, and settled, at the end of
                             the step */
+    struct list reading; /* want to be read again, without new output */
     struct list blocked; /* take nothing, by their deadlines */
     struct list held;    /* by their deadlines */
     size_t held_count;
@@ -242,6 +245,9 @@ void client_timer_stop(struct client *c);
  * what it asks for is never begun inside of what answers the request before
  * it. What it holds is settled then, too. */
 void client_resume(struct client *c);
+
+/* Have its socket read again although nothing is sent to it in this turn. */
+void client_read_again(struct client *c);
 
 /* It closes: what waited is read past, a request that has begun is dropped, and
  * so is the memory of both. */

@@ -12,6 +12,22 @@
 struct client;
 struct publish;
 
+/* The additional functions of a request that is read while its response is
+ * written, and that keeps input or output of its own. */
+struct protocol_duplex {
+    /* Continue: client_resume() was called, or the output has drained. */
+    void (*resume)(struct client *client, struct moment now);
+
+    /* The peer has read nothing for limits.write_timeout. True: keep it. */
+    bool (*stalled)(struct client *client, struct moment now);
+
+    /* The peer has closed its sending half. */
+    void (*input_ended)(struct client *client, struct moment now);
+
+    /* The memory that counts against the budget of unfinished.h. */
+    size_t (*held)(const struct client *client);
+};
+
 /* Functions are called for clients that do not close, but for `answer`, `pong`
  * and `close`. */
 struct protocol {
@@ -55,6 +71,9 @@ struct protocol {
                    const struct problem_words *words);
     /* A WebSocket pong has come while it closes. May be NULL. */
     void (*pong)(struct client *client, struct bytes payload);
+
+    /* For a client whose `duplex` is set, and only for that. */
+    const struct protocol_duplex *duplex;
 
     /* It is about to be freed, and has no subscriptions. May be NULL. */
     void (*close)(struct client *client);

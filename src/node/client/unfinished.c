@@ -14,6 +14,9 @@ static size_t held_by(const struct client *c)
 {
     size_t request = c->request == NULL ? 0 : http_request_held(c->request);
 
+    if (c->duplex) {
+        request += c->protocol->duplex->held(c);
+    }
     return request + ws_stream_held(&c->ws) + c->in.capacity + c->delayed_bytes;
 }
 

@@ -74,12 +74,21 @@ static void expire_timers(struct shard *shard, struct moment now)
 
 /* A slow subscriber costs nothing and is waited for, unless what it sent waits
  * as well, at the cost of others (unfinished.h); it may come to that later. */
+static bool may_stay_blocked(struct client *c, struct moment now)
+{
+    if (c->duplex && c->state != CLIENT_CLOSING) {
+        return c->protocol->duplex->stalled(c, now);
+    }
+    return client_subscribes(c) && c->state != CLIENT_HISTORY &&
+           c->charged == 0;
+}
+
 static void expire_write(struct client *c, struct moment now)
 {
     struct shard *shard = c->shard;
 
     list_remove(&c->write_node);
-    if (client_subscribes(c) && c->state != CLIENT_HISTORY && c->charged == 0) {
+    if (may_stay_blocked(c, now)) {
         c->write_deadline_ms =
             now.mono_ms + shard->options.rules.limits->write_timeout_ms;
         list_push_back(&shard->queues.blocked, &c->write_node);

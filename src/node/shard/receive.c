@@ -69,6 +69,9 @@ void receive_waiting(struct shard *shard, struct moment now)
         struct client *c = list_entry(node, struct client, resume_node);
 
         delivery_render(c);
+        if (c->duplex && c->state != CLIENT_CLOSING) {
+            c->protocol->duplex->resume(c, now);
+        }
         resume(c, now);
         unfinished_settle(c, now);
     }

@@ -149,6 +149,8 @@ static void end_of_input(struct client *c, bool reset)
     c->peer_done = true;
     if (reset || c->websocket || c->state == CLIENT_STREAM) {
         client_abort(c);
+    } else if (c->duplex && c->state != CLIENT_CLOSING) {
+        c->protocol->duplex->input_ended(c, c->shard->now);
     } else if (c->state == CLIENT_HTTP_WAITING || c->state == CLIENT_HISTORY) {
         c->keep_alive = false;
     } else if (c->out.len > 0) {
@@ -385,6 +387,21 @@ void shard_take_publishes(struct shard *shard, struct list *out)
 bool shard_wants_read(const struct client *client)
 {
     return client_wants_read(client);
+}
+
+bool shard_next_read(struct shard *shard, void **ret_socket)
+{
+    struct list *node;
+
+    while ((node = list_pop_front(&shard->queues.reading)) != NULL) {
+        struct client *c = list_entry(node, struct client, read_node);
+
+        if (client_wants_read(c)) {
+            *ret_socket = c->socket;
+            return true;
+        }
+    }
+    return false;
 }
 
 size_t shard_client_count(const struct shard *shard)

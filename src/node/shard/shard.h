@@ -138,6 +138,10 @@ void shard_take_publishes(struct shard *shard, struct list *out);
  * same are kept, up to a bound at which the client is closed. */
 bool shard_wants_read(const struct client *client);
 
+/* A socket to read again although this turn sent it nothing. A caller that asks
+ * shard_wants_read() only after a send calls this until it returns false. */
+bool shard_next_read(struct shard *shard, void **ret_socket);
+
 /* Connections, with those whose close is under way. */
 size_t shard_client_count(const struct shard *shard);
 

@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The response to an NDJSON request: status 200 and one line for each result.
+ *
+ * Lines wait here until the response has started, and while the client's send
+ * buffer is full. That buffer never exceeds limits.send_buffer_max, so the node
+ * goes on reading a client that reads only after it has sent everything. */
+#ifndef NODE_HTTP_LINE_RESPONSE_H
+#define NODE_HTTP_LINE_RESPONSE_H
+
+#include "base/moment.h"
+#include "src/node/http/line_queue.h"
+
+struct client;
+
+#define LINE_RESPONSE_TYPE "application/x-ndjson"
+
+struct line_response {
+    bool started;
+    struct line_queue queue;
+    struct buffer chunk; /* the part of one line that found no room */
+};
+
+void line_response_init(struct line_response *r);
+void line_response_done(struct line_response *r);
+
+/* Send the status and the headers, unless they were sent already. */
+void line_response_start(struct line_response *r,
+                         struct client *c,
+                         struct moment now);
+
+/* The line ends with its only line feed. */
+void line_response_add(struct line_response *r,
+                       struct client *c,
+                       struct bytes line);
+
+/* Move waiting lines to the send buffer. True: the response has started and no
+ * line waits. */
+bool line_response_flush(struct line_response *r, struct client *c);
+
+/* End the body, after a flush that returned true. */
+void line_response_end(struct client *c);
+
+#endif

@@ -1,0 +1,204 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* NDJSON requests of clients that do not read while they send. */
+#include "tests/lib/shard_talk.h"
+#include "tests/lib/tap.h"
+
+#include <stdio.h>
+
+#define PROXY "X-Forwarded-For: 192.0.2.1\r\n"
+#define END "\r\n0\r\n\r\n"
+
+static void begin(struct shard_peer *p, const char *fields, size_t len)
+{
+    char text[2048];
+
+    (void)snprintf(text,
+                   sizeof(text),
+                   "POST /event?channel=/default/a HTTP/1.1\r\nHost: h\r\n"
+                   "Content-Type: application/x-ndjson\r\nx-api-key: %s\r\n"
+                   "%sContent-Length: %zu\r\n\r\n",
+                   p->world->key,
+                   fields,
+                   len);
+    shard_peer_send(p, text);
+}
+
+static void pass(struct shard_world *w, uint64_t ms)
+{
+    for (uint64_t i = 0; i < ms; i += 50) {
+        shard_world_settle(w);
+        shard_world_wait(w, 50);
+    }
+}
+
+static void send_lines(struct shard_peer *p, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        shard_peer_send(p, "1\n");
+    }
+    shard_world_settle(p->world);
+}
+
+static size_t count_of(struct bytes text, const char *part)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < text.len; i++) {
+        count += bytes_starts_with(bytes_from(text, i), bytes_text(part));
+    }
+    return count;
+}
+
+/* The whole response, which reports exactly the events in the log. */
+static struct bytes read_all(struct shard_peer *p)
+{
+    struct bytes got;
+
+    shard_peer_allow(p, SIZE_MAX);
+    pass(p->world, 500);
+    got = shard_peer_take(p);
+    tap_check(bytes_ends_with(got, bytes_text(END)));
+    tap_equal(count_of(got, "\"identifier\""), p->world->log_count);
+    return got;
+}
+
+static struct shard_world *small_world(void)
+{
+    struct shard_world_options options = shard_world_defaults();
+
+    options.limits.body_bytes_max = 4096;
+    options.unfinished_bytes_max = (size_t)512 * 1024;
+    return shard_world_new(&options);
+}
+
+SHARD_CASE_IN(small_world(), a_client_may_send_for_long_before_it_reads)
+{
+    struct shard_peer *p = shard_world_connect(w);
+
+    shard_peer_block(p);
+    begin(p, "", 20000);
+    for (int i = 0; i < 10; i++) {
+        send_lines(p, 1000);
+        tap_equal(p->sent.len, 0);
+        shard_world_wait(w, w->options.limits.write_timeout_ms / 2);
+    }
+    tap_equal(w->log_count, 10000);
+    tap_check(w->metrics.unsent_bytes <= w->options.limits.send_buffer_max);
+    (void)read_all(p);
+    shard_peer_send(p, HEALTH);
+    shard_world_settle(w);
+    tap_equal(shard_peer_answer(p, NULL), 200);
+}
+
+SHARD_CASE_IN(small_world(), at_the_limit_the_rest_is_dropped_and_reported)
+{
+    struct shard_peer *p = shard_world_connect(w);
+
+    w->read_bytes_max = 4096;
+    shard_peer_block(p);
+    begin(p, "", 200000);
+    send_lines(p, 100000);
+    tap_check(p->sent.len > 0);
+    tap_check(w->metrics.unfinished_bytes < w->unfinished.bytes_max / 4);
+    pass(w, w->options.limits.write_timeout_ms + 100);
+    tap_equal(p->sent.len, 0);
+    tap_equal(count_of(read_all(p), "too many results are unread"), 1);
+    tap_check(w->log_count < 100000 && p->half_closed);
+}
+
+SHARD_CASE_IN(small_world(), at_the_limit_a_slow_reader_is_only_slowed_down)
+{
+    struct shard_peer *p = shard_world_connect(w);
+
+    shard_peer_block(p);
+    begin(p, "", 100000);
+    send_lines(p, 50000);
+    tap_check(w->log_count < 50000);
+    (void)read_all(p);
+    tap_equal(w->log_count, 50000);
+}
+
+SHARD_CASE_IN(small_world(), a_client_that_never_reads_is_closed)
+{
+    struct shard_peer *p = shard_world_connect(w);
+
+    shard_peer_block(p);
+    begin(p, "", 20000);
+    send_lines(p, 10000);
+    shard_world_wait(w, 2 * w->options.limits.write_timeout_ms + 1);
+    tap_check(p->closed);
+    tap_equal(w->unfinished.bytes, 0);
+}
+
+SHARD_CASE_IN(small_world(), a_proxy_gets_no_response_before_its_last_byte)
+{
+    struct shard_peer *p = shard_world_connect(w);
+
+    begin(p, PROXY, 30002);
+    for (int i = 0; i < 5; i++) {
+        send_lines(p, 3000);
+        pass(w, 1000);
+    }
+    tap_equal(w->log_count, 15000);
+    tap_equal(p->got.len, 0);
+    send_lines(p, 1);
+    (void)read_all(p);
+}
+
+HTTP_CASE(a_proxy_does_not_wait_for_a_slow_log_to_get_its_response)
+{
+    begin(p, PROXY, 200000);
+    for (int i = 0; i < 100000; i++) {
+        shard_peer_send(p, "1\n");
+    }
+    while (shard_world_turn(w)) {
+    }
+    tap_check(w->log_count == 0 && p->sent.len == 0 && p->got.len > 0);
+    shard_peer_end(p, false);
+    (void)read_all(p);
+    tap_equal(w->log_count, 100000);
+}
+
+SHARD_CASE(a_sender_that_waits_for_results_gets_them_as_it_goes)
+{
+    static const char *const fields[] = {"", PROXY};
+
+    for (size_t i = 0; i < 2; i++) {
+        struct shard_peer *p = shard_world_connect(w);
+
+        begin(p, fields[i], 100);
+        send_lines(p, 1);
+        pass(w, i == 0 ? 550 : 2050);
+        tap_equal(count_of(shard_peer_take(p), "\"identifier\""), 1);
+        send_lines(p, 1);
+        tap_equal(count_of(shard_peer_take(p), "\"identifier\""), 1);
+    }
+}
+
+SHARD_CASE_IN(small_world(), a_sender_can_finish_after_the_node_has_stopped)
+{
+    struct shard_peer *p = shard_world_connect(w);
+
+    begin(p, "", 2 + 100 * 5000);
+    send_lines(p, 1);
+    for (int i = 0; i < 100; i++) {
+        tap_check(!p->half_closed && !p->closed);
+        for (int k = 0; k < 500; k++) {
+            shard_peer_send(p, "1111111111");
+        }
+        pass(w, 200);
+    }
+    tap_equal(count_of(read_all(p), "exceeds the size limit"), 1);
+}
+
+HTTP_CASE(a_body_that_ends_early_gets_its_results_and_an_error)
+{
+    begin(p, PROXY, 100);
+    shard_peer_send(p, "1\n2\n3");
+    shard_world_settle(w);
+    shard_peer_end(p, false);
+    tap_equal(count_of(read_all(p), "body is incomplete"), 1);
+    tap_equal(w->log_count, 2);
+}
+
+TAP_MAIN()
