@@ -189,14 +189,28 @@ static const struct problem_row table[PROBLEM_COUNT] = {
     [PROBLEM_CLOUDEVENT] =
         ALIKE(400,
               "BadRequestException",
-              "A CloudEvent needs specversion 1.0, id, source and type, and "
-              "valid JSON if its content type is JSON; a batch is an array of "
-              "at most 1000"),
+              "A CloudEvent is a JSON object with specversion 1.0, id, source "
+              "and type; a batch is an array of at most 1000"),
     [PROBLEM_CLOUDEVENT_CHANNEL] =
         ALIKE(400,
               "BadRequestException",
               "A CloudEvent needs a channel: set it in the query, or in the "
               "channel or subject attribute"),
+    [PROBLEM_CLOUDEVENT_UTF8] =
+        ALIKE(400,
+              "BadRequestException",
+              "The attributes of a CloudEvent must be valid UTF-8, also after "
+              "percent-decoding"),
+    [PROBLEM_CLOUDEVENT_HEADER] =
+        ALIKE(400,
+              "BadRequestException",
+              "A ce- header must name an attribute, not data, and have one "
+              "value"),
+    [PROBLEM_CLOUDEVENT_DATA] =
+        ALIKE(400,
+              "BadRequestException",
+              "A CloudEvent has either data or valid data_base64, its content "
+              "type is a string, and a JSON content type needs valid JSON"),
     [PROBLEM_HANDLER_FAILED] =
         ALIKE(502, "HandlerExecutionError", "Unable to process request"),
     [PROBLEM_HANDLER_REFUSED] =

@@ -64,6 +64,9 @@ enum problem {
     PROBLEM_EVENTS_BEYOND,  /* more than a setting above five allows */
     PROBLEM_CLOUDEVENT,
     PROBLEM_CLOUDEVENT_CHANNEL,
+    PROBLEM_CLOUDEVENT_UTF8,
+    PROBLEM_CLOUDEVENT_HEADER,
+    PROBLEM_CLOUDEVENT_DATA,
     PROBLEM_HANDLER_FAILED,  /* no answer, or none that is understood */
     PROBLEM_HANDLER_REFUSED, /* with a reason of its own */
     PROBLEM_HANDLER_DENIED,  /* "util.unauthorized" of a subscription */

@@ -30,6 +30,9 @@ bool cloudevent_read(struct bytes json, struct cloudevent *ret)
 
     (void)json_value_pick(json, names, v);
     *ret = (struct cloudevent){v[ID], v[SOURCE], v[SUBJECT], v[CHANNEL]};
+    if (!json_value_given(ret->channel) || json_value_is(ret->channel, "")) {
+        ret->channel.len = 0;
+    }
     return json_value_is(v[VERSION], "1.0") && is_text(v[TYPE]) &&
            is_text(v[ID]) && is_text(v[SOURCE]);
 }
@@ -57,31 +60,162 @@ static bool is_json_type(struct bytes content_type)
             bytes_equal_nocase(bytes_from(type, type.len - 5), "+json"));
 }
 
-/* Binding, 3.1.3.2: a value may stand in quotes, and is percent-encoded. */
-static void quote_field(struct bytes value, struct buffer *out)
+static bool has_prefix(struct bytes text, const char *prefix)
+{
+    struct bytes head;
+
+    return bytes_take(&text, strlen(prefix), &head) &&
+           bytes_equal_nocase(head, prefix);
+}
+
+/* Without its quotes; len 0: the type has none. */
+static struct bytes charset_of(struct bytes content_type)
+{
+    for (bool more = true; more;) {
+        struct bytes part = content_type;
+
+        more = bytes_split(&content_type, ';', &part);
+        part = bytes_trim(part);
+        if (has_prefix(part, "charset=")) {
+            part = bytes_from(part, strlen("charset="));
+            return part.len > 2 && part.data[0] == '"'
+                       ? bytes_of(part.data + 1, part.len - 2)
+                       : part;
+        }
+    }
+    return bytes_of(NULL, 0);
+}
+
+/* Whether the bytes are the same text in UTF-8 and in the type's charset. */
+static bool reads_as_utf8(struct bytes content_type, struct bytes text)
+{
+    struct bytes charset = charset_of(content_type);
+
+    if (charset.len == 0 || bytes_equal_nocase(charset, "utf-8") ||
+        bytes_equal_nocase(charset, "utf8")) {
+        return text_utf8_valid(text);
+    }
+    for (size_t i = 0; i < text.len; i++) {
+        if (text.data[i] > 0x7f) {
+            return false;
+        }
+    }
+    return !has_prefix(charset, "utf-");
+}
+
+static bool decode_base64(struct bytes value, struct buffer *out)
+{
+    AUTO_FREE char *text = json_value_string(value);
+    uint8_t *at = buffer_reserve(out, value.len);
+    size_t len;
+
+    if (text == NULL || at == NULL ||
+        !text_base64url_decode(bytes_text(text), at, &len)) {
+        return false;
+    }
+    buffer_advance(out, len);
+    return true;
+}
+
+/* The members that make up a body in binary mode, as JSON values. */
+struct cloudevent_data {
+    struct bytes type;
+    struct bytes data;
+    struct bytes base64;
+};
+
+/* SDKs write null for a member that is unset. False: the members contradict
+ * each other. */
+static bool read_data(struct bytes json, struct cloudevent_data *ret)
+{
+    static const char *const names[] = {
+        "datacontenttype", "data", "data_base64", NULL};
+    struct bytes v[3];
+
+    (void)json_value_pick(json, names, v);
+    *ret = (struct cloudevent_data){.data = v[1]};
+    if (json_value_given(v[0])) {
+        ret->type = v[0];
+    }
+    if (json_value_given(v[2])) {
+        ret->base64 = v[2];
+        ret->data.len = 0;
+    }
+    return !json_value_given(v[1]) || !json_value_given(v[2]);
+}
+
+enum problem cloudevent_check(struct bytes json)
 {
     CLEANUP(buffer_done) struct buffer text;
-    size_t quoted = value.len >= 2 && value.data[0] == '"' &&
-                    value.data[value.len - 1] == '"';
+    struct cloudevent_data d;
+    struct json_token name;
+    struct bytes value;
+    struct json j;
 
-    buffer_init(&text, value.len + 1);
-    for (size_t i = quoted; i < value.len - quoted; i++) {
+    buffer_init(&text, json.len);
+    if (!read_data(json, &d) ||
+        (d.type.len > 0 && json_value_type(d.type) != JSON_STRING) ||
+        (d.base64.len > 0 && !decode_base64(d.base64, &text))) {
+        return PROBLEM_CLOUDEVENT_DATA;
+    }
+    if (!json_value_open(&j, json, JSON_OBJECT_BEGIN)) {
+        return PROBLEM_CLOUDEVENT;
+    }
+    while (json_value_member(&j, &name, &value)) {
+        buffer_clear(&text);
+        if (!json_equal_text(name, "data") && json_value_text(value, &text) &&
+            !text_utf8_valid(buffer_view(&text))) {
+            return PROBLEM_CLOUDEVENT_UTF8;
+        }
+    }
+    return PROBLEM_NONE;
+}
+
+/* RFC 9110, 5.6.4. False: the value is not one quoted string. */
+static bool unquote(struct bytes value, struct buffer *out)
+{
+    size_t i = 1;
+
+    if (value.len < 2 || value.data[0] != '"') {
+        return false;
+    }
+    for (; i < value.len - 1 && value.data[i] != '"'; i++) {
+        i += value.data[i] == '\\';
+        buffer_u8(out, value.data[i]);
+    }
+    return i == value.len - 1 && value.data[i] == '"';
+}
+
+/* Binding, 3.1.3.2: remove quotes, then decode once. Several SDKs encode
+ * nothing, so a percent sign without two hex digits stands for itself. */
+static bool decode_field(struct bytes value, struct buffer *out)
+{
+    CLEANUP(buffer_done) struct buffer unquoted;
+    CLEANUP(buffer_done) struct buffer text;
+
+    buffer_init(&unquoted, value.len);
+    buffer_init(&text, value.len);
+    if (unquote(value, &unquoted)) {
+        value = buffer_view(&unquoted);
+    }
+    for (size_t i = 0; i < value.len; i++) {
         uint64_t byte = value.data[i];
         uint64_t coded;
 
-        if (byte == '\\' && quoted) {
-            byte = value.data[++i];
-        } else if (byte == '%' && i + 2 < value.len &&
-                   text_hex_u64(bytes_of(value.data + i + 1, 2), &coded)) {
+        if (byte == '%' && i + 2 < value.len &&
+            text_hex_u64(bytes_of(value.data + i + 1, 2), &coded)) {
             byte = coded;
             i += 2;
         }
         buffer_u8(&text, (uint8_t)byte);
     }
     json_value_quote(buffer_view(&text), out);
+    return text_utf8_valid(buffer_view(&text));
 }
 
-static bool add_data(struct bytes type, struct bytes body, struct buffer *out)
+static enum problem add_data(struct bytes type,
+                             struct bytes body,
+                             struct buffer *out)
 {
     bool json = json_valid(body);
 
@@ -89,15 +223,18 @@ static bool add_data(struct bytes type, struct bytes body, struct buffer *out)
         buffer_text(out, ",\"datacontenttype\":");
         json_value_quote(type, out);
     }
+    if (!text_utf8_valid(type)) {
+        return PROBLEM_CLOUDEVENT_UTF8;
+    }
     if (body.len == 0) {
-        return true;
+        return PROBLEM_NONE;
     }
     if (is_json_type(type) || (type.len == 0 && json)) {
         buffer_text(out, ",\"data\":");
         buffer_append(out, body);
-        return json;
+        return json ? PROBLEM_NONE : PROBLEM_CLOUDEVENT_DATA;
     }
-    if (bytes_starts_with(type, bytes_text("text/")) && text_utf8_valid(body)) {
+    if (has_prefix(type, "text/") && reads_as_utf8(type, body)) {
         buffer_text(out, ",\"data\":");
         json_value_quote(body, out);
     } else {
@@ -105,36 +242,77 @@ static bool add_data(struct bytes type, struct bytes body, struct buffer *out)
         buffer_base64(out, body);
         buffer_u8(out, '"');
     }
-    return true;
+    return PROBLEM_NONE;
 }
 
-bool cloudevent_from_binary(const struct http_request *request,
-                            struct buffer *out)
+/* The first header with the name of number `index`. */
+static size_t first_alike(const struct http_request *request,
+                          size_t index,
+                          struct bytes *ret_value)
 {
-    bool good;
+    struct bytes name;
+    struct bytes other;
+    size_t i = 0;
+
+    (void)http_request_field_at(request, index, &name);
+    do {
+        *ret_value = http_request_field_at(request, i++, &other);
+    } while (!bytes_alike(name, other));
+    return i - 1;
+}
+
+static enum problem add_attribute(const struct http_request *request,
+                                  size_t index,
+                                  struct buffer *out)
+{
+    struct bytes name;
+    struct bytes value = http_request_field_at(request, index, &name);
+    struct bytes first;
+
+    if (!has_prefix(name, "ce-")) {
+        return PROBLEM_NONE;
+    }
+    name = bytes_from(name, strlen("ce-"));
+    if (first_alike(request, index, &first) < index) {
+        return bytes_equal(first, value) ? PROBLEM_NONE
+                                         : PROBLEM_CLOUDEVENT_HEADER;
+    }
+    if (name.len == 0 || bytes_equal_nocase(name, "data") ||
+        bytes_equal_nocase(name, "data_base64")) {
+        return PROBLEM_CLOUDEVENT_HEADER;
+    }
+    if (bytes_equal_nocase(name, "specversion") ||
+        bytes_equal_nocase(name, "datacontenttype")) {
+        return PROBLEM_NONE;
+    }
+    buffer_text(out, ",\"");
+    buffer_lower(out, name);
+    buffer_text(out, "\":");
+    return decode_field(value, out) ? PROBLEM_NONE : PROBLEM_CLOUDEVENT_UTF8;
+}
+
+/* The binding forbids ce-datacontenttype, but some SDKs send it. */
+enum problem cloudevent_from_binary(const struct http_request *request,
+                                    struct buffer *out)
+{
+    struct bytes type = http_request_field(request, "content-type");
+    enum problem problem = PROBLEM_NONE;
 
     buffer_text(out, "{\"specversion\":");
-    quote_field(http_request_field(request, "ce-specversion"), out);
-    for (size_t i = 0; i < http_request_field_count(request); i++) {
-        struct bytes name;
-        struct bytes value = http_request_field_at(request, i, &name);
-        struct bytes prefix;
-
-        if (bytes_take(&name, 3, &prefix) &&
-            bytes_equal_nocase(prefix, "ce-") &&
-            !bytes_equal_nocase(name, "specversion") &&
-            !bytes_equal_nocase(name, "data")) {
-            buffer_text(out, ",\"");
-            buffer_lower(out, name);
-            buffer_text(out, "\":");
-            quote_field(value, out);
-        }
+    (void)decode_field(http_request_field(request, "ce-specversion"), out);
+    for (size_t i = 0;
+         problem == PROBLEM_NONE && i < http_request_field_count(request);
+         i++) {
+        problem = add_attribute(request, i, out);
     }
-    good = add_data(http_request_field(request, "content-type"),
-                    http_request_body(request),
-                    out);
+    if (type.len == 0) {
+        type = http_request_field(request, "ce-datacontenttype");
+    }
+    if (problem == PROBLEM_NONE) {
+        problem = add_data(type, http_request_body(request), out);
+    }
     buffer_u8(out, '}');
-    return good;
+    return problem;
 }
 
 /* "Attribute Naming Convention". */
@@ -150,6 +328,20 @@ static bool is_attribute(struct bytes name)
     return name.len > 0;
 }
 
+static bool has_field(struct bytes fields, struct bytes name)
+{
+    struct bytes line;
+    struct bytes other;
+
+    while (bytes_split(&fields, '\n', &line)) {
+        if (has_prefix(line, "ce-") && bytes_split(&line, ':', &other) &&
+            bytes_equal(bytes_from(other, strlen("ce-")), name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool add_field(struct bytes name,
                       struct bytes value,
                       struct buffer *fields)
@@ -157,6 +349,11 @@ static bool add_field(struct bytes name,
     CLEANUP(buffer_done) struct buffer text;
 
     buffer_init(&text, value.len);
+    if (!is_attribute(name) || has_field(buffer_view(fields), name) ||
+        json_value_type(value) == JSON_OBJECT_BEGIN ||
+        json_value_type(value) == JSON_ARRAY_BEGIN) {
+        return false;
+    }
     if (!json_value_text(value, &text)) {
         buffer_append(&text, value);
     }
@@ -173,49 +370,67 @@ static bool add_field(struct bytes name,
         }
     }
     buffer_u8(fields, '\n');
-    return is_attribute(name);
+    return text_utf8_valid(buffer_view(&text)) && !fields->overflowed &&
+           fields->len <= FIELDS_BYTES_MAX;
 }
 
-static bool decode(struct bytes base64, struct buffer *body)
+static bool add_body(const struct cloudevent_data *d,
+                     struct bytes type,
+                     struct buffer *body)
 {
-    AUTO_FREE char *text = json_value_string(base64);
-    uint8_t *at = buffer_reserve(body, base64.len);
-    size_t len;
+    if (d->base64.len > 0) {
+        return decode_base64(d->base64, body) &&
+               (!is_json_type(type) || json_valid(buffer_view(body)));
+    }
+    if (is_json_type(type)) {
+        buffer_append(body, d->data);
+        return true;
+    }
+    return !json_value_given(d->data) ||
+           (json_value_text(d->data, body) &&
+            reads_as_utf8(type, buffer_view(body)));
+}
 
-    if (text == NULL || at == NULL ||
-        !text_base64url_decode(bytes_text(text), at, &len)) {
+/* JSON format, 3.1.2: only `data` implies a type. A receiver would take a
+ * content type of CloudEvents for the structured mode. */
+static bool add_content(struct bytes json,
+                        struct buffer *fields,
+                        struct buffer *body)
+{
+    struct cloudevent_data d;
+    bool consistent = read_data(json, &d);
+    AUTO_FREE char *given = json_value_string(d.type);
+    struct bytes type = bytes_text(given != NULL    ? given
+                                   : d.data.len > 0 ? "application/json"
+                                                    : "");
+
+    if (!consistent ||
+        (d.type.len > 0 && (given == NULL || bytes_trim(type).len == 0)) ||
+        !http_head_value_valid(type) ||
+        has_prefix(bytes_trim(type), "application/cloudevents")) {
         return false;
     }
-    buffer_advance(body, len);
-    return true;
+    if (type.len > 0) {
+        buffer_printf(fields, "content-type: %s\n", (const char *)type.data);
+    }
+    return add_body(&d, type, body);
 }
 
 bool cloudevent_to_binary(struct bytes json,
                           struct buffer *fields,
                           struct buffer *body)
 {
-    AUTO_FREE char *given =
-        json_value_string(json_value_find(json, "datacontenttype"));
-    const char *type = given != NULL ? given : "application/json";
     struct json_token name;
     struct bytes value;
     struct json j;
     bool good = json_value_open(&j, json, JSON_OBJECT_BEGIN) &&
-                http_head_value_valid(bytes_text(type));
+                add_content(json, fields, body);
 
-    buffer_printf(fields, "content-type: %s\n", type);
     while (good && json_value_member(&j, &name, &value)) {
-        if (json_equal_text(name, "data")) {
-            if (is_json_type(bytes_text(type)) ||
-                !json_value_text(value, body)) {
-                buffer_append(body, value);
-            }
-        } else if (json_value_given(value) &&
-                   !json_equal_text(name, "datacontenttype")) {
-            good = json_equal_text(name, "data_base64")
-                       ? decode(value, body)
-                       : add_field(name.raw, value, fields);
-        }
+        good = !json_value_given(value) || json_equal_text(name, "data") ||
+               json_equal_text(name, "data_base64") ||
+               json_equal_text(name, "datacontenttype") ||
+               add_field(name.raw, value, fields);
     }
-    return good && !fields->overflowed && fields->len <= FIELDS_BYTES_MAX;
+    return good;
 }

@@ -7,7 +7,7 @@
 #define FIRST                                            \
     "webhook-id: 00000000-0000-0000-0000-000000000000\n" \
     "webhook-timestamp: 7\n"
-#define LAST "Expect:\n"
+#define LAST "Content-Type:\nExpect:\n"
 
 static void expect(const char *own, const char *configured, const char *lines)
 {

@@ -44,5 +44,6 @@ void backend_fields_print(const struct call *call,
     for (size_t i = 0; i < o->headers.count; i++) {
         print_line(bytes_text(o->headers.items[i]), out);
     }
-    buffer_text(out, "Expect:\n"); /* libcurl's would cost a round trip */
+    buffer_text(out, "Content-Type:\n"); /* libcurl's would claim a form */
+    buffer_text(out, "Expect:\n");       /* libcurl's would cost a round trip */
 }

@@ -71,6 +71,13 @@ static void finish(struct client *client, struct moment now)
     if (e->awaited > 0 || client->state != CLIENT_HTTP_WAITING) {
         return;
     }
+    /* The sender of a single event looks only at the status. */
+    if (e->count == 1 && e->problem == PROBLEM_NONE) {
+        e->problem = e->outcomes[0].problem;
+        if (e->outcomes[0].words != NULL) {
+            e->words = *e->outcomes[0].words;
+        }
+    }
     buffer_clear(text);
     answer_publish_result(text, bytes_of(NULL, 0), e->outcomes, e->count);
     shard_count(client->shard, publishes_refused, e->problem != PROBLEM_NONE);
@@ -112,9 +119,12 @@ static enum problem split(struct client *c,
     struct json j;
 
     if (!batch && !is_of(c->request, CLOUDEVENT_TYPE)) {
+        enum problem problem;
+
         buffer_clear(scratch);
-        if (!cloudevent_from_binary(c->request, scratch)) {
-            return PROBLEM_CLOUDEVENT;
+        problem = cloudevent_from_binary(c->request, scratch);
+        if (problem != PROBLEM_NONE) {
+            return problem;
         }
         if (scratch->overflowed) {
             return PROBLEM_BODY_TOO_LARGE;
@@ -215,7 +225,10 @@ enum problem http_cloudevents(struct client *client, struct moment now)
         problem = authorize(client, RIGHT_ANY, NULL);
     }
     for (size_t i = 0; problem == PROBLEM_NONE && i < count; i++) {
-        problem = take(client, &ask, name, events[i], NULL);
+        problem = cloudevent_check(events[i]);
+        if (problem == PROBLEM_NONE) {
+            problem = take(client, &ask, name, events[i], NULL);
+        }
     }
     if (problem != PROBLEM_NONE) {
         return problem;

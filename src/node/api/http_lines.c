@@ -72,6 +72,7 @@ bool http_lines_asked(const struct http_request *request)
     return bytes_equal_nocase(http_head_media_type(
                                   http_request_field(request, "content-type")),
                               LINE_RESPONSE_TYPE) &&
+           http_request_field(request, "ce-specversion").data == NULL &&
            http_request_method(request) == HTTP_REQUEST_POST &&
            is_event_path(http_request_path(request));
 }
