@@ -25,6 +25,8 @@ libbase_a_SOURCES = \
 	%D%/container/heap.h \
 	%D%/histogram.c \
 	%D%/histogram.h \
+	%D%/input/meant.c \
+	%D%/input/meant.h \
 	%D%/input/plain_text.c \
 	%D%/input/plain_text.h \
 	%D%/larger.h \

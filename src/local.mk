@@ -16,8 +16,6 @@ libprogram_a_SOURCES = \
 	%D%/args/duration.h \
 	%D%/args/environment.c \
 	%D%/args/environment.h \
-	%D%/args/meant.c \
-	%D%/args/meant.h \
 	%D%/args/option_number.c \
 	%D%/args/option_number.h \
 	%D%/args/options.c \

@@ -43,6 +43,7 @@ UNIT_BASE = \
 	%D%/unit/test_histogram \
 	%D%/unit/test_list \
 	%D%/unit/test_map \
+	%D%/unit/test_meant \
 	%D%/unit/test_moment \
 	%D%/unit/test_plain_text \
 	%D%/unit/test_rc \
@@ -290,7 +291,6 @@ UNIT_PROGRAM = \
 	%D%/unit/test_key_store \
 	%D%/unit/test_line_input \
 	%D%/unit/test_log_walk \
-	%D%/unit/test_meant \
 	%D%/unit/test_modes \
 	%D%/unit/test_option_number \
 	%D%/unit/test_options \

@@ -2,7 +2,7 @@
 /* A command's name is its place: "weir key issue" is found below "weir key". */
 #include "src/args/commands.h"
 
-#include "src/args/meant.h"
+#include "base/input/meant.h"
 #include "src/args/options.h"
 
 /* The word by which `c` is called below `group`; NULL: it does not stand there.

@@ -4,9 +4,9 @@
 #include "src/args/options.h"
 
 #include "base/check.h"
+#include "base/input/meant.h"
 #include "config.h"
 #include "src/args/environment.h"
-#include "src/args/meant.h"
 #include "src/args/say.h"
 
 #include <stdarg.h>

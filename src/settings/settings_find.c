@@ -3,9 +3,9 @@
 #include "src/settings/settings_find.h"
 
 #include "base/cleanup.h"
+#include "base/input/meant.h"
 #include "base/rc.h"
 #include "base/texts.h"
-#include "src/args/meant.h"
 #include "src/settings/settings_value.h"
 
 #include <string.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What is asked of whoever typed a word that there is not. */
-#include "src/args/meant.h"
+#include "base/input/meant.h"
 
 #include "tests/lib/tap.h"
 

@@ -7,8 +7,8 @@
  *     meant_begin(&m, typed);
  *     meant_offer(&m, word);              each that there is
  *     meant_question(&m, "", question);   "; did you mean 'serve'?" */
-#ifndef ARGS_MEANT_H
-#define ARGS_MEANT_H
+#ifndef BASE_INPUT_MEANT_H
+#define BASE_INPUT_MEANT_H
 
 #include "base/bytes.h"
 

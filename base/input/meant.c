@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Differences are letters that are missing, too many, other ones, or swapped
  * with their neighbour (optimal string alignment). */
-#include "src/args/meant.h"
+#include "base/input/meant.h"
 
 #include "base/check.h"
 
