@@ -180,6 +180,8 @@ libprogram_a_SOURCES = \
 	%D%/template/intrinsic.h \
 	%D%/template/parameter.c \
 	%D%/template/parameter.h \
+	%D%/template/spelling.c \
+	%D%/template/spelling.h \
 	%D%/template/stack.c \
 	%D%/template/stack.h \
 	%D%/template/stack_export.c \

@@ -428,6 +428,7 @@ E2E_TESTS = \
 	%D%/e2e/lifecycle.test \
 	%D%/e2e/log.test \
 	%D%/e2e/metrics.test \
+	%D%/e2e/near_misses.test \
 	%D%/e2e/node_websocket.test \
 	%D%/e2e/ports.test \
 	%D%/e2e/protocol.test \

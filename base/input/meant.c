@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Differences are letters that are missing, too many, other ones, or swapped
- * with their neighbour (optimal string alignment). */
+ * with their neighbour (optimal string alignment). Letter case and the choice
+ * of a separator are no differences. */
 #include "base/input/meant.h"
 
 #include "base/check.h"
@@ -10,6 +11,18 @@
 /* Of a word's letters, at most one in so many, and so many in all. */
 #define LETTERS_A_DIFFERENCE 3
 #define DIFFERENCES_MAX 4
+
+/* A name needs this many letters for one typo, or two, to be a near miss. */
+#define LETTERS_FOR_ONE 4
+#define LETTERS_FOR_TWO 9
+
+static int fold(uint8_t c)
+{
+    if (c != '\0' && strchr(MEANT_SEPARATORS, c) != NULL) {
+        return '_';
+    }
+    return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c;
+}
 
 static size_t least(size_t a, size_t b)
 {
@@ -28,13 +41,13 @@ static size_t count_differences(struct bytes a, struct bytes b)
     for (size_t i = 1; i <= a.len; i++) {
         between[i][0] = (uint8_t)i;
         for (size_t j = 1; j <= b.len; j++) {
-            bool same = a.data[i - 1] == b.data[j - 1];
+            bool same = fold(a.data[i - 1]) == fold(b.data[j - 1]);
             size_t count = between[i - 1][j - 1] + (same ? 0 : 1);
 
             count = least(count, between[i - 1][j] + 1);
             count = least(count, between[i][j - 1] + 1);
-            if (i > 1 && j > 1 && a.data[i - 1] == b.data[j - 2] &&
-                a.data[i - 2] == b.data[j - 1]) {
+            if (i > 1 && j > 1 && fold(a.data[i - 1]) == fold(b.data[j - 2]) &&
+                fold(a.data[i - 2]) == fold(b.data[j - 1])) {
                 count = least(count, between[i - 2][j - 2] + 1);
             }
             between[i][j] = (uint8_t)count;
@@ -81,4 +94,33 @@ void meant_question(const struct meant *m,
                        (int)m->word.len,
                        (const char *)m->word.data);
     }
+}
+
+bool meant_is_near(struct bytes typed, const char *name)
+{
+    struct bytes word = bytes_text(name);
+    size_t most = (word.len >= LETTERS_FOR_ONE) + (word.len >= LETTERS_FOR_TWO);
+
+    return typed.len <= MEANT_WORD_BYTES_MAX &&
+           word.len <= MEANT_WORD_BYTES_MAX && typed.len <= word.len + most &&
+           word.len <= typed.len + most &&
+           count_differences(typed, word) <= most;
+}
+
+const char *meant_near_miss(struct bytes typed, const char *const *names)
+{
+    const char *nearest = NULL;
+
+    for (; *names != NULL; names++) {
+        if (bytes_equal_text(typed, *names)) {
+            return NULL;
+        }
+        if (meant_is_near(typed, *names) &&
+            (nearest == NULL ||
+             count_differences(typed, bytes_text(*names)) <
+                 count_differences(typed, bytes_text(nearest)))) {
+            nearest = *names;
+        }
+    }
+    return nearest;
 }

@@ -14,6 +14,7 @@
 
 #define MEANT_WORD_BYTES_MAX 64 /* longer ones are never meant */
 #define MEANT_QUESTION_BYTES_MAX (MEANT_WORD_BYTES_MAX + 32)
+#define MEANT_SEPARATORS "_-.:/ "
 
 struct meant {
     struct bytes typed;
@@ -31,5 +32,14 @@ void meant_offer(struct meant *m, struct bytes word);
 void meant_question(const struct meant *m,
                     const char *dashes,
                     char ret[MEANT_QUESTION_BYTES_MAX]);
+
+/* For places that skip unknown names, because other tools have theirs there:
+ * whether `typed` is `name` except for letter case, separators and a small
+ * typo. This is stricter than a question, since it leads to a refusal. */
+bool meant_is_near(struct bytes typed, const char *name);
+
+/* The nearest such name in a list that ends with NULL. NULL if there is none,
+ * or if `typed` is exactly one of them. */
+const char *meant_near_miss(struct bytes typed, const char *const *names);
 
 #endif

@@ -7,6 +7,7 @@
 #include "src/apply/source.h"
 #include "src/args/commands.h"
 #include "src/args/say.h"
+#include "src/template/stack.h"
 
 #include <stdio.h>
 
@@ -249,6 +250,12 @@ static int ask(const struct options *o,
     if (o->operand_count > 0 &&
         source_read(o->operands[0], stack, &s, &why) != 0) {
         return options_fail(o, &why);
+    }
+    if (stack == NULL && !stack_name_valid(s.stack)) {
+        return options_complain(o->command,
+                                "the file name is not a valid stack name (1 to "
+                                "128 ASCII characters before the first dot, "
+                                "without spaces); name the stack with --stack");
     }
     json_edit_text(asked, "stack", stack != NULL ? stack : s.stack);
     json_edit_value(asked, "plan", bytes_text(plan ? "true" : ""));

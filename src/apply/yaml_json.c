@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* From libyaml's events: no tree is made. Of what has no quotes, only null,
- * true, false and JSON's numbers are no texts. */
+ * true and false, each in YAML's three spellings, and JSON's numbers are no
+ * texts. */
 #include "src/apply/yaml_json.h"
 
 #include "base/check.h"
@@ -48,16 +49,33 @@ static int next(struct yaml_reading *r, yaml_event_t *ret)
                                                    : "out of memory");
 }
 
+static bool is_bare(const yaml_event_t *scalar)
+{
+    return scalar->data.scalar.style == YAML_PLAIN_SCALAR_STYLE &&
+           scalar->data.scalar.tag == NULL;
+}
+
 static struct bytes text_of(const yaml_event_t *scalar)
 {
-    return bytes_of(scalar->data.scalar.value, scalar->data.scalar.length);
+    static const char *const spellings[][3] = {{"true", "True", "TRUE"},
+                                               {"false", "False", "FALSE"},
+                                               {"null", "Null", "NULL"}};
+    struct bytes text =
+        bytes_of(scalar->data.scalar.value, scalar->data.scalar.length);
+
+    for (size_t i = 0; is_bare(scalar) && i < 3; i++) {
+        if (bytes_equal_text(text, spellings[i][1]) ||
+            bytes_equal_text(text, spellings[i][2])) {
+            return bytes_text(spellings[i][0]);
+        }
+    }
+    return text;
 }
 
 static void print_scalar(const yaml_event_t *event, struct buffer *out)
 {
     struct bytes text = text_of(event);
-    bool bare = event->data.scalar.style == YAML_PLAIN_SCALAR_STYLE &&
-                event->data.scalar.tag == NULL;
+    bool bare = is_bare(event);
 
     if (bare && (text.len == 0 || bytes_equal_text(text, "~"))) {
         buffer_text(out, "null");

@@ -5,6 +5,7 @@
 
 #include "base/check.h"
 #include "base/cleanup.h"
+#include "base/input/plain_text.h"
 #include "base/text.h"
 #include "proto/appsync/api_id.h"
 #include "proto/json/json_edit.h"
@@ -116,9 +117,11 @@ static bool make_key(struct change *c,
 
 static bool has_any_syntax(const struct resource *r)
 {
-    struct bytes said = json_value_at(r->spec, "settings.any_syntax");
+    AUTO_FREE char *said =
+        json_value_word(json_value_at(r->spec, "settings.any_syntax"));
+    bool any;
 
-    return bytes_equal_text(said, "true") || json_value_is(said, "true");
+    return said != NULL && plain_text_boolean(bytes_text(said), &any) && any;
 }
 
 static bool make_code(struct change *c,
@@ -164,6 +167,31 @@ static bool make_code(struct change *c,
     return true;
 }
 
+bool change_check_tags(struct change *c,
+                       const struct resource *wish,
+                       const struct resource *old)
+{
+    struct bytes before =
+        old != NULL ? json_value_find(old->spec, "tags") : bytes_of(NULL, 0);
+    struct json_token token;
+    struct bytes value;
+    struct json j;
+    bool any = c->world->check_tag != NULL &&
+               json_value_open(
+                   &j, json_value_find(wish->spec, "tags"), JSON_OBJECT_BEGIN);
+
+    while (any && json_value_member(&j, &token, &value)) {
+        AUTO_FREE char *name = json_value_name(token);
+
+        if (!bytes_equal(json_value_find(before, name), value) &&
+            c->world->check_tag(wish->kind, name, &c->why) != 0) {
+            return change_refuse(
+                c, CHANGE_BAD, "tags: '%s': %s", name, c->why.text);
+        }
+    }
+    return true;
+}
+
 const struct resource *change_put(struct change *c, const struct resource *wish)
 {
     const struct resource *old = catalog_same(&c->catalog, wish);
@@ -173,7 +201,8 @@ const struct resource *change_put(struct change *c, const struct resource *wish)
     buffer_init(&made, SHAPE_BYTES_MAX);
     buffer_append(&made,
                   r.kind == RESOURCE_STACK ? wish->made : bytes_of(NULL, 0));
-    if ((r.kind == RESOURCE_KEY && !make_key(c, wish, old, &made)) ||
+    if (!change_check_tags(c, wish, old) ||
+        (r.kind == RESOURCE_KEY && !make_key(c, wish, old, &made)) ||
         (r.kind == RESOURCE_NAMESPACE && !make_code(c, wish, old, &made))) {
         return NULL;
     }

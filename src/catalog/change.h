@@ -53,6 +53,12 @@ struct change_world {
                                     struct why *why);
 
     bool keys_select_api; /* as at the shared host of api_choice.h */
+
+    /* RC_MALFORMED: the name of a new tag narrowly misses that of a setting.
+     * May be NULL. */
+    int (*check_tag)(enum resource_kind kind,
+                     const char *name,
+                     struct why *why);
 };
 
 struct change {
@@ -77,6 +83,12 @@ bool change_refuse(struct change *c,
 void change_name(const struct change *c,
                  enum resource_kind kind,
                  char ret[CHANGE_NAME_BYTES_MAX]);
+
+/* Whether no tag of `wish` narrowly misses a setting. Tags that `old` has are
+ * not checked; it may be NULL. change_put() calls this. */
+bool change_check_tags(struct change *c,
+                       const struct resource *wish,
+                       const struct resource *old);
 
 /* Have the resource that `wish` is, with its spec and its stack; its times and
  * what is made of it are seen to here. */

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/cleanup.h"
+#include "base/input/meant.h"
 #include "base/text.h"
 #include "base/texts.h"
 #include "proto/auth/regex.h"
@@ -231,6 +232,34 @@ static int read_value(const struct shape *s,
                : REFUSE("expected an object");
 }
 
+/* A newer SDK may send members that weir does not know, but it does not
+ * misspell those that weir knows. */
+static int check_unknown(const struct shape *members,
+                         struct json_token token,
+                         enum shape_dialect dialect,
+                         struct why *why)
+{
+    AUTO_FREE char *step = json_value_name(token);
+    char name[NAME_BYTES_MAX];
+
+    /* The one member that SDKs and CloudFormation capitalize differently. */
+    if (dialect == SHAPE_SDK && strcmp(step, "dynamodbConfig") == 0) {
+        return 0;
+    }
+    for (const struct shape *s = members; s->name != NULL; s++) {
+        if (meant_is_near(bytes_text(step), s->name)) {
+            (void)REFUSE("unknown property; did you mean '%s'?",
+                         spell(s, dialect, name));
+            return within(step, why);
+        }
+    }
+    if (dialect == SHAPE_SDK) {
+        return 0;
+    }
+    (void)REFUSE("unknown property");
+    return within(step, why);
+}
+
 static int pick(const struct shape *members,
                 struct bytes object,
                 enum shape_dialect dialect,
@@ -253,14 +282,13 @@ static int pick(const struct shape *members,
             s++;
         }
         check(s - members < MEMBERS_MAX);
-        if (dialect == SHAPE_TEMPLATE &&
-            (s->name == NULL || ret[s - members].len > 0)) {
-            AUTO_FREE char *step = json_value_name(token);
-
-            (void)REFUSE("%s",
-                         s->name == NULL ? "unknown property"
-                                         : "is given more than once");
-            return within(step, why);
+        if (s->name == NULL) {
+            if (check_unknown(members, token, dialect, why) != 0) {
+                return RC_MALFORMED;
+            }
+        } else if (dialect == SHAPE_TEMPLATE && ret[s - members].len > 0) {
+            (void)REFUSE("is given more than once");
+            return within(name, why);
         }
         ret[s - members] = value;
     }

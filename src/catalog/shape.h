@@ -31,7 +31,8 @@ struct shape {
 };
 
 enum shape_dialect {
-    SHAPE_SDK,      /* a member that is not known is passed over, as at AWS */
+    SHAPE_SDK, /* a member that is not known is passed over, as at AWS, unless
+                  it narrowly misses a known one */
     SHAPE_TEMPLATE, /* it is refused; names begin with a capital, numbers may be
                        texts, and tags are a list of Key and Value */
 };

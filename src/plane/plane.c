@@ -11,6 +11,7 @@
 #include "src/io/os/logger.h"
 #include "src/node/auth/token.h"
 #include "src/plane/plane_file.h"
+#include "src/plane/plane_read.h"
 #include "src/template/export_template.h"
 #include "src/template/stack.h"
 
@@ -151,7 +152,8 @@ static void begin_work(struct plane_work *w,
                                      w->dns,
                                      try_code,
                                      judge,
-                                     node->keys_select_api};
+                                     node->keys_select_api,
+                                     plane_read_tag};
     w->change = (struct change){.world = &w->world, .now_s = w->now_ms / 1000};
     catalog_read(&w->change.catalog, p->registry);
 }

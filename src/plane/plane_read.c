@@ -32,6 +32,16 @@ int plane_read_own(const struct settings_table *table,
                          table, json_value_find(r->spec, "tags"), target, why);
 }
 
+int plane_read_tag(enum resource_kind kind, const char *name, struct why *why)
+{
+    if (kind == RESOURCE_API) {
+        return settings_json_check_tag(&settings_table_node, name, why);
+    }
+    return kind == RESOURCE_NAMESPACE
+               ? settings_json_check_tag(&settings_titled_namespace, name, why)
+               : 0;
+}
+
 /* An empty text, or 0, says nothing at AWS. */
 static void pass_on(struct bytes value,
                     const char *name,

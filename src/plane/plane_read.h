@@ -19,6 +19,9 @@ int plane_read_own(const struct settings_table *table,
                    void *target,
                    struct why *why);
 
+/* For struct change_world. */
+int plane_read_tag(enum resource_kind kind, const char *name, struct why *why);
+
 int plane_read_api(struct plane_reading *m,
                    const struct resource *r,
                    struct settings *s);

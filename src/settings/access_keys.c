@@ -2,6 +2,7 @@
 /* Read here and in place: a library would leave copies of the secrets about. */
 #include "src/settings/access_keys.h"
 
+#include "base/input/meant.h"
 #include "base/input/plain_text.h"
 #include "base/rc.h"
 #include "base/text.h"
@@ -42,67 +43,125 @@ static const char *take_apis(struct bytes value, struct texts *ret)
     return NULL;
 }
 
-/* One that is misspelt would leave the key with every right. */
-static const char *take_own(struct auth_account *a,
-                            struct bytes name,
-                            struct bytes value)
-{
-    enum right right;
+enum access_keys_name {
+    NAME_EXPIRES = RIGHTS_OF_CHANNELS,
+    NAME_APIS,
+    NAME_ADMIN,
+    NAME_KEY_ID, /* from here on, the names are AWS's */
+    NAME_SECRET,
+    NAME_SESSION_TOKEN,
+    NAME_COUNT,
+};
 
-    if (bytes_equal_text(name, "expires")) {
+#define PREFIX "weir_"
+
+static const char *const names[NAME_COUNT + 1] = {
+    [RIGHT_PUBLISH] = PREFIX "publish",
+    [RIGHT_SUBSCRIBE] = PREFIX "subscribe",
+    [RIGHT_HISTORY] = PREFIX "history",
+    [RIGHT_PRESENCE] = PREFIX "presence",
+    [NAME_EXPIRES] = PREFIX "expires",
+    [NAME_APIS] = PREFIX "apis",
+    [NAME_ADMIN] = PREFIX "admin",
+    [NAME_KEY_ID] = "aws_access_key_id",
+    [NAME_SECRET] = "aws_secret_access_key",
+    [NAME_SESSION_TOKEN] = "aws_session_token",
+};
+
+static const char *take_value(struct auth_accounts *all,
+                              size_t name,
+                              struct bytes value)
+{
+    struct auth_account *a = &all->items[all->count - 1];
+
+    switch (name) {
+    case NAME_KEY_ID:
+        if (a->id != NULL || value.len == 0 ||
+            auth_rules_account(all, value) != NULL) {
+            return "empty or duplicate access key ID";
+        }
+        a->id = texts_string(value);
+        return NULL;
+    case NAME_SECRET:
+        a->secret = value;
+        return NULL;
+    case NAME_SESSION_TOKEN:
+        a->session_token = value;
+        return NULL;
+    case NAME_EXPIRES:
         return text_time_parse(value, &a->expires_ms) && a->expires_ms > 0
                    ? NULL
                    : "expected a time such as 2026-01-31T12:00:00Z";
-    }
-    if (bytes_equal_text(name, "apis")) {
+    case NAME_APIS:
         return take_apis(value, &a->apis);
+    case NAME_ADMIN:
+        return plain_text_boolean(value, &a->admin) ? NULL
+                                                    : "expected true or false";
+    default:
+        return take_patterns(value, &a->patterns[name]);
     }
-    if (!rights_parse(name, &right) || right == RIGHT_CONNECT) {
-        return "weir_ must be followed by publish, subscribe, history, "
-               "presence, admin, apis or expires";
-    }
-    if (right != RIGHT_ADMIN) {
-        return take_patterns(value, &a->patterns[right]);
-    }
-    return plain_text_boolean(value, &a->admin) ? NULL
-                                                : "expected true or false";
 }
 
-static const char *take_line(struct auth_accounts *all, struct bytes line)
+/* Other tools keep their own names in this file, and those are skipped. But a
+ * misspelled permission would leave the key with every permission. */
+static int check_unknown(struct bytes name, struct why *why)
 {
-    struct auth_account *a;
-    struct bytes prefix;
+    const char *meant = meant_near_miss(name, names);
+    struct bytes start;
+
+    for (size_t i = 0; meant == NULL && i < NAME_KEY_ID; i++) {
+        if (meant_is_near(name, names[i] + strlen(PREFIX))) {
+            meant = names[i];
+        }
+    }
+    if (meant != NULL) {
+        return why_set(
+            why, RC_MALFORMED, "unknown name; did you mean '%s'?", meant);
+    }
+    if (bytes_take(&name, strlen(PREFIX), &start) &&
+        (meant_is_near(start, PREFIX) ||
+         bytes_equal_nocase(bytes_of(start.data, strlen("weir")), "weir"))) {
+        return why_set(why,
+                       RC_MALFORMED,
+                       PREFIX " must be followed by publish, subscribe, "
+                              "history, presence, admin, apis or expires");
+    }
+    return 0;
+}
+
+static int refuse(const char *wrong, struct why *why)
+{
+    return wrong != NULL ? why_set(why, RC_MALFORMED, "%s", wrong) : 0;
+}
+
+static int take_line(struct auth_accounts *all,
+                     struct bytes line,
+                     struct why *why)
+{
     struct bytes name;
 
+    if (!text_utf8_valid(line)) {
+        return refuse("not UTF-8", why);
+    }
     if (line.data[0] == '[' && line.data[line.len - 1] == ']') {
-        a = auth_rules_add_account(all);
+        struct auth_account *a = auth_rules_add_account(all);
+
         if (a != NULL) {
             a->profile = texts_string(bytes_of(line.data + 1, line.len - 2));
         }
-        return a != NULL ? NULL : "too many profiles";
+        return a != NULL ? 0 : refuse("too many profiles", why);
     }
     if (all->count == 0 || !bytes_contain_text(line, "=") ||
         !bytes_split(&line, '=', &name)) {
-        return "expected [PROFILE] followed by NAME = VALUE lines";
+        return refuse("expected [PROFILE] followed by NAME = VALUE lines", why);
     }
-    a = &all->items[all->count - 1];
     name = plain_text_trim(name);
-    line = plain_text_trim(line);
-    if (bytes_equal_nocase(name, "aws_access_key_id")) {
-        if (a->id != NULL || line.len == 0 ||
-            auth_rules_account(all, line) != NULL) {
-            return "empty or duplicate access key ID";
+    for (size_t i = 0; i < NAME_COUNT; i++) {
+        if (bytes_equal_nocase(name, names[i])) {
+            return refuse(take_value(all, i, plain_text_trim(line)), why);
         }
-        a->id = texts_string(line);
-    } else if (bytes_equal_nocase(name, "aws_secret_access_key")) {
-        a->secret = line;
-    } else if (bytes_equal_nocase(name, "aws_session_token")) {
-        a->session_token = line;
-    } else if (bytes_take(&name, strlen("weir_"), &prefix) &&
-               bytes_equal_nocase(prefix, "weir_")) {
-        return take_own(a, name, line);
     }
-    return NULL;
+    return check_unknown(name, why);
 }
 
 int access_keys_parse(struct bytes text,
@@ -112,14 +171,10 @@ int access_keys_parse(struct bytes text,
     struct bytes line;
 
     for (unsigned number = 1; bytes_split(&text, '\n', &line); number++) {
-        const char *wrong = NULL;
-
         line = plain_text_trim(line);
-        if (line.len > 0 && line.data[0] != '#' && line.data[0] != ';') {
-            wrong = text_utf8_valid(line) ? take_line(ret, line) : "not UTF-8";
-        }
-        if (wrong != NULL) {
-            return why_set(why, RC_MALFORMED, "line %u: %s", number, wrong);
+        if (line.len > 0 && line.data[0] != '#' && line.data[0] != ';' &&
+            take_line(ret, line, why) != 0) {
+            return why_wrap(why, RC_MALFORMED, "line %u", number);
         }
     }
     for (size_t i = 0; i < ret->count; i++) {

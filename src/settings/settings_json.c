@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/cleanup.h"
+#include "base/input/meant.h"
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
 #include "src/settings/settings_auth.h"
@@ -12,6 +13,7 @@
 #include "src/settings/settings_value.h"
 
 #include <stdio.h>
+#include <strings.h>
 
 #define NAME_BYTES_MAX 128
 #define TAG_PREFIX "weir:"
@@ -267,6 +269,39 @@ int settings_json_tags(const struct settings_table *table,
         }
     }
     return 0;
+}
+
+int settings_json_check_tag(const struct settings_table *table,
+                            const char *name,
+                            struct why *why)
+{
+    size_t len = strcspn(name, MEANT_SEPARATORS);
+    bool joined = strncasecmp(name, "weir", 4) == 0 && len > 4; /* weirAgeMax */
+    const char *rest = joined ? name + 4 : name + len + (name[len] != '\0');
+
+    if (name[0] == ' ') {
+        return strncmp(name + 1, TAG_PREFIX, strlen(TAG_PREFIX)) == 0
+                   ? why_set(why, RC_MALFORMED, "remove the leading space")
+                   : 0;
+    }
+    if (strncmp(name, TAG_PREFIX, strlen(TAG_PREFIX)) == 0 ||
+        !(joined || meant_is_near(bytes_of(name, len), "weir"))) {
+        return 0;
+    }
+    for (size_t i = 0; i < table->count; i++) {
+        if (meant_is_near(bytes_text(rest), table->entries[i].name)) {
+            return why_set(why,
+                           RC_MALFORMED,
+                           "did you mean '" TAG_PREFIX "%s'?",
+                           table->entries[i].name);
+        }
+    }
+    return strncasecmp(name, TAG_PREFIX, strlen(TAG_PREFIX)) == 0
+               ? why_set(why,
+                         RC_MALFORMED,
+                         "a setting's tag begins with '" TAG_PREFIX
+                         "', in lower case")
+               : 0;
 }
 
 /* Nothing, where it is not set. */

@@ -30,6 +30,12 @@ int settings_json_tags(const struct settings_table *table,
                        void *target,
                        struct why *why);
 
+/* RC_MALFORMED for a tag that is no "weir:NAME" but was evidently meant as one.
+ * For new tags only: a stored resource with such a tag must keep working. */
+int settings_json_check_tag(const struct settings_table *table,
+                            const char *name,
+                            struct why *why);
+
 /* Append the object of all that is not as when nobody says. Of struct settings,
  * only what is the API's. */
 void settings_json_print(const struct settings_table *table,

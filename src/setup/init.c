@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* `weir init`: the configuration is written last, so that where there is one,
  * all that it names is there. */
+#include "base/text.h"
+#include "base/texts.h"
 #include "src/args/commands.h"
 
 #include "base/cleanup.h"
@@ -14,7 +16,7 @@
 
 #define KEY_DAYS 365
 #define DAY_S UINT64_C(86400)
-#define CONFIG_BYTES_MAX (4 * FILE_PATH_BYTES_MAX)
+#define CONFIG_BYTES_MAX (6 * FILE_PATH_BYTES_MAX)
 #define URL "http://127.0.0.1:8080"
 
 static int run(const struct options *o);
@@ -44,6 +46,13 @@ static int find(const char *given, char *ret, struct why *why)
     }
     if (realpath(given, ret) == NULL) {
         return why_set(why, RC_IO, "cannot find '%s'", given);
+    }
+    if (!text_utf8_valid(bytes_text(ret))) {
+        return why_set(
+            why,
+            RC_MALFORMED,
+            "the path of '%s' is not UTF-8, which weir.conf requires",
+            given);
     }
     for (const char *c = ret; *c != '\0'; c++) {
         if (*c == '"' || *c == '\'' || *c == '\\' || (uint8_t)*c < ' ' ||
@@ -87,9 +96,22 @@ static int make_issuer(const char *dir, struct why *why)
     return rc == 0 ? issuer_create(path, why) : rc;
 }
 
+/* As a value in weir.conf, where ${ would begin a variable. */
+static char *escape_variables(const char *path)
+{
+    CLEANUP(buffer_done) struct buffer text = {.cap = 2 * strlen(path)};
+
+    for (const char *c = path; *c != '\0'; c++) {
+        buffer_text(&text, c[0] == '$' && c[1] == '{' ? "$" : "");
+        buffer_u8(&text, (uint8_t)*c);
+    }
+    return texts_string(buffer_view(&text));
+}
+
 static int make_config(const char *dir, struct why *why)
 {
     CLEANUP(buffer_done) struct buffer text;
+    AUTO_FREE char *value = escape_variables(dir);
     char path[FILE_PATH_BYTES_MAX];
     int rc = file_join(dir, "weir.conf", path, why);
 
@@ -108,9 +130,9 @@ static int make_config(const char *dir, struct why *why)
                   "its namespace.\n"
                   "namespace \"default\" {\n"
                   "}\n",
+                  value,
                   dir,
-                  dir,
-                  dir);
+                  value);
     return rc == 0 ? file_create(path, 0644, buffer_view(&text), why) : rc;
 }
 

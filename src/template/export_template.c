@@ -7,6 +7,7 @@
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
 #include "src/catalog/change.h"
+#include "src/template/template.h"
 
 #include <inttypes.h>
 
@@ -165,10 +166,49 @@ static void print_output(const struct resource *r,
     buffer_printf(out, "\",\"%s\"]}}", attribute);
 }
 
-void export_template(const struct catalog *c,
-                     uint64_t now_s,
-                     bool with_secrets,
-                     struct buffer *out)
+/* A string in which no part looks like a dynamic reference. */
+static void print_literal(struct bytes raw, struct buffer *out)
+{
+    buffer_text(out, "{\"Fn::Join\":[\"\",[\"");
+    for (; raw.len > 0; raw = bytes_from(raw, 1)) {
+        buffer_u8(out, raw.data[0]);
+        if (bytes_starts_with(raw, bytes_text(TEMPLATE_DYNAMIC_REFERENCE))) {
+            buffer_text(out, "\",\"");
+        }
+    }
+    buffer_text(out, "\"]]}");
+}
+
+/* Descriptions, tags, code and settings are text, whatever they contain. */
+static void protect_texts(struct bytes json, struct buffer *out)
+{
+    struct json_token token;
+    size_t copied = 0;
+    struct json j;
+
+    json_init(&j, json);
+    while ((token = json_next(&j)).type != JSON_END &&
+           token.type != JSON_INVALID) {
+        size_t end = json_mark(&j);
+
+        if (token.type == JSON_STRING &&
+            bytes_contain_text(token.raw, TEMPLATE_DYNAMIC_REFERENCE) &&
+            !bytes_starts_with(bytes_from(json, end), bytes_text(":"))) {
+            buffer_append(
+                out,
+                bytes_from(bytes_of(json.data, end - token.raw.len - 2),
+                           copied));
+            print_literal(token.raw, out);
+            copied = end;
+        }
+    }
+    buffer_append(out, bytes_from(json, copied));
+}
+
+static void print_template(const struct catalog *c,
+                           uint64_t now_s,
+                           bool with_secrets,
+                           struct buffer *out)
 {
     struct export e = {.catalog = c,
                        .with_secrets = with_secrets,
@@ -195,4 +235,16 @@ void export_template(const struct catalog *c,
     }
     buffer_text(out, "}}");
     buffer_done(&e.parameters);
+}
+
+void export_template(const struct catalog *c,
+                     uint64_t now_s,
+                     bool with_secrets,
+                     struct buffer *out)
+{
+    CLEANUP(buffer_wipe) struct buffer plain = {.cap = out->cap};
+
+    print_template(c, now_s, with_secrets, &plain);
+    protect_texts(buffer_view(&plain), out);
+    out->overflowed = out->overflowed || plain.overflowed;
 }

@@ -363,7 +363,7 @@ static bool work_out(struct template *t, struct bytes value, struct buffer *out)
     }
     if (!json_value_open(&j, value, JSON_ARRAY_BEGIN)) {
         buffer_append(out, value);
-        return !bytes_contain_text(value, "{{resolve:") ||
+        return !bytes_contain_text(value, TEMPLATE_DYNAMIC_REFERENCE) ||
                template_fail(
                    t,
                    value,
@@ -399,7 +399,8 @@ static bool equals(struct template *t, const struct bytes *a, bool *ret)
     if (!intrinsic_text(t, a[0], &left) || !intrinsic_text(t, a[1], &right)) {
         return false;
     }
-    *ret = strcmp(left, right) == 0;
+    *ret = parameter_matches(a[0], left, right) ||
+           parameter_matches(a[1], right, left);
     return true;
 }
 

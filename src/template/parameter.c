@@ -74,6 +74,17 @@ static bool next_item(bool list, const char **rest, struct bytes *ret)
     return true;
 }
 
+bool parameter_matches(struct bytes written,
+                       const char *word,
+                       const char *value)
+{
+    enum json_type type = json_value_type(written);
+
+    return type == JSON_TRUE || type == JSON_FALSE
+               ? bytes_equal_nocase(bytes_text(value), word)
+               : strcmp(value, word) == 0;
+}
+
 static bool is_allowed(struct bytes list, const char *value)
 {
     struct bytes item;
@@ -85,7 +96,7 @@ static bool is_allowed(struct bytes list, const char *value)
     while (json_value_item(&j, &item)) {
         AUTO_FREE char *word = json_value_word(item);
 
-        if (word != NULL && strcmp(word, value) == 0) {
+        if (word != NULL && parameter_matches(item, word, value)) {
             return true;
         }
     }

@@ -17,4 +17,11 @@ bool parameter_print(struct template *t,
                      struct bytes at,
                      struct buffer *out);
 
+/* Whether `value` equals `word`, which `written` evaluates to. An unquoted
+ * boolean matches in any letter case, because YAML's True becomes true while
+ * --parameter Flag=True stays as typed. */
+bool parameter_matches(struct bytes written,
+                       const char *word,
+                       const char *value);
+
 #endif

@@ -4,6 +4,8 @@
 #include "src/template/stack.h"
 
 #include "base/hash.h"
+#include "base/input/meant.h"
+#include "base/input/plain_text.h"
 #include "base/text.h"
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
@@ -11,6 +13,7 @@
 #include "src/template/entry.h"
 #include "src/template/intrinsic.h"
 #include "src/template/parameter.h"
+#include "src/template/spelling.h"
 #include "src/template/stack_export.h"
 #include "src/template/stack_state.h"
 #include "src/template/stack_wish.h"
@@ -246,19 +249,37 @@ static bool visit(void *stack, struct template_entry *e)
     return good;
 }
 
+/* A member that is absent is false. */
+static bool read_flag(struct bytes value, bool *ret)
+{
+    AUTO_FREE char *word = json_value_word(value);
+
+    *ret = false;
+    return !json_value_given(value) ||
+           (word != NULL && plain_text_boolean(bytes_text(word), ret));
+}
+
+static bool read_metadata(struct stack *s)
+{
+    struct template *t = &s->template;
+    struct bytes written = json_value_at(t->text, "Metadata.Weir");
+
+    return intrinsic_value(t, written, &s->metadata) &&
+           (read_flag(json_value_find(buffer_view(&s->metadata), "Import"),
+                      &s->change->imports) ||
+            template_fail(t, written, "Import: expected true or false"));
+}
+
 static bool work_through(struct stack *s,
                          struct buffer *outputs,
                          struct buffer *exports)
 {
     struct template *t = &s->template;
     const struct template_list *resources = &t->sections[TEMPLATE_RESOURCES];
-    bool good = template_open(t) && parameter_check_all(t) &&
-                intrinsic_value(
-                    t, json_value_at(t->text, "Metadata.Weir"), &s->metadata);
+    bool good = template_open(t) && spelling_check_template(t) &&
+                parameter_check_all(t) && read_metadata(s);
     struct member_entry m;
 
-    s->change->imports = bytes_equal_text(
-        json_value_find(buffer_view(&s->metadata), "Import"), "true");
     for (size_t i = 0; good && i < resources->count; i++) {
         good = template_visit(t, &resources->items[i], t->text);
     }
@@ -350,7 +371,7 @@ static bool apply(struct stack *s, bool keep, struct buffer *out)
     return true;
 }
 
-static bool is_stack_name(const char *name)
+bool stack_name_valid(const char *name)
 {
     size_t len = name != NULL ? strlen(name) : 0;
 
@@ -393,6 +414,34 @@ static const char *const names[] = {"stack",
                                     "revertDrift",
                                     NULL};
 
+/* A misspelled "plan" must not apply the template. */
+static bool check_request(struct change *c,
+                          struct bytes request,
+                          const struct bytes *v)
+{
+    struct json_token name;
+    struct bytes value;
+    struct json j;
+    bool any = json_value_open(&j, request, JSON_OBJECT_BEGIN);
+
+    while (any && json_value_member(&j, &name, &value)) {
+        const char *meant = meant_near_miss(name.raw, names);
+
+        if (meant != NULL && !name.escaped) {
+            return change_refuse(
+                c, CHANGE_BAD, "unknown member; did you mean '%s'?", meant);
+        }
+    }
+    for (size_t i = PLAN; i <= REVERT; i++) {
+        if (json_value_given(v[i]) && json_value_type(v[i]) != JSON_TRUE &&
+            json_value_type(v[i]) != JSON_FALSE) {
+            return change_refuse(
+                c, CHANGE_BAD, "%s: expected true or false", names[i]);
+        }
+    }
+    return true;
+}
+
 bool stack_run(struct change *c,
                struct bytes request,
                bool *ret_keep,
@@ -429,7 +478,7 @@ bool stack_run(struct change *c,
     };
     bool good;
 
-    if (!whole || !is_stack_name(name)) {
+    if (!whole || !stack_name_valid(name)) {
         return change_refuse(c,
                              CHANGE_BAD,
                              "expected an object with a stack name of 1 to 128 "
@@ -437,7 +486,7 @@ bool stack_run(struct change *c,
     }
     (void)text_decimal(v[LINE], &s.template.first_line);
     *ret_keep = !bytes_equal_text(v[PLAN], "true");
-    good = apply(&s, *ret_keep, out);
+    good = check_request(c, request, v) && apply(&s, *ret_keep, out);
     template_done(&s.template);
     buffer_done(&s.metadata);
     texts_done(&s.imports);

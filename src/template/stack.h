@@ -16,4 +16,7 @@ bool stack_run(struct change *c,
                bool *ret_keep,
                struct buffer *out);
 
+/* 1 to 128 ASCII characters, without spaces. Accepts NULL. */
+bool stack_name_valid(const char *name);
+
 #endif

@@ -4,34 +4,61 @@
 #include "src/template/stack_wish.h"
 
 #include "base/cleanup.h"
+#include "base/input/meant.h"
 #include "proto/appsync/api_id.h"
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
 #include "src/catalog/grounds.h"
 #include "src/catalog/member.h"
 #include "src/template/intrinsic.h"
+#include "src/template/spelling.h"
 
 static bool begins(const char *text, const char *prefix)
 {
-    return strncmp(text, prefix, strlen(prefix)) == 0;
+    size_t len = strlen(prefix);
+
+    return strlen(text) >= len &&
+           bytes_equal_nocase(bytes_of(text, len), prefix);
 }
 
 static bool pass_over(struct stack *s,
                       const struct template_entry *e,
                       const char *type)
 {
-    if (!json_value_has(s->ignored, e->id) &&
+    bool wanted = !json_value_has(s->ignored, e->id);
+    const char *meant = spelling_of_type(type);
+    struct template *t = &s->template;
+    struct member_entry before;
+
+    if (wanted && meant != NULL) {
+        return template_fail(t,
+                             e->body,
+                             "unknown resource type %.100s; did you mean '%s'?",
+                             type,
+                             meant);
+    }
+    if (member_find_id(s->before, e->id, &before) && !before.retained) {
+        return template_fail(t,
+                             e->body,
+                             "skipping this resource would delete the %s "
+                             "%.100s; to delete that, remove %.100s from the "
+                             "template",
+                             resource_types[before.resource.kind].word,
+                             before.resource.name,
+                             e->id);
+    }
+    if (wanted &&
         (begins(type, "AWS::AppSync::") || begins(type, "Weir::") ||
-         strcmp(type, "AWS::CloudFormation::Stack") == 0)) {
+         meant_is_near(bytes_text(type), "AWS::CloudFormation::Stack"))) {
         return template_fail(
-            &s->template,
+            t,
             e->body,
             "unsupported resource type %.100s; use --ignore %.100s to skip it",
             type,
             e->id);
     }
-    template_note(&s->template, e->body, "%.100s is ignored", type);
-    return true;
+    template_note(t, e->body, "%.100s is ignored", type);
+    return !wanted || spelling_check_resource(t, e->body, false);
 }
 
 /* By all of its location, or by the name at its end. */
@@ -222,16 +249,7 @@ static bool read_as(struct stack *s,
 
 bool stack_wish_read(struct stack *s, struct template_entry *e)
 {
-    static const char *const known[] = {"Type",
-                                        "Properties",
-                                        "DependsOn",
-                                        "Condition",
-                                        "Metadata",
-                                        "DeletionPolicy",
-                                        "UpdateReplacePolicy",
-                                        NULL};
     AUTO_FREE char *type = json_value_string(json_value_find(e->body, "Type"));
-    TEMPLATE_SCRATCH(strange);
 
     if (type == NULL) {
         return template_fail(&s->template, e->body, "a resource needs a Type");
@@ -242,14 +260,8 @@ bool stack_wish_read(struct stack *s, struct template_entry *e)
             json_value_has(s->ignored, e->id)) {
             continue;
         }
-        json_edit_others(&strange, e->body, known);
-        return strange.len == 0
-                   ? read_as(s, e, kind)
-                   : template_fail(&s->template,
-                                   e->body,
-                                   "a resource may have only Type, Properties, "
-                                   "DependsOn, Condition, Metadata, "
-                                   "DeletionPolicy and UpdateReplacePolicy");
+        return spelling_check_resource(&s->template, e->body, true) &&
+               read_as(s, e, kind);
     }
     return pass_over(s, e, type);
 }
@@ -407,6 +419,7 @@ void stack_wish_remark(struct stack *s, const struct template_entry *e)
     const struct resource *wish = stack_state_wish(e);
     struct bytes written = json_value_find(e->body, "Properties");
     AUTO_FREE char *arn = grounds_arn(wish);
+    struct change trial = {.world = s->change->world};
     struct template *t = &s->template;
     struct member_entry member;
     TEMPLATE_SCRATCH(settings);
@@ -427,6 +440,10 @@ void stack_wish_remark(struct stack *s, const struct template_entry *e)
                       "Dns.Http ends in /apis/ID, which some clients drop, "
                       "such as AWS's Swift client: set admin.dns to *.DOMAIN "
                       "to give each API a host name");
+    }
+    /* An earlier release stored it, so change_put() lets it pass. */
+    if (!change_check_tags(&trial, wish, NULL)) {
+        template_note(t, written, "ignored: %s", trial.why.text);
     }
     if (json_value_at(wish->spec, "eventConfig.logConfig").len > 0) {
         template_note(t,

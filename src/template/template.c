@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/cleanup.h"
+#include "base/input/meant.h"
 #include "base/text.h"
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
@@ -26,7 +27,8 @@ static const char *const section_names[] = {"Parameters",
                                             "AWSTemplateFormatVersion",
                                             "Description",
                                             "Metadata",
-                                            "Rules"};
+                                            "Rules",
+                                            NULL};
 
 static uint64_t line_of(const struct template *t, struct bytes at)
 {
@@ -200,8 +202,17 @@ static bool read_section(struct template *t,
 
 static bool read_part(struct template *t, const char *name, struct bytes value)
 {
-    for (size_t i = 0; i < sizeof(section_names) / sizeof(section_names[0]);
-         i++) {
+    const char *meant = meant_near_miss(bytes_text(name), section_names);
+
+    if (meant != NULL) {
+        return template_fail(
+            t,
+            value,
+            "unknown template section '%.100s'; did you mean '%s'?",
+            name,
+            meant);
+    }
+    for (size_t i = 0; section_names[i] != NULL; i++) {
         if (strcmp(name, section_names[i]) != 0) {
             continue;
         }

@@ -19,6 +19,7 @@
 
 #define TEMPLATE_BYTES_MAX ((size_t)4 << 20)
 #define TEMPLATE_ENTRIES_MAX 4096 /* of one section */
+#define TEMPLATE_DYNAMIC_REFERENCE "{{resolve:"
 
 /* Declares a buffer for what is worked out on the way. */
 #define TEMPLATE_SCRATCH(name) \

@@ -16,6 +16,7 @@
 #include "proto/json/json_value.h"
 #include "src/apply/yaml_json.h"
 #include "src/catalog/operation.h"
+#include "src/plane/plane_read.h"
 #include "src/plane/plane_rules.h"
 #include "src/settings/settings_auth.h"
 #include "src/settings/settings_bridge.h"
@@ -78,7 +79,7 @@ static const struct resource *judge(void *context,
 
 static const uint8_t issuer[crypto_sign_SECRETKEYBYTES];
 static const struct change_world world = {
-    NULL, draw, issuer, "weir", try_code, judge};
+    NULL, draw, issuer, "weir", try_code, judge, false, plane_read_tag};
 
 static bool run_template(struct change *c,
                          struct bytes name,

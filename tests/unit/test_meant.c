@@ -78,4 +78,38 @@ TAP_CASE(meant_is_never_a_word_over_the_limit)
     expect_none(over, at);
 }
 
+TAP_CASE(letter_case_and_separators_are_no_differences)
+{
+    expect("AGE-MAX", "age_max bytes_max", "age_max");
+}
+
+static const char *near_miss(const char *typed)
+{
+    static const char *const names[] = {
+        "Id", "Weir", "MinValue", "MaxValue", "weir_publish", NULL};
+    const char *name = meant_near_miss(bytes_text(typed), names);
+
+    return name != NULL ? name : "";
+}
+
+TAP_CASE(a_near_miss_allows_more_typos_in_a_longer_name)
+{
+    static const char *const pairs[][2] = {
+        {"ID", "Id"},
+        {"Ids", ""},
+        {"wier", "Weir"},
+        {"Tier", ""},
+        {"maxvalue", "MaxValue"},
+        {"WEIR-PUBLISH", "weir_publish"},
+        {"wier_pubish", "weir_publish"},
+        {"wier_pubsh", ""},
+        {"Weir", ""},
+        {"", ""},
+    };
+
+    for (size_t i = 0; i < sizeof(pairs) / sizeof(pairs[0]); i++) {
+        tap_equal_text(bytes_text(near_miss(pairs[i][0])), pairs[i][1]);
+    }
+}
+
 TAP_MAIN()

@@ -37,6 +37,12 @@ TAP_CASE(what_is_quoted_or_no_number_of_json_is_a_text)
     tap_equal_text(read_yaml("1: |\n  a\n  b\n"), "{'1':'a\\nb\\n'}");
 }
 
+TAP_CASE(booleans_and_null_have_three_spellings)
+{
+    tap_equal_text(read_yaml("[True, FALSE, Null, 'True', tRUE, {True: no}]"),
+                   "[true,false,null,'True','tRUE',{'true':'no'}]");
+}
+
 TAP_CASE(short_tags_are_what_they_stand_for)
 {
     tap_equal_text(read_yaml("!Join [!Ref A, !GetAtt B.C]"),
