@@ -29,18 +29,19 @@ services:
     hostname: a
     environment: {WEIR_JOIN: "b:7946, c:7946", WEIR_URL: "http://localhost:8081"}
     ports: ["8081:8080"]
-    volumes: ["keys:/etc/weir", "a:/var/lib/weir"]
+    volumes: ["keys:/etc/weir", "data-a:/var/lib/weir"]
   b:
     <<: *node
     hostname: b
     environment: {WEIR_JOIN: "a:7946, c:7946", WEIR_URL: "http://localhost:8082"}
     ports: ["8082:8080"]
-    volumes: ["keys:/etc/weir", "b:/var/lib/weir"]
+    volumes: ["keys:/etc/weir", "data-b:/var/lib/weir"]
   c:
     <<: *node
     hostname: c
     environment: {WEIR_JOIN: "a:7946, b:7946", WEIR_URL: "http://localhost:8083"}
     ports: ["8083:8080"]
-    volumes: ["keys:/etc/weir", "c:/var/lib/weir"]
+    volumes: ["keys:/etc/weir", "data-c:/var/lib/weir"]
 
-volumes: {keys: , a: , b: , c: }
+# Compose reads a name of one letter as a Windows drive, on every system.
+volumes: {keys: , data-a: , data-b: , data-c: }
