@@ -7,8 +7,9 @@
 #     docker exec weir weir key issue --issuer /etc/weir/issuer \
 #         --publish '*' --subscribe '*' --valid 365d
 #
-# A weir.conf in /etc/weir is taken instead of the one that `start` makes. With
-# --build-arg JS=yes the image runs handlers in JavaScript, too.
+# A weir.conf in /etc/weir is taken instead of the one that `start` makes, and
+# that directory may be read-only. With --build-arg JS=yes the image runs
+# handlers in JavaScript, too.
 FROM debian:bookworm-slim AS build
 ARG JS
 COPY . /source
