@@ -159,6 +159,7 @@ static void *run(void *argument)
 {
     struct backend_loop *loop = argument;
 
+    (void)pthread_setname_np(pthread_self(), "weir backends");
     uv_run(&loop->uv, UV_RUN_DEFAULT);
     return NULL;
 }
@@ -180,7 +181,6 @@ struct backend_loop *backend_loop_start(
     loop->workers =
         worker_pool_new(&loop->uv, &loop->options.workers, options->metrics);
     check(pthread_create(&loop->thread, NULL, run, loop) == 0);
-    (void)pthread_setname_np(loop->thread, "weir backends");
     return loop;
 }
 

@@ -365,6 +365,7 @@ static void *run(void *argument)
 {
     struct log_thread *t = argument;
 
+    (void)pthread_setname_np(pthread_self(), "weir log");
     while (take(t)) {
         bool appends = commit_waiting(t->commit);
 
@@ -402,7 +403,6 @@ void log_thread_start(struct log_thread *t, struct mailbox *const *shards)
     t->shards = shards;
     t->started = true;
     check(pthread_create(&t->thread, NULL, run, t) == 0);
-    (void)pthread_setname_np(t->thread, "weir log");
 }
 
 void log_thread_on_append(struct log_thread *t,

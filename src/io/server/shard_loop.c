@@ -422,6 +422,7 @@ static void *run(void *argument)
     struct shard_loop *loop = argument;
     const struct mail stopped = {.kind = MAIL_STOPPED, .content = loop};
 
+    (void)pthread_setname_np(pthread_self(), "weir shard");
     (void)set_clock(loop);
     uv_run(&loop->uv, UV_RUN_DEFAULT);
     mailbox_post(loop->options.server, &stopped, 1);
@@ -453,7 +454,6 @@ struct shard_loop *shard_loop_start(const struct shard_loop_options *options)
         loop->acceptors[port].fd = -1;
     }
     check(pthread_create(&loop->thread, NULL, run, loop) == 0);
-    (void)pthread_setname_np(loop->thread, "weir shard");
     return loop;
 }
 
