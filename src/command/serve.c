@@ -7,6 +7,7 @@
 #include "src/command/serve_cluster.h"
 #include "src/command/serve_server.h"
 #include "src/io/os/logger.h"
+#include "src/io/os/signals.h"
 #include "src/settings/settings_doubts.h"
 
 #include <sodium.h>
@@ -202,6 +203,7 @@ int serve_run(const struct options *o, const struct serve_herald *herald)
     struct why why;
     int status;
 
+    signals_defer();
     if (sodium_init() < 0) {
         why_set(&why, RC_IO, "cannot get random numbers from the system");
         return options_fail(o, &why);

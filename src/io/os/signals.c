@@ -20,6 +20,19 @@ static void on_readable(uv_poll_t *poll, int status, int events)
     }
 }
 
+void signals_defer(void)
+{
+    sigset_t set;
+
+    sigemptyset(&set);
+    sigaddset(&set, SIGHUP);
+    if (getpid() == 1) {
+        sigaddset(&set, SIGTERM);
+        sigaddset(&set, SIGINT);
+    }
+    check(pthread_sigmask(SIG_BLOCK, &set, NULL) == 0);
+}
+
 void signals_watch(struct signals *s,
                    uv_loop_t *loop,
                    const int *numbers,

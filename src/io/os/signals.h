@@ -17,6 +17,11 @@ struct signals {
     void *context;
 };
 
+/* Call first thing in a process that reloads on SIGHUP, so that the signal
+ * waits for signals_watch() instead of ending the start. In process 1 of a
+ * container, SIGTERM and SIGINT wait too, as the kernel would discard them. */
+void signals_defer(void);
+
 /* Block `numbers` in this thread, and so in those that it starts from now on;
  * `on_signal` runs on the loop for each that comes. Called before there are
  * other threads: one that does not block them would still be interrupted. */
