@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/cleanup.h"
+#include "base/larger.h"
 #include "base/text.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/file.h"
@@ -12,7 +13,10 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
+#include <limits.h>
+#include <poll.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #define FLUSH_MS 100
@@ -25,10 +29,30 @@ static const size_t room[] = {
     [SHARD_AUDIT_ADMIN] = 8 << 20,
 };
 
+/* Standard output or error, if `path` names it; else -1. */
+static int find_standard(const char *path)
+{
+    struct stat named;
+    struct stat own;
+
+    for (int fd = STDOUT_FILENO; fd <= STDERR_FILENO; fd++) {
+        if (stat(path, &named) == 0 && fstat(fd, &own) == 0 &&
+            named.st_dev == own.st_dev && named.st_ino == own.st_ino) {
+            return fd;
+        }
+    }
+    return -1;
+}
+
+/* /dev/stdout cannot be opened if it is a socket, as for systemd's journal, or
+ * belongs to another user. Opening a file again would give it a second offset,
+ * and the node's other output would overwrite audit lines. */
 static int open_file(struct audit_log *a, struct why *why)
 {
-    int fd = open(
-        a->path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NONBLOCK, 0600);
+    int flags = O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC | O_NONBLOCK;
+    int standard = find_standard(a->path);
+    int fd = standard >= 0 ? fcntl(standard, F_DUPFD_CLOEXEC, 0)
+                           : open(a->path, flags, 0600);
 
     if (fd < 0) {
         return file_failed(why, "open the audit log", a->path);
@@ -37,6 +61,7 @@ static int open_file(struct audit_log *a, struct why *why)
         close(a->fd);
     }
     a->fd = fd;
+    a->shared = standard >= 0;
     return 0;
 }
 
@@ -91,17 +116,38 @@ void audit_log_note(struct audit_log *a, const char *operation)
     }
 }
 
+/* Others rely on a shared descriptor to block, so its flags stay. One that is
+ * writable takes PIPE_BUF bytes at once; whole lines keep the node's log from
+ * landing inside an audit line. */
+static ssize_t write_shared(int fd, struct bytes lines)
+{
+    struct pollfd out = {.fd = fd, .events = POLLOUT};
+    size_t len = smaller(lines.len, (size_t)PIPE_BUF);
+    const uint8_t *last = memrchr(lines.data, '\n', len);
+
+    if (poll(&out, 1, 0) != 1) {
+        errno = EAGAIN;
+        return -1;
+    }
+    return write(
+        fd, lines.data, last != NULL ? (size_t)(last - lines.data) + 1 : len);
+}
+
 static bool write_out(struct audit_log *a)
 {
-    while (a->unwritten.len > 0) {
-        ssize_t n = write(a->fd, a->unwritten.data, a->unwritten.len);
+    struct bytes rest = buffer_view(&a->unwritten);
+
+    while (rest.len > 0) {
+        ssize_t n = a->shared ? write_shared(a->fd, rest)
+                              : write(a->fd, rest.data, rest.len);
 
         if (n <= 0) {
             logger_flood(
                 LOGGER_FLOOD_AUDIT, 1, "reason=\"%s\"", strerror(errno));
+            buffer_consume(&a->unwritten, a->unwritten.len - rest.len);
             return false;
         }
-        buffer_consume(&a->unwritten, (size_t)n);
+        rest = bytes_from(rest, (size_t)n);
     }
     buffer_done(&a->unwritten);
     return true;

@@ -16,6 +16,7 @@
 struct audit_log {
     const char *path; /* NULL: there is none, and nothing here does anything */
     int fd;
+    bool shared; /* `fd` is a copy of standard output or error */
     uv_timer_t timer;
     struct metrics *metrics;
     struct buffer unwritten;
