@@ -2,6 +2,7 @@
 /* The supervisor is a socket of the test's, the shard a mailbox. */
 #include "src/io/server/server_supervisor.h"
 
+#include "src/io/os/supervisor.h"
 #include "tests/lib/tap.h"
 
 #include <stdio.h>
@@ -136,6 +137,68 @@ TAP_CASE(a_socket_that_nobody_reads_does_no_harm)
     w.fd = -1;
     unsetenv("NOTIFY_SOCKET");
     server_supervisor_ready(&w.supervisor);
+    end(&w);
+}
+
+/* Returns the number of datagrams that fill the socket. */
+static unsigned fill(void)
+{
+    unsigned count = 0;
+
+    while (supervisor_tell("STATUS=busy")) {
+        count++;
+    }
+    return count;
+}
+
+static void hears_in_time(struct world *w, const char *start)
+{
+    while (heard(w)[0] == '\0') {
+        uv_run(&w->loop, UV_RUN_ONCE);
+    }
+    tap_check(bytes_starts_with(bytes_text(w->heard), bytes_text(start)));
+}
+
+TAP_CASE(messages_that_find_the_socket_full_come_later_and_in_order)
+{
+    struct world w;
+    unsigned count;
+
+    begin(&w, "0");
+    count = fill();
+    server_supervisor_ready(&w.supervisor);
+    server_supervisor_reloading(&w.supervisor);
+    server_supervisor_reloaded(&w.supervisor);
+    w.supervisor.awaited = 1;
+    server_supervisor_alive(&w.supervisor);
+    server_supervisor_stopping(&w.supervisor, 1500);
+    while (count-- > 0) {
+        hears(&w, "STATUS=busy");
+    }
+    hears_in_time(&w, "READY=1");
+    hears_in_time(&w, "RELOADING=1\nMONOTONIC_USEC=");
+    hears_in_time(&w, "READY=1");
+    hears_in_time(&w, "STOPPING=1\nEXTEND_TIMEOUT_USEC=1500000");
+    hears_in_time(&w, "WATCHDOG=1");
+    hears(&w, "");
+    end(&w);
+}
+
+TAP_CASE(a_reload_during_the_start_or_the_stop_does_not_claim_readiness)
+{
+    struct world w;
+
+    begin(&w, "0");
+    server_supervisor_reloading(&w.supervisor);
+    server_supervisor_reloaded(&w.supervisor);
+    hears(&w, "");
+    server_supervisor_ready(&w.supervisor);
+    hears(&w, "READY=1");
+    server_supervisor_stopping(&w.supervisor, 1);
+    hears(&w, "STOPPING=1\nEXTEND_TIMEOUT_USEC=1000");
+    server_supervisor_reloading(&w.supervisor);
+    server_supervisor_reloaded(&w.supervisor);
+    hears(&w, "");
     end(&w);
 }
 

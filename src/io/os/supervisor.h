@@ -5,11 +5,12 @@
 #ifndef IO_OS_SUPERVISOR_H
 #define IO_OS_SUPERVISOR_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
-/* Send lines of NAME=VALUE, such as "READY=1". Never waits; one that is lost is
- * lost. */
-void supervisor_tell(const char *lines);
+/* Send lines of NAME=VALUE, such as "READY=1". Never waits. False: the socket
+ * is full or the system is short of resources, so the caller should retry. */
+bool supervisor_tell(const char *lines);
 
 /* Within how many milliseconds, again and again, it wants to hear "WATCHDOG=1"
  * from this process; 0: it does not. */

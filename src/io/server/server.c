@@ -223,7 +223,9 @@ static void on_signal(void *context, int number)
     struct server *server = context;
 
     if (number == SIGHUP) {
+        server_supervisor_reloading(&server->supervisor);
         server_control_reload(&server->control);
+        server_supervisor_reloaded(&server->supervisor);
     } else {
         begin_stop(server);
     }
