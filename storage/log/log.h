@@ -48,8 +48,9 @@ struct log_options {
      * and may become a quarter and LOG_BATCH_BYTES_MAX larger. */
     uint64_t bytes_max;
     uint64_t index_bytes_max; /* of memory; 0: no limit */
-    bool read_only;      /* `weir log` beside a running node: takes no lock,
-                            makes nothing; bytes_max and new_origin unused */
+    bool read_only;      /* `weir log` beside a running node, unless the mount
+                            is read-only; makes nothing; bytes_max and
+                            new_origin unused */
     uint64_t index_seed; /* of hashes that clients must not foresee */
     uint64_t new_origin; /* identity, should the directory have none yet */
     const struct log_window *windows; /* borrowed for the call */
@@ -65,6 +66,7 @@ struct log_options {
  * migrated, or with `read_only` read as it is. Errors, each with a sentence
  * that says what to do:
  * RC_BUSY         another process has it
+ * RC_EXISTS       a process of another PID namespace reads it under our ID
  * RC_DENIED       not writable
  * RC_NOT_FOUND    no log there (read_only), or no parent directory
  * RC_CORRUPT      not a log, or cut short

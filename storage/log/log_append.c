@@ -103,6 +103,10 @@ int log_append_failed(struct log *log,
                       uint64_t pages,
                       struct why *why)
 {
+    if (error == MDB_MAP_FULL && log->map_error != 0) {
+        /* The disk has room, so no event is deleted for this. */
+        return log_error_map(log, log->map_error, why);
+    }
     if (log_error_is_room(log, error)) {
         (void)log_read_events(log, press, &pages);
         return why_set(why,

@@ -42,6 +42,17 @@ int log_error_why(const struct log *log,
                    mdb_strerror(error));
 }
 
+int log_error_map(const struct log *log, int error, struct why *why)
+{
+    return why_set(why,
+                   RC_NO_SPACE,
+                   "cannot map the log '%s' into memory (%s): raise the "
+                   "address space limit (ulimit -v, LimitAS=)%s",
+                   log->dir,
+                   mdb_strerror(error),
+                   log->read_only ? "" : " or lower log.bytes_max");
+}
+
 int log_error_before(const struct log *log, struct why *why)
 {
     return why_set(

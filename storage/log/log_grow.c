@@ -12,6 +12,9 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -67,31 +70,55 @@ static uint64_t round_up(uint64_t bytes, uint64_t unit)
     return (bytes + unit - 1) / unit * unit;
 }
 
-/* Tell LMDB where the file ends for it. Never below what is in use. */
-static void set_limit(struct log *log, uint64_t bytes)
+void log_grow_remap(struct log *log, uint64_t bytes)
 {
-    bytes = round_up(larger(bytes, log_grow_used(log)), log->page_bytes);
-    if (bytes == log->limit_bytes) {
-        return;
+    int error = mdb_env_set_mapsize(log->env, bytes);
+    struct why why;
+
+    if (error != 0) {
+        (void)log_error_map(log, error, &why);
+        fprintf(stderr, "weir: %s\n", why.text);
+        _exit(EXIT_FAILURE);
     }
-    pthread_rwlock_wrlock(&log->map_lock);
-    if (mdb_env_set_mapsize(log->env, bytes) == 0) {
-        log->limit_bytes = bytes;
-    }
-    pthread_rwlock_unlock(&log->map_lock);
 }
 
-/* A window within its budget may lie scattered, and grows by a batch before it
- * is trimmed. */
-void log_grow_init(struct log *log)
+/* Whether the system would let the map grow to `bytes`: 0, or an errno. LMDB
+ * gives up the old map first, so only the difference must be free. */
+static int probe_map(struct log *log, uint64_t bytes)
 {
-    uint64_t bytes = log->bytes_max + log->bytes_max / 4 + LOG_BATCH_BYTES_MAX;
+    MDB_envinfo info;
+    size_t more;
+    void *probe;
 
-    log->reserve_bytes =
-        round_up(RESERVE_BYTES(log->bytes_max), log->page_bytes);
-    log->map_bytes = round_up(bytes, log->page_bytes);
-    log->file_bytes = file_bytes_now(log);
-    log_grow_prepare(log, FIRST_PAGES);
+    mdb_env_info(log->env, &info);
+    if (bytes <= info.me_mapsize) {
+        return 0;
+    }
+    if (bytes > SIZE_MAX) {
+        return ENOMEM;
+    }
+    more = (size_t)bytes - info.me_mapsize;
+    probe = mmap(NULL, more, PROT_READ, MAP_SHARED, data_fd(log), 0);
+    if (probe == MAP_FAILED) {
+        return errno;
+    }
+    check(munmap(probe, more) == 0);
+    return 0;
+}
+
+/* Tell LMDB where the file ends for it. Never below what is in use. False: the
+ * system refuses a map of that size, and the old one stays. */
+static bool set_limit(struct log *log, uint64_t bytes)
+{
+    bytes = round_up(larger(bytes, log_grow_used(log)), log->page_bytes);
+    log->map_error = bytes == log->limit_bytes ? 0 : probe_map(log, bytes);
+    if (bytes != log->limit_bytes && log->map_error == 0) {
+        pthread_rwlock_wrlock(&log->map_lock);
+        log_grow_remap(log, bytes);
+        log->limit_bytes = bytes;
+        pthread_rwlock_unlock(&log->map_lock);
+    }
+    return log->map_error == 0;
 }
 
 /* Where the file may end at most: a log whose budget was cut is longer than its
@@ -99,6 +126,25 @@ void log_grow_init(struct log *log)
 static uint64_t end_max(struct log *log)
 {
     return larger(log->map_bytes, log_grow_used(log)) + log->reserve_bytes;
+}
+
+/* A window within its budget may lie scattered, and grows by a batch before it
+ * is trimmed. */
+int log_grow_init(struct log *log, struct why *why)
+{
+    uint64_t bytes = log->bytes_max + log->bytes_max / 4 + LOG_BATCH_BYTES_MAX;
+    int error;
+
+    log->reserve_bytes =
+        round_up(RESERVE_BYTES(log->bytes_max), log->page_bytes);
+    log->map_bytes = round_up(bytes, log->page_bytes);
+    log->file_bytes = file_bytes_now(log);
+    error = probe_map(log, end_max(log));
+    if (error != 0) {
+        return log_error_map(log, error, why);
+    }
+    log_grow_prepare(log, FIRST_PAGES);
+    return 0;
 }
 
 static void allocate(struct log *log, uint64_t end)
@@ -132,7 +178,13 @@ void log_grow_prepare(struct log *log, uint64_t pages)
                ? log->file_bytes - log->reserve_bytes
                : 0;
     room = smaller(room, log->map_bytes);
-    set_limit(log, wanted <= room ? end_max(log) : room);
+    if (wanted > room) {
+        (void)set_limit(log, room);
+    } else if (!set_limit(log, end_max(log))) {
+        /* The system may still grant a map that grows in steps. */
+        wanted = round_up(wanted, GROW_AHEAD_BYTES) + GROW_AHEAD_BYTES;
+        (void)set_limit(log, smaller(wanted, room));
+    }
 }
 
 bool log_grow_use_reserve(struct log *log)
@@ -140,7 +192,7 @@ bool log_grow_use_reserve(struct log *log)
     uint64_t before = log->limit_bytes;
 
     extend(log, smaller(log_grow_used(log) + log->reserve_bytes, end_max(log)));
-    set_limit(log, smaller(log->file_bytes, end_max(log)));
+    (void)set_limit(log, smaller(log->file_bytes, end_max(log)));
     return log->limit_bytes > before;
 }
 

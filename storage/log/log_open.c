@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 /* For LMDB's table of readers, 64 bytes each. */
@@ -83,6 +84,13 @@ static int busy(const struct log *log, int fd, struct why *why)
 {
     char text[24] = "";
 
+    if (flock(fd, LOCK_SH | LOCK_NB) == 0) {
+        return why_set(why,
+                       RC_BUSY,
+                       "the log '%s' is being read through a read-only mount; "
+                       "wait until that 'weir log' command has ended",
+                       log->dir);
+    }
     if (pread(fd, text, sizeof(text) - 1, 0) <= 0) {
         text[0] = '\0';
     }
@@ -117,6 +125,36 @@ static int take_lock(struct log *log, struct why *why)
         (void)dprintf(fd, "%d\n", (int)getpid());
     }
     return 0;
+}
+
+/* A reader that cannot write to LMDB's table of readers goes on without it, and
+ * a node would overwrite the pages that it reads. So the two exclude each
+ * other. A directory without the lock file has never had a node. */
+static int exclude_node(struct log *log, struct why *why)
+{
+    AUTO_FREE char *readers = path_in(log, "lock.mdb");
+    AUTO_FREE char *path = path_in(log, "lock");
+    struct statvfs disk;
+
+    if ((statvfs(readers, &disk) != 0 && statvfs(log->dir, &disk) != 0) ||
+        (disk.f_flag & ST_RDONLY) == 0) {
+        return 0;
+    }
+    log->lock_fd = open(path, O_RDONLY | O_CLOEXEC);
+    if (log->lock_fd < 0 ? errno == ENOENT
+                         : flock(log->lock_fd, LOCK_SH | LOCK_NB) == 0) {
+        return 0;
+    }
+    if (errno != EWOULDBLOCK) {
+        return log_error_why(log, errno, "cannot lock the log", why);
+    }
+    return why_set(why,
+                   RC_BUSY,
+                   "cannot read the log '%s' of a running node through a "
+                   "read-only mount, because a reader must register in "
+                   "lock.mdb; mount the volume writable in this container, or "
+                   "stop the node",
+                   log->dir);
 }
 
 static int no_space(const struct log *log, struct why *why)
@@ -154,6 +192,9 @@ static int open_failed(const struct log *log, int error, struct why *why)
     if (log->read_only && error == ENOENT) {
         return why_set(why, RC_NOT_FOUND, "there is no log in '%s'", log->dir);
     }
+    if (error == ENOMEM) {
+        return log_error_map(log, error, why);
+    }
     if (log_error_rc(error) == RC_NO_SPACE) {
         return no_space(log, why);
     }
@@ -175,6 +216,10 @@ static int open_env(struct log *log, struct why *why)
 
     if (error == 0) {
         error = mdb_env_set_maxdbs(log->env, DATABASE_COUNT);
+    }
+    /* LMDB would begin with the largest map that the log has ever had. */
+    if (error == 0 && !log->read_only) {
+        error = mdb_env_set_mapsize(log->env, LOG_BYTES_MIN);
     }
     if (error == 0) {
         error = mdb_env_open(log->env, log->dir, flags, 0600);
@@ -251,6 +296,16 @@ static int load(struct log *log, bool *ret_empty, struct why *why)
     int rc;
     int error = log_txn_read(log->env, &txn);
 
+    /* LMDB locks the byte of lock.mdb that has the number of the process. */
+    if (error == EAGAIN) {
+        return why_set(why,
+                       RC_EXISTS,
+                       "the log '%s' is in use by a process in another "
+                       "container (PID namespace) that also has the ID %d; try "
+                       "again when that process has ended",
+                       log->dir,
+                       (int)getpid());
+    }
     if (error != 0) {
         return log_error_why(log, error, "cannot open the log", why);
     }
@@ -306,8 +361,11 @@ static int open_beside(struct log *log,
                        struct why *why)
 {
     bool empty = false;
-    int rc = open_env(log, why);
+    int rc = exclude_node(log, why);
 
+    if (rc == 0) {
+        rc = open_env(log, why);
+    }
     if (rc == 0) {
         rc = measure(log, why);
     }
@@ -347,7 +405,10 @@ static int open_owned(struct log *log,
         return rc;
     }
     (void)mdb_reader_check(log->env, &dead);
-    log_grow_init(log);
+    rc = log_grow_init(log, why);
+    if (rc != 0) {
+        return rc;
+    }
     if (empty) {
         rc = create(log, options->new_origin, why);
     } else if (log->opened_format < LOG_FORMAT_VERSION &&

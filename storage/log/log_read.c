@@ -43,7 +43,7 @@ static int begin(struct log *log, MDB_txn **ret_txn)
         /* Beside a running node whose log has grown. */
         pthread_rwlock_unlock(&log->map_lock);
         pthread_rwlock_wrlock(&log->map_lock);
-        mdb_env_set_mapsize(log->env, 0);
+        log_grow_remap(log, 0);
         pthread_rwlock_unlock(&log->map_lock);
         pthread_rwlock_rdlock(&log->map_lock);
         error = renew(log, ret_txn);

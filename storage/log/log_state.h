@@ -44,7 +44,7 @@ struct log {
     uint64_t key_seed;
     struct buffer shared_hashes; /* for log_find_link(); the log thread's */
     char *dir;
-    int lock_fd; /* -1 when read only */
+    int lock_fd; /* -1: none is held */
     bool read_only;
     bool failed; /* RC_IO for every later append; the log thread's */
     uint64_t page_bytes;
@@ -63,6 +63,8 @@ struct log {
     uint64_t map_bytes;       /* the end of the file for appends */
     uint64_t reserve_bytes;   /* behind it, for trims */
     uint64_t limit_bytes;     /* the size that LMDB has been told */
+    int map_error; /* why the last attempt to raise that failed; 0: it did not
+                    */
     uint64_t file_bytes;
     uint64_t trim_floor; /* trim down to it; UINT64_MAX: no trim under way */
     unsigned trim_steps;
@@ -103,6 +105,9 @@ int log_error_why(const struct log *log,
                   int error,
                   const char *doing,
                   struct why *why);
+
+/* RC_NO_SPACE: the system has refused to map the file. */
+int log_error_map(const struct log *log, int error, struct why *why);
 
 /* RC_IO: log->failed is set. */
 int log_error_before(const struct log *log, struct why *why);
@@ -264,7 +269,13 @@ int log_lost_mended(struct log *log, MDB_cursor *cursor, void *context);
 
 /* Room on disk (log_grow.c). Only the log thread, but for the last. */
 
-void log_grow_init(struct log *log);
+/* Errors as log_error_map(). */
+int log_grow_init(struct log *log, struct why *why);
+
+/* Map `bytes` of the file; 0: as many as its writer does. Any thread that holds
+ * map_lock for writing. LMDB has no map left after a failure and cannot even be
+ * closed safely, so the process then reports the cause and exits. */
+void log_grow_remap(struct log *log, uint64_t bytes);
 
 /* Before an append that may need `pages` new ones: see that the file has them,
  * or keep LMDB from going beyond the file. */

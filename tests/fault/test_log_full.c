@@ -187,4 +187,86 @@ TAP_CASE(log_whose_making_found_a_full_disk_is_made_at_the_next_start)
     log_child(room_later, fixture_dir());
 }
 
+#define HUGE_BUDGET (UINT64_C(2) << 30)
+
+/* Allow `bytes` beyond the address space in use, which sanitizers make vast. */
+static void limit_addresses(rlim_t bytes)
+{
+    FILE *statm = fopen("/proc/self/statm", "r");
+    char text[128] = "";
+    struct rlimit limit;
+
+    require(statm != NULL && fgets(text, sizeof(text), statm) != NULL);
+    require(fclose(statm) == 0 && getrlimit(RLIMIT_AS, &limit) == 0);
+    limit.rlim_cur = strtoull(text, NULL, 10) * (rlim_t)getpagesize() + bytes;
+    require(setrlimit(RLIMIT_AS, &limit) == 0);
+}
+
+static void map_refused_at_open(const char *dir)
+{
+    struct log_options options = fixture_options(dir);
+    struct log *log;
+    struct why why = {0};
+
+    options.bytes_max = HUGE_BUDGET;
+    log = fixture_open_with(&options);
+    fixture_append(log, 1, BATCH, 1000);
+    fixture_close(log);
+    limit_addresses(HUGE_BUDGET / 2);
+    require(log_open(&log, &options, &why) == RC_NO_SPACE);
+    require(strstr(why.text, "lower log.bytes_max") != NULL);
+    options.read_only = true;
+    require(log_open(&log, &options, &why) == RC_NO_SPACE);
+    require(strstr(why.text, "address space") != NULL);
+    log = fixture_open(dir);
+    require_whole(log, 1, BATCH);
+    fixture_close(log);
+}
+
+TAP_CASE(log_whose_map_is_refused_says_so_and_opens_with_a_lower_budget)
+{
+    log_child(map_refused_at_open, fixture_dir());
+}
+
+/* A full disk shrinks the map, which has to grow once there is space again. */
+static void map_refused_later(const char *dir)
+{
+    struct log_options options = fixture_options(dir);
+    struct why why = {0};
+    struct log *log;
+    char data[320];
+    uint64_t next;
+    uint64_t first;
+
+    options.bytes_max = HUGE_BUDGET;
+    limit_files(12 << 20);
+    log = fixture_open_with(&options);
+    next = fill(log, 1);
+    require(fixture_trim_all(log, 0) > 0);
+    first = fixture_read_all(log).first_sequence;
+    limit_files(RLIM_INFINITY);
+    snprintf(data, sizeof(data), "%s/data.mdb", dir);
+    require(truncate(data, 64 << 20) == 0);
+    limit_addresses(HUGE_BUDGET / 2);
+    for (unsigned round = 0; round < 20; round++, next += BATCH) {
+        fixture_append(log, next, BATCH, 20000);
+    }
+    limit_addresses(6 << 20);
+    while (fixture_try_append(log, next, BATCH, 20000, &why) == 0) {
+        next += BATCH;
+        require(next < 10000);
+    }
+    require(strstr(why.text, "address space") != NULL);
+    limit_addresses(2 * HUGE_BUDGET);
+    require(fixture_trim_all(log, 0) == 0);
+    fixture_append(log, next, BATCH, 20000);
+    require_whole(log, first, next + BATCH - 1);
+    fixture_close(log);
+}
+
+TAP_CASE(log_whose_map_cannot_grow_loses_nothing_and_goes_on_later)
+{
+    log_child(map_refused_later, fixture_dir());
+}
+
 TAP_MAIN()
