@@ -126,6 +126,8 @@ libprogram_a_SOURCES = \
 	%D%/log/log_command.c \
 	%D%/log/log_dir.c \
 	%D%/log/log_dir.h \
+	%D%/log/log_fork.c \
+	%D%/log/log_fork.h \
 	%D%/log/log_restore.c \
 	%D%/log/log_walk.c \
 	%D%/log/log_walk.h \

@@ -2,8 +2,16 @@
 /* What a node for development has beside its log gives it away. */
 #include "src/log/log_dir.h"
 
+#include "base/cleanup.h"
+#include "base/rc.h"
+#include "src/log/log_fork.h"
+
 #include <inttypes.h>
 #include <stdio.h>
+#include <unistd.h>
+
+/* More than LMDB's table of readers holds. */
+#define FORKS_MAX 128
 
 int log_dir_find(const char *dir, char *ret, struct why *why)
 {
@@ -19,11 +27,37 @@ int log_dir_find(const char *dir, char *ret, struct why *why)
     return 0;
 }
 
+/* Whether the node that last ran in `dir` had our process ID. A container's
+ * node has the same one at each start, and could not start while we use it. */
+static bool has_node_pid(const char *dir)
+{
+    CLEANUP(buffer_done) struct buffer text;
+    char path[FILE_PATH_BYTES_MAX];
+    char own[24];
+
+    buffer_init(&text, sizeof(own));
+    snprintf(own, sizeof(own), "%d\n", (int)getpid());
+    return file_join(dir, "lock", path, NULL) == 0 &&
+           file_read(path, &text, NULL) == 0 &&
+           bytes_equal_text(buffer_view(&text), own);
+}
+
 int log_dir_open(const char *dir, struct log **ret, struct why *why)
 {
     const struct log_options options = {
         .dir = dir, .read_only = true, .on_progress = log_dir_progress};
 
+    for (int forks = 0; forks < FORKS_MAX; forks++) {
+        int rc = has_node_pid(dir) ? RC_EXISTS : log_open(ret, &options, why);
+
+        if (rc != RC_EXISTS) {
+            return rc;
+        }
+        rc = log_fork_continue(why);
+        if (rc != 0) {
+            return rc;
+        }
+    }
     return log_open(ret, &options, why);
 }
 
