@@ -4,13 +4,17 @@
 #include "base/texts.h"
 #include "src/io/os/file.h"
 #include "src/io/sandbox/sandbox.h"
+#include "src/io/sandbox/sandbox_files.h"
+#include "tests/lib/log_child.h"
 #include "tests/lib/tap.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/landlock.h>
 #include <sched.h>
+#include <sys/mount.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -59,23 +63,122 @@ TAP_CASE(seccomp_forbids_calls_that_a_node_does_not_need)
               OWN | WRITE | READ);
 }
 
+static bool confines_reads(void)
+{
+#ifdef COVERAGE
+    return false;
+#else
+    return syscall(SYS_landlock_create_ruleset,
+                   NULL,
+                   0,
+                   LANDLOCK_CREATE_RULESET_VERSION) > 0;
+#endif
+}
+
 TAP_CASE(landlock_keeps_it_to_its_files_where_the_kernel_has_it)
 {
     struct sandbox_options options = {.seccomp = true, .landlock = true};
-    int anyway = syscall(SYS_landlock_create_ruleset,
-                         NULL,
-                         0,
-                         LANDLOCK_CREATE_RULESET_VERSION) > 0
-                     ? 0
-                     : WRITE | READ;
+    int anyway = confines_reads() ? 0 : WRITE | READ;
 
-#ifdef COVERAGE
-    anyway = WRITE | READ;
-#endif
     tap_equal(possible(options), OWN | READ | anyway);
     texts_give(&options.readable);
     tap_equal(possible(options), OWN | anyway);
     texts_done(&options.readable);
+}
+
+/* Make an empty file, and the directories above it. */
+static void make_file(const char *path)
+{
+    char parent[FILE_PATH_BYTES_MAX];
+
+    for (const char *at = strchr(path + 1, '/'); at != NULL;
+         at = strchr(at + 1, '/')) {
+        snprintf(parent, sizeof(parent), "%.*s", (int)(at - path), path);
+        (void)mkdir(parent, 0700);
+    }
+    require(file_write(path, 0600, bytes_text(""), NULL) == 0);
+}
+
+/* An empty /etc in a mount namespace of this process. */
+static void cover_etc(const char *dir)
+{
+    require(chdir(dir) == 0);
+    if (unshare(CLONE_NEWNS) != 0 ||
+        mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) != 0 ||
+        mount("tmpfs", "/etc", "tmpfs", 0, NULL) != 0) {
+        _exit(LOG_CHILD_LEFT_OUT);
+    }
+}
+
+static void confine(const char *program)
+{
+    struct texts nothing = {0};
+
+    texts_give(&nothing);
+    require(sandbox_files(&nothing, "data", NULL, program, NULL) == 0 ||
+            !confines_reads());
+}
+
+#define can_read(path) (open((path), O_RDONLY) >= 0)
+#define require_closed(path) require(can_read(path) != confines_reads())
+
+static void in_a_container(const char *dir)
+{
+    static const char *const files[] = {
+        "/etc/hosts",
+        "/etc/resolv.conf",
+        "/etc/ssl/cert.pem",
+        "/etc/ssl/ca-bundle.pem",
+        "/etc/pki/tls/certs/ca-bundle.crt",
+        "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",
+        "/etc/ca-certificates/extracted/tls-ca-bundle.pem",
+        "home/weir-js",
+        NULL,
+    };
+
+    cover_etc(dir);
+    for (size_t i = 0; files[i] != NULL; i++) {
+        make_file(files[i]);
+        require(i > 1 || mount(files[i], files[i], NULL, MS_BIND, NULL) == 0);
+    }
+    make_file("/etc/pki/tls/private/key");
+    make_file("/etc/ssl/private/key");
+    make_file("home/key");
+    confine("home/weir-js");
+    for (size_t i = 0; files[i] != NULL; i++) {
+        require(can_read(files[i]));
+    }
+    require_closed("/etc/pki/tls/private/key");
+    require_closed("/etc/ssl/private/key");
+    require_closed("home/key");
+}
+
+TAP_CASE(with_mounted_resolver_files_only_the_trust_stores_in_etc_are_readable)
+{
+    log_child(in_a_container, tap_temp_dir());
+}
+
+static void on_a_host(const char *dir)
+{
+    char target[FILE_PATH_BYTES_MAX];
+
+    cover_etc(dir);
+    require(file_join(dir, "run/resolv.conf", target, NULL) == 0);
+    require(symlink(target, "/etc/resolv.conf") == 0);
+    make_file("run/next");
+    make_file("bin/weir-js");
+    make_file("bin/next");
+    make_file("other");
+    confine("bin/weir-js");
+    require(can_read("run/next") && can_read("bin/next"));
+    require_closed("other");
+    require_closed("run");
+    require_closed("/etc");
+}
+
+TAP_CASE(files_that_may_replace_resolv_conf_or_the_program_are_readable)
+{
+    log_child(on_a_host, tap_temp_dir());
 }
 
 TAP_MAIN()

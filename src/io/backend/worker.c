@@ -23,20 +23,19 @@
 
 #define READ_BYTES 65536
 
-static void find_program(char ret[FILE_PATH_BYTES_MAX])
+static bool find_beside(char ret[FILE_PATH_BYTES_MAX])
 {
     char own[FILE_PATH_BYTES_MAX] = "";
     char *slash = readlink("/proc/self/exe", own, sizeof(own) - 1) > 0
                       ? strrchr(own, '/')
                       : NULL;
 
-    if (slash != NULL) {
-        *slash = '\0';
+    if (slash == NULL) {
+        return false;
     }
-    if (slash == NULL || file_join(own, WORKER_FRAME_PROGRAM, ret, NULL) != 0 ||
-        !file_exists(ret)) {
-        memcpy(ret, WORKER_FRAME_PROGRAM, sizeof(WORKER_FRAME_PROGRAM));
-    }
+    *slash = '\0';
+    return file_join(own, WORKER_FRAME_PROGRAM, ret, NULL) == 0 &&
+           file_exists(ret);
 }
 
 static bool is_executable(const char *path)
@@ -44,27 +43,33 @@ static bool is_executable(const char *path)
     return faccessat(AT_FDCWD, path, X_OK, AT_EACCESS) == 0;
 }
 
-bool worker_is_installed(void)
+bool worker_find(char ret[FILE_PATH_BYTES_MAX])
 {
     const char *path = getenv("PATH");
     struct bytes rest = bytes_text(path != NULL ? path : "/bin:/usr/bin");
-    char program[FILE_PATH_BYTES_MAX];
     struct bytes item;
 
-    find_program(program);
-    if (program[0] == '/') {
-        return is_executable(program);
+    if (find_beside(ret)) {
+        return is_executable(ret);
     }
     while (bytes_split(&rest, ':', &item)) {
         AUTO_FREE char *directory =
             texts_string(item.len > 0 ? item : bytes_text("."));
 
-        if (file_join(directory, WORKER_FRAME_PROGRAM, program, NULL) == 0 &&
-            is_executable(program)) {
+        if (file_join(directory, WORKER_FRAME_PROGRAM, ret, NULL) == 0 &&
+            is_executable(ret)) {
             return true;
         }
     }
+    memcpy(ret, WORKER_FRAME_PROGRAM, sizeof(WORKER_FRAME_PROGRAM));
     return false;
+}
+
+bool worker_is_installed(void)
+{
+    char program[FILE_PATH_BYTES_MAX];
+
+    return worker_find(program);
 }
 
 /* Returns an errno. */
@@ -77,7 +82,7 @@ static int spawn(const struct worker_options *options, int fd, pid_t *ret)
     char *const words[] = {program, time, memory, NULL};
     int error;
 
-    find_program(program);
+    (void)worker_find(program);
     (void)snprintf(time, sizeof(time), "%" PRIu64, options->time_ms_max);
     (void)snprintf(
         memory, sizeof(memory), "%" PRIu64, options->memory_bytes_max);

@@ -9,6 +9,7 @@
 #include "base/buffer.h"
 #include "base/why.h"
 #include "proto/bridge/worker_frame.h"
+#include "src/io/os/file.h"
 #include "src/node/control/handler.h"
 
 #include <sys/types.h>
@@ -33,6 +34,9 @@ struct worker {
 
 /* Whether worker_start() would find a program that it may execute. */
 bool worker_is_installed(void);
+
+/* The same, with the path that it would try. */
+bool worker_find(char ret[FILE_PATH_BYTES_MAX]);
 
 /* RC_NOT_FOUND: the program is not installed; RC_IO. */
 int worker_start(const struct worker_options *options,

@@ -19,6 +19,7 @@ struct sandbox_needs {
     const char *data_dir;     /* made, if it is not there */
     const char *audit_file;   /* may be NULL */
     const char *const *files; /* to be read again, up to a NULL; may be NULL */
+    const char *program;      /* that the node starts; may be NULL */
     bool low_ports;
 };
 

@@ -10,6 +10,9 @@
 #include <fcntl.h>
 #include <libgen.h>
 #include <linux/landlock.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -26,24 +29,58 @@
 #define OF_FILES (FS(READ_FILE) | FS(WRITE_FILE) | FS(EXECUTE) | TRUNCATE)
 #define ALL ((FS(MAKE_SYM) << 1) - 1)
 
-static const char *const system_paths[] = {"/usr",
-                                           "/lib",
-                                           "/lib64",
-                                           "/proc",
-                                           "/sys",
-                                           "/dev/null",
-                                           "/dev/random",
-                                           "/dev/urandom",
-                                           "/etc/gai.conf",
-                                           "/etc/host.conf",
-                                           "/etc/hosts",
-                                           "/etc/ld.so.cache",
-                                           "/etc/localtime",
-                                           "/etc/nsswitch.conf",
-                                           "/etc/resolv.conf",
-                                           "/etc/ssl/certs",
-                                           "/etc/ssl/openssl.cnf",
-                                           "/run/systemd/resolve"};
+/* As the kernel's limit for the links in one path. */
+#define LINKS_MAX 40
+
+static const char *const system_paths[] = {
+    "/usr",
+    "/lib",
+    "/lib64",
+    "/nix/store",
+    "/gnu/store",
+    "/proc",
+    "/sys",
+    "/dev/null",
+    "/dev/random",
+    "/dev/urandom",
+    "/etc/ld.so.cache",
+    "/etc/localtime",
+    /* Name resolution, besides `resolver_files` */
+    "/etc/gai.conf",
+    "/etc/host.conf",
+    "/etc/mdns.allow",
+    "/etc/nsswitch.conf",
+    "/run/systemd/resolve",
+    /* Debian and Alpine; /etc/ssl and /etc/pki also hold private keys */
+    "/etc/ssl/certs",
+    "/etc/ssl/cert.pem",
+    "/etc/ssl/openssl.cnf",
+    /* Fedora, RHEL and Amazon Linux */
+    "/etc/crypto-policies",
+    "/etc/pki/ca-trust",
+    "/etc/pki/tls/cert.pem",
+    "/etc/pki/tls/certs",
+    "/etc/pki/tls/openssl.cnf",
+    "/etc/pki/tls/openssl.d",
+    /* Arch */
+    "/etc/ca-certificates",
+    /* SUSE */
+    "/etc/ssl/ca-bundle.pem",
+    "/var/lib/ca-certificates",
+    NULL,
+};
+
+/* A rule for a directory does not cover the targets of its links. */
+static const char *const bundle_links[] = {
+    "/etc/ssl/certs/ca-certificates.crt",
+    "/etc/ssl/certs/ca-bundle.crt",
+    "/etc/pki/tls/certs/ca-bundle.crt",
+    NULL,
+};
+
+/* Other programs replace these while the node runs. */
+static const char *const resolver_files[] = {
+    "/etc/hosts", "/etc/resolv.conf", NULL};
 
 static bool allow(int rules, const char *path, uint64_t access)
 {
@@ -67,13 +104,100 @@ static bool allow(int rules, const char *path, uint64_t access)
     return done;
 }
 
+/* As in a container: no other file can take its name. */
+static bool is_mount_point(const char *path)
+{
+    struct statx file;
+
+    return statx(AT_FDCWD, path, AT_SYMLINK_NOFOLLOW, 0, &file) == 0 &&
+           (file.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0;
+}
+
+/* The root, or one such as /run or /tmp, which holds the files of everybody. */
+static bool is_top_directory(const char *path)
+{
+    AUTO_FREE char *real = realpath(path, NULL);
+
+    return real == NULL || strrchr(real, '/') == real;
+}
+
+/* A rule stays with the file that had the name, so only a rule for the
+ * directory covers a replacement. It does not allow listing or executing. */
+static void allow_replacement(int rules, const char *path)
+{
+    AUTO_FREE char *copy = alloc_text(path);
+    const char *directory = dirname(copy);
+
+    (void)allow(rules, path, FS(READ_FILE));
+    if (!is_mount_point(path) &&
+        (strcmp(directory, "/etc") == 0 || !is_top_directory(directory))) {
+        (void)allow(rules, directory, FS(READ_FILE));
+    }
+}
+
+/* Replace `path` with the target of that link, which need not exist yet. */
+static bool follow_link(char path[FILE_PATH_BYTES_MAX])
+{
+    AUTO_FREE char *copy = alloc_text(path);
+    char target[FILE_PATH_BYTES_MAX] = "";
+
+    if (readlink(path, target, sizeof(target) - 1) <= 0) {
+        return false;
+    }
+    if (target[0] != '/') {
+        return file_join(dirname(copy), target, path, NULL) == 0;
+    }
+    memcpy(path, target, sizeof(target));
+    return true;
+}
+
+/* Each link on the way may be replaced, and so may the file at the end. */
+static void allow_replacements(int rules, const char *first)
+{
+    char path[FILE_PATH_BYTES_MAX];
+    int links = 0;
+
+    (void)snprintf(path, sizeof(path), "%s", first);
+    do {
+        allow_replacement(rules, path);
+    } while (links++ < LINKS_MAX && follow_link(path));
+}
+
+/* A directory of programs is allowed whole, so that an upgrade may replace the
+ * file. Any other may be somebody's home. */
+static void allow_program(int rules, const char *program)
+{
+    AUTO_FREE char *real = realpath(program, NULL);
+    const char *directory = real != NULL ? dirname(real) : "";
+
+    (void)allow(rules, program, READ);
+    if (bytes_ends_with(bytes_text(directory), bytes_text("/bin"))) {
+        (void)allow(rules, directory, FS(READ_FILE) | FS(EXECUTE));
+    }
+}
+
+/* No system has all of these paths. */
+static void allow_system(int rules)
+{
+    for (size_t i = 0; system_paths[i] != NULL; i++) {
+        (void)allow(rules, system_paths[i], READ);
+    }
+    for (size_t i = 0; bundle_links[i] != NULL; i++) {
+        (void)allow(rules, bundle_links[i], FS(READ_FILE));
+    }
+    for (size_t i = 0; resolver_files[i] != NULL; i++) {
+        allow_replacements(rules, resolver_files[i]);
+    }
+}
+
 static int allow_reading(int rules,
                          const struct texts *readable,
+                         const char *program,
                          struct why *why)
 {
-    for (size_t i = 0; i < sizeof(system_paths) / sizeof(system_paths[0]);
-         i++) {
-        (void)allow(rules, system_paths[i], READ); /* where there is one */
+    allow_system(rules);
+    if (program != NULL) {
+        allow_program(rules, program);
     }
     for (size_t i = 0; i < readable->count; i++) {
         if (!allow(rules, readable->items[i], READ)) {
@@ -98,6 +222,7 @@ static void allow_audit(int rules, const char *audit_file)
 int sandbox_files(const struct texts *readable,
                   const char *data_dir,
                   const char *audit_file,
+                  const char *program,
                   struct why *why)
 {
     long version = syscall(
@@ -111,7 +236,8 @@ int sandbox_files(const struct texts *readable,
     if (rules < 0) {
         return RC_UNSUPPORTED;
     }
-    rc = texts_given(readable) ? allow_reading(rules, readable, why) : 0;
+    rc = texts_given(readable) ? allow_reading(rules, readable, program, why)
+                               : 0;
     /* What is wrong with these is said when they are opened. */
     (void)allow(rules, data_dir, KEEP & handled);
     if (audit_file != NULL) {

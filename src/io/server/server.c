@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "cluster/shared/registry.h"
 #include "config.h"
+#include "src/io/backend/worker.h"
 #include "src/io/cluster/cluster_loop.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/machine.h"
@@ -365,10 +366,12 @@ static bool is_low(const struct address *address)
 /* The certificate's key may be for root alone to read. */
 static int confine(struct server *server, const struct server_options *o)
 {
+    char worker[FILE_PATH_BYTES_MAX];
     const struct sandbox_needs needs = {
         .data_dir = o->log.dir,
         .audit_file = o->audit_file,
         .files = o->files,
+        .program = worker_find(worker) ? worker : NULL,
         .low_ports = is_low(&o->listen) || is_low(&o->admin_listen) ||
                      (o->tls != NULL && is_low(&o->tls->listen)) ||
                      (o->cluster != NULL && is_low(&o->cluster->listen))};
