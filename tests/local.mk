@@ -407,6 +407,7 @@ E2E_TESTS = \
 	%D%/e2e/cluster_amplify.test \
 	%D%/e2e/cluster_bad_input.test \
 	%D%/e2e/config.test \
+	%D%/e2e/containers.test \
 	%D%/e2e/crash.test \
 	%D%/e2e/deployment.test \
 	%D%/e2e/dev.test \
