@@ -7,7 +7,11 @@
  *     webhook-signature: v1,BASE64 v1,BASE64
  *
  * Each is HMAC-SHA256 of "ID.SECONDS.BODY" under one secret, so that a backend
- * may know the old one or the new. */
+ * may know the old one or the new.
+ *
+ * The libraries decode a secret as base64 even without "whsec_", whereas weir
+ * has always used such a secret's text as the key. A secret that can be read in
+ * both ways therefore gives two signatures, the text's first. */
 #ifndef PROTO_BRIDGE_SIGNATURE_H
 #define PROTO_BRIDGE_SIGNATURE_H
 
@@ -21,6 +25,10 @@
 /* A secret is "whsec_" and a key in base64, or any other text, which is the key
  * itself. Whether this is one, within the bounds. */
 bool signature_secret_valid(struct bytes secret);
+
+/* For a valid secret: why the libraries may not read it as weir does, and what
+ * to do. NULL: it has the standard form. */
+const char *signature_secret_warning(struct bytes secret);
 
 /* Append the fields, each with a line feed; without secrets, the first two. */
 void signature_fields(const struct texts *secrets,

@@ -9,6 +9,7 @@
 #include "base/texts.h"
 #include "base/why.h"
 #include "proto/appsync/replay_request.h"
+#include "proto/bridge/signature.h"
 #include "proto/json/json_value.h"
 #include "src/args/commands.h"
 #include "src/args/option_number.h"
@@ -137,6 +138,15 @@ static int run_add(const struct options *o)
     if (read_sink(o, &sink, &why) != 0 ||
         settings_bridge_sink(&sink, &request, &why) != 0) {
         return options_complain(o->command, "%s", why.text);
+    }
+    for (size_t i = 0; i < sink.backend.secrets.count; i++) {
+        const char *warning =
+            signature_secret_warning(bytes_text(sink.backend.secrets.items[i]));
+
+        if (warning != NULL) {
+            say_line(
+                o->command->name, "warning: secret %zu %s", i + 1, warning);
+        }
     }
     return tell(o, &request, "added");
 }

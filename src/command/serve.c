@@ -158,6 +158,7 @@ static int serve(struct serve *s,
     int rc = serve_server_make(
         options_value(o->command_line, "config"), &o->settings, &server, why);
 
+    settings_doubts_tell(&o->settings, o->is_dev, serve_server_doubt);
     s->reload = (struct serve_reload){.options = o, .cluster = cluster};
     plane_init(&s->reload.plane, &o->settings);
     server.options.loop.shard.console = o->is_dev;
@@ -212,8 +213,6 @@ int serve_run(const struct options *o, const struct serve_herald *herald)
         return status;
     }
     logger_init(STDERR_FILENO, s.options.settings.log_level);
-    settings_doubts_tell(
-        &s.options.settings, s.options.is_dev, serve_server_doubt);
     if (serve_clustered(&s, &why) != 0) {
         status = options_fail(o, &why);
     }

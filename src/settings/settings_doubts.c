@@ -7,6 +7,7 @@
 #include "base/cleanup.h"
 #include "base/input/plain_text.h"
 #include "base/texts.h"
+#include "proto/bridge/signature.h"
 #include "src/io/os/file.h"
 #include "src/io/os/machine.h"
 #include "src/node/control/auth_rules.h"
@@ -111,6 +112,35 @@ static void doubt_modes(const struct settings *s,
     }
 }
 
+/* doubt_backend() reports those with invisible characters. */
+static void doubt_secret_forms(const char *section,
+                               const char *title,
+                               const struct backend_options *o,
+                               doubt_teller *tell)
+{
+    char reason[REASON_BYTES_MAX];
+
+    for (size_t i = 0; i < o->secrets.count; i++) {
+        struct bytes secret = bytes_text(o->secrets.items[i]);
+        const char *warning = signature_secret_valid(secret)
+                                  ? signature_secret_warning(secret)
+                                  : NULL;
+
+        if (warning != NULL && (o->secret_files.count == 0 ||
+                                plain_text_trim(secret).len == secret.len)) {
+            (void)snprintf(reason,
+                           sizeof(reason),
+                           "secret %zu of %s \"%.200s\" %s",
+                           i + 1,
+                           section,
+                           title,
+                           warning);
+            tell(o->secret_files.count > 0 ? "secret_files" : "secrets",
+                 reason);
+        }
+    }
+}
+
 static void doubt_backend(const char *section,
                           const char *title,
                           const struct backend_options *o,
@@ -118,6 +148,7 @@ static void doubt_backend(const char *section,
 {
     char reason[REASON_BYTES_MAX];
 
+    doubt_secret_forms(section, title, o, tell);
     for (size_t i = 0; o->secret_files.count > 0 && i < o->secrets.count; i++) {
         struct bytes secret = bytes_text(o->secrets.items[i]);
 
