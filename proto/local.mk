@@ -42,6 +42,8 @@ libproto_a_SOURCES = \
 	%D%/bridge/cloudevent.h \
 	%D%/bridge/invocation.c \
 	%D%/bridge/invocation.h \
+	%D%/bridge/oauth.c \
+	%D%/bridge/oauth.h \
 	%D%/bridge/signature.c \
 	%D%/bridge/signature.h \
 	%D%/bridge/webhook.c \

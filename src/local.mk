@@ -54,6 +54,7 @@ libprogram_a_SOURCES = \
 	%D%/bridge/sink.c \
 	%D%/bridge/sink_print.c \
 	%D%/bridge/sink_print.h \
+	%D%/bridge/sink_test.c \
 	%D%/catalog/catalog.c \
 	%D%/catalog/catalog.h \
 	%D%/catalog/change.c \

@@ -85,6 +85,7 @@ UNIT_PROTO = \
 	%D%/unit/test_query \
 	%D%/unit/test_seal \
 	%D%/unit/test_server_msg \
+	%D%/unit/test_oauth \
 	%D%/unit/test_webhook \
 	%D%/unit/test_ws_accept \
 	%D%/unit/test_ws_deflate \
@@ -234,6 +235,7 @@ UNIT_NODE = \
 	%D%/unit/test_shard \
 	%D%/unit/test_shard_leftovers \
 	%D%/unit/test_shard_model \
+	%D%/unit/test_sink_options \
 	%D%/unit/test_sink_queue \
 	%D%/unit/test_subscription \
 	%D%/unit/test_token \
@@ -435,6 +437,7 @@ E2E_TESTS = \
 	%D%/e2e/protocol.test \
 	%D%/e2e/operations.test \
 	%D%/e2e/outbound.test \
+	%D%/e2e/outbound_auth.test \
 	%D%/e2e/presence.test \
 	%D%/e2e/resume.test \
 	%D%/e2e/pub_sub.test \

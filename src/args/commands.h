@@ -52,6 +52,7 @@ struct command {
     X(sink_ls_command)         \
     X(sink_show_command)       \
     X(sink_add_command)        \
+    X(sink_test_command)       \
     X(sink_remove_command)     \
     X(sink_pause_command)      \
     X(sink_resume_command)     \

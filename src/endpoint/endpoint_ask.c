@@ -105,12 +105,13 @@ static int request(const char *who,
                    const struct endpoint *endpoint,
                    const char *path,
                    struct bytes body,
+                   uint64_t timeout_ms,
                    struct buffer *ret)
 {
     bool control = bytes_starts_with(bytes_text(path), bytes_text("/control/"));
     struct endpoint_request r = {.who = who,
                                  .timeout_ms =
-                                     control ? CONTROL_TIMEOUT_MS : TIMEOUT_MS,
+                                     control ? CONTROL_TIMEOUT_MS : timeout_ms,
                                  .answer = ret,
                                  .status = 1};
     struct http_client_options options = endpoint_http_options(endpoint);
@@ -132,11 +133,12 @@ static int request(const char *who,
     return r.status;
 }
 
-int endpoint_ask_as(const struct command *command,
-                    const struct endpoint_arguments *arguments,
-                    const char *path,
-                    struct bytes body,
-                    struct buffer *ret)
+static int ask(const struct command *command,
+               const struct endpoint_arguments *arguments,
+               const char *path,
+               struct bytes body,
+               uint64_t timeout_ms,
+               struct buffer *ret)
 {
     struct endpoint endpoint;
     struct why why;
@@ -146,9 +148,30 @@ int endpoint_ask_as(const struct command *command,
         buffer_init(ret, HTTP_CLIENT_ANSWER_BYTES_MAX);
         return options_complain(command, "%s", why.text);
     }
-    status = request(command->name, &endpoint, path, body, ret);
+    status = request(command->name, &endpoint, path, body, timeout_ms, ret);
     endpoint_done(&endpoint);
     return status;
+}
+
+int endpoint_ask_as(const struct command *command,
+                    const struct endpoint_arguments *arguments,
+                    const char *path,
+                    struct bytes body,
+                    struct buffer *ret)
+{
+    return ask(command, arguments, path, body, TIMEOUT_MS, ret);
+}
+
+int endpoint_ask_within(const struct options *o,
+                        const char *url,
+                        const char *path,
+                        struct bytes body,
+                        uint64_t timeout_ms,
+                        struct buffer *ret)
+{
+    struct endpoint_arguments arguments = endpoint_arguments(o, url);
+
+    return ask(o->command, &arguments, path, body, timeout_ms, ret);
 }
 
 int endpoint_ask(const struct options *o,
@@ -157,9 +180,7 @@ int endpoint_ask(const struct options *o,
                  struct bytes body,
                  struct buffer *ret)
 {
-    struct endpoint_arguments arguments = endpoint_arguments(o, url);
-
-    return endpoint_ask_as(o->command, &arguments, path, body, ret);
+    return endpoint_ask_within(o, url, path, body, TIMEOUT_MS, ret);
 }
 
 void endpoint_ask_can_path(enum right right,
@@ -189,7 +210,9 @@ bool endpoint_ask_explain(const struct endpoint *endpoint,
         return false;
     }
     endpoint_ask_can_path(right, &name, path);
-    if (request(NULL, endpoint, path, bytes_of(NULL, 0), &response) != 0 ||
+    if (request(
+            NULL, endpoint, path, bytes_of(NULL, 0), TIMEOUT_MS, &response) !=
+            0 ||
         !json_valid(buffer_view(&response))) {
         return false;
     }

@@ -8,10 +8,14 @@ libio_a_SOURCES = \
 	%D%/backend/backend_line.h \
 	%D%/backend/backend_loop.c \
 	%D%/backend/backend_loop.h \
+	%D%/backend/backend_oauth.c \
+	%D%/backend/backend_oauth.h \
 	%D%/backend/backend_pool.c \
 	%D%/backend/backend_pool.h \
 	%D%/backend/backend_reach.c \
 	%D%/backend/backend_reach.h \
+	%D%/backend/backend_reason.c \
+	%D%/backend/backend_reason.h \
 	%D%/backend/backend_share.c \
 	%D%/backend/backend_share.h \
 	%D%/backend/worker.c \
@@ -154,5 +158,7 @@ libio_a_SOURCES = \
 	%D%/tls/tls.h \
 	%D%/tls/tls_context.c \
 	%D%/tls/tls_context.h \
+	%D%/tls/tls_identity.c \
+	%D%/tls/tls_identity.h \
 	%D%/tls/tls_tickets.c \
 	%D%/tls/tls_tickets.h

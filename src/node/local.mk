@@ -24,6 +24,8 @@ libnode_a_SOURCES = \
 	%D%/api/presence_api.h \
 	%D%/api/sink_api.c \
 	%D%/api/sink_api.h \
+	%D%/api/sink_test_api.c \
+	%D%/api/sink_test_api.h \
 	%D%/auth/authority.c \
 	%D%/auth/authority.h \
 	%D%/auth/grant.c \
@@ -91,6 +93,8 @@ libnode_a_SOURCES = \
 	%D%/control/auth_rules.h \
 	%D%/control/backend.c \
 	%D%/control/backend.h \
+	%D%/control/backend_auth.c \
+	%D%/control/backend_auth.h \
 	%D%/control/call.c \
 	%D%/control/call.h \
 	%D%/control/handler.c \

@@ -76,10 +76,10 @@ static const struct resource *judge(void *context,
     CLEANUP(plane_rules_done) struct plane_rules before = {0};
     CLEANUP(plane_rules_done) struct plane_rules after;
 
-    plane_rules_make(&after, c, w->node);
+    plane_rules_make(&after, c, w->node, true);
     if (after.served.fault_count > 0) {
         catalog_read(&standing, w->plane->registry);
-        plane_rules_make(&before, &standing, w->node);
+        plane_rules_make(&before, &standing, w->node, true);
     }
     for (size_t i = 0; i < after.served.fault_count; i++) {
         if (!has_fault(&before, &after.faults[i])) {
@@ -370,7 +370,7 @@ static const struct server_catalog *follow(void *context)
         return NULL;
     }
     plane_rules_done(&p->rules);
-    plane_rules_make(&p->rules, &c, p->file);
+    plane_rules_make(&p->rules, &c, p->file, false);
     if (c.sum != p->sum) {
         tell_changed(p, &c);
     }

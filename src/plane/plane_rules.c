@@ -15,6 +15,7 @@
 struct plane_making {
     struct plane_rules *rules;
     struct plane_reading in;
+    bool strict;
 };
 
 /* Whether `rc` is 0; else note why not. */
@@ -29,6 +30,15 @@ static bool holds(struct plane_making *m, const struct resource *r, int rc)
         rules->faults[(*count)++] = (struct plane_fault){r, m->in.why};
     }
     return rc == 0;
+}
+
+static void note_reserved(struct plane_making *m,
+                          const struct resource *r,
+                          const struct backend_options *backend)
+{
+    if (m->strict) {
+        (void)holds(m, r, backend_check_reserved(backend, &m->in.why));
+    }
 }
 
 /* All are named first, as one may put events into another. */
@@ -58,6 +68,9 @@ static void add_namespaces(struct plane_making *m,
         n = settings_namespace(s, bytes_text(scoped));
         if (n != NULL && !holds(m, r, plane_read_namespace(&m->in, r, s, n))) {
             settings_remove_namespace(s, n);
+        } else if (n != NULL) {
+            note_reserved(m, r, &n->hooks[HANDLER_PUBLISH].backend);
+            note_reserved(m, r, &n->hooks[HANDLER_SUBSCRIBE].backend);
         }
     }
 }
@@ -104,6 +117,7 @@ static void add_api(struct plane_making *m, const struct resource *r)
 
     begin_settings(m, r, s);
     if (holds(m, r, plane_read_api(&m->in, r, s))) {
+        note_reserved(m, r, &s->lambda);
         add_namespaces(m, r->name, s);
     } else {
         settings_done(s);
@@ -166,10 +180,20 @@ static int add_sink(struct plane_making *m,
         rc = find_namespaces(m, r, sink);
     }
     if (rc == 0) {
+        note_reserved(m, r, &sink->backend);
         buffer_blob(&m->rules->sinks, bytes_text(r->name));
         buffer_blob(&m->rules->sinks, buffer_view(&definition));
     }
     return rc;
+}
+
+static int try_backend(struct plane_making *m,
+                       const struct backend_options *backend)
+{
+    int rc = backend_check(backend, &m->in.why);
+
+    return rc == 0 && m->strict ? backend_check_reserved(backend, &m->in.why)
+                                : rc;
 }
 
 /* Also while nothing uses it, so that the fault is told of the right one. */
@@ -186,7 +210,7 @@ static int try_source(struct plane_making *m,
     }
     return rc != 0 || n->hooks[HANDLER_PUBLISH].backend.url == NULL
                ? rc
-               : backend_check(&n->hooks[HANDLER_PUBLISH].backend, &m->in.why);
+               : try_backend(m, &n->hooks[HANDLER_PUBLISH].backend);
 }
 
 static int try_function(struct plane_making *m,
@@ -200,7 +224,7 @@ static int try_function(struct plane_making *m,
     if (rc == 0) {
         rc = plane_read_own(&settings_titled_function, r, f, &m->in.why);
     }
-    return rc != 0 ? rc : backend_check(&f->backend, &m->in.why);
+    return rc != 0 ? rc : try_backend(m, &f->backend);
 }
 
 static int add_other(struct plane_making *m, const struct resource *r)
@@ -219,9 +243,11 @@ static int add_other(struct plane_making *m, const struct resource *r)
 
 void plane_rules_make(struct plane_rules *ret,
                       const struct catalog *c,
-                      const struct settings *node)
+                      const struct settings *node,
+                      bool strict)
 {
-    struct plane_making m = {.rules = ret, .in = {.catalog = c, .node = node}};
+    struct plane_making m = {
+        .rules = ret, .in = {.catalog = c, .node = node}, .strict = strict};
     size_t api_count = 0;
 
     *ret = (struct plane_rules){.sinks.cap = SINK_COUNT_MAX * 2 *

@@ -23,10 +23,12 @@ struct plane_rules {
     struct buffer sinks;
 };
 
-/* `node` has what is the node's own; its auth rules are made. */
+/* `node` has what is the node's own; its auth rules are made. `strict` is for
+ * judging a change: it adds the faults that stored resources may keep. */
 void plane_rules_make(struct plane_rules *ret,
                       const struct catalog *c,
-                      const struct settings *node);
+                      const struct settings *node,
+                      bool strict);
 void plane_rules_done(struct plane_rules *r); /* accepts a zeroed one */
 
 #endif

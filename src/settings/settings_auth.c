@@ -377,5 +377,4 @@ void settings_auth_files(const struct settings *s, struct texts *files)
     if (s->credentials_file != NULL) {
         texts_add(files, bytes_text(s->credentials_file));
     }
-    texts_add_all(files, &s->lambda.secret_files);
 }

@@ -7,6 +7,7 @@
 #include "base/input/plain_text.h"
 #include "base/larger.h"
 #include "base/rc.h"
+#include "base/text.h"
 #include "proto/appsync/channel_name.h"
 #include "proto/bridge/signature.h"
 #include "src/io/backend/backend_http.h"
@@ -15,10 +16,12 @@
 #include "src/io/os/file.h"
 #include "src/io/os/secret_file.h"
 #include "src/io/server/server.h"
+#include "src/io/tls/tls_identity.h"
 #include "src/node/control/backend.h"
 #include "src/node/control/handler.h"
 #include "src/node/control/namespace.h"
 #include "src/node/fanout/subscription.h"
+#include "src/settings/settings_value.h"
 
 static const char *const hook_names[] = {"on_publish", "on_subscribe"};
 
@@ -54,10 +57,67 @@ static int read_secret(const char *path,
     return 0;
 }
 
+/* Read the file of the setting `name`_file, if it is set, into `*ret`. */
+static int read_credential(const char *name,
+                           const char *path,
+                           size_t bytes_max,
+                           const char **ret,
+                           struct why *why)
+{
+    CLEANUP(buffer_wipe) struct buffer text = {.cap = bytes_max};
+    int rc;
+
+    if (path == NULL) {
+        return 0;
+    }
+    if (*ret != NULL) {
+        return why_set(
+            why, RC_MALFORMED, "set either %s or %s_file", name, name);
+    }
+    rc = file_read_text(path, &text, why);
+    if (rc == 0 && plain_text_trim(buffer_view(&text)).len == 0) {
+        rc = why_set(why, RC_MALFORMED, "'%s' is empty", path);
+    } else if (rc == 0 && !text_utf8_valid(buffer_view(&text))) {
+        rc = why_set(why, RC_MALFORMED, "'%s' is not UTF-8 text", path);
+    }
+    if (rc != 0) {
+        return why_wrap(why, rc, "%s_file", name);
+    }
+    *ret = texts_string(plain_text_trim(buffer_view(&text)));
+    return 0;
+}
+
+static int read_auth(struct backend_auth *a, struct why *why)
+{
+    int rc = read_credential("oauth.client_secret",
+                             a->client_secret_file,
+                             SETTINGS_VALUE_TEXT_BYTES_MAX,
+                             &a->oauth.secret,
+                             why);
+
+    if (rc == 0) {
+        rc = read_credential("client_certificate",
+                             a->certificate_file,
+                             BACKEND_AUTH_PEM_BYTES_MAX,
+                             &a->certificate,
+                             why);
+    }
+    if (rc == 0) {
+        rc = read_credential("client_key",
+                             a->key_file,
+                             BACKEND_AUTH_PEM_BYTES_MAX,
+                             &a->key,
+                             why);
+    }
+    return rc != 0 || a->certificate == NULL || a->key == NULL
+               ? rc
+               : tls_identity_check(a->certificate, a->key, why);
+}
+
 int settings_bridge_secrets(struct backend_options *o, struct why *why)
 {
     CLEANUP(texts_done) struct texts as_saved = {0};
-    int rc = 0;
+    int rc = read_auth(&o->auth, why);
 
     for (size_t i = 0; rc == 0 && i < o->secret_files.count; i++) {
         rc = read_secret(o->secret_files.items[i], &o->secrets, &as_saved, why);
@@ -91,7 +151,9 @@ static const char *contradiction(const struct server_hook *said,
                "this hook";
     }
     if (!has_url &&
-        said->backend.headers.count + said->backend.secret_files.count > 0) {
+        (said->backend.headers.count + said->backend.secret_files.count > 0 ||
+         backend_auth_used(&said->backend.auth) ||
+         said->backend.auth.certificate_file != NULL)) {
         return "needs a url";
     }
     return NULL;
@@ -283,6 +345,40 @@ static int check_http(const struct backend_http_options *o, struct why *why)
                          o->ca_file);
 }
 
+static int check_reserved(const struct settings *s, struct why *why)
+{
+    int rc = backend_check_reserved(&s->lambda, why);
+
+    if (rc != 0) {
+        return why_wrap(why, rc, "auth.lambda");
+    }
+    for (size_t i = 0; i < s->sink_count; i++) {
+        if ((rc = backend_check_reserved(&s->sinks[i].backend, why)) != 0) {
+            return why_wrap(why, rc, "sink \"%s\"", s->sinks[i].name);
+        }
+    }
+    for (size_t i = 0; i < s->function_count; i++) {
+        const struct settings_function *f = &s->functions[i];
+
+        if ((rc = backend_check_reserved(&f->backend, why)) != 0) {
+            return why_wrap(why, rc, "function \"%.200s\"", f->name);
+        }
+    }
+    for (size_t i = 0; i < s->namespace_count * HANDLER_OPERATIONS; i++) {
+        const struct server_namespace *n =
+            &s->namespaces[i / HANDLER_OPERATIONS];
+        size_t k = i % HANDLER_OPERATIONS;
+
+        if ((rc = backend_check_reserved(&n->hooks[k].backend, why)) != 0) {
+            AUTO_FREE char *name = texts_string(n->window.name_space);
+
+            return why_wrap(
+                why, rc, "namespace \"%s\": %s", name, hook_names[k]);
+        }
+    }
+    return 0;
+}
+
 int settings_bridge_make(struct settings *s, struct why *why)
 {
     CLEANUP(worker_end) struct worker worker = {0};
@@ -297,11 +393,25 @@ int settings_bridge_make(struct settings *s, struct why *why)
     for (size_t i = 0; rc == 0 && i < s->namespace_count; i++) {
         rc = make_namespace(s, &s->namespaces[i], &worker, why);
     }
-    return rc;
+    return rc != 0 ? rc : check_reserved(s, why);
+}
+
+static void add_files(const struct backend_options *o, struct texts *files)
+{
+    const char *paths[] = {
+        o->auth.client_secret_file, o->auth.certificate_file, o->auth.key_file};
+
+    texts_add_all(files, &o->secret_files);
+    for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++) {
+        if (paths[i] != NULL) {
+            texts_add(files, bytes_text(paths[i]));
+        }
+    }
 }
 
 void settings_bridge_files(const struct settings *s, struct texts *files)
 {
+    add_files(&s->lambda, files);
     if (s->server.backends.http.ca_file != NULL) {
         texts_add(files, bytes_text(s->server.backends.http.ca_file));
     }
@@ -312,13 +422,13 @@ void settings_bridge_files(const struct settings *s, struct texts *files)
             texts_add(files, bytes_text(n->code_file));
         }
         for (int k = 0; k < HANDLER_OPERATIONS; k++) {
-            texts_add_all(files, &n->hooks[k].backend.secret_files);
+            add_files(&n->hooks[k].backend, files);
         }
     }
     for (size_t i = 0; i < s->sink_count; i++) {
-        texts_add_all(files, &s->sinks[i].backend.secret_files);
+        add_files(&s->sinks[i].backend, files);
     }
     for (size_t i = 0; i < s->function_count; i++) {
-        texts_add_all(files, &s->functions[i].backend.secret_files);
+        add_files(&s->functions[i].backend, files);
     }
 }

@@ -78,7 +78,41 @@
          "format.", how, INSTEAD("secrets")), \
     LIST(in "secrets", b.secrets, "", SIGNATURE_SECRETS_MAX, \
          "Signing secrets given directly, preferably as ${NAME} environment " \
-         "variables.", how)
+         "variables.", how), \
+    BACKEND_AUTH(in, b.auth, how)
+
+#define PEM(name, field, ...) \
+    ENTRY(SETTINGS_TEXT, name, field, "", 0, BACKEND_AUTH_PEM_BYTES_MAX, NULL, \
+          __VA_ARGS__)
+#define BACKEND_AUTH(in, a, ...) \
+    PATH(in "client_certificate_file", a.certificate_file, "", \
+         "PEM file with a TLS client certificate and its intermediate " \
+         "certificates.", __VA_ARGS__, INSTEAD("client_certificate")), \
+    PATH(in "client_key_file", a.key_file, "", \
+         "PEM file with the client certificate's unencrypted private key.", \
+         __VA_ARGS__, INSTEAD("client_key")), \
+    PEM(in "client_certificate", a.certificate, \
+        "The client certificate given directly, as PEM text.", __VA_ARGS__), \
+    PEM(in "client_key", a.key, \
+        "The private key given directly, as PEM text.", __VA_ARGS__), \
+    TEXT(in "oauth.token_url", a.oauth.token_url, "", \
+         "OAuth 2 token endpoint. If set, requests carry an access token " \
+         "from the client credentials grant.", __VA_ARGS__), \
+    TEXT(in "oauth.client_id", a.oauth.id, "", \
+         "OAuth client ID.", __VA_ARGS__), \
+    PATH(in "oauth.client_secret_file", a.client_secret_file, "", \
+         "File that contains the OAuth client secret.", __VA_ARGS__, \
+         INSTEAD("oauth.client_secret")), \
+    TEXT(in "oauth.client_secret", a.oauth.secret, "", \
+         "The client secret given directly, preferably as a ${NAME} " \
+         "environment variable.", __VA_ARGS__), \
+    CHOICE(in "oauth.client_auth", a.oauth.method, "basic", OAUTH_METHODS, \
+           "Whether the client ID and secret are sent in the Authorization " \
+           "header (basic) or in the body (post).", __VA_ARGS__), \
+    TEXT(in "oauth.scope", a.oauth.scope, "", \
+         "Scopes to request, separated by spaces.", __VA_ARGS__), \
+    TEXT(in "oauth.audience", a.oauth.audience, "", \
+         "Audience to request, for providers that need one.", __VA_ARGS__)
 
 /* clang-format on */
 

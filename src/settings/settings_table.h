@@ -57,7 +57,7 @@ struct settings_entry {
     size_t size;         /* and how many bytes that has */
     const char *initial; /* as it stands in the file; "": not set */
     uint64_t least;      /* numbers, sizes, durations */
-    uint64_t most;       /* these, and how many items in a list */
+    uint64_t most;       /* these, items in a list, and bytes of a long text */
     const char *choices; /* "debug info": separated by a space */
     const char *help;    /* one sentence */
     bool again;          /* read again while the node runs, on SIGHUP */

@@ -228,16 +228,18 @@ static int assign_choices(const struct settings_entry *entry,
     return 0;
 }
 
-static int assign_text(struct bytes text, const char **ret, struct why *why)
+static int assign_text(const struct settings_entry *entry,
+                       struct bytes text,
+                       const char **ret,
+                       struct why *why)
 {
+    size_t most = entry->most > 0 ? entry->most : SETTINGS_VALUE_TEXT_BYTES_MAX;
+
     if (text.len == 0) {
         return why_set(why, RC_MALFORMED, "the value is empty");
     }
-    if (text.len > SETTINGS_VALUE_TEXT_BYTES_MAX) {
-        return why_set(why,
-                       RC_TOO_LARGE,
-                       "the value exceeds %d bytes",
-                       SETTINGS_VALUE_TEXT_BYTES_MAX);
+    if (text.len > most) {
+        return why_set(why, RC_TOO_LARGE, "the value exceeds %zu bytes", most);
     }
     free((void *)(uintptr_t)*ret);
     *ret = texts_string(text);
@@ -322,7 +324,7 @@ int settings_value_assign(const struct settings_entry *entry,
     case SETTINGS_CHOICE:
         return assign_choices(entry, target, values, 1, why);
     case SETTINGS_TEXT:
-        return assign_text(values[0], field, why);
+        return assign_text(entry, values[0], field, why);
     case SETTINGS_ADDRESS:
         return assign_address(entry, values[0], field, why);
     case SETTINGS_SET:

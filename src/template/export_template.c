@@ -68,13 +68,28 @@ static void print_secret(struct export *e, struct bytes name)
     buffer_printf(e->out, "Secret%u\"}", e->secret_count);
 }
 
+/* A client certificate's text may contain its key too. */
+static bool is_secret(struct bytes name)
+{
+    static const char *const ends[] = {"secrets",
+                                       "headers",
+                                       "client_secret",
+                                       "client_certificate",
+                                       "client_key"};
+
+    for (size_t i = 0; i < sizeof(ends) / sizeof(ends[0]); i++) {
+        if (bytes_ends_with(name, bytes_text(ends[i]))) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void print_setting(struct export *e,
                           struct bytes name,
                           struct bytes value)
 {
-    bool secret =
-        !e->with_secrets && (bytes_ends_with(name, bytes_text("secrets")) ||
-                             bytes_ends_with(name, bytes_text("headers")));
+    bool secret = !e->with_secrets && is_secret(name);
     struct json_token inner;
     struct json j;
 

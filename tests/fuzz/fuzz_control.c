@@ -69,7 +69,7 @@ static const struct resource *judge(void *context,
     CLEANUP(plane_rules_done) struct plane_rules rules;
 
     (void)context;
-    plane_rules_make(&rules, c, &node);
+    plane_rules_make(&rules, c, &node, true);
     if (rules.served.fault_count == 0) {
         return NULL;
     }

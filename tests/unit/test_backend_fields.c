@@ -27,7 +27,7 @@ static void expect(const char *own, const char *configured, const char *lines)
     call = call_new(&table, backend, NULL, NULL);
     backend_unref(backend);
     buffer_text(&call->fields, own);
-    backend_fields_print(call, 7, &out);
+    backend_fields_print(call, NULL, 7, &out);
     buffer_u8(&out, '\0');
     tap_check(strcmp((char *)out.data, lines) == 0);
 }

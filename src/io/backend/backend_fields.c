@@ -22,6 +22,7 @@ static void print_line(struct bytes line, struct buffer *out)
 }
 
 void backend_fields_print(const struct call *call,
+                          const char *token,
                           uint64_t unix_s,
                           struct buffer *out)
 {
@@ -37,9 +38,18 @@ void backend_fields_print(const struct call *call,
                      buffer_view(&call->body),
                      out);
     while (bytes_split(&rest, '\n', &line)) {
-        if (!backend_has_header(o, line)) {
+        struct bytes value = line;
+        struct bytes name;
+
+        if (bytes_split(&value, ':', &name) && !backend_has_header(o, name) &&
+            (token == NULL || !bytes_equal_nocase(name, "authorization"))) {
             print_line(line, out);
         }
+    }
+    if (token != NULL) {
+        buffer_text(out, "authorization: Bearer ");
+        buffer_text(out, token);
+        buffer_u8(out, '\n');
     }
     for (size_t i = 0; i < o->headers.count; i++) {
         print_line(bytes_text(o->headers.items[i]), out);

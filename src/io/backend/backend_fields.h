@@ -10,8 +10,10 @@
 #include "src/node/control/call.h"
 
 /* Append the lines for CURLOPT_HTTPHEADER, each with a line feed. The request
- * is signed for the time `unix_s`. */
+ * is signed for the time `unix_s`. `token` is an OAuth access token, or NULL.
+ */
 void backend_fields_print(const struct call *call,
+                          const char *token,
                           uint64_t unix_s,
                           struct buffer *out);
 

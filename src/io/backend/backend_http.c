@@ -11,11 +11,11 @@
 #include "config.h"
 #include "src/io/backend/backend_fields.h"
 #include "src/io/backend/backend_pool.h"
+#include "src/io/backend/backend_reason.h"
 #include "src/io/os/clock.h"
 #include "src/node/control/backend.h"
 
 #include <curl/curl.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -32,6 +32,8 @@
 
 struct backend_http {
     const struct backend_http_options *options;
+    backend_http_repeats *repeats;
+    void *context;
     struct backend_pools pools;
     uv_timer_t unused_bodies;
     uint64_t renewals;
@@ -191,6 +193,7 @@ static struct backend_transfer *new_transfer(struct backend_http *http)
     SET(t, PREREQDATA, t);
     SET(t, PROTOCOLS_STR, "http,https");
     SET(t, PROXY, "");
+    SET(t, KEYPASSWD, ""); /* an encrypted key fails without a prompt */
     SET(t, NOSIGNAL, 1L);
     SET(t, QUICK_EXIT, 1L); /* or a lookup that hangs is waited for */
     SET(t, MAXAGE_CONN, IDLE_SECONDS_MAX);
@@ -226,46 +229,14 @@ static void release(struct backend_transfer *t)
     list_push_back(t->http->spare.next, &t->node);
 }
 
-/* libcurl's details are used only where they cannot repeat the URL or the
- * response. */
-static const char *detail_of(const struct backend_transfer *t, CURLcode code)
-{
-    long number = 0;
-
-    if (code == CURLE_COULDNT_CONNECT) {
-        (void)curl_easy_getinfo(t->easy, CURLINFO_OS_ERRNO, &number);
-        return number != 0 ? uv_strerror(uv_translate_sys_error((int)number))
-                           : "";
-    }
-    return code == CURLE_PEER_FAILED_VERIFICATION ||
-                   code == CURLE_SSL_CONNECT_ERROR ||
-                   code == CURLE_SSL_CERTPROBLEM || code == CURLE_RECV_ERROR ||
-                   code == CURLE_SEND_ERROR
-               ? t->error
-               : "";
-}
-
 static void fail(const struct backend_transfer *t, CURLcode code)
 {
-    const char *detail = detail_of(t, code);
-    char reason[CALL_FAILURE_BYTES_MAX];
-
     if (t->denied) {
         call_fail(
             t->call,
             "the address is blocked for backends; add it to backends.allow");
-    } else if (code == CURLE_WRITE_ERROR) {
-        call_fail(t->call, "the response is too large");
     } else {
-        (void)snprintf(reason,
-                       sizeof(reason),
-                       "%.80s%s%.170s",
-                       curl_easy_strerror(code == CURLE_ABORTED_BY_CALLBACK
-                                              ? CURLE_GOT_NOTHING
-                                              : code),
-                       detail[0] != '\0' ? ": " : "",
-                       detail);
-        call_fail(t->call, reason);
+        backend_reason_fail(t->call, t->easy, code, t->error);
     }
 }
 
@@ -306,6 +277,7 @@ static void distrust_connection(const struct backend_transfer *t)
 
 static void finish(struct backend_transfer *t, CURLcode code)
 {
+    const struct backend_http *http = t->http;
     struct backend_line *line = t->line;
     struct call *call = t->call;
     bool again = false;
@@ -322,8 +294,8 @@ static void finish(struct backend_transfer *t, CURLcode code)
         }
     }
     release(t);
-    if (again) {
-        call->again = true;
+    call->again |= again;
+    if (again || http->repeats(http->context, call)) {
         backend_line_return(line, call);
     } else {
         backend_line_end(line, call);
@@ -358,12 +330,17 @@ static void on_unused_bodies(uv_timer_t *timer)
 }
 
 struct backend_http *backend_http_new(
-    uv_loop_t *uv, const struct backend_http_options *options)
+    uv_loop_t *uv,
+    const struct backend_http_options *options,
+    backend_http_repeats *repeats,
+    void *context)
 {
     struct backend_http *http = alloc_zero(sizeof(*http));
 
     check(curl_global_init(CURL_GLOBAL_DEFAULT) == CURLE_OK);
     http->options = options;
+    http->repeats = repeats;
+    http->context = context;
     backend_pool_init_all(&http->pools, uv, on_done);
     check(uv_timer_init(uv, &http->unused_bodies) == 0);
     http->unused_bodies.data = http;
@@ -401,13 +378,13 @@ void backend_http_close(struct backend_http *http)
     buffer_done(&http->text);
 }
 
-static void set_fields(struct backend_transfer *t)
+static void set_fields(struct backend_transfer *t, const char *token)
 {
     struct buffer *text = &t->http->text;
     char *rest;
 
     buffer_clear(text);
-    backend_fields_print(t->call, clock_now().wall_ms / 1000, text);
+    backend_fields_print(t->call, token, clock_now().wall_ms / 1000, text);
     buffer_u8(text, '\0');
     for (char *line = strtok_r((char *)text->data, "\n", &rest); line != NULL;
          line = strtok_r(NULL, "\n", &rest)) {
@@ -415,6 +392,29 @@ static void set_fields(struct backend_transfer *t)
         check(t->fields != NULL);
     }
     SET(t, HTTPHEADER, t->fields);
+}
+
+/* libcurl reuses a connection or TLS session if the certificate is the same,
+ * whatever the key. With the key in the same text, a copy of a public
+ * certificate cannot borrow another backend's connection. */
+static void set_certificate(struct backend_transfer *t)
+{
+    const struct backend_auth *auth = &t->call->backend->options.auth;
+    struct buffer *text = &t->http->text;
+    struct curl_blob pem = {.flags = CURL_BLOB_COPY};
+    struct curl_blob *given = NULL;
+
+    if (auth->certificate != NULL) {
+        buffer_clear(text);
+        buffer_text(text, auth->certificate);
+        buffer_u8(text, '\n');
+        buffer_text(text, auth->key);
+        pem.data = text->data;
+        pem.len = text->len;
+        given = &pem;
+    }
+    SET(t, SSLCERT_BLOB, given);
+    SET(t, SSLKEY_BLOB, given);
 }
 
 static void set_request(struct backend_transfer *t)
@@ -445,7 +445,8 @@ static void set_request(struct backend_transfer *t)
 
 void backend_http_send(struct backend_http *http,
                        struct backend_line *line,
-                       struct call *call)
+                       struct call *call,
+                       const char *token)
 {
     struct list *spare = list_pop_front(&http->spare);
     struct backend_transfer *t =
@@ -459,7 +460,8 @@ void backend_http_send(struct backend_http *http,
     t->unused_bytes = 0;
     t->error[0] = '\0';
     set_request(t);
-    set_fields(t);
+    set_fields(t, token);
+    set_certificate(t);
     t->pool =
         backend_pool_add(&http->pools, call->backend->options.url, t->easy);
     if (t->pool == NULL) {

@@ -21,9 +21,15 @@ struct backend_http_options {
     const char *ca_file; /* NULL: the system's */
 };
 
+/* Told of each call's result. Returns true to put it back into its line. */
+typedef bool backend_http_repeats(void *context, struct call *call);
+
 /* `options` are borrowed. */
 struct backend_http *backend_http_new(
-    uv_loop_t *uv, const struct backend_http_options *options);
+    uv_loop_t *uv,
+    const struct backend_http_options *options,
+    backend_http_repeats *repeats,
+    void *context);
 
 /* Later requests use new connections and read the CA certificates again.
  * Accepts NULL. */
@@ -32,9 +38,11 @@ void backend_http_renew(struct backend_http *http);
 /* Forget all calls; for free() when the loop has ended. Accepts NULL. */
 void backend_http_close(struct backend_http *http);
 
-/* Of a call that has begun in its line, where it ends. */
+/* Of a call that has begun in its line, where it ends. `token` is an OAuth
+ * access token, or NULL. */
 void backend_http_send(struct backend_http *http,
                        struct backend_line *line,
-                       struct call *call);
+                       struct call *call,
+                       const char *token);
 
 #endif

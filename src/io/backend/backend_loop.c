@@ -6,6 +6,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "src/io/backend/backend_line.h"
+#include "src/io/backend/backend_oauth.h"
 #include "src/io/backend/backend_share.h"
 #include "src/io/backend/worker_pool.h"
 #include "src/node/control/call.h"
@@ -23,8 +24,9 @@ struct backend_loop {
     struct mailbox mailbox;
     struct backend_lines lines;
     struct backend_share share;
-    struct list answered;      /* calls, for their shards */
-    struct backend_http *http; /* NULL until it is needed */
+    struct list answered;        /* calls, for their shards */
+    struct backend_http *http;   /* NULL until it is needed */
+    struct backend_oauth *oauth; /* likewise */
     struct worker_pool *workers;
 };
 
@@ -62,6 +64,34 @@ void backend_loop_renew(struct backend_loop *loop)
     mailbox_post(&loop->mailbox, &(struct mail){.kind = MAIL_TLS}, 1);
 }
 
+static bool uses_oauth(const struct call *call)
+{
+    return call->backend->options.auth.oauth.token_url != NULL;
+}
+
+static bool repeats(void *context, struct call *call)
+{
+    struct backend_loop *loop = context;
+
+    return uses_oauth(call) && backend_oauth_retries(loop->oauth, call);
+}
+
+static void send_http(struct backend_loop *loop,
+                      struct backend_line *line,
+                      struct call *call)
+{
+    if (loop->http == NULL) {
+        loop->http =
+            backend_http_new(&loop->uv, &loop->options.http, repeats, loop);
+        loop->oauth = backend_oauth_new(&loop->lines, loop->http);
+    }
+    if (uses_oauth(call)) {
+        backend_oauth_send(loop->oauth, line, call);
+    } else {
+        backend_http_send(loop->http, line, call, NULL);
+    }
+}
+
 /* Whether it has had a worker. */
 static bool serve(struct backend_loop *loop, struct backend_line *line)
 {
@@ -71,20 +101,15 @@ static bool serve(struct backend_loop *loop, struct backend_line *line)
         if (call->backend->options.code != NULL) {
             return worker_pool_serve(loop->workers, line);
         }
-        if (loop->http == NULL) {
-            loop->http = backend_http_new(&loop->uv, &loop->options.http);
-        }
         backend_line_begin(line, call);
-        backend_http_send(loop->http, line, call);
+        send_http(loop, line, call);
     }
     return false;
 }
 
 /* Who has had a worker stands behind those who wait for one. */
-static void on_turn_end(uv_prepare_t *handle)
+static void serve_all(struct backend_loop *loop)
 {
-    struct backend_loop *loop = handle->data;
-    struct list *ended = &loop->answered;
     struct list served;
 
     list_init(&served);
@@ -102,6 +127,16 @@ static void on_turn_end(uv_prepare_t *handle)
         }
     }
     list_splice_back(&loop->lines.busy, &served);
+}
+
+static void on_turn_end(uv_prepare_t *handle)
+{
+    struct backend_loop *loop = handle->data;
+    struct list *ended = &loop->answered;
+
+    do {
+        serve_all(loop);
+    } while (backend_oauth_turn(loop->oauth));
     metrics_set(
         loop->options.metrics, backend_requests_open, loop->lines.open_count);
     list_each_safe(node, &loop->lines.ended)
@@ -149,6 +184,7 @@ static void on_mail(void *context)
         }
         check(mail[i].kind == MAIL_LEAVE);
         backend_http_close(loop->http);
+        backend_oauth_close(loop->oauth);
         worker_pool_close(loop->workers);
         uv_close((uv_handle_t *)&loop->turn_end, NULL);
         mailbox_close(&loop->mailbox);
@@ -195,6 +231,7 @@ void backend_loop_stop(struct backend_loop *loop)
     mailbox_done(&loop->mailbox);
     backend_line_free_all(&loop->lines);
     backend_share_done(&loop->share);
+    free(loop->oauth);
     free(loop->http);
     free(loop);
 }

@@ -5,6 +5,7 @@
 #include "base/cleanup.h"
 #include "proto/http/http_request.h"
 #include "proto/json/json_value.h"
+#include "src/node/api/sink_test_api.h"
 #include "src/node/client/audit.h"
 #include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
@@ -12,6 +13,8 @@
 #include "src/node/http/http_kept.h"
 #include "src/node/sink/sink_admin.h"
 #include "src/node/sink/sink_status.h"
+
+#include <string.h>
 
 enum problem sink_api_list(struct client *client, struct moment now)
 {
@@ -37,6 +40,13 @@ enum problem sink_api_act(struct client *client, struct moment now)
     enum problem problem;
     bool changed = false;
 
+    if (action != NULL && strcmp(action, "test") == 0 && json_valid(body)) {
+        problem = sink_test_api(client, name);
+        if (problem == PROBLEM_NONE) {
+            audit(client, &entry);
+        }
+        return problem;
+    }
     buffer_clear(&shard->text);
     problem = sink_admin(shard, body, &shard->text, &changed, &words);
     if (problem != PROBLEM_NONE || !changed) {

@@ -43,7 +43,7 @@ struct shard {
         *admitted; /* found good last, by authorize(); valid for its request */
     const struct namespace_rules *admitted_rules; /* of its channel */
     struct call_table calls;
-    size_t control_calls;            /* of those: control_api.c */
+    size_t control_calls;            /* of those: by admins */
     uint64_t connection_events_lost; /* that no event has told of */
 
     struct publish_accept *publishes; /* publish_accept.h */

@@ -49,19 +49,77 @@ static struct bytes name_of(struct bytes line)
 }
 
 bool backend_has_header(const struct backend_options *options,
-                        struct bytes line)
+                        struct bytes name)
 {
     for (size_t i = 0; i < options->headers.count; i++) {
-        if (bytes_alike(name_of(bytes_text(options->headers.items[i])),
-                        name_of(line))) {
+        if (bytes_alike(name_of(bytes_text(options->headers.items[i])), name)) {
             return true;
         }
     }
     return false;
 }
 
+int backend_check_reserved(const struct backend_options *options,
+                           struct why *why)
+{
+    for (size_t i = 0; i < options->headers.count; i++) {
+        struct bytes name = name_of(bytes_text(options->headers.items[i]));
+
+        if (backend_header_reserved(name)) {
+            return why_set(why,
+                           RC_MALFORMED,
+                           "headers: %.*s is set by weir and cannot be "
+                           "configured",
+                           (int)name.len,
+                           (const char *)name.data);
+        }
+    }
+    return 0;
+}
+
+static bool is_https(const char *url)
+{
+    return url != NULL &&
+           bytes_starts_with(bytes_text(url), bytes_text("https://"));
+}
+
+/* NULL: the settings can be used together. */
+static const char *auth_fault(const struct backend_options *options)
+{
+    const struct backend_auth *a = &options->auth;
+    const struct oauth_client *c = &a->oauth;
+
+    if ((a->certificate == NULL) != (a->key == NULL)) {
+        return "client_certificate_file and client_key_file must both be set";
+    }
+    if (a->certificate != NULL && !is_https(options->url) &&
+        !is_https(c->token_url)) {
+        return "a client certificate needs an https:// URL";
+    }
+    if (c->token_url == NULL && c->id == NULL && c->secret == NULL &&
+        c->scope == NULL && c->audience == NULL) {
+        return NULL;
+    }
+    if (!backend_url_valid(c->token_url)) {
+        return "oauth.token_url: expected http:// or https://, a host, and no "
+               "spaces";
+    }
+    if (c->id == NULL) {
+        return "oauth.client_id is missing";
+    }
+    if (c->secret == NULL &&
+        (a->certificate == NULL || !is_https(c->token_url))) {
+        return "oauth.client_secret_file is missing";
+    }
+    return backend_has_header(options, bytes_text("authorization"))
+               ? "headers: Authorization cannot be combined with oauth"
+               : NULL;
+}
+
 int backend_check(const struct backend_options *options, struct why *why)
 {
+    const char *fault = auth_fault(options);
+
     if (!backend_url_valid(options->url)) {
         return why_set(
             why,
@@ -87,7 +145,7 @@ int backend_check(const struct backend_options *options, struct why *why)
                            SIGNATURE_SECRET_BYTES_MAX);
         }
     }
-    return 0;
+    return fault == NULL ? 0 : why_set(why, RC_MALFORMED, "%s", fault);
 }
 
 struct backend *backend_new(const char *owner,
@@ -104,6 +162,10 @@ struct backend *backend_new(const char *owner,
     b->options.headers = texts_copy(&options->headers);
     b->options.secret_files = (struct texts){0};
     b->options.secrets = texts_copy(&options->secrets);
+    b->options.auth = backend_auth_copy(&options->auth);
+    if (options->auth.oauth.token_url != NULL) {
+        backend_auth_digest(&options->auth, b->auth_digest);
+    }
     return b;
 }
 
@@ -124,6 +186,7 @@ void backend_options_done(struct backend_options *options)
                        strlen(options->secrets.items[i]));
     }
     texts_done(&options->secrets);
+    backend_auth_done(&options->auth);
 }
 
 void backend_unref(struct backend *b)

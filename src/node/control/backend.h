@@ -7,6 +7,7 @@
 
 #include "base/texts.h"
 #include "base/why.h"
+#include "src/node/control/backend_auth.h"
 
 #include <stdatomic.h>
 
@@ -24,6 +25,7 @@ struct backend_options {
     struct texts headers;      /* "name: value" */
     struct texts secret_files; /* as settings name them; read into */
     struct texts secrets;      /* see signature.h */
+    struct backend_auth auth;
     bool idempotent;  /* a call that may have reached it may be made again */
     bool status_only; /* the status decides; a response body is ignored */
     bool breaks;      /* calls fail at once while it seems to be down */
@@ -33,22 +35,27 @@ struct backend {
     atomic_uint refs;
     char name[BACKEND_NAME_BYTES_MAX]; /* for logs; the same after a reload */
     struct backend_options options;
+    uint8_t auth_digest[BACKEND_AUTH_DIGEST_BYTES]; /* if it uses OAuth */
 };
 
 /* http:// or https://, a host, and no spaces. `text` may be NULL. */
 bool backend_url_valid(const char *text);
 
-/* Whether the URL, headers and secrets can be used. RC_MALFORMED. */
+/* Whether the URL, headers, secrets and `auth` can be used. RC_MALFORMED. */
 int backend_check(const struct backend_options *options, struct why *why);
 
 /* Whether the node alone may set the header with this name: it frames the body
  * or belongs to the signature. */
 bool backend_header_reserved(struct bytes name);
 
-/* Whether a configured header has the name of `line`, which is "Name: value" or
- * a name alone. */
+/* RC_MALFORMED if a configured header is reserved. Only new input is checked:
+ * stored definitions keep working, and such a header is not sent. */
+int backend_check_reserved(const struct backend_options *options,
+                           struct why *why);
+
+/* Whether a configured header has this name, in any letter case. */
 bool backend_has_header(const struct backend_options *options,
-                        struct bytes line);
+                        struct bytes name);
 
 /* With one reference, and the name "OWNER.ROLE". All is copied. */
 struct backend *backend_new(const char *owner,

@@ -50,7 +50,9 @@ struct call {
     /* The world's own. */
     struct list node;
     uint64_t deadline_ms;
-    bool again; /* this is its second try */
+    bool again;            /* this is its second try */
+    uint64_t token_serial; /* of the OAuth token that it was sent with */
+    bool token_rejected;   /* it is being repeated after a 401 */
 
     /* The shard's own. */
     struct list in_shard;

@@ -113,7 +113,8 @@ static enum problem add(const struct sink_request *r)
     enum problem problem;
     struct why why;
 
-    if (sink_options_parse(definition, &o, &why) != 0) {
+    if (sink_options_parse(definition, &o, &why) != 0 ||
+        backend_check_reserved(&o.backend, &why) != 0) {
         return say(r, PROBLEM_SINK_MALFORMED, why.text);
     }
     if (sink_options_since(&o, &from.count)) {

@@ -15,6 +15,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* Older releases ignore members that they do not know, and would send events
+ * without credentials. Without "url" they leave the sink to a newer node. */
+#define GUARDED_URL "authenticated_url"
+
 #define NUMBER(name, field, least, most)                        \
     {                                                           \
         name, offsetof(struct sink_options, field), least, most \
@@ -153,31 +157,19 @@ static void print_list(const char *name,
     buffer_u8(out, ']');
 }
 
-/* Without a password and a query. */
-static void print_shown_url(const char *url, struct buffer *out)
-{
-    const char *host = strchr(url, '/') + 2;
-    const char *end = host;
-
-    json_escape(bytes_of(url, (size_t)(host - url)), out);
-    for (bool path = false; *end != '\0' && *end != '?'; end++) {
-        path |= *end == '/';
-        host = *end == '@' && !path ? end + 1 : host;
-    }
-    json_escape(bytes_of(host, (size_t)(end - host)), out);
-}
-
 void sink_options_print(const struct sink_options *o,
                         bool shown,
                         struct buffer *out)
 {
-    buffer_printf(out, "{\"name\":\"%s\",\"url\":\"", o->name);
-    if (shown) {
-        print_shown_url(o->backend.url, out);
-    } else {
-        json_escape(bytes_text(o->backend.url), out);
-    }
-    buffer_text(out, "\",\"format\":");
+    bool guarded = !shown && backend_auth_used(&o->backend.auth);
+
+    buffer_printf(out,
+                  "{\"name\":\"%s\",\"%s\":",
+                  o->name,
+                  guarded ? GUARDED_URL : "url");
+    backend_auth_print_url(o->backend.url, shown, out);
+    backend_auth_print(&o->backend.auth, shown, out);
+    buffer_text(out, ",\"format\":");
     json_value_quote(format_name(o->format), out);
     print_list("channels", &o->channels, false, out);
     print_list("headers", &o->backend.headers, shown, out);
@@ -234,6 +226,28 @@ static bool parse_format(struct bytes definition, enum webhook_format *ret)
     return false;
 }
 
+static int parse_target(struct bytes definition,
+                        struct backend_options *ret,
+                        struct why *why)
+{
+    bool guarded;
+
+    if (!backend_auth_parse(definition, &ret->auth)) {
+        return why_set(why,
+                       RC_MALFORMED,
+                       "an oauth or client certificate setting is invalid");
+    }
+    guarded = backend_auth_used(&ret->auth);
+    ret->url = json_value_string(
+        json_value_find(definition, guarded ? GUARDED_URL : "url"));
+    return guarded && json_value_find(definition, "url").len > 0
+               ? why_set(why,
+                         RC_MALFORMED,
+                         "url: with credentials, the member must be "
+                         "named " GUARDED_URL)
+               : 0;
+}
+
 int sink_options_parse(struct bytes definition,
                        struct sink_options *ret,
                        struct why *why)
@@ -244,7 +258,6 @@ int sink_options_parse(struct bytes definition,
     int rc;
 
     *ret = (struct sink_options){.backend.status_only = true};
-    backend->url = json_value_string(json_value_find(definition, "url"));
     ret->api = json_value_string(json_value_find(definition, "api"));
     ret->since = json_value_string(json_value_find(definition, "since"));
     for (const struct sink_number *n = numbers; n->name != NULL; n++) {
@@ -275,6 +288,7 @@ int sink_options_parse(struct bytes definition,
                        "format, channels, headers or secrets is invalid");
     }
     rc = sink_options_name(ret, bytes_text(name != NULL ? name : ""), why);
+    rc = rc != 0 ? rc : parse_target(definition, backend, why);
     return rc != 0 ? rc : sink_options_check(ret, why);
 }
 

@@ -58,7 +58,8 @@ def sinks(r):
     r.client("sink ls --json")
     r.client("sink show --json", "json")
     r.client("sink parked", "json")
-    for action in "show", "parked":
+    r.client("sink test --json", "json")
+    for action in "show", "parked", "test":
         r.http("POST", "/sinks", {"action": action, "name": "json"})
 
 

@@ -3,6 +3,7 @@
 //   backends.js powertools SECRET CERTIFICATE KEY   prints its port
 //   backends.js receive                             its port, then CloudEvents
 //   backends.js send URL KEY                        the status of each
+//   backends.js verify TRIALS                       the result of each
 const fs = require('node:fs');
 const http = require('node:http');
 const http2 = require('node:http2');
@@ -69,5 +70,18 @@ async function send(url, key) {
   }
 }
 
+function verify(trials) {
+  const { Webhook } = npm('standardwebhooks');
+  console.log(JSON.stringify(JSON.parse(trials).map(
+    ([secret, raw, body, headers]) => {
+      try {
+        new Webhook(secret, raw ? { format: 'raw' } : {}).verify(body, headers);
+        return 'verified';
+      } catch (error) {
+        return error.message;
+      }
+    })));
+}
+
 process.stdin.on('end', process.exit).resume();
-({ powertools, receive, send })[process.argv[2]](...process.argv.slice(3));
+({ powertools, receive, send, verify })[process.argv[2]](...process.argv.slice(3));

@@ -1,0 +1,145 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The report omits the response's headers and body: permission to manage sinks
+ * is not permission to read whatever the node can reach. */
+#include "src/node/api/sink_test_api.h"
+
+#include "base/cleanup.h"
+#include "base/event/event.h"
+#include "base/hash.h"
+#include "proto/bridge/webhook.h"
+#include "proto/json/json_value.h"
+#include "src/node/client/client.h"
+#include "src/node/client/errand.h"
+#include "src/node/client/shard_state.h"
+#include "src/node/control/call.h"
+#include "src/node/http/http_answer.h"
+#include "src/node/sink/sink_options.h"
+#include "src/node/sink/sink_record.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+/* Tests count as control calls, and leave room for the others. */
+#define CALLS_MAX 16
+
+#define SAMPLE_CONTENT "{\"weir_test\":true}"
+#define SAMPLE_SEGMENT "test"
+
+struct test_errand {
+    struct errand errand;
+    struct call *call;
+    uint64_t started_ms;
+};
+
+static void on_unawaited(void *shard, const struct call *call)
+{
+    (void)call;
+    ((struct shard *)shard)->control_calls--;
+}
+
+static void on_close(struct client *client)
+{
+    struct test_errand *e = errand_of(client);
+
+    e->call->done = on_unawaited;
+    e->call->owner = client->shard;
+    errand_end(client);
+}
+
+static void on_result(void *client, const struct call *call)
+{
+    struct client *c = client;
+    struct shard *shard = c->shard;
+    const struct test_errand *e = errand_of(c);
+    char reason[CALL_FAILURE_BYTES_MAX] = "";
+    bool delivered = call_succeeded(call, reason);
+
+    buffer_clear(&shard->text);
+    buffer_printf(&shard->text,
+                  "{\"delivered\":%s,\"status\":%d,\"time_ms\":%" PRIu64
+                  ",\"node\":\"%016" PRIx64 "\",\"reason\":",
+                  delivered ? "true" : "false",
+                  call->status,
+                  shard->now.mono_ms - e->started_ms,
+                  shard->options.node);
+    json_value_quote(bytes_text(reason), &shard->text);
+    buffer_u8(&shard->text, '}');
+    shard->control_calls--;
+    errand_end(c);
+    if (c->state == CLIENT_HTTP_WAITING) {
+        http_answer_finish(
+            c, shard->now, PROBLEM_NONE, NULL, buffer_view(&shard->text));
+        client_resume(c);
+    }
+}
+
+/* On the sink's first channel, with an identifier that no other event has. */
+static struct event *new_sample(const struct shard *shard,
+                                const struct sink_options *o)
+{
+    struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
+    CLEANUP(buffer_done)
+    struct buffer channel = {.cap = 2 * sizeof(patterns[0])};
+    const uint64_t unique[] = {shard->now.mono_ms, shard->control_calls};
+    struct event *event;
+
+    sink_options_patterns(o, patterns);
+    buffer_append(&channel, channel_name_view(&patterns[0]));
+    if (bytes_ends_with(buffer_view(&channel), bytes_text("*"))) {
+        channel.len--;
+        buffer_text(&channel, SAMPLE_SEGMENT);
+    }
+    event = event_new(buffer_view(&channel), bytes_text(SAMPLE_CONTENT));
+    event->origin = event_origin_new(
+        hash_seeded(bytes_of(unique, sizeof(unique)), shard->options.seed));
+    event->sequence = event_sequence_next(0, shard->now.wall_ms);
+    return event;
+}
+
+/* The backend has its own name, so the sample waits behind no delivery. */
+static void send_sample(struct client *client, const struct sink_options *o)
+{
+    struct shard *shard = client->shard;
+    struct backend *backend = backend_new(o->name, "test", &o->backend);
+    struct test_errand *e = errand_begin(client, sizeof(*e), on_close);
+    struct event *sample = new_sample(shard, o);
+    const struct event *events[] = {sample};
+
+    shard->control_calls++;
+    e->started_ms = shard->now.mono_ms;
+    e->call = call_new(&shard->calls, backend, on_result, client);
+    webhook_id(events, 1, e->call->id);
+    webhook_print(
+        o->format, o->name, events, 1, &e->call->fields, &e->call->body);
+    event_unref(sample);
+    backend_unref(backend);
+    http_answer_later(client);
+}
+
+enum problem sink_test_api(struct client *client, const char *name)
+{
+    CLEANUP(buffer_wipe)
+    struct buffer added = {.cap = REGISTRY_VALUE_BYTES_MAX};
+    CLEANUP(sink_options_done) struct sink_options o = {0};
+    struct sink_record record = {.shard = client->shard};
+    struct bytes definition;
+
+    if (name == NULL || sink_options_name(&o, bytes_text(name), NULL) != 0) {
+        return PROBLEM_SINK_MALFORMED;
+    }
+    memcpy(record.name, o.name, sizeof(o.name));
+    (void)sink_record_get(&record, SINK_RECORD_DEFINITION, "", &added);
+    definition = sink_record_filed(&record);
+    definition = definition.len > 0 ? definition : buffer_view(&added);
+    if (definition.len == 0) {
+        return PROBLEM_SINK_UNKNOWN;
+    }
+    if (sink_options_parse(definition, &o, NULL) != 0) {
+        return PROBLEM_SINK_MALFORMED;
+    }
+    if (client->shard->control_calls >= CALLS_MAX || client->shard->draining) {
+        return PROBLEM_BUSY;
+    }
+    send_sample(client, &o);
+    return PROBLEM_NONE;
+}
