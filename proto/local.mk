@@ -32,6 +32,8 @@ libproto_a_SOURCES = \
 	%D%/auth/jwks.h \
 	%D%/auth/jwt.c \
 	%D%/auth/jwt.h \
+	%D%/auth/jwt_secret.c \
+	%D%/auth/jwt_secret.h \
 	%D%/auth/regex.c \
 	%D%/auth/regex.h \
 	%D%/auth/sigv4.c \

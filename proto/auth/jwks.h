@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The public keys of a provider (RFC 7517), and whether one of them has signed
  * a token: RS, PS and ES of 256, 384 and 512 (RFC 7518, 3), and EdDSA, also
- * called Ed25519 (RFC 8037, RFC 9864). There is no code for "none" or for HMAC,
- * and a key is only used with the algorithms of its own type. */
+ * called Ed25519 (RFC 8037, RFC 9864). There is no code for "none" or for HMAC
+ * (jwt_secret.h), and a key is only used with the algorithms of its own type.
+ */
 #ifndef PROTO_AUTH_JWKS_H
 #define PROTO_AUTH_JWKS_H
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A JSON Web Token (RFC 7519) in the compact form of RFC 7515, taken apart.
- * Nothing here is believed before jwks_verify(). Of its header only alg and kid
- * are used: keys that it brings along or points to (jwk, jku, x5c, x5u) are
- * never looked at (RFC 8725, 3.10). */
+ * Nothing here is believed before its signature is verified. Of its header only
+ * alg and kid are used: keys that it brings along or points to (jwk, jku, x5c,
+ * x5u) are never looked at (RFC 8725, 3.10). */
 #ifndef PROTO_AUTH_JWT_H
 #define PROTO_AUTH_JWT_H
 

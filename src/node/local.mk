@@ -42,6 +42,8 @@ libnode_a_SOURCES = \
 	%D%/auth/refusals.h \
 	%D%/auth/revocation.c \
 	%D%/auth/revocation.h \
+	%D%/auth/tenant.c \
+	%D%/auth/tenant.h \
 	%D%/auth/token.c \
 	%D%/auth/token.h \
 	%D%/client/api_choice.c \

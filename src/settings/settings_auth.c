@@ -7,11 +7,14 @@
 #include "base/buffer.h"
 #include "base/cleanup.h"
 #include "base/hash.h"
+#include "base/input/plain_text.h"
 #include "base/rc.h"
 #include "proto/auth/jwks.h"
+#include "proto/auth/jwt_secret.h"
 #include "proto/auth/regex.h"
 #include "proto/proxy/ip.h"
 #include "src/io/os/file.h"
+#include "src/node/auth/tenant.h"
 #include "src/node/control/auth_rules.h"
 #include "src/node/control/backend.h"
 #include "src/settings/access_keys.h"
@@ -132,7 +135,18 @@ static uint64_t mix_text(uint64_t source, const char *text)
     return mix(source, bytes_text(text != NULL ? text : ""));
 }
 
-/* Of all its settings, but where its keys are and how often they are read. */
+/* Keys and secrets can change without ending anything. Roles and tenants count
+ * only where there are some, because stored resume records depend on the
+ * sources that earlier releases computed. */
+static bool is_in_source(const struct settings_entry *e, const void *field)
+{
+    if (strcmp(e->name, "tenants") == 0) {
+        return ((const struct texts *)field)->count > 0;
+    }
+    return strncmp(e->name, "jwks", strlen("jwks")) != 0 &&
+           strncmp(e->name, "secret", strlen("secret")) != 0;
+}
+
 static uint64_t source_of(const struct settings_table *table,
                           const void *target)
 {
@@ -143,7 +157,7 @@ static uint64_t source_of(const struct settings_table *table,
         const void *field = (const char *)target + e->offset;
         const struct texts *list = field;
 
-        if (strncmp(e->name, "jwks", strlen("jwks")) == 0) {
+        if (!is_in_source(e, field)) {
             continue;
         }
         if (e->type == SETTINGS_TEXT) {
@@ -197,8 +211,6 @@ static int make_regex(const char *name,
     return rc == 0 ? 0 : why_wrap(why, rc, "%s", name);
 }
 
-/* Roles extend the source only where there are some: stored resume records
- * depend on the sources that earlier releases computed. */
 static int make_roles(struct auth_provider *p, struct why *why)
 {
     for (size_t i = 0; i < p->role_count; i++) {
@@ -221,6 +233,75 @@ static int make_roles(struct auth_provider *p, struct why *why)
     return 0;
 }
 
+static int read_secret(const char *path, struct texts *secrets, struct why *why)
+{
+    CLEANUP(buffer_wipe) struct buffer text = {.cap = JWKS_BYTES_MAX};
+    int rc = file_read_text(path, &text, why);
+    struct bytes secret = plain_text_trim(buffer_view(&text));
+    const char *fault = jwt_secret_fault(secret);
+
+    if (rc != 0) {
+        return rc;
+    }
+    if (fault != NULL) {
+        return why_set(why, RC_MALFORMED, "'%s': %s", path, fault);
+    }
+    texts_add(secrets, secret);
+    return 0;
+}
+
+static int read_secrets(struct auth_provider *p, struct why *why)
+{
+    if (p->secrets.count + p->secret_files.count > JWT_SECRET_COUNT_MAX) {
+        return why_set(
+            why,
+            RC_TOO_LARGE,
+            "secrets and secret_files together exceed the limit of %d",
+            JWT_SECRET_COUNT_MAX);
+    }
+    for (size_t i = 0; i < p->secrets.count; i++) {
+        const char *fault = jwt_secret_fault(bytes_text(p->secrets.items[i]));
+
+        if (fault != NULL) {
+            return why_set(
+                why, RC_MALFORMED, "secrets: item %zu: %s", i + 1, fault);
+        }
+    }
+    for (size_t i = 0; i < p->secret_files.count; i++) {
+        int rc = read_secret(p->secret_files.items[i], &p->secrets, why);
+
+        if (rc != 0) {
+            return why_wrap(why, rc, "secret_files");
+        }
+    }
+    return 0;
+}
+
+static int make_keys(struct auth_provider *p, struct why *why)
+{
+    int rc = read_secrets(p, why);
+    const char *fault =
+        p->issuer == NULL || (p->jwks == NULL && auth_rules_has_keys(p) &&
+                              !backend_url_valid(p->issuer))
+            ? "needs issuer, and also jwks or secret_files unless issuer is a "
+              "URL"
+            : tenant_settings_fault(p);
+
+    if (rc == 0 && fault != NULL) {
+        rc = why_set(why, RC_MALFORMED, "%s", fault);
+    }
+    if (rc == 0 && p->jwks != NULL && !backend_url_valid(p->jwks)) {
+        rc = read_keys(p, why);
+    }
+    p->keys_source =
+        mix_text(mix_text(mix_text(p->mode, p->issuer), p->jwks), p->jwks_text);
+    for (size_t i = 0; tenant_has_own_keys(p) && i < p->tenants.count; i++) {
+        p->keys_source = mix_text(p->keys_source, p->tenants.items[i]);
+    }
+    p->keys_source += !auth_rules_has_keys(p); /* ends the refreshes */
+    return rc;
+}
+
 static int make_provider(struct auth_provider *p,
                          const char *api,
                          struct why *why)
@@ -230,19 +311,9 @@ static int make_provider(struct auth_provider *p,
                                              : &settings_titled_user_pool;
     int rc = make_regex("client_id", p->client_id, &p->client_regex, why);
 
-    if (p->issuer == NULL ||
-        (p->jwks == NULL && !backend_url_valid(p->issuer))) {
-        rc = why_set(why,
-                     RC_MALFORMED,
-                     "needs issuer, and also jwks unless issuer is a URL");
-    }
-    if (rc == 0 && p->jwks != NULL && !backend_url_valid(p->jwks)) {
-        rc = read_keys(p, why);
-    }
     p->source = mix_text(source_of(table, p), api);
+    rc = rc == 0 ? make_keys(p, why) : rc;
     rc = rc == 0 ? make_roles(p, why) : rc;
-    p->keys_source =
-        mix_text(mix_text(mix_text(p->mode, p->issuer), p->jwks), p->jwks_text);
     return rc == 0 ? 0 : why_wrap(why, rc, "%s \"%s\"", table->of, p->name);
 }
 
@@ -373,6 +444,7 @@ void settings_auth_files(const struct settings *s, struct texts *files)
         if (r->providers[i].jwks_text != NULL) {
             texts_add(files, bytes_text(r->providers[i].jwks));
         }
+        texts_add_all(files, &r->providers[i].secret_files);
     }
     if (s->credentials_file != NULL) {
         texts_add(files, bytes_text(s->credentials_file));

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The rows of sections that have a title. */
 #include "base/event/event.h"
+#include "proto/auth/jwt_secret.h"
 #include "proto/bridge/webhook.h"
 #include "src/io/server/server.h"
 #include "src/node/control/auth_rules.h"
@@ -170,7 +171,11 @@ static const struct settings_entry function_entries[] = {
 #define OWNER struct auth_provider
 static const struct settings_entry provider_entries[] = {
     TEXT("issuer", issuer, "",
-         "Required value of the iss claim.", AGAIN),
+         "Required value of the iss claim. It may contain {tenant}, and then "
+         "so may a jwks URL.", AGAIN),
+    LIST("tenants", tenants, "", SETTINGS_LIST_MAX,
+         "Names that may stand for {tenant} in issuer, or * for any. In "
+         "patterns, ${tenant} is the token's.", AGAIN),
     PATH("jwks", jwks, "",
          "File or URL of the provider's JWK Set. If not set, OpenID discovery "
          "is used.",
@@ -181,6 +186,13 @@ static const struct settings_entry provider_entries[] = {
     DURATION("jwks_refresh_min", refresh_min_ms, "5s", 100, 1 * HOUR,
              "Minimum interval between key fetches caused by a failure or by a "
              "token that no known key verifies.", AGAIN),
+    PATHS("secret_files", secret_files, "", JWT_SECRET_COUNT_MAX,
+          "Files that each contain a shared secret for HS256, HS384 and HS512, "
+          "of at least 32, 48 and 64 bytes. With a secret, public keys are "
+          "used only if jwks is set.", AGAIN, INSTEAD("secrets")),
+    LIST("secrets", secrets, "", JWT_SECRET_COUNT_MAX,
+         "Shared secrets given directly, preferably as ${NAME} environment "
+         "variables.", AGAIN),
     TEXT("client_id", client_id, "",
          "Regular expression that aud, azp or client_id must match.",
          AGAIN),

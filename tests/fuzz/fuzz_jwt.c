@@ -1,16 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Any bytes as a token; and their lines as its header, its claims, a set of
- * keys and a pattern. Nothing verifies, and no claim leads out of its pattern.
- */
+ * keys or a secret, and a pattern. Nothing verifies, and no claim leads out of
+ * its pattern. */
 #include "base/buffer.h"
 #include "base/check.h"
+#include "base/cleanup.h"
 #include "base/text.h"
 #include "proto/auth/claim_pattern.h"
 #include "proto/auth/jwks.h"
 #include "proto/auth/jwt.h"
+#include "proto/auth/jwt_secret.h"
+#include "proto/json/json_value.h"
 #include "proto/key/rights.h"
 #include "src/node/auth/grant.h"
 #include "src/node/auth/revocation.h"
+#include "src/node/auth/tenant.h"
 #include "src/node/control/auth_rules.h"
 
 #include <string.h>
@@ -76,6 +80,48 @@ static void as_grant(const struct jwt *token, struct bytes any_pattern)
     grant_done(&g);
 }
 
+/* An accepted tenant stays within its path segment, and is the only one that
+ * its token gets channels of. */
+static void as_tenant(const struct jwt *token)
+{
+    static char issuer[] = "https://id.invalid/{tenant}/v2";
+    static char own[] = "/t/${tenant}";
+    static char all[] = "*";
+    const struct auth_provider provider = {.issuer = issuer,
+                                           .tenants = {(char *[]){all}, 1},
+                                           .patterns = {{(char *[]){own}, 1}},
+                                           .within = {(char *[]){all}, 1}};
+    AUTO_FREE char *iss = json_value_string(token->iss);
+    struct bytes pattern;
+    struct bytes tenant;
+    struct bytes rest;
+    enum right right;
+    struct grant g;
+
+    if (!tenant_match(&provider, iss, &tenant) ||
+        tenant_objection(&provider, tenant) != NULL) {
+        return;
+    }
+    check(tenant.data[0] != '.' &&
+          strcspn((const char *)tenant.data, "/\\?#%@:; ") == tenant.len);
+    grant_of_token(&g, &provider, token);
+    for (rest = buffer_view(&g.rights); rights_next(&rest, &right, &pattern);) {
+        check(bytes_equal(bytes_from(pattern, strlen("/t/")), tenant));
+    }
+    grant_done(&g);
+}
+
+static void as_secret(const struct jwt *token, struct bytes text)
+{
+    CLEANUP(texts_done) struct texts secrets = {0};
+    uint64_t signer;
+
+    if (jwt_secret_fault(text) == NULL && jwt_secret_applies(token)) {
+        texts_add(&secrets, text);
+        check(jwt_secret_verify(&secrets, token, &signer) != NULL);
+    }
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
     static struct jwt token;
@@ -98,6 +144,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
         check(jwks_verify(keys, &token, &signer) != 0 ||
               bytes_contain_text(token.alg, "Ed"));
         as_grant(&token, lines[3]);
+        as_tenant(&token);
+        as_secret(&token, lines[2]);
     }
     jwks_free(keys);
     buffer_done(&text);

@@ -188,4 +188,32 @@ TAP_CASE(a_flood_causes_few_fetches_and_is_soon_not_held)
     end();
 }
 
+TAP_CASE(a_group_has_few_unproven_entries_and_a_limit_in_all)
+{
+    static struct key_store_entry *entries[KEY_STORE_GROUP_MAX];
+    struct key_store *store = key_store_new((struct guard){0});
+    size_t count = 0;
+
+    while (count < KEY_STORE_GROUP_MAX) {
+        for (size_t i = 0; i < KEY_STORE_UNPROVEN_MAX; i++, count++) {
+            entries[count] = key_store_open_in(store, 1, count + 1);
+            tap_check(entries[count] != NULL);
+        }
+        tap_check(key_store_open_in(store, 1, count + 1) == NULL);
+        for (size_t i = count - KEY_STORE_UNPROVEN_MAX; i < count; i++) {
+            key_store_prove(entries[i]);
+        }
+    }
+    tap_check(key_store_open_in(store, 1, count + 1) == NULL);
+    tap_check(key_store_open_in(store, 1, 1) == entries[0]);
+    key_store_close(entries[0]);
+    key_store_close(key_store_open_in(store, 2, count + 1));
+    key_store_close(entries[0]);
+    entries[0] = key_store_open_in(store, 1, count + 1);
+    while (count > 0) {
+        key_store_close(entries[--count]);
+    }
+    key_store_free(store);
+}
+
 TAP_MAIN()

@@ -3,6 +3,7 @@
 #include "src/settings/settings_json.h"
 
 #include "base/cleanup.h"
+#include "src/settings/settings_auth.h"
 #include "tests/lib/tap.h"
 
 static int read_api(const char *json, struct settings *s)
@@ -40,6 +41,8 @@ TAP_CASE(nothing_that_is_a_nodes_own_or_names_a_file_is_taken)
         "{\"admin\":{\"dns\":\"a\"}}",
         "{\"auth.lambda.secret_files\":[\"/etc/passwd\"]}",
         "{\"auth.oidc\":{\"a\":{\"issuer\":\"a\",\"jwks\":\"/etc/passwd\"}}}",
+        "{\"auth.oidc\":{\"a\":{\"secret_files\":[\"secret\"]}}}",
+        "{\"auth.oidc\":{\"a\":{\"role\":[\"editor\"]}}}",
         "{\"limits.subscriptions_max\":-1}",
         "{\"limits.subscriptions_max\":[[1]]}",
         "{\"nothing\":1}",
@@ -80,6 +83,22 @@ TAP_CASE(what_tags_have_said_is_printed_and_read_back)
     tap_equal(
         settings_json_tags(table, bytes_text("{\"weir:age\":\"1s\"}"), n, &why),
         RC_MALFORMED);
+}
+
+/* Stored resume records are named by it, in every release. */
+TAP_CASE(a_provider_without_roles_or_tenants_keeps_its_source)
+{
+    CLEANUP(settings_done) struct settings s;
+    struct why why;
+
+    settings_init(&s);
+    tap_equal(
+        read_api("{\"auth.oidc\":{\"a\":{\"issuer\":\"https://a.invalid\","
+                 "\"subscribe\":[\"/u/${sub}\"]}}}",
+                 &s),
+        0);
+    tap_equal(settings_auth_api(&s, &why), 0);
+    tap_equal(s.server.auth->providers[0].source, UINT64_C(0xfaa9de5fe59ddc67));
 }
 
 TAP_MAIN()

@@ -211,6 +211,12 @@ void grant_of_token(struct grant *g,
                sub != NULL ? bytes_text(sub) : grant_id_of("token", name, id));
     g->terms.names[GRANT_CREDENTIAL] = name;
     g->terms.names[GRANT_OTHER] = jti != NULL ? name_of_id(bytes_text(jti)) : 0;
+    if (provider->tenants.count > 0) {
+        AUTO_FREE char *iss = json_value_string(token->iss);
+
+        g->terms.issuer = hash_name(bytes_text(iss));
+        g->terms.principal = hash_seeded(bytes_text(iss), g->terms.principal);
+    }
     take_times(g, provider, token);
     permissions_of_token(provider, token->claims, &g->rights);
     print_identity(provider->mode, token, &g->identity);

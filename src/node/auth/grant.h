@@ -31,6 +31,8 @@ struct grant_terms {
     uint64_t end_ms;    /* of wall time; MOMENT_NEVER */
     uint64_t source;    /* who vouches for it, as its mode names that */
     uint64_t signer;    /* and by which key or verdict */
+    uint64_t by_secret; /* 1: that key is a shared secret (jwt_secret.h) */
+    uint64_t issuer;    /* hash_name() of iss, where it names a tenant; or 0 */
     uint64_t principal; /* the same for all credentials of one party */
     uint64_t names[GRANT_NAME_COUNT];
 };

@@ -3,11 +3,15 @@
  */
 #include "src/node/auth/permissions.h"
 
+#include "base/check.h"
 #include "base/cleanup.h"
 #include "base/texts.h"
 #include "proto/auth/claim.h"
 #include "proto/auth/claim_pattern.h"
 #include "proto/json/json_value.h"
+#include "src/node/auth/tenant.h"
+
+#include <string.h>
 
 #define RIGHTS(name) \
     CLEANUP(buffer_done) struct buffer name = {.cap = RIGHTS_BYTES_MAX}
@@ -80,6 +84,33 @@ static bool has_role(const struct auth_role *role, struct bytes claims)
            claim_has(value, role->name, role->split);
 }
 
+/* The claims with the issuer's tenant as a last member "tenant", which hides
+ * any claim of that name. `room` is a zeroed buffer. */
+static struct bytes with_tenant(const struct auth_provider *p,
+                                struct bytes claims,
+                                struct buffer *room)
+{
+    AUTO_FREE char *issuer = NULL;
+    struct bytes tenant;
+    const uint8_t *end;
+
+    if (p->tenants.count == 0) {
+        return claims;
+    }
+    issuer = json_value_string(json_value_find(claims, "iss"));
+    if (!tenant_match(p, issuer, &tenant)) {
+        return bytes_text("{}");
+    }
+    end = memrchr(claims.data, '}', claims.len);
+    buffer_init(room, claims.len + TENANT_BYTES_MAX + sizeof(",'tenant':''"));
+    buffer_append(room, bytes_of(claims.data, (size_t)(end - claims.data)));
+    buffer_text(room, ",\"tenant\":");
+    json_value_quote(tenant, room);
+    buffer_u8(room, '}');
+    check(!room->overflowed);
+    return buffer_view(room);
+}
+
 void permissions_of_account(const struct auth_account *account,
                             struct buffer *rights)
 {
@@ -97,8 +128,10 @@ void permissions_of_token(const struct auth_provider *provider,
                           struct bytes claims,
                           struct buffer *rights)
 {
+    CLEANUP(buffer_done) struct buffer room = {0};
     RIGHTS(bounds);
 
+    claims = with_tenant(provider, claims, &room);
     for (enum right right = 0; right < RIGHTS_OF_CHANNELS; right++) {
         add_common(provider, claims, right, rights);
         fill(&provider->within, claims, right, &bounds);
@@ -215,14 +248,15 @@ bool permissions_explain(const struct auth_provider *provider,
                          const struct channel_name *channel,
                          struct buffer *out)
 {
+    CLEANUP(buffer_done) struct buffer room = {0};
     const struct permissions_refusal r = {
-        provider, claims, right, channel, out};
+        provider, with_tenant(provider, claims, &room), right, channel, out};
     const struct auth_role *role = covering_role(&r);
     enum right as = deciding(provider, NULL, right);
     RIGHTS(common);
 
-    add_common(provider, claims, right, &common);
-    if (allows(&r, &common) || (role != NULL && has_role(role, claims))) {
+    add_common(provider, r.claims, right, &common);
+    if (allows(&r, &common) || (role != NULL && has_role(role, r.claims))) {
         return explain_limit(&r);
     }
     if (explain_patterns(&r, &provider->patterns[as])) {
@@ -231,7 +265,7 @@ bool permissions_explain(const struct auth_provider *provider,
     for (size_t i = 0; i < provider->role_count; i++) {
         const struct auth_role *other = &provider->roles[i];
 
-        if (has_role(other, claims) &&
+        if (has_role(other, r.claims) &&
             explain_patterns(&r, patterns_of(&r, other))) {
             return true;
         }

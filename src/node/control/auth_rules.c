@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "proto/auth/regex.h"
 
+#include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -53,6 +54,12 @@ static void free_provider(struct auth_provider *p)
     free(p->jwks);
     free(p->client_id);
     free(p->jwks_text);
+    for (size_t i = 0; i < p->secrets.count; i++) {
+        sodium_memzero(p->secrets.items[i], strlen(p->secrets.items[i]));
+    }
+    texts_done(&p->secrets);
+    texts_done(&p->secret_files);
+    texts_done(&p->tenants);
     texts_done(&p->audiences);
     texts_done(&p->groups);
     texts_done(&p->within);

@@ -62,7 +62,10 @@ struct auth_provider {
     enum auth_mode mode;
     char *name;
     char *issuer;
-    char *jwks; /* a file or a URL; NULL: the issuer says where */
+    char *jwks;           /* a file or a URL; NULL: the issuer says where */
+    struct texts tenants; /* tenant.h */
+    struct texts secret_files;
+    struct texts secrets; /* jwt_secret.h; those of the files too */
     char *client_id;
     struct texts audiences;
     struct texts groups;
@@ -150,6 +153,12 @@ void auth_rules_unref(struct auth_rules *r); /* accepts NULL */
 
 /* Have all that is the node's own as `node` has it. Once. */
 void auth_rules_inherit(struct auth_rules *r, struct auth_rules *node);
+
+/* Whether it has public keys. With secrets and no jwks it has none. */
+static inline bool auth_rules_has_keys(const struct auth_provider *p)
+{
+    return p->jwks != NULL || p->secrets.count == 0;
+}
 
 const char *auth_rules_mode_name(enum auth_mode mode);
 

@@ -10,20 +10,33 @@
 #include "base/moment.h"
 #include "proto/auth/jwks.h"
 #include "proto/json/json_value.h"
+#include "src/node/auth/tenant.h"
 #include "src/node/control/backend.h"
 #include "src/node/control/call.h"
 #include "src/node/control/metrics.h"
 #include "src/node/control/shard_options.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #define TIMEOUT_MS 10000
+#define IDLE_MS UINT64_C(3600000)
 
 /* NULL: the settings have none any more. */
 static const struct auth_provider *provider_of(const struct key_set *set)
 {
     return apis_provider(&set->modes->options->rules, set->source);
+}
+
+static void keep_for_a_retry(struct key_set *set)
+{
+    const struct auth_provider *p = set->unlisted ? provider_of(set) : NULL;
+
+    if (p != NULL) {
+        set->kept_ms =
+            larger(set->kept_ms, set->modes->now->mono_ms + p->refresh_min_ms);
+    }
 }
 
 static void follow(struct key_set *set)
@@ -36,9 +49,10 @@ static void follow(struct key_set *set)
     if (text.len > 0) {
         jwks_free(set->keys);
         set->keys = jwks_parse(buffer_view(&text));
-        set->modes->edition++;
+        set->modes->edition += !set->unlisted || set->proven;
     }
-    if (set->view.finished != finished) {
+    if (set->view.finished != finished && !list_empty(&set->waiters)) {
+        keep_for_a_retry(set);
         list_splice_back(&set->modes->woken, &set->waiters);
     }
 }
@@ -65,37 +79,87 @@ void key_set_follow(struct modes *m)
     }
 }
 
+static struct key_set *find(struct modes *m, uint64_t source, uint64_t name)
+{
+    list_each(node, &m->key_sets)
+    {
+        struct key_set *set = list_entry(node, struct key_set, node);
+
+        if (set->source == source && set->name == name) {
+            return set;
+        }
+    }
+    return NULL;
+}
+
+static struct key_set *add(struct modes *m,
+                           const struct auth_provider *p,
+                           const char *issuer,
+                           uint64_t name)
+{
+    struct key_store_entry *entry = NULL;
+    struct bytes tenant;
+    bool unlisted = tenant_has_own_keys(p) &&
+                    tenant_match(p, issuer, &tenant) &&
+                    !tenant_is_listed(p, tenant);
+    struct key_set *set;
+
+    if (p->jwks_text == NULL) {
+        entry = key_store_open_in(m->options->keys,
+                                  unlisted ? p->keys_source : 0,
+                                  p->keys_source ^ name);
+        if (entry == NULL) {
+            return NULL;
+        }
+    }
+    set = alloc_zero(sizeof(*set));
+    *set = (struct key_set){.modes = m,
+                            .source = p->keys_source,
+                            .issuer = alloc_text(issuer),
+                            .name = name,
+                            .entry = entry,
+                            .unlisted = unlisted};
+    list_init(&set->waiters);
+    list_push_back(&m->key_sets, &set->node);
+    if (entry == NULL) {
+        set->keys = jwks_parse(bytes_text(p->jwks_text));
+        set->view.due_ms = MOMENT_NEVER;
+    } else {
+        keep_for_a_retry(set);
+        follow(set);
+    }
+    return set;
+}
+
 struct key_set *key_set_of(struct modes *m,
                            const struct auth_provider *provider,
                            const char *issuer)
 {
     struct key_set *set;
+    uint64_t name;
 
     key_set_follow(m);
-    issuer = provider->jwks != NULL ? provider->issuer : issuer;
-    list_each(node, &m->key_sets)
-    {
-        set = list_entry(node, struct key_set, node);
-        if (set->source == provider->keys_source &&
-            strcmp(set->issuer, issuer) == 0) {
-            return set;
-        }
+    if (provider->jwks != NULL && !tenant_has_own_keys(provider)) {
+        issuer = provider->issuer;
     }
-    set = alloc_zero(sizeof(*set));
-    set->modes = m;
-    set->source = provider->keys_source;
-    set->issuer = alloc_text(issuer);
-    list_init(&set->waiters);
-    list_push_back(&m->key_sets, &set->node);
-    if (provider->jwks_text != NULL) {
-        set->keys = jwks_parse(bytes_text(provider->jwks_text));
-        set->view.due_ms = MOMENT_NEVER;
-    } else {
-        set->entry = key_store_open(
-            m->options->keys, set->source ^ hash_name(bytes_text(issuer)));
-        follow(set);
+    name = hash_name(bytes_text(issuer));
+    set = find(m, provider->keys_source, name);
+    return set != NULL ? set : add(m, provider, issuer, name);
+}
+
+void key_set_keep(struct key_set *set, uint64_t end_ms)
+{
+    const struct moment *now = set->modes->now;
+
+    if (!set->unlisted) {
+        return;
     }
-    return set;
+    if (!set->proven) {
+        set->proven = true;
+        key_store_prove(set->entry);
+    }
+    end_ms = larger(end_ms, now->wall_ms) + IDLE_MS;
+    set->kept_ms = larger(set->kept_ms, now->mono_ms + end_ms - now->wall_ms);
 }
 
 /* An empty `text` is a failure. */
@@ -118,7 +182,19 @@ static void fail(struct key_set *set, const char *reason)
 {
     const struct shard_options *options = set->modes->options;
     const struct auth_provider *p = provider_of(set);
+    char text[TENANT_BYTES_MAX + 2 * CALL_FAILURE_BYTES_MAX];
+    struct bytes tenant;
 
+    if (p != NULL && tenant_has_own_keys(p) &&
+        tenant_match(p, set->issuer, &tenant)) {
+        (void)snprintf(text,
+                       sizeof(text),
+                       "tenant %.*s: %s",
+                       (int)tenant.len,
+                       (const char *)tenant.data,
+                       reason);
+        reason = text;
+    }
     if (p != NULL) {
         metrics_add(options->metrics, provider_failures, 1);
         shard_options_tell(options, SHARD_AUTH_FAILED, p->name, reason);
@@ -175,6 +251,10 @@ static void on_configuration(void *owner, const struct call *call)
         fail(set,
              "the provider's jwks_uri is not a URL, or is less secure than the "
              "issuer URL");
+    } else if (set->unlisted && !tenant_same_origin(url, set->issuer)) {
+        fail(set,
+             "its jwks_uri is on another host than its issuer; list the "
+             "tenant by name, or set jwks");
     } else {
         get(set, url, NULL, on_keys);
     }
@@ -192,7 +272,12 @@ static void fetch_if_due(struct key_set *set)
     p = provider_of(set);
     set->fetching = true;
     if (p->jwks != NULL) {
-        get(set, p->jwks, NULL, on_keys);
+        AUTO_FREE char *url = NULL;
+        struct bytes tenant;
+
+        (void)tenant_match(p, set->issuer, &tenant);
+        url = tenant_url(p->jwks, tenant);
+        get(set, url, NULL, on_keys);
     } else if (p->mode == AUTH_AMAZON_COGNITO_USER_POOLS) {
         get(set, set->issuer, "/.well-known/jwks.json", on_keys);
     } else {
@@ -223,11 +308,17 @@ enum key_store_verdict key_set_miss(struct key_set *set,
 
 bool key_set_has_signer(struct modes *m,
                         const struct auth_provider *provider,
-                        uint64_t signer)
+                        const struct grant_terms *terms)
 {
+    uint64_t signer = terms->signer;
     bool fetched = false;
     struct key_set *set;
 
+    /* Only a token can add a tenant's set: the terms do not have its name. */
+    if (tenant_has_own_keys(provider)) {
+        set = find(m, provider->keys_source, terms->issuer);
+        return set == NULL || set->keys == NULL || jwks_has(set->keys, signer);
+    }
     list_each(node, &m->key_sets)
     {
         set = list_entry(node, struct key_set, node);
@@ -244,6 +335,13 @@ bool key_set_has_signer(struct modes *m,
     /* A new set is due at once, so the next tick fetches it. */
     set = key_set_of(m, provider, provider->issuer);
     return set->keys == NULL || jwks_has(set->keys, signer);
+}
+
+static uint64_t dropped_ms(const struct key_set *set)
+{
+    return set->unlisted && !set->fetching && list_empty(&set->waiters)
+               ? set->kept_ms
+               : MOMENT_NEVER;
 }
 
 static void free_set(struct key_set *set)
@@ -267,7 +365,7 @@ void key_set_tick(struct modes *m)
         if (set->fetching) {
             continue;
         }
-        if (provider_of(set) == NULL) {
+        if (provider_of(set) == NULL || dropped_ms(set) <= m->now->mono_ms) {
             free_set(set);
         } else {
             fetch_if_due(set);
@@ -281,8 +379,9 @@ uint64_t key_set_due_ms(const struct modes *m)
 
     list_each(node, &m->key_sets)
     {
-        due_ms = smaller(due_ms,
-                         list_entry(node, struct key_set, node)->view.due_ms);
+        const struct key_set *set = list_entry(node, struct key_set, node);
+
+        due_ms = smaller(due_ms, smaller(set->view.due_ms, dropped_ms(set)));
     }
     return due_ms;
 }

@@ -40,6 +40,7 @@ struct key_store_entry {
     struct list node;
     struct key_store *store;
     uint64_t source;
+    uint64_t group; /* 0: none */
     size_t users;
     struct buffer text;
     uint32_t version;
@@ -48,6 +49,7 @@ struct key_store_entry {
     uint64_t due_ms;
     uint64_t quiet_ms; /* until then no token causes a fetch */
     uint64_t fruitless;
+    bool proven;
     bool failed; /* the last fetch did */
     bool wanted; /* a token asked for the running fetch, or else the next */
 };
@@ -74,9 +76,12 @@ uint64_t key_store_edition(const struct key_store *store)
 }
 
 static struct key_store_entry *find_or_add(struct key_store *store,
+                                           uint64_t group,
                                            uint64_t source)
 {
     struct key_store_entry *e;
+    size_t unproven = 0;
+    size_t members = 0;
 
     list_each(node, &store->entries)
     {
@@ -84,24 +89,48 @@ static struct key_store_entry *find_or_add(struct key_store *store,
         if (e->source == source) {
             return e;
         }
+        if (group != 0 && e->group == group) {
+            members++;
+            unproven += !e->proven;
+        }
+    }
+    if (members >= KEY_STORE_GROUP_MAX || unproven >= KEY_STORE_UNPROVEN_MAX) {
+        return NULL;
     }
     e = alloc_zero(sizeof(*e));
     e->store = store;
     e->source = source;
+    e->group = group;
     buffer_init(&e->text, JWKS_BYTES_MAX);
     list_push_back(&store->entries, &e->node);
     return e;
 }
 
-struct key_store_entry *key_store_open(struct key_store *store, uint64_t source)
+struct key_store_entry *key_store_open_in(struct key_store *store,
+                                          uint64_t group,
+                                          uint64_t source)
 {
     struct key_store_entry *e;
 
     guard_lock(&store->guard);
-    e = find_or_add(store, source);
-    e->users++;
+    e = find_or_add(store, group, source);
+    if (e != NULL) {
+        e->users++;
+    }
     guard_unlock(&store->guard, false);
     return e;
+}
+
+struct key_store_entry *key_store_open(struct key_store *store, uint64_t source)
+{
+    return key_store_open_in(store, 0, source);
+}
+
+void key_store_prove(struct key_store_entry *entry)
+{
+    guard_lock(&entry->store->guard);
+    entry->proven = true;
+    guard_unlock(&entry->store->guard, false);
 }
 
 void key_store_close(struct key_store_entry *entry)

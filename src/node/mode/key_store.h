@@ -17,6 +17,10 @@
 /* The longest time that a request waits for the next fetch to begin. */
 #define KEY_STORE_HOLD_MS_MAX 5000
 
+/* Limits for each group of entries that tokens can name freely. */
+#define KEY_STORE_GROUP_MAX 1024
+#define KEY_STORE_UNPROVEN_MAX 32
+
 struct key_store;
 struct key_store_entry;
 
@@ -32,6 +36,14 @@ uint64_t key_store_edition(const struct key_store *store);
 struct key_store_entry *key_store_open(struct key_store *store,
                                        uint64_t source);
 void key_store_close(struct key_store_entry *entry);
+
+/* As key_store_open(), but NULL if the entry is new and `group`, which is not
+ * 0, is at a limit. An entry is unproven until key_store_prove() says that its
+ * keys have verified a token. */
+struct key_store_entry *key_store_open_in(struct key_store *store,
+                                          uint64_t group,
+                                          uint64_t source);
+void key_store_prove(struct key_store_entry *entry);
 
 /* A shard's last look at an entry. Starts zeroed. */
 struct key_store_view {

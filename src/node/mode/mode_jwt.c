@@ -8,11 +8,13 @@
 #include "proto/appsync/credentials.h"
 #include "proto/auth/jwks.h"
 #include "proto/auth/jwt.h"
+#include "proto/auth/jwt_secret.h"
 #include "proto/auth/regex.h"
 #include "proto/json/json.h"
 #include "proto/json/json_value.h"
 #include "src/node/auth/grant.h"
 #include "src/node/auth/grant_cache.h"
+#include "src/node/auth/tenant.h"
 #include "src/node/control/auth_rules.h"
 #include "src/node/mode/key_set.h"
 #include "src/node/mode/mode.h"
@@ -63,6 +65,14 @@ static const char *objection(const struct auth_provider *p, const struct jwt *t)
     bool access =
         p->token_use != AUTH_TOKEN_ID && json_value_is(t->token_use, "access");
 
+    if (jwt_secret_applies(t) && p->secrets.count == 0) {
+        return "the token's alg is not accepted: it needs a shared secret, and "
+               "the provider has no secret_files";
+    }
+    if (!jwt_secret_applies(t) && !auth_rules_has_keys(p)) {
+        return "the token's alg is not accepted: the provider has a shared "
+               "secret and no jwks";
+    }
     if (t->exp_ms == 0) {
         return "the token has no exp claim";
     }
@@ -86,12 +96,22 @@ static const struct auth_provider *provider_of(const struct auth_rules *rules,
                                                const struct jwt *t,
                                                const char **ret_reason)
 {
+    AUTO_FREE char *issuer = json_value_string(t->iss);
+    struct bytes tenant;
+
     for (size_t i = 0; i < rules->provider_count; i++) {
         const struct auth_provider *p = &rules->providers[i];
+        const char *reason;
 
-        if ((modes & AUTH_BIT(p->mode)) != 0 &&
-            json_value_is(t->iss, p->issuer) &&
-            (*ret_reason = objection(p, t)) == NULL) {
+        if ((modes & AUTH_BIT(p->mode)) == 0 ||
+            !tenant_match(p, issuer, &tenant)) {
+            continue;
+        }
+        /* A provider that has the token's tenant knows the better reason. */
+        reason = tenant_objection(p, tenant);
+        if (reason != NULL) {
+            *ret_reason = *ret_reason != NULL ? *ret_reason : reason;
+        } else if ((*ret_reason = objection(p, t)) == NULL) {
             return p;
         }
     }
@@ -131,6 +151,45 @@ static bool refuse(int rc,
                        "the token is not signed by any of the provider's keys");
 }
 
+/* Both return false, and have filled in `ret`, unless the signature is good. */
+static bool verify_by_secret(const struct auth_provider *p,
+                             const struct jwt *token,
+                             uint64_t *ret_signer,
+                             struct mode_answer *ret)
+{
+    const char *reason = jwt_secret_verify(&p->secrets, token, ret_signer);
+
+    ret->checked = reason != NULL;
+    return reason == NULL || !mode_refuse(ret, PROBLEM_UNAUTHORIZED, reason);
+}
+
+static bool verify_by_key(struct modes *m,
+                          const struct mode_ask *ask,
+                          const struct auth_provider *p,
+                          const struct jwt *token,
+                          uint64_t *ret_signer,
+                          struct mode_answer *ret)
+{
+    AUTO_FREE char *issuer = json_value_string(token->iss);
+    struct key_set *set = key_set_of(m, p, issuer);
+    uint64_t end_ms = token->exp_ms + p->expiry_leeway_ms;
+    int rc;
+
+    if (set == NULL) {
+        ret->checked = true;
+        return !mode_refuse(ret,
+                            PROBLEM_AUTHORIZER,
+                            "too many tenants that are not listed by name are "
+                            "in use or being looked up");
+    }
+    rc = jwks_verify(set->keys, token, ret_signer);
+    if (rc != 0) {
+        return !refuse(rc, set, ask, ret);
+    }
+    key_set_keep(set, end_ms);
+    return true;
+}
+
 static bool believe(struct modes *m,
                     const struct mode_ask *ask,
                     const struct grant_cache_key *key,
@@ -138,13 +197,10 @@ static bool believe(struct modes *m,
 {
     struct grant_cache_entry *entry;
     const struct auth_provider *p;
-    AUTO_FREE char *issuer = NULL;
     const char *reason = NULL;
-    struct key_set *set;
     struct grant grant;
     struct jwt token;
     uint64_t signer;
-    int rc;
 
     if (!jwt_parse(key->text, &token)) {
         return false;
@@ -156,14 +212,14 @@ static bool believe(struct modes *m,
     if (ask->limited) {
         return mode_refuse_limited(ret);
     }
-    issuer = json_value_string(token.iss);
-    set = key_set_of(m, p, issuer);
-    rc = jwks_verify(set->keys, &token, &signer);
-    if (rc != 0) {
-        return refuse(rc, set, ask, ret);
+    if (jwt_secret_applies(&token)
+            ? !verify_by_secret(p, &token, &signer, ret)
+            : !verify_by_key(m, ask, p, &token, &signer, ret)) {
+        return true;
     }
     grant_of_token(&grant, p, &token);
     grant.terms.signer = signer;
+    grant.terms.by_secret = jwt_secret_applies(&token);
     entry = grant_cache_add(&m->grants, key, &grant, sizeof(*entry));
     ret->grant = &entry->grant;
     return true;
@@ -197,7 +253,11 @@ static bool vouches(struct modes *m, const struct grant_terms *terms)
     const struct auth_provider *p =
         apis_provider(&m->options->rules, terms->source);
 
-    return p != NULL && key_set_has_signer(m, p, terms->signer);
+    if (p != NULL && terms->by_secret) {
+        return jwt_secret_has(&p->secrets, terms->signer);
+    }
+    return p != NULL && auth_rules_has_keys(p) &&
+           key_set_has_signer(m, p, terms);
 }
 
 const struct mode mode_jwt = {check_token, vouches};

@@ -11,7 +11,11 @@ const {createRequire} = require('module');
 const jose = createRequire(path.join(process.env.clients, 'x.js'))('jose');
 const pairs = {};
 
-async function answer({kid, alg, bits, claims, header, raw}) {
+async function answer({kid, alg, bits, claims, header, raw, secret}) {
+    if (secret) {
+        return new jose.SignJWT(claims).setProtectedHeader({alg})
+            .sign(Buffer.from(secret, 'hex'));
+    }
     pairs[kid] ??= bits
         ? crypto.generateKeyPairSync('rsa', {modulusLength: bits})
         : await jose.generateKeyPair(alg);
