@@ -103,6 +103,8 @@ libproto_a_SOURCES = \
 	%D%/ws/ws_feed.h \
 	%D%/ws/ws_frame.c \
 	%D%/ws/ws_frame.h \
+	%D%/ws/ws_inflate.c \
+	%D%/ws/ws_inflate.h \
 	%D%/ws/ws_stream.c \
 	%D%/ws/ws_stream.h
 

@@ -240,6 +240,7 @@ UNIT_NODE = \
 	%D%/unit/test_subscription \
 	%D%/unit/test_token \
 	%D%/unit/test_unfinished \
+	%D%/unit/test_ws_budget \
 	%D%/unit/test_ws_session
 
 UNIT_IO = \

@@ -20,9 +20,22 @@
 #define FLUSH_LEN 4
 static const uint8_t flush_end[FLUSH_LEN] = {0, 0, 0xff, 0xff};
 
+/* A block of a dozen bytes can make zlib build its code tables anew, which
+ * costs about as much as inflating and parsing this many bytes. */
+#define BLOCK_WORK 256
+#define BLOCKS_FREE 2
+
+/* zlib ends a block no earlier than this, even with the least memory. Senders
+ * that flush each fragment get the spare ones. */
+#define BLOCK_BYTES_MIN 127
+#define BLOCKS_SPARE 1024
+
 struct ws_deflate {
     z_stream deflate;
     z_stream inflate;
+    size_t blocks; /* of the last message, as is the rest */
+    size_t blocks_max;
+    size_t inflated;
 };
 
 struct ws_deflate *ws_deflate_new(void)
@@ -177,9 +190,11 @@ bool ws_deflate_negotiate(struct bytes offers, struct buffer *out)
 }
 
 /* Inflate into `out`, which may take `room` more; *room falls. Z_OK when all
- * input was used, Z_BUF_ERROR when there is more output than room. */
-static int inflate_into(z_stream *z, size_t *room, struct buffer *out)
+ * input was used, Z_BUF_ERROR when there is more output than room, or there
+ * are too many blocks. */
+static int inflate_into(struct ws_deflate *d, size_t *room, struct buffer *out)
 {
+    z_stream *z = &d->inflate;
     int rc = Z_OK;
 
     while (rc == Z_OK) {
@@ -188,11 +203,12 @@ static int inflate_into(z_stream *z, size_t *room, struct buffer *out)
         size_t want = z->avail_in * 4 + OUTPUT_BYTES_MIN;
         size_t n = want < *room ? want : *room;
         uint8_t *to = n == 0 ? &over : buffer_reserve(out, n);
+        int flush = z->avail_in > FLUSH_LEN ? Z_BLOCK : Z_SYNC_FLUSH;
 
         check(to != NULL);
         z->next_out = to;
         z->avail_out = n == 0 ? 1 : (uInt)n;
-        rc = inflate(z, Z_SYNC_FLUSH);
+        rc = inflate(z, flush);
         if (n == 0 && z->avail_out == 0) {
             return Z_BUF_ERROR;
         }
@@ -200,7 +216,12 @@ static int inflate_into(z_stream *z, size_t *room, struct buffer *out)
             buffer_advance(out, n - z->avail_out);
             *room -= n - z->avail_out;
         }
-        if (z->avail_out > 0 && z->avail_in == 0) {
+        if (flush == Z_BLOCK) {
+            d->blocks += (z->data_type & 128) != 0;
+            if (d->blocks > d->blocks_max) {
+                return Z_BUF_ERROR;
+            }
+        } else if (z->avail_out > 0 && z->avail_in == 0) {
             return rc == Z_STREAM_END ? rc : Z_OK;
         }
     }
@@ -209,18 +230,19 @@ static int inflate_into(z_stream *z, size_t *room, struct buffer *out)
 
 /* As inflate_into(); a block marked as the last may be followed by more
  * (RFC 7692, 7.2.3.4). */
-static int inflate_part(z_stream *z,
+static int inflate_part(struct ws_deflate *d,
                         struct bytes in,
                         size_t *room,
                         struct buffer *out)
 {
+    z_stream *z = &d->inflate;
     int rc = Z_OK;
 
     check(in.len <= UINT32_MAX);
     z->next_in = (Bytef *)(uintptr_t)in.data;
     z->avail_in = (uInt)in.len;
     while (z->avail_in > 0) {
-        rc = inflate_into(z, room, out);
+        rc = inflate_into(d, room, out);
         if (rc != Z_STREAM_END) {
             return rc;
         }
@@ -246,18 +268,28 @@ int ws_deflate_inflate(struct ws_deflate *d,
 
     check(bytes_max <= out->cap - out->len);
     check(inflateReset(z) == Z_OK);
-    rc = inflate_part(z, message, &room, out);
+    d->blocks = 0;
+    d->blocks_max = BLOCKS_SPARE + bytes_max / BLOCK_BYTES_MIN;
+    rc = inflate_part(d, message, &room, out);
+    d->inflated = bytes_max - room;
     if (rc == Z_BUF_ERROR) {
         return RC_TOO_LARGE;
     }
     if (rc == Z_OK) {
         /* With any room, they could pass for the end of a cut block. */
         room = 0;
-        rc = inflate_part(z, bytes_of(flush_end, FLUSH_LEN), &room, out);
+        rc = inflate_part(d, bytes_of(flush_end, FLUSH_LEN), &room, out);
     }
     check(rc != Z_MEM_ERROR);
     check(rc != Z_STREAM_ERROR);
     return rc == Z_OK && inflate_at_boundary(z) ? RC_OK : RC_MALFORMED;
+}
+
+size_t ws_deflate_work(const struct ws_deflate *d)
+{
+    size_t blocks = d->blocks > BLOCKS_FREE ? d->blocks - BLOCKS_FREE : 0;
+
+    return d->inflated + blocks * BLOCK_WORK;
 }
 
 void ws_deflate_suffix(struct ws_deflate *d,

@@ -26,11 +26,16 @@ bool ws_deflate_negotiate(struct bytes offers, struct buffer *out);
 
 /* Inflate one message (without the four bytes that the sender dropped), at most
  * `bytes_max` into `out`, which must have that much room. RC_MALFORMED, or
- * RC_TOO_LARGE without having inflated more than the limit. */
+ * RC_TOO_LARGE without having inflated more than the limit; also for more
+ * blocks than an encoder needs for that many bytes. */
 int ws_deflate_inflate(struct ws_deflate *d,
                        struct bytes message,
                        size_t bytes_max,
                        struct buffer *out);
+
+/* What the last ws_deflate_inflate() has cost, even if it failed, in bytes of
+ * an uncompressed message. */
+size_t ws_deflate_work(const struct ws_deflate *d);
 
 /* Append `suffix` as compressed blocks that end a message. Marks `out` as
  * overflowed when it has no room for the worst case: the suffix's length, a

@@ -5,6 +5,9 @@
 
 #include "base/check.h"
 
+#define CONTROL_BYTES_MAX 125
+#define CODE_NONE 1005
+
 #define MASK_LEN 4
 
 uint32_t ws_frame_mask(uint64_t *mask_state)
@@ -61,4 +64,21 @@ struct bytes ws_frame_close_reason(struct bytes frames)
         }
     }
     return bytes_of(NULL, 0);
+}
+
+void ws_frame_append_close(struct buffer *out,
+                           uint16_t code,
+                           struct bytes reason,
+                           uint64_t *mask_state)
+{
+    uint8_t payload[CONTROL_BYTES_MAX] = {(uint8_t)(code >> 8), (uint8_t)code};
+
+    check(reason.len <= sizeof(payload) - 2);
+    if (reason.len > 0) {
+        memcpy(payload + 2, reason.data, reason.len);
+    }
+    ws_frame_append(out,
+                    WS_FRAME_CLOSE,
+                    bytes_of(payload, code == CODE_NONE ? 0 : 2 + reason.len),
+                    mask_state);
 }

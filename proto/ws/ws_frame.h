@@ -63,4 +63,11 @@ uint32_t ws_frame_mask(uint64_t *mask_state);
  * of its peer's; len 0: there is none. */
 struct bytes ws_frame_close_reason(struct bytes frames);
 
+/* As ws_frame_append(), for a close frame. With the code 1005 it is empty;
+ * `reason` has at most 123 bytes. */
+void ws_frame_append_close(struct buffer *out,
+                           uint16_t code,
+                           struct bytes reason,
+                           uint64_t *mask_state);
+
 #endif

@@ -7,10 +7,9 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/rc.h"
-#include "base/text.h"
-#include "proto/ws/ws_deflate.h"
 #include "proto/ws/ws_feed.h"
 #include "proto/ws/ws_frame.h"
+#include "proto/ws/ws_inflate.h"
 
 #include <stdlib.h>
 #include <wslay/wslay.h>
@@ -23,7 +22,6 @@ enum {
     CODE_PROTOCOL = WSLAY_CODE_PROTOCOL_ERROR,
     CODE_PAYLOAD = WSLAY_CODE_INVALID_FRAME_PAYLOAD_DATA,
     CODE_TOO_BIG = WSLAY_CODE_MESSAGE_TOO_BIG,
-    CODE_NONE = WSLAY_CODE_NO_STATUS_RCVD,
 };
 
 /* What a stream needs while a frame or a message is incomplete. */
@@ -36,6 +34,7 @@ struct ws_stream_busy {
     struct buffer message;
     struct bytes whole; /* or all of it, in wslay's buffer */
     size_t message_max;
+    enum ws_stream_kind kind;
     bool in_message;
     bool final; /* its last frame is the current one */
 
@@ -53,20 +52,14 @@ struct ws_stream_pool {
     enum ws_stream_role role;
     size_t message_bytes_max;
     uint64_t mask_state;
-    struct ws_deflate *deflate; /* made when first needed */
-    struct buffer inflated;
+    struct ws_inflate inflate;
     struct ws_stream_busy *spares;
     size_t spare_count;
 };
 
-static void frame_append(struct ws_stream_pool *pool,
-                         enum ws_frame_opcode opcode,
-                         struct bytes payload,
-                         struct buffer *out)
+static uint64_t *mask_of(struct ws_stream_pool *pool)
 {
-    bool client = pool->role == WS_STREAM_CLIENT;
-
-    ws_frame_append(out, opcode, payload, client ? &pool->mask_state : NULL);
+    return pool->role == WS_STREAM_CLIENT ? &pool->mask_state : NULL;
 }
 
 static ssize_t on_recv(wslay_event_context_ptr wslay,
@@ -152,6 +145,8 @@ static void on_frame_start(wslay_event_context_ptr wslay,
         size_t max = b->pool->message_bytes_max;
 
         b->message_max = f->rsv == 0 ? max : deflated_max(max);
+        b->kind =
+            f->opcode == WSLAY_TEXT_FRAME ? WS_STREAM_TEXT : WS_STREAM_BINARY;
         b->in_message = true;
     }
     b->final = f->fin != 0;
@@ -189,46 +184,38 @@ static void deliver(struct ws_stream_busy *b,
     }
 }
 
-static void deliver_deflated(struct ws_stream_busy *b,
-                             enum ws_stream_kind kind,
-                             struct bytes message)
+static void deliver_deflated(struct ws_stream_busy *b, struct bytes message)
 {
-    struct ws_stream_pool *pool = b->pool;
-    struct buffer *inflated = &pool->inflated;
-    int rc = RC_OK;
+    struct ws_inflate *inflate = &b->pool->inflate;
+    int rc = ws_inflate_message(inflate, message, b->kind == WS_STREAM_TEXT);
 
-    check(b->stream->deflate);
-    if (pool->deflate == NULL) {
-        pool->deflate = ws_deflate_new();
+    b->stream->postponed = rc == RC_AGAIN;
+    if (rc == RC_OK) {
+        deliver(b, b->kind, buffer_view(&inflate->message));
+    } else if (rc != RC_AGAIN) {
+        fault(b, rc == RC_TOO_LARGE ? CODE_TOO_BIG : CODE_PAYLOAD);
     }
-    rc = ws_deflate_inflate(
-        pool->deflate, message, pool->message_bytes_max, inflated);
-    if (rc == RC_TOO_LARGE) {
-        fault(b, CODE_TOO_BIG);
-    } else if (rc != RC_OK || (kind == WS_STREAM_TEXT &&
-                               !text_utf8_valid(buffer_view(inflated)))) {
-        fault(b, CODE_PAYLOAD);
-    } else {
-        deliver(b, kind, buffer_view(inflated));
-    }
-    buffer_trim(inflated, KEPT_BYTES_MAX);
+    buffer_trim(&inflate->message, KEPT_BYTES_MAX);
 }
 
-static void on_message_end(struct ws_stream_busy *b,
-                           enum ws_stream_kind kind,
-                           bool deflated)
+static void on_message_end(struct ws_stream_busy *b, bool deflated)
 {
     struct bytes message =
         b->whole.len > 0 ? b->whole : buffer_view(&b->message);
 
     if (deflated && !b->stream->dropped) {
-        deliver_deflated(b, kind, message);
+        deliver_deflated(b, message);
     } else if (!b->stream->dropped) {
-        deliver(b, kind, message);
+        deliver(b, b->kind, message);
+    }
+    b->in_message = b->stream->postponed;
+    if (b->stream->postponed) {
+        buffer_append(&b->message, b->whole);
+        b->stopped = true;
+    } else {
+        buffer_clear(&b->message);
     }
     b->whole = bytes_of(NULL, 0);
-    buffer_clear(&b->message);
-    b->in_message = false;
 }
 
 static void on_msg(wslay_event_context_ptr wslay,
@@ -243,10 +230,8 @@ static void on_msg(wslay_event_context_ptr wslay,
     }
     switch (arg->opcode) {
     case WSLAY_TEXT_FRAME:
-        on_message_end(b, WS_STREAM_TEXT, arg->rsv != 0);
-        break;
     case WSLAY_BINARY_FRAME:
-        on_message_end(b, WS_STREAM_BINARY, arg->rsv != 0);
+        on_message_end(b, arg->rsv != 0);
         break;
     case WSLAY_PONG:
         deliver(b, WS_STREAM_PONG, bytes_of(arg->msg, arg->msg_length));
@@ -337,7 +322,7 @@ struct ws_stream_pool *ws_stream_pool_new(enum ws_stream_role role,
     pool->role = role;
     pool->message_bytes_max = message_bytes_max;
     pool->mask_state = mask_seed != 0 ? mask_seed : 1;
-    buffer_init(&pool->inflated, message_bytes_max);
+    ws_inflate_init(&pool->inflate, message_bytes_max);
     return pool;
 }
 
@@ -352,9 +337,13 @@ void ws_stream_pool_free(struct ws_stream_pool *pool)
         pool->spares = b->next;
         busy_free(b);
     }
-    ws_deflate_free(pool->deflate);
-    buffer_done(&pool->inflated);
+    ws_inflate_done(&pool->inflate);
     free(pool);
+}
+
+struct ws_inflate *ws_stream_pool_inflate(struct ws_stream_pool *pool)
+{
+    return &pool->inflate;
 }
 
 void ws_stream_init(struct ws_stream *s, bool deflate)
@@ -408,7 +397,7 @@ size_t ws_stream_receive(struct ws_stream *s,
     struct ws_stream_busy *b = s->busy;
     int rc = 0;
 
-    if (s->closed || in.len == 0) {
+    if (s->closed || (in.len == 0 && !s->postponed)) {
         return in.len;
     }
     if (b == NULL) {
@@ -420,6 +409,9 @@ size_t ws_stream_receive(struct ws_stream *s,
     b->context = context;
     b->stopped = false;
     s->renewed = s->busy == NULL;
+    if (s->postponed) {
+        on_message_end(b, true);
+    }
     rc = wslay_event_recv(b->wslay);
     check(rc != WSLAY_ERR_NOMEM);
     if (rc != 0 && b->fault == 0) {
@@ -460,7 +452,9 @@ void ws_stream_drop(struct ws_stream *s)
     s->dropped = true;
     if (s->busy != NULL) {
         buffer_done(&s->busy->message);
+        s->busy->in_message &= !s->postponed;
     }
+    s->postponed = false;
 }
 
 void ws_stream_close(struct ws_stream *s,
@@ -469,24 +463,10 @@ void ws_stream_close(struct ws_stream *s,
                      struct bytes reason,
                      struct buffer *out)
 {
-    uint8_t payload[WS_FEED_CONTROL_MAX];
-    size_t len = 0;
-
-    check(reason.len <= WS_FEED_CONTROL_MAX - 2);
-    if (s->close_sent) {
-        return;
+    if (!s->close_sent) {
+        ws_frame_append_close(out, code, reason, mask_of(pool));
+        s->close_sent = true;
     }
-    if (code != CODE_NONE) {
-        payload[0] = (uint8_t)(code >> 8);
-        payload[1] = (uint8_t)code;
-        len = 2;
-        if (reason.len > 0) {
-            memcpy(payload + len, reason.data, reason.len);
-            len += reason.len;
-        }
-    }
-    frame_append(pool, WS_FRAME_CLOSE, bytes_of(payload, len), out);
-    s->close_sent = true;
 }
 
 void ws_stream_send_text(struct ws_stream *s,
@@ -495,6 +475,6 @@ void ws_stream_send_text(struct ws_stream *s,
                          struct buffer *out)
 {
     if (!s->close_sent) {
-        frame_append(pool, WS_FRAME_TEXT, text, out);
+        ws_frame_append(out, WS_FRAME_TEXT, text, mask_of(pool));
     }
 }

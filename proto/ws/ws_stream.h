@@ -27,6 +27,7 @@ struct ws_stream {
     bool close_sent; /* nothing may be sent any more */
     bool dropped;    /* no message is kept or told any more */
     bool renewed;    /* what is unfinished began within the last receive */
+    bool postponed;  /* a whole message waits for credit (ws_inflate.h) */
     uint16_t
         close_code; /* of the peer's close or our fault; 1005: none given */
 };
@@ -44,6 +45,9 @@ struct ws_stream_pool *ws_stream_pool_new(enum ws_stream_role role,
                                           uint64_t mask_seed);
 void ws_stream_pool_free(struct ws_stream_pool *pool);
 
+/* Where its owner grants credit for compressed messages, if it limits them. */
+struct ws_inflate *ws_stream_pool_inflate(struct ws_stream_pool *pool);
+
 /* A stream that begins, right after the handshake. */
 void ws_stream_init(struct ws_stream *s, bool deflate);
 
@@ -58,9 +62,11 @@ typedef bool ws_stream_on_message(void *context,
 
 /* Take bytes from the peer. Pongs and the answering close frame are appended to
  * `out`. Returns how many bytes were consumed: fewer than given only when
- * `on_message` asked to stop or the stream closed. Protocol faults close the
- * stream by RFC 6455, 7.4.1: 1002 for framing, 1007 for text that is not UTF-8,
- * 1009 for size. After `closed`, further bytes are ignored. */
+ * `on_message` asked to stop, a message is postponed or the stream closed. The
+ * next call, for which `in` may be empty, begins with that message. Protocol
+ * faults close the stream by RFC 6455, 7.4.1: 1002 for framing, 1007 for text
+ * that is not UTF-8, 1009 for size. After `closed`, further bytes are ignored.
+ */
 size_t ws_stream_receive(struct ws_stream *s,
                          struct ws_stream_pool *pool,
                          struct bytes in,

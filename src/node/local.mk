@@ -230,6 +230,8 @@ libnode_a_SOURCES = \
 	%D%/sink/sink_table.h \
 	%D%/sink/sink_work.c \
 	%D%/sink/sink_work.h \
+	%D%/ws/ws_budget.c \
+	%D%/ws/ws_budget.h \
 	%D%/ws/ws_end.c \
 	%D%/ws/ws_end.h \
 	%D%/ws/ws_format.c \

@@ -261,7 +261,8 @@ static const struct settings_entry node_entries[] = {
            "Burst of new WebSockets allowed above that rate, for example after "
            "another node fails.", EITHER),
     BOOL("websocket.compression", server.loop.shard.compression, "false",
-         "Allow WebSocket compression (permessage-deflate)."),
+         "Allow WebSocket compression (permessage-deflate). Messages that "
+         "inflate to more than 8 times their size share 8 MB/s in each shard."),
     DURATION("websocket.keepalive", server.limits.keepalive_ms,
              "25s", 100, 1 * HOUR,
              "Interval between keep-alive messages to a client.",

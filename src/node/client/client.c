@@ -26,6 +26,7 @@ void client_queues_init(struct client_queues *q)
     list_init(&q->blocked);
     list_init(&q->held);
     q->held_count = 0;
+    q->inflate_due_ms = 0;
     for (int i = 0; i < CLIENT_WAIT_COUNT; i++) {
         list_init(&q->waits[i]);
     }
@@ -223,6 +224,7 @@ void client_wait_start(struct client *c,
         [CLIENT_WAIT_CLOSE] = limits->close_timeout_ms,
         [CLIENT_WAIT_REFUSED] = CLIENT_REFUSED_TIMEOUT_MS,
         [CLIENT_WAIT_MESSAGE] = limits->request_timeout_ms,
+        [CLIENT_WAIT_INFLATE] = 1, /* other sockets are read first */
     };
 
     check(wait != CLIENT_WAIT_NONE);
@@ -328,7 +330,7 @@ bool client_wants_read(const struct client *c)
     case CLIENT_WS_OPEN:
         return !c->held && c->in.len == 0 &&
                c->out.len <= limits->send_buffer_max &&
-               c->gate != CLIENT_GATE_WAITING &&
+               c->gate != CLIENT_GATE_WAITING && !c->ws.postponed &&
                c->publishes_in_flight < limits->publishes_in_flight_max;
     case CLIENT_CLOSING:
         return true; /* to notice the peer's end; the bytes are dropped */

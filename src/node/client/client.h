@@ -51,6 +51,7 @@ enum client_wait {
     CLIENT_WAIT_CLOSE,   /* the peer's half of a close */
     CLIENT_WAIT_REFUSED, /* the first message of one who may not be here */
     CLIENT_WAIT_MESSAGE, /* the rest of a WebSocket message */
+    CLIENT_WAIT_INFLATE, /* the turn of its postponed message (ws_budget.h) */
     CLIENT_WAIT_COUNT,
 };
 
@@ -165,6 +166,7 @@ struct client_queues {
     struct list held;    /* by their deadlines */
     size_t held_count;
     struct list waits[CLIENT_WAIT_COUNT];
+    uint64_t inflate_due_ms; /* no CLIENT_WAIT_INFLATE ends before it */
     struct heap timers;
     struct list unfinished; /* are charged, the newest last */
 };

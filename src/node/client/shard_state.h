@@ -32,6 +32,7 @@ struct shard {
     struct client_queues queues;
     struct buffer *offered; /* to a socket, until shard_sent() */
     struct ws_stream_pool *ws_pool;
+    uint64_t inflate_paid; /* ws_budget.c */
 
     struct refusals refusals;
     struct lease_table leases;

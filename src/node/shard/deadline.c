@@ -3,6 +3,7 @@
 #include "src/node/shard/deadline.h"
 
 #include "base/container/list.h"
+#include "base/larger.h"
 #include "src/node/auth/lease.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/format.h"
@@ -10,18 +11,28 @@
 #include "src/node/mode/modes.h"
 #include "src/node/shard/rules.h"
 
+/* When the first wait of this kind ends; MOMENT_NEVER if there is none. */
+static uint64_t wait_due_ms(const struct client_queues *queues, int wait)
+{
+    const struct list *list = &queues->waits[wait];
+
+    if (list_empty(list)) {
+        return MOMENT_NEVER;
+    }
+    return larger(
+        list_entry(list->next, struct client, wait_node)->wait_deadline_ms,
+        wait == CLIENT_WAIT_INFLATE ? queues->inflate_due_ms : 0);
+}
+
 static void expire_waits(struct shard *shard,
                          struct moment now,
                          enum client_wait wait)
 {
     struct list *list = &shard->queues.waits[wait];
 
-    while (!list_empty(list)) {
+    while (wait_due_ms(&shard->queues, (int)wait) <= now.mono_ms) {
         struct client *c = list_entry(list->next, struct client, wait_node);
 
-        if (c->wait_deadline_ms > now.mono_ms) {
-            return;
-        }
         client_wait_stop(c);
         if (wait == CLIENT_WAIT_IDLE || wait == CLIENT_WAIT_CLOSE) {
             client_abort(c);
@@ -139,7 +150,7 @@ uint64_t deadline_next_ms(const struct shard *shard)
         deadline_ms = at < deadline_ms ? at : deadline_ms;                  \
     }
     for (int wait = CLIENT_WAIT_NONE + 1; wait < CLIENT_WAIT_COUNT; wait++) {
-        EARLIER(&shard->queues.waits[wait], wait_node, wait_deadline_ms)
+        deadline_ms = smaller(deadline_ms, wait_due_ms(&shard->queues, wait));
     }
     EARLIER(&shard->queues.held, hold_node, hold_deadline_ms)
     EARLIER(&shard->queues.blocked, write_node, write_deadline_ms)

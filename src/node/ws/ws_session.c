@@ -19,6 +19,7 @@
 #include "src/node/mode/mode.h"
 #include "src/node/presence/connection_event.h"
 #include "src/node/resume/resume_session.h"
+#include "src/node/ws/ws_budget.h"
 #include "src/node/ws/ws_end.h"
 #include "src/node/ws/ws_output.h"
 #include "src/node/ws/ws_renew.h"
@@ -270,38 +271,34 @@ static void wait_for_rest(struct client *c, struct moment now)
         refuse(c, now);
         return;
     }
+    if (c->ws.postponed) {
+        client_wait_start(c, CLIENT_WAIT_INFLATE, now);
+        return;
+    }
     if (c->ws.renewed) {
         client_wait_stop(c);
     }
     client_wait_start(c, CLIENT_WAIT_MESSAGE, now);
 }
 
-/* The rest of a message, or the first one of who may not be here. */
-static void timeout(struct client *client, struct moment now)
-{
-    if (client->refusal != PROBLEM_NONE) {
-        refuse(client, now);
-        return;
-    }
-    shard_count(client->shard, timeouts, 1);
-    ws_output_close(client, now, 1008, "a message took too long to arrive");
-}
-
-/* Fewer bytes are used than given when too many of its publishes wait for the
- * log. */
-static size_t receive(struct client *client, struct moment now, struct bytes in)
+static size_t read_stream(struct client *client,
+                          struct moment now,
+                          struct bytes in)
 {
     struct buffer control;
     size_t used;
 
-    if (client->held || client->gate == CLIENT_GATE_WAITING) {
-        return 0;
-    }
     /* Pongs and closes go behind what the messages before them caused. A pong
      * is no longer than its ping, whose first bytes may have come before. */
     buffer_init(&control, in.len + CONTROL_BYTES_MAX);
+    if (client->ws.deflate) {
+        ws_budget_grant(client->shard, client->ws.postponed);
+    }
     used = ws_stream_receive(
         &client->ws, client->shard->ws_pool, in, &control, on_message, client);
+    if (client->ws.deflate) {
+        ws_budget_charge(client->shard);
+    }
     if (control.len > 0 && !control.overflowed) {
         buffer_append(delivery_output(client), buffer_view(&control));
     }
@@ -318,6 +315,42 @@ static size_t receive(struct client *client, struct moment now, struct bytes in)
     }
     buffer_done(&control);
     return used;
+}
+
+/* Fewer bytes are used than given when too many of its publishes wait for the
+ * log, or a message is postponed. */
+static size_t receive(struct client *client, struct moment now, struct bytes in)
+{
+    if (client->held || client->gate == CLIENT_GATE_WAITING ||
+        client->ws.postponed) {
+        return 0;
+    }
+    return read_stream(client, now, in);
+}
+
+/* Only the postponed message is read: those behind it need credit again. */
+static void read_postponed(struct client *client, struct moment now)
+{
+    delivery_render(client);
+    (void)read_stream(client, now, bytes_of(NULL, 0));
+    if (!client->aborted) {
+        client_send(client); /* after which its socket is read again */
+        client_resume(client);
+    }
+}
+
+/* The wait is over: for a postponed message, for the rest of a message, or for
+ * the first one of a refused client. */
+static void timeout(struct client *client, struct moment now)
+{
+    if (client->refusal != PROBLEM_NONE) {
+        refuse(client, now);
+    } else if (client->ws.postponed) {
+        read_postponed(client, now);
+    } else {
+        shard_count(client->shard, timeouts, 1);
+        ws_output_close(client, now, 1008, "a message took too long to arrive");
+    }
 }
 
 /* Its publish came back. */
