@@ -2,6 +2,7 @@
 /* What each request is answered, when, and in what order. */
 #include "base/texts.h"
 #include "src/node/client/client.h"
+#include "src/node/shard/receive.h"
 #include "tests/lib/http_world.h"
 
 #include <stdio.h>
@@ -609,6 +610,36 @@ SHARD_CASE(who_asks_ahead_and_does_not_read_is_not_answered_on_and_on)
         tap_equal(shard_peer_answer(p, NULL), 204);
     }
     tap_equal(shard_peer_answer(p, NULL), 0);
+}
+
+SHARD_CASE(short_requests_for_long_responses_are_spread_over_turns)
+{
+    const char *admin = shard_world_key(w, NULL, NULL, true, 0);
+    size_t most =
+        RECEIVE_OUTPUT_BYTES_PER_MS + 3 * w->options.limits.send_buffer_max;
+    struct shard_peer *p = shard_world_connect(w);
+    struct shard_peer *other = shard_world_connect(w);
+    size_t before;
+
+    w->read_bytes_max = SIZE_MAX;
+    for (int i = 0; i < 200; i++) {
+        request(p, "GET /metrics", key_field(admin), "");
+    }
+    shard_world_turn(w);
+    tap_check(p->got.len <= most);
+    shard_peer_send(other, GET("/livez"));
+    shard_world_turn(w);
+    tap_equal(shard_peer_answer(other, NULL), 200);
+    do {
+        before = p->got.len;
+        shard_world_wait(w, 1);
+        tap_check(p->got.len - before <= most);
+    } while (p->got.len > before);
+    tap_check(p->got.len > 2 * most);
+    for (int i = 0; i < 200; i++) {
+        tap_equal(shard_peer_answer(p, NULL), 200);
+    }
+    tap_check(shard_wants_read(p->client));
 }
 
 SHARD_CASE(an_answer_that_the_socket_takes_in_pieces_arrives_whole)

@@ -19,14 +19,14 @@
 
 void client_queues_init(struct client_queues *q)
 {
+    *q = (struct client_queues){0};
     list_init(&q->sending);
     list_init(&q->closing);
     list_init(&q->resumes);
     list_init(&q->reading);
+    list_init(&q->deferred);
     list_init(&q->blocked);
     list_init(&q->held);
-    q->held_count = 0;
-    q->inflate_due_ms = 0;
     for (int i = 0; i < CLIENT_WAIT_COUNT; i++) {
         list_init(&q->waits[i]);
     }
@@ -191,6 +191,7 @@ void client_finish(struct client *c)
     c->state = CLIENT_CLOSING;
     client_wait_stop(c);
     client_timer_stop(c);
+    list_remove(&c->resume_node); /* it may be deferred */
     client_resume(c);
     client_send(c);
 }
@@ -209,6 +210,7 @@ void client_abort(struct client *c)
     unhold(c);
     client_timer_stop(c);
     list_remove(&c->send_node);
+    list_remove(&c->resume_node);
     client_resume(c);
     move_to(&c->shard->queues.closing, &c->close_node);
 }

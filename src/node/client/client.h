@@ -157,13 +157,17 @@ struct client {
 
 /* The clients of a shard, by what is to be done with them. */
 struct client_queues {
-    struct list sending; /* have output this turn */
-    struct list closing; /* are to be closed, all is out */
-    struct list resumes; /* what they sent is used, and settled, at the end of
-                            the step */
-    struct list reading; /* want to be read again, without new output */
-    struct list blocked; /* take nothing, by their deadlines */
-    struct list held;    /* by their deadlines */
+    struct list sending;  /* have output this turn */
+    struct list closing;  /* are to be closed, all is out */
+    struct list resumes;  /* what they sent is used, and settled, at the end of
+                             the step */
+    struct list reading;  /* want to be read again, without new output */
+    struct list deferred; /* are resumed at deferred_due_ms (receive.h) */
+    uint64_t deferred_due_ms;
+    uint64_t drained_ms;
+    size_t drained_bytes; /* in that millisecond, to clients with kept input */
+    struct list blocked;  /* take nothing, by their deadlines */
+    struct list held;     /* by their deadlines */
     size_t held_count;
     struct list waits[CLIENT_WAIT_COUNT];
     uint64_t inflate_due_ms; /* no CLIENT_WAIT_INFLATE ends before it */

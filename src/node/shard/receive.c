@@ -76,3 +76,45 @@ void receive_waiting(struct shard *shard, struct moment now)
         unfinished_settle(c, now);
     }
 }
+
+void receive_drained(struct client *client, struct moment now, size_t bytes)
+{
+    struct client_queues *q = &client->shard->queues;
+
+    if (client->in.len == 0) {
+        client_resume(client);
+        return;
+    }
+    if (q->drained_ms != now.mono_ms) {
+        q->drained_ms = now.mono_ms;
+        q->drained_bytes = 0;
+    }
+    q->drained_bytes += bytes;
+    if (q->drained_bytes <= RECEIVE_OUTPUT_BYTES_PER_MS) {
+        client_resume(client);
+    } else if (list_empty(&client->resume_node)) {
+        if (list_empty(&q->deferred)) {
+            q->deferred_due_ms = now.mono_ms + 1;
+        }
+        list_push_back(&q->deferred, &client->resume_node);
+    }
+}
+
+uint64_t receive_due_ms(const struct shard *shard)
+{
+    const struct client_queues *q = &shard->queues;
+
+    return list_empty(&q->deferred) ? MOMENT_NEVER : q->deferred_due_ms;
+}
+
+void receive_tick(struct shard *shard, struct moment now)
+{
+    while (receive_due_ms(shard) <= now.mono_ms) {
+        struct client *c = list_entry(list_pop_front(&shard->queues.deferred),
+                                      struct client,
+                                      resume_node);
+
+        client_send(c); /* after which its socket is read again */
+        client_resume(c);
+    }
+}

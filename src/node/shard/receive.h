@@ -10,6 +10,11 @@
 #include "base/bytes.h"
 #include "base/moment.h"
 
+/* How much output kept input may lead to in one millisecond of a shard. Short
+ * requests for long responses would otherwise hold the shard for as long as
+ * their client reads as fast as it writes. */
+#define RECEIVE_OUTPUT_BYTES_PER_MS ((size_t)1 << 20)
+
 struct client;
 struct shard;
 
@@ -20,5 +25,13 @@ void receive_bytes(struct client *client, struct moment now, struct bytes in);
 /* The step ends: use what was kept, of all that client_resume() named, as far
  * as it can be used now. It may name others, whose turn comes here as well. */
 void receive_waiting(struct shard *shard, struct moment now);
+
+/* The last `bytes` of its output have left, so what was kept can be used: in
+ * this step or, above RECEIVE_OUTPUT_BYTES_PER_MS, in receive_tick(). */
+void receive_drained(struct client *client, struct moment now, size_t bytes);
+
+/* When receive_tick() has something to do; MOMENT_NEVER if it has not. */
+uint64_t receive_due_ms(const struct shard *shard);
+void receive_tick(struct shard *shard, struct moment now);
 
 #endif

@@ -171,6 +171,7 @@ uint64_t shard_deadline_ms(const struct shard *shard)
 {
     uint64_t due_ms = smaller(drain_next_ms(shard), deadline_next_ms(shard));
 
+    due_ms = smaller(due_ms, receive_due_ms(shard));
     return smaller(smaller(due_ms, shard->resume_due_ms),
                    smaller(presence_due_ms(shard), sink_table_due_ms(shard)));
 }
@@ -178,6 +179,7 @@ uint64_t shard_deadline_ms(const struct shard *shard)
 static void tick(struct shard *shard, struct moment now)
 {
     drain_on(shard, now);
+    receive_tick(shard, now);
     modes_tick(&shard->modes);
     authorize_wake(shard, false);
     deadline_expire(shard, now);
@@ -283,7 +285,7 @@ bool shard_next_send(struct shard *shard,
 }
 
 /* All is out: a client that closes can go, one that replays can read on. */
-static void drained(struct client *c, struct moment now)
+static void drained(struct client *c, struct moment now, size_t taken)
 {
     size_t cap = c->out.cap;
 
@@ -301,7 +303,7 @@ static void drained(struct client *c, struct moment now)
         c->protocol->leave(c, now);
     }
     replay_queue_offer(c);
-    client_resume(c);
+    receive_drained(c, now, taken);
 }
 
 static void sent(struct shard *shard,
@@ -318,7 +320,7 @@ static void sent(struct shard *shard,
         buffer_append(&client->out, bytes_from(buffer_view(offered), taken));
     }
     if (client->out.len == 0) {
-        drained(client, now);
+        drained(client, now, taken);
         return;
     }
     client->blocked = true;
