@@ -440,6 +440,7 @@ E2E_TESTS = \
 	%D%/e2e/outbound.test \
 	%D%/e2e/outbound_auth.test \
 	%D%/e2e/presence.test \
+	%D%/e2e/presence_users.test \
 	%D%/e2e/resume.test \
 	%D%/e2e/pub_sub.test \
 	%D%/e2e/publishers.test \

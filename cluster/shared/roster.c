@@ -183,6 +183,23 @@ void roster_leave(struct roster *r, uint64_t seat)
     guard_unlock(&r->guard, true);
 }
 
+void roster_read(struct roster *r,
+                 uint64_t seat,
+                 struct buffer *room,
+                 struct roster_claim *ret)
+{
+    uint8_t *at = buffer_reserve(room, 3 * (size_t)ROSTER_TEXT_BYTES_MAX);
+
+    check(at != NULL);
+    guard_lock(&r->guard);
+    seats_claim(find_seat(&r->own, seat), ret);
+    ret->channel = bytes_keep(&at, ret->channel);
+    ret->member = bytes_keep(&at, ret->member);
+    ret->text = bytes_keep(&at, ret->text);
+    guard_unlock(&r->guard, false);
+    buffer_advance(room, ret->channel.len + ret->member.len + ret->text.len);
+}
+
 size_t roster_bytes(struct roster *r)
 {
     size_t bytes;

@@ -37,6 +37,13 @@ uint64_t roster_enter(struct roster *r,
                       size_t bytes_max);
 void roster_leave(struct roster *r, uint64_t seat);
 
+/* The claim of one of this node's seats, as views of what is appended to
+ * `room`, which must take three times ROSTER_TEXT_BYTES_MAX. */
+void roster_read(struct roster *r,
+                 uint64_t seat,
+                 struct buffer *room,
+                 struct roster_claim *ret);
+
 /* What this node's seats take. */
 size_t roster_bytes(struct roster *r);
 

@@ -81,8 +81,11 @@ export interface Gap {
 
 export interface Presence {
     count: number;
-    /** null: too many to list. `key` is the id of a member's API key. */
-    members: {id: string; key: string; info?: Json}[] | null;
+    /** null: too many to list. The server has verified `user`, `key`, `mode`
+     * and `issuer`; the member has chosen `id` and `info`. A node of an earlier
+     * release reports only `key` of the first four. */
+    members: {id: string; key: string; user?: string; mode?: string;
+        issuer?: string; info?: Json}[] | null;
 }
 
 export interface SubscribeOptions<T = any> {

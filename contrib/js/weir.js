@@ -323,7 +323,8 @@ class Flow {
 
     // The whole, what has changed, or the count alone.
     presence({count, members, joined, left = []}) {
-        const name = ({key, id}) => JSON.stringify([key, id]);
+        const name = ({key, id, mode, issuer}) =>
+            JSON.stringify([key, id, mode, issuer]);
 
         if (!joined) {
             this.members = members ? new Map() : null;

@@ -189,6 +189,8 @@ libnode_a_SOURCES = \
 	%D%/presence/presence.h \
 	%D%/presence/presence_text.c \
 	%D%/presence/presence_text.h \
+	%D%/presence/presence_user.c \
+	%D%/presence/presence_user.h \
 	%D%/resume/resume.c \
 	%D%/resume/resume.h \
 	%D%/resume/resume_entry.c \

@@ -1,9 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What needs a socket that is full, or a log that refuses. */
+#include "cluster/shared/roster.h"
 #include "src/node/control/namespace.h"
 #include "src/node/presence/presence.h"
 #include "tests/lib/shard_talk.h"
 #include "tests/lib/tap.h"
+
+#include <stdio.h>
 
 static void add_namespace(struct shard_world *w, const char *name)
 {
@@ -41,6 +44,40 @@ WS_CASE(nothing_queues_for_a_slow_watcher_who_is_told_the_whole_later)
     answered_with(p, "\"joined\"");
     shard_world_wait(w, PRESENCE_LOOK_MS);
     heard_of(p, "\"count\":1,\"members\":[{\"id\":\"0\"");
+}
+
+/* As a node of the release before `user` makes it. */
+static uint64_t enter_without_user(struct shard_world *w, struct bytes member)
+{
+    char text[256];
+
+    (void)snprintf(text, sizeof(text), "%.*s}", (int)member.len, member.data);
+    return roster_enter(w->roster,
+                        &(struct roster_claim){.channel = bytes_text("/room"),
+                                               .member = member,
+                                               .text = bytes_text(text)},
+                        SIZE_MAX);
+}
+
+WS_CASE(a_member_that_moves_to_an_upgraded_node_stays_one_member)
+{
+    struct shard_peer *moved = shard_world_websocket(w);
+    char member[128] = "{\"id\":\"1\",";
+    const char *key;
+    uint64_t seat;
+
+    add_namespace(w, "room");
+    enter(p, 0);
+    key = strstr((const char *)p->taken.data, "\"key\":");
+    (void)strncat(member, key, strcspn(key, ","));
+    seat = enter_without_user(w, bytes_text(member));
+    shard_world_wait(w, PRESENCE_LOOK_MS);
+    heard_of(p, "\"count\":2,\"joined\"");
+    enter(moved, 1);
+    heard_of(p, "\"count\":2,\"members\"");
+    roster_leave(w->roster, seat);
+    shard_world_wait(w, PRESENCE_LOOK_MS);
+    heard(p, "");
 }
 
 SHARD_CASE(connection_events_that_are_lost_are_told_of_by_the_next)

@@ -33,6 +33,7 @@ enum lease_kind {
     LEASE_CLIENT,       /* the holder is client.lease */
     LEASE_SUBSCRIPTION, /* the holder is subscription.lease */
     LEASE_FURTHER,      /* the holder is that of a lease_further */
+    LEASE_PRESENCE,     /* the holder is part of a seat (presence.h) */
     LEASE_KIND_COUNT,
 };
 

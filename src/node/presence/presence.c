@@ -3,6 +3,8 @@
 #include "src/node/presence/presence.h"
 
 #include "base/alloc.h"
+#include "base/check.h"
+#include "base/cleanup.h"
 #include "base/container/heap.h"
 #include "base/container/map.h"
 #include "base/larger.h"
@@ -25,8 +27,9 @@ struct presence_watch {
 /* One seat. */
 struct presence {
     struct presence *next;             /* of the same subscription */
-    struct subscription *subscription; /* NULL: not yet */
-    uint64_t seat;
+    struct subscription *subscription; /* NULL: not yet, or no more */
+    uint64_t seat;                     /* 0: its credential has ended */
+    struct lease_holder lease;
     uint64_t grace_ms;
     struct heap_node grace;
     struct presence_watch *watch; /* NULL: it does not */
@@ -53,11 +56,20 @@ struct presences *presence_table_new(uint64_t seed)
     return all;
 }
 
+static void unseat(struct shard *shard, struct presence *p)
+{
+    lease_release(&shard->leases, &p->lease);
+    if (p->seat != 0) {
+        roster_leave(shard->options.roster, p->seat);
+        shard_count(shard, presence_seats, -1);
+        p->seat = 0;
+    }
+}
+
 static void give_up(struct shard *shard, struct presence *p)
 {
     heap_remove(&shard->presences->graces, &p->grace);
-    roster_leave(shard->options.roster, p->seat);
-    shard_count(shard, presence_seats, -1);
+    unseat(shard, p);
     free(p);
 }
 
@@ -151,7 +163,8 @@ static void leave(struct shard *shard, struct presence *p, bool with_grace)
             buffer_done(&p->watch->view.members);
             free(p->watch);
         }
-        if (with_grace && p->grace_ms > 0) {
+        p->subscription = NULL;
+        if (with_grace && p->grace_ms > 0 && p->seat != 0) {
             heap_insert(&shard->presences->graces,
                         &p->grace,
                         shard->now.mono_ms + p->grace_ms);
@@ -175,11 +188,13 @@ static enum problem take_seat(struct client *client,
     uint64_t seat;
 
     client_uuid(client, connection_id);
-    presence_text_member(wish,
-                         shard->admitted->id,
-                         connection_id,
-                         &shard->presences->text,
-                         &claim);
+    if (!presence_text_member(wish,
+                              shard->admitted,
+                              connection_id,
+                              &shard->presences->text,
+                              &claim)) {
+        return PROBLEM_PRESENCE_MALFORMED;
+    }
     seat = roster_enter(shard->options.roster,
                         &claim,
                         shard->options.rules.limits->presence_bytes_max);
@@ -190,6 +205,8 @@ static enum problem take_seat(struct client *client,
     p = alloc_zero(sizeof(*p));
     p->next = *list;
     p->seat = seat;
+    lease_holder_init(&p->lease);
+    lease_hold(&shard->leases, &p->lease, LEASE_PRESENCE, shard->admitted);
     if (wish->id[0] != '\0') {
         p->grace_ms = shard_rules_of(shard, channel)->presence_grace_ms;
     }
@@ -248,6 +265,65 @@ struct bytes presence_greeting(struct subscription *s)
     p->behind = false;
     presence_text_whole(p->watch->node.key, &p->watch->view, text);
     return buffer_view(text);
+}
+
+/* The new seat comes first, so that the channel is never empty in between. It
+ * replaces the old one, and is therefore not refused for lack of memory. */
+static void change_user(struct shard *shard,
+                        struct presence *p,
+                        const struct grant *grant)
+{
+    CLEANUP(buffer_done) struct buffer kept;
+    struct buffer *text = &shard->presences->text;
+    struct presence_wish wish;
+    struct roster_claim old;
+    struct roster_claim claim;
+    uint64_t seat;
+
+    buffer_init(&kept, 3 * (size_t)ROSTER_TEXT_BYTES_MAX);
+    roster_read(shard->options.roster, p->seat, &kept, &old);
+    check(presence_text_wish(old.text, &wish));
+    claim = (struct roster_claim){.channel = old.channel,
+                                  .since_ms = shard->now.wall_ms};
+    if (!presence_text_member(&wish, grant, NULL, text, &claim)) {
+        wish.info[0] = '\0';
+        check(presence_text_member(&wish, grant, NULL, text, &claim));
+    }
+    if (!bytes_equal(claim.member, old.member)) {
+        seat = roster_enter(shard->options.roster, &claim, SIZE_MAX);
+        roster_leave(shard->options.roster, p->seat);
+        p->seat = seat;
+    }
+}
+
+void presence_renew(struct subscription *s, const struct grant *grant)
+{
+    struct shard *shard = s->client->shard;
+
+    for (struct presence *p = s->presence; p != NULL; p = p->next) {
+        if (p->seat != 0) {
+            lease_hold(&shard->leases, &p->lease, LEASE_PRESENCE, grant);
+            change_user(shard, p, grant);
+        }
+    }
+}
+
+void presence_revoke(struct subscription *s)
+{
+    for (struct presence *p = s->presence; p != NULL; p = p->next) {
+        unseat(s->client->shard, p);
+    }
+}
+
+void presence_expire(struct shard *shard, struct lease_holder *holder)
+{
+    struct presence *p = list_entry(holder, struct presence, lease);
+
+    if (p->subscription != NULL) {
+        unseat(shard, p);
+    } else {
+        give_up(shard, p);
+    }
 }
 
 void presence_leave(struct subscription *s)

@@ -13,6 +13,8 @@
 #include "proto/appsync/problem.h"
 
 struct client;
+struct grant;
+struct lease_holder;
 struct presence;  /* of one subscription */
 struct presences; /* of one shard */
 struct shard;
@@ -39,6 +41,16 @@ void presence_attach(struct subscription *s, struct presence *p);
 /* The whole of its one channel, for its "subscribe_success" in place of that;
  * len 0: it does not watch. Valid until the next call here. */
 struct bytes presence_greeting(struct subscription *s);
+
+/* The subscription now holds this grant. If that is another user's, the former
+ * member leaves and the new one joins, with the same id and info. */
+void presence_renew(struct subscription *s, const struct grant *grant);
+
+/* Its credential no longer holds: its members leave now, without grace. */
+void presence_revoke(struct subscription *s);
+
+/* The same for a holder of kind LEASE_PRESENCE, even during its grace. */
+void presence_expire(struct shard *shard, struct lease_holder *holder);
 
 /* The subscription ends. */
 void presence_leave(struct subscription *s);

@@ -8,6 +8,7 @@
 #include "cluster/shared/roster.h"
 #include "src/node/control/namespace.h"
 
+struct grant;
 struct shard_options;
 
 #define PRESENCE_TEXT_ID_BYTES_MAX 128
@@ -26,9 +27,11 @@ struct presence_wish {
 bool presence_text_wish(struct bytes json, struct presence_wish *ret);
 
 /* Fill in the member and the text of a claim, as views of `out`. A member is an
- * id under a key, so that nobody passes for the holder of another key. */
-void presence_text_member(const struct presence_wish *wish,
-                          const char *key_id,
+ * id under a verified user, so that nobody passes for another user. The
+ * connection's id is read only if the wish has none. False: the text is too
+ * long for the roster. */
+bool presence_text_member(const struct presence_wish *wish,
+                          const struct grant *grant,
                           const uint8_t connection_id[16],
                           struct buffer *out,
                           struct roster_claim *ret);

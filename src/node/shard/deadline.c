@@ -9,6 +9,7 @@
 #include "src/node/fanout/format.h"
 #include "src/node/fanout/subscription.h"
 #include "src/node/mode/modes.h"
+#include "src/node/presence/presence.h"
 #include "src/node/shard/rules.h"
 
 /* When the first wait of this kind ends; MOMENT_NEVER if there is none. */
@@ -57,6 +58,8 @@ static void expire_leases(struct shard *shard, struct moment now)
             if (c->state != CLIENT_CLOSING) {
                 rules_end_client(c, problem);
             }
+        } else if (kind == LEASE_PRESENCE) {
+            presence_expire(shard, h);
         } else {
             struct subscription *s =
                 kind == LEASE_FURTHER

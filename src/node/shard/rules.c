@@ -16,6 +16,7 @@
 #include "src/node/fanout/format.h"
 #include "src/node/fanout/subscription.h"
 #include "src/node/mode/modes.h"
+#include "src/node/presence/presence.h"
 
 static void tell(const struct client *c,
                  enum right right,
@@ -51,6 +52,7 @@ void rules_end_subscription(struct subscription *s, enum problem problem)
          RIGHT_SUBSCRIBE,
          s->link_count == 1 ? &pattern : NULL,
          problem);
+    presence_revoke(s);
     s->format->end(s, s->client->shard->now, problem);
 }
 
@@ -104,6 +106,10 @@ static void review(struct client *c)
 
     if (client_subscribes(c) && lease_terms(&c->lease) != NULL &&
         (problem = objection(c, &c->lease, NULL)) != PROBLEM_NONE) {
+        list_each(node, &c->subscriptions)
+        {
+            presence_revoke(list_entry(node, struct subscription, client_node));
+        }
         rules_end_client(c, problem);
     }
     list_each_safe(node, &c->subscriptions)

@@ -15,6 +15,7 @@
 #include "src/node/control/namespace.h"
 #include "src/node/fanout/subscription.h"
 #include "src/node/mode/modes.h"
+#include "src/node/presence/presence.h"
 
 #include <string.h>
 
@@ -64,6 +65,7 @@ static void renew_subscriptions(struct client *c, bool own_only)
             allows(s, g)) {
             s->renewed = true;
             lease_hold(&c->shard->leases, &s->lease, LEASE_SUBSCRIPTION, g);
+            presence_renew(s, g);
         }
     }
 }
@@ -106,5 +108,6 @@ bool ws_renew_subscription(struct subscription *s)
         hold(c);
     }
     lease_hold(&shard->leases, &s->lease, LEASE_SUBSCRIPTION, g);
+    presence_renew(s, g);
     return true;
 }
