@@ -7,7 +7,6 @@
 
 #define CONTROL_BYTES_MAX 125
 #define CODE_NONE 1005
-
 #define MASK_LEN 4
 
 uint32_t ws_frame_mask(uint64_t *mask_state)

@@ -9,6 +9,7 @@
 #include "src/io/backend/backend_oauth.h"
 #include "src/io/backend/backend_share.h"
 #include "src/io/backend/worker_pool.h"
+#include "src/io/os/machine.h"
 #include "src/node/control/call.h"
 
 #include <sodium.h>
@@ -195,7 +196,6 @@ static void *run(void *argument)
 {
     struct backend_loop *loop = argument;
 
-    (void)pthread_setname_np(pthread_self(), "weir backends");
     uv_run(&loop->uv, UV_RUN_DEFAULT);
     return NULL;
 }
@@ -216,7 +216,7 @@ struct backend_loop *backend_loop_start(
     list_init(&loop->answered);
     loop->workers =
         worker_pool_new(&loop->uv, &loop->options.workers, options->metrics);
-    check(pthread_create(&loop->thread, NULL, run, loop) == 0);
+    machine_start_thread(&loop->thread, "weir backends", run, loop);
     return loop;
 }
 

@@ -20,6 +20,7 @@
 #include "src/io/net/acceptor.h"
 #include "src/io/net/listener.h"
 #include "src/io/os/clock.h"
+#include "src/io/os/machine.h"
 
 #include <sodium.h>
 #include <stdlib.h>
@@ -321,7 +322,6 @@ static void *run(void *argument)
 {
     struct cluster_loop *c = argument;
 
-    (void)pthread_setname_np(pthread_self(), "weir cluster");
     acceptor_start(&c->acceptor, &c->uv, c->listen_fd, on_accepted, c);
     check(uv_timer_start(&c->status_timer, on_status_timer, 0, 0) == 0);
     cluster_seeds_look_up(&c->seeds);
@@ -334,7 +334,7 @@ static void *run(void *argument)
 void cluster_loop_start(struct cluster_loop *c)
 {
     c->started = true;
-    check(pthread_create(&c->thread, NULL, run, c) == 0);
+    machine_start_thread(&c->thread, "weir cluster", run, c);
 }
 
 void cluster_loop_wake(void *cluster_loop)

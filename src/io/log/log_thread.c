@@ -7,6 +7,7 @@
 #include "src/io/log/log_commit.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
+#include "src/io/os/machine.h"
 
 #include <stdlib.h>
 #include <unistd.h>
@@ -365,7 +366,6 @@ static void *run(void *argument)
 {
     struct log_thread *t = argument;
 
-    (void)pthread_setname_np(pthread_self(), "weir log");
     while (take(t)) {
         bool appends = commit_waiting(t->commit);
 
@@ -402,7 +402,7 @@ void log_thread_start(struct log_thread *t, struct mailbox *const *shards)
 {
     t->shards = shards;
     t->started = true;
-    check(pthread_create(&t->thread, NULL, run, t) == 0);
+    machine_start_thread(&t->thread, "weir log", run, t);
 }
 
 void log_thread_on_append(struct log_thread *t,

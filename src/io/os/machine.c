@@ -2,9 +2,15 @@
 /* Asked of the system once, at the start. */
 #include "src/io/os/machine.h"
 
+#include "base/alloc.h"
+
 #include <sched.h>
 #include <stdint.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 #include <sys/resource.h>
+#include <unistd.h>
 
 void machine_raise_descriptors(void)
 {
@@ -47,4 +53,40 @@ unsigned machine_core_count(void)
         return 1;
     }
     return (unsigned)CPU_COUNT(&cores);
+}
+
+struct start {
+    const char *name;
+    void *(*run)(void *);
+    void *argument;
+};
+
+/* Naming another thread would write to /proc, which the sandbox forbids. */
+static void *run_named(void *argument)
+{
+    struct start start = *(struct start *)argument;
+
+    free(argument);
+    (void)pthread_setname_np(pthread_self(), start.name);
+    return start.run(start.argument);
+}
+
+void machine_start_thread(pthread_t *ret,
+                          const char *name,
+                          void *(*run)(void *),
+                          void *argument)
+{
+    struct start *start = alloc_raw(sizeof(*start));
+    int error;
+
+    *start = (struct start){name, run, argument};
+    error = pthread_create(ret, NULL, run_named, start);
+    if (error != 0) {
+        fprintf(stderr,
+                "weir: cannot start a thread (%s): raise the limit on tasks "
+                "(TasksMax=, --pids-limit) or address space (ulimit -v, "
+                "LimitAS=), or lower shards or log.bytes_max\n",
+                strerror(error));
+        _exit(EXIT_FAILURE);
+    }
 }

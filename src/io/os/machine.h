@@ -3,6 +3,7 @@
 #ifndef IO_OS_MACHINE_H
 #define IO_OS_MACHINE_H
 
+#include <pthread.h>
 #include <stddef.h>
 
 /* Raise this process's limit on descriptors as far as it may: a connection is
@@ -18,5 +19,13 @@ unsigned machine_core_count(void);
  * have; `ret_descriptors` is how many those are. Both are SIZE_MAX where there
  * is no limit. */
 size_t machine_connections_max(unsigned shards, size_t *ret_descriptors);
+
+/* Start a thread that the node cannot do without. `name` is a literal of at
+ * most 15 bytes. If a limit of the system refuses the thread, the process
+ * reports that and exits. */
+void machine_start_thread(pthread_t *ret,
+                          const char *name,
+                          void *(*run)(void *),
+                          void *argument);
 
 #endif

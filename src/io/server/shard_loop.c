@@ -10,6 +10,7 @@
 #include "src/io/net/stream.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
+#include "src/io/os/machine.h"
 #include "src/io/server/shard_mail.h"
 #include "src/io/server/shard_turn.h"
 #include "src/node/control/auth_rules.h"
@@ -422,7 +423,6 @@ static void *run(void *argument)
     struct shard_loop *loop = argument;
     const struct mail stopped = {.kind = MAIL_STOPPED, .content = loop};
 
-    (void)pthread_setname_np(pthread_self(), "weir shard");
     (void)set_clock(loop);
     uv_run(&loop->uv, UV_RUN_DEFAULT);
     mailbox_post(loop->options.server, &stopped, 1);
@@ -453,7 +453,7 @@ struct shard_loop *shard_loop_start(const struct shard_loop_options *options)
     for (size_t port = 0; port < SERVER_PORTS; port++) {
         loop->acceptors[port].fd = -1;
     }
-    check(pthread_create(&loop->thread, NULL, run, loop) == 0);
+    machine_start_thread(&loop->thread, "weir shard", run, loop);
     return loop;
 }
 
