@@ -13,7 +13,6 @@
 #include "src/settings/settings_value.h"
 
 #include <stdio.h>
-#include <strings.h>
 
 #define NAME_BYTES_MAX 128
 #define TAG_PREFIX "weir:"
@@ -275,17 +274,15 @@ int settings_json_check_tag(const struct settings_table *table,
                             const char *name,
                             struct why *why)
 {
-    size_t len = strcspn(name, MEANT_SEPARATORS);
-    bool joined = strncasecmp(name, "weir", 4) == 0 && len > 4; /* weirAgeMax */
-    const char *rest = joined ? name + 4 : name + len + (name[len] != '\0');
+    const char *word = name + strspn(name, " ");
+    size_t len = strcspn(word, MEANT_SEPARATORS);
+    bool is_weir = len >= 4 && bytes_equal_nocase(bytes_of(word, 4), "weir");
+    const char *rest = is_weir && len > 4 /* as in weirAgeMax */
+                           ? word + 4
+                           : word + len + (word[len] != '\0');
 
-    if (name[0] == ' ') {
-        return strncmp(name + 1, TAG_PREFIX, strlen(TAG_PREFIX)) == 0
-                   ? why_set(why, RC_MALFORMED, "remove the leading space")
-                   : 0;
-    }
     if (strncmp(name, TAG_PREFIX, strlen(TAG_PREFIX)) == 0 ||
-        !(joined || meant_is_near(bytes_of(name, len), "weir"))) {
+        !(is_weir || meant_is_near(bytes_of(word, len), "weir"))) {
         return 0;
     }
     for (size_t i = 0; i < table->count; i++) {
@@ -296,7 +293,7 @@ int settings_json_check_tag(const struct settings_table *table,
                            table->entries[i].name);
         }
     }
-    return strncasecmp(name, TAG_PREFIX, strlen(TAG_PREFIX)) == 0
+    return is_weir && word[4] == ':'
                ? why_set(why,
                          RC_MALFORMED,
                          "a setting's tag begins with '" TAG_PREFIX

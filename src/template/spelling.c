@@ -58,10 +58,12 @@ static bool check_metadata(struct template *t, struct bytes metadata)
 
     while (any && json_value_member(&j, &token, &value)) {
         AUTO_FREE char *name = json_value_name(token);
-        size_t len = strcspn(name, ".:");
+        struct bytes rest = bytes_text(name);
+        struct bytes start;
 
-        if (name[len] != '\0' &&
-            bytes_equal_nocase(bytes_of(name, len), "weir")) {
+        if (bytes_take(&rest, strlen("weir."), &start) &&
+            (bytes_equal_nocase(start, "weir.") ||
+             bytes_equal_nocase(start, "weir:"))) {
             return template_fail(
                 t,
                 value,
