@@ -3,6 +3,7 @@
 
 import {$, button, copy, element, toast, view} from './page.js';
 import {clock, precise} from './times.js';
+import {indented} from './json_text.js';
 
 const PREVIEW_CHARS = 400;
 const PRETTY_CHARS_MAX = 200000; // more is not coloured
@@ -28,13 +29,8 @@ function channelName(channel) {
 // JSON with its names, texts and numbers told apart.
 function pretty(text) {
     const made = element('pre');
-    let rest = text;
+    const rest = indented(text);
 
-    try {
-        rest = JSON.stringify(JSON.parse(text), null, 2);
-    } catch {
-        // Shown as it is.
-    }
     if (rest.length > PRETTY_CHARS_MAX) {
         made.textContent = rest;
         return made;
@@ -74,7 +70,8 @@ export function replayAfter({item}) {
 function editAgain({channel, text}) {
     view('publish');
     $('publish-channel').value = channel;
-    $('publish-events').value = text;
+    // The form takes an array for a list of events.
+    $('publish-events').value = /^\s*\[/.test(text) ? `[${text}]` : text;
     $('publish-events').focus();
 }
 

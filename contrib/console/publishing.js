@@ -5,25 +5,26 @@ import {$, button, copy, element, tellProblem} from './page.js';
 import {clock} from './times.js';
 import {connection} from './connection.js';
 import {explain} from './refusals.js';
+import {items} from './json_text.js';
 import {remember} from './channels.js';
 
 const ANSWERS_MAX = 3;
 
 const form = $('publish');
 
-// What the form holds: {channel, events}, or null, and it says why.
+// What the form holds: {channel, texts}, with the JSON of each event; or null,
+// and it says why.
 export function publishAsked() {
-    let events;
+    const text = $('publish-events').value;
 
     try {
-        events = JSON.parse($('publish-events').value);
+        JSON.parse(text);
     } catch (error) {
         tellProblem($('publish-problem'), `Not JSON: ${error.message}`);
         return null;
     }
     tellProblem($('publish-problem'), '');
-    return {channel: $('publish-channel').value.trim(),
-        events: Array.isArray(events) ? events : [events]};
+    return {channel: $('publish-channel').value.trim(), texts: items(text)};
 }
 
 function answer(transport, channel, {successful, failed}) {
@@ -59,15 +60,15 @@ async function publish() {
     if (asked === null) {
         return;
     }
-    const {channel, events} = asked;
+    const {channel, texts} = asked;
 
     if (connection.client === null) {
         tellProblem($('publish-problem'), 'Connect first.');
         return;
     }
     try {
-        answer(transport, channel,
-            await connection.client.publish(channel, events, {transport}));
+        answer(transport, channel, await connection.client.publish(channel,
+            texts, {transport, raw: true}));
         remember(channel);
     } catch (error) {
         tellProblem($('publish-problem'),

@@ -2,6 +2,8 @@
 // What a form does, as a program for elsewhere. The key stays out of it: each
 // takes it from WEIR_API_KEY.
 
+import {surviveParsing} from './json_text.js';
+
 function shell(text) {
     return `'${text.replaceAll('\'', '\'\\\'\'')}'`;
 }
@@ -52,28 +54,41 @@ const weir = new Weir({
 ${rest}`;
 }
 
-export const publishing = {
-    'curl': ({url, channel, events}) =>
-        `curl -sS ${shell(`${url}/event`)} -H "x-api-key: $WEIR_API_KEY" \\
-    -d ${shell(JSON.stringify({channel,
-        events: events.map((event) => JSON.stringify(event))}))}
-`,
-    'Python': ({url, channel, events}) => `import json, os, urllib.request
+// Events as values where that is exact, and otherwise as JSON text.
+function pythonEvents(texts) {
+    return surviveParsing(texts)
+        ? `[json.dumps(e) for e in ${python(JSON.parse(`[${texts}]`))}]`
+        : python(texts);
+}
 
-events = ${python(events)}
-body = {"channel": ${python(channel)}, "events": [json.dumps(e) for e in events]}
+function weirJsEvents(texts) {
+    return surviveParsing(texts) ? `[${texts}]`
+        : `[${texts.map(script).join(', ')}], {raw: true}`;
+}
+
+export const publishing = {
+    'curl': ({url, channel, texts}) =>
+        `curl -sS ${shell(`${url}/event`)} -H "x-api-key: $WEIR_API_KEY" \\
+    -d ${shell(JSON.stringify({channel, events: texts}))}
+`,
+    'Python': ({url, channel, texts}) => `import json, os, urllib.request
+
+events = ${pythonEvents(texts)}
+body = {"channel": ${python(channel)}, "events": events}
 request = urllib.request.Request(
     ${python(`${url}/event`)}, json.dumps(body).encode(),
     {"x-api-key": os.environ["WEIR_API_KEY"]})
 with urllib.request.urlopen(request) as answer:
     print(json.load(answer))
 `,
-    'weir.js': ({url, channel, events}) => weirJs(url, `
-await weir.publish(${script(channel)}, ${JSON.stringify(events)});
+    'weir.js': ({url, channel, texts}) => weirJs(url, `
+await weir.publish(${script(channel)}, ${weirJsEvents(texts)});
 weir.close();
 `),
-    'amplify': ({tlsUrl, channel, events}) => amplify(tlsUrl, `
-await events.post(${script(channel)}, ${JSON.stringify(events)});
+    'amplify': ({tlsUrl, channel, texts}) => amplify(tlsUrl, `${
+        surviveParsing(texts) ? '' : `
+// Amplify takes JavaScript values, so it rounds numbers to about 16 digits.`}
+await events.post(${script(channel)}, [${texts}]);
 `),
 };
 

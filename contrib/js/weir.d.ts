@@ -39,6 +39,8 @@ export interface Options {
 
 export interface PublishOptions {
     transport?: 'ws' | 'http';
+    /** Each event is a string of JSON and is sent unchanged. */
+    raw?: boolean;
     /** true, which is the default: made here. false: none, and so a publish
      * whose answer is lost fails. Else one for each event. */
     idempotencyKeys?: boolean | string[];

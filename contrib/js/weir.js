@@ -581,11 +581,11 @@ export class Weir {
     // are safe on disk. With idempotencyKeys, which is the rule, it is sent again
     // when the answer is lost, and stored once.
     async publish(channel, events, options = {}) {
-        const {transport = 'ws', idempotencyKeys = true} = options;
+        const {transport = 'ws', idempotencyKeys = true, raw} = options;
         const texts = (Array.isArray(events) ? events : [events])
-            .map((event) => JSON.stringify(event));
+            .map((event) => raw ? event : JSON.stringify(event));
 
-        if (texts.includes(undefined)) {
+        if (texts.some((text) => typeof text !== 'string')) {
             throw new TypeError('weir: an event is not JSON');
         }
         const keys = idempotencyKeys === true ? texts.map(uuid)

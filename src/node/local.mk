@@ -259,6 +259,7 @@ CONSOLE_FILES = \
 	contrib/console/events.css \
 	contrib/console/forms.css \
 	contrib/console/index.html \
+	contrib/console/json_text.js \
 	contrib/console/keys.js \
 	contrib/console/narrow.css \
 	contrib/console/page.js \

@@ -175,6 +175,30 @@ async function isNotFooled(browser, node) {
     return page;
 }
 
+async function keepsNumbers(browser, node) {
+    const page = await connected(browser, node);
+    const big = '12345678901234567890';
+    const events = [`{"id":${big},"2":[],"1":"a, \\"]"}`, '[1e400,0.10]'];
+
+    await subscribed(page, '/default/big');
+    await publish(page, '/default/big', `[ ${events.join(' ,\n')} ]`);
+    await arrive(page, events);
+    for (const name of ['curl', 'Python', 'weir.js']) {
+        const program = await copyBy(page,
+            side(page, 'Publish').getByRole('button', {name, exact: true}));
+
+        assert.ok(program.includes(big) && program.includes('1e400'), program);
+    }
+    await page.locator('.event .text').first().click();
+    assert.strictEqual(await page.locator('.detail pre').textContent(),
+        `{\n  "id": ${big},\n  "2": [],\n  "1": "a, \\"]"\n}`);
+    await page.locator('.event .text').last().click();
+    await page.getByRole('button', {name: 'Publish again'}).last().click();
+    await page.keyboard.press('Control+Enter');
+    await arrive(page, [...events, events[1]]);
+    return page;
+}
+
 // No mouse from here on.
 async function obeysKeys(browser, node) {
     const page = await open(browser, node);
@@ -293,6 +317,7 @@ async function main() {
         'it shows a gap, and which namespace there is not': showsGaps,
         'it filters, pauses, clears and unsubscribes': sorts,
         'an event stays text': isNotFooled,
+        'numbers keep every digit': keepsNumbers,
         'keys are enough': obeysKeys,
         'a node that is away is one row, and it goes on after that': outlives,
         ...looks,
