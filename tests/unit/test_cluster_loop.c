@@ -62,8 +62,8 @@ static void sleep_ms(long ms)
     (void)nanosleep(&t, NULL);
 }
 
-/* All but the thread of its log. */
-static void node_open(struct node *n, const char *table_file)
+/* No thread runs yet. */
+static void node_prepare(struct node *n, const char *table_file)
 {
     static const uint8_t secret[CLUSTER_SECRET_BYTES] = {1};
     struct log_thread_options thread_options = {
@@ -96,6 +96,12 @@ static void node_open(struct node *n, const char *table_file)
     if (cluster_loop_open(&options, &n->cluster, &why) != 0) {
         tap_fail(__FILE__, __LINE__, why.text);
     }
+}
+
+/* All but the thread of its log. */
+static void node_open(struct node *n, const char *table_file)
+{
+    node_prepare(n, table_file);
     cluster_loop_start(n->cluster);
 }
 
@@ -210,6 +216,22 @@ TAP_CASE(only_a_member_that_has_gone_is_forgotten)
     tap_equal(cluster_loop_forget(n.cluster, FIXTURE_ORIGIN),
               PROBLEM_MEMBER_LIVES);
     node_done(&n);
+}
+
+TAP_CASE(the_status_is_there_before_the_cluster_thread_has_run)
+{
+    struct buffer urls = {.cap = 1000};
+    struct node n;
+
+    write_table();
+    node_prepare(&n, table_path());
+    cluster_status_copy(&n.status, SHARD_CLUSTER_URLS, &urls);
+    cluster_loop_start(n.cluster);
+    log_thread_start(n.log_thread, NULL);
+    node_done(&n);
+    tap_check(bytes_starts_with(
+        buffer_view(&urls), bytes_text("{\"urls\":[\"http://127.0.0.1:80")));
+    buffer_done(&urls);
 }
 
 TAP_MAIN()

@@ -441,8 +441,7 @@ static struct cluster_loop *loop_new(const struct cluster_options *options)
     struct cluster_loop *c = alloc_zero(sizeof(*c));
 
     c->options = *options;
-    c->listen_fd = -1;
-    c->acceptor.fd = -1;
+    c->listen_fd = c->acceptor.fd = -1;
     check(uv_loop_init(&c->uv) == 0);
     check(uv_timer_init(&c->uv, &c->hub_timer) == 0);
     check(uv_timer_init(&c->uv, &c->status_timer) == 0);
@@ -476,6 +475,7 @@ int cluster_loop_open(const struct cluster_options *options,
     }
     if (rc == 0) {
         make_hub(c, buffer_view(&table));
+        cluster_status_write(c->options.status, c->inlet.hub, clock_now());
     }
     return rc;
 }
