@@ -154,6 +154,8 @@ libio_a_SOURCES = \
 	%D%/server/shard_turn.h \
 	%D%/tls/certificate.c \
 	%D%/tls/certificate.h \
+	%D%/tls/pem_file.c \
+	%D%/tls/pem_file.h \
 	%D%/tls/tls.c \
 	%D%/tls/tls.h \
 	%D%/tls/tls_context.c \

@@ -16,6 +16,7 @@
 #include "src/io/os/file.h"
 #include "src/io/os/secret_file.h"
 #include "src/io/server/server.h"
+#include "src/io/tls/pem_file.h"
 #include "src/io/tls/tls_identity.h"
 #include "src/node/control/backend.h"
 #include "src/node/control/handler.h"
@@ -336,6 +337,9 @@ static int check_http(const struct backend_http_options *o, struct why *why)
                                lists[k]->items[i]);
             }
         }
+    }
+    if (o->ca_file != NULL && pem_file_check_encoding(o->ca_file, why) != 0) {
+        return why_wrap(why, RC_MALFORMED, "backends.ca_file");
     }
     return o->ca_file == NULL || file_exists(o->ca_file)
                ? 0

@@ -6,6 +6,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/rc.h"
+#include "src/io/tls/pem_file.h"
 #include "src/io/tls/tls_tickets.h"
 
 #include <errno.h>
@@ -15,7 +16,6 @@
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
-#include <unistd.h>
 
 struct tls_context {
     SSL_CTX *ssl;
@@ -92,17 +92,20 @@ static struct tls_context *context_new(bool server)
     return c;
 }
 
-static int file_readable(const char *what, const char *path, struct why *why)
+static int unreadable(const char *what,
+                      const char *path,
+                      int rc,
+                      struct why *why)
 {
-    if (access(path, R_OK) == 0) {
-        return 0;
+    if (rc == RC_NOT_FOUND || rc == RC_DENIED) {
+        return why_set(why,
+                       rc,
+                       "%s '%s': %s",
+                       what,
+                       path,
+                       strerror(rc == RC_DENIED ? EACCES : ENOENT));
     }
-    return why_set(why,
-                   errno == EACCES ? RC_DENIED : RC_NOT_FOUND,
-                   "%s '%s': %s",
-                   what,
-                   path,
-                   strerror(errno));
+    return why_wrap(why, rc, "%s", what);
 }
 
 static int server_files(SSL_CTX *ssl,
@@ -110,29 +113,29 @@ static int server_files(SSL_CTX *ssl,
                         const char *key_file,
                         struct why *why)
 {
-    int rc = file_readable("TLS certificate", certificate_file, why);
+    int rc = pem_file_use_chain(ssl, certificate_file, why);
 
-    if (rc == 0) {
-        rc = file_readable("TLS key", key_file, why);
-    }
-    if (rc != 0) {
-        return rc;
-    }
-    ERR_clear_error();
-    if (!SSL_CTX_use_certificate_chain_file(ssl, certificate_file)) {
+    if (rc == RC_MALFORMED) {
         return why_set(why,
-                       RC_MALFORMED,
+                       rc,
                        "TLS certificate '%s' cannot be used: %s",
                        certificate_file,
                        tls_context_reason());
     }
-    if (!SSL_CTX_use_PrivateKey_file(ssl, key_file, SSL_FILETYPE_PEM)) {
+    if (rc != 0) {
+        return unreadable("TLS certificate", certificate_file, rc, why);
+    }
+    rc = pem_file_use_key(ssl, key_file, why);
+    if (rc == RC_MALFORMED) {
         return why_set(why,
-                       RC_MALFORMED,
+                       rc,
                        "TLS key '%s' cannot be used (it must be PEM without a "
                        "passphrase and match the certificate): %s",
                        key_file,
                        tls_context_reason());
+    }
+    if (rc != 0) {
+        return unreadable("TLS key", key_file, rc, why);
     }
     if (!SSL_CTX_check_private_key(ssl)) {
         return why_set(why,
@@ -169,23 +172,33 @@ static int choose(SSL_CTX *ssl,
     return 0;
 }
 
+static int trust(SSL_CTX *ssl,
+                 const char *what,
+                 const char *path,
+                 bool for_clients,
+                 struct why *why)
+{
+    int rc = pem_file_trust(ssl, path, for_clients, why);
+
+    if (rc == RC_MALFORMED) {
+        return why_set(why,
+                       rc,
+                       "%s '%s' contains no PEM certificate: %s",
+                       what,
+                       path,
+                       tls_context_reason());
+    }
+    return rc == 0 ? 0 : unreadable(what, path, rc, why);
+}
+
 static int ask_clients(SSL_CTX *ssl,
                        const struct tls_context_options *o,
                        struct why *why)
 {
     static const unsigned char sessions[] = "weir";
-    int rc = file_readable("tls.client_ca", o->client_ca_file, why);
+    int rc = trust(ssl, "tls.client_ca", o->client_ca_file, true, why);
 
-    if (rc == 0 && !SSL_CTX_load_verify_file(ssl, o->client_ca_file)) {
-        rc = why_set(why,
-                     RC_MALFORMED,
-                     "tls.client_ca '%s' contains no PEM certificate: %s",
-                     o->client_ca_file,
-                     tls_context_reason());
-    }
     if (rc == 0) {
-        SSL_CTX_set_client_CA_list(ssl,
-                                   SSL_load_client_CA_file(o->client_ca_file));
         SSL_CTX_set_verify(
             ssl,
             SSL_VERIFY_PEER |
@@ -235,14 +248,7 @@ int tls_context_new_client(const char *ca_file,
         (void)SSL_CTX_set_default_verify_paths(c->ssl);
         ERR_clear_error();
     } else {
-        rc = file_readable("CA file", ca_file, why);
-        if (rc == 0 && !SSL_CTX_load_verify_file(c->ssl, ca_file)) {
-            rc = why_set(why,
-                         RC_MALFORMED,
-                         "CA file '%s' contains no PEM certificate: %s",
-                         ca_file,
-                         tls_context_reason());
-        }
+        rc = trust(c->ssl, "CA file", ca_file, false, why);
     }
     if (rc != 0) {
         tls_context_unref(c);

@@ -1,0 +1,36 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* PEM files for an OpenSSL context. They go through file_read_text() like every
+ * other file that people provide, since OpenSSL's own loaders reject UTF-16
+ * without saying so and can skip a certificate behind a byte order mark.
+ *
+ * RC_MALFORMED comes without a message and leaves the reason in OpenSSL's error
+ * queue. Every other failure is one of file_read_text(). */
+#ifndef IO_TLS_PEM_FILE_H
+#define IO_TLS_PEM_FILE_H
+
+#include "base/why.h"
+
+#include <stdbool.h>
+
+struct ssl_ctx_st;
+
+/* The context's own certificate, followed by its chain. */
+int pem_file_use_chain(struct ssl_ctx_st *ssl,
+                       const char *path,
+                       struct why *why);
+
+/* Its private key, which must have no passphrase. */
+int pem_file_use_key(struct ssl_ctx_st *ssl, const char *path, struct why *why);
+
+/* The CA certificates and revocation lists to verify peers with. `for_clients`:
+ * a server also names those CAs when it asks for a client certificate. */
+int pem_file_trust(struct ssl_ctx_st *ssl,
+                   const char *path,
+                   bool for_clients,
+                   struct why *why);
+
+/* For a file that libcurl opens itself. RC_UNSUPPORTED, with a message: it is
+ * UTF-16 or UTF-32. */
+int pem_file_check_encoding(const char *path, struct why *why);
+
+#endif
