@@ -394,5 +394,9 @@ enum problem client_msg_event_problem(struct bytes event)
     if (event.len > CLIENT_MSG_EVENT_BYTES_MAX) {
         return PROBLEM_EVENT_TOO_LARGE;
     }
-    return json_valid(event) ? PROBLEM_NONE : PROBLEM_EVENT_NOT_JSON;
+    if (json_valid(event)) {
+        return PROBLEM_NONE;
+    }
+    return json_too_deep(event) ? PROBLEM_EVENT_TOO_DEEP
+                                : PROBLEM_EVENT_NOT_JSON;
 }

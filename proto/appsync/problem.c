@@ -39,7 +39,8 @@ static const struct problem_row table[PROBLEM_COUNT] = {
     [PROBLEM_MESSAGE_NOT_JSON] =
         ALIKE(400,
               "BadRequestException",
-              "The message is not valid JSON: send one JSON object in UTF-8"),
+              "The message is not valid JSON: send one JSON object in UTF-8, "
+              "without a byte order mark"),
     [PROBLEM_MESSAGE_MALFORMED] = ALIKE(
         400,
         "BadRequestException",
@@ -75,6 +76,14 @@ static const struct problem_row table[PROBLEM_COUNT] = {
     [PROBLEM_EVENT_TOO_LARGE] = ALIKE(400,
                                       "EventTooLargeException",
                                       "Transformed event is larger than 240KB"),
+    [PROBLEM_EVENT_TOO_DEEP] =
+        ALIKE(400,
+              "BadRequestException",
+              "An event is nested too deeply: the limit is 128 levels"),
+    [PROBLEM_LINE_ENCODING] =
+        ALIKE(400,
+              "BadRequestException",
+              "The line is UTF-16 or UTF-32: send NDJSON in UTF-8"),
     [PROBLEM_KEYS_MALFORMED] =
         ALIKE(400,
               "BadRequestException",

@@ -35,6 +35,8 @@ enum problem {
     PROBLEM_EVENT_NOT_STRING,
     PROBLEM_EVENT_NOT_JSON,
     PROBLEM_EVENT_TOO_LARGE,
+    PROBLEM_EVENT_TOO_DEEP,
+    PROBLEM_LINE_ENCODING,
     PROBLEM_KEYS_MALFORMED, /* idempotency keys */
     PROBLEM_BODY_TOO_LARGE,
     PROBLEM_KEY_ENDED, /* while what it allowed was open */

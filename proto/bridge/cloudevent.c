@@ -232,7 +232,9 @@ static enum problem add_data(struct bytes type,
     if (is_json_type(type) || (type.len == 0 && json)) {
         buffer_text(out, ",\"data\":");
         buffer_append(out, body);
-        return json ? PROBLEM_NONE : PROBLEM_CLOUDEVENT_DATA;
+        return json                  ? PROBLEM_NONE
+               : json_too_deep(body) ? PROBLEM_EVENT_TOO_DEEP
+                                     : PROBLEM_CLOUDEVENT_DATA;
     }
     if (has_prefix(type, "text/") && reads_as_utf8(type, body)) {
         buffer_text(out, ",\"data\":");

@@ -302,6 +302,19 @@ bool json_valid(struct bytes text)
     return type == JSON_END;
 }
 
+bool json_too_deep(struct bytes text)
+{
+    enum json_type type;
+    struct json j;
+
+    json_init(&j, text);
+    do {
+        type = json_next(&j).type;
+    } while (type != JSON_INVALID && type != JSON_END);
+    return j.depth == JSON_DEPTH_MAX &&
+           (byte_at(text, j.offset) == '[' || byte_at(text, j.offset) == '{');
+}
+
 void json_unescape(struct json_token string, struct buffer *out)
 {
     check(string.type == JSON_STRING);

@@ -73,6 +73,10 @@ static inline struct bytes json_since(const struct json *j, size_t mark)
 /* Whether `text` is one whole JSON value and nothing else. */
 bool json_valid(struct bytes text);
 
+/* Whether json_valid() stops at the limit of JSON_DEPTH_MAX levels, so that a
+ * refusal can say so. */
+bool json_too_deep(struct bytes text);
+
 /* The characters that a string token stands for, appended as UTF-8: never more
  * bytes than `raw` has. */
 void json_unescape(struct json_token string, struct buffer *out);

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/cleanup.h"
+#include "base/text.h"
 #include "proto/json/json.h"
 #include "src/args/say.h"
 
@@ -89,6 +90,16 @@ static int add_request(struct pub_batches *b,
     return 0;
 }
 
+static const char *fault_of(struct bytes event)
+{
+    if (!text_utf8_valid(event)) {
+        return "is not UTF-8 text";
+    }
+    return json_too_deep(event)
+               ? "is nested more than 128 levels deep"
+               : "is not JSON; a string needs its own quotes: '\"hello\"'";
+}
+
 /* The server would refuse the whole request, in words for programs. */
 static bool is_json(const struct pub_batches *b,
                     size_t count,
@@ -98,10 +109,8 @@ static bool is_json(const struct pub_batches *b,
     if (json_valid(event)) {
         return true;
     }
-    say_line("weir",
-             "event %" PRIu64
-             " is not JSON; a string needs its own quotes: '\"hello\"'",
-             b->taken + 1 + count);
+    say_line(
+        "weir", "event %" PRIu64 " %s", b->taken + 1 + count, fault_of(event));
     pub_source_end(source);
     source->failed = true;
     return false;

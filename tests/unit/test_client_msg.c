@@ -477,4 +477,18 @@ TAP_CASE(client_msg_event_must_be_json_of_at_most_240_kb)
     free(event);
 }
 
+TAP_CASE(an_event_that_is_nested_too_deeply_is_not_called_invalid)
+{
+    char event[2 * 129];
+
+    memset(event, '[', 129);
+    memset(event + 129, ']', 129);
+    tap_equal(client_msg_event_problem(bytes_of(event, 2 * 129)),
+              PROBLEM_EVENT_TOO_DEEP);
+    tap_equal(client_msg_event_problem(bytes_of(event + 1, 2 * 128)),
+              PROBLEM_NONE);
+    tap_equal(client_msg_event_problem(bytes_of(event, 128)),
+              PROBLEM_EVENT_NOT_JSON);
+}
+
 TAP_MAIN()

@@ -133,7 +133,8 @@ static enum problem split(struct client *c,
     }
     if (!json_valid(body) ||
         (batch && !json_value_open(&j, body, JSON_ARRAY_BEGIN))) {
-        return PROBLEM_CLOUDEVENT;
+        return json_too_deep(body) ? PROBLEM_EVENT_TOO_DEEP
+                                   : PROBLEM_CLOUDEVENT;
     }
     ret[0] = body;
     *ret_count = batch ? 0 : 1;

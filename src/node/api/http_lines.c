@@ -4,6 +4,7 @@
  * The id of a publish is its line's number. */
 #include "src/node/api/http_lines.h"
 
+#include "base/input/plain_text.h"
 #include "base/larger.h"
 #include "proto/appsync/answer.h"
 #include "proto/appsync/channel_name.h"
@@ -238,10 +239,14 @@ static void take_line(struct client *c, struct moment now)
 {
     struct buffer *kept = &http_request_incoming(c->request)->kept;
     struct lines_errand *e = errand_of(c);
-    struct bytes line = bytes_chomp(buffer_view(kept));
-    enum problem problem;
+    struct bytes line = plain_text_trim(buffer_view(kept));
+    enum problem problem = PROBLEM_NONE;
 
-    problem = line.len > 0 ? publish_line(c, now, line) : PROBLEM_NONE;
+    if (line.len > 0) {
+        problem = plain_text_encoding(buffer_view(kept)) != NULL
+                      ? PROBLEM_LINE_ENCODING
+                      : publish_line(c, now, line);
+    }
     e->busy = problem == PROBLEM_BUSY || problem == PROBLEM_PENDING ||
               limit_is_rate(problem);
     if (e->busy) {
