@@ -26,6 +26,7 @@ libtap_a_SOURCES = \
 	%D%/lib/shard_talk.h \
 	%D%/lib/shard_world.c \
 	%D%/lib/shard_world.h \
+	%D%/lib/sink_model.h \
 	%D%/lib/replay_told.h \
 	%D%/lib/tls_files.h
 libreplay_a_SOURCES = %D%/fuzz/replay.c
@@ -237,6 +238,8 @@ UNIT_NODE = \
 	%D%/unit/test_shard_model \
 	%D%/unit/test_sink_options \
 	%D%/unit/test_sink_queue \
+	%D%/unit/test_sink_sender \
+	%D%/unit/test_sink_yield \
 	%D%/unit/test_subscription \
 	%D%/unit/test_token \
 	%D%/unit/test_unfinished \

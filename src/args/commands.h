@@ -57,6 +57,7 @@ struct command {
     X(sink_pause_command)      \
     X(sink_resume_command)     \
     X(sink_rewind_command)     \
+    X(sink_skip_command)       \
     X(sink_parked_command)     \
     X(sink_retry_command)      \
     X(sink_drop_command)       \

@@ -198,21 +198,24 @@ static int run_parked(const struct options *o)
 static int run_mark(const struct options *o)
 {
     CLEANUP(buffer_done) struct buffer request = begin(o);
+    bool skips = o->command == &sink_skip_command;
 
-    if (options_has(o, "all") == options_has(o, "id")) {
+    if (options_has(o, "all") ? options_has(o, "id")
+                              : !options_has(o, "id") && !skips) {
         return options_complain(o->command,
                                 "give either --id IDENTIFIER or --all");
     }
     if (options_has(o, "all")) {
         buffer_text(&request, ",\"all\":true");
-    } else {
+    } else if (options_has(o, "id")) {
         buffer_text(&request, ",\"identifier\":");
         json_value_quote(bytes_text(options_value(o, "id")), &request);
     }
     return tell(o,
                 &request,
-                o->command == &sink_drop_command ? "dropped"
-                                                 : "to be tried again");
+                skips                              ? "to be parked"
+                : o->command == &sink_drop_command ? "dropped"
+                                                   : "to be tried again");
 }
 
 static const struct options_entry plain_entries[] = {ENDPOINT_OPTIONS};
@@ -251,6 +254,15 @@ static const struct options_entry mark_entries[] = {
      "Select the parked event with this identifier.",
      false},
     {"all", NULL, "Select all parked events.", false},
+};
+
+static const struct options_entry skip_entries[] = {
+    ENDPOINT_OPTIONS,
+    {"id",
+     "IDENTIFIER",
+     "Skip the blocking event with this identifier.",
+     false},
+    {"all", NULL, "Skip the blocking event of every channel.", false},
 };
 
 const struct command sink_command = {
@@ -300,13 +312,24 @@ ACTION(pause,
        run_plain,
        "Pause delivery.",
        " Events stay in the log until their retention ends.");
-ACTION(resume, 2, plain_entries, run_plain, "Resume a paused sink.", "");
+ACTION(resume,
+       2,
+       plain_entries,
+       run_plain,
+       "Resume a paused sink.",
+       " This also ends a wait for a retry or for Retry-After.");
 ACTION(rewind,
        2,
        rewind_entries,
        run_rewind,
        "Redeliver recent events.",
        " A sink that is already further behind does not move.");
+ACTION(skip,
+       2,
+       skip_entries,
+       run_mark,
+       "Park an event that blocks its channel.",
+       " weir sink show lists these events. The default is the oldest.");
 ACTION(parked,
        2,
        plain_entries,

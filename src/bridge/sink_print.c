@@ -23,6 +23,7 @@ static const char *const members[] = {"name",
 static const char *const titles[] = {
     "NAME", "STATE", "NODE", "LAG/ms", "DELIVERED", "PARKED", "GAPS", "REASON"};
 #define COLUMNS (sizeof(titles) / sizeof(titles[0]))
+#define NAME_WIDTH sizeof("requests_per_second ")
 
 /* A string without its quotes, in a column of that width; 0: at the end. */
 static void print_cell(struct bytes value, size_t width)
@@ -67,6 +68,18 @@ void sink_print_table(struct bytes answer)
     }
 }
 
+static void print_each(struct bytes name, struct bytes array)
+{
+    struct bytes item;
+    struct json j;
+
+    (void)json_value_open(&j, array, JSON_ARRAY_BEGIN);
+    while (json_value_item(&j, &item)) {
+        print_cell(name, NAME_WIDTH);
+        print_cell(item, 0);
+    }
+}
+
 static void print_members(struct bytes object, const char *but)
 {
     struct json_token name;
@@ -75,8 +88,10 @@ static void print_members(struct bytes object, const char *but)
 
     (void)json_value_open(&j, object, JSON_OBJECT_BEGIN);
     while (json_value_member(&j, &name, &value)) {
-        if (!json_equal_text(name, but)) {
-            print_cell(name.raw, strlen("batch_events_max  "));
+        if (json_equal_text(name, "blocking")) {
+            print_each(name.raw, value);
+        } else if (!json_equal_text(name, but)) {
+            print_cell(name.raw, NAME_WIDTH);
             print_cell(value, 0);
         }
     }

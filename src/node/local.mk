@@ -216,14 +216,22 @@ libnode_a_SOURCES = \
 	%D%/shard/walk.h \
 	%D%/sink/sink_admin.c \
 	%D%/sink/sink_admin.h \
+	%D%/sink/sink_batch.c \
+	%D%/sink/sink_batch.h \
+	%D%/sink/sink_blame.c \
+	%D%/sink/sink_blame.h \
 	%D%/sink/sink_event.c \
 	%D%/sink/sink_event.h \
 	%D%/sink/sink_options.c \
 	%D%/sink/sink_options.h \
+	%D%/sink/sink_pace.c \
+	%D%/sink/sink_pace.h \
 	%D%/sink/sink_queue.c \
 	%D%/sink/sink_queue.h \
 	%D%/sink/sink_record.c \
 	%D%/sink/sink_record.h \
+	%D%/sink/sink_refill.c \
+	%D%/sink/sink_refill.h \
 	%D%/sink/sink_sender.c \
 	%D%/sink/sink_sender.h \
 	%D%/sink/sink_status.c \
@@ -232,6 +240,8 @@ libnode_a_SOURCES = \
 	%D%/sink/sink_table.h \
 	%D%/sink/sink_work.c \
 	%D%/sink/sink_work.h \
+	%D%/sink/sink_yield.c \
+	%D%/sink/sink_yield.h \
 	%D%/ws/ws_budget.c \
 	%D%/ws/ws_budget.h \
 	%D%/ws/ws_end.c \

@@ -155,10 +155,15 @@ static const struct settings_entry sink_entries[] = {
              "Maximum delay between retries.", AGAIN),
     NUMBER("tries_max", tries_max, "10", 1, SINK_TRIES_MAX,
            "Number of times a single event may get status 400, 409, 413, 422 "
-           "or 500 before it is parked (dead-lettered).", AGAIN),
+           "or 500 before it is parked (dead-lettered). Status 500 counts only "
+           "while the endpoint accepts other events.", AGAIN),
     NUMBER("parked_max", parked_max, "1000", 0, SINK_PARKED_MAX,
            "Maximum number of parked events. Above it, a failing event is "
            "retried indefinitely and blocks its channel.", AGAIN),
+    NUMBER("requests_per_second", requests_per_s, "0", 0,
+           SINK_REQUESTS_PER_S_MAX,
+           "Maximum rate of requests, retries included. Requests are evenly "
+           "spaced. 0 means no limit.", AGAIN),
 };
 #undef OWNER
 

@@ -43,7 +43,7 @@ static uint64_t take(struct sink_queue *q, size_t count_max)
 static uint64_t finish(struct sink_queue *q, size_t number)
 {
     sink_queue_finish(q, taken[number]);
-    return vector_get(&q->cursor, 8);
+    return vector_get(sink_queue_cursor(q), 8);
 }
 
 TAP_CASE(channels_overtake_each_other_and_the_cursor_waits_for_the_last)
@@ -96,7 +96,7 @@ TAP_CASE(one_that_closes_only_catches_up_with_what_it_has_sent)
     tap_equal(take(&q, 9), 0);
 }
 
-TAP_CASE(cursors_behind_an_event_that_is_stuck_are_one)
+TAP_CASE(cursors_behind_an_event_that_is_stuck_take_no_memory)
 {
     CLEANUP(sink_queue_done) struct sink_queue q;
     struct vector at = {0};

@@ -411,6 +411,11 @@
       INFO,                                                                    \
       "sink.recovered",                                                        \
       "A sink's endpoint accepts requests again.")                             \
+    X(SINK_YIELDED,                                                            \
+      WARN,                                                                    \
+      "sink.yielded",                                                          \
+      "This node gives up a sink's lease so that another node can try. It "    \
+      "cannot reach the endpoint, or its disk is full.")                       \
     X(TLS_RELOAD,                                                              \
       ERROR,                                                                   \
       "tls.reload",                                                            \

@@ -188,6 +188,7 @@
     X(sink_failures, "counter", "Sink requests without a 2xx response")        \
     X(sink_events, "counter", "Events delivered by sinks")                     \
     X(sink_gaps, "counter", "Gaps in the events that sinks had to deliver")    \
+    X(sink_queue_bytes, "gauge", "Memory used by events that sinks have read") \
     X(presence_seats, "gauge", "Presence entries of this node's subscribers")  \
     X(connection_events_lost,                                                  \
       "counter",                                                               \

@@ -172,6 +172,7 @@ enum shard_news {
     SHARD_SINK_PAUSED,
     SHARD_SINK_PARKED,
     SHARD_SINK_GAP,
+    SHARD_SINK_YIELDED,
 };
 
 /* Who can bring a line about: where there is no room for all, the later stay.

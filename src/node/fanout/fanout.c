@@ -133,6 +133,9 @@ static void walk_topic(struct shard *shard,
             delivery_note(&f->deliveries, s, tail_of(f, walked, s->format));
             s->after_place = walked->event->place;
             client_send(s->client);
+        } else if (s->format->take != NULL &&
+                   s->format->take(s->client, walked->event)) {
+            s->after_place = walked->event->place;
         } else {
             fall_behind(shard, s, walked);
         }

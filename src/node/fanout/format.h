@@ -12,6 +12,7 @@
 #include "proto/appsync/answer.h"
 
 struct client;
+struct event;
 struct subscription;
 
 /* Functions are called for clients that subscribe (client_subscribes()). */
@@ -26,6 +27,10 @@ struct format {
                      the log */
     bool cursors; /* they come with them: it is told what it misses, and goes on
                      behind that */
+
+    /* Offer an event as it comes to a format that is not `live`. False, or
+     * NULL: the subscription reads it from the log. */
+    bool (*take)(struct client *client, const struct event *event);
 
     /* Take an event of a page of the log, as it was printed. NULL: it goes into
      * the client's output. */

@@ -19,6 +19,7 @@
 #include "src/node/sink/sink_record.h"
 #include "src/node/sink/sink_status.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -143,6 +144,8 @@ static enum problem remove_all(const struct sink_request *r)
                                         SINK_RECORD_CURSOR,
                                         SINK_RECORD_BEGIN,
                                         SINK_RECORD_PAUSED,
+                                        SINK_RECORD_RESUME,
+                                        SINK_RECORD_SKIP,
                                         SINK_RECORD_RETRY,
                                         SINK_RECORD_PARKED};
 
@@ -175,6 +178,7 @@ static enum problem pause_sink(const struct sink_request *r)
 static enum problem resume(const struct sink_request *r)
 {
     sink_record_remove(&r->record, SINK_RECORD_PAUSED, "");
+    sink_record_put(&r->record, SINK_RECORD_RESUME, "", bytes_text("yes"));
     return PROBLEM_NONE;
 }
 
@@ -279,6 +283,54 @@ static enum problem drop(const struct sink_request *r)
     return mark(r, SINK_RECORD_PARKED, "");
 }
 
+/* The blocking event "identifier", or the oldest if that is empty; or NULL. */
+static const char *find_blocker(const struct sink_lease *lease,
+                                struct bytes wanted)
+{
+    for (size_t i = 0; i < lease->blocker_count; i++) {
+        if (wanted.len == 0 || json_value_is(wanted, lease->blockers[i].id)) {
+            return lease->blockers[i].id;
+        }
+    }
+    return NULL;
+}
+
+/* Only what the sink has reported as blocking can be skipped, so a command that
+ * is repeated or comes late parks no healthy event. */
+static enum problem skip(const struct sink_request *r)
+{
+    struct bytes wanted = json_value_find(r->json, "identifier");
+    bool all = json_value_type(json_value_find(r->json, "all")) == JSON_TRUE;
+    struct sink_lease lease;
+    const char *id;
+
+    if ((all && wanted.len > 0) || wanted.len > REGISTRY_KEY_BYTES_MAX) {
+        return PROBLEM_SINK_MALFORMED;
+    }
+    (void)sink_record_lease(&r->record, &lease);
+    id = find_blocker(&lease, wanted);
+    if (id == NULL) {
+        return say(r,
+                   PROBLEM_SINK_CONFLICT,
+                   wanted.len > 0 ? "The sink does not list this event as "
+                                    "blocking: see weir sink show"
+                                  : "The sink lists no event as blocking");
+    }
+    if (!sink_record_can_park(&r->record, id, SIZE_MAX)) {
+        return say(r,
+                   PROBLEM_SINK_CONFLICT,
+                   "There is no room to park the event: retry or drop parked "
+                   "events first");
+    }
+    sink_record_put(&r->record,
+                    SINK_RECORD_SKIP,
+                    all ? SINK_RECORD_SKIP_ALL : id,
+                    bytes_text("yes"));
+    buffer_printf(
+        r->out, "{\"count\":%" PRIu64 "}", all ? lease.blocked_count : 1);
+    return PROBLEM_NONE;
+}
+
 static const struct sink_action {
     const char *name;
     enum problem (*act)(const struct sink_request *r);
@@ -294,6 +346,7 @@ static const struct sink_action {
     {"retry", .act = retry},
     {"rewind", .act = rewind_sink},
     {"show", show, .asks_only = true},
+    {"skip", .act = skip},
     {0},
 };
 

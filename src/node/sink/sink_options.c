@@ -19,9 +19,9 @@
  * without credentials. Without "url" they leave the sink to a newer node. */
 #define GUARDED_URL "authenticated_url"
 
-#define NUMBER(name, field, least, most)                        \
-    {                                                           \
-        name, offsetof(struct sink_options, field), least, most \
+#define NUMBER(name, field, least, most)                               \
+    {                                                                  \
+        name, offsetof(struct sink_options, field), least, most, false \
     }
 
 static const struct sink_number {
@@ -29,6 +29,7 @@ static const struct sink_number {
     size_t offset;
     uint64_t least;
     uint64_t most;
+    bool optional; /* older definitions lack it: it is 0 then */
 } numbers[] = {
     NUMBER("timeout_ms", backend.timeout_ms, 1, BACKEND_TIMEOUT_MS_MAX),
     NUMBER(
@@ -40,6 +41,10 @@ static const struct sink_number {
     NUMBER("retry_max_ms", retry_max_ms, 1, SINK_WAIT_MS_MAX),
     NUMBER("tries_max", tries_max, 1, SINK_TRIES_MAX),
     NUMBER("parked_max", parked_max, 0, SINK_PARKED_MAX),
+    {"requests_per_second",
+     offsetof(struct sink_options, requests_per_s),
+     .most = SINK_REQUESTS_PER_S_MAX,
+     .optional = true},
     {0},
 };
 
@@ -261,9 +266,10 @@ int sink_options_parse(struct bytes definition,
     ret->api = json_value_string(json_value_find(definition, "api"));
     ret->since = json_value_string(json_value_find(definition, "since"));
     for (const struct sink_number *n = numbers; n->name != NULL; n++) {
-        uint64_t value;
+        struct bytes text = json_value_find(definition, n->name);
+        uint64_t value = 0;
 
-        if (!text_decimal(json_value_find(definition, n->name), &value) ||
+        if (((text.len > 0 || !n->optional) && !text_decimal(text, &value)) ||
             value < n->least || value > n->most) {
             return why_set(why,
                            RC_MALFORMED,

@@ -20,6 +20,7 @@
 #define SINK_WAIT_MS_MAX 3600000
 #define SINK_TRIES_MAX 1000
 #define SINK_PARKED_MAX 10000
+#define SINK_REQUESTS_PER_S_MAX 1000000
 
 struct sink_options {
     char name[SINK_NAME_BYTES_MAX + 1];
@@ -35,6 +36,7 @@ struct sink_options {
     uint64_t retry_max_ms;
     uint64_t tries_max;
     uint64_t parked_max;
+    uint64_t requests_per_s; /* 0: no limit */
 };
 
 /* Give it its name. RC_MALFORMED: that is none. */

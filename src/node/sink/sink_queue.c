@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* An item stays in its lane until it is finished; those taken are its first. */
+/* An item is freed as soon as it is finished, so an event that is stuck keeps
+ * nothing of other channels in memory. Gaps have the lane without a name. */
 #include "src/node/sink/sink_queue.h"
 
 #include "base/alloc.h"
@@ -9,80 +10,85 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct sink_lane {
-    struct map_node node; /* by channel */
-    struct list items;
-    struct list in_ready;
-    size_t taken_count;
-};
-
 void sink_queue_init(struct sink_queue *q,
                      const struct vector *cursor,
                      uint64_t seed)
 {
     memset(q, 0, sizeof(*q));
+    vector_copy(&q->read, cursor);
     vector_copy(&q->cursor, cursor);
     list_init(&q->open);
-    list_init(&q->held);
     list_init(&q->again);
     list_init(&q->ready);
+    list_init(&q->blocked);
+    list_init(&q->drained);
+    list_init(&q->shed);
     map_init(&q->lanes, seed);
 }
 
-static struct sink_item *first_of(const struct list *order)
+static struct sink_item *item_at(struct list *in_lane)
 {
-    return list_empty(order)
-               ? NULL
-               : list_entry(order->next, struct sink_item, in_order);
+    return list_entry(in_lane, struct sink_item, in_lane);
+}
+
+static struct sink_lane *lane_at(struct list *in_turn)
+{
+    return list_entry(in_turn, struct sink_lane, in_turn);
 }
 
 /* In a body and in memory, about. */
 static size_t size_of(const struct sink_item *item)
 {
-    const struct event *e = item->event;
-
-    return WEBHOOK_EVENT_EXTRA_BYTES + (e != NULL
-                                            ? e->channel.len + e->content.len
-                                            : vector_bytes(item->at));
+    return WEBHOOK_EVENT_EXTRA_BYTES + item->event->channel.len +
+           item->event->content.len;
 }
 
 static bool is_gap(const struct sink_item *item)
 {
-    return item->event != NULL && item->event->channel.len == 0;
+    return item->event->channel.len == 0;
 }
 
 static void free_item(struct sink_queue *q, struct sink_item *item)
 {
     q->bytes -= size_of(item);
+    q->refilled_bytes -= item->refilled ? size_of(item) : 0;
     list_remove(&item->in_order);
+    list_remove(&item->in_lane);
     event_unref(item->event);
-    free(item->at);
+    free(item->before);
     free(item);
 }
 
-static void free_lane(struct map_node *node, void *lanes)
+static void free_lane(struct map_node *node, void *queue)
 {
-    map_remove(lanes, node);
-    free(node);
+    struct sink_lane *lane = map_entry(node, struct sink_lane, node);
+    struct sink_queue *q = queue;
+
+    list_each_safe(in_lane, &lane->items)
+    {
+        free_item(q, item_at(in_lane));
+    }
+    list_remove(&lane->in_turn);
+    map_remove(&q->lanes, node);
+    free(lane->had);
+    free(lane);
 }
 
 void sink_queue_done(struct sink_queue *q)
 {
-    list_splice_back(&q->open, &q->held);
-    list_splice_back(&q->open, &q->again);
-    while (!list_empty(&q->open)) {
-        free_item(q, first_of(&q->open));
-    }
-    map_each(&q->lanes, free_lane, &q->lanes);
+    map_each(&q->lanes, free_lane, q);
     map_done(&q->lanes);
 }
 
+/* Put the lane in the list that fits its state, or free it. */
 static void settle_lane(struct sink_queue *q, struct sink_lane *lane)
 {
-    if (list_empty(&lane->items)) {
-        free_lane(&lane->node, &q->lanes);
-    } else if (lane->taken_count == 0 && list_empty(&lane->in_ready)) {
-        list_push_back(&q->ready, &lane->in_ready);
+    bool empty = list_empty(&lane->items);
+
+    if (empty && lane->had == NULL) {
+        free_lane(&lane->node, q);
+    } else if (lane->taken_count == 0 && list_empty(&lane->in_turn)) {
+        list_push_back(empty ? &q->drained : &q->ready, &lane->in_turn);
     }
 }
 
@@ -93,45 +99,65 @@ static void have_wait(struct sink_queue *q, struct sink_item *item)
     settle_lane(q, item->lane);
 }
 
-static void enter_lane(struct sink_queue *q, struct sink_item *item)
+static void end_wait(struct sink_queue *q, const struct sink_item *item)
 {
-    item->lane = (void *)map_find(&q->lanes, item->event->channel);
-    if (item->lane == NULL) {
-        item->lane =
-            map_add(&q->lanes, sizeof(*item->lane), item->event->channel);
-        list_init(&item->lane->items);
-        list_init(&item->lane->in_ready);
-    }
-    list_push_back(&item->lane->items, &item->in_lane);
-    have_wait(q, item);
+    q->waiting_count--;
+    q->waiting_bytes -= size_of(item);
 }
 
-/* Pass what is finished, and open what no gap holds back. */
-static void advance(struct sink_queue *q)
+static struct sink_lane *lane_of(struct sink_queue *q, struct bytes channel)
 {
-    for (;;) {
-        struct sink_item *oldest = first_of(&q->open);
-        struct sink_item *next = first_of(&q->held);
+    struct sink_lane *lane = (void *)map_find(&q->lanes, channel);
 
-        if (oldest != NULL && oldest->finished) {
-            if (oldest->at != NULL) {
-                vector_merge(&q->cursor, oldest->at);
-            } else {
-                (void)vector_raise(
-                    &q->cursor, oldest->event->origin, oldest->event->sequence);
-            }
-            free_item(q, oldest);
-        } else if (next != NULL &&
-                   (oldest == NULL || (!is_gap(oldest) && !is_gap(next)))) {
-            list_remove(&next->in_order);
-            list_push_back(&q->open, &next->in_order);
-            if (next->event != NULL) {
-                enter_lane(q, next);
-            }
-        } else {
-            return;
-        }
+    if (lane == NULL) {
+        lane = map_add(&q->lanes, sizeof(*lane), channel);
+        list_init(&lane->items);
+        list_init(&lane->in_turn);
+        list_init(&lane->in_shed);
     }
+    return lane;
+}
+
+static struct sink_item *enter(struct sink_queue *q,
+                               struct sink_lane *lane,
+                               struct list *order,
+                               struct event *event)
+{
+    struct sink_item *item = alloc_zero(sizeof(*item));
+
+    item->event = event;
+    item->lane = lane;
+    q->bytes += size_of(item);
+    if (list_empty(&lane->items)) {
+        list_remove(&lane->in_turn);
+    }
+    list_push_back(order, &item->in_order);
+    list_push_back(&lane->items, &item->in_lane);
+    have_wait(q, item);
+    return item;
+}
+
+/* `before` is how far the reader of the event had come. */
+static struct sink_item *enter_open(struct sink_queue *q,
+                                    struct sink_lane *lane,
+                                    uint64_t now_ms,
+                                    struct event *event,
+                                    const struct vector *before)
+{
+    struct sink_item *item = enter(q, lane, &q->open, event);
+
+    item->number = ++q->last_number;
+    item->read_ms = now_ms;
+    if (is_gap(item)) {
+        item->before = vector_compact(before);
+        q->gap = q->gap != NULL ? q->gap : item;
+    }
+    return item;
+}
+
+static bool covers(const struct vector *v, const struct event *event)
+{
+    return vector_get(v, event->origin) >= event->sequence;
 }
 
 void sink_queue_add(struct sink_queue *q,
@@ -139,62 +165,80 @@ void sink_queue_add(struct sink_queue *q,
                     struct event *event,
                     const struct vector *at)
 {
-    struct list *order = list_empty(&q->held) ? &q->open : &q->held;
-    struct sink_item *item = alloc_zero(sizeof(*item));
+    if (event != NULL) {
+        struct sink_lane *lane = lane_of(q, event->channel);
 
-    if (event == NULL && !list_empty(order)) {
-        struct sink_item *last =
-            list_entry(order->prev, struct sink_item, in_order);
-
-        if (last->event == NULL) {
-            free_item(q, last); /* this one says more */
+        if (at == NULL) {
+            (void)vector_raise(&q->read, event->origin, event->sequence);
+        }
+        if (lane->had != NULL) {
+            event_unref(event);
+        } else {
+            (void)enter_open(q, lane, now_ms, event, &q->read);
         }
     }
-    item->event = event;
-    item->at = at != NULL ? vector_compact(at) : NULL;
-    item->number = ++q->last_number;
-    item->read_ms = now_ms;
-    item->finished = event == NULL;
-    q->bytes += size_of(item);
-    list_push_back(&q->held, &item->in_order);
-    advance(q);
+    if (at != NULL) {
+        vector_merge(&q->read, at);
+    }
 }
 
 void sink_queue_add_again(struct sink_queue *q, struct event *event)
 {
-    struct sink_item *item = alloc_zero(sizeof(*item));
-
-    item->event = event;
-    q->bytes += size_of(item);
-    list_push_back(&q->again, &item->in_order);
-    enter_lane(q, item);
+    (void)enter(q, lane_of(q, event->channel), &q->again, event);
 }
 
-static bool is_shut_out(const struct sink_queue *q,
-                        const struct sink_item *item)
+bool sink_queue_full(const struct sink_queue *q)
 {
-    return q->closing && item->number > q->taken_number;
+    return q->bytes - q->refilled_bytes >= SINK_QUEUE_BYTES_MAX;
+}
+
+const struct sink_item *sink_queue_oldest(const struct sink_queue *q)
+{
+    return list_empty(&q->open)
+               ? NULL
+               : list_entry(q->open.next, struct sink_item, in_order);
+}
+
+static bool has_turn(const struct sink_queue *q, const struct sink_item *item)
+{
+    if (q->closing && item->number > q->taken_number) {
+        return false;
+    }
+    if (item == q->gap) {
+        return q->gap_passes || item == sink_queue_oldest(q);
+    }
+    return q->gap == NULL || item->number < q->gap->number;
 }
 
 const struct sink_item *sink_queue_next(struct sink_queue *q)
 {
     list_each_safe(node, &q->ready)
     {
-        struct sink_lane *lane = list_entry(node, struct sink_lane, in_ready);
-        struct sink_item *item =
-            list_entry(lane->items.next, struct sink_item, in_lane);
+        struct sink_item *item = item_at(lane_at(node)->items.next);
 
-        if (!is_shut_out(q, item)) {
+        if (has_turn(q, item)) {
             return item;
         }
         list_remove(node);
+        list_push_back(&q->blocked, node);
     }
     return NULL;
 }
 
-const struct sink_item *sink_queue_oldest(const struct sink_queue *q)
+size_t sink_queue_prefer_newest(struct sink_queue *q, size_t count_max)
 {
-    return first_of(&q->open);
+    struct list *newest = q->ready.prev;
+    const struct list *items = &lane_at(newest)->items;
+    size_t count = 0;
+
+    list_remove(newest);
+    list_push_back(q->ready.next, newest);
+    for (const struct list *node = items->next;
+         node != items && count < count_max;
+         node = node->next) {
+        count++;
+    }
+    return count;
 }
 
 size_t sink_queue_take(struct sink_queue *q,
@@ -209,19 +253,19 @@ size_t sink_queue_take(struct sink_queue *q,
     while ((next = sink_queue_next(q)) != NULL) {
         list_each(node, &next->lane->items)
         {
-            struct sink_item *item =
-                list_entry(node, struct sink_item, in_lane);
+            struct sink_item *item = item_at(node);
 
+            if (!has_turn(q, item)) {
+                break;
+            }
             bytes += size_of(item);
-            if (count > 0 &&
-                (count == count_max || bytes > bytes_max || is_gap(item) ||
-                 is_gap(ret[0]) || is_shut_out(q, item))) {
+            if (count > 0 && (count == count_max || bytes > bytes_max ||
+                              is_gap(item) || is_gap(ret[0]))) {
                 return count;
             }
-            list_remove(&item->lane->in_ready);
+            list_remove(&item->lane->in_turn);
             item->lane->taken_count++;
-            q->waiting_count--;
-            q->waiting_bytes -= size_of(item);
+            end_wait(q, item);
             q->taken_number = larger(q->taken_number, item->number);
             ret[count++] = item;
         }
@@ -235,14 +279,163 @@ void sink_queue_return(struct sink_queue *q, struct sink_item *item)
     have_wait(q, item);
 }
 
+static void unblock_gap(struct sink_queue *q)
+{
+    list_remove(&q->gap->lane->in_turn);
+    settle_lane(q, q->gap->lane);
+}
+
+static void advance_gap(struct sink_queue *q)
+{
+    struct sink_item *finished = q->gap;
+
+    q->gap = NULL;
+    q->gap_passes = false;
+    list_splice_back(&q->ready, &q->blocked);
+    list_each(node, &finished->lane->items)
+    {
+        if (item_at(node)->number > finished->number) {
+            q->gap = item_at(node);
+            return;
+        }
+    }
+}
+
 void sink_queue_finish(struct sink_queue *q, struct sink_item *item)
 {
-    list_remove(&item->in_lane);
-    item->lane->taken_count--;
-    settle_lane(q, item->lane);
-    item->finished = true;
-    if (item->number == 0) {
-        free_item(q, item);
+    struct sink_lane *lane = item->lane;
+
+    if (item == q->gap) {
+        advance_gap(q);
     }
-    advance(q);
+    free_item(q, item);
+    lane->taken_count--;
+    settle_lane(q, lane);
+    if (q->gap != NULL && q->gap == sink_queue_oldest(q)) {
+        unblock_gap(q);
+    }
+}
+
+void sink_queue_pass_gap(struct sink_queue *q)
+{
+    if (q->gap == NULL || q->gap_passes) {
+        return;
+    }
+    list_each(node, &q->blocked)
+    {
+        if (lane_at(node) != q->gap->lane) {
+            q->gap_passes = true;
+            unblock_gap(q);
+            return;
+        }
+    }
+}
+
+static void exclude(struct vector *v, const struct sink_item *item)
+{
+    const struct event *event = item->event;
+
+    if (is_gap(item)) {
+        vector_limit(v, item->before);
+    } else if (covers(v, event)) {
+        (void)vector_set(v, event->origin, event->sequence - 1);
+    }
+}
+
+const struct vector *sink_queue_cursor(struct sink_queue *q)
+{
+    struct vector at;
+
+    vector_copy(&at, &q->read);
+    list_each(node, &q->open)
+    {
+        exclude(&at, list_entry(node, struct sink_item, in_order));
+    }
+    list_each(node, &q->shed)
+    {
+        vector_limit(&at, list_entry(node, struct sink_lane, in_shed)->had);
+    }
+    vector_merge(&at, &q->cursor);
+    vector_copy(&q->cursor, &at);
+    return &q->cursor;
+}
+
+/* A shed lane counts against the queue's size, as it may have no item. */
+static size_t shed_bytes(const struct vector *had)
+{
+    return had != NULL ? sizeof(struct sink_lane) + vector_bytes(had) : 0;
+}
+
+static void set_had(struct sink_queue *q,
+                    struct sink_lane *lane,
+                    const struct vector *had,
+                    uint64_t place)
+{
+    q->bytes += shed_bytes(had) - shed_bytes(lane->had);
+    free(lane->had);
+    lane->had = had != NULL ? vector_compact(had) : NULL;
+    lane->place = place;
+    list_remove(&lane->in_shed);
+    if (had != NULL) {
+        list_push_back(&q->shed, &lane->in_shed);
+    }
+}
+
+void sink_queue_shed(struct sink_queue *q, struct sink_lane *lane)
+{
+    size_t position = 0;
+    bool freed = false;
+    struct vector had;
+
+    vector_copy(&had, lane->had != NULL ? lane->had : &q->read);
+    list_each_safe(node, &lane->items)
+    {
+        struct sink_item *item = item_at(node);
+
+        if (position++ >= lane->taken_count && item->number > 0 &&
+            !is_gap(item)) {
+            exclude(&had, item);
+            end_wait(q, item);
+            free_item(q, item);
+            freed = true;
+        }
+    }
+    if (freed) {
+        set_had(q, lane, &had, 0);
+    }
+}
+
+struct sink_lane *sink_queue_drained(struct sink_queue *q)
+{
+    return list_empty(&q->drained) ||
+                   q->refilled_bytes >= SINK_QUEUE_REFILL_BYTES_MAX
+               ? NULL
+               : lane_at(q->drained.next);
+}
+
+bool sink_queue_refill(struct sink_queue *q,
+                       struct sink_lane *lane,
+                       uint64_t now_ms,
+                       struct event *event)
+{
+    struct sink_item *item;
+
+    if (event->channel.len > 0 && !covers(&q->read, event)) {
+        event_unref(event);
+        return false;
+    }
+    item = enter_open(q, lane_of(q, event->channel), now_ms, event, lane->had);
+    item->refilled = true;
+    q->refilled_bytes += size_of(item);
+    return true;
+}
+
+void sink_queue_refilled(struct sink_queue *q,
+                         struct sink_lane *lane,
+                         const struct vector *at,
+                         uint64_t place)
+{
+    set_had(q, lane, at, place);
+    list_remove(&lane->in_turn);
+    settle_lane(q, lane);
 }

@@ -1,8 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What a sink has read and its cursor has not passed. Events leave by channel:
- * while some of a channel are taken, no others of it are. They may be finished
- * in any order, and the cursor follows the oldest that is not. A gap leaves
- * alone, behind all before it and before all behind it. */
+/* The events that a sink has read and not yet delivered, in one lane for each
+ * channel. While some events of a lane are taken, no others of it can be. They
+ * may be finished in any order, and the cursor stays before all that are not.
+ *
+ * A gap is taken alone, after the events before it and before those after it.
+ *
+ * A lane that cannot deliver may be *shed*: it frees its waiting events,
+ * ignores new ones and remembers only where they begin in the log. Once it is
+ * empty, the caller *refills* it from there, a page at a time, until it has
+ * caught up with the other lanes. */
 #ifndef NODE_SINK_SINK_QUEUE_H
 #define NODE_SINK_SINK_QUEUE_H
 
@@ -11,31 +17,46 @@
 #include "base/event/event.h"
 #include "base/event/vector.h"
 
-/* Above it no more is read: the log is the queue. */
+/* Above these sizes no more is read: the log is the queue. */
 #define SINK_QUEUE_BYTES_MAX ((size_t)8 << 20)
+#define SINK_QUEUE_REFILL_BYTES_MAX ((size_t)4 << 20)
 
-struct sink_lane;
+struct sink_lane {
+    struct map_node node; /* by channel */
+    struct list items;    /* those that are taken come first */
+    struct list in_turn;  /* in `ready`, `blocked` or `drained`, or in none */
+    struct list in_shed;
+    size_t taken_count;
+    struct vector *had; /* if shed: later events are only in the log */
+    uint64_t place;     /* where to read them; 0: not known */
+};
 
 struct sink_item {
     struct list in_order;
     struct list in_lane;
     struct sink_lane *lane;
-    struct event *event; /* NULL: it only moves the cursor */
-    struct vector *at;   /* where that is behind it; NULL: at the event */
-    uint64_t number;     /* from 1; 0: it was parked, and has no turn */
+    struct event *event;
+    struct vector *before; /* of a gap: the cursor while it is unfinished */
+    uint64_t number;       /* from 1; 0: a parked event, which has no turn */
     uint64_t read_ms;
-    bool finished;
+    bool refilled;
 };
 
 struct sink_queue {
-    struct vector cursor;
-    struct list open;  /* in the order of the log, as the next */
-    struct list held;  /* from a gap on, or behind one that is open */
-    struct list again; /* that were parked */
+    struct vector read;   /* how far the log has been read */
+    struct vector cursor; /* as of the last sink_queue_cursor() */
+    struct list open;     /* items, by number */
+    struct list again;    /* items that were parked */
     struct map lanes;
-    struct list ready; /* lanes with events, of which none is taken */
+    struct list ready;     /* lanes with events, of which none is taken */
+    struct list blocked;   /* the same, but their turn has not come */
+    struct list drained;   /* shed lanes without events */
+    struct list shed;      /* all shed lanes */
+    struct sink_item *gap; /* the first that is unfinished, or NULL */
+    bool gap_passes;       /* it need not wait for earlier events */
     size_t bytes;
-    size_t waiting_count; /* in lanes and not taken */
+    size_t refilled_bytes; /* of those */
+    size_t waiting_count;  /* in lanes and not taken */
     size_t waiting_bytes;
     uint64_t last_number;
     uint64_t taken_number; /* the highest that ever was */
@@ -47,31 +68,67 @@ void sink_queue_init(struct sink_queue *q,
                      uint64_t seed);
 void sink_queue_done(struct sink_queue *q);
 
-/* The next of the log: an event, which is taken over; a gap, with the cursor
- * behind it; or a cursor alone. */
+/* Add the next of the log: an event, which the queue then owns; a gap, with the
+ * cursor after it; or a cursor alone. */
 void sink_queue_add(struct sink_queue *q,
                     uint64_t now_ms,
                     struct event *event,
                     const struct vector *at);
 
-/* One that was parked; taken over. */
+/* Add an event that was parked; the queue then owns it. */
 void sink_queue_add_again(struct sink_queue *q, struct event *event);
 
-/* The one that would be taken first, and the one that holds the cursor; NULL.
+/* Whether the caller must stop reading the log. */
+bool sink_queue_full(const struct sink_queue *q);
+
+/* The item that would be taken first, and the oldest unfinished one; or NULL.
  */
 const struct sink_item *sink_queue_next(struct sink_queue *q);
 const struct sink_item *sink_queue_oldest(const struct sink_queue *q);
 
-/* Take as many as fit, one at least if there is a next; returns how many. */
+/* Make the lane that became ready last the next to be taken. Returns how many
+ * items it has, up to `count_max`. The queue must have a next item. */
+size_t sink_queue_prefer_newest(struct sink_queue *q, size_t count_max);
+
+/* Take as many as fit, one at least if there is a next; returns how many. The
+ * items of one lane are adjacent. */
 size_t sink_queue_take(struct sink_queue *q,
                        size_t count_max,
                        size_t bytes_max,
                        struct sink_item **ret);
 
-/* One that was taken waits again: the last of those first. */
+/* A taken item waits again. Return the last of a lane first. */
 void sink_queue_return(struct sink_queue *q, struct sink_item *item);
 
-/* One that was taken needs nothing more, and may be freed by this. */
+/* A taken item needs nothing more, and is freed. */
 void sink_queue_finish(struct sink_queue *q, struct sink_item *item);
+
+/* All events before the gap are failing. If other channels wait behind the gap,
+ * let it go first. */
+void sink_queue_pass_gap(struct sink_queue *q);
+
+/* Compute the cursor, which never moves back. This visits every item. */
+const struct vector *sink_queue_cursor(struct sink_queue *q);
+
+/* Shed a lane that has taken items, if it also has waiting ones. */
+void sink_queue_shed(struct sink_queue *q, struct sink_lane *lane);
+
+/* A shed lane that needs a page now, or NULL. It stays valid until
+ * sink_queue_refilled(). */
+struct sink_lane *sink_queue_drained(struct sink_queue *q);
+
+/* Add the next event of that lane, or a gap in it; the queue then owns it.
+ * False: the lane has caught up, and the event will come by sink_queue_add().
+ */
+bool sink_queue_refill(struct sink_queue *q,
+                       struct sink_lane *lane,
+                       uint64_t now_ms,
+                       struct event *event);
+
+/* The page has ended at that cursor and place; NULL: the lane has caught up. */
+void sink_queue_refilled(struct sink_queue *q,
+                         struct sink_lane *lane,
+                         const struct vector *at,
+                         uint64_t place);
 
 #endif

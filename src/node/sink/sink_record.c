@@ -72,6 +72,13 @@ size_t sink_record_count(const struct sink_record *r, const char *kind)
     return registry_count(r->shard->options.registry, key_of(r, kind, "", key));
 }
 
+bool sink_record_any(const struct sink_record *r, const char *kind)
+{
+    char id[REGISTRY_KEY_BYTES_MAX] = "";
+
+    return sink_record_next(r, kind, id);
+}
+
 static struct buffer new_value(void)
 {
     struct buffer value;
@@ -174,20 +181,49 @@ void sink_record_put_begin(const struct sink_record *r, const struct vector *at)
     sink_record_put(r, SINK_RECORD_BEGIN, "", buffer_view(&value));
 }
 
+/* Into `size` bytes that are zero. */
+static bool take_text(struct bytes *rest, char *ret, size_t size)
+{
+    struct bytes text;
+
+    if (!bytes_take_blob(rest, &text)) {
+        return false;
+    }
+    memcpy(ret, text.data, smaller(text.len, size - 1));
+    return true;
+}
+
+static void take_blockers(struct bytes rest, struct sink_lease *ret)
+{
+    for (; ret->blocker_count < SINK_RECORD_BLOCKERS_MAX;
+         ret->blocker_count++) {
+        struct sink_blocker *b = &ret->blockers[ret->blocker_count];
+
+        if (!take_text(&rest, b->id, sizeof(b->id)) ||
+            !take_text(&rest, b->channel, sizeof(b->channel)) ||
+            !bytes_take_u16(&rest, &b->status) ||
+            !bytes_take_u64(&rest, &b->failures)) {
+            return;
+        }
+    }
+}
+
 uint64_t sink_record_lease(const struct sink_record *r, struct sink_lease *ret)
 {
     CLEANUP(buffer_done) struct buffer value = new_value();
     uint64_t version = sink_record_get(r, SINK_RECORD_LEASE, "", &value);
     struct bytes rest = buffer_view(&value);
-    struct bytes failure;
+    struct bytes blockers;
 
     *ret = (struct sink_lease){0};
     if (bytes_take_u64(&rest, &ret->node) &&
         bytes_take_u64(&rest, &ret->lag_ms) &&
-        bytes_take_blob(&rest, &failure)) {
-        memcpy(ret->failure,
-               failure.data,
-               smaller(failure.len, sizeof(ret->failure) - 1));
+        take_text(&rest, ret->failure, sizeof(ret->failure)) &&
+        bytes_take_u64(&rest, &ret->retry_after_ms) &&
+        bytes_take_u64(&rest, &ret->next_try_ms) &&
+        bytes_take_u64(&rest, &ret->blocked_count) &&
+        bytes_take_blob(&rest, &blockers)) {
+        take_blockers(blockers, ret);
     }
     return version;
 }
@@ -196,10 +232,21 @@ void sink_record_put_lease(const struct sink_record *r,
                            const struct sink_lease *lease)
 {
     CLEANUP(buffer_done) struct buffer value = new_value();
+    CLEANUP(buffer_done) struct buffer blockers = new_value();
 
+    for (size_t i = 0; i < lease->blocker_count; i++) {
+        buffer_blob(&blockers, bytes_text(lease->blockers[i].id));
+        buffer_blob(&blockers, bytes_text(lease->blockers[i].channel));
+        buffer_u16(&blockers, lease->blockers[i].status);
+        buffer_u64(&blockers, lease->blockers[i].failures);
+    }
     buffer_u64(&value, lease->node);
     buffer_u64(&value, lease->lag_ms);
     buffer_blob(&value, bytes_text(lease->failure));
+    buffer_u64(&value, lease->retry_after_ms);
+    buffer_u64(&value, lease->next_try_ms);
+    buffer_u64(&value, lease->blocked_count);
+    buffer_blob(&value, buffer_view(&blockers));
     sink_record_put(r, SINK_RECORD_LEASE, "", buffer_view(&value));
 }
 
@@ -240,4 +287,26 @@ void sink_record_put_parked(const struct sink_record *r,
     check(!value.overflowed);
     sink_record_id(event, id);
     sink_record_put(r, SINK_RECORD_PARKED, id, buffer_view(&value));
+}
+
+bool sink_record_can_park(const struct sink_record *r,
+                          const char *id,
+                          size_t count_max)
+{
+    return sink_record_get(r, SINK_RECORD_PARKED, id, NULL) != 0 ||
+           (sink_record_count(r, SINK_RECORD_PARKED) < count_max &&
+            registry_bytes(r->shard->options.registry) < SINK_RECORD_BYTES_MAX);
+}
+
+void sink_record_unpark(const struct sink_record *r, const struct event *event)
+{
+    char id[TEXT_UUID_LEN + 1];
+
+    sink_record_id(event, id);
+    if (sink_record_get(r, SINK_RECORD_RETRY, id, NULL) != 0) {
+        sink_record_remove(r, SINK_RECORD_RETRY, id);
+    }
+    if (sink_record_get(r, SINK_RECORD_PARKED, id, NULL) != 0) {
+        sink_record_remove(r, SINK_RECORD_PARKED, id);
+    }
 }

@@ -8,6 +8,9 @@
  *     parked/NAME/ID    an event that its backend would not take
  *     retry/NAME/ID     that is to be tried again
  *     ~lease/NAME/      who works it, and how that goes
+ *     ~resume/NAME/     an operator has ended its waits
+ *     ~skip/NAME/ID     an operator wants that event parked, or "all" that
+ * block
  *
  * What operators say and what workers say has keys apart, so that neither
  * undoes the other. Of two workers' cursors either may win: both are true. */
@@ -31,6 +34,9 @@ struct shard;
 #define SINK_RECORD_PARKED "parked"
 #define SINK_RECORD_RETRY "retry"
 #define SINK_RECORD_LEASE "~lease"
+#define SINK_RECORD_RESUME "~resume"
+#define SINK_RECORD_SKIP "~skip"
+#define SINK_RECORD_SKIP_ALL "all"
 
 /* Above this size of the registry nothing is parked. */
 #define SINK_RECORD_BYTES_MAX ((size_t)32 << 20)
@@ -57,6 +63,7 @@ bool sink_record_next(const struct sink_record *r,
                       const char *kind,
                       char id[REGISTRY_KEY_BYTES_MAX]);
 size_t sink_record_count(const struct sink_record *r, const char *kind);
+bool sink_record_any(const struct sink_record *r, const char *kind);
 
 /* The definition that the node's own file has; len 0: none. */
 struct bytes sink_record_filed(const struct sink_record *r);
@@ -83,10 +90,27 @@ void sink_record_put_cursor(const struct sink_record *r,
 void sink_record_put_begin(const struct sink_record *r,
                            const struct vector *at);
 
+#define SINK_RECORD_BLOCKERS_MAX 10
+
+/* An event that fails alone, and so blocks its channel. */
+struct sink_blocker {
+    char id[TEXT_UUID_LEN + 1];
+    char channel[CHANNEL_NAME_BYTES_MAX + 1]; /* "": it is a gap */
+    uint16_t status;                          /* 0: no response */
+    uint64_t failures;
+};
+
 struct sink_lease {
     uint64_t node; /* 0: nobody has it */
     uint64_t lag_ms;
     char failure[CALL_FAILURE_BYTES_MAX]; /* "": it is well */
+
+    /* Older nodes leave the rest zero. */
+    uint64_t retry_after_ms; /* left of a wait for Retry-After */
+    uint64_t next_try_ms;    /* until the next retry */
+    uint64_t blocked_count;  /* of all blocking events */
+    size_t blocker_count;
+    struct sink_blocker blockers[SINK_RECORD_BLOCKERS_MAX]; /* the oldest */
 };
 
 /* Returns what registry_get() does. */
@@ -105,5 +129,13 @@ struct event *sink_record_parked(const struct sink_record *r,
 void sink_record_put_parked(const struct sink_record *r,
                             const struct event *event,
                             uint16_t status);
+
+/* Whether there is room to park that event, beside at most `count_max`. */
+bool sink_record_can_park(const struct sink_record *r,
+                          const char *id,
+                          size_t count_max);
+
+/* The event is delivered: it is not parked or to be retried any more. */
+void sink_record_unpark(const struct sink_record *r, const struct event *event);
 
 #endif

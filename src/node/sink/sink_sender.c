@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A batch that waits keeps its place among those that may be out, so a backend
- * that is down is asked by no more than those. */
+/* A batch that waits for a retry holds no slot, only its channels. */
 #include "src/node/sink/sink_sender.h"
 
 #include "base/alloc.h"
@@ -9,28 +8,17 @@
 #include "base/event/event.h"
 #include "base/hash.h"
 #include "base/larger.h"
-#include "base/splitmix.h"
 #include "base/text.h"
-#include "cluster/shared/registry.h"
 #include "proto/bridge/webhook.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/control/shard_options.h"
+#include "src/node/sink/sink_blame.h"
 
 #include <stdio.h>
-#include <stdlib.h>
+#include <string.h>
 
-#define TELL_INTERVAL_MS 60000
-
-struct sink_batch {
-    struct list node;
-    struct sink_sender *sender;
-    uint64_t due_ms; /* MOMENT_NEVER: it is out */
-    bool failed;
-    unsigned waits; /* for its backoff */
-    unsigned tries; /* in which its one event was refused */
-    size_t count;
-    struct sink_item *items[];
-};
+#define TELL_FAILURE_INTERVAL_MS 60000
+#define TELL_RECOVERY_INTERVAL_MS 10000
 
 void sink_sender_init(struct sink_sender *s,
                       const struct sink_record *record,
@@ -44,27 +32,26 @@ void sink_sender_init(struct sink_sender *s,
         .options = options,
         .backend = backend_new(record->name, "sink", &options->backend),
         .due_ms = MOMENT_NEVER,
-        .random = hash_seeded(bytes_text(record->name), seed),
         .delivered = cursor->delivered,
         .gaps = cursor->gaps,
     };
     sink_queue_init(&s->queue, &cursor->at, seed);
-    list_init(&s->batches);
-}
-
-static struct sink_batch *batch_at(struct list *node)
-{
-    return list_entry(node, struct sink_batch, node);
+    sink_batch_init(&s->batches, &s->queue);
+    sink_pace_init(
+        &s->pace, options, hash_seeded(bytes_text(record->name), seed));
 }
 
 void sink_sender_done(struct sink_sender *s)
 {
-    list_each_safe(node, &s->batches)
-    {
-        free(batch_at(node));
-    }
+    sink_batch_done(&s->batches);
     sink_queue_done(&s->queue);
+    event_unref(s->sample);
     backend_unref(s->backend);
+}
+
+static uint64_t now_of(const struct sink_sender *s)
+{
+    return s->record->shard->now.mono_ms;
 }
 
 static void tell(const struct sink_sender *s,
@@ -74,122 +61,182 @@ static void tell(const struct sink_sender *s,
     shard_tell(s->record->shard, news, s->record->name, text);
 }
 
-static void note_recovery(struct sink_sender *s)
+static enum sink_pace_kind kind_of(const struct sink_batch *b)
 {
-    list_each(node, &s->batches)
-    {
-        if (batch_at(node)->failed) {
-            return;
-        }
-    }
-    s->failure[0] = '\0';
-    if (s->told) {
-        s->told = false;
-        tell(s, SHARD_SINK_RECOVERED, "no retries are pending");
+    return b->past.failures > 0 ? SINK_PACE_RETRY : SINK_PACE_FIRST;
+}
+
+static void finish(struct sink_sender *s, struct sink_batch *b)
+{
+    const struct sink_item *first = b->items[0];
+
+    s->gaps += first->event->channel.len == 0 && first->number > 0;
+    sink_batch_finish(&s->batches, b);
+    if (list_empty(&s->batches.failed)) {
+        s->failure[0] = '\0';
+        s->unanswered = 0;
     }
 }
 
-static void finish(struct sink_batch *b, bool delivered)
+/* Any event may be parked from an earlier try, by this node or another. */
+static void take_success(struct sink_sender *s, struct sink_batch *b)
 {
-    struct sink_sender *s = b->sender;
-    char id[TEXT_UUID_LEN + 1];
+    struct event *last = b->items[b->count - 1]->event;
+    enum sink_pace_kind kind = kind_of(b);
+    bool any_parked = sink_record_any(s->record, SINK_RECORD_PARKED);
 
     for (size_t i = 0; i < b->count; i++) {
-        struct sink_item *item = b->items[i];
-        bool gap = item->event->channel.len == 0;
-
-        s->gaps += gap && item->number > 0;
-        s->delivered += delivered && !gap;
-        shard_count(s->record->shard, sink_events, delivered && !gap);
-        if (item->number == 0) {
-            sink_record_id(item->event, id);
-            sink_record_remove(s->record, SINK_RECORD_RETRY, id);
-            if (delivered) {
-                sink_record_remove(s->record, SINK_RECORD_PARKED, id);
-            }
+        if (any_parked || b->items[i]->number == 0) {
+            sink_record_unpark(s->record, b->items[i]->event);
         }
-        sink_queue_finish(&s->queue, item);
     }
-    list_remove(&b->node);
-    s->batch_count--;
-    if (b->failed) {
-        note_recovery(s);
+    if (last->channel.len > 0) {
+        s->delivered += b->count;
+        shard_count(s->record->shard, sink_events, b->count);
+        event_unref(s->sample);
+        s->sample = event_ref(last);
     }
-    free(b);
+    s->accepted = larger(s->accepted, b->request);
+    s->parked_run = 0;
+    s->unanswered = 0;
+    sink_pace_grow(&s->pace, b->count, now_of(s) - b->sent_ms);
+    finish(s, b);
+    s->recovered = list_empty(&s->batches.failed);
+    sink_pace_succeeded(&s->pace, kind, !s->recovered);
 }
 
-/* False: there is no room. It is in the registry before the cursor passes it.
- */
-static bool park(struct sink_batch *b, int status)
+/* False: there is no room. The event is in the registry before the cursor
+ * passes it. */
+static bool park(struct sink_sender *s, struct sink_batch *b)
 {
-    struct sink_sender *s = b->sender;
-    struct shard *shard = s->record->shard;
+    const struct sink_item *item = b->items[0];
+    bool skipped = b->past.skipped;
+    char id[TEXT_UUID_LEN + 1];
 
-    if (b->items[0]->number > 0) {
-        if (sink_record_count(s->record, SINK_RECORD_PARKED) >=
-                s->options->parked_max ||
-            registry_bytes(shard->options.registry) >= SINK_RECORD_BYTES_MAX) {
-            (void)snprintf(
-                s->failure,
-                sizeof(s->failure),
-                "the response has status %d, and parked_max is reached",
-                status);
-            return false;
-        }
-        sink_record_put_parked(s->record, b->items[0]->event, (uint16_t)status);
+    sink_record_id(item->event, id);
+    if (item->number == 0) {
+        sink_record_remove(s->record, SINK_RECORD_RETRY, id);
+    } else if (sink_record_can_park(s->record,
+                                    id,
+                                    skipped ? SIZE_MAX
+                                            : s->options->parked_max)) {
+        sink_record_put_parked(s->record, item->event, b->past.status);
+        s->parked_run++;
+    } else {
+        (void)snprintf(s->failure,
+                       sizeof(s->failure),
+                       "the response has status %d, and parked_max is reached",
+                       b->past.status);
+        return false;
     }
-    tell(s, SHARD_SINK_PARKED, s->failure);
-    finish(b, false);
+    tell(s, SHARD_SINK_PARKED, skipped ? "skipped by an operator" : s->failure);
+    finish(s, b);
     return true;
 }
 
-/* Doubled each time, and anywhere in its upper half. */
-static uint64_t backoff_ms(struct sink_batch *b)
+static uint64_t retry_after_ms(const struct sink_sender *s,
+                               const struct call *call)
 {
-    const struct sink_options *o = b->sender->options;
-    uint64_t ms =
-        smaller(o->retry_min_ms << smaller(b->waits++, 32), o->retry_max_ms);
-
-    return ms - splitmix_below(&b->sender->random, ms / 2 + 1);
+    return now_of(s) + smaller(call->retry_after_ms, SINK_WAIT_MS_MAX);
 }
 
-static bool blames_events(const struct call *call)
+/* The effects of any failed request on the sink as a whole. */
+static void note_failure(struct sink_sender *s,
+                         enum sink_pace_kind kind,
+                         const struct call *call)
 {
-    int status = call->status;
-
-    return call->retry_after_ms == 0 &&
-           (status == 400 || status == 409 || status == 413 || status == 422 ||
-            status == 500);
-}
-
-static void take_failure(struct sink_batch *b, const struct call *call)
-{
-    struct sink_sender *s = b->sender;
-    uint64_t now_ms = s->record->shard->now.mono_ms;
-
-    b->failed = true;
     shard_count(s->record->shard, sink_failures, 1);
-    s->hold_ms = larger(
-        s->hold_ms, now_ms + smaller(call->retry_after_ms, SINK_WAIT_MS_MAX));
+    sink_pace_failed(&s->pace, kind, now_of(s), sink_blame_outage(call));
+    s->recovered = false;
+    if (!s->told_failure || now_of(s) >= s->tell_failure_ms) {
+        s->told_failure = true;
+        s->tell_failure_ms = now_of(s) + TELL_FAILURE_INTERVAL_MS;
+        tell(s, SHARD_SINK_FAILED, s->failure);
+    }
     if (call->status == 410 && !s->paused) {
         s->paused = true;
         sink_record_put(
             s->record, SINK_RECORD_PAUSED, "", bytes_text(s->failure));
         tell(s, SHARD_SINK_PAUSED, s->failure);
-    } else if (blames_events(call) && b->count > 1) {
-        for (size_t half = b->count / 2; b->count > half;) {
-            sink_queue_return(&s->queue, b->items[--b->count]);
-        }
-        b->waits = 0;
-    } else if (blames_events(call) && ++b->tries >= s->options->tries_max &&
-               park(b, call->status)) {
+    }
+}
+
+/* After one failure that blames nothing, the same request is repeated. */
+static void defer(struct sink_sender *s,
+                  struct sink_batch *b,
+                  const struct call *call)
+{
+    size_t parts = sink_blame_refusal(b, call) || b->past.failures > 1 ? 2 : 1;
+    uint64_t due_ms;
+
+    if (sink_blame_timeout(call, now_of(s) - b->sent_ms) ||
+        call->status == 413) {
+        sink_pace_shrink(&s->pace, b->count);
+        parts = 4;
+    }
+    if (parts > 1 && b->count > 1) {
+        b->past.waits = 0;
+        b->past.suspect = false;
+    }
+    /* Other channels go first after Retry-After, to show whom it meant. */
+    due_ms = retry_after_ms(s, call) +
+             sink_pace_backoff_ms(&s->pace, b->past.waits++);
+    sink_batch_defer(&s->batches, b, parts, due_ms);
+}
+
+static void want_check(struct sink_sender *s)
+{
+    if (s->sample != NULL && s->check == SINK_CHECK_NONE) {
+        s->check = SINK_CHECK_WANTED;
+    }
+}
+
+/* Another node would do no better with a batch that is too large, or with an
+ * event that breaks the connection. A check rules both out. */
+static void count_unanswered(struct sink_sender *s,
+                             const struct sink_batch *b,
+                             const struct call *call)
+{
+    if (b->past.suspect || (s->sample == NULL && b->count > 1 &&
+                            sink_blame_timeout(call, now_of(s) - b->sent_ms))) {
         return;
     }
-    b->due_ms = now_ms + backoff_ms(b);
-    if (now_ms >= s->tell_ms) {
-        s->tell_ms = now_ms + TELL_INTERVAL_MS;
-        s->told = true;
-        tell(s, SHARD_SINK_FAILED, s->failure);
+    s->unanswered = call->status == 0 ? s->unanswered + 1 : 0;
+    if (s->unanswered == SINK_SENDER_UNANSWERED_MIN &&
+        s->record->shard->options.clustered) {
+        want_check(s);
+    }
+}
+
+static void take_failure(struct sink_sender *s,
+                         struct sink_batch *b,
+                         const struct call *call)
+{
+    struct sink_batch_past *past = &b->past;
+    bool lone = sink_batch_is_lone(b);
+    enum sink_blame blame =
+        sink_blame_event(b, call, s->options->tries_max, s->parked_run);
+
+    note_failure(s, kind_of(b), call);
+    if (past->failures++ == 0) {
+        s->first_failed = true;
+    } else {
+        /* Retries that hang get at most half of a contended slot's time. */
+        s->retry_ms = now_of(s) + (now_of(s) - b->sent_ms);
+    }
+    past->lone_failures += lone;
+    past->status = (uint16_t)call->status;
+    past->failed_after = s->requests;
+    past->suspect |= past->vouched;
+    if (!lone || !past->suspect) {
+        s->pace.hold_ms = larger(s->pace.hold_ms, retry_after_ms(s, call));
+    }
+    count_unanswered(s, b, call);
+    if (blame == SINK_BLAME_CHECK) {
+        want_check(s);
+    }
+    if ((blame != SINK_BLAME_PARK && !past->skipped) || !park(s, b)) {
+        defer(s, b, call);
     }
 }
 
@@ -200,101 +247,211 @@ static void on_answer(void *owner, const struct call *call)
 
     s->call_count--;
     if (call_succeeded(call, s->failure)) {
-        finish(b, true);
+        take_success(s, b);
     } else {
-        take_failure(b, call);
+        take_failure(s, b, call);
     }
     s->answered(s);
 }
 
-static void send_batch(struct sink_batch *b)
+/* Nothing else was sent meanwhile, so the check has the latest number. */
+static void on_checked(void *owner, const struct call *call)
 {
-    struct sink_sender *s = b->sender;
-    struct shard *shard = s->record->shard;
-    struct call *call = call_new(&shard->calls, s->backend, on_answer, b);
+    struct sink_sender *s = owner;
+    char failure[CALL_FAILURE_BYTES_MAX];
+
+    s->call_count--;
+    s->check = SINK_CHECK_NONE;
+    s->unanswered = call->status == 0 ? s->unanswered : 0;
+    if (call_succeeded(call, failure)) {
+        s->accepted = s->requests;
+        sink_pace_succeeded(&s->pace, SINK_PACE_RETRY, true);
+    } else {
+        shard_count(s->record->shard, sink_failures, 1);
+        sink_pace_failed(
+            &s->pace, SINK_PACE_RETRY, now_of(s), sink_blame_outage(call));
+        s->pace.hold_ms = larger(s->pace.hold_ms, retry_after_ms(s, call));
+    }
+    s->answered(s);
+}
+
+static void send_events(struct sink_sender *s,
+                        struct call *call,
+                        enum sink_pace_kind kind,
+                        const struct event *const *events,
+                        size_t count)
+{
+    webhook_id(events, count, call->id);
+    webhook_print(s->options->format,
+                  s->record->name,
+                  events,
+                  count,
+                  &call->fields,
+                  &call->body);
+    check(!call->fields.overflowed && !call->body.overflowed);
+    s->call_count++;
+    s->requests++;
+    s->retry_next = kind == SINK_PACE_FIRST;
+    sink_pace_sent(&s->pace, kind, now_of(s));
+    shard_count(s->record->shard, sink_requests, 1);
+}
+
+static void send_batch(struct sink_sender *s, struct sink_batch *b)
+{
+    struct call *call =
+        call_new(&s->record->shard->calls, s->backend, on_answer, b);
     AUTO_FREE const struct event **events =
-        alloc_zero(b->count * sizeof(*events));
+        alloc_zero(b->count * sizeof(const struct event *));
 
     for (size_t i = 0; i < b->count; i++) {
         events[i] = b->items[i]->event;
     }
-    webhook_id(events, b->count, call->id);
-    webhook_print(s->options->format,
-                  s->record->name,
-                  events,
-                  b->count,
-                  &call->fields,
-                  &call->body);
-    check(!call->fields.overflowed && !call->body.overflowed);
-    b->due_ms = MOMENT_NEVER;
-    s->call_count++;
-    shard_count(shard, sink_requests, 1);
+    send_events(s, call, kind_of(b), events, b->count);
+    b->sender = s;
+    b->request = s->requests;
+    b->sent_ms = now_of(s);
+    b->past.vouched =
+        b->past.failures > 0 && s->accepted > b->past.failed_after;
 }
 
 /* Whether that time has come; else it is waited for. */
 static bool is_due(struct sink_sender *s, uint64_t ms)
 {
-    if (ms <= s->record->shard->now.mono_ms) {
+    if (ms <= now_of(s)) {
         return true;
     }
     s->due_ms = smaller(s->due_ms, ms);
     return false;
 }
 
-/* NULL: none is to be sent now. */
-static struct sink_batch *next_batch(struct sink_sender *s)
+/* A check directly follows the failure that asked for it. It is left out while
+ * its channel is in flight, which gives the same evidence. */
+static void send_check(struct sink_sender *s)
+{
+    const struct event *sample = s->sample;
+    bool busy = sink_batch_sends(&s->batches, sample->channel);
+
+    if (busy || s->queue.closing) {
+        s->check = SINK_CHECK_NONE;
+    } else if (s->call_count < s->options->backend.concurrency_max &&
+               is_due(s, sink_pace_allowed_ms(&s->pace))) {
+        s->check = SINK_CHECK_SENT;
+        send_events(
+            s,
+            call_new(&s->record->shard->calls, s->backend, on_checked, s),
+            SINK_PACE_RETRY,
+            &sample,
+            1);
+    }
+}
+
+static bool send_retry(struct sink_sender *s)
+{
+    struct sink_batch *b;
+
+    if (s->queue.closing ||
+        !is_due(s,
+                larger(sink_batch_due_ms(&s->batches, now_of(s)),
+                       sink_pace_next_ms(&s->pace, SINK_PACE_RETRY)))) {
+        return false;
+    }
+    b = sink_batch_retry(&s->batches,
+                         s->pace.events_max,
+                         sink_pace_probes(&s->pace, SINK_PACE_RETRY));
+    send_batch(s, b);
+    return true;
+}
+
+/* After a first try has failed, the next is mostly the newest channel alone,
+ * which is the least likely to share the fault. */
+static bool send_first(struct sink_sender *s)
 {
     const struct sink_options *o = s->options;
     struct sink_queue *q = &s->queue;
-    const struct sink_item *next = sink_queue_next(q);
-    size_t count_max = webhook_batches(o->format) ? o->batch_events_max : 1;
-    bool full = q->closing || q->bytes >= SINK_QUEUE_BYTES_MAX ||
+    size_t count_max = s->pace.events_max;
+    bool full = q->closing || sink_queue_full(q) ||
                 q->waiting_count >= count_max ||
                 q->waiting_bytes >= o->batch_bytes_max;
-    struct sink_batch *b;
+    const struct sink_item *next = sink_queue_next(q);
 
-    if (next == NULL || s->batch_count >= o->backend.concurrency_max ||
-        (!full && !is_due(s, next->read_ms + o->batch_wait_ms))) {
-        return NULL;
+    if (next == NULL && list_empty(&s->batches.first_tries)) {
+        sink_queue_pass_gap(q);
+        next = sink_queue_next(q);
     }
-    count_max = smaller(count_max, q->waiting_count);
-    b = alloc_zero(sizeof(*b) + count_max * sizeof(b->items[0]));
-    b->sender = s;
-    b->count = sink_queue_take(q, count_max, o->batch_bytes_max, b->items);
-    list_push_back(&s->batches, &b->node);
-    s->batch_count++;
-    return b;
+    if (next == NULL ||
+        !is_due(s,
+                larger(full ? 0 : next->read_ms + o->batch_wait_ms,
+                       sink_pace_next_ms(&s->pace, SINK_PACE_FIRST)))) {
+        return false;
+    }
+    if (s->first_failed && ++s->detours % 4 != 0) {
+        count_max = sink_queue_prefer_newest(q, count_max);
+    } else if (sink_pace_probes(&s->pace, SINK_PACE_FIRST)) {
+        count_max = 1;
+    }
+    s->first_failed = false;
+    send_batch(s, sink_batch_take(&s->batches, count_max, o->batch_bytes_max));
+    return true;
 }
 
 void sink_sender_pump(struct sink_sender *s)
 {
-    struct sink_batch *b;
+    bool sent = !s->paused;
 
     s->due_ms = MOMENT_NEVER;
-    if (s->paused || !is_due(s, s->hold_ms)) {
-        return;
+    if (s->recovered && s->told_failure && is_due(s, s->tell_recovery_ms)) {
+        s->told_failure = false;
+        s->tell_recovery_ms = now_of(s) + TELL_RECOVERY_INTERVAL_MS;
+        tell(s, SHARD_SINK_RECOVERED, "no retries are pending");
     }
-    list_each(node, &s->batches)
-    {
-        if (!s->queue.closing && is_due(s, batch_at(node)->due_ms)) {
-            send_batch(batch_at(node));
-        }
+    if (sent && s->check == SINK_CHECK_WANTED) {
+        send_check(s);
     }
-    while ((b = next_batch(s)) != NULL) {
-        send_batch(b);
+    while (sent && s->check == SINK_CHECK_NONE) {
+        sent = s->retry_next && now_of(s) >= s->retry_ms
+                   ? send_retry(s) || send_first(s)
+                   : send_first(s) || send_retry(s);
     }
+}
+
+void sink_sender_tend(struct sink_sender *s)
+{
+    struct sink_queue *q = &s->queue;
+
+    if ((sink_queue_full(q) ||
+         q->refilled_bytes >= SINK_QUEUE_REFILL_BYTES_MAX) &&
+        !s->paused) {
+        sink_batch_shed(&s->batches);
+    }
+}
+
+void sink_sender_wake(struct sink_sender *s)
+{
+    sink_pace_wake(&s->pace);
+    sink_batch_wake(&s->batches);
 }
 
 void sink_sender_pause(struct sink_sender *s, bool paused)
 {
     if (s->paused && !paused) {
-        s->hold_ms = 0;
-        list_each(node, &s->batches)
-        {
-            if (batch_at(node)->due_ms != MOMENT_NEVER) {
-                batch_at(node)->due_ms = 0;
+        sink_sender_wake(s);
+    }
+    s->paused = paused;
+}
+
+void sink_sender_skip(struct sink_sender *s, const char *id)
+{
+    list_each_safe(node, &s->batches.failed)
+    {
+        struct sink_batch *b = sink_batch_at(node);
+        char own[TEXT_UUID_LEN + 1];
+
+        sink_record_id(b->items[0]->event, own);
+        if (b->count == 1 && (id == NULL || strcmp(id, own) == 0)) {
+            b->past.skipped = true;
+            if (!sink_batch_in_flight(b)) {
+                (void)park(s, b);
             }
         }
     }
-    s->paused = paused;
 }

@@ -1,39 +1,63 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A sink's requests: batches are made of its queue, sent, and tried again until
- * they are taken or parked. What an answer means:
+/* A sink's requests: the sender makes batches of its queue, sends them, and
+ * retries them until they are delivered or parked.
  *
- *     2xx                        delivered
- *     410                        the sink is paused
- *     400, 409, 413, 422, 500    an event may be at fault: the batch is halved,
- *                                and one that fails alone too often is parked
- *     anything else, or none     the backend is: the same again, for ever */
+ *     2xx                   delivered
+ *     410                   the sink is paused
+ *     400, 409, 413, 422    an event that fails alone tries_max times is parked
+ *     500                   the same, if the receiver accepts other events
+ *     anything else         retried indefinitely
+ *
+ * A batch that keeps failing is split, whatever the cause. When no other event
+ * shows whether the receiver works, the sender *checks* it by repeating the
+ * event that was delivered last, which cannot disturb any channel's order. */
 #ifndef NODE_SINK_SINK_SENDER_H
 #define NODE_SINK_SINK_SENDER_H
 
-#include "base/container/list.h"
 #include "src/node/control/backend.h"
 #include "src/node/control/call.h"
+#include "src/node/sink/sink_batch.h"
 #include "src/node/sink/sink_options.h"
+#include "src/node/sink/sink_pace.h"
 #include "src/node/sink/sink_queue.h"
 #include "src/node/sink/sink_record.h"
+
+/* So many failures without a response make the receiver count as unreachable.
+ */
+#define SINK_SENDER_UNANSWERED_MIN 2
+
+enum sink_check { SINK_CHECK_NONE, SINK_CHECK_WANTED, SINK_CHECK_SENT };
 
 struct sink_sender {
     const struct sink_record *record;
     const struct sink_options *options;
     struct backend *backend;
     struct sink_queue queue;
-    struct list batches; /* out, or waiting for another try */
-    size_t batch_count;
+    struct sink_batches batches;
+    struct sink_pace pace;
     size_t call_count;
     bool paused;
-    uint64_t hold_ms; /* until then nothing is sent: Retry-After */
-    uint64_t due_ms;  /* for sink_sender_pump() */
-    uint64_t random;
+    uint64_t due_ms;      /* for sink_sender_pump() */
+    uint64_t requests;    /* sent so far, which numbers them */
+    uint64_t accepted;    /* the highest number that got a 2xx */
+    bool first_failed;    /* a first try has, since the last was sent */
+    uint64_t detours;     /* first tries that followed such a failure */
+    bool retry_next;      /* first tries and retries take turns, */
+    uint64_t retry_ms;    /* but before this time first tries go first */
+    struct event *sample; /* for checks; NULL: nothing was delivered yet */
+    enum sink_check check;
+    unsigned parked_run; /* events parked since the last delivery */
+    unsigned unanswered; /* failures that suggest an unreachable receiver */
     uint64_t delivered;
     uint64_t gaps;
     char failure[CALL_FAILURE_BYTES_MAX]; /* "": no batch has any */
-    uint64_t tell_ms;                     /* before which no other is logged */
-    bool told;
+
+    /* The log has a line for each failure that follows a recovery, so it is the
+     * line for the recovery that is delayed when a sink flaps. */
+    bool told_failure;
+    bool recovered;
+    uint64_t tell_failure_ms;
+    uint64_t tell_recovery_ms;
     void (*answered)(struct sink_sender *sender); /* after each call */
 };
 
@@ -49,7 +73,17 @@ void sink_sender_done(struct sink_sender *s);
 /* Send what is due, and set `due_ms`. */
 void sink_sender_pump(struct sink_sender *s);
 
-/* Send nothing, or go on, at once then. */
+/* A few times a second: make room if failing channels fill the queue. */
+void sink_sender_tend(struct sink_sender *s);
+
+/* Send nothing, or continue at once. */
 void sink_sender_pause(struct sink_sender *s, bool paused);
+
+/* End the waits for retries and for Retry-After. */
+void sink_sender_wake(struct sink_sender *s);
+
+/* Park the event with this identifier if it is failing alone, or all such
+ * events for NULL. One that is in flight is parked if that request fails. */
+void sink_sender_skip(struct sink_sender *s, const char *id);
 
 #endif

@@ -42,6 +42,36 @@ static void print_state(const struct sink_record *r, struct buffer *out)
     buffer_printf(out, ",\"lag_ms\":%" PRIu64, lease.lag_ms);
 }
 
+/* Why the sink waits, and the events that `weir sink skip` can park. */
+static void print_waits(const struct sink_record *r, struct buffer *out)
+{
+    struct sink_lease lease;
+
+    (void)sink_record_lease(r, &lease);
+    if (lease.retry_after_ms > 0) {
+        buffer_printf(
+            out, ",\"retry_after_ms\":%" PRIu64, lease.retry_after_ms);
+    }
+    if (lease.failure[0] != '\0') {
+        buffer_printf(out, ",\"next_try_ms\":%" PRIu64, lease.next_try_ms);
+    }
+    buffer_printf(
+        out, ",\"blocked\":%" PRIu64 ",\"blocking\":[", lease.blocked_count);
+    for (size_t i = 0; i < lease.blocker_count; i++) {
+        const struct sink_blocker *b = &lease.blockers[i];
+
+        buffer_text(out, i > 0 ? ",{\"identifier\":" : "{\"identifier\":");
+        json_value_quote(bytes_text(b->id), out);
+        buffer_text(out, ",\"channel\":");
+        json_value_quote(bytes_text(b->channel), out);
+        buffer_printf(out,
+                      ",\"status\":%u,\"failures\":%" PRIu64 "}",
+                      b->status,
+                      b->failures);
+    }
+    buffer_u8(out, ']');
+}
+
 static void print_one(void *context,
                       const struct sink_record *r,
                       struct bytes definition)
@@ -58,6 +88,9 @@ static void print_one(void *context,
     buffer_printf(
         l->out, "%s{\"name\":\"%s\"", l->count++ > 0 ? "," : "", r->name);
     print_state(r, l->out);
+    if (l->name != NULL) {
+        print_waits(r, l->out);
+    }
     buffer_printf(l->out,
                   ",\"delivered\":%" PRIu64 ",\"gaps\":%" PRIu64
                   ",\"parked\":%zu,\"from\":\"%s\"",

@@ -11,6 +11,7 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/sink/sink_record.h"
 #include "src/node/sink/sink_work.h"
+#include "src/node/sink/sink_yield.h"
 
 #include <stdlib.h>
 
@@ -18,6 +19,9 @@
 #define RENEW_MS 1000
 #define CLAIM_MS 600      /* for the claims of others to be heard */
 #define UNUSABLE_MS 60000 /* before another try of what could not be begun */
+
+/* The disk counts as full for so long after the log refused a write. */
+#define DISK_FULL_MS 10000
 
 struct sink {
     struct map_node node;
@@ -29,6 +33,7 @@ struct sink {
     uint64_t lease;    /* the version that was seen last, */
     uint64_t lease_ms; /* and since when */
     uint64_t begin_ms; /* not before */
+    struct sink_yield yield;
     struct sink_work *work;
 };
 
@@ -36,6 +41,8 @@ struct sinks {
     struct map by_name;
     struct list all;
     uint64_t tend_ms;
+    uint64_t log_failures; /* that metric, when last read */
+    uint64_t disk_full_ms; /* until then */
 };
 
 static struct sink *sink_at(struct list *entry)
@@ -82,6 +89,7 @@ static void define(void *context,
     if (s == NULL) {
         s = map_add(&table->by_name, sizeof(*s), bytes_text(record->name));
         s->record = *record;
+        s->yield.random = record->shard->options.node;
         buffer_init(&s->definition, REGISTRY_VALUE_BYTES_MAX);
         list_push_back(&table->all, &s->entry);
     }
@@ -108,10 +116,37 @@ static void renew(struct sink *s)
     s->lease_ms = shard->now.mono_ms;
 }
 
+/* Whether the node should keep or claim the lease, as far as its own trouble
+ * goes. A node that is alone has nobody to leave it to. */
+static bool is_fit(struct sink *s, const struct sink_lease *lease, bool vacant)
+{
+    const struct shard *shard = s->record.shard;
+    const struct sink_yield_view view = {
+        .now_ms = shard->now.mono_ms,
+        .holds = s->holds,
+        .vacant = vacant && !s->holds,
+        .failing = lease->failure[0] != '\0',
+        .unreachable = s->work != NULL && sink_work_unreachable(s->work),
+        .disk_full = shard->now.mono_ms < shard->sinks->disk_full_ms,
+    };
+    bool was_leaving = s->yield.leaving;
+    bool fit = !shard->options.clustered || sink_yield_wants(&s->yield, &view);
+
+    if (s->yield.leaving && !was_leaving) {
+        shard_tell(shard,
+                   SHARD_SINK_YIELDED,
+                   s->record.name,
+                   view.disk_full ? "this node's disk is full"
+                                  : "this node gets no response from the "
+                                    "endpoint");
+    }
+    return fit;
+}
+
 /* A holder that has stood still for a whole lease first hears what has become
  * of it meanwhile. One whose lease was removed has another's goodbye to thank.
- */
-static void tend_lease(struct sink *s, bool wanted)
+ * Returns whether the node still wants the lease. */
+static bool tend_lease(struct sink *s, bool wanted)
 {
     const struct shard *shard = s->record.shard;
     uint64_t now_ms = shard->now.mono_ms;
@@ -126,6 +161,7 @@ static void tend_lease(struct sink *s, bool wanted)
     }
     over =
         shard->options.clustered && now_ms - s->lease_ms >= SINK_TABLE_LEASE_MS;
+    wanted &= is_fit(s, &lease, !others || over);
     if (s->holds && (others || over)) {
         s->holds = false;
         s->begin_ms = now_ms + RENEW_MS;
@@ -137,6 +173,7 @@ static void tend_lease(struct sink *s, bool wanted)
         s->begin_ms = now_ms + (shard->options.clustered ? CLAIM_MS : 0);
         renew(s);
     }
+    return wanted;
 }
 
 static void hand_back(struct sink *s)
@@ -166,9 +203,8 @@ static void begin(struct sink *s)
 static void tend(struct sinks *table, struct sink *s)
 {
     const struct shard *shard = s->record.shard;
-    bool wanted = s->defined && !shard->draining;
+    bool wanted = tend_lease(s, s->defined && !shard->draining);
 
-    tend_lease(s, wanted);
     if (s->work != NULL) {
         bool removed =
             !s->defined &&
@@ -193,6 +229,18 @@ static void tend(struct sinks *table, struct sink *s)
     }
 }
 
+static void watch_disk(struct shard *shard)
+{
+    const struct shard_options *o = &shard->options;
+    uint64_t failures =
+        METRICS_SUM(o->all_metrics, o->all_metrics_count, log_failures);
+
+    if (failures != shard->sinks->log_failures) {
+        shard->sinks->log_failures = failures;
+        shard->sinks->disk_full_ms = shard->now.mono_ms + DISK_FULL_MS;
+    }
+}
+
 void sink_table_tick(struct shard *shard)
 {
     struct sinks *table = shard->sinks;
@@ -207,6 +255,7 @@ void sink_table_tick(struct shard *shard)
             sink_at(entry)->defined = false;
         }
         sink_record_each(shard, define, table);
+        watch_disk(shard);
         list_each_safe(entry, &table->all)
         {
             tend(table, sink_at(entry));

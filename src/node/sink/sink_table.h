@@ -3,7 +3,8 @@
  * has. A lease is a record that its holder writes anew every second; when it
  * has not changed for SINK_TABLE_LEASE_MS, by their own clocks, others write
  * theirs, and the one that the registry lets win goes on. There is no vote:
- * nodes that do not hear each other may both work a sink, and never neither.
+ * nodes that do not hear each other may both work a sink, and never neither. A
+ * holder in trouble gives the lease up (sink_yield.h).
  *
  * One shard of a node has a table; for the others all of this does nothing. */
 #ifndef NODE_SINK_SINK_TABLE_H

@@ -24,6 +24,7 @@
 #include "src/node/sink/sink_event.h"
 #include "src/node/sink/sink_options.h"
 #include "src/node/sink/sink_queue.h"
+#include "src/node/sink/sink_refill.h"
 #include "src/node/sink/sink_sender.h"
 
 #include <stdlib.h>
@@ -38,12 +39,21 @@
 struct sink_work {
     struct sink_options options;
     struct sink_sender sender;
+    struct sink_refill refill;
     struct client *client;
     struct subscription *subscription; /* NULL: it stops */
     bool halted;                       /* and not gently */
     uint64_t begin;
+    uint64_t resume; /* the version of that record that was seen last */
     uint64_t quiet_ms;
+    size_t counted_bytes; /* in the metric sink_queue_bytes */
 };
+
+static void count_bytes(struct sink_work *w, size_t bytes)
+{
+    shard_count(w->client->shard, sink_queue_bytes, bytes - w->counted_bytes);
+    w->counted_bytes = bytes;
+}
 
 /* What an operator has said holds for the next request, not the next tending.
  */
@@ -56,7 +66,9 @@ void sink_work_pump(struct sink_work *w)
         w->halted || sink_record_get(r, SINK_RECORD_PAUSED, "", NULL) != 0 ||
             sink_record_get(r, SINK_RECORD_BEGIN, "", NULL) != w->begin);
     sink_sender_pump(&w->sender);
-    w->client->sated = w->sender.queue.bytes >= SINK_QUEUE_BYTES_MAX;
+    sink_refill_pump(&w->refill);
+    count_bytes(w, w->sender.queue.bytes);
+    w->client->sated = sink_queue_full(&w->sender.queue);
 }
 
 static void on_answered(struct sink_sender *sender)
@@ -87,6 +99,25 @@ static void enqueue(struct client *client,
 static void add(struct client *client, struct bytes text)
 {
     enqueue(client, sink_event_parse(text), NULL);
+}
+
+/* A sink that keeps up takes events as a live subscriber does, so it gets those
+ * that leave a small window before it could read them. */
+static bool take(struct client *client, const struct event *event)
+{
+    struct sink_work *w = client->socket;
+    struct event *copy;
+
+    if (sink_queue_full(&w->sender.queue)) {
+        client->sated = true;
+        return false;
+    }
+    copy = event_new(event->channel, event->content);
+    copy->origin = event->origin;
+    copy->sequence = event->sequence;
+    enqueue(client, copy, NULL);
+    w->sender.due_ms = client->shard->now.mono_ms;
+    return true;
 }
 
 static bool gap(struct subscription *s,
@@ -126,6 +157,7 @@ static void end(struct subscription *s, struct moment now, enum problem problem)
 static const struct format format = {
     .print = sink_event_print,
     .cursors = true,
+    .take = take,
     .add = add,
     .gap = gap,
     .page_end = page_end,
@@ -191,6 +223,8 @@ struct sink_work *sink_work_new(const struct sink_record *record,
     w->begin = cursor.begin;
     sink_sender_init(&w->sender, record, &w->options, &cursor);
     w->sender.answered = on_answered;
+    w->resume = sink_record_get(record, SINK_RECORD_RESUME, "", NULL);
+    sink_refill_init(&w->refill, &w->sender);
     w->client = client_new(shard, 0, w);
     w->client->state = CLIENT_STREAM;
     shard->admitted = NULL;
@@ -207,8 +241,10 @@ struct sink_work *sink_work_new(const struct sink_record *record,
 void sink_work_free(struct sink_work *w)
 {
     if (w != NULL) {
+        count_bytes(w, 0);
         subscriber_drop_all(w->client);
         client_free(w->client);
+        sink_refill_done(&w->refill);
         sink_sender_done(&w->sender);
         sink_options_done(&w->options);
         free(w);
@@ -235,10 +271,27 @@ static void take_retries(struct sink_work *w)
     }
 }
 
+static void take_commands(struct sink_work *w)
+{
+    const struct sink_record *record = w->sender.record;
+    uint64_t resume = sink_record_get(record, SINK_RECORD_RESUME, "", NULL);
+    char id[REGISTRY_KEY_BYTES_MAX] = "";
+
+    if (resume != w->resume) {
+        w->resume = resume;
+        sink_sender_wake(&w->sender);
+    }
+    while (sink_record_next(record, SINK_RECORD_SKIP, id)) {
+        sink_sender_skip(&w->sender,
+                         strcmp(id, SINK_RECORD_SKIP_ALL) == 0 ? NULL : id);
+        sink_record_remove(record, SINK_RECORD_SKIP, id);
+    }
+}
+
 static void keep_cursor(struct sink_work *w)
 {
-    const struct sink_sender *s = &w->sender;
-    const struct vector *mine = &s->queue.cursor;
+    struct sink_sender *s = &w->sender;
+    const struct vector *mine = sink_queue_cursor(&s->queue);
     uint64_t now_ms = w->client->shard->now.mono_ms;
     struct sink_cursor kept;
 
@@ -268,9 +321,15 @@ bool sink_work_tend(struct sink_work *w, bool keeps_cursor)
 {
     struct sink_sender *s = &w->sender;
 
-    if (w->subscription != NULL && w->subscription->replay == NULL &&
-        sink_queue_oldest(&s->queue) == NULL) {
-        vector_copy(&s->queue.cursor, &w->client->shard->fanout->vector);
+    if (w->refill.failed) {
+        sink_work_stop(w, true);
+    }
+    if (w->subscription != NULL && w->subscription->replay == NULL) {
+        vector_copy(&s->queue.read, &w->client->shard->fanout->vector);
+    }
+    if (w->subscription != NULL) {
+        take_commands(w);
+        sink_sender_tend(s);
     }
     if (keeps_cursor) {
         keep_cursor(w);
@@ -278,13 +337,70 @@ bool sink_work_tend(struct sink_work *w, bool keeps_cursor)
     if (w->subscription != NULL && list_empty(&s->queue.again)) {
         take_retries(w);
     }
-    sink_work_pump(w);
+    on_answered(s);
     return w->subscription != NULL || s->call_count > 0;
 }
 
 uint64_t sink_work_due_ms(const struct sink_work *w)
 {
     return w->sender.due_ms;
+}
+
+bool sink_work_unreachable(const struct sink_work *w)
+{
+    return !w->sender.paused &&
+           w->sender.unanswered >= SINK_SENDER_UNANSWERED_MIN;
+}
+
+static struct sink_blocker blocker_of(const struct sink_batch *b)
+{
+    const struct event *event = b->items[0]->event;
+    struct sink_blocker blocker = {.status = b->past.status,
+                                   .failures = b->past.failures};
+
+    sink_record_id(event, blocker.id);
+    memcpy(blocker.channel,
+           event->channel.data,
+           smaller(event->channel.len, sizeof(blocker.channel) - 1));
+    return blocker;
+}
+
+/* Keep the oldest, in order: identifiers sort by time. */
+static void add_blocker(struct sink_lease *lease, struct sink_blocker blocker)
+{
+    size_t i = lease->blocker_count;
+
+    lease->blocked_count++;
+    lease->blocker_count = smaller(i + 1, SINK_RECORD_BLOCKERS_MAX);
+    for (; i > 0 && strcmp(blocker.id, lease->blockers[i - 1].id) < 0; i--) {
+        if (i < SINK_RECORD_BLOCKERS_MAX) {
+            lease->blockers[i] = lease->blockers[i - 1];
+        }
+    }
+    if (i < SINK_RECORD_BLOCKERS_MAX) {
+        lease->blockers[i] = blocker;
+    }
+}
+
+static void report_waits(const struct sink_sender *s, struct sink_lease *ret)
+{
+    const struct heap_node *next = heap_first(&s->batches.waiting);
+    uint64_t now_ms = s->record->shard->now.mono_ms;
+    uint64_t next_ms = sink_pace_next_ms(&s->pace, SINK_PACE_RETRY);
+
+    if (s->batches.due.count == 0) {
+        next_ms = larger(next_ms, next != NULL ? next->due : MOMENT_NEVER);
+    }
+    if (next_ms != MOMENT_NEVER) {
+        ret->next_try_ms = next_ms - smaller(next_ms, now_ms);
+    }
+    ret->retry_after_ms = s->pace.hold_ms - smaller(s->pace.hold_ms, now_ms);
+    list_each(node, &s->batches.failed)
+    {
+        if (sink_batch_at(node)->count == 1) {
+            add_blocker(ret, blocker_of(sink_batch_at(node)));
+        }
+    }
 }
 
 void sink_work_report(const struct sink_work *w, struct sink_lease *ret)
@@ -299,4 +415,5 @@ void sink_work_report(const struct sink_work *w, struct sink_lease *ret)
                              now.mono_ms - oldest->read_ms);
     }
     memcpy(ret->failure, w->sender.failure, sizeof(ret->failure));
+    report_waits(&w->sender, ret);
 }

@@ -15,6 +15,8 @@ def answer(request):
                            for event in request.json["events"]]}
     if request.path == "/on_subscribe":
         return None
+    if b"blocker" in request.body:
+        return 429, b"", ("retry-after", 3600)
     return (422 if b"poison" in request.body else 200), b""
 
 
@@ -60,6 +62,11 @@ def sinks(r):
     r.client("sink parked", "json")
     r.client("sink test --json", "json")
     for action in "show", "parked", "test":
+        r.http("POST", "/sinks", {"action": action, "name": "json"})
+    post(r.node, "/default/json", "blocker")
+    until(lambda: "retry_after_ms" in sink(r.node, "show", "json"), "a wait")
+    r.client("sink show --json", "json")
+    for action in "show", "skip":
         r.http("POST", "/sinks", {"action": action, "name": "json"})
 
 

@@ -1,0 +1,119 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Each page is read by a subscription of its own, which ends with it. */
+#include "src/node/sink/sink_refill.h"
+
+#include "proto/appsync/channel_name.h"
+#include "src/node/client/client.h"
+#include "src/node/client/shard_state.h"
+#include "src/node/fanout/fanout_state.h"
+#include "src/node/fanout/format.h"
+#include "src/node/fanout/replay.h"
+#include "src/node/fanout/subscriber.h"
+#include "src/node/sink/sink_event.h"
+
+void sink_refill_init(struct sink_refill *r, struct sink_sender *sender)
+{
+    *r = (struct sink_refill){.sender = sender};
+    r->client = client_new(sender->record->shard, 0, r);
+    r->client->state = CLIENT_STREAM;
+}
+
+void sink_refill_done(struct sink_refill *r)
+{
+    subscriber_drop_all(r->client);
+    client_free(r->client);
+}
+
+static void enqueue(struct client *client, struct event *event)
+{
+    struct sink_refill *r = client->socket;
+
+    r->caught_up |= !sink_queue_refill(
+        &r->sender->queue, r->lane, client->shard->now.mono_ms, event);
+}
+
+static void add(struct client *client, struct bytes text)
+{
+    enqueue(client, sink_event_parse(text));
+}
+
+static bool gap(struct subscription *s,
+                struct moment now,
+                const struct answer_gap *gap)
+{
+    const struct sink_refill *r = s->client->socket;
+    struct shard *shard = s->client->shard;
+
+    (void)now;
+    shard_count(shard, sink_gaps, 1);
+    shard_tell(shard, SHARD_SINK_GAP, r->sender->record->name, gap->reason);
+    enqueue(s->client, sink_event_of_gap(gap));
+    return true;
+}
+
+static bool page_end(struct subscription *s,
+                     struct moment now,
+                     const struct vector *at,
+                     bool present)
+{
+    struct sink_refill *r = s->client->socket;
+
+    (void)now;
+    sink_queue_refilled(&r->sender->queue,
+                        r->lane,
+                        present || r->caught_up ? NULL : at,
+                        s->client->shard->fanout->page.next_place);
+    r->lane = NULL;
+    subscriber_drop(s);
+    r->sender->answered(r->sender);
+    return false;
+}
+
+static void end(struct subscription *s, struct moment now, enum problem problem)
+{
+    struct sink_refill *r = s->client->socket;
+
+    (void)now;
+    (void)problem;
+    r->failed = true;
+    subscriber_drop(s);
+}
+
+static const struct format format = {
+    .print = sink_event_print,
+    .cursors = true,
+    .add = add,
+    .gap = gap,
+    .page_end = page_end,
+    .end = end,
+};
+
+void sink_refill_pump(struct sink_refill *r)
+{
+    struct shard *shard = r->client->shard;
+    const struct shard_lookup *lookup = &shard->options.lookup;
+    struct channel_name channel;
+
+    if (r->lane != NULL || r->sender->queue.closing) {
+        return;
+    }
+    r->lane = sink_queue_drained(&r->sender->queue);
+    if (r->lane != NULL) {
+        struct replay_start start = {.place = r->lane->place};
+
+        vector_copy(&start.at, r->lane->had);
+        if (start.place == 0) {
+            start.place = lookup->seek(lookup->context, &start.at);
+        }
+        r->caught_up = false;
+        channel_name_of(r->lane->node.key, &channel);
+        shard->admitted = NULL;
+        replay_begin(subscriber_add(r->client,
+                                    &format,
+                                    bytes_of(NULL, 0),
+                                    &channel,
+                                    1,
+                                    shard->fanout->place),
+                     &start);
+    }
+}

@@ -1,0 +1,445 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A whole sink against a model of its receiver. All times are simulated. */
+#include "tests/lib/sink_model.h"
+
+#define SECOND UINT64_C(1000)
+#define MINUTE (60 * SECOND)
+#define LARGE 50000
+
+#define MODEL_CASE(name)                    \
+    static void name##_in(struct model *m); \
+    TAP_CASE(name)                          \
+    {                                       \
+        struct model *m = model_new(8, 0);  \
+                                            \
+        name##_in(m);                       \
+        model_free(m);                      \
+    }                                       \
+    static void name##_in(struct model *m)
+
+/* The last is the only one that parks events in an outage. */
+static const int faults[] = {
+    403, 404, 429, 503, MODEL_HANG, MODEL_RESET, 500, 422};
+#define FAULTS (sizeof(faults) / sizeof(faults[0]))
+
+static void act(struct model *m, const char *action)
+{
+    tap_equal(model_admin(m, action), PROBLEM_NONE);
+}
+
+static bool shows(struct model *m, const char *text)
+{
+    act(m, "\"action\":\"show\"");
+    return bytes_contain_text(buffer_view(&m->w->shard->text), text);
+}
+
+static void publish_many(struct model *m, size_t count, size_t channels)
+{
+    for (size_t i = 0; i < count; i++) {
+        (void)model_publish(m, i % channels, MODEL_WELL, 0);
+    }
+}
+
+static void heal_events(struct model *m)
+{
+    for (size_t n = 1; n <= m->count; n++) {
+        m->events[n].fault = MODEL_WELL;
+    }
+}
+
+MODEL_CASE(batches_shrink_for_a_slow_receiver_and_grow_again)
+{
+    m->event_ms = 150;
+    publish_many(m, 300, 1);
+    model_run(m, 90 * SECOND);
+    tap_equal(model_taken_count(m), 300);
+    m->event_ms = 0;
+    publish_many(m, 2000, 1);
+    model_run(m, SECOND);
+    publish_many(m, MODEL_BATCH_MAX, 1);
+    model_run(m, SECOND);
+    tap_equal(m->last_size, MODEL_BATCH_MAX);
+}
+
+MODEL_CASE(batches_grow_again_for_a_receiver_that_is_slow_at_any_size)
+{
+    m->outage = MODEL_HANG;
+    publish_many(m, 3000, 1);
+    model_run(m, MINUTE);
+    tap_equal(m->last_size, 1);
+    m->outage = MODEL_WELL;
+    m->request_ms = MODEL_TIMEOUT_MS * 4 / 5;
+    model_run(m, 3 * MINUTE);
+    tap_equal(model_taken_count(m), 3000);
+}
+
+TAP_CASE(one_failing_event_holds_up_no_channel_of_its_batch)
+{
+    for (size_t f = 0; f < FAULTS; f++) {
+        struct model *m = model_new(8, 0);
+
+        publish_many(m, 30, 30);
+        (void)model_publish(m, 7, faults[f], 0);
+        publish_many(m, 7, 7);
+        model_run(m, 15 * SECOND);
+        tap_equal(model_taken_count(m), 37);
+        model_free(m);
+    }
+}
+
+/* A single slot is shared with requests that hang. */
+TAP_CASE(hundreds_of_failing_channels_hold_up_no_other)
+{
+    for (size_t i = 0; i < 2 * FAULTS; i++) {
+        struct model *m = model_new(i % 2 == 0 ? 8 : 1, 0);
+        size_t n;
+
+        for (size_t channel = 1; channel <= 300; channel++) {
+            (void)model_publish(m, channel, faults[i / 2], 0);
+        }
+        model_run(m, 20 * SECOND);
+        for (int round = 0; round < 40; round++) {
+            n = model_publish(m, 0, MODEL_WELL, 0);
+            model_run(m, i % 2 == 0 ? SECOND : 3 * MODEL_TIMEOUT_MS);
+            tap_check(m->events[n].taken > 0);
+        }
+        model_free(m);
+    }
+}
+
+MODEL_CASE(a_healthy_channel_is_found_amid_a_backlog_of_failing_ones)
+{
+    for (size_t channel = 0; channel < 40; channel++) {
+        (void)model_publish(m, channel, channel == 13 ? MODEL_WELL : 403, 0);
+    }
+    model_run(m, 20 * SECOND);
+    tap_equal(model_taken_count(m), 1);
+}
+
+TAP_CASE(a_receiver_that_is_down_is_only_probed_and_nothing_is_parked)
+{
+    for (size_t f = 0; f < FAULTS - 1; f++) {
+        struct model *m = model_new(8, 0);
+
+        publish_many(m, 5, 5);
+        model_run(m, SECOND);
+        m->outage = faults[f];
+        m->request_count = 0;
+        publish_many(m, 3000, 1000);
+        model_run(m, 10 * SECOND);
+        tap_check(m->request_count <= 90);
+        model_run(m, 10 * MINUTE);
+        m->request_count = 0;
+        model_run(m, MINUTE);
+        tap_check(m->request_count <= 110);
+        m->outage = MODEL_WELL;
+        model_run(m, 35 * SECOND);
+        tap_equal(model_taken_count(m), 3005);
+        tap_equal(model_parked_count(m), 0);
+        model_free(m);
+    }
+}
+
+MODEL_CASE(an_outage_with_status_500_parks_nothing_of_a_single_channel)
+{
+    publish_many(m, 1, 1);
+    model_run(m, SECOND);
+    m->outage = 500;
+    publish_many(m, 20, 1);
+    model_run(m, 30 * MINUTE);
+    tap_equal(model_parked_count(m), 0);
+    m->outage = MODEL_WELL;
+    model_run(m, MINUTE);
+    tap_equal(model_taken_count(m), 21);
+}
+
+MODEL_CASE(a_receiver_that_rejects_everything_gets_only_a_few_events_parked)
+{
+    m->outage = 400;
+    publish_many(m, 50, 1);
+    model_run(m, 30 * MINUTE);
+    tap_equal(model_parked_count(m), 16);
+}
+
+MODEL_CASE(poison_on_the_only_channel_is_parked_after_a_check)
+{
+    publish_many(m, 3, 1);
+    (void)model_publish(m, 0, 500, 0);
+    (void)model_publish(m, 0, 500, 0);
+    publish_many(m, 3, 1);
+    model_run(m, 2 * MINUTE);
+    tap_check(model_parked(m, 4) && model_parked(m, 5));
+    tap_equal(model_taken_count(m), 6);
+    tap_check(m->events[2].taken == 1 && m->events[3].taken > 1);
+}
+
+MODEL_CASE(an_operator_skips_the_event_that_the_sink_shows)
+{
+    char action[96];
+
+    tap_equal(model_admin(m, "\"action\":\"skip\""), PROBLEM_SINK_CONFLICT);
+    (void)model_publish(m, 0, 500, 0);
+    (void)model_publish(m, 1, MODEL_HANG, 0);
+    (void)model_publish(m, 2, 403, 0);
+    (void)model_publish(m, 3, 403, 0);
+    publish_many(m, 4, 4);
+    model_run(m, 10 * MINUTE);
+    tap_check(shows(m, "\"blocked\":4") && shows(m, m->events[1].id));
+    tap_equal(model_taken_count(m) + model_parked_count(m), 0);
+    (void)snprintf(action,
+                   sizeof(action),
+                   "\"action\":\"skip\",\"identifier\":\"%s\"",
+                   m->events[5].id);
+    tap_equal(model_admin(m, action), PROBLEM_SINK_CONFLICT);
+    act(m, "\"action\":\"skip\"");
+    model_run(m, 2 * SECOND);
+    tap_check(model_parked(m, 1) && m->events[5].taken == 1);
+    tap_equal(model_parked_count(m), 1);
+    act(m, "\"action\":\"skip\",\"all\":true");
+    model_run(m, 5 * SECOND);
+    tap_check(model_parked_count(m) == 4 && model_taken_count(m) == 4);
+    tap_check(shows(m, "\"running\""));
+}
+
+MODEL_CASE(an_event_that_a_rewind_delivers_is_no_longer_parked)
+{
+    (void)model_publish(m, 0, 422, 0);
+    model_run(m, MINUTE);
+    tap_check(model_parked(m, 1));
+    heal_events(m);
+    act(m, "\"action\":\"rewind\",\"seconds\":600");
+    model_run(m, SECOND);
+    tap_check(m->events[1].taken == 1 && !model_parked(m, 1));
+}
+
+MODEL_CASE(retry_after_suspends_the_sink_until_it_is_resumed)
+{
+    m->outage = 429;
+    m->retry_after_ms = 60 * MINUTE;
+    publish_many(m, 1, 1);
+    model_run(m, SECOND);
+    m->outage = MODEL_WELL;
+    publish_many(m, 2, 2);
+    model_run(m, MINUTE);
+    tap_check(m->request_count == 1 && shows(m, "\"retry_after_ms\":35"));
+    act(m, "\"action\":\"resume\"");
+    model_run(m, SECOND);
+    tap_equal(model_taken_count(m), 3);
+}
+
+MODEL_CASE(retry_after_for_one_event_stops_suspending_the_others)
+{
+    m->retry_after_ms = 10 * SECOND;
+    (void)model_publish(m, 0, 429, 0);
+    for (int round = 0; round < 60; round++) {
+        size_t n = model_publish(m, 1, MODEL_WELL, 0);
+
+        model_run(m, 2 * SECOND);
+        tap_check(round < 25 || m->events[n].taken == 1);
+    }
+}
+
+TAP_CASE(the_rate_limit_spaces_requests_and_retries)
+{
+    struct model *m = model_new(8, 20);
+
+    model_run(m, MINUTE);
+    m->flakes = 10;
+    publish_many(m, 15000, 500);
+    for (int second = 0; second < 5; second++) {
+        m->request_count = 0;
+        model_run(m, SECOND);
+        tap_check(m->request_count >= 19 && m->request_count <= 20);
+    }
+    model_free(m);
+}
+
+MODEL_CASE(an_idle_sink_gets_events_that_leave_their_window_at_once)
+{
+    static const uint8_t expired[] = {
+        EVENT_EXPIRED, EVENT_EXPIRED, EVENT_EXPIRED};
+
+    m->w->states = expired;
+    publish_many(m, 3, 1);
+    model_run(m, SECOND);
+    tap_check(model_taken_count(m) == 3 && m->gaps == 0);
+}
+
+/* 30 MB behind a blocked event, and as much on another channel. */
+static void block_and_flood(struct model *m)
+{
+    (void)model_publish(m, 0, 403, 0);
+    for (size_t i = 0; i < 1200; i++) {
+        (void)model_publish(m, i % 2, MODEL_WELL, LARGE);
+    }
+    model_run(m, 30 * SECOND);
+    tap_equal(model_taken_count(m), 600);
+}
+
+MODEL_CASE(a_blocked_channel_with_a_large_backlog_holds_up_no_other)
+{
+    struct sink_cursor cursor;
+
+    block_and_flood(m);
+    tap_check(sink_record_cursor(&m->record, &cursor));
+    tap_check(vector_get(&cursor.at, m->w->log[0]->origin) <
+              m->w->log[0]->sequence);
+    heal_events(m);
+    model_run(m, MINUTE);
+    for (size_t n = 1; n <= m->count; n++) {
+        tap_equal(m->events[n].taken, 1);
+    }
+    tap_equal(m->w->metrics.sink_queue_bytes, 0);
+}
+
+MODEL_CASE(a_blocked_channel_reports_what_left_the_log_meanwhile)
+{
+    block_and_flood(m);
+    shard_world_trim(m->w, 1002);
+    heal_events(m);
+    model_run(m, MINUTE);
+    tap_equal(m->gaps, 1);
+    tap_equal(model_taken_count(m), 600 + 1 + 100);
+}
+
+/* The sink is full when the log is trimmed, so it meets a gap. */
+static void miss_events(struct model *m)
+{
+    for (size_t i = 0; i < 300; i++) {
+        (void)model_publish(m, 1, MODEL_WELL, LARGE);
+    }
+    shard_world_trim(m->w, m->count);
+    (void)model_publish(m, 2, MODEL_WELL, 0);
+    model_run(m, 2 * MINUTE);
+    tap_check(m->events[m->count].taken > 0);
+}
+
+MODEL_CASE(a_gap_does_not_wait_for_a_blocked_channel)
+{
+    (void)model_publish(m, 0, 403, 0);
+    miss_events(m);
+    tap_equal(m->gaps, 1);
+}
+
+MODEL_CASE(a_gap_that_the_receiver_refuses_is_parked)
+{
+    m->gap_fault = 403;
+    miss_events(m);
+    tap_equal(model_parked_count(m), 1);
+}
+
+static char told[16];
+
+static void note(enum shard_news news, const char *name, const char *reason)
+{
+    size_t len = strlen(told);
+
+    (void)name;
+    (void)reason;
+    tap_check(len + 1 < sizeof(told));
+    told[len] = news == SHARD_SINK_FAILED      ? 'f'
+                : news == SHARD_SINK_RECOVERED ? 'r'
+                                               : 'p';
+}
+
+MODEL_CASE(the_log_says_recovered_only_while_that_is_true)
+{
+    m->w->shard->options.told = note;
+    for (int round = 0; round < 4; round++) {
+        m->outage = 503;
+        publish_many(m, 1, 1);
+        model_run(m, 100);
+        tap_equal(told[strlen(told) - 1], 'f');
+        m->outage = MODEL_WELL;
+        model_run(m, SECOND);
+    }
+    model_run(m, 10 * SECOND);
+    (void)model_publish(m, 0, 422, 0);
+    model_run(m, 30 * SECOND);
+    tap_equal_text(bytes_text(told), "frfrfp");
+}
+
+static uint64_t pick(struct model *m, uint64_t bound)
+{
+    return splitmix_below(&m->random, bound);
+}
+
+static void publish_at_random(struct model *m, size_t channels, bool large)
+{
+    for (uint64_t left = pick(m, 120); left > 0; left--) {
+        size_t channel = pick(m, channels);
+        bool bad = channel % 3 == 1 && pick(m, 10) == 0;
+
+        (void)model_publish(m,
+                            channel,
+                            bad ? faults[pick(m, FAULTS)] : MODEL_WELL,
+                            large ? pick(m, LARGE) : 0);
+    }
+}
+
+/* Only what is behind a failing event on its own channel may be missing. */
+static void check_progress(const struct model *m)
+{
+    bool blocked[MODEL_CHANNELS_MAX] = {0};
+
+    for (size_t n = 1; n <= m->count; n++) {
+        const struct model_event *e = &m->events[n];
+
+        if (model_parked(m, n)) {
+            tap_check(e->fault == 500 || e->fault == 422);
+        } else if (e->fault != MODEL_WELL) {
+            blocked[e->channel] = true;
+        } else {
+            tap_check(e->taken > 0 || blocked[e->channel]);
+        }
+    }
+}
+
+static void run_seed(uint64_t seed)
+{
+    static const size_t concurrencies[] = {1, 2, 8};
+    static const size_t channel_counts[] = {1, 3, 20, 200};
+    struct model *m = model_new(concurrencies[seed % 3], 0);
+    size_t channels = channel_counts[seed % 4];
+    bool large = seed % 5 == 0;
+
+    m->random = seed;
+    for (int round = 0; round < 25; round++) {
+        m->outage = pick(m, 4) == 0 ? faults[pick(m, FAULTS - 1)] : MODEL_WELL;
+        m->flakes = pick(m, 3) == 0 ? 20 : 0;
+        m->event_ms = pick(m, 5) == 0 ? pick(m, 200) : 0;
+        publish_at_random(m, channels, large);
+        if (pick(m, 20) == 0) {
+            act(m, "\"action\":\"rewind\",\"seconds\":20");
+        }
+        model_run(m, pick(m, 10 * SECOND));
+    }
+    m->outage = MODEL_WELL;
+    m->flakes = 0;
+    m->event_ms = 0;
+    model_run(m, 20 * MINUTE);
+    check_progress(m);
+    heal_events(m);
+    model_run(m, 2 * MINUTE);
+    tap_equal(model_taken_count(m) + model_parked_count(m), m->count);
+    tap_check(shows(m, "\"running\"") && m->gaps == 0);
+    tap_equal(m->w->metrics.sink_queue_bytes, 0);
+    model_free(m);
+}
+
+/* SINK_SEEDS=N runs N seeds, and prints each. */
+TAP_CASE(random_receivers_get_every_event_in_order)
+{
+    const char *text = getenv("SINK_SEEDS");
+    uint64_t seeds = 30;
+
+    tap_check(text == NULL || text_decimal(bytes_text(text), &seeds));
+    for (uint64_t seed = 1; seed <= seeds; seed++) {
+        if (text != NULL) {
+            printf("# seed %u\n", (unsigned)seed);
+        }
+        run_seed(seed);
+    }
+}
+
+TAP_MAIN()
