@@ -221,6 +221,7 @@ UNIT_NODE = \
 	%D%/unit/test_metrics \
 	%D%/unit/test_namespace \
 	%D%/unit/test_presence \
+	%D%/unit/test_presence_ledger \
 	%D%/unit/test_publish \
 	%D%/unit/test_publish_accept \
 	%D%/unit/test_recall \
@@ -443,6 +444,7 @@ E2E_TESTS = \
 	%D%/e2e/outbound.test \
 	%D%/e2e/outbound_auth.test \
 	%D%/e2e/presence.test \
+	%D%/e2e/presence_events.test \
 	%D%/e2e/presence_users.test \
 	%D%/e2e/resume.test \
 	%D%/e2e/pub_sub.test \

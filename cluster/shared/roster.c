@@ -127,6 +127,7 @@ struct roster *roster_new(uint64_t seed, uint64_t run, struct guard guard)
 void roster_free(struct roster *r)
 {
     if (r != NULL) {
+        roster_stop_changes(r);
         roster_expire(r, MOMENT_NEVER);
         node_done(r, &r->own);
         map_done(&r->seats.channels);
@@ -227,6 +228,20 @@ bool roster_look(struct roster *r,
     changed = seats_look(&r->seats, channel, edition, members_max, ret);
     guard_unlock(&r->guard, false);
     return changed;
+}
+
+void roster_stop_changes(struct roster *r)
+{
+    guard_lock(&r->guard);
+    seats_stop_journal(&r->seats);
+    guard_unlock(&r->guard, false);
+}
+
+void roster_changes(struct roster *r, struct buffer *ret)
+{
+    guard_lock(&r->guard);
+    seats_changes(&r->seats, ret);
+    guard_unlock(&r->guard, false);
 }
 
 /* Neither side knows any more what the other has heard. */

@@ -66,6 +66,15 @@ bool roster_look(struct roster *r,
                  size_t members_max,
                  struct roster_view *ret);
 
+/* Initialize `ret` with the changes of members since the last call, in order:
+ *     '+' blob channel, blob text   it has its first seat
+ *     '-' blob channel, blob text   it has lost its last one
+ *     '0'                           forget all members: the current ones follow
+ * The first call begins with '0', and so does one after too many changes.
+ * They are kept for one reader, from its first call until it stops. */
+void roster_changes(struct roster *r, struct buffer *ret);
+void roster_stop_changes(struct roster *r);
+
 /* What follows is the hub's. A link to `node` has opened, or has ended. */
 void roster_linked(struct roster *r, uint64_t node);
 void roster_unlinked(struct roster *r, uint64_t node, uint64_t until_ms);

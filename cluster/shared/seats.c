@@ -9,6 +9,8 @@
 
 #include <stdlib.h>
 
+#define JOURNAL_BYTES_MAX ((size_t)16 << 20)
+
 struct seats_channel {
     struct map_node node;
     struct map members;
@@ -60,12 +62,29 @@ static struct bytes text_of(const struct seats_member *member)
                                       : seat_at(member->seats.prev)->text;
 }
 
+static void print_change(const struct seats_member *member,
+                         uint8_t kind,
+                         struct bytes text,
+                         struct buffer *out)
+{
+    buffer_u8(out, kind);
+    buffer_blob(out, member->channel->node.key);
+    buffer_blob(out, text);
+}
+
 static void note_change(struct seats *all,
                         struct seats_member *member,
                         struct bytes text_before)
 {
-    if (!bytes_equal(text_before, text_of(member))) {
+    struct bytes text = text_of(member);
+
+    if (!bytes_equal(text_before, text)) {
         member->channel->edition = ++all->edition;
+    }
+    if (all->journals && text_before.len == 0) {
+        print_change(member, '+', text, &all->journal);
+    } else if (all->journals && text.len == 0) {
+        print_change(member, '-', text_before, &all->journal);
     }
 }
 
@@ -122,6 +141,40 @@ void seats_claim(const struct seat *seat, struct roster_claim *ret)
                                  .member = seat->member->node.key,
                                  .text = seat->text,
                                  .since_ms = seat->since_ms};
+}
+
+void seats_stop_journal(struct seats *all)
+{
+    all->journals = false;
+    buffer_done(&all->journal);
+}
+
+static void print_member(struct map_node *node, void *out)
+{
+    struct seats_member *member = map_entry(node, struct seats_member, node);
+
+    print_change(member, '+', text_of(member), out);
+}
+
+static void print_channel(struct map_node *node, void *out)
+{
+    map_each(&map_entry(node, struct seats_channel, node)->members,
+             print_member,
+             out);
+}
+
+void seats_changes(struct seats *all, struct buffer *ret)
+{
+    if (all->journals && !all->journal.overflowed) {
+        *ret = all->journal;
+    } else {
+        buffer_done(&all->journal);
+        buffer_init(ret, SIZE_MAX / 4);
+        buffer_u8(ret, '0');
+        map_each(&all->channels, print_channel, ret);
+    }
+    buffer_init(&all->journal, JOURNAL_BYTES_MAX);
+    all->journals = true;
 }
 
 struct seats_row {

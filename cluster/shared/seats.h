@@ -3,7 +3,7 @@
 #ifndef CLUSTER_SHARED_SEATS_H
 #define CLUSTER_SHARED_SEATS_H
 
-#include "base/bytes.h"
+#include "base/buffer.h"
 #include "base/container/list.h"
 #include "base/container/map.h"
 
@@ -26,6 +26,8 @@ struct seat {
 struct seats {
     struct map channels;
     atomic_uint_least64_t edition;
+    bool journals;
+    struct buffer journal;
 };
 
 /* What a seat takes, with a member and a channel of its own. */
@@ -36,6 +38,10 @@ void seats_remove(struct seats *all, struct seat *seat); /* and free it */
 
 /* What it was added with; borrowed. */
 void seats_claim(const struct seat *seat, struct roster_claim *ret);
+
+/* As roster_changes() and roster_stop_changes(). */
+void seats_changes(struct seats *all, struct buffer *ret);
+void seats_stop_journal(struct seats *all);
 
 /* As roster_look(). */
 bool seats_look(const struct seats *all,

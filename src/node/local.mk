@@ -187,6 +187,10 @@ libnode_a_SOURCES = \
 	%D%/presence/connection_event.h \
 	%D%/presence/presence.c \
 	%D%/presence/presence.h \
+	%D%/presence/presence_event.c \
+	%D%/presence/presence_event.h \
+	%D%/presence/presence_ledger.c \
+	%D%/presence/presence_ledger.h \
 	%D%/presence/presence_text.c \
 	%D%/presence/presence_text.h \
 	%D%/presence/presence_user.c \

@@ -193,6 +193,12 @@
       "config.restart",                                                        \
       "The listed settings changed but are read only at startup. They keep "   \
       "their old values until the node restarts.")                             \
+    X(PRESENCE_DELAYED,                                                        \
+      WARN,                                                                    \
+      "presence.delayed",                                                      \
+      "Events for /weir/presence could not be stored, for a reason that "      \
+      "would "                                                                 \
+      "also refuse a publish. This node or another one tries again.")          \
     X(CONNECTIONS_UNTOLD,                                                      \
       WARN,                                                                    \
       "connections.untold",                                                    \

@@ -26,6 +26,7 @@ enum logger_flood_kind {
     LOGGER_FLOOD_HANDLERS,    /* invocations without a verdict */
     LOGGER_FLOOD_WORKERS,     /* workers that code has ended */
     LOGGER_FLOOD_UNTOLD,      /* connection events that are lost */
+    LOGGER_FLOOD_PRESENCE,    /* presence events that are not stored */
     LOGGER_FLOOD_SINK_GAPS,   /* events that sinks came too late for */
     LOGGER_FLOOD_PARKED,      /* events that backends refuse */
     LOGGER_FLOOD_REGISTRY,    /* writes of its file that fail */

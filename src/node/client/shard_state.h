@@ -47,16 +47,17 @@ struct shard {
     size_t control_calls;            /* of those: by admins */
     uint64_t connection_events_lost; /* that no event has told of */
 
-    struct publish_accept *publishes; /* publish_accept.h */
-    struct fanout *fanout;            /* fanout_state.h */
-    struct handlers *handlers;        /* handler_state.h */
-    struct presences *presences;      /* presence.h */
-    struct sinks *sinks;              /* sink_table.h; may be NULL */
-    struct http_parsers *parsers;     /* http_parser.h */
-    struct walk *walk;                /* walk.h */
-    struct drain *drain;              /* drain.h */
-    struct resume_table *resumes;     /* resume_state.h */
-    uint64_t resume_due_ms;           /* for resume_table_tick() */
+    struct publish_accept *publishes;   /* publish_accept.h */
+    struct fanout *fanout;              /* fanout_state.h */
+    struct handlers *handlers;          /* handler_state.h */
+    struct presences *presences;        /* presence.h */
+    struct presence_reporter *reporter; /* presence_event.h; may be NULL */
+    struct sinks *sinks;                /* sink_table.h; may be NULL */
+    struct http_parsers *parsers;       /* http_parser.h */
+    struct walk *walk;                  /* walk.h */
+    struct drain *drain;                /* drain.h */
+    struct resume_table *resumes;       /* resume_state.h */
+    uint64_t resume_due_ms;             /* for resume_table_tick() */
 };
 
 /* Count in this shard's metrics; `n` may be negative, for a gauge. */

@@ -190,6 +190,9 @@
     X(sink_gaps, "counter", "Gaps in the events that sinks had to deliver")    \
     X(sink_queue_bytes, "gauge", "Memory used by events that sinks have read") \
     X(presence_seats, "gauge", "Presence entries of this node's subscribers")  \
+    X(presence_events,                                                         \
+      "counter",                                                               \
+      "Events that this node stored in /weir/presence")                        \
     X(connection_events_lost,                                                  \
       "counter",                                                               \
       "Events for /weir/connections that could not be stored")                 \

@@ -43,6 +43,7 @@ void namespace_table_done(struct namespace_table *t)
 static void gather(struct namespace_table *t,
                    const struct namespace_rules *rules)
 {
+    t->presence |= rules->presence;
     t->modes |= rules->publish_modes | rules->subscribe_modes;
     for (size_t i = 0; i < rules->origins.count; i++) {
         size_t k = 0;

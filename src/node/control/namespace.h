@@ -60,6 +60,7 @@ struct namespace_table {
     struct map by_name;
     bool any; /* all others are there, too */
     struct namespace_rules others;
+    bool presence;  /* any of them has it */
     unsigned modes; /* that any of them names, as the next */
     struct texts origins;
 };

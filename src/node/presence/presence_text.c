@@ -97,6 +97,15 @@ bool presence_text_member(const struct presence_wish *wish,
     return out->len <= ROSTER_TEXT_BYTES_MAX;
 }
 
+struct bytes presence_text_identity(struct bytes text)
+{
+    struct bytes info = json_value_find(text, "info");
+    size_t len = info.len > 0 ? (size_t)(info.data - text.data) : text.len;
+
+    return bytes_of(text.data,
+                    len - (info.len > 0 ? strlen(",\"info\":") : strlen("}")));
+}
+
 static bool take_row(struct bytes *rows, struct roster_claim *ret)
 {
     return bytes_take_blob(rows, &ret->member) &&

@@ -36,6 +36,9 @@ bool presence_text_member(const struct presence_wish *wish,
                           struct buffer *out,
                           struct roster_claim *ret);
 
+/* The member of a claim, given its text, which must be valid JSON. */
+struct bytes presence_text_identity(struct bytes text);
+
 /* roster_look() by the rules of the channel's namespace, into a new view, whose
  * buffer is the caller's. */
 bool presence_text_look(const struct shard_options *options,

@@ -25,6 +25,7 @@
 #include "src/node/http/http_parser.h"
 #include "src/node/mode/modes.h"
 #include "src/node/presence/presence.h"
+#include "src/node/presence/presence_event.h"
 #include "src/node/presence/presence_text.h"
 #include "src/node/resume/resume_table.h"
 #include "src/node/shard/deadline.h"
@@ -100,6 +101,7 @@ void shard_free(struct shard *shard)
         }
     }
     sink_table_free(shard);
+    presence_event_free(shard);
     presence_table_free(shard);
     handler_run_table_free(shard->handlers);
     modes_done(&shard->modes);
@@ -172,6 +174,7 @@ uint64_t shard_deadline_ms(const struct shard *shard)
     uint64_t due_ms = smaller(drain_next_ms(shard), deadline_next_ms(shard));
 
     due_ms = smaller(due_ms, receive_due_ms(shard));
+    due_ms = smaller(due_ms, presence_event_due_ms(shard));
     return smaller(smaller(due_ms, shard->resume_due_ms),
                    smaller(presence_due_ms(shard), sink_table_due_ms(shard)));
 }
@@ -184,6 +187,7 @@ static void tick(struct shard *shard, struct moment now)
     authorize_wake(shard, false);
     deadline_expire(shard, now);
     presence_tick(shard);
+    presence_event_tick(shard);
     resume_table_tick(shard);
     sink_table_tick(shard);
 }
@@ -230,6 +234,7 @@ void shard_step(struct shard *shard, struct moment now, struct shard_input *in)
         break;
     case SHARD_INPUT_RULES:
         rules_change(shard, in->rules);
+        presence_event_review(shard);
         sink_table_tick(shard);
         break;
     case SHARD_INPUT_CALL:
@@ -237,11 +242,13 @@ void shard_step(struct shard *shard, struct moment now, struct shard_input *in)
         authorize_wake(shard, false);
         break;
     case SHARD_INPUT_SINKS:
+        presence_event_begin(shard);
         sink_table_begin(shard);
         sink_table_tick(shard);
         break;
     case SHARD_INPUT_DRAIN:
         drain_begin(shard, now, in->drain_ms);
+        presence_event_review(shard);
         break;
     }
     end_step(shard, now);

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Who joins and leaves, as events of /weir/presence (doc/presence.md).
+ *
+ * Only the node that holds a lease in the registry publishes them, so a member
+ * on several nodes is reported once and a dead node's members are reported at
+ * all. Every node reads them from the log into its ledger, from the start of
+ * their retention, and so knows what is left to report when it takes over.
+ *
+ * This runs in the first shard, and only while the namespace "weir" exists and
+ * some namespace has presence. */
+#ifndef NODE_PRESENCE_PRESENCE_EVENT_H
+#define NODE_PRESENCE_PRESENCE_EVENT_H
+
+#include <stdint.h>
+
+struct presence_reporter;
+struct shard;
+
+#define PRESENCE_EVENT_LEASE_MS 5000
+
+/* How long after a start the members of the last run have to reconnect. */
+#define PRESENCE_EVENT_RETURN_MS 10000
+
+/* This shard is the one that reports. */
+void presence_event_begin(struct shard *shard);
+void presence_event_free(struct shard *shard);
+
+/* The shard's rules have changed, or it drains. */
+void presence_event_review(struct shard *shard);
+
+void presence_event_tick(struct shard *shard);
+uint64_t presence_event_due_ms(const struct shard *shard);
+
+#endif
