@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/cleanup.h"
+#include "base/input/plain_text.h"
 #include "base/text.h"
 #include "base/texts.h"
 #include "proto/json/json_edit.h"
@@ -57,15 +58,16 @@ static int check_json(const char *path, struct bytes text, struct why *why)
          i++) {
         line += text.data[i] == '\n';
     }
-    return type == JSON_END
-               ? 0
-               : why_set(
-                     why,
-                     RC_MALFORMED,
-                     "%s:%u: invalid JSON, or nested more than %d levels deep",
-                     path,
-                     line,
-                     JSON_DEPTH_MAX);
+    if (type == JSON_END) {
+        return 0;
+    }
+    return why_set(why,
+                   RC_MALFORMED,
+                   "%s:%u: invalid JSON%s",
+                   path,
+                   line,
+                   json_too_deep(text) ? ": nested more than 128 levels deep"
+                                       : "");
 }
 
 static int read_json(const char *path, struct buffer *ret, struct why *why)
@@ -212,6 +214,14 @@ static int read_file(const char *path,
 
     if (rc != 0) {
         return rc;
+    }
+    /* As a failed export leaves it. It would delete the whole stack. */
+    if (plain_text_trim(text).len == 0) {
+        return why_set(
+            why,
+            RC_MALFORMED,
+            "%s:1: the document is empty; to delete a stack, use --delete",
+            path);
     }
     if (ends(path, ".json") || (!yaml && json_valid(text))) {
         buffer_append(&ret->template, text);

@@ -68,8 +68,10 @@ function compile(code, anySyntax) {
     nodes.filter((node) => Object.hasOwn(PATTERN_METHODS, methodOf(node)))
       .forEach(({ callee }) => { text[callee.property.start - 1] += '$'; });
   }
-  return hostEvaluate(
+  const make = hostEvaluate(
     `"use strict"; (${Object.keys(scope)}) => () => {\n${text.join('')}\n;` +
     `return { onPublish: ${exported.get('onPublish')}, ` +
     `onSubscribe: ${exported.get('onSubscribe')} } }`)(...Object.values(scope));
+
+  return { make, exported: [...exported.keys()] };
 }

@@ -32,7 +32,8 @@ function use(text) {
   if (current?.text === text) return current.kinds;
 
   current = { text, file };
-  current.make = compile(code, any);
+  const { make, exported } = compile(code, any);
+  current.make = make;
   const { onPublish, onSubscribe } = current.make();
   if (!onPublish && !onSubscribe) {
     throw new TypeError('the code exports neither onPublish nor onSubscribe');
@@ -40,6 +41,8 @@ function use(text) {
   current.kinds = {
     onPublish: kindOf(onPublish, 'onPublish'),
     onSubscribe: kindOf(onSubscribe, 'onSubscribe'),
+    // The node looks for a misspelled hook among names of about that length.
+    exports: exported.filter((one) => /^\w{8,12}$/.test(one)).slice(0, 1000),
   };
   modules.set(name, current);
   return current.kinds;

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/cleanup.h"
+#include "base/input/meant.h"
 #include "base/rc.h"
 #include "base/texts.h"
 #include "proto/json/json_value.h"
@@ -236,6 +237,33 @@ char *worker_use(const char *name,
     return texts_string(buffer_view(&use));
 }
 
+/* A misspelled onSubscribe would let everyone subscribe. A name that is two
+ * letters longer, such as onUnsubscribe or onPublished, is another word. */
+static int check_exports(struct bytes response,
+                         const char *hook,
+                         struct why *why)
+{
+    struct bytes item;
+    struct json j;
+    bool any = kind_of(response, hook) == HANDLER_NONE &&
+               json_value_open(
+                   &j, json_value_find(response, "exports"), JSON_ARRAY_BEGIN);
+
+    while (any && json_value_item(&j, &item)) {
+        AUTO_FREE char *name = json_value_string(item);
+
+        if (name != NULL && strlen(name) <= strlen(hook) + 1 &&
+            strcmp(name, hook) != 0 && meant_is_near(bytes_text(name), hook)) {
+            return why_set(why,
+                           RC_MALFORMED,
+                           "the code exports %s; did you mean '%s'?",
+                           name,
+                           hook);
+        }
+    }
+    return 0;
+}
+
 int worker_try(const struct worker *w,
                const char *use,
                enum handler_kind ret[HANDLER_OPERATIONS],
@@ -248,7 +276,11 @@ int worker_try(const struct worker *w,
     rc = worker_ask(w, WORKER_FRAME_USE, bytes_text(use), NULL, &answer, why);
     ret[HANDLER_PUBLISH] = kind_of(buffer_view(&answer), "onPublish");
     ret[HANDLER_SUBSCRIBE] = kind_of(buffer_view(&answer), "onSubscribe");
-    return rc;
+    if (rc == 0) {
+        rc = check_exports(buffer_view(&answer), "onPublish", why);
+    }
+    return rc != 0 ? rc
+                   : check_exports(buffer_view(&answer), "onSubscribe", why);
 }
 
 int worker_load(const struct worker *w,
