@@ -132,7 +132,7 @@ bool replay_request_take(struct bytes name,
     } else if (ret->kind == REPLAY_SINCE) {
         *ret_problem = take_time(value, ret);
     } else if (ret->kind == REPLAY_ALL) {
-        *ret_problem = bytes_equal_text(value, "true")
+        *ret_problem = bytes_equal_nocase(value, "true")
                            ? PROBLEM_NONE
                            : PROBLEM_REPLAY_MALFORMED;
     } else {

@@ -35,6 +35,54 @@ bool timestamp_parse(struct bytes text, uint64_t *ret_s)
     return true;
 }
 
+/* Remove Z or an offset from the end of `text`. */
+static bool take_zone(struct bytes *text, int64_t *ret_ahead_ms)
+{
+    size_t len = text->data[text->len - 3] == ':' ? 6 : 5;
+    struct bytes zone = bytes_from(*text, text->len - len);
+    uint64_t minutes;
+    uint64_t hours;
+
+    if (bytes_ends_with(*text, bytes_text("Z"))) {
+        text->len--;
+        *ret_ahead_ms = 0;
+        return true;
+    }
+    if ((zone.data[0] != '+' && zone.data[0] != '-') ||
+        !text_decimal(bytes_from(bytes_of(zone.data, 3), 1), &hours) ||
+        !text_decimal(bytes_from(zone, len - 2), &minutes) || hours > 23 ||
+        minutes > 59) {
+        return false;
+    }
+    text->len -= len;
+    *ret_ahead_ms = (int64_t)(hours * 60 + minutes) *
+                    (zone.data[0] == '+' ? 60000 : -60000);
+    return true;
+}
+
+bool timestamp_parse_ms(struct bytes text, uint64_t *ret_ms)
+{
+    char local[2 * TIMESTAMP_TEXT_BYTES_MAX];
+    int64_t ahead_ms;
+    uint64_t ms;
+
+    if (text.len < FULL_LEN || text.len >= sizeof(local) ||
+        !take_zone(&text, &ahead_ms)) {
+        return false;
+    }
+    memcpy(local, text.data, text.len);
+    local[text.len] = 'Z';
+    if (local[DATE_LEN] == ' ') {
+        local[DATE_LEN] = 'T';
+    }
+    if (!text_time_parse(bytes_of(local, text.len + 1), &ms) ||
+        (int64_t)ms < ahead_ms) {
+        return false;
+    }
+    *ret_ms = (uint64_t)((int64_t)ms - ahead_ms);
+    return true;
+}
+
 void timestamp_print(uint64_t seconds, char ret[TIMESTAMP_TEXT_BYTES_MAX])
 {
     text_time((seconds < SECONDS_MAX ? seconds : SECONDS_MAX) * 1000, ret);

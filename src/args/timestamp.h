@@ -11,6 +11,10 @@
  * False on anything else, and before 1970 or past 9999. */
 bool timestamp_parse(struct bytes text, uint64_t *ret_s);
 
+/* A full time as programs print it: with T or a space before the time of day,
+ * any fraction of a second, and Z or an offset such as +05:30 or -0800. */
+bool timestamp_parse_ms(struct bytes text, uint64_t *ret_ms);
+
 /* As timestamp_parse() reads it; past 9999, its last second. */
 void timestamp_print(uint64_t seconds, char ret[TIMESTAMP_TEXT_BYTES_MAX]);
 

@@ -10,6 +10,7 @@
 #include "proto/appsync/channel_name.h"
 #include "proto/auth/sigv4.h"
 #include "proto/key/rights.h"
+#include "src/args/timestamp.h"
 
 #include <string.h>
 
@@ -89,7 +90,7 @@ static const char *take_value(struct auth_accounts *all,
         a->session_token = value;
         return NULL;
     case NAME_EXPIRES:
-        return text_time_parse(value, &a->expires_ms) && a->expires_ms > 0
+        return timestamp_parse_ms(value, &a->expires_ms) && a->expires_ms > 0
                    ? NULL
                    : "expected a time such as 2026-01-31T12:00:00Z";
     case NAME_APIS:

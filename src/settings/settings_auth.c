@@ -12,6 +12,7 @@
 #include "proto/auth/jwks.h"
 #include "proto/auth/jwt_secret.h"
 #include "proto/auth/regex.h"
+#include "proto/json/json.h"
 #include "proto/proxy/ip.h"
 #include "src/io/os/file.h"
 #include "src/node/auth/tenant.h"
@@ -187,6 +188,12 @@ static int read_keys(struct auth_provider *p, struct why *why)
             return rc;
         }
         p->jwks_text = texts_string(buffer_view(&text));
+    }
+    if (!json_valid(bytes_text(p->jwks_text))) {
+        return why_set(why,
+                       RC_MALFORMED,
+                       "'%s' is not a JWK Set: it is not valid JSON",
+                       p->jwks);
     }
     keys = jwks_parse(bytes_text(p->jwks_text));
     if (jwks_count(keys) == 0) {

@@ -6,6 +6,7 @@
 
 #include "base/cleanup.h"
 #include "base/input/plain_text.h"
+#include "base/text.h"
 #include "base/texts.h"
 #include "proto/bridge/signature.h"
 #include "src/io/os/file.h"
@@ -169,6 +170,8 @@ static void doubt_backend(const char *section,
 
 static void doubt_backends(const struct settings *s, doubt_teller *tell)
 {
+    char reason[REASON_BYTES_MAX];
+
     doubt_backend("auth", "lambda", &s->lambda, tell);
     for (size_t i = 0; i < s->sink_count; i++) {
         doubt_backend("sink", s->sinks[i].name, &s->sinks[i].backend, tell);
@@ -182,6 +185,14 @@ static void doubt_backends(const struct settings *s, doubt_teller *tell)
         const struct server_namespace *n = &s->namespaces[i];
         AUTO_FREE char *name = texts_string(n->window.name_space);
 
+        if (n->code != NULL && !text_utf8_valid(bytes_text(n->code))) {
+            (void)snprintf(reason,
+                           sizeof(reason),
+                           "the code of namespace \"%s\" is not UTF-8, so its "
+                           "non-ASCII characters are lost; save it as UTF-8",
+                           name);
+            tell("code", reason);
+        }
         for (size_t k = 0; k < HANDLER_OPERATIONS; k++) {
             doubt_backend("namespace", name, &n->hooks[k].backend, tell);
         }

@@ -96,4 +96,28 @@ TAP_CASE(timestamp_prints_any_number_without_harm)
     tap_equal_text(bytes_text(text), "9999-12-31T23:59:59Z");
 }
 
+TAP_CASE(a_full_time_may_have_a_space_and_an_offset)
+{
+    static const char *const same[] = {"1970-01-02T00:00:00Z",
+                                       "1970-01-02 00:00:00.000000Z",
+                                       "1970-01-02T00:00:00+00:00",
+                                       "1970-01-02 05:30:00+05:30",
+                                       "1970-01-01T16:00:00-0800"};
+    static const char *const wrong[] = {"",
+                                        "1970-01-02T00:00:00",
+                                        "1970-01-02T00:00:00.000",
+                                        "1970-01-02T00:00:00+24:00",
+                                        "1970-01-02T00:00:00+00:60",
+                                        "1970-01-01T00:00:00+00:01"};
+    uint64_t ms;
+
+    for (size_t i = 0; i < sizeof(same) / sizeof(same[0]); i++) {
+        tap_check(timestamp_parse_ms(bytes_text(same[i]), &ms));
+        tap_equal(ms, 86400000);
+    }
+    for (size_t i = 0; i < sizeof(wrong) / sizeof(wrong[0]); i++) {
+        tap_check(!timestamp_parse_ms(bytes_text(wrong[i]), &ms));
+    }
+}
+
 TAP_MAIN()
