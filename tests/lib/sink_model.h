@@ -37,6 +37,8 @@ struct model_event {
     size_t channel;
     size_t before; /* the channel's previous event; 0: none */
     unsigned taken;
+    unsigned outages; /* with status 500 that it has met */
+    size_t successes; /* of the receiver, when it met the last */
     char id[TEXT_UUID_LEN + 1];
 };
 
@@ -66,6 +68,7 @@ struct model {
     struct list requests;
     size_t open_count;
     size_t request_count;
+    size_t successes;
     size_t last_size; /* of a request */
     size_t gaps;
     size_t count; /* of events, which are numbered from 1 */
@@ -238,8 +241,15 @@ static void model_begin(struct model *m, struct call *call)
     model_read(m, r);
     fault = model_fault(m, r);
     for (size_t i = 0; i < r->count; i++) {
-        m->busy[m->events[r->events[i]].channel] = true;
+        struct model_event *e = &m->events[r->events[i]];
+
+        m->busy[e->channel] = true;
+        if (m->outage == 500) {
+            e->outages += e->outages == 0 || e->successes != m->successes;
+            e->successes = m->successes;
+        }
     }
+    m->successes += fault == MODEL_WELL;
     r->end_ms = m->w->now.mono_ms +
                 (fault == MODEL_HANG ? MODEL_TIMEOUT_MS
                                      : m->request_ms + r->count * m->event_ms);

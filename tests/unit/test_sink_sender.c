@@ -87,11 +87,13 @@ TAP_CASE(one_failing_event_holds_up_no_channel_of_its_batch)
     }
 }
 
-/* A single slot is shared with requests that hang. */
+/* An event may wait for a probe, and for requests that hang: three of
+ * them if there is only one slot. */
 TAP_CASE(hundreds_of_failing_channels_hold_up_no_other)
 {
     for (size_t i = 0; i < 2 * FAULTS; i++) {
         struct model *m = model_new(i % 2 == 0 ? 8 : 1, 0);
+        uint64_t hangs = faults[i / 2] == MODEL_HANG ? 1 + 2 * (i % 2) : 0;
         size_t n;
 
         for (size_t channel = 1; channel <= 300; channel++) {
@@ -100,7 +102,7 @@ TAP_CASE(hundreds_of_failing_channels_hold_up_no_other)
         model_run(m, 20 * SECOND);
         for (int round = 0; round < 40; round++) {
             n = model_publish(m, 0, MODEL_WELL, 0);
-            model_run(m, i % 2 == 0 ? SECOND : 3 * MODEL_TIMEOUT_MS);
+            model_run(m, 2 * SECOND + hangs * MODEL_TIMEOUT_MS);
             tap_check(m->events[n].taken > 0);
         }
         model_free(m);
@@ -377,7 +379,9 @@ static void publish_at_random(struct model *m, size_t channels, bool large)
     }
 }
 
-/* Only what is behind a failing event on its own channel may be missing. */
+/* Only what is behind a failing event on its own channel may be missing. An
+ * event that is refused in several outages, with successes between them, cannot
+ * be told from a bad one. */
 static void check_progress(const struct model *m)
 {
     bool blocked[MODEL_CHANNELS_MAX] = {0};
@@ -386,7 +390,7 @@ static void check_progress(const struct model *m)
         const struct model_event *e = &m->events[n];
 
         if (model_parked(m, n)) {
-            tap_check(e->fault == 500 || e->fault == 422);
+            tap_check(e->fault == 500 || e->fault == 422 || e->outages > 1);
         } else if (e->fault != MODEL_WELL) {
             blocked[e->channel] = true;
         } else {
