@@ -44,11 +44,12 @@ bool authorizer_read(struct bytes answer,
                      uint64_t ttl_ms,
                      struct authorizer_verdict *ret)
 {
-    enum { AUTHORIZED, TTL, HANDLER, RESOLVER, COUNT };
+    enum { AUTHORIZED, TTL, HANDLER, RESOLVER, ERROR, COUNT };
     static const char *const names[] = {"isAuthorized",
                                         "ttlOverride",
                                         "handlerContext",
                                         "resolverContext",
+                                        "errorMessage",
                                         NULL};
     struct bytes v[COUNT];
     struct bytes whole;
@@ -56,6 +57,10 @@ bool authorizer_read(struct bytes answer,
 
     if (answer.len > AUTHORIZER_ANSWER_BYTES_MAX || !json_valid(answer) ||
         !json_value_pick(answer, names, v)) {
+        return false;
+    }
+    /* Lambda's emulators report a crash by this body alone. */
+    if (v[AUTHORIZED].len == 0 && v[ERROR].len > 0) {
         return false;
     }
     if (json_value_given(v[TTL])) {

@@ -116,7 +116,11 @@ void backend_share_end(struct backend_share *s,
     buffer_init(&subject->answer, call->answer.len);
     buffer_append(&subject->answer, buffer_view(&call->answer));
     while ((node = list_pop_front(&subject->waiting)) != NULL) {
-        give(subject, list_entry(node, struct call, node), now_ms, answered);
+        struct call *other = list_entry(node, struct call, node);
+
+        /* Headers can mark a failure (call_invoked()), which is never kept. */
+        give(subject, other, now_ms, answered);
+        buffer_append(&other->answer_fields, buffer_view(&call->answer_fields));
     }
     if (subject->lasts_ms == 0) {
         forget(&subject->node, s);

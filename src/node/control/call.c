@@ -102,6 +102,27 @@ bool call_succeeded(const struct call *call, char ret[CALL_FAILURE_BYTES_MAX])
     return call->status / 100 == 2;
 }
 
+bool call_invoked(const struct call *call, char ret[CALL_FAILURE_BYTES_MAX])
+{
+    struct bytes rest = buffer_view(&call->answer_fields);
+    struct bytes line;
+    struct bytes name;
+
+    if (!call_succeeded(call, ret)) {
+        return false;
+    }
+    while (bytes_split(&rest, '\n', &line)) {
+        if (bytes_split(&line, ':', &name) &&
+            bytes_equal_nocase(name, "x-amz-function-error")) {
+            (void)snprintf(ret,
+                           CALL_FAILURE_BYTES_MAX,
+                           "the function failed (X-Amz-Function-Error)");
+            return false;
+        }
+    }
+    return true;
+}
+
 bool call_denied(const struct call *call)
 {
     return call->status == 401 || call->status == 403;

@@ -93,6 +93,10 @@ void call_end(struct call *call);
 /* Whether its status is 2xx; else `ret` says what came of it. */
 bool call_succeeded(const struct call *call, char ret[CALL_FAILURE_BYTES_MAX]);
 
+/* The same for a call that may reach Lambda's Invoke API, which reports a
+ * function's crash with status 200 and the header X-Amz-Function-Error. */
+bool call_invoked(const struct call *call, char ret[CALL_FAILURE_BYTES_MAX]);
+
 /* Whether its status is 401 or 403: a verdict, and no failure. */
 bool call_denied(const struct call *call);
 

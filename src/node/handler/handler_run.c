@@ -225,7 +225,7 @@ static bool read_answer(struct handler_run *run,
     bool json = json_valid(text);
 
     (void)json_value_pick(json ? text : bytes_of(NULL, 0), members, ret);
-    if (!call_succeeded(call, failure)) {
+    if (!call_invoked(call, failure)) {
         bool denies = call_denied(call);
 
         ret[ERROR] = bytes_of(NULL, 0); /* any framework's, and no reason */
@@ -255,7 +255,7 @@ static void on_unawaited(void *owner, const struct call *call)
 {
     char failure[CALL_FAILURE_BYTES_MAX];
 
-    if (call_succeeded(call, failure)) {
+    if (call_invoked(call, failure)) {
         handler_run_cancel(owner);
     } else {
         fail(owner, HANDLER_CLOSED, failure);

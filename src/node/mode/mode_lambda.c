@@ -32,7 +32,6 @@
 
 #include <stdlib.h>
 
-#define TOKEN_BYTES_MAX 8192
 #define QUESTION_BYTES_MAX ((size_t)128 << 10)
 #define INQUIRY_BYTES_MAX ((size_t)16 << 20) /* of all that a shard asks */
 
@@ -95,12 +94,13 @@ static void grant_of(const struct grant_cache_key *key, struct grant *g)
 /* For any thread. */
 static uint64_t lasts_ms(const struct call *call)
 {
+    char failure[CALL_FAILURE_BYTES_MAX];
     struct authorizer_verdict verdict;
 
     if (call_denied(call)) {
         return call->lasts_ms;
     }
-    return call->status / 100 == 2 &&
+    return call_invoked(call, failure) &&
                    authorizer_read(
                        buffer_view(&call->answer), call->lasts_ms, &verdict)
                ? verdict.ttl_ms
@@ -112,14 +112,14 @@ static enum problem read_verdict(struct modes *m,
                                  struct buffer *identity)
 {
     char failure[CALL_FAILURE_BYTES_MAX] =
-        "the response is not a JSON object, exceeds 64K, or has an invalid "
-        "context";
+        "the response is not a JSON object, exceeds 64K, reports an error, or "
+        "has an invalid context";
     struct authorizer_verdict verdict;
 
     if (call_denied(call)) {
         return PROBLEM_UNAUTHORIZED;
     }
-    if (!call_succeeded(call, failure) ||
+    if (!call_invoked(call, failure) ||
         !authorizer_read(buffer_view(&call->answer), 0, &verdict)) {
         metrics_add(m->options->metrics, authorizer_failures, 1);
         shard_options_tell(m->options, SHARD_AUTH_FAILED, "lambda", failure);
@@ -315,7 +315,7 @@ static bool check_verdict(struct modes *m,
     struct lambda_verdict *v;
 
     if (rules->lambda == NULL || token.len == 0 ||
-        token.len > TOKEN_BYTES_MAX ||
+        token.len > MODE_LAMBDA_TOKEN_BYTES_MAX ||
         bytes_starts_with(token, bytes_text(SIGV4_ALGORITHM))) {
         return false;
     }

@@ -7,6 +7,8 @@
 
 #include "src/node/mode/mode.h"
 
+#define MODE_LAMBDA_TOKEN_BYTES_MAX 8192
+
 void mode_lambda_tick(struct modes *m);
 uint64_t mode_lambda_due_ms(const struct modes *m);
 void mode_lambda_done(struct modes *m);
