@@ -67,7 +67,7 @@ void client_request_subprotocols(const struct client_request_identity *who,
     uint8_t *room;
     size_t len;
 
-    buffer_init(&json, CREDENTIALS_BYTES_MAX);
+    buffer_init(&json, 2 * CREDENTIALS_BYTES_MAX); /* with escapes */
     identity_write(who, &json);
     check(!json.overflowed);
     buffer_text(out, "aws-appsync-event-ws, header-");

@@ -6,13 +6,15 @@
 #include "base/cleanup.h"
 #include "base/hash.h"
 #include "base/text.h"
+#include "base/texts.h"
 #include "proto/json/json.h"
 #include "proto/json/json_value.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #define MEMBERS_MAX 256
-#define TIME_S_MAX UINT64_C(253402300799) /* the end of 9999 */
+#define TIME_MS_END 253402300800000.0 /* the end of 9999 */
 
 static bool decode(struct bytes text, uint8_t **at, struct bytes *ret)
 {
@@ -25,8 +27,9 @@ static bool decode(struct bytes text, uint8_t **at, struct bytes *ret)
     return true;
 }
 
-/* Two names with one checksum count as the same, which only refuses. */
-static bool is_unambiguous(struct bytes object)
+/* NULL, or what is wrong with it. Two names with one checksum count as the
+ * same, which only refuses. */
+static const char *ambiguity(struct bytes object)
 {
     CLEANUP(buffer_done) struct buffer scratch;
     uint64_t seen[MEMBERS_MAX];
@@ -37,47 +40,50 @@ static bool is_unambiguous(struct bytes object)
     buffer_init(&scratch, JWT_BYTES_MAX);
     if (!json_valid(object) ||
         !json_value_open(&j, object, JSON_OBJECT_BEGIN)) {
-        return false;
+        return "the token's header or payload is not a valid JSON object";
     }
     for (size_t count = 0; json_value_member(&j, &name, &value); count++) {
         if (count == MEMBERS_MAX) {
-            return false;
+            return "the token has more than 256 claims";
         }
         seen[count] = hash_checksum(json_text(name, &scratch));
         for (size_t i = 0; i < count; i++) {
             if (seen[i] == seen[count]) {
-                return false;
+                return "the token has a claim or header parameter twice";
             }
         }
     }
-    return true;
+    return NULL;
 }
 
+/* A NumericDate is any JSON number (RFC 7519, 2). The result is 0 for anything
+ * else, and at least 1 for a number, even one before 1970. False: it is not a
+ * number, or is after the year 9999. */
 static bool read_time(struct bytes value, uint64_t *ret_ms)
 {
-    struct bytes whole;
-    uint64_t seconds;
-    uint64_t fraction;
+    AUTO_FREE char *text = NULL;
+    double ms;
 
     *ret_ms = 0;
-    if (!bytes_split(&value, '.', &whole)) {
-        return true;
+    if (json_value_type(value) != JSON_NUMBER) {
+        return !json_value_given(value);
     }
-    if (!text_decimal(whole, &seconds) || seconds > TIME_S_MAX ||
-        (value.len > 0 && !text_decimal(value, &fraction))) {
+    text = texts_string(value);
+    ms = strtod(text, NULL) * 1000;
+    if (ms >= TIME_MS_END) {
         return false;
     }
-    *ret_ms = seconds * 1000;
+    *ret_ms = ms < 1 ? 1 : (uint64_t)ms;
     return true;
 }
 
 static bool is_text(struct bytes value)
 {
-    return value.len == 0 || json_value_type(value) == JSON_STRING;
+    return !json_value_given(value) || json_value_type(value) == JSON_STRING;
 }
 
 /* A provider signs its logout tokens with the same key (RFC 8725, 3.11). */
-static bool read_header(struct bytes header, struct jwt *ret)
+static const char *read_header(struct bytes header, struct jwt *ret)
 {
     enum { ALG, KID, TYP, CRIT, COUNT };
     static const char *const names[] = {"alg", "kid", "typ", "crit", NULL};
@@ -86,15 +92,20 @@ static bool read_header(struct bytes header, struct jwt *ret)
 
     (void)json_value_pick(header, names, v);
     ret->alg = v[ALG];
-    ret->kid = v[KID];
+    ret->kid = json_value_given(v[KID]) ? v[KID] : bytes_of(NULL, 0);
     type = json_value_string(v[TYP]);
-    return v[CRIT].len == 0 && is_text(v[KID]) &&
-           (type == NULL || strchr(type, '+') == NULL ||
-            bytes_equal_nocase(bytes_text(type), "at+jwt") ||
-            bytes_equal_nocase(bytes_text(type), "application/at+jwt"));
+    if (v[CRIT].len > 0) {
+        return "the token's header requires an extension (crit)";
+    }
+    if (type != NULL && strchr(type, '+') != NULL &&
+        !bytes_equal_nocase(bytes_text(type), "at+jwt") &&
+        !bytes_equal_nocase(bytes_text(type), "application/at+jwt")) {
+        return "the token's typ is not that of an access or ID token";
+    }
+    return is_text(v[KID]) ? NULL : "the token's kid is not a string";
 }
 
-static bool read_claims(struct jwt *t)
+static const char *read_claims(struct jwt *t)
 {
     enum { ISS, SUB, JTI, AUD, AZP, CLIENT, USE, GROUPS, EXP, NBF, IAT, AUTH };
     static const char *const names[] = {"iss",
@@ -121,25 +132,53 @@ static bool read_claims(struct jwt *t)
     t->client_id = v[CLIENT];
     t->token_use = v[USE];
     t->groups = v[GROUPS];
-    return is_text(t->sub) && read_time(v[EXP], &t->exp_ms) &&
-           read_time(v[NBF], &t->nbf_ms) && read_time(v[IAT], &t->iat_ms) &&
-           read_time(v[AUTH], &t->auth_time_ms);
+
+    /* Only iat_ttl and auth_ttl need these two, so another type is ignored. */
+    (void)read_time(v[AUTH], &t->auth_time_ms);
+    if (!read_time(v[IAT], &t->iat_ms) &&
+        json_value_type(v[IAT]) == JSON_NUMBER) {
+        return "the token's iat is not a time in seconds since 1970";
+    }
+    if (!read_time(v[EXP], &t->exp_ms)) {
+        return "the token's exp is not a number of seconds since 1970";
+    }
+    if (!read_time(v[NBF], &t->nbf_ms)) {
+        return "the token's nbf is not a number of seconds since 1970";
+    }
+    return is_text(t->sub) ? NULL : "the token's sub is not a string";
 }
 
-bool jwt_parse(struct bytes text, struct jwt *ret)
+static const char *read_token(struct bytes text, struct jwt *ret)
 {
     struct bytes rest = text;
     uint8_t *at = ret->room;
     struct bytes header;
     struct bytes claims;
+    const char *fault;
 
-    if (text.len > JWT_BYTES_MAX || !bytes_split(&rest, '.', &header) ||
-        !bytes_split(&rest, '.', &claims)) {
-        return false;
+    if (text.len > JWT_BYTES_MAX) {
+        return JWT_TOO_LONG;
+    }
+    if (!bytes_split(&rest, '.', &header) ||
+        !bytes_split(&rest, '.', &claims) ||
+        header.len + 1 + claims.len == text.len ||
+        bytes_contain_text(rest, ".")) {
+        return "the token does not have three parts: it is incomplete or "
+               "encrypted";
     }
     ret->signed_text = bytes_of(text.data, header.len + 1 + claims.len);
-    return decode(header, &at, &header) && decode(claims, &at, &ret->claims) &&
-           decode(rest, &at, &ret->signature) && is_unambiguous(header) &&
-           is_unambiguous(ret->claims) && read_header(header, ret) &&
-           read_claims(ret);
+    if (!decode(header, &at, &header) || !decode(claims, &at, &ret->claims) ||
+        !decode(rest, &at, &ret->signature)) {
+        return "a part of the token is not base64url without padding";
+    }
+    fault = ambiguity(header);
+    fault = fault != NULL ? fault : ambiguity(ret->claims);
+    fault = fault != NULL ? fault : read_header(header, ret);
+    return fault != NULL ? fault : read_claims(ret);
+}
+
+bool jwt_parse(struct bytes text, struct jwt *ret)
+{
+    ret->fault = read_token(text, ret);
+    return ret->fault == NULL;
 }

@@ -9,6 +9,7 @@
 #include "base/bytes.h"
 
 #define JWT_BYTES_MAX 16384
+#define JWT_TOO_LONG "the token is longer than 16 KB"
 
 /* Views are of the token's text, or of `room`. */
 struct jwt {
@@ -21,11 +22,12 @@ struct jwt {
     struct bytes aud, azp, client_id;
     struct bytes token_use, groups;                /* of user pools */
     uint64_t exp_ms, nbf_ms, iat_ms, auth_time_ms; /* 0: not there */
+    const char *fault; /* why jwt_parse() failed; the rest is then undefined */
     uint8_t room[JWT_BYTES_MAX];
 };
 
 /* False: it is none, or one that two readers could take differently: a member
- * twice, a time that is no plain number, another spelling of base64url, a
+ * twice, an exp or nbf that is no number, another spelling of base64url, a
  * critical extension, a type that says it is for something else. */
 bool jwt_parse(struct bytes text, struct jwt *ret);
 

@@ -6,6 +6,8 @@
 #include "base/check.h"
 #include "base/cleanup.h"
 #include "base/input/plain_text.h"
+#include "proto/appsync/credentials.h"
+#include "proto/auth/jwt.h"
 #include "proto/key/api_key.h"
 #include "src/args/environment.h"
 #include "src/io/os/file.h"
@@ -14,6 +16,7 @@
 #include <sodium.h>
 #include <stdio.h>
 
+#define KEY_BYTES_MAX (JWT_BYTES_MAX + 64) /* also a JWT, with "Bearer " */
 #define BACKOFF_MS_MIN 500
 #define BACKOFF_MS_MAX 30000
 
@@ -24,19 +27,23 @@ static int key_set(struct endpoint *e,
                    const char *origin,
                    struct why *why)
 {
+    bool token = e->token || credentials_like_jwt(plain_text_trim(text));
+    size_t bytes_max = token ? KEY_BYTES_MAX : API_KEY_TEXT_BYTES_MAX;
+
     text = plain_text_trim(text);
     if (text.len == 0) {
         return why_set(why, RC_MALFORMED, "the API key in %s is empty", origin);
     }
-    if (text.len > API_KEY_TEXT_BYTES_MAX) {
+    if (text.len > bytes_max) {
         return why_set(why,
                        RC_MALFORMED,
-                       "the API key in %s is longer than %d characters",
+                       "the %s in %s is longer than %d characters",
+                       token ? "token" : "API key",
                        origin,
-                       API_KEY_TEXT_BYTES_MAX);
+                       token ? JWT_BYTES_MAX : API_KEY_TEXT_BYTES_MAX);
     }
     for (size_t i = 0; i < text.len; i++) {
-        if (text.data[i] <= ' ' || text.data[i] > '~') {
+        if (text.data[i] < (e->token ? ' ' : '!') || text.data[i] > '~') {
             return why_set(why,
                            RC_MALFORMED,
                            "the API key in %s contains white space or other "
@@ -51,7 +58,7 @@ static int key_set(struct endpoint *e,
 static int key_from_file(struct endpoint *e, const char *path, struct why *why)
 {
     CLEANUP(buffer_wipe)
-    struct buffer text = {.cap = 2 * API_KEY_TEXT_BYTES_MAX};
+    struct buffer text = {.cap = 4 * KEY_BYTES_MAX};
     char origin[WHY_BYTES_MAX / 2];
     int rc = file_read_text(path, &text, why);
 
@@ -106,7 +113,8 @@ int endpoint_init(struct endpoint *e,
 
     check(sodium_init() >= 0);
     memset(e, 0, sizeof(*e));
-    buffer_init(&e->key, API_KEY_TEXT_BYTES_MAX);
+    e->token = arguments->token;
+    buffer_init(&e->key, KEY_BYTES_MAX);
     rc = url_parse(arguments->url, &e->url, why);
     if (rc == 0) {
         rc = key_find(e, arguments, why);
@@ -173,6 +181,7 @@ struct http_client_options endpoint_http_options(const struct endpoint *e)
         .authority = e->authority,
         .path = "/event",
         .api_key = buffer_view(&e->key),
+        .token = e->token,
     };
 }
 

@@ -14,6 +14,7 @@ struct endpoint {
     struct url url;
     char authority[URL_AUTHORITY_BYTES_MAX];
     struct buffer key;
+    bool token;
     struct tls_context *tls;     /* NULL: the URL says plain */
     struct ws_stream_pool *pool; /* of its WebSockets */
 };
@@ -24,6 +25,7 @@ struct endpoint_arguments {
     const char *key;
     const char *key_file;
     const char *ca_file;
+    bool token; /* over HTTP, send the key in Authorization whatever its form */
 };
 
 /* The entries of a command's option table that say these; the URL is one of

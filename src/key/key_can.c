@@ -5,6 +5,7 @@
 #include "base/rc.h"
 #include "base/texts.h"
 #include "proto/appsync/channel_name.h"
+#include "proto/auth/jwt.h"
 #include "proto/json/json_value.h"
 #include "proto/key/api_key.h"
 #include "proto/key/rights.h"
@@ -23,7 +24,8 @@ static const struct options_entry entries[] = {
     {"url",
      "URL",
      "Ask the node at URL, which also checks issuers, namespaces and "
-     "revocations. With this option, KEY may be a JWT.",
+     "revocations. With this option, KEY may be a JWT or an authorizer's "
+     "token.",
      false},
     {"ca",
      "FILE",
@@ -93,9 +95,11 @@ static int ask_node(const struct options *o,
                     const struct channel_name *channel)
 {
     AUTO_FREE char *key = texts_string(text);
-    const struct endpoint_arguments node = {.url = options_value(o, "url"),
-                                            .key = key,
-                                            .ca_file = options_value(o, "ca")};
+    const struct endpoint_arguments node = {
+        .url = options_value(o, "url"),
+        .key = key,
+        .ca_file = options_value(o, "ca"),
+        .token = !bytes_starts_with(text, bytes_text(API_KEY_TEXT_PREFIX))};
     CLEANUP(buffer_done) struct buffer answer = {0};
     char path[ENDPOINT_ASK_CAN_PATH_BYTES];
     AUTO_FREE char *reason = NULL;
@@ -139,6 +143,9 @@ static int run(const struct options *o)
             o->command, "'%s' is not a valid channel", o->operands[2]);
     }
     text = key_text_read(o->operands[0], &room);
+    if (room.overflowed) {
+        return say_no(JWT_TOO_LONG);
+    }
     return options_has(o, "url")
                ? ask_node(o, text, right, &channel)
                : ask_key(text, right, channel.len > 0 ? &channel : NULL);

@@ -183,6 +183,8 @@ libnode_a_SOURCES = \
 	%D%/mode/mode_lambda.h \
 	%D%/mode/modes.c \
 	%D%/mode/modes.h \
+	%D%/mode/unrecognized.c \
+	%D%/mode/unrecognized.h \
 	%D%/presence/connection_event.c \
 	%D%/presence/connection_event.h \
 	%D%/presence/presence.c \

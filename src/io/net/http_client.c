@@ -41,7 +41,10 @@ void http_client_request(const struct http_client_options *options,
         buffer_text(out, "weir-pace: true\r\n");
     }
     if (options->api_key.len > 0) {
-        buffer_printf(out, "%s: ", credentials_name(options->api_key));
+        buffer_printf(out,
+                      "%s: ",
+                      options->token ? "authorization"
+                                     : credentials_name(options->api_key));
         buffer_append(out, options->api_key);
         buffer_text(out, "\r\n");
     }

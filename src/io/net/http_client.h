@@ -19,6 +19,7 @@ struct http_client_options {
     bool pace;             /* ask the server to delay, not refuse, at a rate */
     size_t answer_bytes_max; /* 0: HTTP_CLIENT_ANSWER_BYTES_MAX */
     struct bytes api_key;    /* len 0: none; kept by the caller */
+    bool token; /* it goes in Authorization, even if it is not a JWT */
 };
 
 struct http_client_events {

@@ -135,7 +135,7 @@ static void judge_lines(struct client *c, struct moment now)
     if (c->refusal == PROBLEM_NONE) {
         c->refusal = http_lines(c, now);
     }
-    if (c->refusal != PROBLEM_NONE) {
+    if (c->refusal != PROBLEM_NONE && c->refusal != PROBLEM_PENDING) {
         route(c, now, false);
     }
 }
@@ -168,6 +168,16 @@ static void judged(struct client *c,
     struct moment now = c->shard->now;
 
     (void)message;
+    if (c->route != NULL && c->refusal == PROBLEM_PENDING) {
+        /* The head of an NDJSON request has waited, and its body is unread. */
+        c->keep_alive = false;
+        if (!c->shard->draining) {
+            c->state = CLIENT_HTTP_READING;
+            client_wait_start(c, CLIENT_WAIT_REQUEST, now);
+            judge_lines(c, now);
+            return;
+        }
+    }
     if (problem == PROBLEM_NONE) {
         problem = c->shard->draining ? PROBLEM_BUSY : act(c, now, found);
     }

@@ -255,7 +255,8 @@ static void take_line(struct client *c, struct moment now)
         return;
     }
     c->pauses = 0;
-    if (problem == PROBLEM_UNAUTHORIZED && !e->ended) {
+    if ((problem == PROBLEM_UNAUTHORIZED || problem == PROBLEM_TOKEN_ENDED) &&
+        !e->ended) {
         cut(c, problem, "the key is no longer valid");
     } else if (problem != PROBLEM_NONE) {
         shard_count(c->shard, publishes_refused, 1);

@@ -108,7 +108,12 @@ void grant_of_key(struct grant *g,
     g->admin = g->system = true;
     take_key(g, key, &g->rights);
     if (warrant != NULL) {
+        uint64_t own_end_ms = g->terms.end_ms;
+
         take_key(g, warrant, &bounds);
+        if (g->terms.end_ms < own_end_ms) {
+            g->end_reason = "the key's warrant has expired";
+        }
         rights_narrow(&g->rights, buffer_view(&bounds));
         g->system = warrant->admin;
         g->terms.source = authority_name(warrant->issuer);
@@ -177,11 +182,14 @@ static void take_times(struct grant *g,
     uint64_t begin_ms = larger(t->nbf_ms, t->iat_ms);
     uint64_t end_ms = t->exp_ms;
 
-    if (p->iat_ttl_ms > 0) {
-        end_ms = smaller(end_ms, t->iat_ms + p->iat_ttl_ms);
+    if (p->iat_ttl_ms > 0 && t->iat_ms + p->iat_ttl_ms < end_ms) {
+        end_ms = t->iat_ms + p->iat_ttl_ms;
+        g->end_reason = "the token has expired: its iat is older than iat_ttl";
     }
-    if (p->auth_ttl_ms > 0) {
-        end_ms = smaller(end_ms, t->auth_time_ms + p->auth_ttl_ms);
+    if (p->auth_ttl_ms > 0 && t->auth_time_ms + p->auth_ttl_ms < end_ms) {
+        end_ms = t->auth_time_ms + p->auth_ttl_ms;
+        g->end_reason =
+            "the token has expired: its auth_time is older than auth_ttl";
     }
     g->begin_ms = begin_ms - smaller(begin_ms, p->leeway_ms);
     g->terms.end_ms = end_ms + p->expiry_leeway_ms;
@@ -225,7 +233,8 @@ void grant_of_token(struct grant *g,
 const char *grant_untimely(const struct grant *g, uint64_t wall_ms)
 {
     if (wall_ms >= g->terms.end_ms) {
-        return "the credential has expired";
+        return g->end_reason != NULL ? g->end_reason
+                                     : "the credential has expired";
     }
     return wall_ms < g->begin_ms ? "the credential is not valid yet" : NULL;
 }

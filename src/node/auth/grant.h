@@ -40,6 +40,7 @@ struct grant_terms {
 struct grant {
     struct grant_terms terms;
     uint64_t begin_ms;
+    const char *end_reason; /* a constant, if not its own expiry ends it */
     char id[GRANT_ID_BYTES_MAX + 1]; /* needs no escapes */
     bool admin;
     bool system; /* whoever made it may open NAMESPACE_SYSTEM */

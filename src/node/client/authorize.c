@@ -24,6 +24,7 @@
 #include "src/node/control/intake.h"
 #include "src/node/control/namespace.h"
 #include "src/node/mode/modes.h"
+#include "src/node/mode/unrecognized.h"
 
 #include <stdlib.h>
 
@@ -110,9 +111,7 @@ static void identify(struct shard *shard,
     if (!modes_check(&shard->modes, ask, ret)) {
         (void)mode_refuse(ret,
                           PROBLEM_UNAUTHORIZED,
-                          shows(ask) ? "no configured auth mode, issuer or "
-                                       "authorizer accepts this credential"
-                                     : "the request has no credential");
+                          unrecognized_reason(&shard->modes, ask, allowed));
     }
 }
 
@@ -192,8 +191,11 @@ static bool forbids(const struct client *c,
     }
     if (channel != NULL && channel->wildcard &&
         (g->wildcard_denied || rules->wildcard == NAMESPACE_DENY)) {
-        return mode_refuse(
-            a, PROBLEM_WILDCARD, "the namespace denies wildcards");
+        return mode_refuse(a,
+                           PROBLEM_WILDCARD,
+                           g->wildcard_denied
+                               ? "no permission to use wildcards"
+                               : "the namespace denies wildcards");
     }
     for (unsigned more = ask->more_rights; lack == NULL && more != 0;
          more &= more - 1) {
@@ -235,7 +237,7 @@ static enum problem pause(struct client *c,
         return PROBLEM_BUSY;
     }
     count_pause(c, a);
-    if (ask->streamed) {
+    if (ask->streamed && !ask->early) {
         return PROBLEM_PENDING;
     }
     if (!intake_charge_within(
@@ -398,8 +400,23 @@ enum problem authorize_ask(struct client *client, struct mode_ask *ask)
         return PROBLEM_NONE;
     }
     shard->refused_for = answer.reason;
-    tell_refused(client, ask, answer.grant, answer.reason, identified);
+    tell_refused(client,
+                 ask,
+                 answer.grant,
+                 answer.log_reason != NULL ? answer.log_reason : answer.reason,
+                 identified);
     return answer.problem;
+}
+
+enum problem authorize_refuse(struct client *client,
+                              enum right right,
+                              enum problem problem,
+                              const char *reason)
+{
+    client->shard->refused_for = reason;
+    tell_refused(
+        client, &(struct mode_ask){.right = right}, NULL, reason, false);
+    return problem;
 }
 
 enum problem authorize(struct client *client,

@@ -27,7 +27,8 @@ struct shard;
 /* With PROBLEM_NONE the shard has the grant as `admitted`, and the rules of the
  * namespace; else `refused_for` says why not. Of `ask` the caller fills in what
  * for, and `msg`; where nothing is `shown` there, the request's fields are.
- * With `streamed` the client is not paused, and asks again by itself. */
+ * With `streamed`, but not `early`, the client is not paused, and asks again by
+ * itself. */
 enum problem authorize_ask(struct client *client, struct mode_ask *ask);
 
 /* The same of a whole request; `channel` is NULL with rights that are of none.
@@ -35,6 +36,12 @@ enum problem authorize_ask(struct client *client, struct mode_ask *ask);
 enum problem authorize(struct client *client,
                        enum right right,
                        const struct channel_name *channel);
+
+/* Log a refusal that no mode has decided, and return `problem`. */
+enum problem authorize_refuse(struct client *client,
+                              enum right right,
+                              enum problem problem,
+                              const char *reason);
 
 /* Whether the body of a request is worth reading. It has to be authorized all
  * the same when it is whole. */

@@ -148,10 +148,17 @@ static enum problem admit(struct client *c,
 
     buffer_clear(inside);
     if (request->token.len > 0) {
-        if (token_open(
-                c->shard->options.token_secret, request->token, now, inside) !=
-            0) {
-            return PROBLEM_UNAUTHORIZED;
+        int rc = token_open(
+            c->shard->options.token_secret, request->token, now, inside);
+
+        if (rc != 0) {
+            return authorize_refuse(
+                c,
+                RIGHT_SUBSCRIBE,
+                PROBLEM_UNAUTHORIZED,
+                rc == RC_EXPIRED
+                    ? "the stream token has expired"
+                    : "the stream token is damaged or from another cluster");
         }
         ask.shown.authorization =
             token_unpack(buffer_view(inside), &ask.proven_source);
@@ -163,7 +170,11 @@ static enum problem admit(struct client *c,
         request->grants[i] = c->shard->admitted;
         if (problem == PROBLEM_NONE &&
             request->grants[i]->terms.mode != request->grants[0]->terms.mode) {
-            problem = PROBLEM_FORBIDDEN;
+            problem = authorize_refuse(
+                c,
+                RIGHT_SUBSCRIBE,
+                PROBLEM_FORBIDDEN,
+                "the stream's channels need different auth modes");
         }
     }
     return problem;

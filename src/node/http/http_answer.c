@@ -23,6 +23,8 @@
 /* Where the key belongs. No browser knows the scheme, so none asks its user for
  * a password (RFC 9110, 11.6.1). */
 #define CHALLENGE "ApiKey realm=\"weir\", field=\"x-api-key\""
+#define BEARER "Bearer realm=\"weir\""
+#define INVALID_TOKEN BEARER ", error=\"invalid_token\""
 
 /* What is repeated to the client must be plain text: a field may hold any byte
  * from 0x80 on, and one of a request that failed whatever it failed for. */
@@ -181,6 +183,26 @@ void http_answer(struct client *client,
     http_answer_end(client, now, body);
 }
 
+/* An API that takes tokens adds the challenge of RFC 6750, 3. It shares one
+ * header with the other, because many clients read only one. */
+static struct bytes challenge(const struct client *c, enum problem problem)
+{
+    const struct auth_rules *auth = shard_api_of(c)->auth;
+
+    if (auth->provider_count == 0 && auth->lambda == NULL) {
+        return bytes_text(CHALLENGE);
+    }
+    if (problem == PROBLEM_TOKEN_ENDED) {
+        return bytes_text(
+            INVALID_TOKEN
+            ", error_description=\"Token has expired.\", " CHALLENGE);
+    }
+    return problem != PROBLEM_NAMESPACE_UNKNOWN &&
+                   http_request_field(c->request, "authorization").len > 0
+               ? bytes_text(INVALID_TOKEN ", " CHALLENGE)
+               : bytes_text(BEARER ", " CHALLENGE);
+}
+
 void http_answer_problem(struct client *client,
                          struct moment now,
                          enum problem problem,
@@ -205,7 +227,7 @@ void http_answer_problem(struct client *client,
     http_reply_field(out, "content-type", bytes_text("application/json"));
     http_reply_field(out, "x-amzn-errortype", bytes_text(name));
     if (status == 401) {
-        http_reply_field(out, "www-authenticate", bytes_text(CHALLENGE));
+        http_reply_field(out, "www-authenticate", challenge(client, problem));
     }
     if (status == 429 || status == 503) { /* RFC 9110, 10.2.3; in seconds */
         http_reply_field(out, "retry-after", bytes_text("1"));

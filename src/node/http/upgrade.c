@@ -47,7 +47,11 @@ static enum problem admit(struct client *c, bool *ret_offered)
     buffer_clear(&c->shard->scratch);
     if (credentials_from_subprotocols(
             offers, &c->shard->scratch, ret_offered, &ask.shown) != 0) {
-        return PROBLEM_UNAUTHORIZED;
+        return authorize_refuse(c,
+                                RIGHT_CONNECT,
+                                PROBLEM_UNAUTHORIZED,
+                                "the header- subprotocol is too long, or is "
+                                "not one base64url JSON object of strings");
     }
     if (!*ret_offered) {
         return PROBLEM_SUBPROTOCOL;

@@ -56,11 +56,12 @@ struct mode_ask {
 struct mode_answer {
     struct grant *grant; /* borrowed from the cache */
     enum problem problem;
-    const char *reason;   /* for people */
-    struct list *waiters; /* PROBLEM_PENDING: where to wait */
-    uint32_t key_fetch;   /* with `waiters`: see key_store_miss() */
-    bool checked;         /* finding out has cost a signature, or a call */
-    bool known;           /* it was remembered as bad */
+    const char *reason;     /* for people */
+    const char *log_reason; /* more than a stranger may learn, or NULL */
+    struct list *waiters;   /* PROBLEM_PENDING: where to wait */
+    uint32_t key_fetch;     /* with `waiters`: see key_store_miss() */
+    bool checked;           /* finding out has cost a signature, or a call */
+    bool known;             /* it was remembered as bad */
 };
 
 /* What a shard holds for its modes. */

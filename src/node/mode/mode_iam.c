@@ -23,7 +23,7 @@
 
 #define SKEW_MS 300000
 
-/* The same for an unknown key as for a wrong secret. */
+/* A client is told the same for an unknown key as for a wrong secret. */
 #define MISMATCH "the signature does not match any known access key"
 
 /* An access key, for the scope of one day. */
@@ -116,9 +116,11 @@ static const char *objection(const struct modes *m,
         return "the signature is malformed, or does not cover host or "
                "x-amz-date";
     }
-    if (!bytes_equal_text(claim->service, "appsync") ||
-        !apis_serve(&m->options->rules, r->host)) {
-        return "the signature is for another service or host";
+    if (!bytes_equal_text(claim->service, "appsync")) {
+        return "the signature is for a service other than appsync";
+    }
+    if (!apis_serve(&m->options->rules, r->host)) {
+        return "the signature is for a host that is not served here";
     }
     if (claim->time_ms > now_ms + SKEW_MS ||
         now_ms > claim->time_ms + SKEW_MS) {
@@ -311,10 +313,34 @@ static bool check_proven(struct modes *m,
     struct iam_entry *entry = grant_cache_find(&m->grants, &key);
 
     if (account == NULL) {
-        return mode_refuse(ret, PROBLEM_UNAUTHORIZED, MISMATCH);
+        return mode_refuse(
+            ret,
+            PROBLEM_UNAUTHORIZED,
+            "the stream token's access key was changed or removed");
     }
     return admit(
         m, ask, entry != NULL ? entry : remember(m, &key, account), ret);
+}
+
+static bool refuse_mismatch(const struct modes *m,
+                            const struct mode_ask *ask,
+                            const struct sigv4_request *r,
+                            const struct sigv4_claim *claim,
+                            struct mode_answer *ret)
+{
+    const struct auth_account *account =
+        auth_rules_account(&m->options->rules.auth->access_keys, claim->key_id);
+
+    ret->log_reason = account == NULL ? "the access key ID is unknown"
+                      : !has_session(account, r)
+                          ? "the session token is missing or wrong"
+                          : "the signature does not match: the secret or the "
+                            "signed host, path or body is wrong";
+    return mode_refuse(ret,
+                       ask->right == RIGHT_CONNECT && !ask->early
+                           ? PROBLEM_SIGNATURE
+                           : PROBLEM_UNAUTHORIZED,
+                       MISMATCH);
 }
 
 static bool check_signature(struct modes *m,
@@ -343,14 +369,11 @@ static bool check_signature(struct modes *m,
     if (ask->early) {
         return auth_rules_account(&m->options->rules.auth->access_keys,
                                   claim.key_id) != NULL ||
-               mode_refuse(ret, PROBLEM_UNAUTHORIZED, MISMATCH);
+               refuse_mismatch(m, ask, &request, &claim, ret);
     }
     entry = believe(m, ask, &request, &claim);
     if (entry == NULL) {
-        return mode_refuse(ret,
-                           ask->right == RIGHT_CONNECT ? PROBLEM_SIGNATURE
-                                                       : PROBLEM_UNAUTHORIZED,
-                           MISMATCH);
+        return refuse_mismatch(m, ask, &request, &claim, ret);
     }
     return admit(m, ask, entry, ret);
 }

@@ -76,6 +76,13 @@ static const char *objection(const struct auth_provider *p, const struct jwt *t)
     if (t->exp_ms == 0) {
         return "the token has no exp claim";
     }
+    if (p->iat_ttl_ms > 0 && t->iat_ms == 0) {
+        return "the token has no numeric iat claim, which iat_ttl requires";
+    }
+    if (p->auth_ttl_ms > 0 && t->auth_time_ms == 0) {
+        return "the token has no numeric auth_time claim, which auth_ttl "
+               "requires";
+    }
     if (!is_for_client(p->client_regex, t) || !has_one(t->aud, &p->audiences)) {
         return "the token is for another client or audience";
     }
@@ -88,6 +95,35 @@ static const char *objection(const struct auth_provider *p, const struct jwt *t)
         return "the token has none of the required groups";
     }
     return NULL;
+}
+
+/* "REGION.amazonaws.com/POOL" of an issuer of Amazon Cognito, or else NULL. */
+static const char *pool_of(const char *issuer)
+{
+    static const char *const prefixes[] = {"https://cognito-idp.",
+                                           "https://issuer-cognito-idp."};
+
+    for (size_t i = 0; issuer != NULL && i < 2; i++) {
+        if (strncmp(issuer, prefixes[i], strlen(prefixes[i])) == 0) {
+            return issuer + strlen(prefixes[i]);
+        }
+    }
+    return NULL;
+}
+
+/* A user pool signs as either of its two issuers, depending on its type. Keys
+ * are fetched from the token's issuer, so both must be hosts of AWS, and not
+ * patterns. */
+static bool is_same_pool(const struct auth_provider *p, const char *issuer)
+{
+    const char *own = pool_of(p->issuer);
+    const char *other = pool_of(issuer);
+    const char *domain = own != NULL ? strchr(own, '.') : NULL;
+
+    return p->mode == AUTH_AMAZON_COGNITO_USER_POOLS && other != NULL &&
+           domain != NULL && strcmp(own, other) == 0 &&
+           strchr(own, '{') == NULL &&
+           bytes_starts_with(bytes_text(domain), bytes_text(".amazonaws.com/"));
 }
 
 /* Without one, there is a reason if any has its issuer. */
@@ -104,7 +140,7 @@ static const struct auth_provider *provider_of(const struct auth_rules *rules,
         const char *reason;
 
         if ((modes & AUTH_BIT(p->mode)) == 0 ||
-            !tenant_match(p, issuer, &tenant)) {
+            !(tenant_match(p, issuer, &tenant) || is_same_pool(p, issuer))) {
             continue;
         }
         /* A provider that has the token's tenant knows the better reason. */
@@ -121,6 +157,7 @@ static const struct auth_provider *provider_of(const struct auth_rules *rules,
 /* No known key verifies the token. The provider may have published a key since
  * the last fetch, under a new ID or under an old one. */
 static bool refuse(int rc,
+                   bool expired,
                    struct key_set *set,
                    const struct mode_ask *ask,
                    struct mode_answer *ret)
@@ -130,11 +167,19 @@ static bool refuse(int rc,
             ret, PROBLEM_UNAUTHORIZED, "the token's alg is not accepted");
     }
     ret->checked = rc == RC_DENIED;
+    if (expired && set->keys != NULL) { /* no new key would help */
+        return mode_refuse(ret,
+                           PROBLEM_UNAUTHORIZED,
+                           "the token has expired, and none of the provider's "
+                           "keys verifies it");
+    }
     ret->key_fetch = ask->key_fetch;
     switch (key_set_miss(set, ask->shown.authorization, &ret->key_fetch)) {
     case KEY_STORE_WAIT:
         ret->waiters = &set->waiters;
-        return ask->early || mode_refuse(ret, PROBLEM_PENDING, NULL);
+        /* An NDJSON request gets its status before its body is read. */
+        return (ask->early && !ask->streamed) ||
+               mode_refuse(ret, PROBLEM_PENDING, NULL);
     case KEY_STORE_UNREACHABLE:
         return mode_refuse(
             ret, PROBLEM_AUTHORIZER, "the provider's keys are unavailable");
@@ -146,9 +191,13 @@ static bool refuse(int rc,
     case KEY_STORE_INVALID:
         break;
     }
-    return mode_refuse(ret,
-                       PROBLEM_UNAUTHORIZED,
-                       "the token is not signed by any of the provider's keys");
+    return mode_refuse(
+        ret,
+        PROBLEM_UNAUTHORIZED,
+        rc == RC_DENIED
+            ? "the token is not signed by any of the provider's keys"
+            : "the provider has no supported signing key for the token's kid "
+              "and alg");
 }
 
 /* Both return false, and have filled in `ret`, unless the signature is good. */
@@ -184,7 +233,7 @@ static bool verify_by_key(struct modes *m,
     }
     rc = jwks_verify(set->keys, token, ret_signer);
     if (rc != 0) {
-        return !refuse(rc, set, ask, ret);
+        return !refuse(rc, end_ms <= m->now->wall_ms, set, ask, ret);
     }
     key_set_keep(set, end_ms);
     return true;

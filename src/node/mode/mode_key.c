@@ -9,16 +9,30 @@
 #include "src/node/auth/grant.h"
 #include "src/node/auth/grant_cache.h"
 
-static bool refuse(int rc, struct mode_answer *ret)
+/* Keys of the control plane are signed by an issuer that nodes do not trust, so
+ * one that was deleted looks like a key of an unknown issuer. */
+static const char *reason_of(int rc,
+                             const struct mode_ask *ask,
+                             const struct api *api,
+                             const struct authority_cost *cost)
 {
-    if (rc == RC_BUSY) {
-        return mode_refuse_limited(ret);
+    struct api_key key;
+
+    if (rc == 0) {
+        return "the credential is a warrant, which can only issue keys";
     }
-    return mode_refuse(ret,
-                       PROBLEM_UNAUTHORIZED,
-                       rc == RC_DENIED
-                           ? "the key is not signed by a trusted issuer"
-                           : "the credential is not a valid API key");
+    if (credentials_like_jwt(credentials_bearer(ask->shown.api_key))) {
+        return "a JWT belongs in Authorization, not in x-api-key";
+    }
+    if (rc != RC_DENIED || api_key_read(ask->shown.api_key, &key) != 0) {
+        return "the credential is not a valid API key";
+    }
+    if (cost->checked || cost->known) {
+        return "the signature of the key or of its warrant is wrong";
+    }
+    return strcmp(key.api, api->id) != 0
+               ? "the key is for another API"
+               : "the key is not signed by a trusted issuer, or was deleted";
 }
 
 static void grant_of_listed(const struct api *api,
@@ -55,8 +69,12 @@ static bool believe(struct modes *m,
         m->options->authority, ask->shown.api_key, &cost, &found);
     ret->checked = cost.checked;
     ret->known = cost.known;
+    if (rc == RC_BUSY) {
+        return !mode_refuse_limited(ret);
+    }
     if (rc != 0 || found.key->is_warrant) {
-        return !refuse(rc, ret);
+        return !mode_refuse(
+            ret, PROBLEM_UNAUTHORIZED, reason_of(rc, ask, api, &cost));
     }
     if (strcmp(found.key->api, api->id) != 0 ||
         (found.warrant != NULL && strcmp(found.warrant->api, api->id) != 0)) {

@@ -104,24 +104,42 @@ static enum problem objection(void *context, const struct grant_terms *terms)
     return mode_key_ended(m, terms) ? PROBLEM_KEY_ENDED : PROBLEM_NONE;
 }
 
+static const char *reason_of(struct modes *m,
+                             const struct grant_terms *terms,
+                             enum problem problem)
+{
+    if (problem != PROBLEM_REVOKED) {
+        return "the credential has expired";
+    }
+    return (AUTH_BIT(terms->mode) & AUTH_JWT_MODES) != 0 &&
+                   !revocation_hits(&m->revocations, terms, m->now->wall_ms)
+               ? "the provider no longer publishes the token's signing key"
+               : "the credential or its signing key was revoked";
+}
+
+/* As at AWS, only the holder of a JWT is told that it has expired: that client
+ * can get another one. */
 static void judge(struct modes *m, struct mode_answer *answer)
 {
     struct grant *g = answer->grant;
     const char *reason = grant_untimely(g, m->now->wall_ms);
+    bool renewable = (AUTH_BIT(g->terms.mode) & AUTH_JWT_MODES) != 0 &&
+                     m->now->wall_ms >= g->terms.end_ms;
     enum problem problem;
 
     look(m);
     problem = g->edition == m->edition ? PROBLEM_NONE : objection(m, &g->terms);
     if (problem == PROBLEM_NONE) {
         g->edition = m->edition;
-    } else {
-        reason = problem == PROBLEM_REVOKED
-                     ? "the credential or its signing key was revoked"
-                     : "the credential has expired";
+    } else if (!renewable) {
+        reason = reason_of(m, &g->terms, problem);
     }
     if (reason != NULL) {
         answer->checked = false;
-        (void)mode_refuse(answer, PROBLEM_UNAUTHORIZED, reason);
+        (void)mode_refuse(answer,
+                          renewable ? PROBLEM_TOKEN_ENDED
+                                    : PROBLEM_UNAUTHORIZED,
+                          reason);
     }
 }
 
