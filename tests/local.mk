@@ -463,6 +463,7 @@ E2E_TESTS = \
 	%D%/e2e/jwt.test \
 	%D%/e2e/jwt_secrets.test \
 	%D%/e2e/jwt_tenants.test \
+	%D%/e2e/long_tokens.test \
 	%D%/e2e/refusals.test \
 	%D%/e2e/limits.test \
 	%D%/e2e/modes.test \

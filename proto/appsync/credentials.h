@@ -10,7 +10,8 @@
 #include "base/bytes.h"
 #include "proto/json/json.h"
 
-#define CREDENTIALS_BYTES_MAX 16384 /* of the JSON object */
+/* Of the JSON object: the longest JWT, and 4 KB for other pairs. */
+#define CREDENTIALS_BYTES_MAX 20480
 
 struct credentials {
     struct bytes api_key;       /* x-api-key; len 0: none */

@@ -38,7 +38,7 @@ struct http_request {
     uint8_t last; /* the byte before the next byte of framing */
     bool keep_alive;
     bool upgrade;
-    bool expects;          /* "100 Continue" */
+    bool queried;
     struct http_head head; /* last, for only its beginning is initialised */
 };
 
@@ -60,11 +60,10 @@ static int on_url(llhttp_t *parser, const char *at, size_t len)
     struct http_request *r = request_of(parser);
     uint32_t start = http_head_offset(&r->head, at);
 
-    if (r->target_end == 0) {
-        r->target = start;
-    }
+    r->target = r->target_end == 0 ? start : r->target;
     r->target_end = start + (uint32_t)len;
-    if (r->target_end - r->target > r->limits.target_bytes_max) {
+    if (!http_request_target_fits(
+            &r->limits, bytes_of(at, len), start - r->target, &r->queried)) {
         refuse(r, 414, "the request target is too long");
         return HPE_USER;
     }
@@ -277,7 +276,6 @@ static enum http_request_event head_complete(struct http_request *r)
     r->upgrade = r->parser.method == HTTP_GET && line.version_minor == 1 &&
                  http_head_has_token(&r->head, "connection", "upgrade") &&
                  http_head_has_token(&r->head, "upgrade", "websocket");
-    r->expects = r->rules.expects_continue;
     return body_begin(r);
 }
 
@@ -487,7 +485,7 @@ struct bytes http_request_field_at(const struct http_request *r,
 bool http_request_expects_continue(const struct http_request *r)
 {
     check(head_stands(r));
-    return r->expects;
+    return r->rules.expects_continue;
 }
 
 struct http_body *http_request_incoming(struct http_request *r)

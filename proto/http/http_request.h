@@ -14,6 +14,7 @@
 
 #include "base/buffer.h"
 #include "base/bytes.h"
+#include "base/larger.h"
 #include "proto/http/http_body.h"
 
 #define HTTP_REQUEST_FIELDS_MAX 64
@@ -22,12 +23,30 @@ struct http_request;
 
 struct http_request_limits {
     size_t target_bytes_max;
-    size_t head_bytes_max; /* request line and all fields together */
+    size_t query_extra_bytes; /* by which a query may exceed that */
+    size_t head_bytes_max;    /* request line and all fields together */
     size_t body_bytes_max;
     /* Asked of a head that tells of a longer body: whether that is used as it
      * comes (http_body_stream()), or else not read. NULL: none is. */
     bool (*streams)(const struct http_request *request);
 };
+
+/* Whether a target is within the limits so far, with `piece` at `offset` of it.
+ * `queried` keeps, from piece to piece, whether its query has begun in time. */
+static inline bool http_request_target_fits(
+    const struct http_request_limits *limits,
+    struct bytes piece,
+    size_t offset,
+    bool *queried)
+{
+    size_t max = limits->target_bytes_max;
+    size_t early = smaller(piece.len, max - smaller(offset, max));
+
+    *queried = (offset > 0 && *queried) ||
+               bytes_contain_text(bytes_of(piece.data, early), "?");
+    return offset + piece.len <=
+           max + (*queried ? limits->query_extra_bytes : 0);
+}
 
 enum http_request_method {
     HTTP_REQUEST_GET,

@@ -122,7 +122,7 @@ static int from_object_of(size_t len)
     return rc;
 }
 
-TAP_CASE(credentials_from_json_takes_16384_bytes_and_refuses_one_more)
+TAP_CASE(credentials_from_json_takes_20480_bytes_and_refuses_one_more)
 {
     tap_equal(from_object_of(CREDENTIALS_BYTES_MAX), RC_OK);
     tap_equal(from_object_of(CREDENTIALS_BYTES_MAX + 1), RC_MALFORMED);
@@ -305,7 +305,7 @@ static int from_header_of(size_t object_len)
     return rc;
 }
 
-TAP_CASE(credentials_from_subprotocols_take_16384_bytes_and_refuse_one_more)
+TAP_CASE(credentials_from_subprotocols_take_20480_bytes_and_refuse_one_more)
 {
     tap_equal(from_header_of(CREDENTIALS_BYTES_MAX), RC_OK);
     tap_equal(from_header_of(CREDENTIALS_BYTES_MAX + 1), RC_MALFORMED);

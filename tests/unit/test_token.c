@@ -56,12 +56,12 @@ TAP_CASE(a_changed_or_cut_token_does_not_open)
 
 TAP_CASE(the_longest_key_fits)
 {
-    uint8_t key[API_KEY_TEXT_BYTES_MAX] = {0};
+    uint8_t key[TOKEN_CREDENTIAL_BYTES_MAX] = {0};
     struct buffer token;
     struct buffer back;
 
-    buffer_init(&token, 16384);
-    buffer_init(&back, 16384);
+    buffer_init(&token, 2 * sizeof(key));
+    buffer_init(&back, sizeof(key));
     token_seal(secret, bytes_of(key, sizeof(key)), 100, &token);
     tap_check(!token.overflowed);
     tap_equal(token_open(secret, buffer_view(&token), at_s(1), &back), 0);

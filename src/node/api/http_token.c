@@ -4,7 +4,6 @@
 
 #include "base/check.h"
 #include "proto/appsync/credentials.h"
-#include "proto/key/api_key.h"
 #include "src/node/auth/token.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/shard_state.h"
@@ -28,8 +27,13 @@ enum problem http_token(struct client *client, struct moment now)
         token_pack_source(shard->admitted->terms.source, &shard->scratch);
         key = buffer_view(&shard->scratch);
     }
-    if (key.len == 0 || key.len > API_KEY_TEXT_BYTES_MAX) {
-        return PROBLEM_FORBIDDEN; /* a certificate, which needs none */
+    if (key.len == 0 || key.len > TOKEN_CREDENTIAL_BYTES_MAX) {
+        return authorize_refuse(
+            client,
+            RIGHT_ANY,
+            PROBLEM_FORBIDDEN,
+            key.len == 0 ? "a client certificate needs no stream token"
+                         : "the credential is too long for a stream token");
     }
     expires_s = now.wall_ms / 1000 + seconds;
     buffer_clear(text);

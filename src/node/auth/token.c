@@ -5,13 +5,12 @@
 
 #include "base/text.h"
 #include "proto/json/json.h"
-#include "proto/key/api_key.h"
 
 #include <sodium.h>
 
 #define NONCE_BYTES crypto_secretbox_NONCEBYTES
 #define BOX_BYTES_MAX \
-    (NONCE_BYTES + crypto_secretbox_MACBYTES + 8 + API_KEY_TEXT_BYTES_MAX)
+    (NONCE_BYTES + crypto_secretbox_MACBYTES + 8 + TOKEN_CREDENTIAL_BYTES_MAX)
 
 int token_read_request(struct bytes body, uint64_t *ret_seconds)
 {
@@ -51,7 +50,7 @@ void token_seal(const uint8_t secret[TOKEN_SECRET_BYTES],
     size_t box_len;
     char *text;
 
-    buffer_init(&inside, 8 + API_KEY_TEXT_BYTES_MAX);
+    buffer_init(&inside, 8 + TOKEN_CREDENTIAL_BYTES_MAX);
     buffer_u64(&inside, expires_s);
     buffer_append(&inside, key);
     if (inside.overflowed) {

@@ -9,9 +9,11 @@
 #include "base/buffer.h"
 #include "base/moment.h"
 #include "base/rc.h"
+#include "proto/auth/jwt.h"
 #include "proto/peer/cluster_secret.h"
 
 #define TOKEN_SECRET_BYTES CLUSTER_SECRET_KEY_BYTES
+#define TOKEN_CREDENTIAL_BYTES_MAX (JWT_BYTES_MAX + 64) /* with "Bearer " */
 #define TOKEN_SECONDS_MAX 3600
 #define TOKEN_SECONDS_INITIAL 300
 

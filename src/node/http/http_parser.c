@@ -13,6 +13,8 @@ struct http_parsers *http_parser_pool_new(const struct shard_limits *limits)
 
     parsers->limits = (struct http_request_limits){
         .target_bytes_max = limits->head_bytes_max / 2,
+        /* A stream token is a third longer than its JWT. */
+        .query_extra_bytes = limits->head_bytes_max * 3 / 8,
         .head_bytes_max = limits->head_bytes_max,
         .body_bytes_max = limits->body_bytes_max,
     };

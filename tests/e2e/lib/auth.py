@@ -70,6 +70,15 @@ def jwt(kid="one", alg="ES256", header=None, **claims):
                   header={"alg": alg, "kid": kid, **(header or {})})
 
 
+def longest_jwt(**claims):
+    """Of 16 KB, or a byte less: base64url does not have every length."""
+    size = (16384 - len(jwt(filler="", **claims))) * 3 // 4
+    tokens = (jwt(filler="a" * (size + more), **claims) for more in (1, 0, -1))
+    token = next(token for token in tokens if len(token) <= 16384)
+    tap.true(len(token) >= 16383, f"a token of {len(token)} bytes is longest")
+    return token
+
+
 class Shown:
     """A credential that is the same for every request, and other fields."""
 
