@@ -203,6 +203,19 @@ MODEL_CASE(an_operator_skips_the_event_that_the_sink_shows)
     tap_check(shows(m, "\"running\""));
 }
 
+MODEL_CASE(a_parked_event_that_fails_its_retry_frees_its_channel_again)
+{
+    (void)model_publish(m, 0, 403, 0);
+    model_run(m, 2 * SECOND);
+    act(m, "\"action\":\"skip\"");
+    model_run(m, 2 * SECOND);
+    act(m, "\"action\":\"retry\",\"all\":true");
+    model_run(m, SECOND);
+    publish_many(m, 1, 1);
+    model_run(m, MINUTE);
+    tap_check(model_parked(m, 1) && m->events[2].taken == 1);
+}
+
 MODEL_CASE(an_event_that_a_rewind_delivers_is_no_longer_parked)
 {
     (void)model_publish(m, 0, 422, 0);

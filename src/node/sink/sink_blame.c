@@ -27,12 +27,17 @@ static bool rejects(int status)
     return status == 400 || status == 409 || status == 413 || status == 422;
 }
 
-/* A gap blocks every channel, so more statuses count against one. */
+/* More statuses count against a gap, which blocks every channel, and against a
+ * parked event, which must not block its channel a second time. */
 bool sink_blame_refusal(const struct sink_batch *b, const struct call *call)
 {
     int status = call->status;
     bool gap = b->items[0]->event->channel.len == 0;
 
+    if (b->items[0]->number == 0) {
+        return b->past.vouched || (call->retry_after_ms == 0 && status != 410 &&
+                                   !sink_blame_outage(call));
+    }
     return call->retry_after_ms == 0 &&
            (rejects(status) || status == 500 ||
             (gap && status / 100 == 4 && status != 408 && status != 410 &&

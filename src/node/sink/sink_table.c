@@ -229,16 +229,18 @@ static void tend(struct sinks *table, struct sink *s)
     }
 }
 
+/* Failures from the time before the first sink may be long past. */
 static void watch_disk(struct shard *shard)
 {
     const struct shard_options *o = &shard->options;
     uint64_t failures =
         METRICS_SUM(o->all_metrics, o->all_metrics_count, log_failures);
 
-    if (failures != shard->sinks->log_failures) {
-        shard->sinks->log_failures = failures;
+    if (failures != shard->sinks->log_failures &&
+        !list_empty(&shard->sinks->all)) {
         shard->sinks->disk_full_ms = shard->now.mono_ms + DISK_FULL_MS;
     }
+    shard->sinks->log_failures = failures;
 }
 
 void sink_table_tick(struct shard *shard)
@@ -254,8 +256,8 @@ void sink_table_tick(struct shard *shard)
         {
             sink_at(entry)->defined = false;
         }
-        sink_record_each(shard, define, table);
         watch_disk(shard);
+        sink_record_each(shard, define, table);
         list_each_safe(entry, &table->all)
         {
             tend(table, sink_at(entry));
