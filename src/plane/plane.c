@@ -31,6 +31,7 @@ struct plane_work {
     struct worker worker;
     char dns[ADDRESS_URL_BYTES_MAX];
     uint64_t now_ms;
+    bool from_file; /* a file that an earlier release accepted must load */
 };
 
 static int try_code(void *context,
@@ -76,10 +77,10 @@ static const struct resource *judge(void *context,
     CLEANUP(plane_rules_done) struct plane_rules before = {0};
     CLEANUP(plane_rules_done) struct plane_rules after;
 
-    plane_rules_make(&after, c, w->node, true);
+    plane_rules_make(&after, c, w->node, !w->from_file);
     if (after.served.fault_count > 0) {
         catalog_read(&standing, w->plane->registry);
-        plane_rules_make(&before, &standing, w->node, true);
+        plane_rules_make(&before, &standing, w->node, !w->from_file);
     }
     for (size_t i = 0; i < after.served.fault_count; i++) {
         if (!has_fault(&before, &after.faults[i])) {
@@ -235,6 +236,7 @@ static int take_file(struct plane *p,
     struct change *c = &w.change;
 
     begin_work(&w, p, next);
+    w.from_file = true;
     if (check_format(&c->catalog, why) != 0) {
         return RC_UNSUPPORTED;
     }

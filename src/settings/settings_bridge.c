@@ -349,40 +349,6 @@ static int check_http(const struct backend_http_options *o, struct why *why)
                          o->ca_file);
 }
 
-static int check_reserved(const struct settings *s, struct why *why)
-{
-    int rc = backend_check_reserved(&s->lambda, why);
-
-    if (rc != 0) {
-        return why_wrap(why, rc, "auth.lambda");
-    }
-    for (size_t i = 0; i < s->sink_count; i++) {
-        if ((rc = backend_check_reserved(&s->sinks[i].backend, why)) != 0) {
-            return why_wrap(why, rc, "sink \"%s\"", s->sinks[i].name);
-        }
-    }
-    for (size_t i = 0; i < s->function_count; i++) {
-        const struct settings_function *f = &s->functions[i];
-
-        if ((rc = backend_check_reserved(&f->backend, why)) != 0) {
-            return why_wrap(why, rc, "function \"%.200s\"", f->name);
-        }
-    }
-    for (size_t i = 0; i < s->namespace_count * HANDLER_OPERATIONS; i++) {
-        const struct server_namespace *n =
-            &s->namespaces[i / HANDLER_OPERATIONS];
-        size_t k = i % HANDLER_OPERATIONS;
-
-        if ((rc = backend_check_reserved(&n->hooks[k].backend, why)) != 0) {
-            AUTO_FREE char *name = texts_string(n->window.name_space);
-
-            return why_wrap(
-                why, rc, "namespace \"%s\": %s", name, hook_names[k]);
-        }
-    }
-    return 0;
-}
-
 int settings_bridge_make(struct settings *s, struct why *why)
 {
     CLEANUP(worker_end) struct worker worker = {0};
@@ -397,7 +363,7 @@ int settings_bridge_make(struct settings *s, struct why *why)
     for (size_t i = 0; rc == 0 && i < s->namespace_count; i++) {
         rc = make_namespace(s, &s->namespaces[i], &worker, why);
     }
-    return rc != 0 ? rc : check_reserved(s, why);
+    return rc;
 }
 
 static void add_files(const struct backend_options *o, struct texts *files)

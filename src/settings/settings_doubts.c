@@ -148,7 +148,13 @@ static void doubt_backend(const char *section,
                           doubt_teller *tell)
 {
     char reason[REASON_BYTES_MAX];
+    struct why why;
 
+    if (backend_check_reserved(o, &why) != 0) {
+        (void)snprintf(
+            reason, sizeof(reason), "%.200s, so it is not sent", why.text);
+        tell(section, reason);
+    }
     doubt_secret_forms(section, title, o, tell);
     for (size_t i = 0; o->secret_files.count > 0 && i < o->secrets.count; i++) {
         struct bytes secret = bytes_text(o->secrets.items[i]);

@@ -48,8 +48,8 @@ int backend_check(const struct backend_options *options, struct why *why);
  * or belongs to the signature. */
 bool backend_header_reserved(struct bytes name);
 
-/* RC_MALFORMED if a configured header is reserved. Only new input is checked:
- * stored definitions keep working, and such a header is not sent. */
+/* RC_MALFORMED if a configured header is reserved. Requests are refused for it.
+ * Stored definitions and files keep working, and such a header is not sent. */
 int backend_check_reserved(const struct backend_options *options,
                            struct why *why);
 
