@@ -430,6 +430,7 @@ E2E_TESTS = \
 	%D%/e2e/install.test \
 	%D%/e2e/issuers.test \
 	%D%/e2e/init.test \
+	%D%/e2e/java_patterns.test \
 	%D%/e2e/javascript.test \
 	%D%/e2e/key.test \
 	%D%/e2e/kubernetes.test \

@@ -5,13 +5,14 @@ const PACKAGE = '@aws-appsync/utils';
 const HELPERS = { dynamodb: 'DynamoDB', rds: 'RDS', ai: 'Bedrock' };
 
 // In APPSYNC_JS the text that these look for is a regular expression.
-const PATTERN_METHODS = { replace: '', replaceAll: 'g' };
-for (const [name, flags] of Object.entries(PATTERN_METHODS)) {
+const PATTERN_METHODS = { replace: 'first', replaceAll: 'all' };
+for (const [name, use] of Object.entries(PATTERN_METHODS)) {
   Object.defineProperty(Object.prototype, `$${name}`, {
     writable: true,
     value(pattern, ...rest) {
       const texts = typeof this === 'string' && typeof pattern === 'string';
-      return this[name](texts ? javaPattern(pattern, flags) : pattern, ...rest);
+      return this[name](
+        texts ? javaPattern(pattern, use, this) : pattern, ...rest);
     },
   });
 }

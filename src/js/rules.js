@@ -78,9 +78,7 @@ function functionOf(identifier) {
 function isHandedOn(node) {
   const { parent } = node;
   const passed = parent?.arguments?.includes(node);
-  if (passed && isFunction(node)) {
-    return !TAKE_FUNCTIONS.includes(methodOf(parent));
-  }
+  if (passed && TAKE_FUNCTIONS.includes(methodOf(parent))) return false;
   return (passed || parent?.type === 'ReturnStatement' ||
           parent?.type === 'ArrayExpression' ||
           (parent?.type === 'AssignmentExpression' && parent.right === node) ||
@@ -100,10 +98,12 @@ function offence(node) {
     (isHandedOn(node) && 'a function as a value');
 }
 
-// The first call that leads back to a function that it stands in.
+// The first call that leads back to a function that it stands in. To give a
+// function to map() by name is to call it.
 function findRecursion(nodes) {
   const calls = nodes.filter((node) => node.type === 'CallExpression')
-    .map((node) => ({ node, to: functionOf(node.callee) }))
+    .flatMap((node) => [node.callee, ...node.arguments]
+      .map((name) => ({ node, to: name.type === 'Identifier' && functionOf(name) })))
     .filter((call) => call.to);
   const states = new Map();
   const search = (from) => {

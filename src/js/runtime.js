@@ -68,6 +68,10 @@ function verdict(value) {
   return { events: value ?? null };
 }
 
+function refuseResult() {
+  throw new TypeError('--result is of no use: the handler calls no data source');
+}
+
 // `pretended` is the result that `weir handler test` was given.
 function runWithSource(handler, { state, reply, pretended, ...ctx }) {
   invocation.ctx = ctx;
@@ -77,6 +81,7 @@ function runWithSource(handler, { state, reply, pretended, ...ctx }) {
   }
   const request = settled(handler.request(ctx)) ?? {};
   const source = sourceOf(request);
+  if (!source && pretended !== undefined) refuseResult();
   if (!source || pretended !== undefined) {
     ctx.result = source ? pretended : request.payload ?? null;
     return verdict(handler.response(ctx));
@@ -96,6 +101,7 @@ function run(text) {
   try {
     const handler = current.make()[name];
     if (!handler) throw new TypeError(`the code exports no ${name}`);
+    if (typeof handler === 'function' && 'pretended' in ctx) refuseResult();
     answer = typeof handler === 'function'
       ? verdict(handler(ctx)) : runWithSource(handler, ctx);
   } catch (error) {

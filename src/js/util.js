@@ -7,13 +7,6 @@ const KSUID_EPOCH_S = 1400000000;
 const CONSOLE_LINES_MAX = 100; // of one invocation
 const CONSOLE_LINE_MAX = 1000;
 
-// Java has flags in front, as in "(?i)yes"; `form` is what stands around it.
-function javaPattern(text, flags, form = (source) => source) {
-  const [, own = '', source] = /^(?:\(\?([ims]+)\))?([^]*)$/.exec(text);
-  return new RegExp(form(source),
-    flags + own + (/\\p\{/i.test(source) ? 'u' : ''));
-}
-
 function modeOf(identity) {
   if (!identity) return 'API Key';
   if ('handlerContext' in identity) return 'Lambda';
@@ -88,7 +81,7 @@ const util = {
     .replace(/['/]/g, '\\$&')
     .replace(/[^ -\x7f]/g, (letter) => `\\u${hexOf(letter, 4)}`),
   matches: (pattern, text) =>
-    javaPattern(pattern, 'y', (source) => `(?:${source})(?![^])`).test(text),
+    javaPattern(String(pattern), 'whole', text).test(text),
   time,
   str: { normalize: (text, form) => text.normalize(form.toUpperCase()) },
   math: {
