@@ -210,7 +210,7 @@ static int make_certificates(struct dev *dev,
                              struct why *why)
 {
     const char *hosts[HOSTS_MAX] = {
-        "localhost", "127.0.0.1", "::1", "*." DEV_DOMAIN};
+        "localhost", "127.0.0.1", "::1", ("*." DEV_DOMAIN)};
     struct certificate_request request = {
         .name = "weir development server",
         .hosts = hosts,

@@ -137,7 +137,7 @@ bool api_choice_refuses(const struct client *c,
                         const struct mode_ask *ask,
                         struct mode_answer *answer)
 {
-    enum auth_mode mode = answer->grant->terms.mode;
+    enum auth_mode mode = (enum auth_mode)answer->grant->terms.mode;
 
     if (c->shard->options.rules.other_count == 0 || mode == AUTH_API_KEY) {
         return false; /* a key is valid in one API only */
