@@ -168,6 +168,21 @@ TAP_CASE(a_failed_fetch_keeps_the_keys_and_rejects_nothing)
     end();
 }
 
+TAP_CASE(during_an_outage_only_the_request_that_causes_a_fetch_waits)
+{
+    uint32_t request = 0;
+
+    begin(1000);
+    s.now_ms += REFRESH_MS;
+    tap_check(fetch(""));
+    s.now_ms += 1000;
+    tap_equal(miss(2, &request), KEY_STORE_WAIT);
+    tap_check(key_store_claim(s.entry, &s.a, s.now_ms));
+    tap_equal(miss(2, &request), KEY_STORE_WAIT);
+    tap_equal(miss(3, NULL), KEY_STORE_UNREACHABLE);
+    end();
+}
+
 TAP_CASE(a_flood_causes_few_fetches_and_is_soon_not_held)
 {
     begin(5000);

@@ -245,7 +245,9 @@ static enum key_store_verdict decide(struct key_store_entry *e,
         return e->failed ? KEY_STORE_UNREACHABLE : KEY_STORE_INVALID;
     }
     if (e->running != 0) {
-        return KEY_STORE_WAIT;
+        /* A provider that hangs must not hold every request until a timeout. */
+        return e->failed && !reaches(e->running, fetch) ? KEY_STORE_UNREACHABLE
+                                                        : KEY_STORE_WAIT;
     }
     if (allowed && !e->wanted) {
         e->fruitless = 0;
