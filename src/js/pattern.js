@@ -38,7 +38,8 @@ const UNICODE_CLASSES = tableOf(String.raw`
 const UNICODE_ESCAPES = tableOf('d=digit w=word s=space');
 const POSIX_NAME =
   /^(Lower|Upper|Alpha|X?Digit|Alnum|Punct|Graph|Print|Blank|Cntrl|Space)$/;
-const CATEGORY = /^(L[ultmoC]?|M[nce]?|N[dlo]?|P[cdseifo]?|S[mcko]?|Z[slp]?|C[cfson]?)$/;
+const CATEGORY =
+  /^(L[ultmoC]?|M[nce]?|N[dlo]?|P[cdseifo]?|S[mcko]?|Z[slp]?|C[cfson]?)$/;
 const CONTROL_ESCAPES = new Map(Object.entries(
   { t: 9, n: 10, f: 12, r: 13, a: 7, e: 27 }));
 const AT_START = '(?<![^])';
@@ -51,7 +52,8 @@ const codeEscape = (code) => `\\u{${code.toString(16)}}`;
 const setSource = (set) => set.expression ?? `[${set.inside}]`;
 /** @type {(set: CharSet) => CharSet} */
 const complement = (set) => ({
-  expression: set.expression ? `(?:(?!${set.expression})[^])` : `[^${set.inside}]`,
+  expression: set.expression
+    ? `(?:(?!${set.expression})[^])` : `[^${set.inside}]`,
 });
 
 /** @type {(sets: CharSet[]) => CharSet} */
@@ -146,7 +148,9 @@ class JavaPattern {
 
   /** @param {string} source that is never matched in another way */
   atomic(source) {
-    if (this.lookbehinds > 0) this.fail('unsupported atomic part in a lookbehind');
+    if (this.lookbehinds > 0) {
+      this.fail('unsupported atomic part in a lookbehind');
+    }
     this.helpers += 1;
     return `(?=(?<$a${this.helpers}>${source}))\\k<$a${this.helpers}>`;
   }
@@ -172,7 +176,8 @@ class JavaPattern {
   }
 
   setFlags() {
-    const [, on = '', off = ''] = this.take(/^([idmsuxU]*)(?:-([idmsuxU]*))?(?=[:)])/) ??
+    const [, on = '', off = ''] =
+      this.take(/^([idmsuxU]*)(?:-([idmsuxU]*))?(?=[:)])/) ??
       this.fail('unknown group or flag');
     const cleared = off.replace('U', 'Uu');
     this.flags = [...new Set(this.flags + on.replace('U', 'Uu'))]
@@ -183,7 +188,8 @@ class JavaPattern {
   group() {
     const { flags } = this;
     const before = new Set(this.matched);
-    const [, kind, named] = this.take(/^\?(<?[=!]|>|<([a-zA-Z][a-zA-Z0-9]*)>)/) ?? [];
+    const [, kind, named] =
+      this.take(/^\?(<?[=!]|>|<([a-zA-Z][a-zA-Z0-9]*)>)/) ?? [];
     const behind = kind === '<=' || kind === '<!';
     let name;
     if (!kind && this.take(/^\?/)) {
@@ -200,7 +206,9 @@ class JavaPattern {
     if (!this.take(/^\)/)) this.fail('unclosed group');
     this.flags = flags;
     if (behind || kind === '!') this.matched = before;
-    if (!name) return kind === '>' ? this.atomic(inner) : `(?${kind ?? ':'}${inner})`;
+    if (!name) {
+      return kind === '>' ? this.atomic(inner) : `(?${kind ?? ':'}${inner})`;
+    }
     this.matched.add(name);
     return `(?<${name}>${inner})`;
   }
@@ -209,7 +217,8 @@ class JavaPattern {
    * @param {string | undefined} name */
   reference(name) {
     if (!name || !this.matched.has(name) || this.lookbehinds > 0) {
-      this.fail('unsupported back reference to a group that may not have matched');
+      this.fail(
+        'unsupported back reference to a group that may not have matched');
     }
     this.noteCase();
     this.needsIgnoreCase ||= this.has('i');
@@ -253,7 +262,8 @@ class JavaPattern {
       }
       return this.reference(this.groups[Number(number) - 1]);
     }
-    if ((this.lenient ? /^(?:[*+?]|\{\d+,?\d*\})/ : /^[*+?{]/).test(this.rest)) {
+    const misplaced = this.lenient ? /^(?:[*+?]|\{\d+,?\d*\})/ : /^[*+?{]/;
+    if (misplaced.test(this.rest)) {
       this.fail(`misplaced '${this.rest[0]}'`);
     }
     const set = this.namedClass();
@@ -279,18 +289,21 @@ class JavaPattern {
       if (low <= high) ranges.push([low + shift, high + shift]);
     }
     return {
-      inside: ranges.map((ends) => [...new Set(ends)].map(codeEscape).join('-')).join(''),
+      inside: ranges.map((ends) => [...new Set(ends)].map(codeEscape).join('-'))
+        .join(''),
     };
   }
 
   /** @returns {number} the code point of a literal or an escape */
   character() {
-    const pair = this.take(/^\\u([dD][89abAB]\p{AHex}{2})\\u([dD][c-fC-F]\p{AHex}{2})/u);
+    const pair = this.take(
+      /^\\u([dD][89abAB]\p{AHex}{2})\\u([dD][c-fC-F]\p{AHex}{2})/u);
     if (pair) {
       return 0x10000 + (parseInt(pair[1], 16) - 0xd800) * 0x400 +
         parseInt(pair[2], 16) - 0xdc00;
     }
-    const hex = this.take(/^\\(?:x(\p{AHex}{2})|x\{(\p{AHex}+)\}|u(\p{AHex}{4}))/u);
+    const hex =
+      this.take(/^\\(?:x(\p{AHex}{2})|x\{(\p{AHex}+)\}|u(\p{AHex}{4}))/u);
     if (hex) return parseInt(hex[1] ?? hex[2] ?? hex[3], 16);
     const octal = this.take(/^\\0([0-3][0-7]{2}|[0-7]{1,2})/);
     if (octal) return parseInt(octal[1], 8);
@@ -298,7 +311,8 @@ class JavaPattern {
     if (control) return control[1].charCodeAt(0) ^ 64;
     const letter = this.take(/^\\([a-zA-Z0-9])/)?.[1];
     if (letter) {
-      return CONTROL_ESCAPES.get(letter) ?? this.fail(`unsupported escape \\${letter}`);
+      return CONTROL_ESCAPES.get(letter) ??
+        this.fail(`unsupported escape \\${letter}`);
     }
     return this.take(/^(?:\\|(?!\\))([^])/u)?.[1].codePointAt(0) ??
       this.fail('unexpected end');
@@ -319,7 +333,9 @@ class JavaPattern {
       return `\\p{${value}}`;
     }
     if (!key) return ASCII_CLASSES.get(name.length > 1 ? name : '');
-    if (!['is', 'sc=', 'script='].includes(kind) || !/^\w+$/.test(value)) return undefined;
+    if (!['is', 'sc=', 'script='].includes(kind) || !/^\w+$/.test(value)) {
+      return undefined;
+    }
     const script = `\\p{Script=${value.toLowerCase()
       .replace(/(?<![a-z])[a-z]/g, (letter) => letter.toUpperCase())}}`;
     try {
@@ -336,7 +352,8 @@ class JavaPattern {
     const letter = found[1] ?? found[2];
     const lower = letter.toLowerCase();
     const unicode = this.has('U') && UNICODE_ESCAPES.get(lower);
-    let inside = unicode ? UNICODE_CLASSES.get(unicode) : ASCII_CLASSES.get(lower);
+    let inside =
+      unicode ? UNICODE_CLASSES.get(unicode) : ASCII_CLASSES.get(lower);
     if (found[2]) {
       this.noteCase();
       inside = this.property(found[3] ?? found[4]);
@@ -374,10 +391,13 @@ class JavaPattern {
         parts[parts.length - 1].push(this.bracketItem());
       }
     }
-    if (parts.some((part) => part.length === 0)) this.fail('&& lacks an operand');
+    if (parts.some((part) => part.length === 0)) {
+      this.fail('&& lacks an operand');
+    }
     const sets = parts.map(union);
     const set = sets.length === 1 ? sets[0] : {
-      expression: `(?:${sets.map((one) => `(?=${setSource(one)})`).join('')}[^])`,
+      expression:
+        `(?:${sets.map((one) => `(?=${setSource(one)})`).join('')}[^])`,
     };
     return negated ? complement(set) : set;
   }

@@ -103,7 +103,8 @@ function offence(node) {
 function findRecursion(nodes) {
   const calls = nodes.filter((node) => node.type === 'CallExpression')
     .flatMap((node) => [node.callee, ...node.arguments]
-      .map((name) => ({ node, to: name.type === 'Identifier' && functionOf(name) })))
+      .map((name) =>
+        ({ node, to: name.type === 'Identifier' && functionOf(name) })))
     .filter((call) => call.to);
   const states = new Map();
   const search = (from) => {

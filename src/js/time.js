@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-// util.time. Patterns are those of Java's DateTimeFormatter in US English, where
-// a week starts on Sunday. Whatever is not supported throws a RangeError.
+// util.time. Patterns are those of Java's DateTimeFormatter in US English,
+// where a week starts on Sunday. Whatever is not supported throws a RangeError.
 const MONTHS = ['January', 'February', 'March', 'April', 'May', 'June', 'July',
   'August', 'September', 'October', 'November', 'December'];
 const DAYS = ['Sunday', 'Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday',
@@ -16,7 +16,8 @@ function badTime(why) {
 }
 
 // Unlike Date.UTC(), this takes the years 0 to 99 as they are.
-const dayMs = (year, month, day) => new Date(0).setUTCFullYear(year, month, day);
+const dayMs = (year, month, day) =>
+  new Date(0).setUTCFullYear(year, month, day);
 
 // The seconds of "+8", "+08:00" or "-033000"; undefined for other text.
 function fixedOffset(text) {
@@ -148,8 +149,11 @@ function timePieces(pattern) {
   return [...pattern.matchAll(TIME_PIECE)].map(
     ([piece, quoted, pad, run, letter]) => {
       depth += (piece === '[') - (piece === ']');
-      if (quoted !== undefined) return { text: quoted.replace(/''/g, "'") || "'" };
-      if (letter ? !LETTER_RUN.test(run) : /^['#{}p]/.test(piece) || depth < 0) {
+      if (quoted !== undefined) {
+        return { text: quoted.replace(/''/g, "'") || "'" };
+      }
+      if (letter ? !LETTER_RUN.test(run)
+        : /^['#{}p]/.test(piece) || depth < 0) {
         badTime(`unsupported '${piece}' in the time pattern ${pattern}`);
       }
       if (letter) return { letter, n: run.length, width: pad.length };
@@ -184,7 +188,7 @@ function formatTime(ms, pattern, zone = 'UTC') {
     const { letter, n, width } = piece;
     if (!letter) return piece.text ?? '';
     const text = zones[letter]?.(n) ?? formatField(piece, calendar);
-    if (width > 0 && text.length > width) badTime('a field exceeds its padding');
+    if (width > 0 && text.length > width) badTime('a field exceeds its width');
     return text.padStart(width);
   }).join('');
 }
@@ -224,7 +228,8 @@ function timeFields(text, pattern) {
   const form = pieces.map((piece) => {
     if (piece.bracket) return piece.bracket === '[' ? '(?:' : ')?';
     if (!piece.letter) return piece.text.replace(/\W/g, '\\$&');
-    return `${piece.width ? ` {0,${piece.width - 1}}` : ''}(${fieldForm(piece)})`;
+    const padding = piece.width ? ` {0,${piece.width - 1}}` : '';
+    return `${padding}(${fieldForm(piece)})`;
   }).join('') + ')?'.repeat(count('[') - count(']'));
   const found = new RegExp(`^${form}$`).exec(text) ??
     badTime(`the text does not match the time pattern ${pattern}`);
@@ -232,7 +237,8 @@ function timeFields(text, pattern) {
   pieces.filter(({ letter }) => letter).forEach((piece, i) => {
     if (found[i + 1] === undefined) return;
     const [field, value] = parseField(piece, found[i + 1]);
-    if ((fields[field] ??= value) !== value) badTime('the fields of a time conflict');
+    fields[field] ??= value;
+    if (fields[field] !== value) badTime('the fields of a time conflict');
   });
   return fields;
 }
@@ -274,7 +280,8 @@ function parsedTimeOfDay(fields) {
     (N === undefined ? ((H * 60 + m) * 60 + s) * 1000 : 0);
   if (ms === DAY_MS && H === 24) return ms;
   if (ms >= DAY_MS || n > 999999999) badTime('invalid time of day');
-  return checkFields({ ...fields, ...(h === 0 && { h: 12 }), ...(k === 0 && { k: 24 }) },
+  return checkFields(
+    { ...fields, ...(h === 0 && { h: 12 }), ...(k === 0 && { k: 24 }) },
     ms, 'aHkKhms');
 }
 
