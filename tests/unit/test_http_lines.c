@@ -159,6 +159,41 @@ HTTP_CASE(a_proxy_does_not_wait_for_a_slow_log_to_get_its_response)
     tap_equal(w->log_count, 100000);
 }
 
+static struct shard_world *busy_world(void)
+{
+    struct shard_world_options options = shard_world_defaults();
+
+    options.unfinished_bytes_max = (size_t)4 << 20;
+    return shard_world_new(&options);
+}
+
+/* Like nginx, each proxy stops sending when its response starts. */
+SHARD_CASE_IN(busy_world(), reading_ahead_leaves_room_for_the_results_of_all)
+{
+    enum { PROXIES = 8, LINES = 8000, LINE_LEN = 100 };
+    struct shard_peer *peers[PROXIES];
+    char line[LINE_LEN + 1];
+
+    (void)snprintf(line, sizeof(line), "\"%0*d\"\n", LINE_LEN - 3, 0);
+    w->read_bytes_max = 16384;
+    for (size_t i = 0; i < PROXIES; i++) {
+        peers[i] = shard_world_connect(w);
+        begin(peers[i], PROXY, (size_t)LINES * LINE_LEN);
+        for (size_t k = 0; k < LINES; k++) {
+            shard_peer_send(peers[i], line);
+        }
+    }
+    for (int round = 0; round < 1000; round++) {
+        while (shard_world_turn(w)) {
+        }
+        for (size_t i = 0; i < PROXIES; i++) {
+            tap_check(peers[i]->got.len == 0 || peers[i]->sent.len == 0);
+        }
+        shard_world_commit(w);
+    }
+    tap_equal(w->log_count, (size_t)PROXIES * LINES);
+}
+
 SHARD_CASE(a_sender_that_waits_for_results_gets_them_as_it_goes)
 {
     static const char *const fields[] = {"", PROXY};

@@ -113,12 +113,13 @@ static size_t held(const struct client *c)
     return e->request.ahead.capacity + e->response.queue.bytes;
 }
 
-/* Whether `more` bytes leave half of the node's budget to other requests. */
-static bool has_budget(const struct client *c, size_t more)
+/* Whether less than so many quarters of the node's budget are in use. Reading
+ * ahead stops early, so that it leaves room for results and other requests. */
+static bool is_within(const struct client *c, size_t quarters)
 {
     const struct intake *budget = c->shard->options.unfinished;
 
-    return budget->bytes + more <= budget->bytes_max / 2;
+    return budget->bytes < budget->bytes_max / 4 * quarters;
 }
 
 /* Whether the client must read results before more lines are published. */
@@ -129,7 +130,7 @@ static bool is_full(const struct client *c)
 
     return bytes > 0 && (e->request.unread == 0 ||
                          bytes >= c->shard->options.unfinished->bytes_max / 8 ||
-                         (bytes > UNFINISHED_SMALL_BYTES && !has_budget(c, 0)));
+                         (bytes > UNFINISHED_SMALL_BYTES && !is_within(c, 3)));
 }
 
 /* Send the answers whose turn has come; the last one ends the errand. */
@@ -338,7 +339,7 @@ static size_t receive(struct client *c, struct moment now, struct bytes in)
         if (r->unread == 0) {
             c->state = CLIENT_HTTP_WAITING;
         }
-    } else if (!e->response.started && has_budget(c, in.len)) {
+    } else if (!e->response.started && is_within(c, 1)) {
         used += line_request_read_ahead(r, bytes_from(in, used));
     }
     client_read_again(c);
