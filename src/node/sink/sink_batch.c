@@ -151,7 +151,7 @@ void sink_batch_defer(struct sink_batches *all,
         trim(all, b, larger(b->count / parts, 1));
         parts = 1;
     }
-    for (; b->count > 0; parts--) {
+    for (; parts > 0 && b->count > 0; parts--) {
         size_t start = lane_start(b, b->count * (parts - 1) / parts);
 
         if (start == 0 && parts > 1) {
