@@ -30,7 +30,9 @@ bool api_id_take_path(struct bytes *path, struct bytes *ret_id)
 
 bool api_id_of_host(struct bytes host, char ret[API_ID_LEN])
 {
-    if (host.len <= API_ID_LEN || host.data[API_ID_LEN] != '.') {
+    if (host.len < API_ID_LEN ||
+        (host.len > API_ID_LEN && host.data[API_ID_LEN] != '.' &&
+         host.data[API_ID_LEN] != ':')) {
         return false;
     }
     for (size_t i = 0; i < API_ID_LEN; i++) {

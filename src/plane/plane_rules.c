@@ -75,6 +75,16 @@ static void add_namespaces(struct plane_making *m,
     }
 }
 
+static void list_unassociated(const struct catalog *c, struct texts *ret)
+{
+    catalog_each(domain, c, RESOURCE_DOMAIN, NULL)
+    {
+        if (catalog_find(c, RESOURCE_ASSOCIATION, "", domain->name) == NULL) {
+            texts_add(ret, bytes_text(domain->name));
+        }
+    }
+}
+
 static void name_api(struct plane_making *m,
                      const struct resource *r,
                      struct api *api)
@@ -85,6 +95,9 @@ static void name_api(struct plane_making *m,
     catalog_each(domain, m->in.catalog, RESOURCE_ASSOCIATION, r->name)
     {
         texts_add(&api->domains, bytes_text(domain->name));
+    }
+    if (api->id[0] == '\0') {
+        list_unassociated(m->in.catalog, &api->unassociated);
     }
     catalog_each(key, m->in.catalog, RESOURCE_KEY, r->name)
     {

@@ -46,6 +46,8 @@ TAP_CASE(a_host_names_it_in_its_first_label_in_any_case)
 
     tap_check(api_id_of_host(bytes_text("WEIR0123456789ABCDEFGHIJKL.a:1"), id));
     tap_equal_text(bytes_of(id, sizeof(id)), ID);
+    tap_check(api_id_of_host(bytes_text(ID), id));
+    tap_check(api_id_of_host(bytes_text(ID ":8443"), id));
     tap_check(!api_id_of_host(bytes_text(ID "x.example"), id));
     tap_check(!api_id_of_host(bytes_text("www." ID ".example"), id));
     tap_check(!api_id_of_host(bytes_text("weir.example"), id));

@@ -49,7 +49,7 @@ enum problem api_choice_make(struct client *c)
     uint16_t api = apis_of_host(all, host);
 
     c->api = 0;
-    c->shares_host = false;
+    c->shares_host = c->unclaimed = false;
     if (host.data != NULL && !apis_serve(all, host)) {
         return PROBLEM_HOST;
     }
@@ -61,6 +61,7 @@ enum problem api_choice_make(struct client *c)
             return PROBLEM_HOST_REPLACED;
         }
         c->shares_host = is_shared_host(c->shard, host);
+        c->unclaimed = apis_unassociated(all, host);
     }
     if (api == APIS_NONE) {
         return PROBLEM_API_UNKNOWN;
@@ -83,7 +84,7 @@ void api_choice_follow_key(struct client *c, struct bytes text)
     api = apis_find(&c->shard->options.rules, bytes_text(key.api));
     if (api != APIS_NONE) {
         c->api = api;
-        c->shares_host = false;
+        c->shares_host = c->unclaimed = false;
     }
 }
 
@@ -148,7 +149,7 @@ bool api_choice_refuses(const struct client *c,
                            "the host in the authorization object belongs to "
                            "another API than the connection");
     }
-    return c->shares_host && ask->channel != NULL &&
+    return (c->shares_host || c->unclaimed) && ask->channel != NULL &&
            fits_another(c, ask, mode) &&
            mode_refuse(answer,
                        PROBLEM_API_AMBIGUOUS,

@@ -8,7 +8,8 @@
  *
  * A development node whose APIs have no host names reports HOST/apis/ID, and
  * some clients keep only HOST. At that shared host an API key selects its API,
- * and a request that fits two APIs is refused. */
+ * and a request that fits two APIs is refused. Such a request is also refused
+ * at a domain name that is associated with no API, as while it is moved. */
 #ifndef NODE_CLIENT_API_CHOICE_H
 #define NODE_CLIENT_API_CHOICE_H
 

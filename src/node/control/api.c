@@ -25,6 +25,7 @@ struct api api_copy(const struct api *api)
 
     copy.name = alloc_text(api->name);
     copy.domains = texts_copy(&api->domains);
+    copy.unassociated = texts_copy(&api->unassociated);
     copy.keys = alloc_raw(api->key_count * sizeof(*api->keys));
     for (size_t i = 0; i < api->key_count; i++) {
         copy.keys[i] = api->keys[i];
@@ -37,6 +38,7 @@ void api_done(struct api *api)
 {
     free(api->name);
     texts_done(&api->domains);
+    texts_done(&api->unassociated);
     free(api->keys);
     metrics_api_unref(api->metrics);
 }

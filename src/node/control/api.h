@@ -20,10 +20,11 @@ struct api_listed_key {
 
 /* Zeroed, it is the default one. */
 struct api {
-    char id[API_ID_LEN + 1]; /* "": the default one */
-    uint64_t mark;           /* stands for the id; 0 likewise */
-    char *name;              /* may be NULL */
-    struct texts domains;    /* names of hosts that mean it */
+    char id[API_ID_LEN + 1];   /* "": the default one */
+    uint64_t mark;             /* stands for the id; 0 likewise */
+    char *name;                /* may be NULL */
+    struct texts domains;      /* names of hosts that mean it */
+    struct texts unassociated; /* default API only: domain names of no API */
     struct api_listed_key *keys;
     size_t key_count;
     struct metrics_api *metrics; /* a reference; may be NULL */

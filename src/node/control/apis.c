@@ -26,21 +26,32 @@ uint16_t apis_find(const struct shard_rules *all, struct bytes id)
     return found != NULL ? (uint16_t)(found - all->others + 1) : APIS_NONE;
 }
 
+static bool lists(const struct texts *domains, struct bytes host)
+{
+    for (size_t i = 0; i < domains->count; i++) {
+        struct bytes name = ip_without_port(host);
+
+        name.len -= bytes_ends_with(name, bytes_text("."));
+        if (bytes_equal_nocase(name, domains->items[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static uint16_t find_domain(const struct shard_rules *all, struct bytes host)
 {
     for (uint16_t number = 0; number < apis_count(all); number++) {
-        const struct texts *domains = &apis_at(all, number)->api.domains;
-
-        for (size_t i = 0; i < domains->count; i++) {
-            struct bytes name = ip_without_port(host);
-
-            name.len -= bytes_ends_with(name, bytes_text("."));
-            if (bytes_equal_nocase(name, domains->items[i])) {
-                return number;
-            }
+        if (lists(&apis_at(all, number)->api.domains, host)) {
+            return number;
         }
     }
     return APIS_NONE;
+}
+
+bool apis_unassociated(const struct shard_rules *all, struct bytes host)
+{
+    return lists(&all->api.unassociated, host);
 }
 
 uint16_t apis_of_host(const struct shard_rules *all, struct bytes host)

@@ -28,6 +28,9 @@ static inline const struct shard_rules *apis_at(const struct shard_rules *all,
 uint16_t apis_find(const struct shard_rules *all, struct bytes id);
 uint16_t apis_of_host(const struct shard_rules *all, struct bytes host);
 
+/* Whether the host is a domain name in the catalog that belongs to no API. */
+bool apis_unassociated(const struct shard_rules *all, struct bytes host);
+
 /* As auth_rules_serve(); the domains of APIs are served, too. */
 bool apis_serve(const struct shard_rules *all, struct bytes host);
 
