@@ -205,7 +205,7 @@ weir_DEPENDENCIES = $(PROGRAM_LIBS)
 # The engine reads stacks and stops threads in ways that no sanitizer bears, so
 # weir-js is built without, and links nothing of the rest.
 JS_FILES = %D%/js/host.js %D%/js/pattern.js %D%/js/time.js %D%/js/util.js \
-	%D%/js/sources.js \
+	%D%/js/numbers.js %D%/js/sources.js \
 	%D%/js/rules.js %D%/js/module.js %D%/js/runtime.js
 EXTRA_DIST += $(JS_FILES) %D%/js/embed
 if JAVASCRIPT

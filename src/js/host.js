@@ -6,7 +6,7 @@ const randomHex = (words) =>
   Array.from({ length: words }, () =>
     host().toString(16).padStart(8, '0')).join('');
 
-// { ctx, lines, ending }; `ending` is { answer } or { value }.
+// { ctx, digits, lines, ending }; `ending` is { answer } or { value }.
 let invocation = null;
 
 // The ending is noted before it is thrown, so that no `catch` undoes it.
@@ -14,3 +14,9 @@ function endWith(ending) {
   invocation.ending ??= ending;
   throw new Error('the handler has ended');
 }
+
+// JSON.stringify() that keeps the digits of the invocation's numbers.
+const stringifyExact = (value, replacer, space) =>
+  (invocation?.digits && !replacer
+    ? stringifyDigits(value, invocation.digits, randomHex(4), space)
+    : JSON.stringify(value, replacer, space));

@@ -26,6 +26,12 @@ function kindOf(handler, name) {
   return typeof handler;
 }
 
+// The node looks for a misspelled hook among these names. Constants and helpers
+// such as canPublish are close in spelling, but are meant as they are.
+const mayBeHook = (name) => /^\w{8,12}$/.test(name) &&
+  !/^(can|do|re|to|un)_?(publish|subscribe)$/i.test(name) &&
+  name !== 'SUBSCRIBE';
+
 function use(text) {
   const { name, file, code, any } = JSON.parse(text);
   current = modules.get(name);
@@ -41,8 +47,7 @@ function use(text) {
   current.kinds = {
     onPublish: kindOf(onPublish, 'onPublish'),
     onSubscribe: kindOf(onSubscribe, 'onSubscribe'),
-    // The node looks for a misspelled hook among names of about that length.
-    exports: exported.filter((one) => /^\w{8,12}$/.test(one)).slice(0, 1000),
+    exports: exported.filter(mayBeHook).slice(0, 1000),
   };
   modules.set(name, current);
   return current.kinds;
@@ -97,6 +102,7 @@ function run(text) {
   let answer;
 
   invocation.ctx = ctx;
+  invocation.digits = digitsOf(text, ctx);
   invocation.publishes = publishes;
   try {
     const handler = current.make()[name];
@@ -125,7 +131,7 @@ function describe(error) {
 function serve(isUse, text) {
   invocation = { ctx: null, publishes: false, lines: 0, ending: null };
   try {
-    return JSON.stringify(isUse ? use(text) : run(text));
+    return stringifyExact(isUse ? use(text) : run(text));
   } catch (error) {
     return JSON.stringify({ failed: describe(error) });
   }

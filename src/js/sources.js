@@ -55,7 +55,7 @@ const SOURCES = {
           method,
           path: pathOf(resourcePath, params?.query),
           fields: fieldsOf(params?.headers, body !== ''),
-          body: typeof body === 'string' ? body : JSON.stringify(body),
+          body: typeof body === 'string' ? body : stringifyExact(body),
         },
       };
     },
@@ -74,7 +74,7 @@ const SOURCES = {
       ask: {
         method: 'POST',
         fields: fieldsOf({}, true),
-        body: JSON.stringify(payload),
+        body: stringifyExact(payload),
         wait: invocationType !== 'Event',
       },
     }),

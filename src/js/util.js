@@ -137,7 +137,7 @@ const console = frozen(mapValues(
 
 // Code has no `try`, so what is no JSON is an empty text.
 const lenientJson = frozen({
-  stringify: JSON.stringify,
+  stringify: stringifyExact,
   parse(text) {
     try {
       return JSON.parse(text);
