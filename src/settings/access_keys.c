@@ -103,15 +103,31 @@ static const char *take_value(struct auth_accounts *all,
     }
 }
 
+static bool mentions(struct bytes name, const char *word)
+{
+    for (size_t len = strlen(word); name.len >= len;
+         name = bytes_from(name, 1)) {
+        if (bytes_equal_nocase(bytes_of(name.data, len), word)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Other tools keep their own names in this file, and those are skipped. But a
- * misspelled permission would leave the key with every permission. */
-static int check_unknown(struct bytes name, struct why *why)
+ * misspelled permission would leave the key with every permission. After a
+ * session token, "expires" is a note by the tool that fetched the token. */
+static int check_unknown(const struct auth_account *a,
+                         struct bytes name,
+                         struct why *why)
 {
     const char *meant = meant_near_miss(name, names);
+    struct bytes rest = name;
     struct bytes start;
 
     for (size_t i = 0; meant == NULL && i < NAME_KEY_ID; i++) {
-        if (meant_is_near(name, names[i] + strlen(PREFIX))) {
+        if (meant_is_near(name, names[i] + strlen(PREFIX)) &&
+            (i != NAME_EXPIRES || a->session_token.len == 0)) {
             meant = names[i];
         }
     }
@@ -119,13 +135,14 @@ static int check_unknown(struct bytes name, struct why *why)
         return why_set(
             why, RC_MALFORMED, "unknown name; did you mean '%s'?", meant);
     }
-    if (bytes_take(&name, strlen(PREFIX), &start) &&
-        (meant_is_near(start, PREFIX) ||
-         bytes_equal_nocase(bytes_of(start.data, strlen("weir")), "weir"))) {
+    if (mentions(name, "weir") || mentions(name, "publish") ||
+        mentions(name, "subscribe") ||
+        (bytes_take(&rest, strlen(PREFIX), &start) &&
+         meant_is_near(start, PREFIX))) {
         return why_set(why,
                        RC_MALFORMED,
-                       PREFIX " must be followed by publish, subscribe, "
-                              "history, presence, admin, apis or expires");
+                       "unknown name; " PREFIX " must be followed by publish, "
+                       "subscribe, history, presence, admin, apis or expires");
     }
     return 0;
 }
@@ -162,7 +179,7 @@ static int take_line(struct auth_accounts *all,
             return refuse(take_value(all, i, plain_text_trim(line)), why);
         }
     }
-    return check_unknown(name, why);
+    return check_unknown(&all->items[all->count - 1], name, why);
 }
 
 int access_keys_parse(struct bytes text,

@@ -16,6 +16,7 @@
 
 #define NAME_BYTES_MAX 128
 #define TAG_PREFIX "weir:"
+#define SHORT_NAME_LEN 5 /* a typo makes another word: weir-node, weir-code */
 #define VALUE_BYTES_MAX ((size_t)2 << 20)
 
 static const struct settings_table *table_of(enum auth_mode mode)
@@ -286,11 +287,13 @@ int settings_json_check_tag(const struct settings_table *table,
         return 0;
     }
     for (size_t i = 0; i < table->count; i++) {
-        if (meant_is_near(bytes_text(rest), table->entries[i].name)) {
-            return why_set(why,
-                           RC_MALFORMED,
-                           "did you mean '" TAG_PREFIX "%s'?",
-                           table->entries[i].name);
+        const char *known = table->entries[i].name;
+
+        if (strlen(known) <= SHORT_NAME_LEN
+                ? strcasecmp(rest, known) == 0
+                : meant_is_near(bytes_text(rest), known)) {
+            return why_set(
+                why, RC_MALFORMED, "did you mean '" TAG_PREFIX "%s'?", known);
         }
     }
     return is_weir && word[4] == ':'

@@ -209,6 +209,23 @@ static bool call_if(struct template *t,
            intrinsic_value(t, a[holds ? 1 : 2], out);
 }
 
+/* YAML's bare True has become true, on either side; a quoted one has not. */
+static struct bytes find_key(struct bytes map, const char *key)
+{
+    struct bytes found = json_value_find(map, key);
+    struct json_token name;
+    struct bytes value;
+    struct json j;
+    bool any = (bytes_equal_nocase(bytes_text(key), "true") ||
+                bytes_equal_nocase(bytes_text(key), "false")) &&
+               json_value_open(&j, map, JSON_OBJECT_BEGIN);
+
+    while (any && found.len == 0 && json_value_member(&j, &name, &value)) {
+        found = bytes_equal_nocase(name.raw, key) ? value : found;
+    }
+    return found;
+}
+
 static bool call_find(struct template *t,
                       const struct bytes *a,
                       struct buffer *out)
@@ -224,8 +241,8 @@ static bool call_find(struct template *t,
         }
         t->work_bytes += found.len;
         mapping = template_find(t, TEMPLATE_MAPPINGS, key);
-        found = i == 0 && mapping != NULL ? mapping->body
-                                          : json_value_find(found, key);
+        found =
+            i == 0 && mapping != NULL ? mapping->body : find_key(found, key);
         if (found.len == 0) {
             return template_fail(
                 t, a[i], "Fn::FindInMap: '%.100s' not found", key);

@@ -61,9 +61,10 @@ static bool check_metadata(struct template *t, struct bytes metadata)
         struct bytes rest = bytes_text(name);
         struct bytes start;
 
-        if (bytes_take(&rest, strlen("weir."), &start) &&
-            (bytes_equal_nocase(start, "weir.") ||
-             bytes_equal_nocase(start, "weir:"))) {
+        if (meant_is_near(rest, "Weir.Settings") ||
+            (bytes_take(&rest, strlen("weir."), &start) &&
+             (bytes_equal_nocase(start, "weir.") ||
+              bytes_equal_nocase(start, "weir:")))) {
             return template_fail(
                 t,
                 value,
@@ -75,6 +76,12 @@ static bool check_metadata(struct template *t, struct bytes metadata)
             return template_fail(
                 t, value, "YAML merge keys (<<) are not supported");
         }
+    }
+    value = json_value_find(metadata, "Settings");
+    if (value.len > 0 && json_value_find(metadata, "Weir").len > 0 &&
+        json_value_at(metadata, "Weir.Settings").len == 0) {
+        return template_fail(
+            t, value, "Settings belongs inside Weir; check its indentation");
     }
     return check_names(t, metadata, NAMES("Weir"), NULL);
 }
