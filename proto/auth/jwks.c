@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/cleanup.h"
 #include "base/hash.h"
+#include "base/input/plain_text.h"
 #include "base/rc.h"
 #include "base/text.h"
 #include "proto/json/json.h"
@@ -195,6 +196,7 @@ struct jwks *jwks_parse(struct bytes text)
     struct bytes jwk;
     struct json j;
 
+    text = plain_text_trim(text); /* a web server sends a file as saved */
     if (text.len > JWKS_BYTES_MAX || !json_valid(text) ||
         !json_value_open(&j, json_value_find(text, "keys"), JSON_ARRAY_BEGIN)) {
         return NULL;

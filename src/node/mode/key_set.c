@@ -6,6 +6,7 @@
 #include "base/buffer.h"
 #include "base/cleanup.h"
 #include "base/hash.h"
+#include "base/input/plain_text.h"
 #include "base/larger.h"
 #include "base/moment.h"
 #include "proto/auth/jwks.h"
@@ -236,7 +237,7 @@ static void get(struct key_set *set,
 
 static void on_configuration(void *owner, const struct call *call)
 {
-    struct bytes text = buffer_view(&call->answer);
+    struct bytes text = plain_text_trim(buffer_view(&call->answer));
     struct key_set *set = owner;
     AUTO_FREE char *url = json_value_string(json_value_find(text, "jwks_uri"));
     char failure[CALL_FAILURE_BYTES_MAX] = "";
