@@ -176,7 +176,7 @@ bool change_check_tags(struct change *c,
     struct json_token token;
     struct bytes value;
     struct json j;
-    bool any = c->world->check_tag != NULL &&
+    bool any = c->world->check_tag != NULL && !c->imports &&
                json_value_open(
                    &j, json_value_find(wish->spec, "tags"), JSON_OBJECT_BEGIN);
 

@@ -85,7 +85,8 @@ void change_name(const struct change *c,
                  char ret[CHANGE_NAME_BYTES_MAX]);
 
 /* Whether no tag of `wish` narrowly misses a setting. Tags that `old` has are
- * not checked; it may be NULL. change_put() calls this. */
+ * not checked, nor are those of an import; `old` may be NULL. change_put()
+ * calls this. */
 bool change_check_tags(struct change *c,
                        const struct resource *wish,
                        const struct resource *old);
