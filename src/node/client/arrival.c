@@ -9,6 +9,7 @@
 #include "proto/http/http_request.h"
 #include "proto/proxy/forwarded.h"
 #include "src/node/client/api_choice.h"
+#include "src/node/client/audit.h"
 #include "src/node/client/client.h"
 #include "src/node/client/limit.h"
 #include "src/node/client/shard_state.h"
@@ -89,10 +90,21 @@ static bool is_own(const struct client *c, struct bytes origin)
                        http_request_field(c->request, "host"));
 }
 
+/* For a problem of api_choice_make(). */
+static const char *reason_of(enum problem problem)
+{
+    return problem == PROBLEM_HOST
+               ? "the request's host is not in the setting hosts"
+           : problem == PROBLEM_HOST_REPLACED
+               ? "a proxy replaced the Host header, which selects the API"
+               : "the request names an API that does not exist";
+}
+
 enum problem arrival_request(struct client *client)
 {
     struct bytes origin = http_request_field(client->request, "origin");
     enum problem problem;
+    enum problem limited;
 
     if (client->unwelcome) {
         return client->refusal;
@@ -102,8 +114,14 @@ enum problem arrival_request(struct client *client)
                          ? 0
                          : arrival_origin_name(client->shard, origin);
     problem = api_choice_make(client);
-    return problem == PROBLEM_NONE && client->proxied ? take_forwarded(client)
-                                                      : problem;
+    limited = client->proxied ? take_forwarded(client) : PROBLEM_NONE;
+    if (problem == PROBLEM_NONE) {
+        return limited;
+    }
+    audit(client,
+          &(struct audit_entry){.kind = AUDIT_REFUSED,
+                                .reason = reason_of(problem)});
+    return problem;
 }
 
 static enum arrival_origin among(const struct shard *shard,

@@ -16,7 +16,9 @@
 #include "proto/proxy/ip.h"
 #include "src/node/auth/grant.h"
 #include "src/node/auth/refusals.h"
+#include "src/node/client/audit.h"
 #include "src/node/client/client.h"
+#include "src/node/client/client_table.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/commit/publish.h"
 #include "src/node/control/backend.h"
@@ -25,6 +27,14 @@
 #include "src/node/handler/handler_source.h"
 
 #include <stdlib.h>
+#include <string.h>
+
+/* What the audit log says about a refusal. */
+struct handler_caller {
+    uint64_t client_id;
+    struct grant who; /* only its mode and ID */
+    struct channel_name channel;
+};
 
 struct handlers *handler_run_table_new(uint64_t seed)
 {
@@ -44,6 +54,7 @@ void handler_run_cancel(struct handler_run *run)
     handler_unref(run->handler);
     buffer_done(&run->invocation);
     buffer_done(&run->ids);
+    free(run->caller);
     free(run);
 }
 
@@ -90,6 +101,13 @@ struct handler_run *handler_run_new(struct client *client,
     run->shard = client->shard;
     run->handler = handler_ref(handler);
     run->operation = operation;
+    if (run->shard->options.audit.write != NULL) {
+        run->caller = alloc_zero(sizeof(*run->caller));
+        run->caller->client_id = client->id;
+        run->caller->who.terms.mode = grant->terms.mode;
+        memcpy(run->caller->who.id, grant->id, sizeof(grant->id));
+        run->caller->channel = *channel;
+    }
     buffer_init(&run->invocation, CALL_BODY_BYTES_MAX);
     buffer_init(&run->ids, CLIENT_MSG_EVENTS_MOST * TEXT_UUID_LEN);
     list_push_back(&run->shard->handlers->runs, &run->node);
@@ -152,6 +170,30 @@ enum { EVENTS, ERROR, ERROR_TYPE, FAILED, ASK, PUT, STATE, MEMBER_COUNT };
 static const char *const members[] = {
     "events", "error", "errorType", "failed", "ask", "put", "state", NULL};
 
+/* The handler's own message is left out, because it may quote an event. */
+static void audit_refusal(const struct handler_run *run, enum problem problem)
+{
+    const struct handler_caller *caller = run->caller;
+    const struct client *client =
+        caller != NULL && run->done != NULL
+            ? client_table_find(&run->shard->clients, caller->client_id)
+            : NULL;
+
+    if (client != NULL) {
+        audit(client,
+              &(struct audit_entry){
+                  .kind = AUDIT_REFUSED,
+                  .operation = rights_name(run->operation == HANDLER_PUBLISH
+                                               ? RIGHT_PUBLISH
+                                               : RIGHT_SUBSCRIBE),
+                  .grant = &caller->who,
+                  .channel = &caller->channel,
+                  .reason = problem == PROBLEM_HANDLER_REFUSED
+                                ? "the handler returned an error"
+                                : "the handler denied the request"});
+    }
+}
+
 /* Whether the answer says no; the run has ended then. */
 static bool refuse(struct handler_run *run, const struct bytes *answer)
 {
@@ -167,6 +209,7 @@ static bool refuse(struct handler_run *run, const struct bytes *answer)
         return false;
     }
     shard_count(run->shard, handler_refusals, 1);
+    audit_refusal(run, verdict.problem);
     finish(run, &verdict);
     return true;
 }

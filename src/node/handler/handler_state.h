@@ -11,6 +11,7 @@
 #include "proto/bridge/invocation.h"
 #include "src/node/control/handler.h"
 
+struct handler_caller;
 struct shard;
 
 struct handlers {
@@ -40,6 +41,7 @@ struct handler_run {
     size_t charged;     /* to the handler */
     handler_done *done; /* NULL: nobody waits */
     void *owner;
+    struct handler_caller *caller; /* NULL: there is no audit log */
 };
 
 #endif
