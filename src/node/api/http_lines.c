@@ -258,7 +258,7 @@ static void take_line(struct client *c, struct moment now)
     c->pauses = 0;
     if ((problem == PROBLEM_UNAUTHORIZED || problem == PROBLEM_TOKEN_ENDED) &&
         !e->ended) {
-        cut(c, problem, "the key is no longer valid");
+        cut(c, problem, "the credential was refused");
     } else if (problem != PROBLEM_NONE) {
         shard_count(c->shard, publishes_refused, 1);
         answer_http_error(next_slot(e, 0), problem, NULL);
@@ -475,7 +475,8 @@ enum problem http_lines(struct client *client, struct moment now)
         problem = authorize_ask(client,
                                 &(struct mode_ask){.right = RIGHT_PUBLISH,
                                                    .channel = &channel,
-                                                   .early = true});
+                                                   .early = true,
+                                                   .streamed = true});
     }
     if (problem != PROBLEM_NONE) {
         return problem;

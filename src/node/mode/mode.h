@@ -44,7 +44,7 @@ struct mode_ask {
 
     /* How. */
     unsigned modes;     /* that are tried */
-    bool early;         /* by a head alone: nobody is asked, no body is there */
+    bool early;         /* by a head alone: no body is there */
     bool streamed;      /* its body never is, as a whole */
     bool limited;       /* what costs much is not checked (refusals.h) */
     bool waited;        /* for verdicts: those after that one are for it, */

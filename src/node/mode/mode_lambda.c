@@ -319,7 +319,7 @@ static bool check_verdict(struct modes *m,
         bytes_starts_with(token, bytes_text(SIGV4_ALGORITHM))) {
         return false;
     }
-    if (ask->early) {
+    if (ask->early && ask->channel == NULL) {
         return regex_matches(rules->lambda_token, token);
     }
     key = key_of(m, subject_of(m, ask));
