@@ -25,7 +25,9 @@ export function explain(error, act, channel) {
     const {errorType: type, message} = error;
 
     if (type === 'UnauthorizedException' && /expired/.test(message)) {
-        return 'The API key has expired. Connect with a new one.';
+        const credential = /^Token/.test(message) ? 'token' : 'API key';
+
+        return `The ${credential} has expired. Connect with a new one.`;
     }
     if (type === 'UnauthorizedException' &&
         (!act || /^You are not/.test(message))) {
