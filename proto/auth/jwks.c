@@ -26,9 +26,6 @@
 #define NUMBER_BYTES_MAX 1024
 #define EXPONENT_BYTES_MAX 8
 
-/* For a token that names no key. */
-#define TRIES_MAX 4
-
 static const struct jwks_algorithm {
     const char *name;
     const char *family; /* "RSA", or the curve */
@@ -51,7 +48,8 @@ static const struct jwks_algorithm {
 
 struct jwks_key {
     EVP_PKEY *key;
-    char *id; /* NULL: it has none */
+    char *id;     /* NULL: it has none */
+    char *issuer; /* likewise */
     const char *family;
     const struct jwks_algorithm *only; /* NULL: all of its family */
     uint64_t signer;
@@ -59,7 +57,7 @@ struct jwks_key {
 
 struct jwks {
     size_t count;
-    struct jwks_key keys[JWKS_KEYS_MAX];
+    struct jwks_key *keys;
 };
 
 static const struct jwks_algorithm *algorithm_of(struct bytes name)
@@ -185,6 +183,7 @@ static bool read_key(struct bytes jwk, struct jwks_key *ret)
     }
     if (ret->key != NULL) {
         ret->id = json_value_string(v[KID]);
+        ret->issuer = json_value_string(json_value_find(jwk, "issuer"));
         ret->signer = hash_name(buffer_view(&raw));
     }
     return ret->key != NULL;
@@ -192,6 +191,7 @@ static bool read_key(struct bytes jwk, struct jwks_key *ret)
 
 struct jwks *jwks_parse(struct bytes text)
 {
+    size_t capacity = 0;
     struct jwks *set;
     struct bytes jwk;
     struct json j;
@@ -202,7 +202,11 @@ struct jwks *jwks_parse(struct bytes text)
         return NULL;
     }
     set = alloc_zero(sizeof(*set));
-    while (set->count < JWKS_KEYS_MAX && json_value_item(&j, &jwk)) {
+    while (json_value_item(&j, &jwk)) {
+        if (set->count == capacity) {
+            capacity = 2 * capacity + 4;
+            set->keys = alloc_resize(set->keys, capacity * sizeof(*set->keys));
+        }
         set->count += read_key(jwk, &set->keys[set->count]);
     }
     ERR_clear_error();
@@ -216,10 +220,15 @@ size_t jwks_count(const struct jwks *set)
 
 void jwks_free(struct jwks *set)
 {
-    for (size_t i = 0; i < jwks_count(set); i++) {
+    if (set == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < set->count; i++) {
         EVP_PKEY_free(set->keys[i].key);
         free(set->keys[i].id);
+        free(set->keys[i].issuer);
     }
+    free(set->keys);
     free(set);
 }
 
@@ -286,7 +295,7 @@ int jwks_verify(const struct jwks *set,
     if (a == NULL) {
         return RC_UNSUPPORTED;
     }
-    for (size_t i = 0; i < jwks_count(set) && tries < TRIES_MAX; i++) {
+    for (size_t i = 0; i < jwks_count(set); i++) {
         const struct jwks_key *k = &set->keys[i];
 
         if (strcmp(k->family, a->family) != 0 ||
@@ -294,6 +303,9 @@ int jwks_verify(const struct jwks *set,
             (token->kid.len > 0 && k->id != NULL &&
              !json_value_is(token->kid, k->id))) {
             continue;
+        }
+        if (tries == JWKS_TRIES_MAX) {
+            return RC_TOO_LARGE;
         }
         if (has_signed(k->key, a, token)) {
             *ret_signer = k->signer;
@@ -308,6 +320,20 @@ bool jwks_has(const struct jwks *set, uint64_t signer)
 {
     for (size_t i = 0; i < jwks_count(set); i++) {
         if (set->keys[i].signer == signer) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool jwks_signs_for(const struct jwks *set, uint64_t signer, const char *issuer)
+{
+    for (size_t i = 0; i < set->count; i++) {
+        const struct jwks_key *k = &set->keys[i];
+
+        if (k->signer == signer &&
+            (k->issuer == NULL || strchr(k->issuer, '{') != NULL ||
+             strcmp(k->issuer, issuer) == 0)) {
             return true;
         }
     }

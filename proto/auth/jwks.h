@@ -11,7 +11,9 @@
 #include "proto/auth/jwt.h"
 
 #define JWKS_BYTES_MAX ((size_t)256 << 10)
-#define JWKS_KEYS_MAX 64
+
+/* Signatures that one token may cost, where no kid selects a single key. */
+#define JWKS_TRIES_MAX 32
 
 struct jwks;
 
@@ -25,11 +27,18 @@ size_t jwks_count(const struct jwks *set);
 /* `ret_signer` names the key by its numbers, not by its id.
  *   RC_UNSUPPORTED  no such algorithm
  *   RC_NOT_FOUND    no such key, or the set is NULL: a newer one may have it
- *   RC_DENIED       the signature is wrong */
+ *   RC_DENIED       the signature is wrong
+ *   RC_TOO_LARGE    it is wrong for JWKS_TRIES_MAX keys, and more could fit */
 int jwks_verify(const struct jwks *set,
                 const struct jwt *token,
                 uint64_t *ret_signer);
 
 bool jwks_has(const struct jwks *set, uint64_t signer); /* accepts NULL */
+
+/* False if the set reserves that key for another issuer. Entra does so with the
+ * key's member "issuer", where a placeholder in braces means any tenant. */
+bool jwks_signs_for(const struct jwks *set,
+                    uint64_t signer,
+                    const char *issuer);
 
 #endif

@@ -145,7 +145,12 @@ static const char *read_claims(struct jwt *t)
     if (!read_time(v[NBF], &t->nbf_ms)) {
         return "the token's nbf is not a number of seconds since 1970";
     }
-    return is_text(t->sub) ? NULL : "the token's sub is not a string";
+
+    /* RFC 7519 wants a string, but many backends send a database ID as it is.
+     */
+    return is_text(t->sub) || json_value_type(t->sub) == JSON_NUMBER
+               ? NULL
+               : "the token's sub is not a string or a number";
 }
 
 static const char *read_token(struct bytes text, struct jwt *ret)

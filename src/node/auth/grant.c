@@ -163,7 +163,12 @@ static void print_identity(enum auth_mode mode,
     static const char *const names[] = {"cognito:username", "username", NULL};
     struct bytes user[2];
 
-    print_member("\"sub\":", t->sub, out);
+    if (json_value_type(t->sub) == JSON_NUMBER) {
+        buffer_text(out, "\"sub\":");
+        json_value_quote(t->sub, out);
+    } else {
+        print_member("\"sub\":", t->sub, out);
+    }
     print_member(",\"issuer\":", t->iss, out);
     print_member(",\"claims\":", t->claims, out);
     if (mode == AUTH_AMAZON_COGNITO_USER_POOLS) {
@@ -208,7 +213,7 @@ void grant_of_token(struct grant *g,
                     const struct auth_provider *provider,
                     const struct jwt *token)
 {
-    AUTO_FREE char *sub = json_value_string(token->sub);
+    AUTO_FREE char *sub = json_value_word(token->sub);
     AUTO_FREE char *jti = json_value_string(token->jti);
     uint64_t name = hash_name(token->signed_text);
     char id[GRANT_ID_BYTES_MAX + 1];

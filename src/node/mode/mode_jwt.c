@@ -166,7 +166,7 @@ static bool refuse(int rc,
         return mode_refuse(
             ret, PROBLEM_UNAUTHORIZED, "the token's alg is not accepted");
     }
-    ret->checked = rc == RC_DENIED;
+    ret->checked = rc != RC_NOT_FOUND;
     if (expired && set->keys != NULL) { /* no new key would help */
         return mode_refuse(ret,
                            PROBLEM_UNAUTHORIZED,
@@ -196,6 +196,9 @@ static bool refuse(int rc,
         PROBLEM_UNAUTHORIZED,
         rc == RC_DENIED
             ? "the token is not signed by any of the provider's keys"
+        : rc == RC_TOO_LARGE
+            ? "the provider has too many keys to try: the token needs a kid "
+              "that selects one"
             : "the provider has no supported signing key for the token's kid "
               "and alg");
 }
@@ -235,16 +238,26 @@ static bool verify_by_key(struct modes *m,
     if (rc != 0) {
         return !refuse(rc, end_ms <= m->now->wall_ms, set, ask, ret);
     }
+    if (p->tenants.count > 0 && !tenant_has_own_keys(p) &&
+        !jwks_signs_for(set->keys, *ret_signer, issuer)) {
+        ret->checked = true;
+        return !mode_refuse(ret,
+                            PROBLEM_UNAUTHORIZED,
+                            "the provider publishes the token's signing key "
+                            "for another tenant");
+    }
     key_set_keep(set, end_ms);
     return true;
 }
 
+/* `entry` is the token's cached grant, or NULL. It is kept, because an earlier
+ * channel of the same request may have borrowed it. */
 static bool believe(struct modes *m,
                     const struct mode_ask *ask,
                     const struct grant_cache_key *key,
+                    struct grant_cache_entry *entry,
                     struct mode_answer *ret)
 {
-    struct grant_cache_entry *entry;
     const struct auth_provider *p;
     const char *reason = NULL;
     struct grant grant;
@@ -266,12 +279,26 @@ static bool believe(struct modes *m,
             : !verify_by_key(m, ask, p, &token, &signer, ret)) {
         return true;
     }
-    grant_of_token(&grant, p, &token);
-    grant.terms.signer = signer;
-    grant.terms.by_secret = jwt_secret_applies(&token);
-    entry = grant_cache_add(&m->grants, key, &grant, sizeof(*entry));
+    if (entry == NULL) {
+        grant_of_token(&grant, p, &token);
+        grant.terms.signer = signer;
+        grant.terms.by_secret = jwt_secret_applies(&token);
+        entry = grant_cache_add(&m->grants, key, &grant, sizeof(*entry));
+    }
     ret->grant = &entry->grant;
     return true;
+}
+
+static bool vouches(struct modes *m, const struct grant_terms *terms)
+{
+    const struct auth_provider *p =
+        apis_provider(&m->options->rules, terms->source);
+
+    if (p != NULL && terms->by_secret) {
+        return jwt_secret_has(&p->secrets, terms->signer);
+    }
+    return p != NULL && auth_rules_has_keys(p) &&
+           key_set_has_signer(m, p, terms);
 }
 
 static bool check_token(struct modes *m,
@@ -290,23 +317,16 @@ static bool check_token(struct modes *m,
         mode_kind(AUTH_OPENID_CONNECT, ask->api, ask->modes & AUTH_JWT_MODES),
         text);
     entry = grant_cache_find(&m->grants, &key);
-    if (entry == NULL) {
-        return believe(m, ask, &key, ret);
+    key_set_follow(m);
+
+    /* The fetch that dropped a cached token's key may have read a stale copy of
+     * the set, so that token gets another fetch like any other. */
+    if (entry == NULL || (entry->grant.edition != m->edition &&
+                          !vouches(m, &entry->grant.terms))) {
+        return believe(m, ask, &key, entry, ret);
     }
     ret->grant = &entry->grant;
     return true;
-}
-
-static bool vouches(struct modes *m, const struct grant_terms *terms)
-{
-    const struct auth_provider *p =
-        apis_provider(&m->options->rules, terms->source);
-
-    if (p != NULL && terms->by_secret) {
-        return jwt_secret_has(&p->secrets, terms->signer);
-    }
-    return p != NULL && auth_rules_has_keys(p) &&
-           key_set_has_signer(m, p, terms);
 }
 
 const struct mode mode_jwt = {check_token, vouches};
