@@ -53,6 +53,8 @@ libproto_a_SOURCES = \
 	%D%/bridge/worker_frame.h \
 	%D%/http/http_body.c \
 	%D%/http/http_body.h \
+	%D%/http/http_coding.c \
+	%D%/http/http_coding.h \
 	%D%/http/http_date.c \
 	%D%/http/http_date.h \
 	%D%/http/http_head.c \

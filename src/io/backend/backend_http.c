@@ -8,7 +8,9 @@
 #include "base/check.h"
 #include "base/container/list.h"
 #include "base/larger.h"
+#include "base/rc.h"
 #include "config.h"
+#include "proto/http/http_coding.h"
 #include "src/io/backend/backend_fields.h"
 #include "src/io/backend/backend_pool.h"
 #include "src/io/backend/backend_reason.h"
@@ -93,17 +95,6 @@ static size_t on_body(char *data, size_t one, size_t len, void *context)
     return answer->overflowed ? 0 : len;
 }
 
-/* Servers that put a charset into Content-Encoding mean no coding. */
-static bool names_charset_as_coding(struct bytes line)
-{
-    struct bytes name;
-
-    return bytes_split(&line, ':', &name) &&
-           bytes_equal_nocase(name, "content-encoding") &&
-           (bytes_equal_nocase(bytes_trim(bytes_chomp(line)), "utf-8") ||
-            bytes_equal_nocase(bytes_trim(bytes_chomp(line)), "utf8"));
-}
-
 static void on_unused_bodies(uv_timer_t *timer);
 
 static void end_head(struct backend_transfer *t)
@@ -134,8 +125,6 @@ static size_t on_field(char *data, size_t one, size_t len, void *context)
     if (t->status == 0 &&
         (bytes_equal_text(line, "\r\n") || bytes_equal_text(line, "\n"))) {
         end_head(t);
-    } else if (names_charset_as_coding(line)) {
-        SET(t, HTTP_CONTENT_DECODING, 0L);
     }
     buffer_append(&call->answer_fields, line);
     return call->answer_fields.overflowed ? 0 : len;
@@ -194,6 +183,7 @@ static struct backend_transfer *new_transfer(struct backend_http *http)
     SET(t, PROTOCOLS_STR, "http,https");
     SET(t, PROXY, "");
     SET(t, KEYPASSWD, ""); /* an encrypted key fails without a prompt */
+    SET(t, HTTP_CONTENT_DECODING, 0L); /* it fails on an unknown coding */
     SET(t, NOSIGNAL, 1L);
     SET(t, QUICK_EXIT, 1L); /* or a lookup that hangs is waited for */
     SET(t, MAXAGE_CONN, IDLE_SECONDS_MAX);
@@ -247,6 +237,19 @@ static bool may_try_again(const struct backend_transfer *t, CURLcode code)
            (!t->sent || t->call->backend->options.idempotent);
 }
 
+/* An error status stands without its body. */
+static void decode_body(struct call *call)
+{
+    int rc =
+        http_coding_decode(call_field(call, "content-encoding"), &call->answer);
+
+    if (rc != 0 && call->status / 100 == 2) {
+        call_fail(call,
+                  rc == RC_TOO_LARGE ? "the response is too large"
+                                     : "the compressed response is corrupt");
+    }
+}
+
 static void take_response(const struct backend_transfer *t)
 {
     curl_off_t after_s = 0;
@@ -259,6 +262,7 @@ static void take_response(const struct backend_transfer *t)
     (void)curl_easy_getinfo(t->easy, CURLINFO_RETRY_AFTER, &after_s);
     t->call->retry_after_ms =
         after_s > 0 ? smaller(after_s, UINT32_MAX) * 1000 : 0;
+    decode_body(t->call);
 }
 
 /* After a timeout libcurl closes an HTTP/1 connection, but of HTTP/2 only the
@@ -431,8 +435,7 @@ static void set_request(struct backend_transfer *t)
     buffer_u8(url, '\0');
     SET(t, URL, (char *)url->data);
     SET(t, PIPEWAIT, (long)(t->line->version == BACKEND_LINE_HTTP_2));
-    SET(t, ACCEPT_ENCODING, call->backend->options.status_only ? NULL : "");
-    SET(t, HTTP_CONTENT_DECODING, 1L);
+    SET(t, ACCEPT_ENCODING, call->backend->options.status_only ? NULL : "gzip");
     SET(t, TIMEOUT_MS, (long)larger(call->deadline_ms - now_ms(t->http), 1));
     SET(t, CUSTOMREQUEST, call->method);
     SET(t, POSTFIELDSIZE, (long)call->body.len);

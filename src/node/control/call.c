@@ -102,23 +102,31 @@ bool call_succeeded(const struct call *call, char ret[CALL_FAILURE_BYTES_MAX])
     return call->status / 100 == 2;
 }
 
-bool call_invoked(const struct call *call, char ret[CALL_FAILURE_BYTES_MAX])
+struct bytes call_field(const struct call *call, const char *name)
 {
     struct bytes rest = buffer_view(&call->answer_fields);
     struct bytes line;
-    struct bytes name;
+    struct bytes found;
 
+    while (bytes_split(&rest, '\n', &line)) {
+        if (bytes_split(&line, ':', &found) &&
+            bytes_equal_nocase(found, name)) {
+            return bytes_trim(bytes_chomp(line));
+        }
+    }
+    return bytes_of(NULL, 0);
+}
+
+bool call_invoked(const struct call *call, char ret[CALL_FAILURE_BYTES_MAX])
+{
     if (!call_succeeded(call, ret)) {
         return false;
     }
-    while (bytes_split(&rest, '\n', &line)) {
-        if (bytes_split(&line, ':', &name) &&
-            bytes_equal_nocase(name, "x-amz-function-error")) {
-            (void)snprintf(ret,
-                           CALL_FAILURE_BYTES_MAX,
-                           "the function failed (X-Amz-Function-Error)");
-            return false;
-        }
+    if (call_field(call, "x-amz-function-error").data != NULL) {
+        (void)snprintf(ret,
+                       CALL_FAILURE_BYTES_MAX,
+                       "the function failed (X-Amz-Function-Error)");
+        return false;
     }
     return true;
 }

@@ -90,6 +90,10 @@ void call_fail(struct call *call, const char *reason);
 /* It is back: tell its owner, and free it. */
 void call_end(struct call *call);
 
+/* The value of the response's first header of that name; data is NULL if there
+ * is none. */
+struct bytes call_field(const struct call *call, const char *name);
+
 /* Whether its status is 2xx; else `ret` says what came of it. */
 bool call_succeeded(const struct call *call, char ret[CALL_FAILURE_BYTES_MAX]);
 
