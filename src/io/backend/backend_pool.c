@@ -20,7 +20,7 @@
 
 /* A new pool reads the CA certificates again, which takes tens of milliseconds.
  * A server that hangs may not cause that more often than this. */
-#define SEPARATE_AGE_MS_MIN 2000
+#define SEPARATE_AGE_MS_MIN 500
 
 /* An origin returns to the shared pool after this much idle time. Its dead
  * connection there has then been idle for too long to be reused. */
