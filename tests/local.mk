@@ -321,6 +321,7 @@ UNIT_PROGRAM = \
 FUZZ_TARGETS = \
 	%D%/fuzz/fuzz_api_key \
 	%D%/fuzz/fuzz_auth \
+	%D%/fuzz/fuzz_backend_response \
 	%D%/fuzz/fuzz_bridge \
 	%D%/fuzz/fuzz_channel_name \
 	%D%/fuzz/fuzz_client_msg \

@@ -3,6 +3,7 @@
 #include "proto/bridge/oauth.h"
 
 #include "base/cleanup.h"
+#include "base/input/plain_text.h"
 #include "base/larger.h"
 #include "base/text.h"
 #include "proto/json/json.h"
@@ -64,11 +65,18 @@ void oauth_request(const struct oauth_client *client,
     }
 }
 
+/* The response may begin with a byte order mark. */
+static struct bytes member_of(struct bytes response, const char *name)
+{
+    response = plain_text_trim(response);
+    return json_valid(response) ? json_value_find(response, name)
+                                : bytes_of(NULL, 0);
+}
+
 /* Some providers send the number as a string, or with a fraction. */
 static uint64_t lifetime_s(struct bytes response)
 {
-    AUTO_FREE char *text =
-        json_value_word(json_value_find(response, "expires_in"));
+    AUTO_FREE char *text = json_value_word(member_of(response, "expires_in"));
     struct bytes rest = bytes_text(text != NULL ? text : "");
     struct bytes whole;
     uint64_t seconds;
@@ -91,10 +99,7 @@ static bool is_token(struct bytes token)
 
 char *oauth_token(struct bytes response, uint64_t *ret_lifetime_s)
 {
-    char *token =
-        json_valid(response)
-            ? json_value_string(json_value_find(response, "access_token"))
-            : NULL;
+    char *token = json_value_string(member_of(response, "access_token"));
 
     if (token == NULL || !is_token(bytes_text(token))) {
         free(token);
@@ -116,9 +121,7 @@ const char *oauth_error(struct bytes response)
                                         "temporarily_unavailable",
                                         "unauthorized_client",
                                         "unsupported_grant_type"};
-    struct bytes error = json_valid(response)
-                             ? json_value_find(response, "error")
-                             : bytes_of(NULL, 0);
+    struct bytes error = member_of(response, "error");
 
     for (size_t i = 0; i < sizeof(codes) / sizeof(codes[0]); i++) {
         if (json_value_is(error, codes[i])) {

@@ -66,6 +66,7 @@ TAP_CASE(the_lifetime_may_be_a_number_a_string_or_absent)
     tap_equal(lifetime_of(WITH("86401")), OAUTH_LIFETIME_S_MAX);
     tap_equal(lifetime_of(WITH("0")), OAUTH_LIFETIME_S_DEFAULT);
     tap_equal(lifetime_of(WITH("null")), OAUTH_LIFETIME_S_DEFAULT);
+    tap_equal(lifetime_of("\xef\xbb\xbf" WITH("60")), 60);
     tap_equal(lifetime_of("{\"access_token\":\"t\"}"),
               OAUTH_LIFETIME_S_DEFAULT);
 }

@@ -155,23 +155,22 @@ static bool take_token(struct token_entry *e, const struct call *fetch)
     struct bytes response = buffer_view(&fetch->answer);
     uint64_t lifetime_ms;
     uint64_t lifetime_s;
-    char *token;
+    char *token = NULL;
 
-    if (!call_succeeded(fetch, e->failure)) {
-        const char *code = oauth_error(response);
+    if (call_succeeded(fetch, e->failure)) {
+        token = oauth_token(response, &lifetime_s);
+        (void)snprintf(e->failure,
+                       sizeof(e->failure),
+                       "the response has no usable access_token");
+    }
+    if (token == NULL) {
+        const char *code = oauth_error(response); /* some send it with 200 */
         size_t len = strlen(e->failure);
 
         if (code != NULL) {
             (void)snprintf(
                 e->failure + len, sizeof(e->failure) - len, " (%s)", code);
         }
-        return false;
-    }
-    token = oauth_token(response, &lifetime_s);
-    if (token == NULL) {
-        (void)snprintf(e->failure,
-                       sizeof(e->failure),
-                       "the response has no usable access_token");
         return false;
     }
     drop_token(e);
