@@ -137,6 +137,28 @@ BUDGET_CASE(ordinary_messages_do_not_wait_while_the_shard_is_in_debt)
     tap_equal(w->metrics.messages_in, 3);
 }
 
+BUDGET_CASE(a_small_repetitive_message_does_not_wait_behind_large_ones)
+{
+    struct shard_peer *light = connect_with(w, NULL);
+
+    for (int n = 0; n < 4; n++) {
+        struct shard_peer *heavy = connect_with(w, NULL);
+
+        send_padded(heavy, KA, 2 * MB);
+        send_padded(heavy, KA, 2 * MB);
+    }
+    shard_world_turn(w);
+    shard_world_wait(w, COST_MS(2 * MB));
+    for (int i = 0; i < 50; i++) {
+        uint64_t before = w->metrics.messages_in;
+
+        send_padded(light, KA, 10000);
+        shard_world_settle(w);
+        tap_equal(w->metrics.messages_in, before + 1);
+        shard_world_wait(w, 20);
+    }
+}
+
 BUDGET_CASE(waiting_clients_take_turns_and_each_keeps_its_order)
 {
     struct shard_peer *a = connect_with(w, NULL);

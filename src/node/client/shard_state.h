@@ -33,6 +33,7 @@ struct shard {
     struct buffer *offered; /* to a socket, until shard_sent() */
     struct ws_stream_pool *ws_pool;
     uint64_t inflate_paid; /* ws_budget.c */
+    uint64_t inflate_reserve_paid;
 
     struct refusals refusals;
     struct lease_table leases;

@@ -1,38 +1,67 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A token bucket that may go into debt, kept as the time at which it is full
- * again. That time counts in bytes of work, so that no fraction is lost. */
+ * again. That time counts in bytes of work, so that no fraction is lost. The
+ * reserve is a second, slower bucket. */
 #include "src/node/ws/ws_budget.h"
 
 #include "base/larger.h"
 #include "proto/ws/ws_inflate.h"
 #include "src/node/client/shard_state.h"
 
-static uint64_t now_bytes(const struct shard *shard)
+#define RESERVE_BYTES_PER_MS 1024
+
+/* A large message is tried too, and must not empty the reserve by failing. */
+#define RESERVE_GRANT_BYTES_MAX (WS_BUDGET_BURST_BYTES / 4)
+
+static uint64_t used_bytes(const struct shard *shard,
+                           uint64_t paid,
+                           uint64_t bytes_per_ms)
 {
-    return shard->now.mono_ms * WS_BUDGET_BYTES_PER_MS;
+    uint64_t now = shard->now.mono_ms * bytes_per_ms;
+
+    return larger(paid, now) - now;
 }
 
-static uint64_t used_bytes(const struct shard *shard)
+static size_t left_bytes(uint64_t used)
 {
-    return larger(shard->inflate_paid, now_bytes(shard)) - now_bytes(shard);
+    return WS_BUDGET_BURST_BYTES - (size_t)smaller(used, WS_BUDGET_BURST_BYTES);
 }
 
 void ws_budget_grant(struct shard *shard, bool unlimited)
 {
     struct ws_inflate *inflate = ws_stream_pool_inflate(shard->ws_pool);
-    size_t used = (size_t)smaller(used_bytes(shard), WS_BUDGET_BURST_BYTES);
+    size_t budget = left_bytes(
+        used_bytes(shard, shard->inflate_paid, WS_BUDGET_BYTES_PER_MS));
+    size_t reserve = left_bytes(
+        used_bytes(shard, shard->inflate_reserve_paid, RESERVE_BYTES_PER_MS));
 
+    reserve = smaller(reserve, RESERVE_GRANT_BYTES_MAX);
     inflate->credit =
-        unlimited ? WS_INFLATE_UNLIMITED : WS_BUDGET_BURST_BYTES - used;
+        unlimited ? WS_INFLATE_UNLIMITED : larger(budget, reserve);
     inflate->spent = 0;
+}
+
+/* The reserve has no debt. */
+static void charge_reserve(struct shard *shard, size_t spent)
+{
+    uint64_t used =
+        used_bytes(shard, shard->inflate_reserve_paid, RESERVE_BYTES_PER_MS);
+
+    shard->inflate_reserve_paid = shard->now.mono_ms * RESERVE_BYTES_PER_MS +
+                                  smaller(used + spent, WS_BUDGET_BURST_BYTES);
 }
 
 void ws_budget_charge(struct shard *shard)
 {
+    const struct ws_inflate *inflate = ws_stream_pool_inflate(shard->ws_pool);
     uint64_t used =
-        used_bytes(shard) + ws_stream_pool_inflate(shard->ws_pool)->spent;
+        used_bytes(shard, shard->inflate_paid, WS_BUDGET_BYTES_PER_MS) +
+        inflate->spent;
 
-    shard->inflate_paid = now_bytes(shard) + used;
+    if (inflate->credit != WS_INFLATE_UNLIMITED) {
+        charge_reserve(shard, inflate->spent);
+    }
+    shard->inflate_paid = shard->now.mono_ms * WS_BUDGET_BYTES_PER_MS + used;
     if (used > WS_BUDGET_BURST_BYTES) {
         shard->queues.inflate_due_ms =
             shard->now.mono_ms + 1 +

@@ -4,7 +4,8 @@
  * connections get no more. A message that exceeds what is left is postponed,
  * and its client is not read (CLIENT_WAIT_INFLATE). Postponed messages are
  * served in the order of their arrival, each once the shard has paid off the
- * one before. Other messages never wait. */
+ * one before. Meanwhile, small messages may spend an eighth of the budget from
+ * a reserve. Messages that need no credit never wait. */
 #ifndef NODE_WS_WS_BUDGET_H
 #define NODE_WS_WS_BUDGET_H
 
