@@ -112,11 +112,11 @@ static void cover_etc(const char *dir)
 
 static void confine(const char *program)
 {
+    const struct sandbox_needs needs = {.data_dir = "data", .program = program};
     struct texts nothing = {0};
 
     texts_give(&nothing);
-    require(sandbox_files(&nothing, "data", NULL, program, NULL) == 0 ||
-            !confines_reads());
+    require(sandbox_files(&nothing, &needs, NULL) == 0 || !confines_reads());
 }
 
 #define can_read(path) (open((path), O_RDONLY) >= 0)

@@ -227,11 +227,7 @@ int sandbox_enter(const struct sandbox_options *options,
     }
     check(prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0);
     if (options->landlock) {
-        files = sandbox_files(&options->readable,
-                              needs->data_dir,
-                              needs->audit_file,
-                              needs->program,
-                              why);
+        files = sandbox_files(&options->readable, needs, why);
     }
     if (files != 0 && files != RC_UNSUPPORTED) {
         return files;

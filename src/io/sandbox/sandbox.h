@@ -20,6 +20,7 @@ struct sandbox_needs {
     const char *audit_file;   /* may be NULL */
     const char *const *files; /* to be read again, up to a NULL; may be NULL */
     const char *program;      /* that the node starts; may be NULL */
+    const char *ca_file;      /* read at the first request; may be NULL */
     bool low_ports;
 };
 

@@ -192,12 +192,15 @@ static void allow_system(int rules)
 
 static int allow_reading(int rules,
                          const struct texts *readable,
-                         const char *program,
+                         const struct sandbox_needs *needs,
                          struct why *why)
 {
     allow_system(rules);
-    if (program != NULL) {
-        allow_program(rules, program);
+    if (needs->program != NULL) {
+        allow_program(rules, needs->program);
+    }
+    if (needs->ca_file != NULL) {
+        (void)allow(rules, needs->ca_file, FS(READ_FILE));
     }
     for (size_t i = 0; i < readable->count; i++) {
         if (!allow(rules, readable->items[i], READ)) {
@@ -220,9 +223,7 @@ static void allow_audit(int rules, const char *audit_file)
 }
 
 int sandbox_files(const struct texts *readable,
-                  const char *data_dir,
-                  const char *audit_file,
-                  const char *program,
+                  const struct sandbox_needs *needs,
                   struct why *why)
 {
     long version = syscall(
@@ -236,12 +237,11 @@ int sandbox_files(const struct texts *readable,
     if (rules < 0) {
         return RC_UNSUPPORTED;
     }
-    rc = texts_given(readable) ? allow_reading(rules, readable, program, why)
-                               : 0;
+    rc = texts_given(readable) ? allow_reading(rules, readable, needs, why) : 0;
     /* What is wrong with these is said when they are opened. */
-    (void)allow(rules, data_dir, KEEP & handled);
-    if (audit_file != NULL) {
-        allow_audit(rules, audit_file);
+    (void)allow(rules, needs->data_dir, KEEP & handled);
+    if (needs->audit_file != NULL) {
+        allow_audit(rules, needs->audit_file);
     }
 #ifdef COVERAGE
     (void)allow(rules, "/", KEEP & handled); /* for the counts, at the end */

@@ -5,15 +5,14 @@
 
 #include "base/texts.h"
 #include "base/why.h"
+#include "src/io/sandbox/sandbox.h"
 
-/* Write only in the data directory and beside the audit log, which may be NULL.
- * If `readable` is given, read only those, `program` (may be NULL), and the
- * system's libraries and what they need. RC_UNSUPPORTED: the kernel cannot; or,
- * with a sentence, what is wrong with one of `readable`. */
+/* Write only in the data directory and beside the audit log. If `readable` is
+ * given, read only those, the program and CA file of `needs`, and the system's
+ * libraries and what they need. RC_UNSUPPORTED: the kernel cannot; or, with a
+ * sentence, what is wrong with one of `readable`. */
 int sandbox_files(const struct texts *readable,
-                  const char *data_dir,
-                  const char *audit_file,
-                  const char *program,
+                  const struct sandbox_needs *needs,
                   struct why *why);
 
 #endif

@@ -372,6 +372,7 @@ static int confine(struct server *server, const struct server_options *o)
         .audit_file = o->audit_file,
         .files = o->files,
         .program = worker_find(worker) ? worker : NULL,
+        .ca_file = o->backends.http.ca_file,
         .low_ports = is_low(&o->listen) || is_low(&o->admin_listen) ||
                      (o->tls != NULL && is_low(&o->tls->listen)) ||
                      (o->cluster != NULL && is_low(&o->cluster->listen))};
