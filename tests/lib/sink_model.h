@@ -30,7 +30,7 @@
     (SINK_QUEUE_BYTES_MAX + SINK_QUEUE_REFILL_BYTES_MAX + ((size_t)1 << 20))
 
 /* Faults are these, or a status. */
-enum { MODEL_WELL, MODEL_HANG, MODEL_RESET };
+enum { MODEL_WELL, MODEL_HANG, MODEL_RESET, MODEL_CRASH };
 
 struct model_event {
     int fault; /* of any request that has it */
@@ -46,6 +46,7 @@ struct model_request {
     struct list node;
     struct call *call;
     uint64_t end_ms;
+    bool accepted;
     size_t count;
     size_t events[MODEL_BATCH_MAX];
 };
@@ -55,6 +56,7 @@ struct model {
     struct sink_record record;
     struct buffer sinks;
     size_t concurrency;
+    size_t bytes_max; /* that the sink may hold */
     uint64_t random;
 
     /* The receiver's behavior. */
@@ -112,6 +114,7 @@ static struct model *model_new(size_t concurrency, unsigned requests_per_s)
     m->w = shard_world_new(NULL);
     m->record = (struct sink_record){.shard = m->w->shard, .name = "s"};
     m->concurrency = concurrency;
+    m->bytes_max = MODEL_BYTES_MAX;
     m->request_ms = 5;
     list_init(&m->requests);
     buffer_init(&m->sinks, 2 * sizeof(definition));
@@ -249,12 +252,17 @@ static void model_begin(struct model *m, struct call *call)
             e->successes = m->successes;
         }
     }
-    m->successes += fault == MODEL_WELL;
+    r->accepted = fault == MODEL_WELL;
+    m->successes += r->accepted;
     r->end_ms = m->w->now.mono_ms +
                 (fault == MODEL_HANG ? MODEL_TIMEOUT_MS
                                      : m->request_ms + r->count * m->event_ms);
     if (fault == MODEL_HANG || fault == MODEL_RESET) {
         call_fail(call, "no response");
+    } else if (fault == MODEL_CRASH) {
+        call->status = 200;
+        buffer_append(&call->answer_fields,
+                      bytes_text("X-Amz-Function-Error: Unhandled\r\n"));
     } else {
         call->status = fault == MODEL_WELL ? 200 : fault;
         call->retry_after_ms = fault == 429 ? m->retry_after_ms : 0;
@@ -268,9 +276,9 @@ static void model_end(struct model *m, struct model_request *r)
 {
     for (size_t i = 0; i < r->count; i++) {
         m->busy[m->events[r->events[i]].channel] = false;
-        m->events[r->events[i]].taken += r->call->status == 200;
+        m->events[r->events[i]].taken += r->accepted;
     }
-    m->gaps += r->count == 0 && r->call->status == 200;
+    m->gaps += r->count == 0 && r->accepted;
     m->open_count--;
     shard_world_step(
         m->w, &(struct shard_input){.kind = SHARD_INPUT_CALL, .call = r->call});
@@ -286,7 +294,7 @@ static struct model_request *model_accept(struct model *m)
     struct list *call;
 
     shard_world_settle(m->w);
-    tap_check(m->w->metrics.sink_queue_bytes <= MODEL_BYTES_MAX);
+    tap_check(m->w->metrics.sink_queue_bytes <= m->bytes_max);
     list_init(&calls);
     shard_take_calls(m->w->shard, &calls);
     while ((call = list_pop_front(&calls)) != NULL) {

@@ -109,13 +109,101 @@ TAP_CASE(hundreds_of_failing_channels_hold_up_no_other)
     }
 }
 
-MODEL_CASE(a_healthy_channel_is_found_amid_a_backlog_of_failing_ones)
+TAP_CASE(a_healthy_channel_is_found_amid_a_backlog_of_failing_ones)
 {
-    for (size_t channel = 0; channel < 40; channel++) {
-        (void)model_publish(m, channel, channel == 13 ? MODEL_WELL : 403, 0);
+    for (size_t i = 0; i < 3 * FAULTS; i++) {
+        struct model *m = model_new(8, 0);
+        size_t healthy = 13 + 130 * (i % 3);
+        int fault = faults[i / 3];
+
+        for (size_t channel = 0; channel < 300; channel++) {
+            (void)model_publish(
+                m, channel, channel == healthy ? MODEL_WELL : fault, 0);
+        }
+        model_run(m, fault == MODEL_HANG ? 50 * MODEL_TIMEOUT_MS : 18 * SECOND);
+        tap_equal(model_taken_count(m), 1);
+        model_free(m);
     }
-    model_run(m, 20 * SECOND);
-    tap_equal(model_taken_count(m), 1);
+}
+
+MODEL_CASE(a_channel_that_recovers_alone_is_retried_in_time)
+{
+    for (size_t channel = 0; channel < 30; channel++) {
+        (void)model_publish(m, channel, 503, 0);
+    }
+    for (size_t n = 1; n <= 10; n++) {
+        model_run(m, 10 * MINUTE);
+        m->events[n].fault = MODEL_WELL;
+        model_run(m, MINUTE);
+        tap_equal(model_taken_count(m), n);
+    }
+}
+
+MODEL_CASE(a_slot_stays_free_for_new_events_while_old_ones_hang)
+{
+    for (size_t channel = 1; channel <= 900; channel++) {
+        (void)model_publish(m, channel, MODEL_HANG, 0);
+    }
+    for (int round = 0; round < 5; round++) {
+        size_t n;
+
+        model_run(m, 5 * MODEL_TIMEOUT_MS + 300);
+        n = model_publish(m, 0, MODEL_WELL, 0);
+        model_run(m, 200);
+        tap_equal(m->events[n].taken, 1);
+    }
+}
+
+MODEL_CASE(a_flood_of_fresh_events_starves_no_retry)
+{
+    m->request_ms = 500;
+    (void)model_publish(m, 0, 503, 0);
+    model_run(m, 5 * SECOND);
+    heal_events(m);
+    for (size_t i = 0; i < 2000; i++) {
+        (void)model_publish(m, 1 + i % 1000, MODEL_WELL, 0);
+        model_run(m, 10);
+    }
+    tap_check(m->events[1].taken == 1 && model_taken_count(m) > 1800);
+}
+
+MODEL_CASE(large_blocking_events_do_not_stop_the_reading)
+{
+    size_t n;
+
+    m->bytes_max = 24 << 20;
+    for (size_t channel = 1; channel <= 400; channel++) {
+        (void)model_publish(m, channel, 403, LARGE);
+    }
+    n = model_publish(m, 0, MODEL_WELL, 0);
+    model_run(m, 30 * SECOND);
+    tap_equal(m->events[n].taken, 1);
+}
+
+MODEL_CASE(the_backlogs_of_many_failing_channels_do_not_stop_the_reading)
+{
+    size_t n;
+
+    for (size_t i = 0; i < 600; i++) {
+        (void)model_publish(m, 1 + i % 60, 503, LARGE);
+    }
+    n = model_publish(m, 0, MODEL_WELL, 0);
+    model_run(m, 10 * SECOND);
+    tap_equal(m->events[n].taken, 1);
+}
+
+MODEL_CASE(a_crash_of_a_lambda_function_counts_as_status_500)
+{
+    publish_many(m, 1, 1);
+    model_run(m, SECOND);
+    m->outage = MODEL_CRASH;
+    (void)model_publish(m, 0, MODEL_CRASH, 0);
+    publish_many(m, 3, 1);
+    model_run(m, 10 * MINUTE);
+    tap_check(shows(m, "X-Amz-Function-Error") && model_parked_count(m) == 0);
+    m->outage = MODEL_WELL;
+    model_run(m, 10 * MINUTE);
+    tap_check(model_parked(m, 2) && model_taken_count(m) == 4);
 }
 
 TAP_CASE(a_receiver_that_is_down_is_only_probed_and_nothing_is_parked)
@@ -129,7 +217,7 @@ TAP_CASE(a_receiver_that_is_down_is_only_probed_and_nothing_is_parked)
         m->request_count = 0;
         publish_many(m, 3000, 1000);
         model_run(m, 10 * SECOND);
-        tap_check(m->request_count <= 90);
+        tap_check(m->request_count <= 50 + 10 * 20);
         model_run(m, 10 * MINUTE);
         m->request_count = 0;
         model_run(m, MINUTE);
@@ -227,7 +315,7 @@ MODEL_CASE(an_event_that_a_rewind_delivers_is_no_longer_parked)
     tap_check(m->events[1].taken == 1 && !model_parked(m, 1));
 }
 
-MODEL_CASE(retry_after_suspends_the_sink_until_it_is_resumed)
+MODEL_CASE(a_long_retry_after_suspends_its_channel_until_it_is_resumed)
 {
     m->outage = 429;
     m->retry_after_ms = 60 * MINUTE;
@@ -236,15 +324,54 @@ MODEL_CASE(retry_after_suspends_the_sink_until_it_is_resumed)
     m->outage = MODEL_WELL;
     publish_many(m, 2, 2);
     model_run(m, MINUTE);
-    tap_check(m->request_count == 1 && shows(m, "\"retry_after_ms\":35"));
+    tap_check(m->request_count == 2 && m->events[3].taken == 1);
+    tap_check(shows(m, "\"retry_after_ms\":35"));
     act(m, "\"action\":\"resume\"");
     model_run(m, SECOND);
     tap_equal(model_taken_count(m), 3);
 }
 
+MODEL_CASE(a_long_retry_after_holds_up_no_channel_of_its_batch)
+{
+    m->retry_after_ms = 60 * MINUTE;
+    for (size_t channel = 0; channel < 40; channel++) {
+        (void)model_publish(m, channel, channel % 8 == 3 ? 429 : MODEL_WELL, 0);
+    }
+    model_run(m, 10 * SECOND);
+    tap_equal(model_taken_count(m), 35);
+    m->request_count = 0;
+    model_run(m, 59 * MINUTE);
+    tap_equal(m->request_count, 0);
+}
+
+MODEL_CASE(a_short_retry_after_suspends_the_sink)
+{
+    m->outage = 429;
+    m->retry_after_ms = 5 * SECOND;
+    publish_many(m, 3, 3);
+    model_run(m, 100);
+    m->outage = MODEL_WELL;
+    publish_many(m, 6, 6);
+    model_run(m, 4900);
+    tap_equal(m->request_count, 1);
+    model_run(m, SECOND);
+    tap_equal(model_taken_count(m), 9);
+}
+
+MODEL_CASE(a_receiver_that_asks_all_channels_to_wait_hears_from_each_once)
+{
+    m->outage = 429;
+    m->retry_after_ms = 60 * MINUTE;
+    publish_many(m, 200, 100);
+    model_run(m, 10 * SECOND);
+    tap_check(m->request_count <= 60);
+    model_run(m, 59 * MINUTE);
+    tap_check(m->request_count <= 120);
+}
+
 MODEL_CASE(retry_after_for_one_event_stops_suspending_the_others)
 {
-    m->retry_after_ms = 10 * SECOND;
+    m->retry_after_ms = 5 * SECOND;
     (void)model_publish(m, 0, 429, 0);
     for (int round = 0; round < 60; round++) {
         size_t n = model_publish(m, 1, MODEL_WELL, 0);

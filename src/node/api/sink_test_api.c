@@ -52,7 +52,7 @@ static void on_result(void *client, const struct call *call)
     struct shard *shard = c->shard;
     const struct test_errand *e = errand_of(c);
     char reason[CALL_FAILURE_BYTES_MAX] = "";
-    bool delivered = call_succeeded(call, reason);
+    bool delivered = call_invoked(call, reason);
 
     buffer_clear(&shard->text);
     buffer_printf(&shard->text,

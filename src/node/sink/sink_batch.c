@@ -190,6 +190,11 @@ uint64_t sink_batch_due_ms(struct sink_batches *all, uint64_t now_ms)
     return next != NULL ? next->due : MOMENT_NEVER;
 }
 
+bool sink_batch_untried(const struct sink_batches *all)
+{
+    return all->due.count > 0 && first_of(&all->due)->past.lone_failures == 0;
+}
+
 struct sink_batch *sink_batch_retry(struct sink_batches *all,
                                     size_t count_max,
                                     bool probe)
@@ -217,17 +222,20 @@ void sink_batch_wake(struct sink_batches *all)
     }
 }
 
-void sink_batch_shed(struct sink_batches *all)
+void sink_batch_shed(struct sink_batches *all, bool every)
 {
     list_each(node, &all->failed)
     {
         const struct sink_batch *b = sink_batch_at(node);
 
-        if (b->past.failures < SHED_FAILURES_MIN) {
+        if (!every && b->past.failures < SHED_FAILURES_MIN) {
             continue;
         }
         for (size_t i = 0; i < b->count; i += b->items[i]->lane->taken_count) {
             sink_queue_shed(all->queue, b->items[i]->lane);
+            if (b->past.lone_failures > 0) {
+                sink_queue_set_aside(all->queue, b->items[i]);
+            }
         }
     }
 }

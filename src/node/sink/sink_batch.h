@@ -22,6 +22,7 @@ struct sink_batch_past {
     bool vouched; /* another request succeeded between that and this try */
     bool suspect; /* it has failed in such a try */
     bool checked; /* the receiver was checked after the last failure */
+    bool asked;   /* its wait is for its own Retry-After */
     bool skipped; /* by an operator */
 };
 
@@ -82,6 +83,9 @@ void sink_batch_defer(struct sink_batches *all,
 /* When a retry is due: at most `now_ms` if one is; MOMENT_NEVER: none waits. */
 uint64_t sink_batch_due_ms(struct sink_batches *all, uint64_t now_ms);
 
+/* Whether a retry is due whose channels have not failed alone. */
+bool sink_batch_untried(const struct sink_batches *all);
+
 /* The next of those that are due, or as much of it as `count_max` allows. A
  * `probe` has only one channel, which gives it the best chance when many
  * channels fail. */
@@ -92,7 +96,9 @@ struct sink_batch *sink_batch_retry(struct sink_batches *all,
 /* Make all retries due. */
 void sink_batch_wake(struct sink_batches *all);
 
-/* Shed the lanes of the batches that keep failing. */
-void sink_batch_shed(struct sink_batches *all);
+/* Make room in a queue that is full: shed the lanes of the batches that keep
+ * failing, or of `every` batch that has failed, and set the events aside that
+ * block a channel. */
+void sink_batch_shed(struct sink_batches *all, bool every);
 
 #endif

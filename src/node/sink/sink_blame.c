@@ -27,6 +27,25 @@ static bool rejects(int status)
     return status == 400 || status == 409 || status == 413 || status == 422;
 }
 
+/* A failure with a 2xx is the crash of a Lambda function. */
+static bool crashes(int status)
+{
+    return status == 500 || status / 100 == 2;
+}
+
+/* Address filters and outbound proxies answer with these statuses. They are
+ * weaker evidence than silence, since receivers use them too. */
+unsigned sink_blame_node(const struct call *call)
+{
+    int status = call->status;
+
+    if (status == 0) {
+        return SINK_BLAME_NODE_MIN / 2;
+    }
+    return call->retry_after_ms == 0 &&
+           (status == 403 || status == 407 || (status >= 502 && status <= 504));
+}
+
 /* More statuses count against a gap, which blocks every channel, and against a
  * parked event, which must not block its channel a second time. */
 bool sink_blame_refusal(const struct sink_batch *b, const struct call *call)
@@ -39,7 +58,7 @@ bool sink_blame_refusal(const struct sink_batch *b, const struct call *call)
                                    !sink_blame_outage(call));
     }
     return call->retry_after_ms == 0 &&
-           (rejects(status) || status == 500 ||
+           (rejects(status) || crashes(status) ||
             (gap && status / 100 == 4 && status != 408 && status != 410 &&
              status != 429));
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a failed request of a sink points to: its size, one of its events, or
- * the receiver.
+ * the receiver, or this node.
  *
  * An event is to blame when it fails, a later request succeeds, and the event
  * then fails again. A success before its first failure proves nothing, because
@@ -22,6 +22,12 @@ bool sink_blame_outage(const struct call *call);
 
 /* Whether the receiver took too long, given the time that the call took. */
 bool sink_blame_timeout(const struct call *call, uint64_t took_ms);
+
+/* How much the failure suggests that only this node cannot reach the receiver.
+ * Failures in a row must add up to SINK_BLAME_NODE_MIN. */
+unsigned sink_blame_node(const struct call *call);
+
+#define SINK_BLAME_NODE_MIN 6
 
 /* Whether the failure counts towards tries_max. */
 bool sink_blame_refusal(const struct sink_batch *b, const struct call *call);

@@ -19,6 +19,19 @@
 #define RAMP_OUTAGE 2
 #define RAMP_REFUSAL 16
 
+/* The delay between the steps of a search, and the number of failures in a row
+ * that ends it. */
+#define SEARCH_STEP_MS 50
+#define SEARCH_FAILURES_MAX 1024
+
+/* Up to this many blocked channels are each probed once in retry_max. */
+#define PROBES_PER_RETRY_MAX 32
+
+/* The longest Retry-After that suspends every channel, and the pause after a
+ * longer one. */
+#define HOLD_MS_MAX 5000
+#define HOLD_BRIEF_MS 250
+
 /* After so many slow successes, a larger request is tried. */
 #define STEADY_MAX 16
 
@@ -58,23 +71,70 @@ uint64_t sink_pace_allowed_ms(const struct sink_pace *p)
     return larger(p->hold_ms, p->rate_ns / MS_NS);
 }
 
-/* Retries leave half of the slots free, since they may all hang. */
-uint64_t sink_pace_next_ms(const struct sink_pace *p, enum sink_pace_kind kind)
+void sink_pace_hold(struct sink_pace *p, uint64_t now_ms, uint64_t asked_ms)
+{
+    uint64_t ms = asked_ms <= HOLD_MS_MAX ? asked_ms : HOLD_BRIEF_MS;
+
+    p->hold_ms = larger(p->hold_ms, now_ms + ms);
+}
+
+static size_t free_slots(const struct sink_pace *p)
+{
+    return p->options->backend.concurrency_max -
+           p->runs[SINK_PACE_FIRST].call_count -
+           p->runs[SINK_PACE_RETRY].call_count;
+}
+
+bool sink_pace_in_reserve(const struct sink_pace *p)
+{
+    return p->blocked > 0 && p->options->backend.concurrency_max > 2 &&
+           free_slots(p) == 1 && p->reserved == 0;
+}
+
+static bool searches(const struct sink_pace *p)
+{
+    return p->runs[SINK_PACE_FIRST].failures +
+               p->runs[SINK_PACE_RETRY].failures <
+           SEARCH_FAILURES_MAX;
+}
+
+/* Retries leave half of the slots free, since they may all hang. A search
+ * leaves only one, as it tries no channel twice. */
+uint64_t sink_pace_next_ms(const struct sink_pace *p,
+                           enum sink_pace_kind kind,
+                           enum sink_pace_hope hope)
 {
     const struct sink_pace_run *run = &p->runs[kind];
     uint64_t slots = p->options->backend.concurrency_max;
-    size_t retries = p->runs[SINK_PACE_RETRY].call_count;
+    bool probe = sink_pace_probes(p, kind);
+    bool search = probe && hope != SINK_PACE_FAILED && searches(p);
     uint64_t ms = sink_pace_allowed_ms(p);
 
-    if (p->runs[SINK_PACE_FIRST].call_count + retries >= slots ||
-        (kind == SINK_PACE_RETRY && retries >= larger(slots / 2, 1))) {
+    if (free_slots(p) == 0 ||
+        (hope != SINK_PACE_FRESH && sink_pace_in_reserve(p)) ||
+        (kind == SINK_PACE_RETRY && (!search || slots == 2) &&
+         run->call_count >= larger(slots / 2, 1))) {
         return MOMENT_NEVER;
     }
-    if (!sink_pace_probes(p, kind)) {
+    if (!probe) {
         return ms;
+    }
+    if (search) {
+        return larger(ms, p->search_ms);
     }
     return run->call_count < probes[kind].calls_max ? larger(ms, run->probe_ms)
                                                     : MOMENT_NEVER;
+}
+
+static uint64_t probe_delay_ms_max(const struct sink_pace *p,
+                                   enum sink_pace_kind kind)
+{
+    uint64_t round_ms = p->options->retry_max_ms;
+    uint64_t share_ms =
+        round_ms / smaller(p->blocked + 1, PROBES_PER_RETRY_MAX);
+
+    return smaller(larger(share_ms, smaller(round_ms, SEARCH_STEP_MS)),
+                   probes[kind].delay_ms_max);
 }
 
 /* Anywhere in its upper half. */
@@ -91,7 +151,8 @@ void sink_pace_sent(struct sink_pace *p,
 
     p->runs[kind].call_count++;
     p->runs[kind].probe_ms =
-        now_ms + smaller(o->retry_min_ms, probes[kind].delay_ms_max);
+        now_ms + smaller(o->retry_min_ms, probe_delay_ms_max(p, kind));
+    p->search_ms = now_ms + SEARCH_STEP_MS;
     if (o->requests_per_s > 0) {
         if (p->rate_ns / MS_NS + RATE_SLACK_MS < now_ms) {
             p->rate_ns = now_ms * MS_NS;
@@ -124,7 +185,7 @@ void sink_pace_failed(struct sink_pace *p,
 
     run->call_count--;
     run->failures++;
-    ms = smaller(ms, smaller(o->retry_max_ms, probes[kind].delay_ms_max));
+    ms = smaller(ms, probe_delay_ms_max(p, kind));
     run->probe_ms = now_ms + jitter(p, ms);
 }
 

@@ -52,6 +52,7 @@ static void free_item(struct sink_queue *q, struct sink_item *item)
 {
     q->bytes -= size_of(item);
     q->refilled_bytes -= item->refilled ? size_of(item) : 0;
+    q->aside_bytes -= item->aside ? size_of(item) : 0;
     list_remove(&item->in_order);
     list_remove(&item->in_lane);
     event_unref(item->event);
@@ -189,7 +190,8 @@ void sink_queue_add_again(struct sink_queue *q, struct event *event)
 
 bool sink_queue_full(const struct sink_queue *q)
 {
-    return q->bytes - q->refilled_bytes >= SINK_QUEUE_BYTES_MAX;
+    return q->bytes - q->refilled_bytes - q->aside_bytes >=
+           SINK_QUEUE_BYTES_MAX;
 }
 
 const struct sink_item *sink_queue_oldest(const struct sink_queue *q)
@@ -223,6 +225,11 @@ const struct sink_item *sink_queue_next(struct sink_queue *q)
         list_push_back(&q->blocked, node);
     }
     return NULL;
+}
+
+const struct sink_item *sink_queue_newest(struct sink_queue *q)
+{
+    return item_at(lane_at(q->ready.prev)->items.next);
 }
 
 size_t sink_queue_prefer_newest(struct sink_queue *q, size_t count_max)
@@ -402,6 +409,16 @@ void sink_queue_shed(struct sink_queue *q, struct sink_lane *lane)
     }
     if (freed) {
         set_had(q, lane, &had, 0);
+    }
+}
+
+void sink_queue_set_aside(struct sink_queue *q, struct sink_item *item)
+{
+    if (!item->aside && q->aside_bytes < SINK_QUEUE_ASIDE_BYTES_MAX) {
+        q->refilled_bytes -= item->refilled ? size_of(item) : 0;
+        q->aside_bytes += size_of(item);
+        item->refilled = false;
+        item->aside = true;
     }
 }
 

@@ -21,6 +21,9 @@
 #define SINK_QUEUE_BYTES_MAX ((size_t)8 << 20)
 #define SINK_QUEUE_REFILL_BYTES_MAX ((size_t)4 << 20)
 
+/* Events that block their channel have this much room of their own. */
+#define SINK_QUEUE_ASIDE_BYTES_MAX ((size_t)32 << 20)
+
 struct sink_lane {
     struct map_node node; /* by channel */
     struct list items;    /* those that are taken come first */
@@ -40,6 +43,7 @@ struct sink_item {
     uint64_t number;       /* from 1; 0: a parked event, which has no turn */
     uint64_t read_ms;
     bool refilled;
+    bool aside;
 };
 
 struct sink_queue {
@@ -56,6 +60,7 @@ struct sink_queue {
     bool gap_passes;       /* it need not wait for earlier events */
     size_t bytes;
     size_t refilled_bytes; /* of those */
+    size_t aside_bytes;    /* of the rest */
     size_t waiting_count;  /* in lanes and not taken */
     size_t waiting_bytes;
     uint64_t last_number;
@@ -86,6 +91,10 @@ bool sink_queue_full(const struct sink_queue *q);
 const struct sink_item *sink_queue_next(struct sink_queue *q);
 const struct sink_item *sink_queue_oldest(const struct sink_queue *q);
 
+/* The first item of the lane that became ready last. The queue must have a next
+ * item. */
+const struct sink_item *sink_queue_newest(struct sink_queue *q);
+
 /* Make the lane that became ready last the next to be taken. Returns how many
  * items it has, up to `count_max`. The queue must have a next item. */
 size_t sink_queue_prefer_newest(struct sink_queue *q, size_t count_max);
@@ -112,6 +121,9 @@ const struct vector *sink_queue_cursor(struct sink_queue *q);
 
 /* Shed a lane that has taken items, if it also has waiting ones. */
 void sink_queue_shed(struct sink_queue *q, struct sink_lane *lane);
+
+/* Count a taken item against neither limit on reading, if there is room. */
+void sink_queue_set_aside(struct sink_queue *q, struct sink_item *item);
 
 /* A shed lane that needs a page now, or NULL. It stays valid until
  * sink_queue_refilled(). */

@@ -19,6 +19,7 @@
 
 #define TELL_FAILURE_INTERVAL_MS 60000
 #define TELL_RECOVERY_INTERVAL_MS 10000
+#define REACHED_MS 30000
 
 void sink_sender_init(struct sink_sender *s,
                       const struct sink_record *record,
@@ -134,12 +135,6 @@ static bool park(struct sink_sender *s, struct sink_batch *b)
     return true;
 }
 
-static uint64_t retry_after_ms(const struct sink_sender *s,
-                               const struct call *call)
-{
-    return now_of(s) + smaller(call->retry_after_ms, SINK_WAIT_MS_MAX);
-}
-
 /* The effects of any failed request on the sink as a whole. */
 static void note_failure(struct sink_sender *s,
                          enum sink_pace_kind kind,
@@ -167,8 +162,12 @@ static void defer(struct sink_sender *s,
                   const struct call *call)
 {
     size_t parts = sink_blame_refusal(b, call) || b->past.failures > 1 ? 2 : 1;
-    uint64_t due_ms;
+    uint64_t due_ms = larger(now_of(s), s->pace.hold_ms);
 
+    b->past.asked = call->retry_after_ms > 0 && sink_batch_is_lone(b);
+    if (b->past.asked) {
+        due_ms = now_of(s) + smaller(call->retry_after_ms, SINK_WAIT_MS_MAX);
+    }
     if (sink_blame_timeout(call, now_of(s) - b->sent_ms) ||
         call->status == 413) {
         sink_pace_shrink(&s->pace, b->count);
@@ -179,8 +178,7 @@ static void defer(struct sink_sender *s,
         b->past.suspect = false;
     }
     /* Other channels go first after Retry-After, to show whom it meant. */
-    due_ms = retry_after_ms(s, call) +
-             sink_pace_backoff_ms(&s->pace, b->past.waits++);
+    due_ms += sink_pace_backoff_ms(&s->pace, b->past.waits++);
     sink_batch_defer(&s->batches, b, parts, due_ms);
 }
 
@@ -192,17 +190,22 @@ static void want_check(struct sink_sender *s)
 }
 
 /* Another node would do no better with a batch that is too large, or with an
- * event that breaks the connection. A check rules both out. */
+ * event that is refused. A check rules both out. */
 static void count_unanswered(struct sink_sender *s,
                              const struct sink_batch *b,
                              const struct call *call)
 {
+    unsigned before = s->unanswered;
+    unsigned weight = call->status == 0 || now_of(s) >= s->reached_ms
+                          ? sink_blame_node(call)
+                          : 0;
+
     if (b->past.suspect || (s->sample == NULL && b->count > 1 &&
                             sink_blame_timeout(call, now_of(s) - b->sent_ms))) {
         return;
     }
-    s->unanswered = call->status == 0 ? s->unanswered + 1 : 0;
-    if (s->unanswered == SINK_SENDER_UNANSWERED_MIN &&
+    s->unanswered = weight > 0 ? before + weight : 0;
+    if (before < SINK_BLAME_NODE_MIN && s->unanswered >= SINK_BLAME_NODE_MIN &&
         s->record->shard->options.clustered) {
         want_check(s);
     }
@@ -229,7 +232,7 @@ static void take_failure(struct sink_sender *s,
     past->failed_after = s->requests;
     past->suspect |= past->vouched;
     if (!lone || !past->suspect) {
-        s->pace.hold_ms = larger(s->pace.hold_ms, retry_after_ms(s, call));
+        sink_pace_hold(&s->pace, now_of(s), call->retry_after_ms);
     }
     count_unanswered(s, b, call);
     if (blame == SINK_BLAME_CHECK) {
@@ -246,7 +249,10 @@ static void on_answer(void *owner, const struct call *call)
     struct sink_sender *s = b->sender;
 
     s->call_count--;
-    if (call_succeeded(call, s->failure)) {
+    if (b->request == s->pace.reserved) {
+        s->pace.reserved = 0;
+    }
+    if (call_invoked(call, s->failure)) {
         take_success(s, b);
     } else {
         take_failure(s, b, call);
@@ -262,15 +268,16 @@ static void on_checked(void *owner, const struct call *call)
 
     s->call_count--;
     s->check = SINK_CHECK_NONE;
-    s->unanswered = call->status == 0 ? s->unanswered : 0;
-    if (call_succeeded(call, failure)) {
+    s->unanswered = sink_blame_node(call) > 0 ? s->unanswered : 0;
+    if (call_invoked(call, failure)) {
+        s->reached_ms = now_of(s) + REACHED_MS;
         s->accepted = s->requests;
         sink_pace_succeeded(&s->pace, SINK_PACE_RETRY, true);
     } else {
         shard_count(s->record->shard, sink_failures, 1);
         sink_pace_failed(
             &s->pace, SINK_PACE_RETRY, now_of(s), sink_blame_outage(call));
-        s->pace.hold_ms = larger(s->pace.hold_ms, retry_after_ms(s, call));
+        sink_pace_hold(&s->pace, now_of(s), call->retry_after_ms);
     }
     s->answered(s);
 }
@@ -347,12 +354,13 @@ static void send_check(struct sink_sender *s)
 
 static bool send_retry(struct sink_sender *s)
 {
+    uint64_t due_ms = sink_batch_due_ms(&s->batches, now_of(s));
+    enum sink_pace_hope hope =
+        sink_batch_untried(&s->batches) ? SINK_PACE_UNTRIED : SINK_PACE_FAILED;
     struct sink_batch *b;
 
-    if (s->queue.closing ||
-        !is_due(s,
-                larger(sink_batch_due_ms(&s->batches, now_of(s)),
-                       sink_pace_next_ms(&s->pace, SINK_PACE_RETRY)))) {
+    due_ms = larger(due_ms, sink_pace_next_ms(&s->pace, SINK_PACE_RETRY, hope));
+    if (s->queue.closing || !is_due(s, due_ms)) {
         return false;
     }
     b = sink_batch_retry(&s->batches,
@@ -364,33 +372,49 @@ static bool send_retry(struct sink_sender *s)
 
 /* After a first try has failed, the next is mostly the newest channel alone,
  * which is the least likely to share the fault. */
+static size_t choose_first(struct sink_sender *s, bool fresh)
+{
+    bool probe = sink_pace_probes(&s->pace, SINK_PACE_FIRST);
+    bool detour = (fresh && probe) || s->first_failed;
+
+    s->first_failed = false;
+    if (sink_pace_in_reserve(&s->pace)) {
+        s->pace.reserved = s->requests + 1;
+    } else if (!detour || ++s->detours % 4 == 0) {
+        return probe ? 1 : s->pace.events_max;
+    }
+    s->fresh_number = s->queue.last_number;
+    return sink_queue_prefer_newest(&s->queue, s->pace.events_max);
+}
+
 static bool send_first(struct sink_sender *s)
 {
     const struct sink_options *o = s->options;
     struct sink_queue *q = &s->queue;
-    size_t count_max = s->pace.events_max;
     bool full = q->closing || sink_queue_full(q) ||
-                q->waiting_count >= count_max ||
+                q->waiting_count >= s->pace.events_max ||
                 q->waiting_bytes >= o->batch_bytes_max;
     const struct sink_item *next = sink_queue_next(q);
+    uint64_t due_ms;
+    bool fresh;
 
     if (next == NULL && list_empty(&s->batches.first_tries)) {
         sink_queue_pass_gap(q);
         next = sink_queue_next(q);
     }
-    if (next == NULL ||
-        !is_due(s,
-                larger(full ? 0 : next->read_ms + o->batch_wait_ms,
-                       sink_pace_next_ms(&s->pace, SINK_PACE_FIRST)))) {
+    if (next == NULL) {
         return false;
     }
-    if (s->first_failed && ++s->detours % 4 != 0) {
-        count_max = sink_queue_prefer_newest(q, count_max);
-    } else if (sink_pace_probes(&s->pace, SINK_PACE_FIRST)) {
-        count_max = 1;
+    fresh = sink_queue_newest(q)->number > s->fresh_number;
+    due_ms = sink_pace_next_ms(
+        &s->pace, SINK_PACE_FIRST, fresh ? SINK_PACE_FRESH : SINK_PACE_UNTRIED);
+    if (!is_due(s,
+                larger(due_ms, full ? 0 : next->read_ms + o->batch_wait_ms))) {
+        return false;
     }
-    s->first_failed = false;
-    send_batch(s, sink_batch_take(&s->batches, count_max, o->batch_bytes_max));
+    send_batch(s,
+               sink_batch_take(
+                   &s->batches, choose_first(s, fresh), o->batch_bytes_max));
     return true;
 }
 
@@ -399,6 +423,7 @@ void sink_sender_pump(struct sink_sender *s)
     bool sent = !s->paused;
 
     s->due_ms = MOMENT_NEVER;
+    s->pace.blocked = s->batches.waiting.count + s->batches.due.count;
     if (s->recovered && s->told_failure && is_due(s, s->tell_recovery_ms)) {
         s->told_failure = false;
         s->tell_recovery_ms = now_of(s) + TELL_RECOVERY_INTERVAL_MS;
@@ -421,7 +446,9 @@ void sink_sender_tend(struct sink_sender *s)
     if ((sink_queue_full(q) ||
          q->refilled_bytes >= SINK_QUEUE_REFILL_BYTES_MAX) &&
         !s->paused) {
-        sink_batch_shed(&s->batches);
+        sink_batch_shed(&s->batches,
+                        sink_pace_probes(&s->pace, SINK_PACE_FIRST) ||
+                            sink_pace_probes(&s->pace, SINK_PACE_RETRY));
     }
 }
 

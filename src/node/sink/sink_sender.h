@@ -22,10 +22,6 @@
 #include "src/node/sink/sink_queue.h"
 #include "src/node/sink/sink_record.h"
 
-/* So many failures without a response make the receiver count as unreachable.
- */
-#define SINK_SENDER_UNANSWERED_MIN 2
-
 enum sink_check { SINK_CHECK_NONE, SINK_CHECK_WANTED, SINK_CHECK_SENT };
 
 struct sink_sender {
@@ -37,17 +33,19 @@ struct sink_sender {
     struct sink_pace pace;
     size_t call_count;
     bool paused;
-    uint64_t due_ms;      /* for sink_sender_pump() */
-    uint64_t requests;    /* sent so far, which numbers them */
-    uint64_t accepted;    /* the highest number that got a 2xx */
-    bool first_failed;    /* a first try has, since the last was sent */
-    uint64_t detours;     /* first tries that followed such a failure */
-    bool retry_next;      /* first tries and retries take turns, */
-    uint64_t retry_ms;    /* but before this time first tries go first */
-    struct event *sample; /* for checks; NULL: nothing was delivered yet */
+    uint64_t due_ms;       /* for sink_sender_pump() */
+    uint64_t requests;     /* sent so far, which numbers them */
+    uint64_t accepted;     /* the highest number that got a 2xx */
+    bool first_failed;     /* a first try has, since the last was sent */
+    uint64_t detours;      /* first tries that followed such a failure */
+    uint64_t fresh_number; /* items above it came after the last detour */
+    bool retry_next;       /* first tries and retries take turns, */
+    uint64_t retry_ms;     /* but before this time first tries go first */
+    struct event *sample;  /* for checks; NULL: nothing was delivered yet */
     enum sink_check check;
     unsigned parked_run; /* events parked since the last delivery */
-    unsigned unanswered; /* failures that suggest an unreachable receiver */
+    unsigned unanswered; /* the sum of sink_blame_node() for recent failures */
+    uint64_t reached_ms; /* until then, a check has shown that to be wrong */
     uint64_t delivered;
     uint64_t gaps;
     char failure[CALL_FAILURE_BYTES_MAX]; /* "": no batch has any */

@@ -137,8 +137,7 @@ static bool is_fit(struct sink *s, const struct sink_lease *lease, bool vacant)
                    SHARD_SINK_YIELDED,
                    s->record.name,
                    view.disk_full ? "this node's disk is full"
-                                  : "this node gets no response from the "
-                                    "endpoint");
+                                  : "this node cannot reach the endpoint");
     }
     return fit;
 }

@@ -21,6 +21,7 @@
 #include "src/node/fanout/replay_queue.h"
 #include "src/node/fanout/subscriber.h"
 #include "src/node/fanout/subscription.h"
+#include "src/node/sink/sink_blame.h"
 #include "src/node/sink/sink_event.h"
 #include "src/node/sink/sink_options.h"
 #include "src/node/sink/sink_queue.h"
@@ -348,8 +349,7 @@ uint64_t sink_work_due_ms(const struct sink_work *w)
 
 bool sink_work_unreachable(const struct sink_work *w)
 {
-    return !w->sender.paused &&
-           w->sender.unanswered >= SINK_SENDER_UNANSWERED_MIN;
+    return !w->sender.paused && w->sender.unanswered >= SINK_BLAME_NODE_MIN;
 }
 
 static struct sink_blocker blocker_of(const struct sink_batch *b)
@@ -386,7 +386,9 @@ static void report_waits(const struct sink_sender *s, struct sink_lease *ret)
 {
     const struct heap_node *next = heap_first(&s->batches.waiting);
     uint64_t now_ms = s->record->shard->now.mono_ms;
-    uint64_t next_ms = sink_pace_next_ms(&s->pace, SINK_PACE_RETRY);
+    uint64_t next_ms =
+        sink_pace_next_ms(&s->pace, SINK_PACE_RETRY, SINK_PACE_FAILED);
+    uint64_t hold_ms = s->pace.hold_ms;
 
     if (s->batches.due.count == 0) {
         next_ms = larger(next_ms, next != NULL ? next->due : MOMENT_NEVER);
@@ -394,13 +396,18 @@ static void report_waits(const struct sink_sender *s, struct sink_lease *ret)
     if (next_ms != MOMENT_NEVER) {
         ret->next_try_ms = next_ms - smaller(next_ms, now_ms);
     }
-    ret->retry_after_ms = s->pace.hold_ms - smaller(s->pace.hold_ms, now_ms);
     list_each(node, &s->batches.failed)
     {
-        if (sink_batch_at(node)->count == 1) {
-            add_blocker(ret, blocker_of(sink_batch_at(node)));
+        const struct sink_batch *b = sink_batch_at(node);
+
+        if (b->count == 1) {
+            add_blocker(ret, blocker_of(b));
+        }
+        if (b->past.asked && !b->due && !sink_batch_in_flight(b)) {
+            hold_ms = larger(hold_ms, b->turn.due);
         }
     }
+    ret->retry_after_ms = hold_ms - smaller(hold_ms, now_ms);
 }
 
 void sink_work_report(const struct sink_work *w, struct sink_lease *ret)

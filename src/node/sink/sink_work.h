@@ -30,7 +30,8 @@ bool sink_work_tend(struct sink_work *w, bool keeps_cursor);
 void sink_work_pump(struct sink_work *w);
 uint64_t sink_work_due_ms(const struct sink_work *w);
 
-/* Whether its requests keep getting no response. */
+/* Whether its requests keep failing as if this node could not reach the
+ * receiver. */
 bool sink_work_unreachable(const struct sink_work *w);
 
 /* Fill in how it goes. */
