@@ -114,15 +114,16 @@ void webhook_print(enum webhook_format format,
     buffer_printf(fields, "content-type: %s\n", forms[format].content_type);
     if (format == WEBHOOK_JSON) {
         buffer_printf(body, "{\"sink\":\"%s\",\"events\":", sink);
-        if (events[0]->channel.len == 0) {
+        if (count > 0 && events[0]->channel.len == 0) {
             buffer_text(body, "[],\"gap\":");
             buffer_append(body, events[0]->content);
             buffer_u8(body, '}');
             return;
         }
     }
+    buffer_text(body, forms[format].begin);
     for (size_t i = 0; i < count; i++) {
-        buffer_text(body, i == 0 ? forms[format].begin : forms[format].between);
+        buffer_text(body, i == 0 ? "" : forms[format].between);
         forms[format].print(events[i], body);
     }
     buffer_text(body, forms[format].end);

@@ -25,7 +25,7 @@ bool webhook_batches(enum webhook_format format);
 
 /* Append the header fields, each with a line feed, and the body of a request,
  * to buffers that are empty. An event without a channel is a gap, which comes
- * alone: its content is that of answer_gap_object(). */
+ * alone: its content is that of answer_gap_object(). A batch may be empty. */
 void webhook_print(enum webhook_format format,
                    const char *sink,
                    const struct event *const *events,

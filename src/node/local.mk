@@ -226,6 +226,8 @@ libnode_a_SOURCES = \
 	%D%/sink/sink_batch.h \
 	%D%/sink/sink_blame.c \
 	%D%/sink/sink_blame.h \
+	%D%/sink/sink_check.c \
+	%D%/sink/sink_check.h \
 	%D%/sink/sink_event.c \
 	%D%/sink/sink_event.h \
 	%D%/sink/sink_options.c \

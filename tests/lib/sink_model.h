@@ -37,6 +37,7 @@ struct model_event {
     size_t channel;
     size_t before; /* the channel's previous event; 0: none */
     unsigned taken;
+    unsigned crashes; /* requests with it that got status 500 */
     unsigned outages; /* with status 500 that it has met */
     size_t successes; /* of the receiver, when it met the last */
     char id[TEXT_UUID_LEN + 1];
@@ -46,6 +47,7 @@ struct model_request {
     struct list node;
     struct call *call;
     uint64_t end_ms;
+    bool gap;
     bool accepted;
     size_t count;
     size_t events[MODEL_BATCH_MAX];
@@ -73,7 +75,8 @@ struct model {
     size_t successes;
     size_t last_size; /* of a request */
     size_t gaps;
-    size_t count; /* of events, which are numbered from 1 */
+    size_t empties; /* empty batches that were accepted */
+    size_t count;   /* of events, which are numbered from 1 */
     struct model_event events[MODEL_EVENTS_MAX];
     size_t last[MODEL_CHANNELS_MAX];
     bool busy[MODEL_CHANNELS_MAX];
@@ -192,7 +195,7 @@ static size_t model_taken_count(const struct model *m)
 static int model_fault(struct model *m, const struct model_request *r)
 {
     static const int flakes[] = {503, 502, 429, 404, MODEL_RESET, MODEL_HANG};
-    int fault = r->count == 0 ? m->gap_fault : MODEL_WELL;
+    int fault = r->gap ? m->gap_fault : MODEL_WELL;
 
     for (size_t i = 0; i < r->count && fault == MODEL_WELL; i++) {
         fault = m->events[r->events[i]].fault;
@@ -206,6 +209,13 @@ static int model_fault(struct model *m, const struct model_request *r)
     return m->outage != MODEL_WELL ? m->outage : fault;
 }
 
+/* Whether the sink may test the receiver with the event behind this one. */
+static bool model_looks_ahead(const struct model *m, size_t n)
+{
+    return m->empties > 0 && m->events[n].crashes > 5 &&
+           model_taken_count(m) == 0;
+}
+
 /* An event may come only after its predecessor is delivered, parked, or
  * reported as lost, or directly after it in the same request. */
 static void model_read(struct model *m, struct model_request *r)
@@ -215,6 +225,7 @@ static void model_read(struct model *m, struct model_request *r)
     struct json j;
     uint64_t n;
 
+    r->gap = json_value_find(body, "gap").len > 0;
     tap_check(
         json_value_open(&j, json_value_find(body, "events"), JSON_ARRAY_BEGIN));
     while (json_value_item(&j, &item)) {
@@ -226,7 +237,7 @@ static void model_read(struct model *m, struct model_request *r)
         before = m->events[n].before;
         tap_check(before == 0 || m->events[before].taken > 0 ||
                   (r->count > 0 && r->events[r->count - 1] == before) ||
-                  model_parked(m, before) ||
+                  model_parked(m, before) || model_looks_ahead(m, before) ||
                   (before < m->w->first_place &&
                    (m->gaps > 0 || m->gap_fault != MODEL_WELL)));
         tap_check(!m->busy[m->events[n].channel]);
@@ -247,6 +258,7 @@ static void model_begin(struct model *m, struct call *call)
         struct model_event *e = &m->events[r->events[i]];
 
         m->busy[e->channel] = true;
+        e->crashes += fault == 500;
         if (m->outage == 500) {
             e->outages += e->outages == 0 || e->successes != m->successes;
             e->successes = m->successes;
@@ -278,7 +290,8 @@ static void model_end(struct model *m, struct model_request *r)
         m->busy[m->events[r->events[i]].channel] = false;
         m->events[r->events[i]].taken += r->accepted;
     }
-    m->gaps += r->count == 0 && r->accepted;
+    m->gaps += r->gap && r->accepted;
+    m->empties += r->count == 0 && !r->gap && r->accepted;
     m->open_count--;
     shard_world_step(
         m->w, &(struct shard_input){.kind = SHARD_INPUT_CALL, .call = r->call});

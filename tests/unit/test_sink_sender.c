@@ -251,6 +251,16 @@ MODEL_CASE(a_receiver_that_rejects_everything_gets_only_a_few_events_parked)
     tap_equal(model_parked_count(m), 16);
 }
 
+MODEL_CASE(a_receiver_that_accepts_only_duplicates_gets_only_a_few_parked)
+{
+    publish_many(m, 1, 1);
+    for (int n = 0; n < 50; n++) {
+        (void)model_publish(m, 0, 500, 0);
+    }
+    model_run(m, 30 * MINUTE);
+    tap_equal(model_parked_count(m), 16);
+}
+
 MODEL_CASE(poison_on_the_only_channel_is_parked_after_a_check)
 {
     publish_many(m, 3, 1);
@@ -263,12 +273,49 @@ MODEL_CASE(poison_on_the_only_channel_is_parked_after_a_check)
     tap_check(m->events[2].taken == 1 && m->events[3].taken > 1);
 }
 
+TAP_CASE(poison_that_is_the_first_event_is_parked_without_a_duplicate)
+{
+    for (size_t count = 1; count <= 401; count += 400) {
+        struct model *m = model_new(8, 0);
+
+        (void)model_publish(m, 0, 500, 0);
+        for (size_t i = 0; i < count; i++) {
+            (void)model_publish(m, 0, MODEL_WELL, LARGE);
+        }
+        model_run(m, MINUTE);
+        tap_check(model_parked(m, 1) && shows(m, "\"running\""));
+        for (size_t n = 2; n <= m->count; n++) {
+            tap_equal(m->events[n].taken, 1);
+        }
+        model_free(m);
+    }
+}
+
+/* The second receiver accepts an empty batch, as one without its database. */
+TAP_CASE(an_outage_from_the_first_event_on_parks_nothing)
+{
+    for (int i = 0; i < 2; i++) {
+        struct model *m = model_new(8, 0);
+
+        m->outage = i == 0 ? 500 : MODEL_WELL;
+        for (int n = 0; n < 5; n++) {
+            (void)model_publish(m, 0, 500, 0);
+        }
+        model_run(m, 30 * MINUTE);
+        m->outage = MODEL_WELL;
+        heal_events(m);
+        model_run(m, MINUTE);
+        tap_check(model_taken_count(m) == 5 && model_parked_count(m) == 0);
+        model_free(m);
+    }
+}
+
 MODEL_CASE(an_operator_skips_the_event_that_the_sink_shows)
 {
     char action[96];
 
     tap_equal(model_admin(m, "\"action\":\"skip\""), PROBLEM_SINK_CONFLICT);
-    (void)model_publish(m, 0, 500, 0);
+    (void)model_publish(m, 0, 404, 0);
     (void)model_publish(m, 1, MODEL_HANG, 0);
     (void)model_publish(m, 2, 403, 0);
     (void)model_publish(m, 3, 403, 0);
@@ -441,7 +488,7 @@ MODEL_CASE(a_blocked_channel_reports_what_left_the_log_meanwhile)
     heal_events(m);
     model_run(m, MINUTE);
     tap_equal(m->gaps, 1);
-    tap_equal(model_taken_count(m), 600 + 1 + 100);
+    tap_equal(model_taken_count(m), 600 + 2 + 100);
 }
 
 /* The sink is full when the log is trimmed, so it meets a gap. */

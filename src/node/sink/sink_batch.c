@@ -69,6 +69,35 @@ struct sink_batch *sink_batch_take(struct sink_batches *all,
     return b;
 }
 
+struct sink_batch *sink_batch_take_event(struct sink_batches *all,
+                                         const struct event *event)
+{
+    struct sink_queue *q = all->queue;
+    const struct sink_item *next;
+
+    if (sink_queue_next(q) == NULL) {
+        return NULL;
+    }
+    (void)sink_queue_prefer_newest(q, 1);
+    next = sink_queue_next(q);
+    return next->event == event ? sink_batch_take(all, 1, SIZE_MAX) : NULL;
+}
+
+struct sink_batch *sink_batch_before(const struct sink_batches *all,
+                                     const struct event *event)
+{
+    list_each(node, &all->failed)
+    {
+        struct sink_batch *b = sink_batch_at(node);
+        const struct sink_item *next = sink_queue_behind(b->items[0]);
+
+        if (next != NULL && next->event == event && !sink_batch_in_flight(b)) {
+            return b;
+        }
+    }
+    return NULL;
+}
+
 void sink_batch_finish(struct sink_batches *all, struct sink_batch *b)
 {
     for (size_t i = 0; i < b->count; i++) {

@@ -61,6 +61,15 @@ struct sink_batch *sink_batch_take(struct sink_batches *all,
                                    size_t count_max,
                                    size_t bytes_max);
 
+/* A new batch of this event, if it begins the lane that became ready last and
+ * its turn has come; else NULL. */
+struct sink_batch *sink_batch_take_event(struct sink_batches *all,
+                                         const struct event *event);
+
+/* The waiting batch that this event is directly behind, or NULL. */
+struct sink_batch *sink_batch_before(const struct sink_batches *all,
+                                     const struct event *event);
+
 /* Finish its items in the queue, and free it. */
 void sink_batch_finish(struct sink_batches *all, struct sink_batch *b);
 

@@ -89,6 +89,10 @@ enum sink_blame sink_blame_event(struct sink_batch *b,
     if (++past->tries < tries_max) {
         return SINK_BLAME_RETRY;
     }
+    if (!past->vouched && crashes(call->status) && needs_evidence &&
+        parked_run >= SINK_BLAME_PARKED_RUN_MAX) {
+        return SINK_BLAME_RETRY;
+    }
     past->checked = needs_evidence && !past->vouched;
     return past->checked ? SINK_BLAME_CHECK : SINK_BLAME_PARK;
 }

@@ -40,7 +40,8 @@ enum sink_blame sink_blame_event(struct sink_batch *b,
                                  unsigned parked_run);
 
 /* A receiver that rejects more events in a row than this may be broken, so its
- * 4xx statuses then need the same evidence as a 500. */
+ * 4xx statuses then need the same evidence as a 500, and a 500 leads to no
+ * check: the receiver may accept only duplicates. */
 #define SINK_BLAME_PARKED_RUN_MAX 16
 
 #endif

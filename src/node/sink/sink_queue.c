@@ -227,6 +227,16 @@ const struct sink_item *sink_queue_next(struct sink_queue *q)
     return NULL;
 }
 
+const struct sink_item *sink_queue_behind(const struct sink_item *item)
+{
+    const struct sink_lane *lane = item->lane;
+
+    return is_gap(item) || lane->taken_count != 1 ||
+                   item->in_lane.next == &lane->items
+               ? NULL
+               : item_at(item->in_lane.next);
+}
+
 const struct sink_item *sink_queue_newest(struct sink_queue *q)
 {
     return item_at(lane_at(q->ready.prev)->items.next);
@@ -390,6 +400,7 @@ static void set_had(struct sink_queue *q,
 
 void sink_queue_shed(struct sink_queue *q, struct sink_lane *lane)
 {
+    bool first = list_empty(&q->shed) || q->shed.next == &lane->in_shed;
     size_t position = 0;
     bool freed = false;
     struct vector had;
@@ -399,7 +410,7 @@ void sink_queue_shed(struct sink_queue *q, struct sink_lane *lane)
     {
         struct sink_item *item = item_at(node);
 
-        if (position++ >= lane->taken_count && item->number > 0 &&
+        if (position++ >= lane->taken_count + first && item->number > 0 &&
             !is_gap(item)) {
             exclude(&had, item);
             end_wait(q, item);

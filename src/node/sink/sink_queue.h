@@ -91,6 +91,9 @@ bool sink_queue_full(const struct sink_queue *q);
 const struct sink_item *sink_queue_next(struct sink_queue *q);
 const struct sink_item *sink_queue_oldest(const struct sink_queue *q);
 
+/* The waiting event behind an event that is taken alone, or NULL. */
+const struct sink_item *sink_queue_behind(const struct sink_item *item);
+
 /* The first item of the lane that became ready last. The queue must have a next
  * item. */
 const struct sink_item *sink_queue_newest(struct sink_queue *q);
@@ -119,7 +122,8 @@ void sink_queue_pass_gap(struct sink_queue *q);
 /* Compute the cursor, which never moves back. This visits every item. */
 const struct vector *sink_queue_cursor(struct sink_queue *q);
 
-/* Shed a lane that has taken items, if it also has waiting ones. */
+/* Shed a lane that has taken items, if it also has waiting ones. The first such
+ * lane keeps one, for sink_queue_behind(). */
 void sink_queue_shed(struct sink_queue *q, struct sink_lane *lane);
 
 /* Count a taken item against neither limit on reading, if there is room. */

@@ -19,7 +19,6 @@
 
 #define TELL_FAILURE_INTERVAL_MS 60000
 #define TELL_RECOVERY_INTERVAL_MS 10000
-#define REACHED_MS 30000
 
 void sink_sender_init(struct sink_sender *s,
                       const struct sink_record *record,
@@ -46,7 +45,7 @@ void sink_sender_done(struct sink_sender *s)
 {
     sink_batch_done(&s->batches);
     sink_queue_done(&s->queue);
-    event_unref(s->sample);
+    sink_check_done(&s->check);
     backend_unref(s->backend);
 }
 
@@ -75,15 +74,14 @@ static void finish(struct sink_sender *s, struct sink_batch *b)
     sink_batch_finish(&s->batches, b);
     if (list_empty(&s->batches.failed)) {
         s->failure[0] = '\0';
-        s->unanswered = 0;
+        s->check.unanswered = 0;
     }
 }
 
 /* Any event may be parked from an earlier try, by this node or another. */
-static void take_success(struct sink_sender *s, struct sink_batch *b)
+static void deliver(struct sink_sender *s, struct sink_batch *b)
 {
     struct event *last = b->items[b->count - 1]->event;
-    enum sink_pace_kind kind = kind_of(b);
     bool any_parked = sink_record_any(s->record, SINK_RECORD_PARKED);
 
     for (size_t i = 0; i < b->count; i++) {
@@ -94,16 +92,32 @@ static void take_success(struct sink_sender *s, struct sink_batch *b)
     if (last->channel.len > 0) {
         s->delivered += b->count;
         shard_count(s->record->shard, sink_events, b->count);
-        event_unref(s->sample);
-        s->sample = event_ref(last);
+        event_unref(s->check.sample);
+        s->check.sample = event_ref(last);
     }
-    s->accepted = larger(s->accepted, b->request);
     s->parked_run = 0;
-    s->unanswered = 0;
-    sink_pace_grow(&s->pace, b->count, now_of(s) - b->sent_ms);
+    s->check.unanswered = 0;
     finish(s, b);
     s->recovered = list_empty(&s->batches.failed);
+}
+
+static void take_success(struct sink_sender *s, struct sink_batch *b)
+{
+    enum sink_pace_kind kind = kind_of(b);
+
+    s->accepted = larger(s->accepted, b->request);
+    sink_pace_grow(&s->pace, b->count, now_of(s) - b->sent_ms);
+    deliver(s, b);
     sink_pace_succeeded(&s->pace, kind, !s->recovered);
+}
+
+static bool can_park(const struct sink_sender *s, const struct sink_batch *b)
+{
+    char id[TEXT_UUID_LEN + 1];
+
+    sink_record_id(b->items[0]->event, id);
+    return sink_record_can_park(
+        s->record, id, b->past.skipped ? SIZE_MAX : s->options->parked_max);
 }
 
 /* False: there is no room. The event is in the registry before the cursor
@@ -117,10 +131,7 @@ static bool park(struct sink_sender *s, struct sink_batch *b)
     sink_record_id(item->event, id);
     if (item->number == 0) {
         sink_record_remove(s->record, SINK_RECORD_RETRY, id);
-    } else if (sink_record_can_park(s->record,
-                                    id,
-                                    skipped ? SIZE_MAX
-                                            : s->options->parked_max)) {
+    } else if (can_park(s, b)) {
         sink_record_put_parked(s->record, item->event, b->past.status);
         s->parked_run++;
     } else {
@@ -167,6 +178,8 @@ static void defer(struct sink_sender *s,
     b->past.asked = call->retry_after_ms > 0 && sink_batch_is_lone(b);
     if (b->past.asked) {
         due_ms = now_of(s) + smaller(call->retry_after_ms, SINK_WAIT_MS_MAX);
+    } else if (now_of(s) + call->retry_after_ms > due_ms) {
+        parts = 2; /* to find out which channels must wait that long */
     }
     if (sink_blame_timeout(call, now_of(s) - b->sent_ms) ||
         call->status == 413) {
@@ -182,41 +195,13 @@ static void defer(struct sink_sender *s,
     sink_batch_defer(&s->batches, b, parts, due_ms);
 }
 
-static void want_check(struct sink_sender *s)
-{
-    if (s->sample != NULL && s->check == SINK_CHECK_NONE) {
-        s->check = SINK_CHECK_WANTED;
-    }
-}
-
-/* Another node would do no better with a batch that is too large, or with an
- * event that is refused. A check rules both out. */
-static void count_unanswered(struct sink_sender *s,
-                             const struct sink_batch *b,
-                             const struct call *call)
-{
-    unsigned before = s->unanswered;
-    unsigned weight = call->status == 0 || now_of(s) >= s->reached_ms
-                          ? sink_blame_node(call)
-                          : 0;
-
-    if (b->past.suspect || (s->sample == NULL && b->count > 1 &&
-                            sink_blame_timeout(call, now_of(s) - b->sent_ms))) {
-        return;
-    }
-    s->unanswered = weight > 0 ? before + weight : 0;
-    if (before < SINK_BLAME_NODE_MIN && s->unanswered >= SINK_BLAME_NODE_MIN &&
-        s->record->shard->options.clustered) {
-        want_check(s);
-    }
-}
-
 static void take_failure(struct sink_sender *s,
                          struct sink_batch *b,
                          const struct call *call)
 {
     struct sink_batch_past *past = &b->past;
     bool lone = sink_batch_is_lone(b);
+    bool checked = past->checked;
     enum sink_blame blame =
         sink_blame_event(b, call, s->options->tries_max, s->parked_run);
 
@@ -234,9 +219,14 @@ static void take_failure(struct sink_sender *s,
     if (!lone || !past->suspect) {
         sink_pace_hold(&s->pace, now_of(s), call->retry_after_ms);
     }
-    count_unanswered(s, b, call);
+    if (s->record->shard->options.clustered) {
+        sink_check_suspect_node(&s->check, b, call, now_of(s));
+    }
+    if (checked && sink_blame_refusal(b, call) && can_park(s, b)) {
+        sink_check_look_ahead(&s->check, b);
+    }
     if (blame == SINK_BLAME_CHECK) {
-        want_check(s);
+        sink_check_want(&s->check, b, s->options);
     }
     if ((blame != SINK_BLAME_PARK && !past->skipped) || !park(s, b)) {
         defer(s, b, call);
@@ -260,25 +250,36 @@ static void on_answer(void *owner, const struct call *call)
     s->answered(s);
 }
 
+/* The look-ahead has delivered the event behind the blocking one. */
+static void overtake(struct sink_sender *s, const struct event *ahead)
+{
+    struct sink_batch *b = sink_batch_before(&s->batches, ahead);
+
+    if (b != NULL && park(s, b) &&
+        (b = sink_batch_take_event(&s->batches, ahead)) != NULL) {
+        deliver(s, b);
+    }
+}
+
 /* Nothing else was sent meanwhile, so the check has the latest number. */
 static void on_checked(void *owner, const struct call *call)
 {
     struct sink_sender *s = owner;
     char failure[CALL_FAILURE_BYTES_MAX];
+    bool accepted = call_invoked(call, failure);
 
     s->call_count--;
-    s->check = SINK_CHECK_NONE;
-    s->unanswered = sink_blame_node(call) > 0 ? s->unanswered : 0;
-    if (call_invoked(call, failure)) {
-        s->reached_ms = now_of(s) + REACHED_MS;
-        s->accepted = s->requests;
-        sink_pace_succeeded(&s->pace, SINK_PACE_RETRY, true);
+    if (accepted) {
+        s->accepted = s->check.empty ? s->accepted : s->requests;
+        overtake(s, s->check.ahead);
+        sink_pace_succeeded(&s->pace, SINK_PACE_RETRY, !s->recovered);
     } else {
         shard_count(s->record->shard, sink_failures, 1);
         sink_pace_failed(
             &s->pace, SINK_PACE_RETRY, now_of(s), sink_blame_outage(call));
         sink_pace_hold(&s->pace, now_of(s), call->retry_after_ms);
     }
+    sink_check_end(&s->check, call, accepted, now_of(s));
     s->answered(s);
 }
 
@@ -288,7 +289,13 @@ static void send_events(struct sink_sender *s,
                         const struct event *const *events,
                         size_t count)
 {
-    webhook_id(events, count, call->id);
+    if (count > 0) {
+        webhook_id(events, count, call->id);
+    } else {
+        event_uuid(event_origin_new(s->pace.random),
+                   event_sequence_next(0, s->record->shard->now.wall_ms),
+                   call->id);
+    }
     webhook_print(s->options->format,
                   s->record->name,
                   events,
@@ -335,20 +342,21 @@ static bool is_due(struct sink_sender *s, uint64_t ms)
  * its channel is in flight, which gives the same evidence. */
 static void send_check(struct sink_sender *s)
 {
-    const struct event *sample = s->sample;
-    bool busy = sink_batch_sends(&s->batches, sample->channel);
+    const struct event *event = sink_check_event(&s->check);
+    bool busy = event != NULL && sink_batch_sends(&s->batches, event->channel);
 
     if (busy || s->queue.closing) {
-        s->check = SINK_CHECK_NONE;
+        sink_check_end(&s->check, NULL, false, now_of(s));
     } else if (s->call_count < s->options->backend.concurrency_max &&
                is_due(s, sink_pace_allowed_ms(&s->pace))) {
-        s->check = SINK_CHECK_SENT;
+        s->check.state = SINK_CHECK_SENT;
+        s->check.empty = event == NULL;
         send_events(
             s,
             call_new(&s->record->shard->calls, s->backend, on_checked, s),
             SINK_PACE_RETRY,
-            &sample,
-            1);
+            &event,
+            event != NULL);
     }
 }
 
@@ -429,10 +437,10 @@ void sink_sender_pump(struct sink_sender *s)
         s->tell_recovery_ms = now_of(s) + TELL_RECOVERY_INTERVAL_MS;
         tell(s, SHARD_SINK_RECOVERED, "no retries are pending");
     }
-    if (sent && s->check == SINK_CHECK_WANTED) {
+    if (sent && s->check.state == SINK_CHECK_WANTED) {
         send_check(s);
     }
-    while (sent && s->check == SINK_CHECK_NONE) {
+    while (sent && s->check.state == SINK_CHECK_NONE) {
         sent = s->retry_next && now_of(s) >= s->retry_ms
                    ? send_retry(s) || send_first(s)
                    : send_first(s) || send_retry(s);

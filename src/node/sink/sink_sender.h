@@ -8,21 +8,18 @@
  *     500                   the same, if the receiver accepts other events
  *     anything else         retried indefinitely
  *
- * A batch that keeps failing is split, whatever the cause. When no other event
- * shows whether the receiver works, the sender *checks* it by repeating the
- * event that was delivered last, which cannot disturb any channel's order. */
+ * A batch that keeps failing is split, whatever the cause. */
 #ifndef NODE_SINK_SINK_SENDER_H
 #define NODE_SINK_SINK_SENDER_H
 
 #include "src/node/control/backend.h"
 #include "src/node/control/call.h"
 #include "src/node/sink/sink_batch.h"
+#include "src/node/sink/sink_check.h"
 #include "src/node/sink/sink_options.h"
 #include "src/node/sink/sink_pace.h"
 #include "src/node/sink/sink_queue.h"
 #include "src/node/sink/sink_record.h"
-
-enum sink_check { SINK_CHECK_NONE, SINK_CHECK_WANTED, SINK_CHECK_SENT };
 
 struct sink_sender {
     const struct sink_record *record;
@@ -41,11 +38,8 @@ struct sink_sender {
     uint64_t fresh_number; /* items above it came after the last detour */
     bool retry_next;       /* first tries and retries take turns, */
     uint64_t retry_ms;     /* but before this time first tries go first */
-    struct event *sample;  /* for checks; NULL: nothing was delivered yet */
-    enum sink_check check;
+    struct sink_check check;
     unsigned parked_run; /* events parked since the last delivery */
-    unsigned unanswered; /* the sum of sink_blame_node() for recent failures */
-    uint64_t reached_ms; /* until then, a check has shown that to be wrong */
     uint64_t delivered;
     uint64_t gaps;
     char failure[CALL_FAILURE_BYTES_MAX]; /* "": no batch has any */

@@ -349,7 +349,8 @@ uint64_t sink_work_due_ms(const struct sink_work *w)
 
 bool sink_work_unreachable(const struct sink_work *w)
 {
-    return !w->sender.paused && w->sender.unanswered >= SINK_BLAME_NODE_MIN;
+    return !w->sender.paused &&
+           w->sender.check.unanswered >= SINK_BLAME_NODE_MIN;
 }
 
 static struct sink_blocker blocker_of(const struct sink_batch *b)
