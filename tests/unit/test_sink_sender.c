@@ -405,6 +405,16 @@ MODEL_CASE(a_short_retry_after_suspends_the_sink)
     tap_equal(model_taken_count(m), 9);
 }
 
+MODEL_CASE(short_retry_afters_of_many_channels_do_not_add_up)
+{
+    m->retry_after_ms = 3 * SECOND;
+    for (size_t channel = 0; channel < 40; channel++) {
+        (void)model_publish(m, channel, channel == 13 ? MODEL_WELL : 429, 0);
+    }
+    model_run(m, 25 * SECOND);
+    tap_equal(model_taken_count(m), 1);
+}
+
 MODEL_CASE(a_receiver_that_asks_all_channels_to_wait_hears_from_each_once)
 {
     m->outage = 429;

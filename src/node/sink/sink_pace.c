@@ -32,6 +32,10 @@
 #define HOLD_MS_MAX 5000
 #define HOLD_BRIEF_MS 250
 
+/* After so many waits that brought no success, the search for a channel that
+ * works makes only such pauses. */
+#define HOLDS_MAX 3
+
 /* After so many slow successes, a larger request is tried. */
 #define STEADY_MAX 16
 
@@ -71,10 +75,17 @@ uint64_t sink_pace_allowed_ms(const struct sink_pace *p)
     return larger(p->hold_ms, p->rate_ns / MS_NS);
 }
 
-void sink_pace_hold(struct sink_pace *p, uint64_t now_ms, uint64_t asked_ms)
+void sink_pace_hold(struct sink_pace *p,
+                    uint64_t now_ms,
+                    uint64_t asked_ms,
+                    bool untried)
 {
-    uint64_t ms = asked_ms <= HOLD_MS_MAX ? asked_ms : HOLD_BRIEF_MS;
+    uint64_t ms = asked_ms;
 
+    p->holds += asked_ms > 0 && now_ms >= p->hold_ms;
+    if (ms > HOLD_MS_MAX || (untried && p->holds > HOLDS_MAX)) {
+        ms = smaller(ms, HOLD_BRIEF_MS);
+    }
     p->hold_ms = larger(p->hold_ms, now_ms + ms);
 }
 
@@ -168,6 +179,7 @@ void sink_pace_succeeded(struct sink_pace *p,
     p->runs[kind].call_count--;
     p->runs[SINK_PACE_FIRST].failures = 0;
     p->runs[SINK_PACE_RETRY].failures = 0;
+    p->holds = 0;
     p->credit = others_fail ? smaller(p->credit + CREDIT_STEP, CREDIT_MAX) : 0;
 }
 

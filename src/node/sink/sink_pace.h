@@ -33,6 +33,7 @@ struct sink_pace {
     size_t blocked;     /* batches that await a retry; the caller sets it */
     uint64_t
         reserved; /* the request in the reserved slot, or 0; the caller's too */
+    unsigned holds;    /* for Retry-After, since the last success */
     uint64_t hold_ms;  /* nothing is sent before it: Retry-After */
     uint64_t rate_ns;  /* nor before it: requests_per_second */
     size_t events_max; /* in a request */
@@ -61,8 +62,12 @@ uint64_t sink_pace_next_ms(const struct sink_pace *p,
 bool sink_pace_in_reserve(const struct sink_pace *p);
 
 /* Suspend the sink for a Retry-After header. A long wait may be meant for one
- * channel, so the others are only slowed. */
-void sink_pace_hold(struct sink_pace *p, uint64_t now_ms, uint64_t asked_ms);
+ * channel, so the others are only slowed. `untried`: the request's channels had
+ * not failed alone before. */
+void sink_pace_hold(struct sink_pace *p,
+                    uint64_t now_ms,
+                    uint64_t asked_ms,
+                    bool untried);
 
 /* Each request is sent, and then succeeds or fails. `others_fail`: some batch
  * awaits a retry. `outage`: the failure is typical of a receiver that is down.

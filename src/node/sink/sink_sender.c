@@ -217,7 +217,10 @@ static void take_failure(struct sink_sender *s,
     past->failed_after = s->requests;
     past->suspect |= past->vouched;
     if (!lone || !past->suspect) {
-        sink_pace_hold(&s->pace, now_of(s), call->retry_after_ms);
+        sink_pace_hold(&s->pace,
+                       now_of(s),
+                       call->retry_after_ms,
+                       past->lone_failures == (unsigned)lone);
     }
     if (s->record->shard->options.clustered) {
         sink_check_suspect_node(&s->check, b, call, now_of(s));
@@ -277,7 +280,7 @@ static void on_checked(void *owner, const struct call *call)
         shard_count(s->record->shard, sink_failures, 1);
         sink_pace_failed(
             &s->pace, SINK_PACE_RETRY, now_of(s), sink_blame_outage(call));
-        sink_pace_hold(&s->pace, now_of(s), call->retry_after_ms);
+        sink_pace_hold(&s->pace, now_of(s), call->retry_after_ms, false);
     }
     sink_check_end(&s->check, call, accepted, now_of(s));
     s->answered(s);
