@@ -61,11 +61,26 @@ static bool is(struct bytes value, const char *wanted, bool split)
     return true;
 }
 
+/* Zitadel sends {"admin":{"ORGANIZATION":"DOMAIN"}}, others {"admin":true}. */
+static bool is_granted(struct bytes member)
+{
+    struct json_token name;
+    struct bytes value;
+    struct json j;
+
+    return json_value_type(member) == JSON_TRUE ||
+           (json_value_open(&j, member, JSON_OBJECT_BEGIN) &&
+            json_value_member(&j, &name, &value));
+}
+
 bool claim_has(struct bytes value, const char *wanted, bool split)
 {
     struct bytes item;
     struct json j;
 
+    if (json_value_type(value) == JSON_OBJECT_BEGIN) {
+        return is_granted(json_value_find(value, wanted));
+    }
     if (!json_value_open(&j, value, JSON_ARRAY_BEGIN)) {
         return is(value, wanted, split);
     }

@@ -15,7 +15,9 @@ struct bytes claim_find(struct bytes claims, struct bytes name);
 
 /* Whether the value, or an item of an array, is `wanted`. Numbers and booleans
  * count as their text. With `split`, a string also matches by any of its
- * space-separated words, as an OAuth scope does; array items never do. */
+ * space-separated words, as an OAuth scope does; array items never do. An
+ * object has `wanted` if that member is true, or an object that is not empty.
+ */
 bool claim_has(struct bytes value, const char *wanted, bool split);
 
 /* The first 160 bits of the SHA-256 of `text` in lower-case hexadecimal,

@@ -88,6 +88,24 @@ TAP_CASE(only_a_lone_string_is_split_into_words)
     tap_check(!has("\"a\\u0000\"", "a", true) && !has("null", "null", true));
 }
 
+TAP_CASE(an_object_has_the_members_that_are_true_or_filled_objects)
+{
+    tap_check(has("{\"b\":1,\"\\u0061\":true}", "a", true));
+    tap_check(has("{\"a\":{\"7\":\"example.org\"}}", "a", true));
+    tap_check(!has("{\"a\":false,\"b\":true}", "a", true));
+    tap_check(!has("{\"a\":{ }}", "a", true));
+    tap_check(!has("{\"a\":\"false\"}", "a", true));
+    tap_check(!has("{\"a b\":true,\"b\":{\"a\":true}}", "a", true));
+}
+
+TAP_CASE(the_mapping_may_be_written_with_spaces_or_capitals)
+{
+    fills("/u/${s | segment}", "{\"s\":\"abc\"}", "/u/" ABC);
+    fills("/u/${ s|Segment }", "{\"s\":\"abc\"}", "/u/" ABC);
+    fills("/u/${a|b}/${a|b|segment}", "{\"a|b\":\"abc\"}", "/u/abc/" ABC);
+    tap_check(!claim_pattern_valid(bytes_text("/u/${ | segment}")));
+}
+
 TAP_CASE(a_mapped_placeholder_hashes_the_unescaped_text)
 {
     fills("/u/${s|segment}/*", "{\"s\":\"abc\"}", "/u/" ABC "/*");

@@ -21,7 +21,7 @@
 
 #include <string.h>
 
-#define AUDIENCES_MAX 16
+#define AUDIENCES_MAX 256
 
 static bool matches(const struct regex *regex, struct bytes value)
 {
