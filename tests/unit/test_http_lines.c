@@ -6,20 +6,25 @@
 #include <stdio.h>
 
 #define PROXY "X-Forwarded-For: 192.0.2.1\r\n"
+#define CHUNKED SIZE_MAX
 #define END "\r\n0\r\n\r\n"
 
 static void begin(struct shard_peer *p, const char *fields, size_t len)
 {
+    char framing[64] = "Transfer-Encoding: chunked";
     char text[2048];
 
+    if (len != CHUNKED) {
+        (void)snprintf(framing, sizeof(framing), "Content-Length: %zu", len);
+    }
     (void)snprintf(text,
                    sizeof(text),
                    "POST /event?channel=/default/a HTTP/1.1\r\nHost: h\r\n"
                    "Content-Type: application/x-ndjson\r\nx-api-key: %s\r\n"
-                   "%sContent-Length: %zu\r\n\r\n",
+                   "%s%s\r\n\r\n",
                    p->world->key,
                    fields,
-                   len);
+                   framing);
     shard_peer_send(p, text);
 }
 
@@ -143,6 +148,45 @@ SHARD_CASE_IN(small_world(), a_proxy_gets_no_response_before_its_last_byte)
     tap_equal(p->got.len, 0);
     send_lines(p, 1);
     (void)read_all(p);
+}
+
+/* One line of 5,000 bytes in a chunk, every 250 ms. */
+static void flow(struct shard_peer *p, uint64_t ms)
+{
+    char chunk[5100];
+
+    (void)snprintf(chunk, sizeof(chunk), "1388\r\n\"%04997d\"\n\r\n", 0);
+    for (uint64_t i = 0; i < ms; i += 250) {
+        shard_peer_send(p, chunk);
+        pass(p->world, 250);
+    }
+}
+
+HTTP_CASE(a_proxy_gets_no_response_before_its_last_chunk)
+{
+    begin(p, PROXY, CHUNKED);
+    flow(p, 1000);
+    pass(w, 1000);
+    flow(p, 1000);
+    tap_equal(w->log_count, 8);
+    tap_equal(p->got.len, 0);
+    shard_peer_send(p, "0\r\n\r\n");
+    (void)read_all(p);
+}
+
+HTTP_CASE(a_proxied_stream_that_never_pauses_gets_its_results)
+{
+    begin(p, PROXY, CHUNKED);
+    flow(p, w->options.limits.request_timeout_ms + 500);
+    tap_equal(count_of(shard_peer_take(p), "\"identifier\""), w->log_count);
+}
+
+HTTP_CASE(a_slow_proxied_stream_gets_its_results_soon)
+{
+    begin(p, PROXY, CHUNKED);
+    shard_peer_send(p, "2\r\n1\n\r\n");
+    pass(w, 550);
+    tap_equal(count_of(shard_peer_take(p), "\"identifier\""), 1);
 }
 
 HTTP_CASE(a_proxy_does_not_wait_for_a_slow_log_to_get_its_response)

@@ -43,8 +43,13 @@ void line_request_init(struct line_request *r,
         .unread = body->chunked ? CHUNKED : smaller(body->left, CHUNKED - 1),
         .proxied = is_proxied(c->request),
         .discard_max_ms = limits->idle_timeout_ms};
-    r->holds_response =
-        !body->chunked && (r->proxied || r->unread <= limits->body_bytes_max);
+    r->holds_response = r->proxied || r->unread <= limits->body_bytes_max;
+    r->hold_until_ms = MOMENT_NEVER;
+    if (body->chunked && r->proxied) {
+        /* A stream that begins slowly is live, and not an upload. */
+        r->quiet_looks = QUIET_LOOKS - DIRECT_LOOKS;
+        r->hold_until_ms = now.mono_ms + limits->request_timeout_ms;
+    }
     r->look_ms = r->holds_response ? now.mono_ms + LOOK_MS : MOMENT_NEVER;
     buffer_init(&r->ahead, limits->body_bytes_max);
 }
@@ -96,6 +101,7 @@ void line_request_trim(struct line_request *r)
 void line_request_discard(struct line_request *r, struct moment now)
 {
     r->discarding = true;
+    r->holds_response &= r->unread != CHUNKED;
     r->quiet_looks = 0;
     r->look_ms = now.mono_ms + LOOK_MS;
     r->discard_until_ms = now.mono_ms + r->discard_max_ms;
@@ -111,7 +117,8 @@ bool line_request_look(struct line_request *r, struct moment now, bool delayed)
     r->look_bytes = 0;
     r->quiet_looks =
         flows && (r->proxied || r->discarding) ? 0 : r->quiet_looks + 1;
-    if (r->quiet_looks >= (r->proxied ? QUIET_LOOKS : DIRECT_LOOKS)) {
+    if (r->quiet_looks >= (r->proxied ? QUIET_LOOKS : DIRECT_LOOKS) ||
+        now.mono_ms >= r->hold_until_ms) {
         r->holds_response = false;
     }
     r->look_ms = r->unread > 0 && (r->holds_response || r->discarding)

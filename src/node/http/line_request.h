@@ -2,10 +2,12 @@
 /* The arrival of an NDJSON request's body, which decides when the response may
  * start and when the connection may close.
  *
- * nginx stops sending a body as soon as it sees the response's headers. So the
- * response to a body of known length starts when that body has arrived, or when
- * its sender seems to wait for results. To make that soon, the last
- * limits.body_bytes_max of the body may be read ahead of the parser.
+ * nginx stops sending a body as soon as it sees the response's headers, and
+ * Caddy then drops a part of it. So the response starts when the body has
+ * arrived, or when its sender seems to wait for results. To make that soon, the
+ * last limits.body_bytes_max of a body of known length may be read ahead of the
+ * parser. A chunked body may never end, so its response waits only behind a
+ * proxy, and for at most limits.request_timeout.
  *
  * When the node gives up on a body, it reads past the rest: a client that is
  * still sending would otherwise fail before it has read its results. */
@@ -23,6 +25,7 @@ struct line_request {
     struct buffer ahead;
     size_t ahead_used;
 
+    uint64_t hold_until_ms;
     bool holds_response;
     bool proxied;
     bool discarding;
