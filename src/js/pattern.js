@@ -42,6 +42,8 @@ const CATEGORY =
   /^(L[ultmoC]?|M[nce]?|N[dlo]?|P[cdseifo]?|S[mcko]?|Z[slp]?|C[cfson]?)$/;
 const CONTROL_ESCAPES = new Map(Object.entries(
   { t: 9, n: 10, f: 12, r: 13, a: 7, e: 27 }));
+const UNMATCHED =
+  'unsupported back reference to a group that may not have matched';
 const AT_START = '(?<![^])';
 const AT_END = '(?![^])';
 const OUTSIDE_CRLF = String.raw`(?!(?<=\r)\n)`;
@@ -89,6 +91,11 @@ class JavaPattern {
     this.groups = [];
     /** @type {Set<string>} those that have certainly matched by now */
     this.matched = new Set();
+    /** @type {Set<string>} those that are empty only if they have not matched,
+     * and whose text JavaScript keeps for as long as Java does */
+    this.testable = new Set();
+    this.tests = 0; // back references that rely on that
+    this.beyondAscii = false; // a part can tell non-ASCII letters apart
     /** @type {Set<string>} how the parts so far treat letter case */
     this.cases = new Set();
     this.needsIgnoreCase = false;
@@ -163,14 +170,22 @@ class JavaPattern {
       this.take(/^\)/);
       return '';
     }
+    const [first, tests] = [this.groups.length, this.tests];
     const atom = this.atom();
     const count = this.token(/^(?:[*+?]|\{(\d+)(?:,(\d*))?\})/);
     if (!count) return atom;
     if (count[2] && Number(count[2]) < Number(count[1])) {
       this.fail('illegal repetition range');
     }
-    if (count[0] !== '+' && !(Number(count[1]) > 0)) this.matched = before;
     const kind = this.token(/^[?+]/)?.[0];
+    if (count[0] !== '?' || kind === '+') {
+      // JavaScript clears the groups in each round.
+      if (this.tests > tests) this.fail(UNMATCHED);
+      this.groups.slice(first)
+        .filter((name) => kind === '+' || !atom.startsWith(`(?<${name}>`))
+        .forEach((name) => this.testable.delete(name));
+    }
+    if (count[0] !== '+' && !(Number(count[1]) > 0)) this.matched = before;
     const source = `(?:${atom})${count[0]}`;
     return kind === '+' ? this.atomic(source) : source + (kind ?? '');
   }
@@ -187,6 +202,7 @@ class JavaPattern {
   /** @returns {string} */
   group() {
     const { flags } = this;
+    const first = this.groups.length;
     const before = new Set(this.matched);
     const [, kind, named] =
       this.take(/^\?(<?[=!]|>|<([a-zA-Z][a-zA-Z0-9]*)>)/) ?? [];
@@ -207,22 +223,30 @@ class JavaPattern {
     this.flags = flags;
     if (behind || kind === '!') this.matched = before;
     if (!name) {
+      this.groups.slice(kind ? first : Infinity)
+        .forEach((inside) => this.testable.delete(inside));
       return kind === '>' ? this.atomic(inner) : `(?${kind ?? ':'}${inner})`;
     }
     this.matched.add(name);
+    if (!/\(\?<?[=!]|\\k/.test(inner) && !new RegExp(inner, 'u').test('')) {
+      this.testable.add(name);
+    }
     return `(?<${name}>${inner})`;
   }
 
-  /** JavaScript lets a group that has not matched match the empty text.
+  /** JavaScript lets a group that has not matched match the empty text. Only
+   * such a group can match at the end of the subject.
    * @param {string | undefined} name */
   reference(name) {
-    if (!name || !this.matched.has(name) || this.lookbehinds > 0) {
-      this.fail(
-        'unsupported back reference to a group that may not have matched');
+    if (!name || this.lookbehinds > 0 ||
+        !(this.matched.has(name) || this.testable.has(name))) {
+      this.fail(UNMATCHED);
     }
     this.noteCase();
     this.needsIgnoreCase ||= this.has('i');
-    return `\\k<${name}>`;
+    if (this.matched.has(name)) return `\\k<${name}>`;
+    this.tests += 1;
+    return `\\k<${name}>(?![^]*${AT_END}\\k<${name}>)`;
   }
 
   /** @param {string} symbol */
@@ -284,6 +308,7 @@ class JavaPattern {
     const ranges = [[from, to]];
     if (to < from) this.fail('illegal character range');
     if (to >= 65) this.noteCase();
+    this.beyondAscii ||= to > 0x7f;
     for (const [first, shift] of this.has('i') ? [[65, 32], [97, -32]] : []) {
       const [low, high] = [Math.max(from, first), Math.min(to, first + 25)];
       if (low <= high) ranges.push([low + shift, high + shift]);
@@ -356,6 +381,7 @@ class JavaPattern {
       unicode ? UNICODE_CLASSES.get(unicode) : ASCII_CLASSES.get(lower);
     if (found[2]) {
       this.noteCase();
+      this.beyondAscii = true;
       inside = this.property(found[3] ?? found[4]);
     }
     if (!inside) this.fail(`unsupported character property ${found[0]}`);
@@ -403,8 +429,22 @@ class JavaPattern {
   }
 }
 
+/**
+ * Whether it matters that JavaScript also ignores the case of other letters
+ * than those of ASCII.
+ * @param {string} subject
+ * @param {boolean} beyondAscii
+ */
+function caseMatters(subject, beyondAscii) {
+  const letters = [...new Set(subject.match(/(?!\p{ASCII})\p{Cased}/gu))];
+  const folded = letters.map((one) => one.toLowerCase().toUpperCase());
+  return (beyondAscii && letters.length > 0) ||
+    new Set(folded).size < letters.length || /[\u017f\u212a]/.test(subject);
+}
+
 const PATTERNS_KEPT_MAX = 200;
-/** @type {Map<string, {expression: RegExp, asciiOnly: boolean}>} */
+/** @type {Map<string,
+ *   {expression: RegExp, asciiOnly: boolean, beyondAscii: boolean}>} */
 const keptPatterns = new Map();
 
 /**
@@ -427,11 +467,12 @@ function javaPattern(text, use, subject) {
         use === 'whole' ? `^(?:${parsed.source})$` : parsed.source,
         `u${use === 'all' ? 'g' : ''}${parsed.needsIgnoreCase ? 'i' : ''}`),
       asciiOnly: parsed.needsIgnoreCase && parsed.cases.has('ascii'),
+      beyondAscii: parsed.beyondAscii,
     };
     if (keptPatterns.size === PATTERNS_KEPT_MAX) keptPatterns.clear();
     keptPatterns.set(use + text, kept);
   }
-  if (kept.asciiOnly && /(?!\p{ASCII})\p{Cased}/u.test(subject)) {
+  if (kept.asciiOnly && caseMatters(String(subject), kept.beyondAscii)) {
     throw new RangeError('(?i) with a back reference supports only ASCII ' +
       `letters; use (?iu) in the pattern ${text}`);
   }

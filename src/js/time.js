@@ -76,7 +76,7 @@ function zoneId(zone) {
 // A locale has abbreviations only for the zones of its own part of the world,
 // and these are the ones that agree with Java's.
 const ABBREVIATIONS = {
-  'en-US': /^(UTC|([ECMPHA]|AK)[SD]T)$/,
+  'en-US': /^(UTC|([ECMPHA]|AK|HA)[SD]T)$/,
   'en-GB': /^([WCE]ES?T|BST)$/,
   'en-AU': /^(A[ECW]|NZ)[SD]T$/,
   'en-CA': /^N[SD]T$/,
@@ -85,6 +85,15 @@ const ABBREVIATIONS = {
   'en-ZA': /^(SAST|[WE]AT)$/,
   'ja-JP': /^JST$/,
 };
+
+// Common zones that no locale abbreviates, by the start of their long name.
+const STANDARD_NAMES = new Map(Object.entries({
+  Arabian: 'AST', Argentina: 'ART', Bangladesh: 'BDT', Brasilia: 'BRT',
+  China: 'CST', Colombia: 'COT', Gulf: 'GST', 'Hong Kong': 'HKT',
+  Indochina: 'ICT', Korean: 'KST', Malaysia: 'MYT', Moscow: 'MSK',
+  Pakistan: 'PKT', Peru: 'PET', Philippine: 'PST', Taipei: 'CST',
+  'Western Indonesia': 'WIB',
+}));
 
 function zoneName(zone, ms, n) {
   const id = zoneId(zone);
@@ -97,7 +106,8 @@ function zoneName(zone, ms, n) {
     const name = intlZoneName(zone, ms, 'short', locale);
     if (form.test(name)) return name;
   }
-  return badTime(`the letter 'z' is not supported for the zone ${zone}`);
+  return STANDARD_NAMES.get(long.replace(/( Standard)? Time$/, '')) ??
+    badTime(`the letter 'z' is not supported for the zone ${zone}`);
 }
 
 // What the letters are computed from; `ms` is local time.
@@ -125,7 +135,7 @@ function calendarOf(ms) {
 
 // The letters that are supported, and how often each may stand in a row.
 const LETTER_RUN = new RegExp('^([uyYAnN]{1,19}|S{1,9}|[GMLQqEeXxZ]{1,5}|' +
-  'z{1,4}|D{1,3}|[dwHkKhms]{1,2}|c(c{2,4})?|O(OOO)?|VV|[Wa])$');
+  'z{1,4}|D{1,3}|[adwHkKhms]{1,2}|c(c{2,4})?|O(OOO)?|VV|W)$');
 const SAME_FIELD = { L: 'M', q: 'Q', e: 'E', c: 'E' };
 
 // The words for a field's values, by value; undefined if it is a number.
