@@ -216,6 +216,13 @@ int settings_bridge_handler(const struct settings *s,
         handler_new(n->window.name_space, n->handler_queue_bytes_max);
 
     n->rules.handler = h;
+    if (n->rules.presence_events &&
+        !bytes_equal_text(n->window.name_space, NAMESPACE_SYSTEM)) {
+        return why_set(why,
+                       RC_MALFORMED,
+                       "presence_events: set it in the namespace \"%s\"",
+                       NAMESPACE_SYSTEM);
+    }
     if (n->code != NULL) {
         make_code(n, h);
     }

@@ -16,7 +16,8 @@
  * Once. The sentence names which. */
 int settings_bridge_make(struct settings *s, struct why *why);
 
-/* Give a namespace its handler, of its hooks and its `code`. */
+/* Give a namespace its handler, of its hooks and its `code`. This also refuses
+ * presence_events outside NAMESPACE_SYSTEM. */
 int settings_bridge_handler(const struct settings *s,
                             struct server_namespace *n,
                             struct why *why);

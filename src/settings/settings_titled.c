@@ -100,6 +100,9 @@ static const struct settings_entry namespace_entries[] = {
          "Enable presence, which lets subscribers see who else is on a "
          "channel.",
          AGAIN),
+    BOOL("presence_events", rules.presence_events, "false",
+         "Only for the namespace weir: publish joins and leaves on "
+         "/weir/presence, even if no sink names that channel.", AGAIN),
     DURATION("presence_grace", rules.presence_grace_ms, "5s", 0,
              10 * MINUTE,
              "How long a member with an id stays present after its connection "

@@ -21,6 +21,7 @@
 
 /* The node's own: nobody else publishes there, and no star alone opens it. */
 #define NAMESPACE_SYSTEM "weir"
+#define NAMESPACE_PRESENCE_CHANNEL "/" NAMESPACE_SYSTEM "/presence"
 
 /* What an answer to a publish means: how much is lost with what. */
 enum namespace_durability {
@@ -42,6 +43,7 @@ struct namespace_rules {
                            whole seconds of it */
     uint64_t resume_ms; /* how long they can resume; 0: they cannot */
     bool presence;
+    bool presence_events; /* only NAMESPACE_SYSTEM has it */
     uint64_t presence_grace_ms;
     size_t presence_members_max;
     struct handler *handler; /* NULL: none; a table holds a reference */

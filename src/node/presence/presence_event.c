@@ -22,7 +22,7 @@
 
 #include <stdlib.h>
 
-#define CHANNEL "/" NAMESPACE_SYSTEM "/presence"
+#define CHANNEL NAMESPACE_PRESENCE_CHANNEL
 #define LEASE_KEY "~presence"
 
 #define RENEW_MS 1000
@@ -40,6 +40,7 @@ struct presence_reporter {
     uint64_t expire_ms;
     uint64_t patient_until_ms;
     uint64_t wait_until_ms; /* before it claims the lease, or publishes */
+    bool named;             /* a sink names the channel */
     bool holds;
     uint64_t lease;    /* the version that was seen last, */
     uint64_t lease_ms; /* and since when */
@@ -277,14 +278,15 @@ uint64_t presence_event_due_ms(const struct shard *shard)
 static bool is_wanted(const struct shard *shard)
 {
     const struct shard_rules *rules = &shard->options.rules;
+    const struct namespace_rules *own =
+        namespace_table_find(rules->namespaces, bytes_text(NAMESPACE_SYSTEM));
     bool presence = false;
 
     for (size_t i = 0; i < apis_count(rules); i++) {
         presence |= apis_at(rules, i)->namespaces->presence;
     }
-    return presence && !shard->draining &&
-           namespace_table_find(rules->namespaces,
-                                bytes_text(NAMESPACE_SYSTEM)) != NULL;
+    return presence && !shard->draining && own != NULL &&
+           (own->presence_events || shard->reporter->named);
 }
 
 static void start(struct shard *shard, struct presence_reporter *r)
@@ -316,6 +318,14 @@ void presence_event_review(struct shard *shard)
     } else if (r != NULL && r->ledger != NULL && !is_wanted(shard)) {
         hand_back(shard, r);
         stop(shard, r);
+    }
+}
+
+void presence_event_named(struct shard *shard, bool named)
+{
+    if (shard->reporter != NULL && shard->reporter->named != named) {
+        shard->reporter->named = named;
+        presence_event_review(shard);
     }
 }
 

@@ -6,11 +6,12 @@
  * all. Every node reads them from the log into its ledger, from the start of
  * their retention, and so knows what is left to report when it takes over.
  *
- * This runs in the first shard, and only while the namespace "weir" exists and
- * some namespace has presence. */
+ * This runs in the first shard, and only while some namespace has presence and
+ * the setting presence_events or a sink asks for the events. */
 #ifndef NODE_PRESENCE_PRESENCE_EVENT_H
 #define NODE_PRESENCE_PRESENCE_EVENT_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct presence_reporter;
@@ -27,6 +28,9 @@ void presence_event_free(struct shard *shard);
 
 /* The shard's rules have changed, or it drains. */
 void presence_event_review(struct shard *shard);
+
+/* Whether a sink names the channel. */
+void presence_event_named(struct shard *shard, bool named);
 
 void presence_event_tick(struct shard *shard);
 uint64_t presence_event_due_ms(const struct shard *shard);

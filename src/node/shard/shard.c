@@ -179,6 +179,12 @@ uint64_t shard_deadline_ms(const struct shard *shard)
                    smaller(presence_due_ms(shard), sink_table_due_ms(shard)));
 }
 
+static void tick_sinks(struct shard *shard)
+{
+    sink_table_tick(shard);
+    presence_event_named(shard, sink_table_names_presence(shard));
+}
+
 static void tick(struct shard *shard, struct moment now)
 {
     drain_on(shard, now);
@@ -189,7 +195,7 @@ static void tick(struct shard *shard, struct moment now)
     presence_tick(shard);
     presence_event_tick(shard);
     resume_table_tick(shard);
-    sink_table_tick(shard);
+    tick_sinks(shard);
 }
 
 static void unblock(struct client *c)
@@ -235,7 +241,7 @@ void shard_step(struct shard *shard, struct moment now, struct shard_input *in)
     case SHARD_INPUT_RULES:
         rules_change(shard, in->rules);
         presence_event_review(shard);
-        sink_table_tick(shard);
+        tick_sinks(shard);
         break;
     case SHARD_INPUT_CALL:
         call_end(in->call);
@@ -244,7 +250,7 @@ void shard_step(struct shard *shard, struct moment now, struct shard_input *in)
     case SHARD_INPUT_SINKS:
         presence_event_begin(shard);
         sink_table_begin(shard);
-        sink_table_tick(shard);
+        tick_sinks(shard);
         break;
     case SHARD_INPUT_DRAIN:
         drain_begin(shard, now, in->drain_ms);

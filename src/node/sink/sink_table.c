@@ -4,10 +4,12 @@
 #include "src/node/sink/sink_table.h"
 
 #include "base/alloc.h"
+#include "base/cleanup.h"
 #include "base/container/map.h"
 #include "base/larger.h"
 #include "base/why.h"
 #include "cluster/shared/registry.h"
+#include "proto/json/json_value.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/sink/sink_record.h"
 #include "src/node/sink/sink_work.h"
@@ -29,6 +31,7 @@ struct sink {
     struct sink_record record;
     struct buffer definition;
     bool defined; /* still */
+    bool names_presence;
     bool holds;
     uint64_t lease;    /* the version that was seen last, */
     uint64_t lease_ms; /* and since when */
@@ -78,6 +81,26 @@ void sink_table_free(struct shard *shard)
     }
 }
 
+static bool names_presence(struct bytes definition)
+{
+    struct bytes item;
+    struct json j;
+    bool listed = json_value_open(
+        &j, json_value_find(definition, "channels"), JSON_ARRAY_BEGIN);
+
+    while (listed && json_value_item(&j, &item)) {
+        AUTO_FREE char *text = json_value_string(item);
+        struct channel_name name;
+
+        if (text != NULL && channel_name_parse(bytes_text(text), &name) == 0 &&
+            bytes_equal_text(channel_name_view(&name),
+                             NAMESPACE_PRESENCE_CHANNEL)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void define(void *context,
                    const struct sink_record *record,
                    struct bytes definition)
@@ -97,6 +120,7 @@ static void define(void *context,
     if (!bytes_equal(definition, buffer_view(&s->definition))) {
         buffer_clear(&s->definition);
         buffer_append(&s->definition, definition);
+        s->names_presence = names_presence(definition);
         if (s->work != NULL) {
             sink_work_stop(s->work, true);
         }
@@ -285,6 +309,19 @@ uint64_t sink_table_due_ms(const struct shard *shard)
         }
     }
     return due_ms;
+}
+
+bool sink_table_names_presence(const struct shard *shard)
+{
+    if (shard->sinks != NULL) {
+        list_each(entry, &shard->sinks->all)
+        {
+            if (sink_at(entry)->names_presence) {
+                return true;
+            }
+        }
+    }
+    return false;
 }
 
 bool sink_table_idle(const struct shard *shard)

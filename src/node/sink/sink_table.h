@@ -25,6 +25,10 @@ void sink_table_free(struct shard *shard);
 void sink_table_tick(struct shard *shard);
 uint64_t sink_table_due_ms(const struct shard *shard);
 
+/* Whether a sink names the channel of presence events. A wildcard does not
+ * count, because its sink may expect only connection events. */
+bool sink_table_names_presence(const struct shard *shard);
+
 /* Whether it has no lease: a node that drains hands them back. */
 bool sink_table_idle(const struct shard *shard);
 
