@@ -57,7 +57,7 @@ int dev_paths(const char *dir, struct dev *ret, struct why *why)
     };
     int rc = 0;
 
-    ret->dir = dir;
+    *ret = (struct dev){.dir = dir};
     for (size_t i = 0; rc == 0 && i < sizeof(names) / sizeof(names[0]); i++) {
         rc = file_join(dir, names[i].name, names[i].path, why);
     }
