@@ -140,7 +140,7 @@ bool api_choice_refuses(const struct client *c,
 {
     enum auth_mode mode = (enum auth_mode)answer->grant->terms.mode;
 
-    if (c->shard->options.rules.other_count == 0 || mode == AUTH_API_KEY) {
+    if (mode == AUTH_API_KEY) {
         return false; /* a key is valid in one API only */
     }
     if (ask->shown.host.len > 0 && names_another(c, ask->shown.host)) {

@@ -28,7 +28,8 @@ enum problem api_choice_make(struct client *client);
 void api_choice_follow_key(struct client *client, struct bytes key);
 
 /* `answer` has the grant of an identified client. Returns true, with a refusal
- * in `answer`, if the request is or may be meant for another API. */
+ * in `answer`, if the request is or may be meant for another API. A node with
+ * one API need not call it. */
 bool api_choice_refuses(const struct client *client,
                         const struct mode_ask *ask,
                         struct mode_answer *answer);

@@ -172,7 +172,8 @@ static bool forbids(const struct client *c,
     enum right right = ask->right;
     const char *lack = grant_lacks(g, right, channel);
 
-    if (api_choice_refuses(c, ask, a)) {
+    if (c->shard->options.rules.other_count > 0 &&
+        api_choice_refuses(c, ask, a)) {
         return true;
     }
     if (channel != NULL && rules == NULL) {

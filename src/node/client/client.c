@@ -258,8 +258,7 @@ void client_timer_stop(struct client *c)
 
 void client_resume(struct client *c)
 {
-    if ((c->in.len > 0 || c->unfinished_bytes > 0 || c->duplex) &&
-        list_empty(&c->resume_node)) {
+    if (client_may_resume(c) && list_empty(&c->resume_node)) {
         list_push_back(&c->shard->queues.resumes, &c->resume_node);
     }
 }

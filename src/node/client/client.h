@@ -253,6 +253,12 @@ void client_timer_stop(struct client *c);
  * it. What it holds is settled then, too. */
 void client_resume(struct client *c);
 
+/* Whether client_resume() has anything to do. It is checked per delivery. */
+static inline bool client_may_resume(const struct client *c)
+{
+    return c->in.len > 0 || c->unfinished_bytes > 0 || c->duplex;
+}
+
 /* Have its socket read again although nothing is sent to it in this turn. */
 void client_read_again(struct client *c);
 

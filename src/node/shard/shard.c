@@ -140,7 +140,9 @@ static struct client *open_client(struct shard *shard,
  * begins what follows from it: everything that it called has returned. */
 static void end_step(struct shard *shard, struct moment now)
 {
-    receive_waiting(shard, now);
+    if (!list_empty(&shard->queues.resumes)) {
+        receive_waiting(shard, now);
+    }
     buffer_trim(&shard->scratch, SCRATCH_KEPT_BYTES_MAX);
     fanout_free_ended(shard->fanout);
 }
@@ -316,7 +318,9 @@ static void drained(struct client *c, struct moment now, size_t taken)
         c->protocol->leave(c, now);
     }
     replay_queue_offer(c);
-    receive_drained(c, now, taken);
+    if (client_may_resume(c)) {
+        receive_drained(c, now, taken);
+    }
 }
 
 static void sent(struct shard *shard,
