@@ -194,6 +194,12 @@ static void print_literal(struct bytes raw, struct buffer *out)
     buffer_text(out, "\"]]}");
 }
 
+/* The reader takes the colon along with a member's name. */
+static bool was_name(const struct json *j)
+{
+    return j->all.data[json_mark(j) - 1] == ':';
+}
+
 /* Descriptions, tags, code and settings are text, whatever they contain. */
 static void protect_texts(struct bytes json, struct buffer *out)
 {
@@ -208,7 +214,7 @@ static void protect_texts(struct bytes json, struct buffer *out)
 
         if (token.type == JSON_STRING &&
             bytes_contain_text(token.raw, TEMPLATE_DYNAMIC_REFERENCE) &&
-            !bytes_starts_with(bytes_from(json, end), bytes_text(":"))) {
+            !was_name(&j)) {
             buffer_append(
                 out,
                 bytes_from(bytes_of(json.data, end - token.raw.len - 2),
