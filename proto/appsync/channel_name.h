@@ -18,6 +18,9 @@
 #include "base/bytes.h"
 #include "proto/appsync/api_id.h"
 
+/* A stream or a sink may have several channels and patterns. */
+#define SUBSCRIPTION_PATTERNS_MAX 16
+
 #define CHANNEL_NAME_SEGMENTS_MAX 5
 #define CHANNEL_NAME_SEGMENT_BYTES_MAX 50
 /* Five segments with their slashes, and a wildcard's two bytes. */

@@ -36,9 +36,6 @@ struct topic_link {
     uint32_t slot; /* where the topic lists it */
 };
 
-/* A stream may have several channels and patterns. */
-#define SUBSCRIPTION_PATTERNS_MAX 16
-
 struct subscription {
     struct list client_node; /* in its client's list */
     struct client *client;

@@ -10,7 +10,6 @@
 #include "proto/appsync/channel_name.h"
 #include "proto/bridge/webhook.h"
 #include "src/node/control/backend.h"
-#include "src/node/fanout/subscription.h"
 
 #define SINK_COUNT_MAX 256
 #define SINK_NAME_BYTES_MAX 50
