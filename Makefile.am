@@ -21,7 +21,7 @@ EXTRA_DIST = README.md LAYERS LICENSE CONTRIBUTING.md ChangeLog \
 	autogen.sh demo .clang-format .editorconfig .gitignore package.json \
 	contrib doc \
 	base/README proto/README storage/README cluster/README src/node/README \
-	src/io/README src/js/README src/README
+	src/cli/README src/config/README src/io/README src/js/README src/README
 
 include base/local.mk
 include proto/local.mk

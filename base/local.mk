@@ -11,6 +11,11 @@ libbase_a_SOURCES = \
 	%D%/check.c \
 	%D%/check.h \
 	%D%/cleanup.h \
+	%D%/container/heap.c \
+	%D%/container/heap.h \
+	%D%/container/list.h \
+	%D%/container/map.c \
+	%D%/container/map.h \
 	%D%/event/event.c \
 	%D%/event/event.h \
 	%D%/event/hole.h \
@@ -21,26 +26,25 @@ libbase_a_SOURCES = \
 	%D%/guard.h \
 	%D%/hash.c \
 	%D%/hash.h \
-	%D%/container/heap.c \
-	%D%/container/heap.h \
 	%D%/histogram.c \
 	%D%/histogram.h \
+	%D%/input/duration.c \
+	%D%/input/duration.h \
 	%D%/input/meant.c \
 	%D%/input/meant.h \
 	%D%/input/plain_text.c \
 	%D%/input/plain_text.h \
+	%D%/input/timestamp.c \
+	%D%/input/timestamp.h \
 	%D%/larger.h \
-	%D%/container/list.h \
-	%D%/container/map.c \
-	%D%/container/map.h \
 	%D%/moment.h \
+	%D%/printable.c \
+	%D%/printable.h \
 	%D%/rc.c \
 	%D%/rc.h \
 	%D%/splitmix.h \
 	%D%/text.c \
 	%D%/text.h \
-	%D%/printable.c \
-	%D%/printable.h \
 	%D%/texts.c \
 	%D%/texts.h \
 	%D%/why.c \

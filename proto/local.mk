@@ -24,6 +24,8 @@ libproto_a_SOURCES = \
 	%D%/appsync/replay_request.h \
 	%D%/appsync/server_msg.c \
 	%D%/appsync/server_msg.h \
+	%D%/appsync/url.c \
+	%D%/appsync/url.h \
 	%D%/auth/claim.c \
 	%D%/auth/claim.h \
 	%D%/auth/claim_pattern.c \

@@ -2,7 +2,7 @@
 /* The program begins with what every command relies on. */
 #include "base/texts.h"
 #include "proto/key/api_key.h"
-#include "src/args/commands.h"
+#include "src/cli/args/commands.h"
 
 #include <errno.h>
 #include <fcntl.h>

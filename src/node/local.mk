@@ -34,10 +34,10 @@ libnode_a_SOURCES = \
 	%D%/auth/grant_cache.h \
 	%D%/auth/lease.c \
 	%D%/auth/lease.h \
-	%D%/auth/recall.c \
-	%D%/auth/recall.h \
 	%D%/auth/permissions.c \
 	%D%/auth/permissions.h \
+	%D%/auth/recall.c \
+	%D%/auth/recall.h \
 	%D%/auth/refusals.c \
 	%D%/auth/refusals.h \
 	%D%/auth/revocation.c \
@@ -77,8 +77,6 @@ libnode_a_SOURCES = \
 	%D%/commit/gate.h \
 	%D%/commit/holdback.c \
 	%D%/commit/holdback.h \
-	%D%/commit/visibility.c \
-	%D%/commit/visibility.h \
 	%D%/commit/publish.c \
 	%D%/commit/publish.h \
 	%D%/commit/publish_accept.c \
@@ -87,31 +85,35 @@ libnode_a_SOURCES = \
 	%D%/commit/repeats.h \
 	%D%/commit/sequencer.c \
 	%D%/commit/sequencer.h \
-	%D%/control/api.c \
-	%D%/control/api.h \
-	%D%/control/apis.c \
-	%D%/control/apis.h \
-	%D%/control/auth_rules.c \
-	%D%/control/auth_rules.h \
-	%D%/control/backend.c \
-	%D%/control/backend.h \
-	%D%/control/backend_auth.c \
-	%D%/control/backend_auth.h \
-	%D%/control/call.c \
-	%D%/control/call.h \
-	%D%/control/handler.c \
-	%D%/control/handler.h \
-	%D%/control/intake.c \
-	%D%/control/intake.h \
-	%D%/control/limiter.c \
-	%D%/control/limiter.h \
-	%D%/control/metrics.c \
-	%D%/control/metrics.h \
-	%D%/control/metrics_aliases.c \
-	%D%/control/metrics_aliases.h \
-	%D%/control/namespace.c \
-	%D%/control/namespace.h \
-	%D%/control/shard_options.h \
+	%D%/commit/visibility.c \
+	%D%/commit/visibility.h \
+	%D%/common/backend.c \
+	%D%/common/backend.h \
+	%D%/common/backend_auth.c \
+	%D%/common/backend_auth.h \
+	%D%/common/call.c \
+	%D%/common/call.h \
+	%D%/common/intake.c \
+	%D%/common/intake.h \
+	%D%/common/limiter.c \
+	%D%/common/limiter.h \
+	%D%/common/metrics.c \
+	%D%/common/metrics.h \
+	%D%/common/metrics_aliases.c \
+	%D%/common/metrics_aliases.h \
+	%D%/config/api.c \
+	%D%/config/api.h \
+	%D%/config/apis.c \
+	%D%/config/apis.h \
+	%D%/config/auth_rules.c \
+	%D%/config/auth_rules.h \
+	%D%/config/handler.c \
+	%D%/config/handler.h \
+	%D%/config/namespace.c \
+	%D%/config/namespace.h \
+	%D%/config/shard_options.h \
+	%D%/config/sink_options.c \
+	%D%/config/sink_options.h \
 	%D%/fanout/delivery.c \
 	%D%/fanout/delivery.h \
 	%D%/fanout/fanout.c \
@@ -230,8 +232,6 @@ libnode_a_SOURCES = \
 	%D%/sink/sink_check.h \
 	%D%/sink/sink_event.c \
 	%D%/sink/sink_event.h \
-	%D%/sink/sink_options.c \
-	%D%/sink/sink_options.h \
 	%D%/sink/sink_pace.c \
 	%D%/sink/sink_pace.h \
 	%D%/sink/sink_queue.c \

@@ -13,9 +13,9 @@
 #include "proto/proxy/forwarded.h"
 #include "proto/proxy/ip.h"
 #include "proto/proxy/proxy_preface.h"
+#include "src/config/settings/access_keys.h"
 #include "src/node/auth/token.h"
-#include "src/node/control/auth_rules.h"
-#include "src/settings/access_keys.h"
+#include "src/node/config/auth_rules.h"
 
 #include <string.h>
 

@@ -14,14 +14,14 @@
 #include "proto/json/json.h"
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
-#include "src/apply/yaml_json.h"
-#include "src/catalog/operation.h"
-#include "src/plane/plane_read.h"
-#include "src/plane/plane_rules.h"
-#include "src/settings/settings_auth.h"
-#include "src/settings/settings_bridge.h"
-#include "src/template/export_template.h"
-#include "src/template/stack.h"
+#include "src/cli/apply/yaml_json.h"
+#include "src/config/catalog/operation.h"
+#include "src/config/compile/plane_read.h"
+#include "src/config/compile/plane_rules.h"
+#include "src/config/settings/settings_auth.h"
+#include "src/config/settings/settings_bridge.h"
+#include "src/config/template/export_template.h"
+#include "src/config/template/stack.h"
 
 #include <sodium.h>
 

@@ -2,8 +2,8 @@
 /* The text of a configuration file: whatever it says, either it is taken, and
  * every value is within its bounds, or a sentence names the line. */
 #include "base/check.h"
-#include "src/settings/settings_file.h"
-#include "src/settings/settings_value.h"
+#include "src/config/load/settings_file.h"
+#include "src/config/settings/settings_value.h"
 
 #include <stdlib.h>
 

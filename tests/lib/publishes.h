@@ -6,7 +6,7 @@
 #include "base/alloc.h"
 #include "proto/appsync/client_msg.h"
 #include "src/node/commit/publish.h"
-#include "src/node/control/intake.h"
+#include "src/node/common/intake.h"
 #include "tests/lib/tap.h"
 
 #include <stdlib.h>

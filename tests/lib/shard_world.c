@@ -9,8 +9,8 @@
 #include "proto/appsync/client_msg.h"
 #include "proto/ws/ws_deflate.h"
 #include "src/node/commit/publish.h"
-#include "src/node/control/limiter.h"
-#include "src/node/control/shard_options.h"
+#include "src/node/common/limiter.h"
+#include "src/node/config/shard_options.h"
 #include "src/node/mode/key_store.h"
 
 #include <sodium.h>

@@ -12,7 +12,7 @@
 #include "base/texts.h"
 #include "proto/proxy/ip.h"
 #include "src/node/commit/sequencer.h"
-#include "src/node/control/auth_rules.h"
+#include "src/node/config/auth_rules.h"
 #include "src/node/shard/shard.h"
 #include "tests/lib/shard_peer.h"
 #include "tests/lib/tap.h"

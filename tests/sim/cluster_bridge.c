@@ -15,7 +15,7 @@
 #include "proto/json/json_value.h"
 #include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/control/call.h"
+#include "src/node/common/call.h"
 #include "src/node/fanout/subscription.h"
 #include "src/node/shard/shard.h"
 #include "src/node/sink/sink_record.h"

@@ -10,7 +10,7 @@
 #include "base/text.h"
 #include "cluster/shared/registry.h"
 #include "proto/json/json_value.h"
-#include "src/template/stack.h"
+#include "src/config/template/stack.h"
 
 #include <sodium.h>
 #include <stdio.h>

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* src/bench, src/command/pub, src/command/sub: command lines that are refused,
- * with the status of a wrong command line, before anything is sent. */
-#include "src/args/commands.h"
-#include "src/args/options.h"
+/* src/cli/bench, src/cli/command/pub, src/cli/command/sub: command lines that
+ * are refused, with the status of a wrong command line, before anything is
+ * sent. */
+#include "src/cli/args/commands.h"
+#include "src/cli/args/options.h"
 #include "tests/lib/peer.h"
 #include "tests/lib/tap.h"
 

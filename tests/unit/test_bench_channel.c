@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* src/bench/bench_channel: names of fixed width. */
-#include "src/bench/bench_channel.h"
+/* src/cli/bench/bench_channel: names of fixed width. */
+#include "src/cli/bench/bench_channel.h"
 
 #include "tests/lib/tap.h"
 

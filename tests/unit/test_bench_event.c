@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* src/bench/bench_event: the generator's events, written blank, filled in, and
- * found again in frames. */
-#include "src/bench/bench_event.h"
+/* src/cli/bench/bench_event: the generator's events, written blank, filled in,
+ * and found again in frames. */
+#include "src/cli/bench/bench_event.h"
 
 #include "proto/json/json.h"
 #include "tests/lib/tap.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* src/bench/bench_frames: frames come out whole however they arrive, and what
- * the generator sends is what a server reads. */
-#include "src/bench/bench_frames.h"
+/* src/cli/bench/bench_frames: frames come out whole however they arrive, and
+ * what the generator sends is what a server reads. */
+#include "src/cli/bench/bench_frames.h"
 
 #include "proto/ws/ws_frame.h"
 #include "tests/lib/tap.h"

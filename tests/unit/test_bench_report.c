@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* src/bench/bench_report: the figures, in both forms, and what makes a run
+/* src/cli/bench/bench_report: the figures, in both forms, and what makes a run
  * faulty. */
-#include "src/bench/bench_report.h"
+#include "src/cli/bench/bench_report.h"
 
 #include "proto/json/json.h"
 #include "tests/lib/tap.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* src/bench/bench_server: reading /proc, and this process itself. */
-#include "src/bench/bench_server.h"
+/* src/cli/bench/bench_server: reading /proc, and this process itself. */
+#include "src/cli/bench/bench_server.h"
 
 #include "tests/lib/tap.h"
 

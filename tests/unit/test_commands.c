@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Which command the words of a command line name. What --help says of them is
  * compared with the manual page by tests/lint/manual.test. */
-#include "src/args/commands.h"
+#include "src/cli/args/commands.h"
 
-#include "src/args/options.h"
+#include "src/cli/args/options.h"
 #include "tests/lib/tap.h"
 
 static size_t operand_count;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The grammar alone: names mean nothing here. */
-#include "src/settings/config_text.h"
+#include "src/config/settings/config_text.h"
 
 #include "base/buffer.h"
 #include "tests/lib/tap.h"

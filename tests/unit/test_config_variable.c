@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What becomes of $ in the values of a configuration file. */
-#include "src/settings/config_variable.h"
+#include "src/config/load/config_variable.h"
 
 #include "tests/lib/tap.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A directory that is made, kept, and mended; never a socket. */
 #include "base/moment.h"
-#include "src/command/dev.h"
+#include "src/cli/command/dev.h"
 #include "src/io/os/issuer.h"
 #include "src/io/tls/certificate.h"
 #include "src/io/tls/tls.h"

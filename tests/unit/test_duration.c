@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Every unit both ways, and the edges of 64 bits. */
-#include "src/args/duration.h"
+#include "base/input/duration.h"
 
 #include "tests/lib/tap.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* src/endpoint: where the key comes from, and what of the command line is
+/* src/cli/client: where the key comes from, and what of the command line is
  * refused before anything is sent. */
-#include "src/endpoint/endpoint.h"
+#include "src/cli/client/endpoint.h"
 
 #include "proto/key/api_key.h"
 #include "tests/lib/tap.h"

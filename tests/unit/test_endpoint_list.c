@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* src/endpoint/endpoint_list: whose turn it is when servers fail. */
-#include "src/endpoint/endpoint_list.h"
+/* src/cli/client/endpoint_list: whose turn it is when servers fail. */
+#include "src/cli/client/endpoint_list.h"
 
 #include "tests/lib/tap.h"
 

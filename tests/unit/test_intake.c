@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The intake takes what fits its bound, to the byte, from any thread. */
-#include "src/node/control/intake.h"
+#include "src/node/common/intake.h"
 #include "tests/lib/tap.h"
 
 #include <pthread.h>

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What the functions of a template come to. JSON is written with ' for ". */
-#include "src/template/intrinsic.h"
+#include "src/config/template/intrinsic.h"
 
-#include "src/template/parameter.h"
+#include "src/config/template/parameter.h"
 #include "tests/lib/tap.h"
 
 #include <stdio.h>

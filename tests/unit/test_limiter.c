@@ -2,7 +2,7 @@
 /* Rates to the millisecond, all or nothing, and with more who owe than fit. */
 #include "base/guard.h"
 #include "base/moment.h"
-#include "src/node/control/limiter.h"
+#include "src/node/common/limiter.h"
 #include "tests/lib/tap.h"
 
 static struct moment at(uint64_t ms)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* src/command/line_input: lines from pipes and files, in whatever pieces. */
-#include "src/command/line_input.h"
+/* src/cli/command/line_input: lines from pipes and files, in whatever pieces.
+ */
+#include "src/cli/command/line_input.h"
 
 #include "base/buffer.h"
 #include "tests/lib/peer.h"

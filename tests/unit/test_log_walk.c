@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Printing a log beside a node that works on it. */
-#include "src/log/log_walk.h"
+#include "src/cli/log/log_walk.h"
 
 #include "tests/lib/log_fixture.h"
 

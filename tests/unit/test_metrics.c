@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Counters add up over their sets and print as Prometheus reads them. */
-#include "src/node/control/metrics.h"
+#include "src/node/common/metrics.h"
 #include "tests/lib/tap.h"
 
 #include <stdlib.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Namespaces are there when they were added, and only then. */
-#include "src/node/control/namespace.h"
+#include "src/node/config/namespace.h"
 #include "tests/lib/tap.h"
 
 #include <stdio.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* src/args/option_number: both ends of the range, and what is no number. */
-#include "src/args/option_number.h"
+/* src/cli/args/option_number: both ends of the range, and what is no number. */
+#include "src/cli/args/option_number.h"
 
 #include "tests/lib/tap.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Command lines as shells hand them over. Complaints go to standard error,
  * which these cases close over with a pipe. */
-#include "src/args/options.h"
+#include "src/cli/args/options.h"
 
 #include "tests/lib/tap.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What needs a socket that is full, or a log that refuses. */
 #include "cluster/shared/roster.h"
-#include "src/node/control/namespace.h"
+#include "src/node/config/namespace.h"
 #include "src/node/presence/presence.h"
 #include "tests/lib/shard_talk.h"
 #include "tests/lib/tap.h"

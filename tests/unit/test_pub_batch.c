@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* src/command/pub_batch: which requests wait, and what an answer means for
+/* src/cli/command/pub_batch: which requests wait, and what an answer means for
  * their events. */
-#include "src/command/pub_batch.h"
+#include "src/cli/command/pub_batch.h"
 
 #include "tests/lib/tap.h"
 

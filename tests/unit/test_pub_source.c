@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* src/command/pub_source: events in their order, and an end that says why. */
-#include "src/command/pub_source.h"
+/* src/cli/command/pub_source: events in their order, and an end that says why.
+ */
+#include "src/cli/command/pub_source.h"
 
 #include "tests/lib/tap.h"
 

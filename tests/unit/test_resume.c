@@ -2,7 +2,7 @@
 /* Resume by subscription id on one shard, with a clock that the test moves. */
 #include "base/text.h"
 #include "proto/ws/ws_frame.h"
-#include "src/node/control/namespace.h"
+#include "src/node/config/namespace.h"
 #include "src/node/resume/resume_record.h"
 #include "src/node/resume/resume_table.h"
 #include "tests/lib/shard_talk.h"

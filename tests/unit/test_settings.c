@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a node's settings are when nobody says, and its namespaces. */
-#include "src/settings/settings.h"
+#include "src/config/settings/settings.h"
 
 #include "tests/lib/tap.h"
 

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Which settings are told of, though they are allowed. */
-#include "src/settings/settings_doubts.h"
+#include "src/config/load/settings_doubts.h"
 
-#include "src/settings/settings_file.h"
+#include "src/config/load/settings_file.h"
 #include "tests/lib/tap.h"
 
 #include <stdio.h>

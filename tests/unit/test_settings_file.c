@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Files as operators write them, right and wrong; the sentence is what they
  * see. */
-#include "src/settings/settings_file.h"
+#include "src/config/load/settings_file.h"
 
 #include "src/io/os/file.h"
 #include "tests/lib/tap.h"

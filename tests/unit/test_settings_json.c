@@ -1,9 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Settings that come from a template or an SDK, and so from afar. */
-#include "src/settings/settings_json.h"
+#include "src/config/settings/settings_json.h"
 
 #include "base/cleanup.h"
-#include "src/settings/settings_auth.h"
+#include "src/config/settings/settings_auth.h"
 #include "tests/lib/tap.h"
 
 static int read_api(const char *json, struct settings *s)

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What is printed of the table is what the table says. */
-#include "src/settings/settings_print.h"
+#include "src/config/settings/settings_print.h"
 
-#include "src/settings/settings_file.h"
+#include "src/config/load/settings_file.h"
 #include "tests/lib/tap.h"
 
 #include <stdio.h>

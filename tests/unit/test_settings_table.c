@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What holds of every row. */
-#include "src/settings/settings_table.h"
+#include "src/config/settings/settings_table.h"
 
 #include "tests/lib/tap.h"
 

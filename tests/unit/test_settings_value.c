@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What each type of setting accepts, and how it is shown. */
-#include "src/settings/settings_value.h"
+#include "src/config/settings/settings_value.h"
 
-#include "src/settings/settings.h"
+#include "src/config/settings/settings.h"
 #include "tests/lib/tap.h"
 
 #include <stdio.h>

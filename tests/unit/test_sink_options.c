@@ -2,7 +2,7 @@
 /* Definitions of sinks as they are stored, which other releases read too. */
 #include "base/cleanup.h"
 #include "proto/json/json_value.h"
-#include "src/node/sink/sink_options.h"
+#include "src/node/config/sink_options.h"
 #include "tests/lib/tap.h"
 
 #define DEFINITION(members)                                          \

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* src/command/sub_begin: what the options ask of the server. */
-#include "src/command/sub_begin.h"
+/* src/cli/command/sub_begin: what the options ask of the server. */
+#include "src/cli/command/sub_begin.h"
 
 #include "tests/lib/tap.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* src/command/sub_channels: where each subscription goes on. */
-#include "src/command/sub_channels.h"
+/* src/cli/command/sub_channels: where each subscription goes on. */
+#include "src/cli/command/sub_channels.h"
 
 #include "tests/lib/tap.h"
 

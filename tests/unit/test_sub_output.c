@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* src/command/sub_output: the form of a line, and an output that is stuck or
- * gone. */
-#include "src/command/sub_output.h"
+/* src/cli/command/sub_output: the form of a line, and an output that is stuck
+ * or gone. */
+#include "src/cli/command/sub_output.h"
 
 #include "tests/lib/tap.h"
 

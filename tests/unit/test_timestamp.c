@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Days that are, days that are not, and both ends of the range. */
-#include "src/args/timestamp.h"
+#include "base/input/timestamp.h"
 
 #include "base/splitmix.h"
 #include "tests/lib/tap.h"

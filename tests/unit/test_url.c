@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* src/args/url: the forms of a server's address, and the sentence for each
+/* proto/appsync/url: the forms of a server's address, and the sentence for each
  * fault. */
-#include "src/args/url.h"
+#include "proto/appsync/url.h"
 
 #include "tests/lib/tap.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Templates in YAML. */
-#include "src/apply/yaml_json.h"
+#include "src/cli/apply/yaml_json.h"
 
 #include "base/cleanup.h"
 #include "proto/json/json_edit.h"

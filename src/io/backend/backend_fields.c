@@ -4,7 +4,7 @@
 
 #include "base/text.h"
 #include "proto/bridge/signature.h"
-#include "src/node/control/backend.h"
+#include "src/node/common/backend.h"
 
 static void print_line(struct bytes line, struct buffer *out)
 {

@@ -7,7 +7,7 @@
 #define IO_BACKEND_BACKEND_FIELDS_H
 
 #include "base/buffer.h"
-#include "src/node/control/call.h"
+#include "src/node/common/call.h"
 
 /* Append the lines for CURLOPT_HTTPHEADER, each with a line feed. The request
  * is signed for the time `unix_s`. `token` is an OAuth access token, or NULL.

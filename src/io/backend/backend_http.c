@@ -15,7 +15,7 @@
 #include "src/io/backend/backend_pool.h"
 #include "src/io/backend/backend_reason.h"
 #include "src/io/os/clock.h"
-#include "src/node/control/backend.h"
+#include "src/node/common/backend.h"
 
 #include <curl/curl.h>
 #include <stdlib.h>

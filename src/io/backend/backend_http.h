@@ -10,7 +10,7 @@
 
 #include "src/io/backend/backend_line.h"
 #include "src/io/backend/backend_reach.h"
-#include "src/node/control/call.h"
+#include "src/node/common/call.h"
 
 #include <uv.h>
 

@@ -2,7 +2,7 @@
 /* No timer is needed: those under way have come earlier, and end in time. */
 #include "src/io/backend/backend_line.h"
 
-#include "src/node/control/backend.h"
+#include "src/node/common/backend.h"
 
 #include <stdlib.h>
 

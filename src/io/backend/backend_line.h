@@ -8,8 +8,8 @@
 
 #include "base/container/list.h"
 #include "base/container/map.h"
-#include "src/node/control/call.h"
-#include "src/node/control/metrics.h"
+#include "src/node/common/call.h"
+#include "src/node/common/metrics.h"
 
 #include <uv.h>
 

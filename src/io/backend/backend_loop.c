@@ -10,7 +10,7 @@
 #include "src/io/backend/backend_share.h"
 #include "src/io/backend/worker_pool.h"
 #include "src/io/os/machine.h"
-#include "src/node/control/call.h"
+#include "src/node/common/call.h"
 
 #include <sodium.h>
 #include <stdlib.h>

@@ -8,7 +8,7 @@
 #include "src/io/backend/backend_http.h"
 #include "src/io/backend/worker.h"
 #include "src/io/os/mailbox.h"
-#include "src/node/control/metrics.h"
+#include "src/node/common/metrics.h"
 
 struct backend_loop;
 

@@ -7,7 +7,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/texts.h"
-#include "src/node/control/backend.h"
+#include "src/node/common/backend.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -3,7 +3,7 @@
 #ifndef IO_BACKEND_BACKEND_REASON_H
 #define IO_BACKEND_BACKEND_REASON_H
 
-#include "src/node/control/call.h"
+#include "src/node/common/call.h"
 
 #include <curl/curl.h>
 

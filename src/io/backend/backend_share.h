@@ -6,7 +6,7 @@
 
 #include "base/container/list.h"
 #include "base/container/map.h"
-#include "src/node/control/call.h"
+#include "src/node/common/call.h"
 
 /* Of answers that are kept; the oldest make room. */
 #define BACKEND_SHARE_BYTES_MAX ((size_t)32 << 20)

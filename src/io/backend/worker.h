@@ -10,7 +10,7 @@
 #include "base/why.h"
 #include "proto/bridge/worker_frame.h"
 #include "src/io/os/file.h"
-#include "src/node/control/handler.h"
+#include "src/node/config/handler.h"
 
 #include <sys/types.h>
 

@@ -12,8 +12,8 @@
 #include "proto/bridge/worker_frame.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/logger_flood.h"
-#include "src/node/control/backend.h"
-#include "src/node/control/call.h"
+#include "src/node/common/backend.h"
+#include "src/node/common/call.h"
 
 #include <stdlib.h>
 

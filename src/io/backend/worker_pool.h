@@ -10,7 +10,7 @@
 
 #include "src/io/backend/backend_line.h"
 #include "src/io/backend/worker.h"
-#include "src/node/control/metrics.h"
+#include "src/node/common/metrics.h"
 
 #include <uv.h>
 

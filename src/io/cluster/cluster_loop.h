@@ -10,7 +10,7 @@
 #include "src/io/cluster/cluster_status.h"
 #include "src/io/log/log_inbox.h"
 #include "src/io/os/mailbox.h"
-#include "src/node/control/intake.h"
+#include "src/node/common/intake.h"
 
 #define CLUSTER_SEEDS_MAX 64
 

@@ -7,7 +7,7 @@
 #include "cluster/hub/hub.h"
 #include "proto/appsync/problem.h"
 #include "src/io/log/log_inbox.h"
-#include "src/node/control/metrics.h"
+#include "src/node/common/metrics.h"
 
 #include <pthread.h>
 

@@ -8,7 +8,7 @@
 
 #include "cluster/replication/replication.h"
 #include "src/io/log/log_inbox.h"
-#include "src/node/control/metrics.h"
+#include "src/node/common/metrics.h"
 #include "storage/upkeep/log_repair.h"
 
 struct cluster_repair {

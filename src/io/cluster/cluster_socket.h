@@ -9,7 +9,7 @@
 
 #include "base/container/list.h"
 #include "src/io/cluster/cluster_inlet.h"
-#include "src/node/control/intake.h"
+#include "src/node/common/intake.h"
 
 #include <uv.h>
 

@@ -4,7 +4,7 @@
 #define IO_CLUSTER_CLUSTER_STRANGERS_H
 
 #include "cluster/hub/hub.h"
-#include "src/node/control/metrics.h"
+#include "src/node/common/metrics.h"
 
 /* Count them, and all that has knocked, in the metrics; tell of them now and
  * then. To be called a few times a second. `told`, 0 at first, is how many have

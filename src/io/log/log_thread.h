@@ -10,7 +10,7 @@
 
 #include "src/io/log/log_inbox.h"
 #include "src/io/os/mailbox.h"
-#include "src/node/control/metrics.h"
+#include "src/node/common/metrics.h"
 #include "storage/log/log.h"
 
 struct log_thread;

@@ -3,7 +3,7 @@
  * in order.
  *
  * It has no bound of its own. Batches are bounded by the intake that their
- * events are charged to (src/node/control/intake.h), of COMMITTED one is on its
+ * events are charged to (src/node/common/intake.h), of COMMITTED one is on its
  * way at a time, and the others are as many as what they tell of. */
 #ifndef IO_OS_MAILBOX_H
 #define IO_OS_MAILBOX_H

@@ -5,7 +5,7 @@
 #ifndef IO_OS_MEMORY_H
 #define IO_OS_MEMORY_H
 
-#include "src/node/control/intake.h"
+#include "src/node/common/intake.h"
 
 #include <uv.h>
 

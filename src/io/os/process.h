@@ -4,7 +4,7 @@
 #ifndef IO_OS_PROCESS_H
 #define IO_OS_PROCESS_H
 
-#include "src/node/control/metrics.h"
+#include "src/node/common/metrics.h"
 
 #include <dirent.h>
 #include <uv.h>

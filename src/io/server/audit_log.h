@@ -7,8 +7,8 @@
 
 #include "base/buffer.h"
 #include "base/why.h"
-#include "src/node/control/metrics.h"
-#include "src/node/control/shard_options.h"
+#include "src/node/common/metrics.h"
+#include "src/node/config/shard_options.h"
 
 #include <pthread.h>
 #include <uv.h>

@@ -7,8 +7,8 @@
 
 #include "base/texts.h"
 #include "src/io/net/socket.h"
-#include "src/node/control/auth_rules.h"
-#include "src/node/control/shard_options.h"
+#include "src/node/config/auth_rules.h"
+#include "src/node/config/shard_options.h"
 
 #include <stdatomic.h>
 

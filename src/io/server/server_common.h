@@ -11,7 +11,7 @@
 #include "src/io/server/server.h"
 #include "src/io/server/server_shared.h"
 #include "src/node/auth/token.h"
-#include "src/node/control/metrics.h"
+#include "src/node/common/metrics.h"
 
 #define SERVER_SHARDS_MAX 256
 #define SERVER_ISSUERS_BYTES_MAX \

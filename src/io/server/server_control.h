@@ -7,7 +7,7 @@
 
 #include "src/io/os/file_watch.h"
 #include "src/io/server/server_cluster.h"
-#include "src/node/control/call.h"
+#include "src/node/common/call.h"
 
 struct server_control {
     const struct server_threads *threads;

@@ -11,7 +11,7 @@
 #include "src/io/tls/tls.h"
 #include "src/io/tls/tls_context.h"
 #include "src/node/auth/refusals.h"
-#include "src/node/control/shard_options.h"
+#include "src/node/config/shard_options.h"
 
 /* A bad key and a good one that does not open a channel are told apart: who
  * runs the node is to see the one behind a flood of the other. */

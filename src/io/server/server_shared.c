@@ -8,7 +8,7 @@
 #include "cluster/shared/roster.h"
 #include "src/io/cluster/cluster_loop.h"
 #include "src/io/os/logger_flood.h"
-#include "src/node/control/limiter.h"
+#include "src/node/common/limiter.h"
 #include "src/node/mode/key_store.h"
 
 #include <sodium.h>

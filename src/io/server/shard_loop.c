@@ -13,7 +13,7 @@
 #include "src/io/os/machine.h"
 #include "src/io/server/shard_mail.h"
 #include "src/io/server/shard_turn.h"
-#include "src/node/control/auth_rules.h"
+#include "src/node/config/auth_rules.h"
 
 #include <errno.h>
 #include <stdlib.h>

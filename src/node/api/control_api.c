@@ -11,7 +11,7 @@
 #include "src/node/client/client.h"
 #include "src/node/client/errand.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/control/call.h"
+#include "src/node/common/call.h"
 #include "src/node/http/http_answer.h"
 
 #define CALLS_MAX 64 /* of a shard, at once */

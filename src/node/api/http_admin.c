@@ -6,9 +6,9 @@
 #include "cluster/shared/roster.h"
 #include "config.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/control/apis.h"
-#include "src/node/control/metrics.h"
-#include "src/node/control/metrics_aliases.h"
+#include "src/node/common/metrics.h"
+#include "src/node/common/metrics_aliases.h"
+#include "src/node/config/apis.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/sink/sink_status.h"
 

@@ -20,7 +20,7 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/client/unfinished.h"
 #include "src/node/commit/publish.h"
-#include "src/node/control/intake.h"
+#include "src/node/common/intake.h"
 #include "src/node/handler/handler_publish.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/http/http_query.h"

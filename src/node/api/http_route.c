@@ -16,12 +16,12 @@
 #include "src/node/api/sink_api.h"
 #include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/config/sink_options.h"
 #include "src/node/http/console.h"
 #include "src/node/http/event_stream.h"
 #include "src/node/http/history.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/http/upgrade.h"
-#include "src/node/sink/sink_options.h"
 
 /* Of a request whose body is a few words. */
 #define SHORT_BODY_BYTES_MAX ((size_t)4 * 1024)

@@ -11,9 +11,9 @@
 #include "src/node/client/client.h"
 #include "src/node/client/errand.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/control/call.h"
+#include "src/node/common/call.h"
+#include "src/node/config/sink_options.h"
 #include "src/node/http/http_answer.h"
-#include "src/node/sink/sink_options.h"
 #include "src/node/sink/sink_record.h"
 
 #include <inttypes.h>

@@ -13,7 +13,7 @@
 #include "proto/json/json_value.h"
 #include "src/node/auth/authority.h"
 #include "src/node/auth/permissions.h"
-#include "src/node/control/namespace.h"
+#include "src/node/config/namespace.h"
 
 #include <inttypes.h>
 #include <stdio.h>

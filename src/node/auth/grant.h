@@ -9,8 +9,8 @@
 #include "proto/auth/jwt.h"
 #include "proto/key/api_key.h"
 #include "proto/key/rights.h"
-#include "src/node/control/auth_rules.h"
-#include "src/node/control/limiter.h"
+#include "src/node/common/limiter.h"
+#include "src/node/config/auth_rules.h"
 
 #define GRANT_ID_BYTES_MAX API_KEY_ID_BYTES_MAX
 #define GRANT_REASON_BYTES_MAX 320

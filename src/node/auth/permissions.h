@@ -7,7 +7,7 @@
 
 #include "base/buffer.h"
 #include "proto/key/rights.h"
-#include "src/node/control/auth_rules.h"
+#include "src/node/config/auth_rules.h"
 
 void permissions_of_account(const struct auth_account *account,
                             struct buffer *rights);

@@ -14,7 +14,7 @@
 #include "proto/appsync/credentials.h"
 #include "proto/auth/jwt.h"
 #include "proto/key/api_key.h"
-#include "src/node/control/auth_rules.h"
+#include "src/node/config/auth_rules.h"
 
 #include <inttypes.h>
 #include <stdio.h>

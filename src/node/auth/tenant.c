@@ -5,7 +5,7 @@
 #include "base/buffer.h"
 #include "base/cleanup.h"
 #include "base/texts.h"
-#include "src/node/control/backend.h"
+#include "src/node/common/backend.h"
 
 #include <string.h>
 

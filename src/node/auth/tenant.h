@@ -9,7 +9,7 @@
 #define NODE_AUTH_TENANT_H
 
 #include "base/bytes.h"
-#include "src/node/control/auth_rules.h"
+#include "src/node/config/auth_rules.h"
 
 #define TENANT_BYTES_MAX 100
 

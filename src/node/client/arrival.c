@@ -13,9 +13,9 @@
 #include "src/node/client/client.h"
 #include "src/node/client/limit.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/control/auth_rules.h"
-#include "src/node/control/limiter.h"
-#include "src/node/control/shard_options.h"
+#include "src/node/common/limiter.h"
+#include "src/node/config/auth_rules.h"
+#include "src/node/config/shard_options.h"
 
 #include <string.h>
 

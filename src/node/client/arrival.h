@@ -8,7 +8,7 @@
 #include "base/bytes.h"
 #include "proto/appsync/problem.h"
 #include "proto/proxy/ip.h"
-#include "src/node/control/namespace.h"
+#include "src/node/config/namespace.h"
 
 struct client;
 struct shard;

@@ -12,8 +12,8 @@
 #include "proto/proxy/ip.h"
 #include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/control/auth_rules.h"
-#include "src/node/control/shard_options.h"
+#include "src/node/config/auth_rules.h"
+#include "src/node/config/shard_options.h"
 
 #define LINE_BYTES_MAX 8192
 #define VALUE_BYTES_MAX 300

@@ -20,9 +20,9 @@
 #include "src/node/client/client_table.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/client/unfinished.h"
-#include "src/node/control/auth_rules.h"
-#include "src/node/control/intake.h"
-#include "src/node/control/namespace.h"
+#include "src/node/common/intake.h"
+#include "src/node/config/auth_rules.h"
+#include "src/node/config/namespace.h"
 #include "src/node/mode/modes.h"
 #include "src/node/mode/unrecognized.h"
 

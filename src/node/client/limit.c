@@ -4,8 +4,8 @@
 
 #include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/control/namespace.h"
-#include "src/node/control/shard_options.h"
+#include "src/node/config/namespace.h"
+#include "src/node/config/shard_options.h"
 
 struct limit_bill {
     size_t count;

@@ -7,7 +7,7 @@
 #include "proto/appsync/channel_name.h"
 #include "proto/appsync/client_msg.h"
 #include "proto/appsync/problem.h"
-#include "src/node/control/limiter.h"
+#include "src/node/common/limiter.h"
 
 struct client;
 

@@ -11,10 +11,10 @@
 #include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
 #include "src/node/client/client_table.h"
-#include "src/node/control/apis.h"
-#include "src/node/control/call.h"
-#include "src/node/control/namespace.h"
-#include "src/node/control/shard_options.h"
+#include "src/node/common/call.h"
+#include "src/node/config/apis.h"
+#include "src/node/config/namespace.h"
+#include "src/node/config/shard_options.h"
 #include "src/node/mode/mode.h"
 
 struct handlers;

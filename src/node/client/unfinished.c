@@ -6,7 +6,7 @@
 #include "base/check.h"
 #include "base/container/list.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/control/intake.h"
+#include "src/node/common/intake.h"
 
 #define GRANULE_BYTES ((size_t)16 * 1024)
 

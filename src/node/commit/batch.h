@@ -15,7 +15,7 @@
 
 #include "base/event/vector.h"
 #include "src/node/commit/publish.h"
-#include "src/node/control/intake.h"
+#include "src/node/common/intake.h"
 
 #include <stdatomic.h>
 

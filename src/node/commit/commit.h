@@ -18,7 +18,7 @@
 #include "base/why.h"
 #include "src/node/commit/sequencer.h"
 #include "src/node/commit/visibility.h"
-#include "src/node/control/metrics.h"
+#include "src/node/common/metrics.h"
 
 /* What the committer needs of the log, as storage/log/log.h has it. `append`,
  * `move` and `skip` return 0 only when it is on disk; RC_IO: the log has failed

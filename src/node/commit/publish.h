@@ -17,7 +17,7 @@
 #include "proto/appsync/channel_name.h"
 #include "proto/appsync/client_msg.h"
 #include "proto/appsync/problem.h"
-#include "src/node/control/intake.h"
+#include "src/node/common/intake.h"
 
 struct publish_item {
     struct event *event; /* NULL: refused before the log, or in it already */

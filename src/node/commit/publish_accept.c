@@ -5,10 +5,10 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/splitmix.h"
-#include "src/node/control/apis.h"
-#include "src/node/control/intake.h"
-#include "src/node/control/metrics.h"
-#include "src/node/control/shard_options.h"
+#include "src/node/common/intake.h"
+#include "src/node/common/metrics.h"
+#include "src/node/config/apis.h"
+#include "src/node/config/shard_options.h"
 
 #include <stdlib.h>
 

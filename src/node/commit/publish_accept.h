@@ -12,7 +12,7 @@
 #include "proto/appsync/client_msg.h"
 #include "proto/appsync/problem.h"
 #include "src/node/commit/publish.h"
-#include "src/node/control/namespace.h"
+#include "src/node/config/namespace.h"
 
 struct shard_options;
 

@@ -3,8 +3,8 @@
 #include "src/node/fanout/replay_find.h"
 
 #include "base/event/event.h"
-#include "src/node/control/apis.h"
-#include "src/node/control/shard_options.h"
+#include "src/node/config/apis.h"
+#include "src/node/config/shard_options.h"
 #include "src/node/fanout/subscription.h"
 
 /* By how much the clocks of two nodes may differ: an hour, as when one of them

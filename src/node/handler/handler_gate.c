@@ -6,7 +6,7 @@
 #include "src/node/client/client.h"
 #include "src/node/client/client_table.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/control/handler.h"
+#include "src/node/config/handler.h"
 #include "src/node/handler/handler_run.h"
 #include "src/node/handler/handler_state.h"
 

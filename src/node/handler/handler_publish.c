@@ -11,9 +11,9 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/commit/publish.h"
 #include "src/node/commit/publish_accept.h"
-#include "src/node/control/handler.h"
-#include "src/node/control/intake.h"
-#include "src/node/control/namespace.h"
+#include "src/node/common/intake.h"
+#include "src/node/config/handler.h"
+#include "src/node/config/namespace.h"
 #include "src/node/handler/handler_run.h"
 #include "src/node/handler/handler_state.h"
 

@@ -21,9 +21,9 @@
 #include "src/node/client/client_table.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/commit/publish.h"
-#include "src/node/control/backend.h"
-#include "src/node/control/call.h"
-#include "src/node/control/intake.h"
+#include "src/node/common/backend.h"
+#include "src/node/common/call.h"
+#include "src/node/common/intake.h"
 #include "src/node/handler/handler_source.h"
 
 #include <stdlib.h>

@@ -10,7 +10,7 @@
 #include "base/bytes.h"
 #include "proto/appsync/channel_name.h"
 #include "src/node/auth/grant.h"
-#include "src/node/control/handler.h"
+#include "src/node/config/handler.h"
 #include "src/node/handler/handler_state.h"
 
 struct client;

@@ -11,7 +11,7 @@
 
 #include "base/buffer.h"
 #include "src/node/commit/publish.h"
-#include "src/node/control/call.h"
+#include "src/node/common/call.h"
 #include "src/node/handler/handler_state.h"
 
 /* Whether it can be sent, and whether response() waits for its answer. */

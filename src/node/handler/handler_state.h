@@ -9,7 +9,7 @@
 #include "base/container/map.h"
 #include "proto/appsync/problem.h"
 #include "proto/bridge/invocation.h"
-#include "src/node/control/handler.h"
+#include "src/node/config/handler.h"
 
 struct handler_caller;
 struct shard;

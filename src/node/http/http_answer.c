@@ -10,7 +10,7 @@
 #include "src/node/client/arrival.h"
 #include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/control/shard_options.h"
+#include "src/node/config/shard_options.h"
 #include "src/node/http/http_parser.h"
 
 #include <inttypes.h>

@@ -12,10 +12,10 @@
 #include "proto/auth/jwks.h"
 #include "proto/json/json_value.h"
 #include "src/node/auth/tenant.h"
-#include "src/node/control/backend.h"
-#include "src/node/control/call.h"
-#include "src/node/control/metrics.h"
-#include "src/node/control/shard_options.h"
+#include "src/node/common/backend.h"
+#include "src/node/common/call.h"
+#include "src/node/common/metrics.h"
+#include "src/node/config/shard_options.h"
 
 #include <stdio.h>
 #include <stdlib.h>

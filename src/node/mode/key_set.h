@@ -12,7 +12,7 @@
 #define NODE_MODE_KEY_SET_H
 
 #include "base/container/list.h"
-#include "src/node/control/auth_rules.h"
+#include "src/node/config/auth_rules.h"
 #include "src/node/mode/key_store.h"
 #include "src/node/mode/mode.h"
 

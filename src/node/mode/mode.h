@@ -18,10 +18,10 @@
 #include "src/node/auth/grant_cache.h"
 #include "src/node/auth/lease.h"
 #include "src/node/auth/revocation.h"
-#include "src/node/control/apis.h"
-#include "src/node/control/auth_rules.h"
-#include "src/node/control/call.h"
-#include "src/node/control/shard_options.h"
+#include "src/node/common/call.h"
+#include "src/node/config/apis.h"
+#include "src/node/config/auth_rules.h"
+#include "src/node/config/shard_options.h"
 
 struct client_msg;
 struct http_request;

@@ -4,7 +4,7 @@
  * for the default API only. */
 #include "src/node/auth/grant.h"
 #include "src/node/auth/grant_cache.h"
-#include "src/node/control/auth_rules.h"
+#include "src/node/config/auth_rules.h"
 #include "src/node/mode/mode.h"
 
 static const struct auth_account *account_of(const struct auth_accounts *all,

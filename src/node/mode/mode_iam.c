@@ -14,7 +14,7 @@
 #include "proto/proxy/ip.h"
 #include "src/node/auth/grant.h"
 #include "src/node/auth/grant_cache.h"
-#include "src/node/control/auth_rules.h"
+#include "src/node/config/auth_rules.h"
 #include "src/node/mode/mode.h"
 
 #include <sodium.h>

@@ -15,7 +15,7 @@
 #include "src/node/auth/grant.h"
 #include "src/node/auth/grant_cache.h"
 #include "src/node/auth/tenant.h"
-#include "src/node/control/auth_rules.h"
+#include "src/node/config/auth_rules.h"
 #include "src/node/mode/key_set.h"
 #include "src/node/mode/mode.h"
 

@@ -11,7 +11,7 @@
 #include "src/node/auth/grant.h"
 #include "src/node/auth/grant_cache.h"
 #include "src/node/auth/revocation.h"
-#include "src/node/control/auth_rules.h"
+#include "src/node/config/auth_rules.h"
 #include "src/node/mode/key_set.h"
 #include "src/node/mode/mode_key.h"
 #include "src/node/mode/mode_lambda.h"

@@ -6,9 +6,9 @@
 #include "base/moment.h"
 #include "proto/key/rights.h"
 #include "src/node/auth/lease.h"
-#include "src/node/control/call.h"
-#include "src/node/control/namespace.h"
-#include "src/node/control/shard_options.h"
+#include "src/node/common/call.h"
+#include "src/node/config/namespace.h"
+#include "src/node/config/shard_options.h"
 #include "src/node/mode/mode.h"
 
 /* All four are borrowed. Who still waits at the end is left in `woken`. */

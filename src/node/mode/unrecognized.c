@@ -7,7 +7,7 @@
 #include "proto/auth/jwt.h"
 #include "proto/auth/regex.h"
 #include "proto/json/json_value.h"
-#include "src/node/control/auth_rules.h"
+#include "src/node/config/auth_rules.h"
 #include "src/node/mode/mode_lambda.h"
 
 static const char *of_certificate(const struct modes *m,

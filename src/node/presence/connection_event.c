@@ -15,7 +15,7 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/commit/publish.h"
 #include "src/node/commit/publish_accept.h"
-#include "src/node/control/namespace.h"
+#include "src/node/config/namespace.h"
 #include "src/node/fanout/subscription.h"
 
 #include <inttypes.h>

@@ -11,7 +11,7 @@
 #include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/commit/publish_accept.h"
-#include "src/node/control/apis.h"
+#include "src/node/config/apis.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/format.h"
 #include "src/node/fanout/replay.h"

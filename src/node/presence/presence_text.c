@@ -8,8 +8,8 @@
 #include "proto/json/json.h"
 #include "proto/json/json_value.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/control/apis.h"
-#include "src/node/control/shard_options.h"
+#include "src/node/config/apis.h"
+#include "src/node/config/shard_options.h"
 #include "src/node/presence/presence_user.h"
 
 #include <string.h>

@@ -6,7 +6,7 @@
 
 #include "base/buffer.h"
 #include "cluster/shared/roster.h"
-#include "src/node/control/namespace.h"
+#include "src/node/config/namespace.h"
 
 struct grant;
 struct shard_options;

@@ -6,7 +6,7 @@
 #include "base/cleanup.h"
 #include "base/larger.h"
 #include "base/text.h"
-#include "src/node/control/namespace.h"
+#include "src/node/config/namespace.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -8,7 +8,7 @@
 
 #include "base/moment.h"
 #include "proto/appsync/problem.h"
-#include "src/node/control/shard_options.h"
+#include "src/node/config/shard_options.h"
 
 struct shard;
 

@@ -28,8 +28,8 @@
 #include "src/node/auth/authority.h"
 #include "src/node/auth/refusals.h"
 #include "src/node/commit/batch.h"
-#include "src/node/control/call.h"
-#include "src/node/control/shard_options.h"
+#include "src/node/common/call.h"
+#include "src/node/config/shard_options.h"
 #include "src/node/fanout/log_page.h"
 
 struct shard;

@@ -13,9 +13,9 @@
 #include "proto/json/json.h"
 #include "proto/json/json_value.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/config/sink_options.h"
 #include "src/node/fanout/replay_find.h"
 #include "src/node/fanout/subscription.h"
-#include "src/node/sink/sink_options.h"
 #include "src/node/sink/sink_record.h"
 #include "src/node/sink/sink_status.h"
 

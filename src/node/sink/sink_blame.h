@@ -8,7 +8,7 @@
 #ifndef NODE_SINK_SINK_BLAME_H
 #define NODE_SINK_SINK_BLAME_H
 
-#include "src/node/control/call.h"
+#include "src/node/common/call.h"
 #include "src/node/sink/sink_batch.h"
 
 enum sink_blame {

@@ -10,9 +10,9 @@
 #ifndef NODE_SINK_SINK_CHECK_H
 #define NODE_SINK_SINK_CHECK_H
 
-#include "src/node/control/call.h"
+#include "src/node/common/call.h"
+#include "src/node/config/sink_options.h"
 #include "src/node/sink/sink_batch.h"
-#include "src/node/sink/sink_options.h"
 
 enum sink_check_state { SINK_CHECK_NONE, SINK_CHECK_WANTED, SINK_CHECK_SENT };
 

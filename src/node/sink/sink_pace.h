@@ -10,7 +10,7 @@
 #ifndef NODE_SINK_SINK_PACE_H
 #define NODE_SINK_SINK_PACE_H
 
-#include "src/node/sink/sink_options.h"
+#include "src/node/config/sink_options.h"
 
 enum sink_pace_kind { SINK_PACE_FIRST, SINK_PACE_RETRY, SINK_PACE_KINDS };
 

@@ -22,8 +22,8 @@
 #include "base/event/vector.h"
 #include "base/text.h"
 #include "cluster/shared/registry.h"
-#include "src/node/control/call.h"
-#include "src/node/sink/sink_options.h"
+#include "src/node/common/call.h"
+#include "src/node/config/sink_options.h"
 
 struct shard;
 

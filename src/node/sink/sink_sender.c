@@ -11,7 +11,7 @@
 #include "base/text.h"
 #include "proto/bridge/webhook.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/control/shard_options.h"
+#include "src/node/config/shard_options.h"
 #include "src/node/sink/sink_blame.h"
 
 #include <stdio.h>

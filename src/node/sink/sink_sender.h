@@ -12,11 +12,11 @@
 #ifndef NODE_SINK_SINK_SENDER_H
 #define NODE_SINK_SINK_SENDER_H
 
-#include "src/node/control/backend.h"
-#include "src/node/control/call.h"
+#include "src/node/common/backend.h"
+#include "src/node/common/call.h"
+#include "src/node/config/sink_options.h"
 #include "src/node/sink/sink_batch.h"
 #include "src/node/sink/sink_check.h"
-#include "src/node/sink/sink_options.h"
 #include "src/node/sink/sink_pace.h"
 #include "src/node/sink/sink_queue.h"
 #include "src/node/sink/sink_record.h"

@@ -5,9 +5,9 @@
 #include "base/cleanup.h"
 #include "proto/appsync/cursor.h"
 #include "proto/json/json_value.h"
-#include "src/node/control/call.h"
-#include "src/node/control/metrics.h"
-#include "src/node/sink/sink_options.h"
+#include "src/node/common/call.h"
+#include "src/node/common/metrics.h"
+#include "src/node/config/sink_options.h"
 #include "src/node/sink/sink_record.h"
 
 #include <inttypes.h>

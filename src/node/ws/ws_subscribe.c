@@ -9,7 +9,7 @@
 #include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/control/namespace.h"
+#include "src/node/config/namespace.h"
 #include "src/node/fanout/delivery.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/format.h"

@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* `weir export`: the catalog as a template. */
+#include "base/cleanup.h"
+#include "proto/json/json.h"
+#include "proto/json/json_edit.h"
+#include "src/cli/apply/admin.h"
+#include "src/cli/args/commands.h"
+#include "src/cli/args/say.h"
+
+#include <stdio.h>
+
+static const struct options_entry entries[] = {
+    ADMIN_OPTIONS,
+    {"secrets",
+     NULL,
+     "Include backend secrets and headers. By default they become template "
+     "parameters.",
+     false},
+};
+
+static int run(const struct options *o);
+
+const struct command export_command = {
+    .name = "weir export",
+    .brief = "Export a cluster's resources as a template.",
+    .operands = "",
+    .summary =
+        "Print a template that recreates the cluster's APIs, namespaces, keys, "
+        "data sources, domain names and functions, and the sinks defined in "
+        "files and templates. APIs keep their IDs; keys get new values.",
+    .entries = entries,
+    .entry_count = sizeof(entries) / sizeof(entries[0]),
+    .run = run,
+};
+
+static int run(const struct options *o)
+{
+    CLEANUP(buffer_wipe) struct buffer answer = {0};
+    CLEANUP(buffer_wipe) struct buffer text = {.cap = SIZE_MAX / 4};
+    int status =
+        admin_ask(o,
+                  options_has(o, "secrets") ? "/control/export?secrets=true"
+                                            : "/control/export",
+                  bytes_of(NULL, 0),
+                  &answer);
+
+    if (status != 0) {
+        return status;
+    }
+    if (!json_valid(buffer_view(&answer))) {
+        say_line(o->command->name, "the server's response is not JSON");
+        return 1;
+    }
+    json_edit_pretty(buffer_view(&answer), &text);
+    (void)fwrite(text.data, 1, text.len, stdout);
+    printf("\n");
+    return 0;
+}

@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* `weir reload`: SIGHUP, with an answer. */
+#include "base/cleanup.h"
+#include "proto/json/json_value.h"
+#include "src/cli/apply/admin.h"
+#include "src/cli/args/commands.h"
+#include "src/cli/args/say.h"
+
+#include <stdio.h>
+
+static const struct options_entry entries[] = {ADMIN_OPTIONS};
+
+static int run(const struct options *o);
+
+const struct command reload_command = {
+    .name = "weir reload",
+    .brief = "Reload a node's configuration.",
+    .operands = "",
+    .summary = "Reload a node's configuration and TLS certificate, as SIGHUP "
+               "does, and list the changed settings that require a restart. If "
+               "the file is invalid, nothing changes and the command prints "
+               "the line and the reason.",
+    .entries = entries,
+    .entry_count = sizeof(entries) / sizeof(entries[0]),
+    .run = run,
+};
+
+static int run(const struct options *o)
+{
+    CLEANUP(buffer_done) struct buffer answer = {0};
+    int status = admin_ask(o, "/control/reload", bytes_text("{}"), &answer);
+    struct bytes name;
+    struct json j;
+
+    if (status == 0) {
+        printf("reloaded\n");
+    }
+    (void)json_value_open(
+        &j, json_value_find(buffer_view(&answer), "restart"), JSON_ARRAY_BEGIN);
+    while (json_value_item(&j, &name)) {
+        say_json(stdout, name);
+        printf(" has changed and requires a restart\n");
+    }
+    return status;
+}

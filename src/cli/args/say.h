@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What the commands show to people: nothing that came from a server, a peer or
+ * a file reaches a terminal but as visible text (base/printable). */
+#ifndef CLI_ARGS_SAY_H
+#define CLI_ARGS_SAY_H
+
+#include "base/bytes.h"
+
+#include <stdio.h>
+
+/* "WHO: a sentence" on standard error, a line that leaves in one write. */
+void say_line(const char *who, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+
+/* Text of any number of lines, each as visible text; no line end is added. */
+void say_text(FILE *to, struct bytes text);
+
+/* JSON, on one line, as JSON; what is none, as text. */
+void say_json(FILE *to, struct bytes json);
+
+#endif

@@ -1,0 +1,186 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* `weir bench`: a load generator that checks what it measures. */
+#include "base/alloc.h"
+#include "base/check.h"
+#include "src/cli/args/commands.h"
+#include "src/cli/args/say.h"
+#include "src/cli/bench/bench_modes.h"
+
+#include <stdlib.h>
+#include <sys/resource.h>
+
+#define REPORT_BYTES_MAX 65536
+#define SPARE_FILES 64 /* besides the connections */
+
+static const struct options_entry entries[] = {
+    ENDPOINT_OPTIONS,
+    {"subscribers",
+     "N",
+     "fanout, replay: number of subscribers (default: 1000; 10 for replay).",
+     false},
+    {"events", "N", "replay: number of events (default: 100000).", false},
+    {"publishers",
+     "N",
+     "publish: number of publishing connections (default: 50).",
+     false},
+    {"connections",
+     "N",
+     "idle: number of connections (default: 10000).",
+     false},
+    {"channels", "N", "publish: number of channels (default: 100).", false},
+    {"subscribed", NULL, "publish: add a subscriber to each channel.", false},
+    {"window",
+     "N",
+     "Events in flight: end to end for fanout (default: 16), per publisher for "
+     "publish (default: 1).",
+     false},
+    {"rate",
+     "N",
+     "fanout: publish N events per second on a fixed schedule. Latency is "
+     "measured from the scheduled time.",
+     false},
+    {"transport",
+     "http|ws|nchan",
+     "How to publish: POST /event (http, the default), a WebSocket (ws), or "
+     "POST /pub?id=CHANNEL for nginx's nchan module (nchan).",
+     false},
+    {"channel",
+     "PREFIX",
+     "Name the channels PREFIX-000000 and so on (default: a new prefix for "
+     "each run).",
+     false},
+    {"size", "BYTES", "Event size (default: 128).", false},
+    {"seconds", "N", "Duration of the measurement (default: 5).", false},
+    {"warmup", "N", "Warm-up time in seconds (default: 1).", false},
+    {"server-pid",
+     "PID",
+     "Also report this process's CPU time per operation and memory per "
+     "connection.",
+     false},
+    {"raw",
+     NULL,
+     "Print unscaled numbers with the unit in each name, as --json does.",
+     false},
+    {"json", NULL, "Print one JSON object.", false},
+};
+
+static int run(const struct options *o);
+
+const struct command bench_command = {
+    .name = "weir bench",
+    .brief = "Benchmark a server and verify delivery.",
+    .operands = "fanout|publish|idle|replay [URL]",
+    .operands_min = 2,
+    .operands_max = 2,
+    .url_operand = 2,
+    .summary = "Generate load, measure the server, and verify that no event is "
+               "lost, duplicated or out of order.",
+    .details =
+        "fanout: one publisher and many subscribers on one channel.\n"
+        "publish: many publishers on many channels, each in a closed loop.\n"
+        "idle: many subscribed connections with no traffic.\n"
+        "replay: many subscribers replay the same history repeatedly.\n"
+        "Exits with status 1 if an event was lost, duplicated, out of order "
+        "or\n"
+        "refused, or if a connection dropped.\n\n"
+        "Examples:\n"
+        "  weir bench fanout http://127.0.0.1:8080 --subscribers 1000\n"
+        "  weir bench publish http://127.0.0.1:8080 --server-pid 4242 --json\n",
+    .entries = entries,
+    .entry_count = sizeof(entries) / sizeof(entries[0]),
+    .run = run,
+};
+
+/* A process may at first have fewer files open than it is allowed to ask for.
+ */
+static int files_allow(const struct bench_settings *s, struct why *why)
+{
+    rlim_t wanted = (rlim_t)(s->connections + s->channels + SPARE_FILES);
+    struct rlimit limit;
+
+    check(getrlimit(RLIMIT_NOFILE, &limit) == 0);
+    if (limit.rlim_cur >= wanted) {
+        return 0;
+    }
+    limit.rlim_cur = wanted;
+    if (limit.rlim_max < wanted) {
+        limit.rlim_max = wanted;
+    }
+    if (setrlimit(RLIMIT_NOFILE, &limit) != 0) {
+        return why_set(why,
+                       RC_DENIED,
+                       "the benchmark needs %llu open files: raise the hard "
+                       "limit (ulimit -Hn)",
+                       (unsigned long long)wanted);
+    }
+    return 0;
+}
+
+static int measure(const struct bench_settings *s,
+                   struct bench_report *report,
+                   struct why *why)
+{
+    int rc = files_allow(s, why);
+
+    if (rc != 0) {
+        return rc;
+    }
+    switch (s->mode) {
+    case BENCH_SETTINGS_FANOUT:
+        return bench_fanout(s, report, why);
+    case BENCH_SETTINGS_PUBLISH:
+        return bench_publish(s, report, why);
+    case BENCH_SETTINGS_IDLE:
+        return bench_idle(s, report, why);
+    case BENCH_SETTINGS_REPLAY:
+        return bench_replay(s, report, why);
+    }
+    check_unreachable();
+}
+
+static int measure_and_report(const struct bench_settings *s)
+{
+    struct bench_report *report = alloc_zero(sizeof(*report));
+    struct buffer text;
+    struct why why;
+    int status = 1;
+
+    buffer_init(&text, REPORT_BYTES_MAX);
+    if (measure(s, report, &why) != 0) {
+        say_line("weir", "%s", why.text);
+    } else {
+        if (s->json) {
+            bench_report_json(s, report, &text);
+        } else {
+            bench_report_text(s, report, &text);
+        }
+        (void)fwrite(text.data, 1, text.len, stdout);
+        status = bench_report_faulty(report) ? 1 : 0;
+        if (status != 0) {
+            (void)fputs("weir: the benchmark detected errors\n", stderr);
+        }
+    }
+    buffer_done(&text);
+    free(report);
+    return status;
+}
+
+static int run(const struct options *o)
+{
+    struct endpoint_arguments arguments = endpoint_arguments(o, o->operands[1]);
+    struct bench_settings s;
+    struct endpoint endpoint;
+    struct why why;
+    int status = bench_settings_read(o, &s);
+
+    if (status != 0) {
+        return status;
+    }
+    if (endpoint_init(&endpoint, &arguments, &why) != 0) {
+        return options_complain(o->command, "%s", why.text);
+    }
+    s.endpoint = &endpoint;
+    status = measure_and_report(&s);
+    endpoint_done(&endpoint);
+    return status;
+}

@@ -1,0 +1,225 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* On a loop that ends with the answer. */
+#include "src/cli/client/endpoint_ask.h"
+
+#include "base/check.h"
+#include "base/cleanup.h"
+#include "base/why.h"
+#include "proto/appsync/answer.h"
+#include "proto/appsync/server_msg.h"
+#include "proto/json/json.h"
+#include "proto/json/json_value.h"
+#include "src/cli/args/commands.h"
+#include "src/cli/args/say.h"
+#include "src/cli/client/endpoint.h"
+#include "src/io/net/http_client.h"
+
+#define REFUSAL_BYTES_MAX 4096
+/* A node that hangs is one of the things to be seen. */
+#define TIMEOUT_MS 10000
+/* Its control plane may have much code to check. */
+#define CONTROL_TIMEOUT_MS 300000
+
+struct endpoint_request {
+    const char *who; /* prefix of error messages; NULL prints none */
+    struct http_client *http;
+    uv_timer_t timeout;
+    uint64_t timeout_ms;
+    struct buffer *answer;
+    int status; /* to exit with */
+};
+
+static void end(struct endpoint_request *r)
+{
+    http_client_close(r->http);
+    uv_close((uv_handle_t *)&r->timeout, NULL);
+}
+
+/* A refusal, as a sentence. */
+static void complain(const struct endpoint_request *r,
+                     int status,
+                     struct bytes body)
+{
+    CLEANUP(buffer_done) struct buffer scratch;
+    AUTO_FREE char *message =
+        json_value_string(json_value_find(body, "message"));
+    struct server_msg msg;
+
+    buffer_init(&scratch, REFUSAL_BYTES_MAX);
+    if (server_msg_parse(body, &scratch, &msg) == 0 && msg.error_count > 0) {
+        say_line(r->who,
+                 "%.*s: %.*s",
+                 (int)msg.error_type.len,
+                 (const char *)msg.error_type.data,
+                 (int)msg.error_message.len,
+                 (const char *)msg.error_message.data);
+    } else if (message != NULL) {
+        say_line(r->who, "%s", message);
+    } else {
+        say_line(r->who, "the server responded with HTTP status %d", status);
+    }
+}
+
+static void on_answer(void *context, int status, struct bytes body)
+{
+    struct endpoint_request *r = context;
+
+    r->status = status == 200 ? 0 : 1;
+    if (status == 200) {
+        buffer_append(r->answer, body);
+    } else if (r->who != NULL) {
+        complain(r, status, body);
+    }
+    end(r);
+}
+
+static void on_closed(void *context, int rc, const struct why *why)
+{
+    struct endpoint_request *r = context;
+
+    (void)rc;
+    if (r->who != NULL) {
+        say_line(r->who, "%s", why->text);
+    }
+    uv_close((uv_handle_t *)&r->timeout, NULL);
+}
+
+static void on_timeout(uv_timer_t *timer)
+{
+    struct endpoint_request *r = timer->data;
+
+    if (r->who != NULL) {
+        say_line(r->who,
+                 "no response within %d seconds",
+                 (int)(r->timeout_ms / 1000));
+    }
+    end(r);
+}
+
+static const struct http_client_events events = {
+    .answered = on_answer,
+    .closed = on_closed,
+};
+
+static int request(const char *who,
+                   const struct endpoint *endpoint,
+                   const char *path,
+                   struct bytes body,
+                   uint64_t timeout_ms,
+                   struct buffer *ret)
+{
+    bool control = bytes_starts_with(bytes_text(path), bytes_text("/control/"));
+    struct endpoint_request r = {.who = who,
+                                 .timeout_ms =
+                                     control ? CONTROL_TIMEOUT_MS : timeout_ms,
+                                 .answer = ret,
+                                 .status = 1};
+    struct http_client_options options = endpoint_http_options(endpoint);
+    uv_loop_t loop;
+
+    buffer_init(
+        ret, control ? ANSWER_CONTROL_BYTES_MAX : HTTP_CLIENT_ANSWER_BYTES_MAX);
+    options.path = path;
+    options.answer_bytes_max = ret->cap;
+    options.get = body.len == 0;
+    check(uv_loop_init(&loop) == 0);
+    check(uv_timer_init(&loop, &r.timeout) == 0);
+    r.timeout.data = &r;
+    check(uv_timer_start(&r.timeout, on_timeout, r.timeout_ms, 0) == 0);
+    r.http = http_client_open(&loop, &options, &events, &r);
+    check(http_client_post(r.http, body) == 0);
+    uv_run(&loop, UV_RUN_DEFAULT);
+    check(uv_loop_close(&loop) == 0);
+    return r.status;
+}
+
+static int ask(const struct command *command,
+               const struct endpoint_arguments *arguments,
+               const char *path,
+               struct bytes body,
+               uint64_t timeout_ms,
+               struct buffer *ret)
+{
+    struct endpoint endpoint;
+    struct why why;
+    int status;
+
+    if (endpoint_init(&endpoint, arguments, &why) != 0) {
+        buffer_init(ret, HTTP_CLIENT_ANSWER_BYTES_MAX);
+        return options_complain(command, "%s", why.text);
+    }
+    status = request(command->name, &endpoint, path, body, timeout_ms, ret);
+    endpoint_done(&endpoint);
+    return status;
+}
+
+int endpoint_ask_as(const struct command *command,
+                    const struct endpoint_arguments *arguments,
+                    const char *path,
+                    struct bytes body,
+                    struct buffer *ret)
+{
+    return ask(command, arguments, path, body, TIMEOUT_MS, ret);
+}
+
+int endpoint_ask_within(const struct options *o,
+                        const char *url,
+                        const char *path,
+                        struct bytes body,
+                        uint64_t timeout_ms,
+                        struct buffer *ret)
+{
+    struct endpoint_arguments arguments = endpoint_arguments(o, url);
+
+    return ask(o->command, &arguments, path, body, timeout_ms, ret);
+}
+
+int endpoint_ask(const struct options *o,
+                 const char *url,
+                 const char *path,
+                 struct bytes body,
+                 struct buffer *ret)
+{
+    return endpoint_ask_within(o, url, path, body, TIMEOUT_MS, ret);
+}
+
+void endpoint_ask_can_path(enum right right,
+                           const struct channel_name *channel,
+                           char ret[ENDPOINT_ASK_CAN_PATH_BYTES])
+{
+    (void)snprintf(ret,
+                   ENDPOINT_ASK_CAN_PATH_BYTES,
+                   "/event/can?operation=%s%s%.*s",
+                   rights_name(right),
+                   channel->len > 0 ? "&channel=" : "",
+                   channel->len,
+                   channel->text);
+}
+
+bool endpoint_ask_explain(const struct endpoint *endpoint,
+                          enum right right,
+                          const char *channel)
+{
+    CLEANUP(buffer_done) struct buffer response = {0};
+    char path[ENDPOINT_ASK_CAN_PATH_BYTES];
+    struct channel_name name = {0};
+    AUTO_FREE char *reason = NULL;
+
+    if (right < RIGHTS_OF_CHANNELS &&
+        channel_name_parse_pattern(bytes_text(channel), &name) != 0) {
+        return false;
+    }
+    endpoint_ask_can_path(right, &name, path);
+    if (request(
+            NULL, endpoint, path, bytes_of(NULL, 0), TIMEOUT_MS, &response) !=
+            0 ||
+        !json_valid(buffer_view(&response))) {
+        return false;
+    }
+    reason =
+        json_value_string(json_value_find(buffer_view(&response), "reason"));
+    if (reason != NULL) {
+        say_line("weir", "reason: %s", reason);
+    }
+    return reason != NULL;
+}

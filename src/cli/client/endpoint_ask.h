@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* One request of a command to a node, waited for. */
+#ifndef CLI_CLIENT_ENDPOINT_ASK_H
+#define CLI_CLIENT_ENDPOINT_ASK_H
+
+#include "base/buffer.h"
+#include "proto/appsync/channel_name.h"
+#include "proto/key/rights.h"
+#include "src/cli/args/commands.h"
+#include "src/cli/args/options.h"
+#include "src/cli/client/endpoint.h"
+
+/* GET, or with a body POST. With an answer of 200 its body is in `ret`, a new
+ * buffer that is the caller's either way, and 0 is returned; else it has been
+ * said what went wrong, and the status to exit with is. */
+int endpoint_ask(const struct options *o,
+                 const char *url,
+                 const char *path,
+                 struct bytes body,
+                 struct buffer *ret);
+
+/* The same for a request that may take longer than usual. */
+int endpoint_ask_within(const struct options *o,
+                        const char *url,
+                        const char *path,
+                        struct bytes body,
+                        uint64_t timeout_ms,
+                        struct buffer *ret);
+
+/* The same where the key is not that of the options. */
+int endpoint_ask_as(const struct command *command,
+                    const struct endpoint_arguments *arguments,
+                    const char *path,
+                    struct bytes body,
+                    struct buffer *ret);
+
+#define ENDPOINT_ASK_CAN_PATH_BYTES (64 + CHANNEL_NAME_BYTES_MAX)
+
+/* The path that checks one permission. `channel` is empty for a permission that
+ * has no channel. */
+void endpoint_ask_can_path(enum right right,
+                           const struct channel_name *channel,
+                           char ret[ENDPOINT_ASK_CAN_PATH_BYTES]);
+
+/* After a refusal: ask the server why the endpoint's key lacks a permission and
+ * print the reason on standard error. Returns false and prints nothing if the
+ * key has the permission or the server gives no reason, as AWS does not. */
+bool endpoint_ask_explain(const struct endpoint *endpoint,
+                          enum right right,
+                          const char *channel);
+
+#endif

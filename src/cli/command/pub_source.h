@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The events of `weir pub`: words of its command line, or else the lines of its
+ * standard input as they come, without those that are blank. */
+#ifndef CLI_COMMAND_PUB_SOURCE_H
+#define CLI_COMMAND_PUB_SOURCE_H
+
+#include "src/cli/command/line_input.h"
+
+/* A line may be far over what a server takes: the refusal is its to say. */
+#define PUB_SOURCE_LINE_BYTES_MAX (1024 * 1024)
+
+struct pub_source {
+    bool ended;  /* no event comes any more */
+    bool failed; /* for a reason that was told */
+    /* private */
+    const char *const *words;
+    size_t word_count;
+    struct line_input *input; /* NULL: they are words */
+    uint64_t line;
+};
+
+/* Begin with words, which are borrowed. */
+void pub_source_words(struct pub_source *s,
+                      const char *const *words,
+                      size_t count);
+
+/* Begin with the lines of `fd`. `ready` is called when one may have come since
+ * pub_source_next() had none. */
+void pub_source_lines(struct pub_source *s,
+                      uv_loop_t *loop,
+                      int fd,
+                      void (*ready)(void *context),
+                      void *context);
+
+/* One event, borrowed until the next call. False: there is none now, or, when
+ * `ended`, none any more. */
+bool pub_source_next(struct pub_source *s, struct bytes *ret);
+
+/* No more are wanted. Also when it ended before. */
+void pub_source_end(struct pub_source *s);
+
+#endif

@@ -1,0 +1,300 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* `weir log`: reads a node's log beside it, or without it, and changes
+ * nothing. */
+#include "base/check.h"
+#include "base/cleanup.h"
+#include "base/input/timestamp.h"
+#include "base/printable.h"
+#include "base/text.h"
+#include "proto/json/json.h"
+#include "src/cli/args/commands.h"
+#include "src/cli/args/options.h"
+#include "src/cli/log/log_dir.h"
+#include "src/cli/log/log_walk.h"
+#include "storage/log/log.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#define LINE_BYTES_MAX (64 * 1024 * 1024)
+#define LAST_MAX 1000000000
+
+static const struct options_entry entries[] = {
+    {"channels", NULL, "Print one line of JSON per channel.", false},
+    {"events",
+     NULL,
+     "Print one line of JSON per event, oldest first, optionally for one "
+     "CHANNEL.",
+     false},
+    {"last", "N", "With --events: print only the last N events.", false},
+    {"content", NULL, "With --events: include the payloads.", false},
+    {"check",
+     NULL,
+     "Verify every checksum; exit with status 1 if a record is corrupt.",
+     false},
+};
+
+static int run(const struct options *o);
+
+const struct command log_command = {
+    .name = "weir log",
+    .brief = "Inspect, verify, back up or restore the event log.",
+    .operands = "DIR [CHANNEL]",
+    .operands_min = 1,
+    .operands_max = 2,
+    .summary = "Inspect the event log in the data directory DIR. The node may "
+               "be running. DIR may also be a 'weir serve --dev' directory.",
+    .details =
+        "  backup   Back up a data directory, even while its node runs.\n"
+        "  restore  Restore a data directory from a backup.\n\n"
+        "Examples:\n"
+        "  weir log /var/lib/weir\n"
+        "  weir log /var/lib/weir --events --last 10 --content /default/room\n"
+        "  weir log /var/lib/weir --check\n",
+    .entries = entries,
+    .entry_count = sizeof(entries) / sizeof(entries[0]),
+    .run = run,
+};
+
+static bool note_time(uint64_t place, const struct record *r, void *context)
+{
+    uint64_t *time_ms = context;
+
+    (void)place;
+    *time_ms = event_sequence_ms(r->sequence);
+    return false;
+}
+
+/* The time of one record, or 0 when it cannot be read. */
+static uint64_t time_at(struct log *log, uint64_t place)
+{
+    uint64_t time_ms = 0;
+
+    (void)log_read_places(log, &place, 1, note_time, &time_ms, NULL);
+    return time_ms;
+}
+
+struct channel_count {
+    uint64_t channels;
+};
+
+static void count_channel(const struct index_channel_stat *stat, void *context)
+{
+    struct channel_count *count = context;
+
+    (void)stat;
+    count->channels++;
+}
+
+static void print_time(const char *label, uint64_t time_ms)
+{
+    char text[TIMESTAMP_TEXT_BYTES_MAX];
+
+    timestamp_print_ms(time_ms, text);
+    printf("%-12s %s\n", label, time_ms == 0 ? "-" : text);
+}
+
+static int print_summary(struct log *log)
+{
+    struct channel_count count = {0};
+    struct log_stat stat;
+
+    log_stat(log, &stat);
+    index_each(log_index(log), count_channel, &count);
+    printf("%-12s %016" PRIx64 "\n", "origin", stat.origin);
+    printf("%-12s %" PRIu64 "\n", "events", stat.event_count);
+    printf("%-12s %" PRIu64 "\n", "channels", count.channels);
+    printf("%-12s %" PRIu64 " in %" PRIu64 " of pages\n",
+           "bytes",
+           stat.record_bytes,
+           stat.window_bytes);
+    printf("%-12s %" PRIu64 "\n", "file bytes", stat.file_bytes);
+    if (stat.bytes_max > 0) {
+        printf("%-12s %" PRIu64 "\n", "budget", stat.bytes_max);
+    }
+    printf("%-12s %" PRIu64 " to %" PRIu64 "\n",
+           "places",
+           stat.first_place,
+           stat.last_place);
+    print_time("first", time_at(log, stat.first_place));
+    print_time("last", time_at(log, stat.last_place));
+    printf("%-12s %" PRIu64 "\n", "corrupt", stat.corrupt_count);
+    if (stat.opened_format < LOG_FORMAT_VERSION) {
+        printf("%-12s %u; 'weir serve' migrates it to %d\n",
+               "format",
+               stat.opened_format,
+               LOG_FORMAT_VERSION);
+    }
+    return 0;
+}
+
+struct channels {
+    struct index_channel_stat *list; /* owned, as are the names in it */
+    size_t count;
+    size_t room;
+};
+
+static void take_channel(const struct index_channel_stat *stat, void *context)
+{
+    struct channels *c = context;
+    uint8_t *name = malloc(stat->channel.len + 1);
+
+    check(name != NULL);
+    if (c->count == c->room) {
+        c->room = c->room * 2 + 64;
+        c->list = reallocarray(c->list, c->room, sizeof(*c->list));
+        check(c->list != NULL);
+    }
+    memcpy(name, stat->channel.data, stat->channel.len);
+    c->list[c->count] = *stat;
+    c->list[c->count].channel.data = name;
+    c->count++;
+}
+
+static int by_name(const void *a, const void *b)
+{
+    const struct index_channel_stat *left = a;
+    const struct index_channel_stat *right = b;
+
+    return bytes_compare(left->channel, right->channel);
+}
+
+/* Sorted, because the index keeps them in no order. */
+static int print_channels(struct log *log)
+{
+    struct channels all = {0};
+
+    index_each(log_index(log), take_channel, &all);
+    if (all.count > 0) {
+        qsort(all.list, all.count, sizeof(*all.list), by_name);
+    }
+    for (size_t i = 0; i < all.count; i++) {
+        const struct index_channel_stat *stat = &all.list[i];
+        CLEANUP(buffer_done) struct buffer escaped;
+        CLEANUP(buffer_done) struct buffer name;
+
+        buffer_init(&escaped, LINE_BYTES_MAX);
+        buffer_init(&name, LINE_BYTES_MAX);
+        json_escape(stat->channel, &escaped);
+        printable_json(buffer_view(&escaped), &name);
+        printf("{\"channel\":\"%.*s\",\"events\":%" PRIu64 ",\"bytes\":%" PRIu64
+               ",\"first\":%" PRIu64 ",\"last\":%" PRIu64 "}\n",
+               (int)name.len,
+               (const char *)name.data,
+               stat->count,
+               stat->bytes,
+               stat->first_place,
+               stat->last_place);
+        free((void *)(uintptr_t)stat->channel.data);
+    }
+    free(all.list);
+    return 0;
+}
+
+static int take_last(const struct options *o,
+                     uint64_t *ret_last,
+                     struct why *why)
+{
+    const char *text = options_value(o, "last");
+
+    *ret_last = LAST_MAX;
+    if (text != NULL && (!text_decimal(bytes_text(text), ret_last) ||
+                         *ret_last == 0 || *ret_last > LAST_MAX)) {
+        return why_set(why,
+                       RC_MALFORMED,
+                       "--last takes a number of at least 1, not '%s'",
+                       text);
+    }
+    return 0;
+}
+
+static int print_events(const struct options *o, struct log *log)
+{
+    struct bytes channel = {0};
+    struct log_walk walk;
+    struct why why;
+    uint64_t last;
+    int rc = take_last(o, &last, &why);
+
+    if (rc != 0) {
+        return options_fail(o, &why);
+    }
+    if (o->operand_count == 2) {
+        channel = bytes_text(o->operands[1]);
+    }
+    log_walk_init(&walk, log, last);
+    walk.print = true;
+    walk.content = options_has(o, "content");
+    rc = log_walk_events(&walk, channel, &why);
+    log_walk_done(&walk);
+    return rc == 0 || rc == RC_CLOSED ? 0 : options_fail(o, &why);
+}
+
+static int print_check(const struct options *o, struct log *log)
+{
+    struct bytes all = {0};
+    struct log_walk walk;
+    struct log_stat stat;
+    struct why why;
+    int rc;
+
+    log_walk_init(&walk, log, UINT64_MAX);
+    rc = log_walk_events(&walk, all, &why);
+    log_walk_done(&walk);
+    if (rc != 0) {
+        return options_fail(o, &why);
+    }
+    log_stat(log, &stat);
+    log_dir_print_checked(walk.count, stat.corrupt_count);
+    return stat.corrupt_count == 0 ? 0 : 1;
+}
+
+static int open_log(const char *dir, struct log **ret, struct why *why)
+{
+    char found[FILE_PATH_BYTES_MAX];
+    int rc = log_dir_find(dir, found, why);
+
+    return rc != 0 ? rc : log_dir_open(found, ret, why);
+}
+
+static int check_together(const struct options *o)
+{
+    bool events = options_has(o, "events");
+    int ways = events + options_has(o, "channels") + options_has(o, "check");
+
+    if (ways > 1) {
+        return options_complain(
+            o->command, "--events, --channels and --check cannot be combined");
+    }
+    if (!events && (o->operand_count == 2 || options_has(o, "last") ||
+                    options_has(o, "content"))) {
+        return options_complain(
+            o->command, "CHANNEL, --last and --content require --events");
+    }
+    return 0;
+}
+
+static int run(const struct options *o)
+{
+    struct log *log = NULL;
+    struct why why;
+    int status = check_together(o);
+
+    if (status != 0) {
+        return status;
+    }
+    if (open_log(o->operands[0], &log, &why) != 0) {
+        return options_fail(o, &why);
+    }
+    if (options_has(o, "events")) {
+        status = print_events(o, log);
+    } else if (options_has(o, "channels")) {
+        status = print_channels(log);
+    } else if (options_has(o, "check")) {
+        status = print_check(o, log);
+    } else {
+        status = print_summary(log);
+    }
+    log_close(log);
+    return status;
+}

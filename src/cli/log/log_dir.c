@@ -1,0 +1,76 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a node for development has beside its log gives it away. */
+#include "src/cli/log/log_dir.h"
+
+#include "base/cleanup.h"
+#include "base/rc.h"
+#include "src/cli/log/log_fork.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <unistd.h>
+
+/* More than LMDB's table of readers holds. */
+#define FORKS_MAX 128
+
+int log_dir_find(const char *dir, char *ret, struct why *why)
+{
+    int rc = file_join(dir, "dev/issuer", ret, why);
+
+    if (rc != 0) {
+        return rc;
+    }
+    if (file_exists(ret)) {
+        return file_join(dir, "data", ret, why);
+    }
+    snprintf(ret, FILE_PATH_BYTES_MAX, "%s", dir);
+    return 0;
+}
+
+/* Whether the node that last ran in `dir` had our process ID. A container's
+ * node has the same one at each start, and could not start while we use it. */
+static bool has_node_pid(const char *dir)
+{
+    CLEANUP(buffer_done) struct buffer text;
+    char path[FILE_PATH_BYTES_MAX];
+    char own[24];
+
+    buffer_init(&text, sizeof(own));
+    snprintf(own, sizeof(own), "%d\n", (int)getpid());
+    return file_join(dir, "lock", path, NULL) == 0 &&
+           file_read(path, &text, NULL) == 0 &&
+           bytes_equal_text(buffer_view(&text), own);
+}
+
+int log_dir_open(const char *dir, struct log **ret, struct why *why)
+{
+    const struct log_options options = {
+        .dir = dir, .read_only = true, .on_progress = log_dir_progress};
+
+    for (int forks = 0; forks < FORKS_MAX; forks++) {
+        int rc = has_node_pid(dir) ? RC_EXISTS : log_open(ret, &options, why);
+
+        if (rc != RC_EXISTS) {
+            return rc;
+        }
+        rc = log_fork_continue(why);
+        if (rc != 0) {
+            return rc;
+        }
+    }
+    return log_open(ret, &options, why);
+}
+
+void log_dir_print_checked(uint64_t good, uint64_t corrupt)
+{
+    printf("%" PRIu64 " events good, %" PRIu64 " corrupt\n", good, corrupt);
+}
+
+void log_dir_progress(uint64_t done, uint64_t all, void *context)
+{
+    (void)context;
+    fprintf(stderr,
+            "weir log: read %" PRIu64 " of %" PRIu64 " events\n",
+            done,
+            all);
+}

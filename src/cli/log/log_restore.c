@@ -1,0 +1,168 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* `weir log restore`: a node's directory from a backup. What comes out is
+ * another node than the one that was copied: that one may have taken events
+ * since, which others know and the backup does not, or may still run. So no
+ * name of an event is given twice, and what others have comes back. */
+#include "src/cli/args/commands.h"
+#include "src/cli/args/options.h"
+#include "src/cli/log/backup_dir.h"
+#include "src/cli/log/log_dir.h"
+#include "storage/upkeep/log_copy.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+static int run(const struct options *o);
+
+const struct command log_restore_command = {
+    .name = "weir log restore",
+    .operands = "BACKUP DIR",
+    .operands_min = 2,
+    .operands_max = 2,
+    .summary = "Restore a backup made by 'weir log backup' into DIR, a new or "
+               "empty data directory, and verify it. A node started on DIR has "
+               "a new identity and the events of the old node.",
+    .details = "Examples:\n"
+               "  weir log restore /mnt/backup/monday /var/lib/weir\n",
+    .run = run,
+};
+
+/* A weir that is started meanwhile finds no log here, and leaves it alone. */
+static int keep_place(const char *to, struct why *why)
+{
+    static const char text[] = "not restored yet\n";
+    char path[FILE_PATH_BYTES_MAX];
+    int rc = file_join(to, BACKUP_DIR_LOG, path, why);
+
+    return rc != 0 ? rc : file_create(path, 0600, bytes_text(text), why);
+}
+
+static int copy_checked(const char *from,
+                        const char *to,
+                        const char *name,
+                        const uint8_t sum[BACKUP_FILE_SUM_BYTES],
+                        struct why *why)
+{
+    uint8_t found[BACKUP_FILE_SUM_BYTES];
+    char source[FILE_PATH_BYTES_MAX];
+    char path[FILE_PATH_BYTES_MAX];
+    int rc = file_join(from, name, source, why);
+
+    if (rc == 0) {
+        rc = file_join(to, name, path, why);
+    }
+    if (rc == 0) {
+        rc = backup_file_copy(source, path, found, why);
+    }
+    if (rc == 0 && memcmp(found, sum, sizeof(found)) != 0) {
+        rc = why_set(why,
+                     RC_CORRUPT,
+                     "'%s' is damaged: it has changed since the backup was "
+                     "made; use another backup",
+                     source);
+    }
+    return rc;
+}
+
+/* Read every record, as the node will, and make it another node's. */
+static int settle_log(const char *dir,
+                      struct log_stat *ret,
+                      uint64_t *ret_origin,
+                      struct why *why)
+{
+    const struct log_options options = {.dir = dir,
+                                        .bytes_max = LOG_BYTES_MIN,
+                                        .on_progress = log_dir_progress};
+    uint64_t random;
+    struct log *log;
+    int rc = log_open(&log, &options, why);
+
+    if (rc != 0) {
+        return rc;
+    }
+    randombytes_buf(&random, sizeof(random));
+    *ret_origin = event_origin_new(random);
+    log_stat(log, ret);
+    rc = log_copy_rename(log, *ret_origin, why);
+    log_close(log);
+    return rc;
+}
+
+/* The log is made whole in a directory of its own, then takes its place. */
+static int restore_log(const char *from,
+                       const char *to,
+                       const struct backup_dir_sums *sums,
+                       struct log_stat *ret,
+                       uint64_t *ret_origin,
+                       struct why *why)
+{
+    char dir[FILE_PATH_BYTES_MAX];
+    char whole[FILE_PATH_BYTES_MAX];
+    char path[FILE_PATH_BYTES_MAX];
+    int rc = file_join(to, BACKUP_DIR_UNFINISHED, dir, why);
+
+    if (rc == 0) {
+        rc = file_make_directory(dir, why);
+    }
+    if (rc == 0) {
+        rc = copy_checked(from, dir, BACKUP_DIR_LOG, sums->sum[0], why);
+    }
+    if (rc == 0) {
+        rc = settle_log(dir, ret, ret_origin, why);
+    }
+    if (rc == 0) {
+        rc = file_join(dir, BACKUP_DIR_LOG, whole, why);
+    }
+    if (rc == 0) {
+        rc = file_join(to, BACKUP_DIR_LOG, path, why);
+    }
+    if (rc == 0 && rename(whole, path) != 0) {
+        rc = file_failed(why, "write", path);
+    }
+    return rc;
+}
+
+static int restore(const char *from,
+                   const char *to,
+                   struct log_stat *ret,
+                   uint64_t *ret_origin,
+                   struct why *why)
+{
+    struct backup_dir_sums sums;
+    struct backup_dir dir;
+    int rc = backup_dir_read_sums(from, &sums, why);
+
+    if (rc == 0) {
+        rc = backup_dir_begin(&dir, to, why);
+    }
+    if (rc != 0) {
+        return rc;
+    }
+    rc = keep_place(to, why);
+    for (size_t i = 1; rc == 0 && i < BACKUP_DIR_FILES; i++) {
+        if (sums.there[i]) {
+            rc = copy_checked(from, to, backup_dir_names[i], sums.sum[i], why);
+        }
+    }
+    if (rc == 0) {
+        rc = restore_log(from, to, &sums, ret, ret_origin, why);
+    }
+    return backup_dir_end(&dir, rc, why);
+}
+
+static int run(const struct options *o)
+{
+    struct log_stat stat;
+    uint64_t origin;
+    struct why why;
+
+    if (restore(o->operands[0], o->operands[1], &stat, &origin, &why) != 0) {
+        return options_fail(o, &why);
+    }
+    log_dir_print_checked(stat.event_count, stat.corrupt_count);
+    printf(
+        "node %016" PRIx64 ", made of %016" PRIx64 "\n", origin, stat.origin);
+    return 0;
+}

@@ -1,0 +1,169 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* `weir init`: the configuration is written last, so that where there is one,
+ * all that it names is there. */
+#include "base/text.h"
+#include "base/texts.h"
+#include "src/cli/args/commands.h"
+
+#include "base/cleanup.h"
+#include "src/cli/args/options.h"
+#include "src/cli/setup/key_file.h"
+#include "src/io/os/file.h"
+#include "src/io/os/issuer.h"
+
+#include <stdlib.h>
+#include <time.h>
+
+#define KEY_DAYS 365
+#define DAY_S UINT64_C(86400)
+#define CONFIG_BYTES_MAX (6 * FILE_PATH_BYTES_MAX)
+#define URL "http://127.0.0.1:8080"
+
+static int run(const struct options *o);
+
+const struct command init_command = {
+    .name = "weir init",
+    .brief = "Create a configuration, an issuer and initial keys.",
+    .operands = "DIR",
+    .operands_min = 1,
+    .operands_max = 1,
+    .summary = "Set up a node in DIR, which is created if missing. Writes "
+               "weir.conf, an issuer, and two API keys valid for one year: "
+               "admin-key for administration, and key for publishing and "
+               "subscribing on all channels. Existing files are never changed.",
+    .details = "Example:\n"
+               "  weir init node && weir serve --config node/weir.conf\n",
+    .run = run,
+};
+
+/* The whole path of `given`, which weir.conf and a shell can have in quotes. */
+static int find(const char *given, char *ret, struct why *why)
+{
+    int rc = file_make_directory(given, why);
+
+    if (rc != 0) {
+        return rc;
+    }
+    if (realpath(given, ret) == NULL) {
+        return why_set(why, RC_IO, "cannot find '%s'", given);
+    }
+    if (!text_utf8_valid(bytes_text(ret))) {
+        return why_set(
+            why,
+            RC_MALFORMED,
+            "the path of '%s' is not UTF-8, which weir.conf requires",
+            given);
+    }
+    for (const char *c = ret; *c != '\0'; c++) {
+        if (*c == '"' || *c == '\'' || *c == '\\' || (uint8_t)*c < ' ' ||
+            *c == 0x7f) {
+            return why_set(
+                why,
+                RC_MALFORMED,
+                "the path of '%s' contains a quote, a backslash or a control "
+                "character, which weir.conf does not support",
+                given);
+        }
+    }
+    return 0;
+}
+
+static int make_key(const char *dir,
+                    const char *name,
+                    bool admin,
+                    struct why *why)
+{
+    struct api_key key = {
+        .admin = admin,
+        .expires_s = (uint64_t)time(NULL) + KEY_DAYS * DAY_S,
+    };
+    char path[FILE_PATH_BYTES_MAX];
+    char issuer[FILE_PATH_BYTES_MAX];
+    int rc = file_join(dir, name, path, why);
+
+    (void)snprintf(key.id, sizeof(key.id), "%s", name);
+    if (rc == 0) {
+        rc = file_join(dir, "issuer", issuer, why);
+    }
+    return rc == 0 ? key_file_make(path, issuer, !admin, &key, why) : rc;
+}
+
+static int make_issuer(const char *dir, struct why *why)
+{
+    char path[FILE_PATH_BYTES_MAX];
+    int rc = file_join(dir, "issuer", path, why);
+
+    return rc == 0 ? issuer_create(path, why) : rc;
+}
+
+/* As a value in weir.conf, where ${ would begin a variable. */
+static char *escape_variables(const char *path)
+{
+    CLEANUP(buffer_done) struct buffer text = {.cap = 2 * strlen(path)};
+
+    for (const char *c = path; *c != '\0'; c++) {
+        buffer_text(&text, c[0] == '$' && c[1] == '{' ? "$" : "");
+        buffer_u8(&text, (uint8_t)*c);
+    }
+    return texts_string(buffer_view(&text));
+}
+
+static int make_config(const char *dir, struct why *why)
+{
+    CLEANUP(buffer_done) struct buffer text;
+    AUTO_FREE char *value = escape_variables(dir);
+    char path[FILE_PATH_BYTES_MAX];
+    int rc = file_join(dir, "weir.conf", path, why);
+
+    buffer_init(&text, CONFIG_BYTES_MAX);
+    buffer_printf(&text,
+                  "# weir.conf(5) explains all settings; weir serve "
+                  "--sample-config prints them.\n"
+                  "data_dir = \"%s/data\"\n"
+                  "listen = 127.0.0.1:8080\n\n"
+                  "# Trusted issuers. To issue a key: weir key issue --issuer "
+                  "'%s/issuer'\n"
+                  "keys {\n"
+                  "    issuer_files = [\"%s/issuer.pub\"]\n"
+                  "}\n\n"
+                  "# The first segment of a channel, such as /default/room, is "
+                  "its namespace.\n"
+                  "namespace \"default\" {\n"
+                  "}\n",
+                  value,
+                  dir,
+                  value);
+    return rc == 0 ? file_create(path, 0644, buffer_view(&text), why) : rc;
+}
+
+static int run(const struct options *o)
+{
+    char dir[FILE_PATH_BYTES_MAX];
+    struct why why;
+    int rc = find(o->operands[0], dir, &why);
+
+    if (rc == 0) {
+        rc = make_issuer(dir, &why);
+    }
+    if (rc == 0) {
+        rc = make_key(dir, "admin-key", true, &why);
+    }
+    if (rc == 0) {
+        rc = make_key(dir, "key", false, &why);
+    }
+    if (rc == 0) {
+        rc = make_config(dir, &why);
+    }
+    if (rc != 0) {
+        return options_fail(o, &why);
+    }
+    printf("The node is ready to start. Its keys are valid for %d days:\n"
+           "  weir serve --config '%s/weir.conf'\n"
+           "  weir sub --key-file '%s/key' " URL " '/default/*'\n"
+           "  weir pub --key-file '%s/key' " URL " /default/room '\"hello\"'\n",
+           KEY_DAYS,
+           dir,
+           dir,
+           dir);
+    return 0;
+}

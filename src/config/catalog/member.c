@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Each is a blob, so one of a kind that a newer weir has made is passed over.
+ */
+#include "src/config/catalog/member.h"
+
+#include "base/cleanup.h"
+#include "base/hash.h"
+
+void member_put(const struct member_entry *m, struct buffer *list)
+{
+    CLEANUP(buffer_done) struct buffer one;
+
+    buffer_init(&one, SHAPE_BYTES_MAX);
+    resource_put_identity(&m->resource, &one);
+    resource_put_text(m->logical_id, &one);
+    buffer_u64(&one, m->sum);
+    buffer_u8(&one, m->retained);
+    buffer_blob(list, buffer_view(&one));
+}
+
+bool member_next(struct bytes *list, struct member_entry *ret)
+{
+    struct bytes one;
+    uint8_t retained;
+
+    while (bytes_take_blob(list, &one)) {
+        if (resource_take_identity(&one, &ret->resource) &&
+            resource_take_text(&one, &ret->logical_id) &&
+            bytes_take_u64(&one, &ret->sum) && bytes_take_u8(&one, &retained)) {
+            ret->retained = retained != 0;
+            return true;
+        }
+    }
+    return false;
+}
+
+bool member_find(struct bytes list,
+                 const struct resource *r,
+                 struct member_entry *ret)
+{
+    while (member_next(&list, ret)) {
+        if (resource_compare(&ret->resource, r) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool member_find_id(struct bytes list,
+                    const char *logical_id,
+                    struct member_entry *ret)
+{
+    while (member_next(&list, ret)) {
+        if (strcmp(ret->logical_id, logical_id) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool member_stands(const struct member_entry *m, const struct resource *r)
+{
+    return r != NULL && hash_name(r->spec) == m->sum &&
+           strcmp(r->api, m->resource.api) == 0;
+}

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Which resources a template, or a node's file, has made, and as what: a list
+ * of members, one behind the other. So it is known what its author has changed
+ * since, and what others have. */
+#ifndef CONFIG_CATALOG_MEMBER_H
+#define CONFIG_CATALOG_MEMBER_H
+
+#include "base/buffer.h"
+#include "src/config/catalog/resource.h"
+
+struct member_entry {
+    struct resource resource; /* which it is, and no more */
+    const char *logical_id;
+    uint64_t sum;  /* hash_name() of the spec that it was given */
+    bool retained; /* it stays when its template has it no more */
+};
+
+void member_put(const struct member_entry *m, struct buffer *list);
+
+/* Split the next off the list, whose views it has; false at the end. */
+bool member_next(struct bytes *list, struct member_entry *ret);
+
+/* The one that is this resource, or has this id. False: there is none. */
+bool member_find(struct bytes list,
+                 const struct resource *r,
+                 struct member_entry *ret);
+bool member_find_id(struct bytes list,
+                    const char *logical_id,
+                    struct member_entry *ret);
+
+/* Whether `r`, which may be NULL, is as it was given. */
+bool member_stands(const struct member_entry *m, const struct resource *r);
+
+#endif

@@ -1,0 +1,124 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What is kept, with texts as blobs that end in a NUL:
+ *     u8 kind, api, name, stack, u64 created_s, u64 modified_s, spec, made */
+#include "src/config/catalog/resource.h"
+
+#include "base/alloc.h"
+#include "proto/json/json.h"
+
+static struct bytes with_nul(const char *text)
+{
+    return text != NULL ? bytes_of(text, strlen(text) + 1) : bytes_of("", 1);
+}
+
+struct resource *resource_new(const struct resource *like)
+{
+    struct resource *r = alloc_raw(
+        sizeof(*r) + with_nul(like->api).len + with_nul(like->name).len +
+        with_nul(like->stack).len + like->spec.len + like->made.len);
+    uint8_t *behind = (uint8_t *)(r + 1);
+
+    *r = *like;
+    r->api = (const char *)bytes_keep(&behind, with_nul(like->api)).data;
+    r->name = (const char *)bytes_keep(&behind, with_nul(like->name)).data;
+    r->stack = (const char *)bytes_keep(&behind, with_nul(like->stack)).data;
+    r->spec = bytes_keep(&behind, like->spec);
+    r->made = bytes_keep(&behind, like->made);
+    return r;
+}
+
+int resource_compare(const struct resource *a, const struct resource *b)
+{
+    int order = (int)a->kind - (int)b->kind;
+
+    if (order == 0 && resource_types[a->kind].place == RESOURCE_IN_API) {
+        order = strcmp(a->api, b->api);
+    }
+    return order != 0 ? order : strcmp(a->name, b->name);
+}
+
+void resource_put_text(const char *text, struct buffer *out)
+{
+    buffer_blob(out, with_nul(text));
+}
+
+bool resource_take_text(struct bytes *rest, const char **ret)
+{
+    struct bytes text;
+
+    if (!bytes_take_blob(rest, &text) || text.len == 0 ||
+        text.data[text.len - 1] != '\0') {
+        return false;
+    }
+    *ret = (const char *)text.data;
+    return true;
+}
+
+void resource_put_identity(const struct resource *r, struct buffer *out)
+{
+    buffer_u8(out, (uint8_t)r->kind);
+    resource_put_text(r->api, out);
+    resource_put_text(r->name, out);
+}
+
+bool resource_take_identity(struct bytes *rest, struct resource *ret)
+{
+    uint8_t kind;
+
+    if (!bytes_take_u8(rest, &kind) || kind >= RESOURCE_KINDS) {
+        return false;
+    }
+    *ret = (struct resource){.kind = kind, .stack = ""};
+    return resource_take_text(rest, &ret->api) &&
+           resource_take_text(rest, &ret->name);
+}
+
+void resource_put(const struct resource *r, struct buffer *out)
+{
+    resource_put_identity(r, out);
+    resource_put_text(r->stack, out);
+    buffer_u64(out, r->created_s);
+    buffer_u64(out, r->modified_s);
+    buffer_blob(out, r->spec);
+    buffer_blob(out, r->made);
+}
+
+bool resource_take(struct bytes kept, struct resource *ret)
+{
+    return resource_take_identity(&kept, ret) &&
+           resource_take_text(&kept, &ret->stack) &&
+           bytes_take_u64(&kept, &ret->created_s) &&
+           bytes_take_u64(&kept, &ret->modified_s) &&
+           bytes_take_blob(&kept, &ret->spec) &&
+           bytes_take_blob(&kept, &ret->made) && json_valid(ret->spec);
+}
+
+void resource_describe(const struct resource *r, struct buffer *out)
+{
+    buffer_printf(out, "%s %.200s", resource_types[r->kind].word, r->name);
+    if (resource_types[r->kind].place == RESOURCE_IN_API) {
+        buffer_printf(out, " of API %.50s", r->api);
+    }
+}
+
+void resource_arn(const struct resource *r, struct buffer *out)
+{
+    static const char *const collections[RESOURCE_KINDS] = {
+        [RESOURCE_API] = "apis",
+        [RESOURCE_DOMAIN] = "domainnames",
+        [RESOURCE_KEY] = "apikeys",
+        [RESOURCE_SOURCE] = "datasources",
+        [RESOURCE_NAMESPACE] = "channelNamespace",
+    };
+
+    buffer_text(out,
+                "arn:aws:appsync:" RESOURCE_REGION ":" RESOURCE_ACCOUNT ":");
+    if (resource_types[r->kind].place == RESOURCE_IN_API) {
+        buffer_printf(out, "apis/%s/", r->api);
+    }
+    buffer_printf(out,
+                  "%s/%s",
+                  collections[r->kind] != NULL ? collections[r->kind]
+                                               : resource_types[r->kind].word,
+                  r->name);
+}

@@ -1,0 +1,470 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Each request works on a catalog of its own, read for it. */
+#include "src/config/control_plane/plane.h"
+
+#include "base/alloc.h"
+#include "base/cleanup.h"
+#include "proto/proxy/ip.h"
+#include "src/config/catalog/operation.h"
+#include "src/config/compile/plane_read.h"
+#include "src/config/control_plane/plane_file.h"
+#include "src/config/template/export_template.h"
+#include "src/config/template/stack.h"
+#include "src/io/backend/worker.h"
+#include "src/io/os/clock.h"
+#include "src/io/os/logger.h"
+#include "src/node/auth/token.h"
+
+#include <inttypes.h>
+#include <sodium.h>
+#include <stdio.h>
+
+/* In the registry: a byte, and the members that the node's file had last. */
+#define FILE_KEY ".file"
+
+/* One change, and what it is made with. */
+struct plane_work {
+    struct plane *plane;
+    const struct settings *node;
+    struct change change;
+    struct change_world world;
+    struct worker worker;
+    char dns[ADDRESS_URL_BYTES_MAX];
+    uint64_t now_ms;
+    bool from_file; /* a file that an earlier release accepted must load */
+};
+
+static int try_code(void *context,
+                    struct bytes code,
+                    bool any_syntax,
+                    enum handler_kind ret[HANDLER_OPERATIONS],
+                    struct why *why)
+{
+    struct plane_work *w = context;
+    AUTO_FREE char *use =
+        worker_use("tried", WORKER_CODE_FILE, code, any_syntax);
+    int rc =
+        w->worker.pid != 0
+            ? 0
+            : worker_start(&w->node->server.backends.workers, &w->worker, why);
+
+    if (rc == RC_NOT_FOUND) {
+        return RC_MALFORMED; /* no use asking again */
+    }
+    return rc != 0 ? rc : worker_try(&w->worker, use, ret, why);
+}
+
+static bool has_fault(const struct plane_rules *rules,
+                      const struct plane_fault *fault)
+{
+    for (size_t i = 0; i < rules->served.fault_count; i++) {
+        if (resource_compare(rules->faults[i].resource, fault->resource) == 0 &&
+            bytes_equal(rules->faults[i].resource->spec,
+                        fault->resource->spec)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* What a merge has broken stands in the way of nothing else. */
+static const struct resource *judge(void *context,
+                                    const struct catalog *c,
+                                    struct why *why)
+{
+    const struct plane_work *w = context;
+    CLEANUP(catalog_done) struct catalog standing = {0};
+    CLEANUP(plane_rules_done) struct plane_rules before = {0};
+    CLEANUP(plane_rules_done) struct plane_rules after;
+
+    plane_rules_make(&after, c, w->node, !w->from_file);
+    if (after.served.fault_count > 0) {
+        catalog_read(&standing, w->plane->registry);
+        plane_rules_make(&before, &standing, w->node, !w->from_file);
+    }
+    for (size_t i = 0; i < after.served.fault_count; i++) {
+        if (!has_fault(&before, &after.faults[i])) {
+            *why = after.faults[i].why;
+            return after.faults[i].resource;
+        }
+    }
+    return NULL;
+}
+
+/* Who listens everywhere is reached by the name that the admin has used. */
+static void find_dns(const struct plane *p,
+                     struct bytes host,
+                     char ret[ADDRESS_URL_BYTES_MAX])
+{
+    const struct texts *urls = &p->file->cluster_urls;
+    const char *said = p->file->dns;
+    bool everywhere = strcmp(p->clients.host, "0.0.0.0") == 0 ||
+                      strcmp(p->clients.host, "::") == 0;
+
+    for (size_t i = 0; said == NULL && i < urls->count; i++) {
+        said = strncmp(urls->items[i], "https://", 8) == 0 ? urls->items[i] + 8
+                                                           : NULL;
+    }
+    host = ip_without_port(host);
+    if (said != NULL) {
+        (void)snprintf(
+            ret, ADDRESS_URL_BYTES_MAX, "%.*s", (int)strcspn(said, "/"), said);
+    } else if (p->file->dns_domain != NULL) {
+        (void)snprintf(ret,
+                       ADDRESS_URL_BYTES_MAX,
+                       "*.%s:%u",
+                       p->file->dns_domain,
+                       p->clients.port);
+    } else if (everywhere && host.len > 0) {
+        (void)snprintf(ret,
+                       ADDRESS_URL_BYTES_MAX,
+                       "%.*s:%u",
+                       (int)host.len,
+                       (const char *)host.data,
+                       p->clients.port);
+    } else {
+        address_print(&p->clients, ret);
+    }
+}
+
+/* RC_UNSUPPORTED: this release could misread the catalog, or damage it. */
+static int check_format(const struct catalog *c, struct why *why)
+{
+    if (c->format <= CATALOG_FORMAT) {
+        return 0;
+    }
+    return why_set(why,
+                   RC_UNSUPPORTED,
+                   "the catalog of APIs has format %" PRIu64 ", and this "
+                   "release reads formats up to %d; upgrade this node",
+                   c->format,
+                   CATALOG_FORMAT);
+}
+
+static void begin_work(struct plane_work *w,
+                       struct plane *p,
+                       const struct settings *node)
+{
+    *w = (struct plane_work){
+        .plane = p, .node = node, .now_ms = clock_now().wall_ms};
+    w->world = (struct change_world){w,
+                                     randombytes_buf,
+                                     p->issuer,
+                                     w->dns,
+                                     try_code,
+                                     judge,
+                                     node->keys_select_api,
+                                     plane_read_tag};
+    w->change = (struct change){.world = &w->world, .now_s = w->now_ms / 1000};
+    catalog_read(&w->change.catalog, p->registry);
+}
+
+static void end_work(struct plane_work *w)
+{
+    worker_end(&w->worker);
+    catalog_done(&w->change.catalog);
+}
+
+static void tell_of(enum logger_event event,
+                    const struct resource *r,
+                    const char *reason)
+{
+    CLEANUP(buffer_done) struct buffer name = {.cap = WHY_BYTES_MAX};
+
+    resource_describe(r, &name);
+    logger_line(event,
+                "resource=\"%.*s\" reason=\"%s\"",
+                (int)name.len,
+                (const char *)name.data,
+                reason);
+}
+
+static void tell_deleted(const struct catalog *c)
+{
+    for (size_t i = 0; i < c->former.count; i++) {
+        const struct resource *r = c->former.items[i];
+
+        if (plane_file_is_protected(r) && !r->changed &&
+            catalog_same(c, r) == NULL) {
+            tell_of(LOGGER_CATALOG_DELETED,
+                    r,
+                    r->implied ? "it was implicit, and the API now has another "
+                                 "namespace; declare it to keep it"
+                               : "a reload, a start or a request at this node");
+        }
+    }
+}
+
+static void tell_pending(const struct resource *r)
+{
+    tell_of(LOGGER_CONFIG_DELETION_PENDING,
+            r,
+            "the file does not declare it; a reload or restart deletes it");
+}
+
+/* `remembered` is the value of FILE_KEY from now on; len 0: as it is. */
+static void keep(const struct plane_work *w,
+                 struct bytes remembered,
+                 bool first)
+{
+    CLEANUP(buffer_wipe) struct buffer changes = {.cap = SIZE_MAX / 4};
+
+    if (remembered.len > 0) {
+        buffer_blob(&changes, bytes_text(FILE_KEY));
+        buffer_blob(&changes, remembered);
+    }
+    catalog_changes(&w->change.catalog, &changes);
+    registry_put_all(
+        w->plane->registry, w->now_ms, buffer_view(&changes), first);
+    tell_deleted(&w->change.catalog);
+}
+
+/* What a node says at its first start is no change, but a first configuration:
+ * it gives way to all that the cluster may have, which is not known yet. */
+static int take_file(struct plane *p,
+                     const struct settings *next,
+                     enum server_reload cause,
+                     struct why *why)
+{
+    CLEANUP(buffer_done)
+    struct buffer before = {.cap = REGISTRY_VALUE_BYTES_MAX};
+    CLEANUP(buffer_done) struct buffer now = {.cap = REGISTRY_VALUE_BYTES_MAX};
+    CLEANUP(catalog_done) struct catalog said = {0};
+    CLEANUP(end_work) struct plane_work w;
+    bool first = registry_get(p->registry, FILE_KEY, &before) == 0;
+    struct bytes members = bytes_from(buffer_view(&before), !first);
+    struct change *c = &w.change;
+
+    begin_work(&w, p, next);
+    w.from_file = true;
+    if (check_format(&c->catalog, why) != 0) {
+        return RC_UNSUPPORTED;
+    }
+    if (plane_file_read(next, &said, why) != 0) {
+        return RC_MALFORMED;
+    }
+    buffer_u8(&now, 1);
+    if (cause == SERVER_RELOAD_SAVED) {
+        plane_file_retain(&c->catalog, members, &said, tell_pending);
+    }
+    if (!plane_file_follow(c, members, &said, &now) ||
+        (!first && !change_finish(c))) {
+        (void)change_name_culprit(c);
+        return why_set(why, RC_MALFORMED, "%s", c->why.text);
+    }
+    if (now.overflowed) {
+        return why_set(why,
+                       RC_MALFORMED,
+                       "the section names in the configuration are too long");
+    }
+    if (!bytes_equal(buffer_view(&before), buffer_view(&now))) {
+        keep(&w, buffer_view(&now), first);
+    }
+    p->file = next;
+    p->stale = true;
+    return 0;
+}
+
+static void tell_overruled(const struct plane *p)
+{
+    CLEANUP(catalog_done) struct catalog said = {0};
+    CLEANUP(catalog_done) struct catalog c;
+    struct why why;
+
+    catalog_read(&c, p->registry);
+    (void)plane_file_read(p->file, &said, &why); /* as when it was taken */
+    for (size_t i = 0; i < said.all.count; i++) {
+        const struct resource *there = catalog_same(&c, said.all.items[i]);
+
+        if (there == NULL ||
+            !bytes_equal(there->spec, said.all.items[i]->spec)) {
+            tell_of(LOGGER_CONFIG_OVERRULED,
+                    said.all.items[i],
+                    there == NULL ? "the resource does not exist in the cluster"
+                                  : "the cluster has a different definition");
+        }
+    }
+}
+
+int plane_take_file(struct plane *p,
+                    const struct settings *next,
+                    enum server_reload cause,
+                    struct why *why)
+{
+    int rc = take_file(p, next, cause, why);
+
+    if (rc == 0) {
+        tell_overruled(p);
+    }
+    return rc;
+}
+
+void plane_ready(struct plane *p, const struct address at[SERVER_PORTS])
+{
+    p->clients = at[at[SERVER_TLS].host[0] != '\0' ? SERVER_TLS : SERVER_PLAIN];
+    tell_overruled(p);
+}
+
+/* All nodes of a cluster derive the same issuer. */
+static int open_plane(void *context,
+                      struct registry *registry,
+                      const uint8_t *token_secret,
+                      struct why *why)
+{
+    static const struct bytes purpose = BYTES_LITERAL("weir listed keys 1");
+    uint8_t public_key[crypto_sign_PUBLICKEYBYTES];
+    uint8_t seed[crypto_sign_SEEDBYTES];
+    struct plane *p = context;
+
+    p->registry = registry;
+    p->issuer = alloc_secret(crypto_sign_SECRETKEYBYTES);
+    crypto_generichash(seed,
+                       sizeof(seed),
+                       purpose.data,
+                       purpose.len,
+                       token_secret,
+                       TOKEN_SECRET_BYTES);
+    crypto_sign_seed_keypair(public_key, p->issuer, seed);
+    sodium_memzero(seed, sizeof(seed));
+    return take_file(p, p->file, SERVER_RELOAD_ASKED, why);
+}
+
+static void tell_changed(const struct plane *p, const struct catalog *c)
+{
+    logger_line(LOGGER_CATALOG_CHANGED,
+                "apis=%zu resources=%zu sum=%016" PRIx64,
+                p->rules.served.api_count,
+                c->all.count,
+                c->sum);
+    for (size_t i = 0; i < p->rules.served.fault_count; i++) {
+        tell_of(LOGGER_CATALOG_FAULT,
+                p->rules.faults[i].resource,
+                p->rules.faults[i].why.text);
+    }
+    if (c->unread > 0) {
+        logger_line(
+            LOGGER_CATALOG_FAULT,
+            "resources=%zu reason=\"this release does not support them\"",
+            c->unread);
+    }
+}
+
+static const struct server_catalog *follow(void *context)
+{
+    CLEANUP(catalog_done) struct catalog c = {0};
+    struct plane *p = context;
+    struct why why;
+
+    if (!registry_changed(p->registry, CATALOG_PREFIX, &p->edition) &&
+        !p->stale) {
+        return NULL;
+    }
+    catalog_read(&c, p->registry);
+    if (c.sum == p->sum && !p->stale) {
+        return NULL;
+    }
+    /* Stale rules refer to a replaced file, so they cannot stay. */
+    if (check_format(&c, &why) != 0 && !p->stale) {
+        logger_line(
+            LOGGER_CATALOG_FAULT,
+            "reason=\"%s\" action=\"the previous rules stay in effect\"",
+            why.text);
+        return NULL;
+    }
+    plane_rules_done(&p->rules);
+    plane_rules_make(&p->rules, &c, p->file, false);
+    if (c.sum != p->sum) {
+        tell_changed(p, &c);
+    }
+    p->rules.served.fault_count += c.unread;
+    p->sum = c.sum;
+    p->stale = false;
+    return &p->rules.served;
+}
+
+static bool run(struct change *c,
+                struct call *call,
+                struct bytes query,
+                bool *ret_keep)
+{
+    const struct operation_request request = {
+        call->method, bytes_text(call->path), query, buffer_view(&call->body)};
+    bool get = strcmp(call->method, "GET") == 0;
+
+    *ret_keep = !get;
+    if (check_format(&c->catalog, &c->why) != 0) {
+        c->error = CHANGE_INTERNAL;
+        return false;
+    }
+    if (get && strcmp(call->path, "/control/export") == 0) {
+        export_template(&c->catalog,
+                        c->now_s,
+                        bytes_equal_text(query, "secrets=true"),
+                        &call->answer);
+        return true;
+    }
+    if (strcmp(call->method, "POST") == 0 &&
+        strcmp(call->path, "/control/apply") == 0) {
+        return stack_run(c, request.body, ret_keep, &call->answer);
+    }
+    return operation_run(c, &request, &call->answer);
+}
+
+/* CreateApi has no field for a note, so the log is where its caller can look.
+ */
+static void tell_without_host(const struct change *c)
+{
+    const struct resource *api =
+        catalog_find(&c->catalog, RESOURCE_API, "", c->created_api);
+
+    if (api != NULL && change_needs_host(c, api)) {
+        logger_line(LOGGER_CATALOG_NO_HOST_NAME,
+                    "api=%s action=\"set admin.dns to *.DOMAIN\"",
+                    api->name);
+    }
+}
+
+static void answer(void *context, struct call *call)
+{
+    struct bytes host = buffer_view(&call->fields);
+    CLEANUP(end_work) struct plane_work w;
+    struct plane *p = context;
+    struct bytes query = {0};
+    const char *type;
+    bool kept;
+
+    begin_work(&w, p, p->file);
+    (void)bytes_split(&host, '\n', &query);
+    find_dns(p, host, w.dns);
+    if (run(&w.change, call, query, &kept) &&
+        ((!call->answer.overflowed && !call->fields.overflowed) ||
+         change_refuse(&w.change,
+                       CHANGE_BAD,
+                       "the query or the response is too large"))) {
+        call->status = 200;
+        if (kept) {
+            keep(&w, bytes_of(NULL, 0), false);
+            tell_without_host(&w.change);
+        }
+        return;
+    }
+    buffer_clear(&call->answer);
+    call->status = change_tell(&w.change, &type, &call->answer);
+    (void)snprintf(call->failure, sizeof(call->failure), "%s", type);
+}
+
+void plane_init(struct plane *p, const struct settings *file)
+{
+    *p = (struct plane){.file = file};
+}
+
+void plane_done(struct plane *p)
+{
+    plane_rules_done(&p->rules);
+    alloc_secret_free(p->issuer);
+}
+
+struct server_plane plane_view(struct plane *p)
+{
+    return (struct server_plane){p, open_plane, follow, answer};
+}

@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a node's file says for the whole cluster: the default API, its
+ * namespaces, sinks and functions. A node remembers what its file has said, and
+ * what is new there, or gone, is what the operator has done since. */
+#ifndef CONFIG_CONTROL_PLANE_PLANE_FILE_H
+#define CONFIG_CONTROL_PLANE_PLANE_FILE_H
+
+#include "src/config/catalog/change.h"
+#include "src/config/settings/settings.h"
+
+/* Put it into an empty catalog, with all that the files hold which it names.
+ * Its handlers and providers have been made. RC_MALFORMED. */
+int plane_file_read(const struct settings *s,
+                    struct catalog *ret,
+                    struct why *why);
+
+/* Do to the change's catalog what has been done to the file between `before`,
+ * the members that it had (member.h), and `said`; append those that it has now.
+ * What others have changed or taken over does not go with its section. */
+bool plane_file_follow(struct change *c,
+                       struct bytes before,
+                       const struct catalog *said,
+                       struct buffer *ret);
+
+/* Whether `r` is of a kind that merely saving a file must not delete. */
+static inline bool plane_file_is_protected(const struct resource *r)
+{
+    return r->kind == RESOURCE_NAMESPACE || r->kind == RESOURCE_SINK;
+}
+
+/* Before plane_file_follow(): add to `said` every protected resource that it
+ * would delete from `now`, and call `tell` for each. They remain members of the
+ * file, so a later plane_file_follow() without this step deletes them. */
+void plane_file_retain(const struct catalog *now,
+                       struct bytes before,
+                       struct catalog *said,
+                       void (*tell)(const struct resource *r));
+
+#endif

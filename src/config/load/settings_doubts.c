@@ -1,0 +1,253 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* An origin is compared with what browsers send, byte by byte: scheme, host and
+ * a port that is not the scheme's own, in lower case (Fetch standard, "origin
+ * serialisation"). */
+#include "src/config/load/settings_doubts.h"
+
+#include "base/cleanup.h"
+#include "base/input/plain_text.h"
+#include "base/text.h"
+#include "base/texts.h"
+#include "proto/bridge/signature.h"
+#include "src/io/os/file.h"
+#include "src/io/os/machine.h"
+#include "src/node/config/auth_rules.h"
+
+#include <stdio.h>
+
+#define REASON_BYTES_MAX 512
+
+/* Why no page has this origin; NULL: one may. */
+static const char *origin_fault(const char *origin)
+{
+    struct bytes whole = bytes_text(origin);
+    const char *host = strstr(origin, "://");
+
+    if (strcmp(origin, "*") == 0 || strcmp(origin, "null") == 0) {
+        return NULL;
+    }
+    if (host == NULL) {
+        return "an origin must begin with a scheme, such as https://";
+    }
+    host += strlen("://");
+    if (strpbrk(host, "/?#") != NULL) {
+        return "an origin must end with its host or port, without a '/'";
+    }
+    if (strchr(host, '*') != NULL) {
+        return "* matches all origins and cannot be part of an origin";
+    }
+    if (strpbrk(origin, "ABCDEFGHIJKLMNOPQRSTUVWXYZ") != NULL) {
+        return "browsers send origins in lower case";
+    }
+    if ((bytes_starts_with(whole, bytes_text("https:")) &&
+         bytes_ends_with(whole, bytes_text(":443"))) ||
+        (bytes_starts_with(whole, bytes_text("http:")) &&
+         bytes_ends_with(whole, bytes_text(":80")))) {
+        return "browsers omit the scheme's default port";
+    }
+    return NULL;
+}
+
+typedef void doubt_teller(const char *setting, const char *reason);
+
+static void doubt_origins(const char *setting,
+                          const struct texts *origins,
+                          doubt_teller *tell)
+{
+    char reason[REASON_BYTES_MAX];
+
+    for (size_t i = 0; i < origins->count; i++) {
+        const char *fault = origin_fault(origins->items[i]);
+
+        if (fault != NULL) {
+            (void)snprintf(reason,
+                           sizeof(reason),
+                           "the origin '%.200s' can never match: %s",
+                           origins->items[i],
+                           fault);
+            tell(setting, reason);
+        }
+    }
+}
+
+static void doubt_modes(const struct settings *s,
+                        bool is_dev,
+                        doubt_teller *tell)
+{
+    const struct auth_rules *r = s->server.auth;
+    unsigned named = s->auth.connect_modes | s->auth.publish_modes |
+                     s->auth.subscribe_modes | AUTH_BIT(AUTH_API_KEY);
+    unsigned set_up =
+        AUTH_BIT(AUTH_API_KEY) |
+        (s->credentials_file != NULL ? AUTH_BIT(AUTH_AWS_IAM) : 0) |
+        (s->lambda.url != NULL ? AUTH_BIT(AUTH_AWS_LAMBDA) : 0) |
+        (r->certificates.count > 0 ? AUTH_BIT(AUTH_CLIENT_CERTIFICATE) : 0);
+    char reason[REASON_BYTES_MAX];
+
+    for (size_t i = 0; i < s->namespace_count; i++) {
+        named |= s->namespaces[i].rules.publish_modes |
+                 s->namespaces[i].rules.subscribe_modes;
+    }
+    for (size_t i = 0; i < r->provider_count; i++) {
+        set_up |= AUTH_BIT(r->providers[i].mode);
+    }
+    if (is_dev) {
+        named |= set_up & AUTH_BIT(AUTH_AWS_IAM);
+    }
+    for (enum auth_mode mode = 0; mode < AUTH_MODE_COUNT; mode++) {
+        if (((named ^ set_up) & AUTH_BIT(mode)) != 0) {
+            (void)snprintf(
+                reason,
+                sizeof(reason),
+                "%s %s",
+                auth_rules_mode_name(mode),
+                (named & AUTH_BIT(mode)) != 0
+                    ? "is listed as an auth mode but is not configured"
+                    : "is configured but not listed as an auth mode");
+            tell("auth", reason);
+        }
+    }
+    if (s->credentials_file != NULL && file_permits(s->credentials_file, 007)) {
+        tell("auth.iam.credentials_file",
+             "the file is readable by all users; run chmod o= on it");
+    }
+}
+
+/* doubt_backend() reports those with invisible characters. */
+static void doubt_secret_forms(const char *section,
+                               const char *title,
+                               const struct backend_options *o,
+                               doubt_teller *tell)
+{
+    char reason[REASON_BYTES_MAX];
+
+    for (size_t i = 0; i < o->secrets.count; i++) {
+        struct bytes secret = bytes_text(o->secrets.items[i]);
+        const char *warning = signature_secret_valid(secret)
+                                  ? signature_secret_warning(secret)
+                                  : NULL;
+
+        if (warning != NULL && (o->secret_files.count == 0 ||
+                                plain_text_trim(secret).len == secret.len)) {
+            (void)snprintf(reason,
+                           sizeof(reason),
+                           "secret %zu of %s \"%.200s\" %s",
+                           i + 1,
+                           section,
+                           title,
+                           warning);
+            tell(o->secret_files.count > 0 ? "secret_files" : "secrets",
+                 reason);
+        }
+    }
+}
+
+static void doubt_backend(const char *section,
+                          const char *title,
+                          const struct backend_options *o,
+                          doubt_teller *tell)
+{
+    char reason[REASON_BYTES_MAX];
+    struct why why;
+
+    if (backend_check_reserved(o, &why) != 0) {
+        (void)snprintf(
+            reason, sizeof(reason), "%.200s, so it is not sent", why.text);
+        tell(section, reason);
+    }
+    doubt_secret_forms(section, title, o, tell);
+    for (size_t i = 0; o->secret_files.count > 0 && i < o->secrets.count; i++) {
+        struct bytes secret = bytes_text(o->secrets.items[i]);
+
+        if (plain_text_trim(secret).len != secret.len ||
+            bytes_contain_text(secret, "\r")) {
+            (void)snprintf(reason,
+                           sizeof(reason),
+                           "a secret file of %s \"%.200s\" has a byte order "
+                           "mark or other invisible characters, so requests "
+                           "are signed both with and without them; remove them",
+                           section,
+                           title);
+            tell("secret_files", reason);
+            return;
+        }
+    }
+}
+
+static void doubt_backends(const struct settings *s, doubt_teller *tell)
+{
+    char reason[REASON_BYTES_MAX];
+
+    doubt_backend("auth", "lambda", &s->lambda, tell);
+    for (size_t i = 0; i < s->sink_count; i++) {
+        doubt_backend("sink", s->sinks[i].name, &s->sinks[i].backend, tell);
+    }
+    for (size_t i = 0; i < s->function_count; i++) {
+        const struct settings_function *f = &s->functions[i];
+
+        doubt_backend("function", f->name, &f->backend, tell);
+    }
+    for (size_t i = 0; i < s->namespace_count; i++) {
+        const struct server_namespace *n = &s->namespaces[i];
+        AUTO_FREE char *name = texts_string(n->window.name_space);
+
+        if (n->code != NULL && !text_utf8_valid(bytes_text(n->code))) {
+            (void)snprintf(reason,
+                           sizeof(reason),
+                           "the code of namespace \"%s\" is not UTF-8, so its "
+                           "non-ASCII characters are lost; save it as UTF-8",
+                           name);
+            tell("code", reason);
+        }
+        for (size_t k = 0; k < HANDLER_OPERATIONS; k++) {
+            doubt_backend("namespace", name, &n->hooks[k].backend, tell);
+        }
+    }
+}
+
+static void doubt_dns(const char *dns, doubt_teller *tell)
+{
+    if (dns != NULL && dns[0] == '*' && strchr(dns + 2, '.') == NULL) {
+        tell("admin.dns",
+             "TLS clients reject a wildcard directly below a top-level name; "
+             "add a label, as in *.weir.localhost");
+    }
+}
+
+void settings_doubts_tell(const struct settings *s,
+                          bool is_dev,
+                          void (*tell)(const char *setting, const char *reason))
+{
+    char reason[REASON_BYTES_MAX];
+    size_t descriptors;
+    size_t most = machine_connections_max(s->server.shards, &descriptors);
+
+    /* In a cluster, another node may name some. */
+    if (s->issuers.count + s->issuer_files.count == 0 &&
+        s->cluster.listen.host[0] == '\0') {
+        tell("keys.issuers",
+             "no issuer is configured, so no issued API key is accepted; "
+             "create one with 'weir key issuer'");
+    }
+    doubt_origins("cors.allowed_origins", &s->allowed_origins, tell);
+    for (size_t i = 0; i < s->namespace_count; i++) {
+        doubt_origins("origins", &s->namespaces[i].rules.origins, tell);
+    }
+    doubt_modes(s, is_dev, tell);
+    doubt_dns(s->dns, tell);
+    doubt_backends(s, tell);
+    for (size_t i = 0; i < s->from_working_directory.count; i++) {
+        tell(s->from_working_directory.items[i],
+             "its relative path is resolved against the working directory, "
+             "not the configuration file's directory; use an absolute path");
+    }
+    if (s->server.connections_max > most) {
+        (void)snprintf(reason,
+                       sizeof(reason),
+                       "lowered to %zu by the open-file limit of %zu (ulimit "
+                       "-n, LimitNOFILE)",
+                       most,
+                       descriptors);
+        tell("limits.connections_max", reason);
+    }
+}

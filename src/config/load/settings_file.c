@@ -1,0 +1,468 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Walks the items of the file; remembers each setting's line, to tell of
+ * repetitions and of settings that do not go together. */
+#include "src/config/load/settings_file.h"
+
+#include "base/check.h"
+#include "base/cleanup.h"
+#include "base/rc.h"
+#include "base/text.h"
+#include "base/why.h"
+#include "proto/appsync/url.h"
+#include "src/config/load/config_variable.h"
+#include "src/config/load/settings_path.h"
+#include "src/config/settings/config_text.h"
+#include "src/config/settings/settings_auth.h"
+#include "src/config/settings/settings_find.h"
+#include "src/config/settings/settings_table.h"
+#include "src/config/settings/settings_value.h"
+#include "src/io/os/file.h"
+#include "src/io/os/issuer.h"
+#include "src/io/server/server.h"
+#include "src/node/config/sink_options.h"
+
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
+
+#define ENTRIES_MAX 128
+#define NAME_BYTES_MAX 128
+#define LINE_OF_SET UINT_MAX /* the command line's */
+
+/* What a section has interrupted. */
+struct load_outside {
+    const struct settings_table *table;
+    void *target;
+    char section[NAME_BYTES_MAX];
+};
+
+struct load {
+    struct settings *settings;
+    struct load_outside outside[CONFIG_TEXT_DEPTH_MAX];
+    size_t depth;
+    const struct settings_table *table; /* of where the reader is, */
+    void *target;                       /* and what that fills */
+    char section[NAME_BYTES_MAX];       /* "limits." while inside limits */
+    unsigned lines[ENTRIES_MAX]; /* where each entry was set; 0: nowhere */
+    unsigned titled_lines[ENTRIES_MAX];
+    unsigned role_lines[ENTRIES_MAX];
+    unsigned copies_line; /* that wants some of a namespace; 0: none does */
+    unsigned line;        /* that a complaint is about */
+    const char *name;     /* of the file */
+    int rc;               /* of the first fault; 0: there is none yet */
+    struct why faults;    /* one behind the other */
+};
+
+/* What is wrong with one setting hides nothing of the next. */
+static void add_fault(struct load *l, int rc, const struct why *why)
+{
+    const struct why before = l->faults;
+
+    (void)why_set(&l->faults,
+                  rc,
+                  "%s%s%s:%u: %s",
+                  before.text,
+                  l->rc != 0 ? "; " : "",
+                  l->name,
+                  l->line,
+                  why->text);
+    l->rc = l->rc != 0 ? l->rc : rc;
+}
+
+/* The section and the name within, as one dotted name. */
+static int full_name(const struct load *l,
+                     struct bytes name,
+                     char ret[NAME_BYTES_MAX],
+                     struct why *why)
+{
+    size_t len = strlen(l->section);
+
+    if (len + name.len >= NAME_BYTES_MAX) {
+        return why_set(why, RC_TOO_LARGE, "the name is too long");
+    }
+    memcpy(ret, l->section, len);
+    memcpy(ret + len, name.data, name.len);
+    ret[len + name.len] = 0;
+    return 0;
+}
+
+static int assign(const struct settings_entry *entry,
+                  void *target,
+                  struct config_text_item *item,
+                  struct why *why)
+{
+    CLEANUP(buffer_done) struct buffer texts;
+    int rc;
+
+    buffer_init(&texts, CONFIG_VARIABLE_BYTES_MAX);
+    rc = entry->patterns ? 0
+                         : config_variable_replace(
+                               item->values, item->value_count, &texts, why);
+    if (rc != 0) {
+        return rc;
+    }
+    return settings_value_assign(
+        entry, target, item->values, item->value_count, why);
+}
+
+static unsigned *lines_of(struct load *l, const struct settings_table *table)
+{
+    return table == &settings_table_node    ? l->lines
+           : table == &settings_titled_role ? l->role_lines
+                                            : l->titled_lines;
+}
+
+static int take_setting(struct load *l,
+                        struct config_text_item *item,
+                        struct why *why)
+{
+    const struct settings_table *table = l->table;
+    unsigned *lines = lines_of(l, table);
+    char name[NAME_BYTES_MAX];
+    const struct settings_entry *entry;
+    unsigned *line;
+    int rc = full_name(l, item->name, name, why);
+
+    if (rc != 0) {
+        return rc;
+    }
+    entry = settings_find(table, name, why);
+    if (entry == NULL) {
+        return RC_NOT_FOUND;
+    }
+    line = &lines[entry - table->entries];
+    if (*line != 0) {
+        return why_set(
+            why, RC_EXISTS, "%s: already set on line %u", name, *line);
+    }
+    *line = item->line;
+    if (item->is_list && !settings_table_is_list(entry)) {
+        return why_set(
+            why, RC_MALFORMED, "%s: expected one value, not a list", name);
+    }
+    rc = assign(entry, l->target, item, why);
+    if (rc == 0 && settings_path_resolve(l->name, entry, l->target)) {
+        texts_add(&l->settings->from_working_directory, bytes_text(name));
+    }
+    if (table == &settings_titled_namespace && l->copies_line == 0 &&
+        ((struct server_namespace *)l->target)->rules.copies > 1) {
+        l->copies_line = item->line;
+    }
+    return rc == 0 ? 0 : why_wrap(why, rc, "%s", name);
+}
+
+static int open_titled(struct load *l,
+                       const struct settings_table *table,
+                       const struct config_text_item *item,
+                       struct why *why)
+{
+    struct server_namespace *name_space = NULL;
+    struct settings_function *function = NULL;
+    struct sink_options *sink = NULL;
+    int rc;
+
+    if (!item->has_title) {
+        return why_set(why,
+                       RC_MALFORMED,
+                       "a %s needs a name: %s \"default\" { }",
+                       table->of,
+                       table->of);
+    }
+    if (table == &settings_titled_sink) {
+        rc = settings_add_sink(l->settings, item->title, &sink, why);
+        l->target = sink;
+    } else if (table == &settings_titled_function) {
+        rc = settings_add_function(l->settings, item->title, &function, why);
+        l->target = function;
+    } else if (table == &settings_titled_namespace) {
+        rc = settings_add_namespace(l->settings, item->title, &name_space, why);
+        l->target = name_space;
+    } else if (table == &settings_titled_role) {
+        rc = settings_auth_add_role(l->target, item->title, &l->target, why);
+    } else {
+        rc =
+            settings_auth_add(l->settings, table, item->title, &l->target, why);
+    }
+    memset(lines_of(l, table), 0, sizeof(l->titled_lines));
+    l->table = table;
+    l->section[0] = '\0';
+    return rc;
+}
+
+static int open_section(struct load *l,
+                        const struct config_text_item *item,
+                        struct why *why)
+{
+    struct load_outside *outside = &l->outside[l->depth++];
+    char name[NAME_BYTES_MAX];
+    int rc = full_name(l, item->name, name, why);
+
+    check(l->depth <= CONFIG_TEXT_DEPTH_MAX);
+    *outside = (struct load_outside){.table = l->table, .target = l->target};
+    memcpy(outside->section, l->section, sizeof(l->section));
+    if (rc != 0) {
+        return rc;
+    }
+    for (size_t i = 0; settings_titled_all[i] != NULL; i++) {
+        if (l->table == &settings_table_node &&
+            strcmp(name, settings_titled_all[i]->of) == 0) {
+            return open_titled(l, settings_titled_all[i], item, why);
+        }
+    }
+    if (settings_table_has_roles(l->table) &&
+        strcmp(name, settings_titled_role.of) == 0) {
+        return open_titled(l, &settings_titled_role, item, why);
+    }
+    (void)snprintf(l->section, sizeof(l->section), "%.100s.", name);
+    return settings_find_section(
+        l->table, bytes_text(name), item->has_title ? " with a name" : "", why);
+}
+
+static void close_section(struct load *l)
+{
+    const struct load_outside *outside = &l->outside[--l->depth];
+
+    l->table = outside->table;
+    l->target = outside->target;
+    memcpy(l->section, outside->section, sizeof(l->section));
+}
+
+static int take_items(struct load *l, struct bytes text, struct why *why)
+{
+    struct config_text reader;
+    struct config_text_item item;
+    struct why fault;
+    int rc = 0;
+
+    config_text_init(&reader, text);
+    while (rc == 0) {
+        rc = config_text_next(&reader, &item, why);
+        if (rc != 0) {
+            l->line = reader.line;
+            return rc;
+        }
+        l->line = item.line;
+        switch (item.kind) {
+        case CONFIG_TEXT_END:
+            return 0;
+        case CONFIG_TEXT_SETTING:
+            rc = take_setting(l, &item, &fault);
+            if (rc != 0) {
+                add_fault(l, rc, &fault);
+                rc = 0;
+            }
+            break;
+        case CONFIG_TEXT_SECTION:
+            rc = open_section(l, &item, why);
+            break;
+        case CONFIG_TEXT_SECTION_END:
+            close_section(l);
+            break;
+        }
+    }
+    return rc;
+}
+
+/* What the command line says of a setting of the node. */
+static int take_set(struct load *l, const char *text, struct why *why)
+{
+    const struct settings_entry *entry;
+    int rc =
+        settings_find_set(&settings_table_node, l->settings, text, &entry, why);
+
+    l->line = LINE_OF_SET;
+    if (rc == 0) {
+        l->lines[entry - settings_table_node.entries] = LINE_OF_SET;
+    }
+    return rc;
+}
+
+static unsigned line_of(const struct load *l, const char *name)
+{
+    const struct settings_entry *entry =
+        settings_table_find(&settings_table_node, name);
+
+    check(entry != NULL);
+    return l->lines[entry - settings_table_node.entries];
+}
+
+/* A part of a cluster's settings would leave a node silently on its own. */
+static int check_cluster(struct load *l, struct why *why)
+{
+    const struct settings *s = l->settings;
+    const struct {
+        const char *name;
+        bool given;
+    } others[] = {
+        {"cluster.advertise", s->cluster.advertise.host[0] != 0},
+        {"cluster.join", s->cluster_join.count > 0},
+        {"cluster.secret_file", s->cluster_secret_file != NULL},
+        {"cluster.urls", s->cluster_urls.count > 0},
+        {"cluster.may_be_alone", s->cluster.may_be_alone},
+    };
+    struct url url;
+
+    for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
+        if (others[i].given && s->cluster.listen.host[0] == 0) {
+            l->line = line_of(l, others[i].name);
+            return why_set(
+                why, RC_MALFORMED, "%s: needs cluster.listen", others[i].name);
+        }
+    }
+    if (l->copies_line > 0 && s->cluster.listen.host[0] == 0) {
+        l->line = l->copies_line;
+        return why_set(
+            why, RC_MALFORMED, "copies: a value above 1 needs cluster.listen");
+    }
+    l->line = line_of(l, "cluster.listen");
+    if (s->cluster.listen.host[0] != 0 && s->cluster_secret_file == NULL) {
+        return why_set(why,
+                       RC_MALFORMED,
+                       "cluster.listen: needs cluster.secret_file; create a "
+                       "secret with 'weir key secret'");
+    }
+    l->line = line_of(l, "cluster.urls");
+    for (size_t i = 0; i < s->cluster_urls.count; i++) {
+        int rc = url_parse(s->cluster_urls.items[i], &url, why);
+
+        if (rc != 0) {
+            return why_wrap(why, rc, "cluster.urls");
+        }
+    }
+    return 0;
+}
+
+static bool is_dns(const char *dns)
+{
+    char text[ADDRESS_URL_BYTES_MAX];
+    struct url url;
+
+    (void)snprintf(text,
+                   sizeof(text),
+                   "https://%s",
+                   dns + (strncmp(dns, "*.", 2) == 0 ? 2 : 0));
+    return strchr(dns, '/') == NULL && url_parse(text, &url, NULL) == 0;
+}
+
+/* What each setting allows, and the whole does not. */
+static int check_together(struct load *l, struct why *why)
+{
+    const struct settings *s = l->settings;
+    uint8_t key[ISSUER_PUBLIC_BYTES];
+
+    l->line = line_of(l, "listen");
+    if (s->server.listen.host[0] == 0 && s->tls.listen.host[0] == 0) {
+        return why_set(why, RC_MALFORMED, "listen: none requires tls.listen");
+    }
+    l->line = line_of(l, "tls.listen");
+    if (s->tls.listen.host[0] != 0 &&
+        (s->tls.context.certificate_file == NULL ||
+         s->tls.context.key_file == NULL)) {
+        return why_set(
+            why, RC_MALFORMED, "tls.listen: needs tls.certificate and tls.key");
+    }
+    l->line = line_of(l, "admin.dns");
+    if (s->dns != NULL && !is_dns(s->dns)) {
+        return why_set(why,
+                       RC_MALFORMED,
+                       "admin.dns: expected HOST[:PORT] or *.DOMAIN[:PORT]");
+    }
+    l->line = line_of(l, "admin.tls");
+    if (s->server.admin_tls && s->tls.listen.host[0] == 0) {
+        return why_set(why, RC_MALFORMED, "admin.tls: needs tls.listen");
+    }
+    l->line = line_of(l, "websocket.timeout");
+    if (l->line == 0) {
+        l->line = line_of(l, "websocket.keepalive");
+    }
+    if (s->server.limits.keepalive_ms >=
+        s->server.limits.connection_timeout_ms) {
+        return why_set(why,
+                       RC_MALFORMED,
+                       "websocket.timeout: must be longer than "
+                       "websocket.keepalive");
+    }
+    l->line = line_of(l, "keys.issuers");
+    for (size_t i = 0; i < s->issuers.count; i++) {
+        int rc = issuer_parse(bytes_text(s->issuers.items[i]), key, why);
+
+        if (rc != 0) {
+            return why_wrap(why, rc, "keys.issuers: item %zu", i + 1);
+        }
+    }
+    return check_cluster(l, why);
+}
+
+/* The line of the first byte that is not UTF-8's. */
+static unsigned line_of_bad_byte(struct bytes text)
+{
+    struct bytes line;
+    unsigned number = 1;
+
+    while (bytes_split(&text, '\n', &line) && text_utf8_valid(line)) {
+        number++;
+    }
+    return number;
+}
+
+int settings_file_parse(struct settings *s,
+                        const char *name,
+                        struct bytes text,
+                        struct settings_file_sets *sets,
+                        struct why *why)
+{
+    struct load load = {.settings = s,
+                        .table = &settings_table_node,
+                        .target = s,
+                        .name = name};
+    struct server_namespace *added;
+    struct why fault;
+    int rc;
+
+    check(settings_table_node.count <= ENTRIES_MAX);
+    check(settings_titled_namespace.count <= ENTRIES_MAX);
+    if (!text_utf8_valid(text)) {
+        load.line = line_of_bad_byte(text);
+        rc = why_set(&fault, RC_MALFORMED, "not UTF-8 text");
+    } else {
+        rc = take_items(&load, text, &fault);
+    }
+    for (size_t i = 0; rc == 0 && sets != NULL && i < sets->count; i++) {
+        rc = take_set(&load, sets->texts[i], &fault);
+    }
+    if (rc == 0 && load.rc == 0) {
+        rc = check_together(&load, &fault);
+    }
+    if (rc != 0 && load.line == LINE_OF_SET) {
+        sets->wrong = true;
+        return why_set(why, rc, "%s", fault.text);
+    }
+    if (rc != 0) {
+        add_fault(&load, rc, &fault);
+    }
+    if (load.rc != 0) {
+        return why_set(why, load.rc, "%s", load.faults.text);
+    }
+    if (s->namespace_count == 0) {
+        s->namespace_implied = true;
+        check(settings_add_namespace(s, bytes_text("default"), &added, NULL) ==
+              0);
+    }
+    return 0;
+}
+
+int settings_file_read(struct settings *s,
+                       const char *path,
+                       struct settings_file_sets *sets,
+                       struct why *why)
+{
+    CLEANUP(buffer_done) struct buffer text;
+    int rc;
+
+    buffer_init(&text, SETTINGS_FILE_BYTES_MAX);
+    rc = file_read_text(path, &text, why);
+    if (rc != 0) {
+        return rc;
+    }
+    return settings_file_parse(s, path, buffer_view(&text), sets, why);
+}

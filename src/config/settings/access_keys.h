@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* An AWS shared credentials file as the node's access keys (doc/auth.md): a
+ * profile is a key, and names that begin with weir_ say what it may do. */
+#ifndef CONFIG_SETTINGS_ACCESS_KEYS_H
+#define CONFIG_SETTINGS_ACCESS_KEYS_H
+
+#include "base/bytes.h"
+#include "base/why.h"
+#include "src/node/config/auth_rules.h"
+
+#define ACCESS_KEYS_BYTES_MAX ((size_t)1 << 20)
+
+/* Secrets are views of `text`. RC_MALFORMED, with a sentence that has the line
+ * and nothing of what stands there. */
+int access_keys_parse(struct bytes text,
+                      struct auth_accounts *ret,
+                      struct why *why);
+
+#endif

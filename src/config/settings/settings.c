@@ -1,0 +1,185 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Everything but the namespaces is done by the table. */
+#include "src/config/settings/settings.h"
+
+#include "base/alloc.h"
+#include "base/rc.h"
+#include "proto/appsync/channel_name.h"
+#include "src/config/settings/settings_value.h"
+#include "src/node/config/handler.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+void settings_init(struct settings *s)
+{
+    memset(s, 0, sizeof(*s));
+    settings_value_begin(&settings_table_node, s);
+    s->server.auth = auth_rules_new();
+}
+
+void settings_remove_namespace(struct settings *s, struct server_namespace *n)
+{
+    settings_value_free(&settings_titled_namespace, n);
+    handler_unref(n->rules.handler);
+    free(n->code);
+    free((void *)(uintptr_t)n->window.name_space.data);
+    *n = s->namespaces[--s->namespace_count];
+}
+
+void settings_done(struct settings *s)
+{
+    settings_value_free(&settings_table_node, s);
+    while (s->namespace_count > 0) {
+        settings_remove_namespace(s, s->namespaces);
+    }
+    for (size_t i = 0; i < s->function_count; i++) {
+        settings_value_free(&settings_titled_function, &s->functions[i]);
+        free(s->functions[i].name);
+    }
+    for (size_t i = 0; i < s->sink_count; i++) {
+        sink_options_done(&s->sinks[i]);
+    }
+    auth_rules_unref(s->server.auth);
+    texts_done(&s->from_working_directory);
+    free(s->functions);
+    free(s->sinks);
+    free(s->namespaces);
+    memset(s, 0, sizeof(*s));
+}
+
+static bool is_namespace(struct bytes name)
+{
+    struct channel_name channel;
+
+    return channel_name_parse(name, &channel) == 0 &&
+           channel.namespace_len == name.len;
+}
+
+struct server_namespace *settings_namespace(const struct settings *s,
+                                            struct bytes name)
+{
+    for (size_t i = 0; i < s->namespace_count; i++) {
+        if (bytes_equal(name, s->namespaces[i].window.name_space)) {
+            return &s->namespaces[i];
+        }
+    }
+    return NULL;
+}
+
+static int check_name(const struct settings *s,
+                      struct bytes name,
+                      struct why *why)
+{
+    if (!is_namespace(name)) {
+        return why_set(why,
+                       RC_MALFORMED,
+                       "'%.*s' is not a valid namespace name: use 1 to 50 "
+                       "letters, digits and '-', with no '-' at either end",
+                       (int)(name.len > 100 ? 100 : name.len),
+                       (const char *)name.data);
+    }
+    if (settings_namespace(s, name) != NULL) {
+        return why_set(why,
+                       RC_EXISTS,
+                       "namespace '%.*s' is defined twice",
+                       (int)name.len,
+                       (const char *)name.data);
+    }
+    if (s->namespace_count == NAMESPACE_COUNT_MAX) {
+        return why_set(
+            why, RC_TOO_LARGE, "more than %d namespaces", NAMESPACE_COUNT_MAX);
+    }
+    return 0;
+}
+
+int settings_add_namespace(struct settings *s,
+                           struct bytes name,
+                           struct server_namespace **ret,
+                           struct why *why)
+{
+    struct server_namespace *added;
+    struct buffer text;
+    int rc = check_name(s, name, why);
+
+    if (rc != 0) {
+        return rc;
+    }
+    s->namespaces =
+        alloc_resize(s->namespaces, (s->namespace_count + 1) * sizeof(*added));
+    added = &s->namespaces[s->namespace_count++];
+    memset(added, 0, sizeof(*added));
+    buffer_init(&text, CHANNEL_NAME_NAMESPACE_BYTES_MAX);
+    if (s->api[0] != '\0') {
+        buffer_printf(&text, "%s.", s->api);
+    }
+    buffer_append(&text, name);
+    added->window.name_space = buffer_view(&text);
+    settings_value_begin(&settings_titled_namespace, added);
+    *ret = added;
+    return 0;
+}
+
+int settings_add_function(struct settings *s,
+                          struct bytes name,
+                          struct settings_function **ret,
+                          struct why *why)
+{
+    for (size_t i = 0; i < s->function_count; i++) {
+        if (i + 1 == SETTINGS_FUNCTIONS_MAX ||
+            bytes_equal_text(name, s->functions[i].name)) {
+            return why_set(why,
+                           RC_EXISTS,
+                           "the function is defined twice, or there are too "
+                           "many functions");
+        }
+    }
+    s->functions =
+        alloc_resize(s->functions, (s->function_count + 1) * sizeof(**ret));
+    *ret = &s->functions[s->function_count++];
+    **ret = (struct settings_function){.name = texts_string(name)};
+    settings_value_begin(&settings_titled_function, *ret);
+    return 0;
+}
+
+int settings_add_sink(struct settings *s,
+                      struct bytes name,
+                      struct sink_options **ret,
+                      struct why *why)
+{
+    struct sink_options sink = {0};
+    int rc = sink_options_name(&sink, name, why);
+
+    for (size_t i = 0; rc == 0 && i < s->sink_count; i++) {
+        if (strcmp(sink.name, s->sinks[i].name) == 0) {
+            rc = why_set(
+                why, RC_EXISTS, "sink '%s' is defined twice", sink.name);
+        }
+    }
+    if (rc == 0 && s->sink_count == SINK_COUNT_MAX) {
+        rc = why_set(why, RC_TOO_LARGE, "more than %d sinks", SINK_COUNT_MAX);
+    }
+    if (rc == 0) {
+        settings_value_begin(&settings_titled_sink, &sink);
+        s->sinks = alloc_resize(s->sinks, (s->sink_count + 1) * sizeof(sink));
+        *ret = &s->sinks[s->sink_count++];
+        **ret = sink;
+    }
+    return rc;
+}
+
+void settings_keep(struct settings *next,
+                   const struct settings *now,
+                   struct buffer *ret_names)
+{
+    const struct settings_table *table = &settings_table_node;
+
+    for (size_t i = 0; i < table->count; i++) {
+        const struct settings_entry *entry = &table->entries[i];
+
+        if (!entry->again && settings_value_keep(entry, next, now)) {
+            buffer_text(ret_names, entry->name);
+            buffer_text(ret_names, " ");
+        }
+    }
+}

@@ -1,0 +1,94 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The settings of a node. What the server is to know stands in the very
+ * structures that it is handed: a new setting is a field there and a row of
+ * src/config/settings/settings_table.c. */
+#ifndef CONFIG_SETTINGS_SETTINGS_H
+#define CONFIG_SETTINGS_SETTINGS_H
+
+#include "base/buffer.h"
+#include "base/texts.h"
+#include "base/why.h"
+#include "src/config/settings/settings_table.h"
+#include "src/io/os/logger.h"
+#include "src/io/server/server.h"
+#include "src/node/common/backend.h"
+#include "src/node/config/auth_rules.h"
+#include "src/node/config/sink_options.h"
+
+#define SETTINGS_FUNCTIONS_MAX 256
+
+/* What stands in for a Lambda function. */
+struct settings_function {
+    char *name; /* or its ARN */
+    struct backend_options backend;
+};
+
+/* Of a file; and of one API of the catalog, those that an API has. */
+struct settings {
+    char api[API_ID_LEN + 1];      /* "": the default one */
+    struct server_options server;  /* but what `weir serve` adds */
+    struct server_tls tls;         /* listen.host "": none */
+    struct server_cluster cluster; /* listen.host "": a node on its own */
+    enum logger_level log_level;
+    bool watch_files;
+    const char *dns;
+    const char *dns_domain; /* of APIs without `dns`; set by --dev */
+    bool keys_select_api;   /* see api_choice.h; set by --dev */
+    struct texts allowed_origins;
+    struct texts hosts;
+    struct texts proxies;
+    struct auth_options auth; /* these make `server.auth` (settings_auth.h) */
+    struct backend_options lambda;
+    const char *lambda_token;
+    bool lambda_unknown; /* it is a function whose URL is not known */
+    const char *credentials_file;
+    struct texts issuers;      /* checked: issuer_parse() */
+    struct texts issuer_files; /* not read yet */
+    struct texts cluster_join; /* HOST:PORT, not read yet */
+    struct texts cluster_urls;
+    const char *cluster_secret_file;
+    struct server_namespace *namespaces; /* their names are scoped */
+    size_t namespace_count;
+    bool namespace_implied; /* the file has named none */
+    struct settings_function *functions;
+    size_t function_count;
+    struct sink_options *sinks;
+    size_t sink_count;
+    struct texts from_working_directory; /* settings: see settings_path.h */
+};
+
+/* Everything as when nobody says; no namespace. */
+void settings_init(struct settings *s);
+void settings_done(struct settings *s); /* accepts a zeroed one */
+
+/* Add a namespace with the settings it has when nobody says; borrowed until
+ * the next is added. RC_MALFORMED: not a name; RC_EXISTS; RC_TOO_LARGE. */
+int settings_add_namespace(struct settings *s,
+                           struct bytes name,
+                           struct server_namespace **ret,
+                           struct why *why);
+
+void settings_remove_namespace(struct settings *s, struct server_namespace *n);
+
+/* The same with a function, and with a sink. */
+int settings_add_function(struct settings *s,
+                          struct bytes name,
+                          struct settings_function **ret,
+                          struct why *why);
+int settings_add_sink(struct settings *s,
+                      struct bytes name,
+                      struct sink_options **ret,
+                      struct why *why);
+
+/* The namespace of that scoped name; NULL: there is none. */
+struct server_namespace *settings_namespace(const struct settings *s,
+                                            struct bytes name);
+
+/* Before `next` takes the place of `now` while the node runs: what is not read
+ * again stays as it is. Append the names of those that are others in `next`,
+ * with a space behind each. */
+void settings_keep(struct settings *next,
+                   const struct settings *now,
+                   struct buffer *ret_names);
+
+#endif

@@ -1,0 +1,412 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Values go through settings_value.h, as the words of a file do. */
+#include "src/config/settings/settings_json.h"
+
+#include "base/alloc.h"
+#include "base/check.h"
+#include "base/cleanup.h"
+#include "base/input/meant.h"
+#include "proto/json/json_edit.h"
+#include "proto/json/json_value.h"
+#include "src/config/settings/settings_auth.h"
+#include "src/config/settings/settings_find.h"
+#include "src/config/settings/settings_value.h"
+
+#include <stdio.h>
+
+#define NAME_BYTES_MAX 128
+#define TAG_PREFIX "weir:"
+#define SHORT_NAME_LEN 5 /* a typo makes another word: weir-node, weir-code */
+#define VALUE_BYTES_MAX ((size_t)2 << 20)
+
+static const struct settings_table *table_of(enum auth_mode mode)
+{
+    return mode == AUTH_OPENID_CONNECT ? &settings_titled_oidc
+                                       : &settings_titled_user_pool;
+}
+
+static bool is_jwks(const struct settings_entry *entry)
+{
+    return strcmp(entry->name, "jwks") == 0;
+}
+
+/* NULL: there is none that the catalog can have. */
+static const struct settings_entry *find(const struct settings_table *table,
+                                         const char *name,
+                                         struct why *why)
+{
+    const struct settings_entry *entry = settings_find(table, name, why);
+
+    if (entry != NULL && entry->instead != NULL) {
+        (void)why_set(why,
+                      RC_MALFORMED,
+                      "%s: allowed only in a configuration file; use %s",
+                      name,
+                      entry->instead);
+        return NULL;
+    }
+    if (entry != NULL && table == &settings_table_node &&
+        entry->scope == SETTINGS_OF_NODE) {
+        (void)why_set(
+            why,
+            RC_MALFORMED,
+            "%s: is a per-node setting; set it in the configuration file",
+            name);
+        return NULL;
+    }
+    return entry;
+}
+
+/* False: it is no text, number or truth. */
+static bool add_word(struct bytes value, struct texts *words)
+{
+    AUTO_FREE char *text = json_value_word(value);
+
+    if (text != NULL) {
+        texts_add(words, bytes_text(text));
+    }
+    return text != NULL;
+}
+
+static int assign(const struct settings_entry *entry,
+                  struct bytes value,
+                  void *target,
+                  struct why *why)
+{
+    struct bytes values[SETTINGS_LIST_MAX + 1];
+    CLEANUP(texts_done) struct texts words = {0};
+    struct json j;
+    bool list = settings_table_is_list(entry) &&
+                json_value_open(&j, value, JSON_ARRAY_BEGIN);
+    bool good = list || add_word(value, &words);
+
+    while (list && good && words.count <= SETTINGS_LIST_MAX &&
+           json_value_item(&j, &value)) {
+        good = add_word(value, &words);
+    }
+    for (size_t i = 0; i < words.count; i++) {
+        values[i] = bytes_text(words.items[i]);
+    }
+    return good ? settings_value_assign(entry, target, values, words.count, why)
+                : why_set(why,
+                          RC_MALFORMED,
+                          "expected a string, a number or a boolean");
+}
+
+static int assign_keys(const struct settings_entry *entry,
+                       struct bytes value,
+                       struct auth_provider *p,
+                       struct why *why)
+{
+    bool carried = json_value_type(value) == JSON_OBJECT_BEGIN;
+    int rc = assign(entry, carried ? bytes_text("\"jwks\"") : value, p, why);
+
+    free(p->jwks_text);
+    p->jwks_text = carried ? texts_string(value) : NULL;
+    return rc != 0 || carried || backend_url_valid(p->jwks)
+               ? rc
+               : why_set(why, RC_MALFORMED, "expected a URL or a JWK Set");
+}
+
+static int read_provider(struct settings *s,
+                         const struct settings_table *table,
+                         const char *title,
+                         struct bytes object,
+                         struct why *why)
+{
+    const struct auth_rules *r = s->server.auth;
+    void *provider = NULL;
+    int rc = 0;
+
+    for (size_t i = 0; i < r->provider_count; i++) {
+        if (table_of(r->providers[i].mode) == table &&
+            strcmp(r->providers[i].name, title) == 0) {
+            provider = &r->providers[i];
+        }
+    }
+    if (provider == NULL) {
+        rc = settings_auth_add(s, table, bytes_text(title), &provider, why);
+    }
+    return rc != 0 ? rc : settings_json_read(table, "", object, provider, why);
+}
+
+static int read_providers(struct settings *s,
+                          const struct settings_table *table,
+                          struct bytes object,
+                          struct why *why)
+{
+    struct json_token name;
+    struct bytes value;
+    struct json j;
+
+    (void)json_value_open(&j, object, JSON_OBJECT_BEGIN);
+    while (json_value_member(&j, &name, &value)) {
+        AUTO_FREE char *title = json_value_name(name);
+        int rc = read_provider(s, table, title, value, why);
+
+        if (rc != 0) {
+            return why_wrap(why, rc, "%s \"%.200s\"", table->of, title);
+        }
+    }
+    return 0;
+}
+
+static int read_roles(struct auth_provider *p,
+                      struct bytes object,
+                      struct why *why)
+{
+    struct json_token name;
+    struct bytes value;
+    struct json j;
+
+    if (!json_value_open(&j, object, JSON_OBJECT_BEGIN)) {
+        return why_set(
+            why, RC_MALFORMED, "role: expected an object of roles by name");
+    }
+    while (json_value_member(&j, &name, &value)) {
+        AUTO_FREE char *title = json_value_name(name);
+        void *role;
+        int rc = settings_auth_add_role(p, bytes_text(title), &role, why);
+
+        if (rc != 0) {
+            return rc;
+        }
+        rc = settings_json_read(&settings_titled_role, "", value, role, why);
+        if (rc != 0) {
+            return why_wrap(why, rc, "role \"%.200s\"", title);
+        }
+    }
+    return 0;
+}
+
+static int read_member(const struct settings_table *table,
+                       const char *name,
+                       struct bytes value,
+                       void *target,
+                       struct why *why)
+{
+    const struct settings_entry *entry;
+    char section[NAME_BYTES_MAX + 1];
+    int rc;
+
+    if (settings_table_has_roles(table) &&
+        strcmp(name, settings_titled_role.of) == 0) {
+        return read_roles(target, value, why);
+    }
+    if (json_value_type(value) == JSON_OBJECT_BEGIN &&
+        settings_table_find(table, name) == NULL) {
+        bool oidc = strcmp(name, settings_titled_oidc.of) == 0;
+
+        if (table == &settings_table_node &&
+            (oidc || strcmp(name, settings_titled_user_pool.of) == 0)) {
+            return read_providers(target,
+                                  oidc ? &settings_titled_oidc
+                                       : &settings_titled_user_pool,
+                                  value,
+                                  why);
+        }
+        (void)snprintf(section, sizeof(section), "%s.", name);
+        return settings_json_read(table, section, value, target, why);
+    }
+    entry = find(table, name, why);
+    if (entry == NULL) {
+        return RC_MALFORMED;
+    }
+    rc = is_jwks(entry) ? assign_keys(entry, value, target, why)
+                        : assign(entry, value, target, why);
+    return rc == 0 ? 0 : why_wrap(why, rc, "%s", name);
+}
+
+int settings_json_read(const struct settings_table *table,
+                       const char *section,
+                       struct bytes object,
+                       void *target,
+                       struct why *why)
+{
+    struct json_token token;
+    struct bytes value;
+    struct json j;
+    int rc = 0;
+
+    if (!json_value_open(&j, object, JSON_OBJECT_BEGIN)) {
+        return object.len == 0
+                   ? 0
+                   : why_set(why, RC_MALFORMED, "expected an object");
+    }
+    while (rc == 0 && json_value_member(&j, &token, &value)) {
+        AUTO_FREE char *own = json_value_name(token);
+        char name[NAME_BYTES_MAX];
+
+        (void)snprintf(name, sizeof(name), "%s%s", section, own);
+        rc = read_member(table, name, value, target, why);
+    }
+    return rc == 0 ? 0 : RC_MALFORMED;
+}
+
+int settings_json_tags(const struct settings_table *table,
+                       struct bytes tags,
+                       void *target,
+                       struct why *why)
+{
+    struct json_token token;
+    struct bytes value;
+    struct json j;
+    bool any = json_value_open(&j, tags, JSON_OBJECT_BEGIN);
+
+    while (any && json_value_member(&j, &token, &value)) {
+        AUTO_FREE char *name = json_value_name(token);
+        AUTO_FREE char *text = json_value_string(value);
+        const struct settings_entry *entry;
+
+        if (strncmp(name, TAG_PREFIX, strlen(TAG_PREFIX)) != 0 ||
+            text == NULL) {
+            continue;
+        }
+        entry = find(table, name + strlen(TAG_PREFIX), why);
+        if (entry == NULL || settings_value_assign_text(
+                                 entry, target, bytes_text(text), why) != 0) {
+            return why_wrap(why, RC_MALFORMED, "tag %s", name);
+        }
+    }
+    return 0;
+}
+
+int settings_json_check_tag(const struct settings_table *table,
+                            const char *name,
+                            struct why *why)
+{
+    const char *word = name + strspn(name, " ");
+    size_t len = strcspn(word, MEANT_SEPARATORS);
+    bool is_weir = len >= 4 && bytes_equal_nocase(bytes_of(word, 4), "weir");
+    const char *rest = is_weir && len > 4 /* as in weirAgeMax */
+                           ? word + 4
+                           : word + len + (word[len] != '\0');
+
+    if (strncmp(name, TAG_PREFIX, strlen(TAG_PREFIX)) == 0 ||
+        !(is_weir || meant_is_near(bytes_of(word, len), "weir"))) {
+        return 0;
+    }
+    for (size_t i = 0; i < table->count; i++) {
+        const char *known = table->entries[i].name;
+
+        if (strlen(known) <= SHORT_NAME_LEN
+                ? strcasecmp(rest, known) == 0
+                : meant_is_near(bytes_text(rest), known)) {
+            return why_set(
+                why, RC_MALFORMED, "did you mean '" TAG_PREFIX "%s'?", known);
+        }
+    }
+    return is_weir && word[4] == ':'
+               ? why_set(why,
+                         RC_MALFORMED,
+                         "a setting's tag begins with '" TAG_PREFIX
+                         "', in lower case")
+               : 0;
+}
+
+/* Nothing, where it is not set. */
+static void print_value(const struct settings_entry *entry,
+                        const void *target,
+                        struct buffer *out)
+{
+    const void *field = (const char *)target + entry->offset;
+    const struct auth_provider *provider = target;
+    char text[SETTINGS_VALUE_BYTES_MAX];
+    struct bytes word;
+
+    if (is_jwks(entry) && provider->jwks_text != NULL) {
+        json_edit_compact(bytes_text(provider->jwks_text), out);
+    } else if (entry->type == SETTINGS_TEXT) {
+        if (*(const char *const *)field != NULL) {
+            json_value_quote(bytes_text(*(const char *const *)field), out);
+        }
+    } else if (entry->type == SETTINGS_LIST) {
+        if (texts_given(field)) {
+            json_edit_texts(out, field);
+        }
+    } else if (entry->type == SETTINGS_BOOL) {
+        buffer_text(out, *(const bool *)field ? "true" : "false");
+    } else if (entry->type == SETTINGS_CHOICE) {
+        struct bytes rest = bytes_text(entry->choices);
+
+        for (uint64_t i = 0; i <= settings_value_number(entry, target); i++) {
+            check(bytes_split(&rest, ' ', &word));
+        }
+        json_value_quote(word, out);
+    } else {
+        settings_value_print(entry, settings_value_number(entry, target), text);
+        json_value_quote(bytes_text(text), out);
+    }
+}
+
+static void print_providers(const struct auth_rules *r,
+                            enum auth_mode mode,
+                            struct buffer *out)
+{
+    bool any = false;
+
+    for (size_t i = 0; i < r->provider_count; i++) {
+        if (r->providers[i].mode != mode) {
+            continue;
+        }
+        if (!any) {
+            json_edit_value(out, table_of(mode)->of, bytes_text("{"));
+            any = true;
+        }
+        json_edit_name(out, bytes_text(r->providers[i].name));
+        settings_json_print(table_of(mode), &r->providers[i], out);
+    }
+    buffer_text(out, any ? "}" : "");
+}
+
+static void print_roles(const struct auth_provider *p, struct buffer *out)
+{
+    if (p->role_count == 0) {
+        return;
+    }
+    json_edit_value(out, settings_titled_role.of, bytes_text("{"));
+    for (size_t i = 0; i < p->role_count; i++) {
+        json_edit_name(out, bytes_text(p->roles[i].name));
+        settings_json_print(&settings_titled_role, &p->roles[i], out);
+    }
+    buffer_u8(out, '}');
+}
+
+void settings_json_print(const struct settings_table *table,
+                         const void *target,
+                         struct buffer *out)
+{
+    AUTO_FREE void *initial =
+        alloc_zero(sizeof(struct settings)); /* the largest */
+    bool of_node = table == &settings_table_node;
+
+    settings_value_begin(table, initial);
+    buffer_u8(out, '{');
+    for (size_t i = 0; i < table->count; i++) {
+        const struct settings_entry *entry = &table->entries[i];
+        CLEANUP(buffer_wipe) struct buffer value;
+        CLEANUP(buffer_done) struct buffer usual;
+
+        buffer_init(&value, VALUE_BYTES_MAX);
+        buffer_init(&usual, VALUE_BYTES_MAX);
+        if (entry->instead == NULL &&
+            (!of_node || entry->scope == SETTINGS_OF_API)) {
+            print_value(entry, target, &value);
+            print_value(entry, initial, &usual);
+        }
+        if (!bytes_equal(buffer_view(&value), buffer_view(&usual))) {
+            json_edit_value(out, entry->name, buffer_view(&value));
+        }
+    }
+    if (of_node) {
+        const struct auth_rules *r =
+            ((const struct settings *)target)->server.auth;
+
+        print_providers(r, AUTH_OPENID_CONNECT, out);
+        print_providers(r, AUTH_AMAZON_COGNITO_USER_POOLS, out);
+    } else if (settings_table_has_roles(table)) {
+        print_roles(target, out);
+    }
+    buffer_u8(out, '}');
+    settings_value_free(table, initial);
+}

@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Settings as the catalog has them: a JSON object, by their dotted names.
+ *
+ *     {"age_max":"1h","on_publish.fail":"open",
+ *      "auth.oidc":{"main":{"issuer":"shop","jwks":{"keys":[...]}}}}
+ *
+ * Numbers and truths may stand without quotes, and a section as an object. None
+ * names a file, which would be another on each node, and is not for whoever
+ * sends them to read: `jwks` is a URL, or the keys. */
+#ifndef CONFIG_SETTINGS_SETTINGS_JSON_H
+#define CONFIG_SETTINGS_SETTINGS_JSON_H
+
+#include "base/buffer.h"
+#include "base/why.h"
+#include "src/config/settings/settings.h"
+
+/* Set in `target` what `object`, which need not be there, says, with `section`
+ * before each name. Of struct settings, only what an API may say. A provider
+ * that is there already is changed. RC_MALFORMED, with the setting's name. */
+int settings_json_read(const struct settings_table *table,
+                       const char *section,
+                       struct bytes object,
+                       void *target,
+                       struct why *why);
+
+/* The same with AWS's tags, of which "weir:NAME" is a setting, its value as on
+ * a command line. */
+int settings_json_tags(const struct settings_table *table,
+                       struct bytes tags,
+                       void *target,
+                       struct why *why);
+
+/* RC_MALFORMED for a tag that is no "weir:NAME" but was evidently meant as one.
+ * For new tags only: a stored resource with such a tag must keep working. */
+int settings_json_check_tag(const struct settings_table *table,
+                            const char *name,
+                            struct why *why);
+
+/* Append the object of all that is not as when nobody says. Of struct settings,
+ * only what is the API's. */
+void settings_json_print(const struct settings_table *table,
+                         const void *target,
+                         struct buffer *out);
+
+#endif

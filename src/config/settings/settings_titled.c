@@ -1,0 +1,318 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The rows of sections that have a title. */
+#include "base/event/event.h"
+#include "proto/auth/jwt_secret.h"
+#include "proto/bridge/webhook.h"
+#include "src/config/settings/settings_rows.h"
+#include "src/config/settings/settings_table.h"
+#include "src/io/server/server.h"
+#include "src/node/config/auth_rules.h"
+#include "src/node/config/namespace.h"
+#include "src/node/config/sink_options.h"
+#include "src/node/fanout/subscription.h"
+
+/* clang-format off */
+#define HOOK(in, h) \
+    BACKEND(in, h.backend, "256", AGAIN), \
+    CHOICE(in "invoke", h.invoke, "request_response", \
+           "request_response event", \
+           "With request_response, the backend's response decides the " \
+           "request. With event, the backend is only notified.", \
+           AGAIN), \
+    CHOICE(in "fail", h.fail, "closed", "closed open", \
+           "Whether to refuse (closed) or allow (open) a request when the " \
+           "handler returns no usable response.", AGAIN), \
+    BOOL(in "idempotent", h.backend.idempotent, "false", \
+         "Retry once if the connection broke after the request may have " \
+         "reached the backend.", AGAIN), \
+    TEXT(in "channel", h.channel, "", \
+         "Channel on which the code's PutEvents entries are published as " \
+         "CloudEvents, for a sink to deliver.", AGAIN)
+
+#define OWNER struct server_namespace
+static const struct settings_entry namespace_entries[] = {
+    CHOICE("durability", rules.durability, "quorum", "quorum disk memory",
+           "When a publish is acknowledged. With quorum, after it is synced to "
+           "disk on as many nodes as copies requires. With disk, after it is "
+           "synced on this node; on a standalone node this equals quorum. With "
+           "memory, before it is synced, so a crash can lose acknowledged "
+           "events that no subscriber has seen.",
+           AGAIN),
+    NUMBER("copies", rules.copies, "0", 0, EVENT_COPIES_MAX,
+           "Number of nodes in a quorum; 0 means cluster.copies.",
+           AGAIN),
+    BOOL("history", rules.history, "true",
+         "Retain events for history and replay. If false, events are kept only "
+         "for live delivery, and a slow subscriber is told of a gap.",
+         AGAIN),
+    DURATION("age_max", window.age_max_ms, "24h", 0, 3650 * DAY,
+             "Retention time, also limited by log.age_max; 0 is the same as "
+             "history = false.",
+             AGAIN),
+    NUMBER("events_max", window.channel.events_max, "1000000", 0, 1000000000,
+           "Number of newest events retained per channel; 0 is the same as "
+           "history = false.",
+           AGAIN),
+    SIZE("bytes_max", window.channel.bytes_max, "1G", 0, 16 * 1024 * G,
+         "Bytes of newest events retained per channel, as stored on disk; 0 is "
+         "the same as history = false.",
+         AGAIN),
+    NUMBER("log_share", window.channel.share, "1", 1, 1000,
+           "Weight of this namespace in a full log. The namespace that uses "
+           "the most space relative to its weight loses its oldest events "
+           "first.",
+           AGAIN),
+    DURATION("replay", rules.replay_ms, "0", 0, 1 * DAY,
+             "History, in whole seconds, replayed to a new WebSocket "
+             "subscription that requests neither replay nor cursors, as AWS "
+             "clients do; 0 disables it.",
+             AGAIN),
+    DURATION("resume", rules.resume_ms, "10min", 0, NAMESPACE_RESUME_MS_MAX,
+             "How long after a disconnect a WebSocket subscription without "
+             "cursors can continue where it stopped, by subscribing with the "
+             "same UUID as its id, as aws-amplify does; it needs history, "
+             "and 0 turns it off.",
+             AGAIN),
+    MODES("publish_auth", rules.publish_modes, "",
+          "Auth modes for publishing; overrides auth.publish.", AGAIN,
+          INSTEAD("publishAuthModes")),
+    MODES("subscribe_auth", rules.subscribe_modes, "",
+          "Auth modes for reading; overrides auth.subscribe.", AGAIN,
+          INSTEAD("subscribeAuthModes")),
+    CHOICE("wildcard", rules.wildcard, "allow", "allow deny",
+           "Whether clients may read channels by wildcard.", AGAIN),
+    LIST("origins", rules.origins, "", SETTINGS_LIST_MAX,
+         "Web origins that may use this namespace; overrides "
+         "cors.allowed_origins.", AGAIN, OPTIONAL),
+    NUMBER("events_per_second", rules.rates.events_per_s, "0", 0, 1000000000,
+           "Events per second that all clients together may publish to the "
+           "namespace on this node; 0 means no limit.", AGAIN),
+    SIZE("bytes_per_second", rules.rates.bytes_per_s, "0", 0, 8 * G,
+         "Bytes per second that all clients together may publish to the "
+         "namespace on this node; 0 means no limit.", AGAIN),
+    SIZE("log_bytes_max", rules.log_bytes_max, "0", 0, 16 * 1024 * G,
+         "Disk quota of the namespace. Events count until log.age_max, and "
+         "publishes above the quota are refused; 0 means no limit.", AGAIN),
+    NUMBER("channels_max", rules.channels_max, "0", 0, 1000000000,
+           "Maximum number of channels with events on disk; 0 means no "
+           "limit.", AGAIN),
+    BOOL("presence", rules.presence, "false",
+         "Enable presence, which lets subscribers see who else is on a "
+         "channel.",
+         AGAIN),
+    BOOL("presence_events", rules.presence_events, "false",
+         "Only for the namespace weir: publish joins and leaves on "
+         "/weir/presence, even if no sink names that channel.", AGAIN),
+    DURATION("presence_grace", rules.presence_grace_ms, "5s", 0,
+             10 * MINUTE,
+             "How long a member with an id stays present after its connection "
+             "closes.", AGAIN),
+    NUMBER("presence_members_max", rules.presence_members_max, "100", 0,
+           NAMESPACE_MEMBERS_MAX,
+           "Maximum number of members listed for a channel. Above it, only the "
+           "count is reported.",
+           AGAIN),
+    PATH("code", code_file, "",
+         "APPSYNC_JS file that exports onPublish, onSubscribe or both. "
+         "Requires the weir-js program.", AGAIN, INSTEAD("codeHandlers")),
+    BOOL("any_syntax", any_syntax, "false",
+         "Allow JavaScript syntax that AWS rejects, and raise the code size "
+         "limit from 32K to 1M.", AGAIN),
+    SIZE("handler_queue_bytes_max", handler_queue_bytes_max, "32M", 64 * K,
+         64 * G,
+         "Maximum bytes of requests waiting for the namespace's handlers. "
+         "Further requests are refused as busy.", AGAIN),
+    HOOK("on_publish.", hooks[HANDLER_PUBLISH]),
+    HOOK("on_subscribe.", hooks[HANDLER_SUBSCRIBE]),
+};
+#undef OWNER
+
+#define OWNER struct sink_options
+static const struct settings_entry sink_entries[] = {
+    LIST("channels", channels, "", SUBSCRIPTION_PATTERNS_MAX,
+         "Channels and patterns whose events the sink delivers.", AGAIN),
+    TEXT("api", api, "",
+         "ID of the API that the channels belong to. Defaults to the default "
+         "API.", AGAIN,
+         INSTEAD("ApiId")),
+    BACKEND("", backend, "8", AGAIN),
+    CHOICE("format", format, "json", WEBHOOK_FORMATS,
+           "Request body format. With cloudevents and cloudevents_binary, each "
+           "request has one event.", AGAIN),
+    TEXT("since", since, "",
+         "Start time of a new sink, such as 2026-01-31T12:00:00Z. If not set, "
+         "a sink defined in a file starts with all retained events.",
+         AGAIN),
+    NUMBER("batch_events_max", batch_events_max, "100", 1,
+           SINK_BATCH_EVENTS_MAX,
+           "Maximum number of events per request.", AGAIN),
+    SIZE("batch_bytes_max", batch_bytes_max, "96K", 1 * K,
+         SINK_BATCH_BYTES_MAX,
+         "Maximum body size, unless a single event is larger.", AGAIN),
+    DURATION("batch_wait", batch_wait_ms, "10ms", 0, SINK_WAIT_MS_MAX,
+             "How long an event waits for more events to fill a batch.", AGAIN),
+    DURATION("retry_min", retry_min_ms, "250ms", 1, SINK_WAIT_MS_MAX,
+             "Delay before the first retry. It doubles with each retry, and "
+             "random jitter shortens it by up to half.", AGAIN),
+    DURATION("retry_max", retry_max_ms, "30s", 1, SINK_WAIT_MS_MAX,
+             "Maximum delay between retries.", AGAIN),
+    NUMBER("tries_max", tries_max, "10", 1, SINK_TRIES_MAX,
+           "Number of times a single event may get status 400, 409, 413, 422 "
+           "or 500 before it is parked (dead-lettered). Status 500 counts only "
+           "while the endpoint accepts other events.", AGAIN),
+    NUMBER("parked_max", parked_max, "1000", 0, SINK_PARKED_MAX,
+           "Maximum number of parked events. Above it, a failing event is "
+           "retried indefinitely and blocks its channel.", AGAIN),
+    NUMBER("requests_per_second", requests_per_s, "0", 0,
+           SINK_REQUESTS_PER_S_MAX,
+           "Maximum rate of requests, retries included. Requests are evenly "
+           "spaced. 0 means no limit.", AGAIN),
+};
+#undef OWNER
+
+#define OWNER struct settings_function
+static const struct settings_entry function_entries[] = {
+    BACKEND("", backend, "256", AGAIN),
+};
+#undef OWNER
+
+#define OWNER struct auth_provider
+static const struct settings_entry provider_entries[] = {
+    TEXT("issuer", issuer, "",
+         "Required value of the iss claim. It may contain {tenant}, and then "
+         "so may a jwks URL.", AGAIN),
+    LIST("tenants", tenants, "", SETTINGS_LIST_MAX,
+         "Names that may stand for {tenant} in issuer, or * for any. In "
+         "patterns, ${tenant} is the token's.", AGAIN),
+    PATH("jwks", jwks, "",
+         "File or URL of the provider's JWK Set. If not set, OpenID discovery "
+         "is used.",
+         AGAIN),
+    DURATION("jwks_refresh", refresh_ms, "15min", 100, 1 * DAY,
+             "Interval between key refreshes. Tokens signed by a removed key "
+             "stop working at the next refresh.", AGAIN),
+    DURATION("jwks_refresh_min", refresh_min_ms, "5s", 100, 1 * HOUR,
+             "Minimum interval between key fetches caused by a failure or by a "
+             "token that no known key verifies.", AGAIN),
+    PATHS("secret_files", secret_files, "", JWT_SECRET_COUNT_MAX,
+          "Files that each contain a shared secret for HS256, HS384 and HS512, "
+          "of at least 32, 48 and 64 bytes. With a secret, public keys are "
+          "used only if jwks is set.", AGAIN, INSTEAD("secrets")),
+    LIST("secrets", secrets, "", JWT_SECRET_COUNT_MAX,
+         "Shared secrets given directly, preferably as ${NAME} environment "
+         "variables.", AGAIN),
+    TEXT("client_id", client_id, "",
+         "Regular expression that aud, azp or client_id must match.",
+         AGAIN),
+    LIST("audience", audiences, "", SETTINGS_LIST_MAX,
+         "Accepted audiences; aud must contain one of them.", AGAIN),
+    LIST("groups", groups, "", SETTINGS_LIST_MAX,
+         "Accepted groups; the groups claim (cognito:groups for a user pool) "
+         "must contain one of them.", AGAIN),
+    CHOICE("token_use", token_use, "any", "any id access",
+           "Type of user pool token to accept.", AGAIN),
+    DURATION("leeway", leeway_ms, "30s", 0, AUTH_LEEWAY_MS_MAX,
+             "Clock skew allowed for nbf and iat.", AGAIN),
+    DURATION("expiry_leeway", expiry_leeway_ms, "0", 0, AUTH_LEEWAY_MS_MAX,
+             "How long a token is still accepted after it expires.", AGAIN),
+    DURATION("iat_ttl", iat_ttl_ms, "0", 0, 3650 * DAY,
+             "Maximum token age, measured from iat; 0 relies on exp "
+             "alone.", AGAIN),
+    DURATION("auth_ttl", auth_ttl_ms, "0", 0, 3650 * DAY,
+             "Maximum time since auth_time; 0 relies on exp alone.", AGAIN),
+    PATTERNS("publish", patterns[RIGHT_PUBLISH], "",
+             "Channels and patterns that the client may publish to. If no "
+             "permission is set, the client has all of them; otherwise it has "
+             "only those that are set.",
+             AGAIN),
+    PATTERNS("subscribe", patterns[RIGHT_SUBSCRIBE], "",
+             "Channels and patterns that the client may subscribe to. In all "
+             "patterns, ${NAME} is replaced by a claim, and ${NAME|segment} by "
+             "what 'weir key segment' prints for it.", AGAIN),
+    PATTERNS("history", patterns[RIGHT_HISTORY], "",
+             "Channels and patterns whose history the client may read. "
+             "Defaults to subscribe.", AGAIN),
+    PATTERNS("presence", patterns[RIGHT_PRESENCE], "",
+             "Channels and patterns whose presence the client may use. "
+             "Defaults to subscribe.", AGAIN),
+    TEXT("publish_claim", claims[RIGHT_PUBLISH], "",
+         "Claim that lists additional patterns for publish.", AGAIN),
+    TEXT("subscribe_claim", claims[RIGHT_SUBSCRIBE], "",
+         "Claim that lists additional patterns for subscribe.", AGAIN),
+    TEXT("history_claim", claims[RIGHT_HISTORY], "",
+         "Claim that lists additional patterns for history.", AGAIN),
+    TEXT("presence_claim", claims[RIGHT_PRESENCE], "",
+         "Claim that lists additional patterns for presence.", AGAIN),
+    PATTERNS("within", within, "*",
+             "Patterns that limit all permissions of all tokens from this "
+             "provider.", AGAIN),
+};
+#undef OWNER
+
+#define OWNER struct auth_role
+static const struct settings_entry role_entries[] = {
+    TEXT("claim", claim, "roles",
+         "Claim that lists the token's roles, groups or scopes, such as scope "
+         "or realm_access.roles.", AGAIN),
+    LIST("values", values, "", SETTINGS_LIST_MAX,
+         "The role applies if the claim has one of these values. Defaults to "
+         "the role's name.", AGAIN, OPTIONAL),
+    BOOL("split", split, "true",
+         "Treat a claim that is one string as a space-separated list. Turn it "
+         "off if the provider's role names contain spaces.", AGAIN),
+    PATTERNS("publish", patterns[RIGHT_PUBLISH], "",
+             "Channels and patterns that the role adds for publishing.", AGAIN),
+    PATTERNS("subscribe", patterns[RIGHT_SUBSCRIBE], "",
+             "Channels and patterns that the role adds for subscribing.",
+             AGAIN),
+    PATTERNS("history", patterns[RIGHT_HISTORY], "",
+             "Channels and patterns that the role adds for history. Defaults "
+             "to subscribe, unless the provider sets history.", AGAIN),
+    PATTERNS("presence", patterns[RIGHT_PRESENCE], "",
+             "Channels and patterns that the role adds for presence. Defaults "
+             "to subscribe, unless the provider sets presence.", AGAIN),
+};
+#undef OWNER
+
+#define OWNER struct auth_account
+static const struct settings_entry certificate_entries[] = {
+    PATTERNS("publish", patterns[RIGHT_PUBLISH], "",
+             "Channels and patterns that the client may publish to. If no "
+             "permission is set, the client has all of them; otherwise it has "
+             "only those that are set.",
+             AGAIN),
+    PATTERNS("subscribe", patterns[RIGHT_SUBSCRIBE], "",
+             "Channels and patterns that the client may subscribe to.", AGAIN),
+    PATTERNS("history", patterns[RIGHT_HISTORY], "",
+             "Channels and patterns whose history the client may read. "
+             "Defaults to subscribe.", AGAIN),
+    PATTERNS("presence", patterns[RIGHT_PRESENCE], "",
+             "Channels and patterns whose presence the client may use. "
+             "Defaults to subscribe.", AGAIN),
+    BOOL("admin", admin, "false",
+         "Allow administrative operations.", AGAIN),
+};
+#undef OWNER
+/* clang-format on */
+
+const struct settings_table settings_titled_namespace =
+    TABLE("namespace", namespace_entries);
+const struct settings_table settings_titled_sink = TABLE("sink", sink_entries);
+const struct settings_table settings_titled_function =
+    TABLE("function", function_entries);
+const struct settings_table settings_titled_oidc =
+    TABLE("auth.oidc", provider_entries);
+const struct settings_table settings_titled_user_pool =
+    TABLE("auth.user_pool", provider_entries);
+const struct settings_table settings_titled_role = TABLE("role", role_entries);
+const struct settings_table settings_titled_certificate =
+    TABLE("auth.certificate", certificate_entries);
+
+const struct settings_table *const settings_titled_all[] = {
+    &settings_titled_namespace,
+    &settings_titled_sink,
+    &settings_titled_function,
+    &settings_titled_oidc,
+    &settings_titled_user_pool,
+    &settings_titled_certificate,
+    NULL};

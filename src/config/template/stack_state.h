@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What the files of a stack share while a template is applied. */
+#ifndef CONFIG_TEMPLATE_STACK_STATE_H
+#define CONFIG_TEMPLATE_STACK_STATE_H
+
+#include "src/config/catalog/change.h"
+#include "src/config/template/template.h"
+
+struct stack {
+    struct change *change;
+    struct template template;
+    const char *name;
+    bool reverts; /* drift */
+
+    /* Of the request, by logical ids and names of files and of functions. */
+    struct bytes values;
+    struct bytes ignored;
+    struct bytes assets;
+    struct bytes functions;
+    struct buffer metadata; /* the template's Metadata.Weir, worked out */
+    struct texts imports;   /* names of other stacks' exports */
+
+    struct bytes before;   /* its members (member.h) until now, */
+    struct buffer members; /* and from now on */
+    struct buffer changes; /* JSON items of the answer, as the next */
+    struct buffer drift;
+};
+
+/* What an entry of Resources has as `made`, unless it is ignored: the resource
+ * as the template wants it. */
+static inline const struct resource *stack_state_wish(
+    const struct template_entry *e)
+{
+    return e->made;
+}
+
+#endif

@@ -1,0 +1,110 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Nothing here looks anything up. */
+#include "src/config/template/text_function.h"
+
+#include "base/text.h"
+#include "proto/json/json_edit.h"
+#include "proto/json/json_value.h"
+
+bool text_function_print(struct template *t,
+                         const struct buffer *text,
+                         struct bytes at,
+                         struct buffer *out)
+{
+    json_value_quote(buffer_view(text), out);
+    return !text->overflowed ||
+           template_fail(t, at, "the resulting string is too long");
+}
+
+bool text_function_base64(struct template *t,
+                          const struct bytes *a,
+                          const char *plain,
+                          struct bytes none,
+                          struct buffer *out)
+{
+    TEMPLATE_SCRATCH(text);
+
+    (void)none;
+    buffer_base64(&text, bytes_text(plain));
+    return text_function_print(t, &text, a[0], out);
+}
+
+bool text_function_join(struct template *t,
+                        const struct bytes *a,
+                        const char *between,
+                        struct bytes list,
+                        struct buffer *out)
+{
+    struct bytes item;
+    struct json j;
+    TEMPLATE_SCRATCH(text);
+
+    if (!json_value_open(&j, list, JSON_ARRAY_BEGIN)) {
+        return template_fail(t, a[1], "Fn::Join: expected a list");
+    }
+    for (bool first = true; !text.overflowed && json_value_item(&j, &item);
+         first = false) {
+        AUTO_FREE char *word = json_value_word(item);
+
+        if (word == NULL) {
+            return template_fail(
+                t, a[1], "Fn::Join: expected a list of strings");
+        }
+        buffer_printf(&text, "%s%s", first ? "" : between, word);
+    }
+    return text_function_print(t, &text, a[1], out);
+}
+
+bool text_function_select(struct template *t,
+                          const struct bytes *a,
+                          const char *number,
+                          struct bytes list,
+                          struct buffer *out)
+{
+    uint64_t index = UINT64_MAX;
+    struct bytes item;
+    struct json j;
+
+    if (!json_value_open(&j, list, JSON_ARRAY_BEGIN)) {
+        return template_fail(t, a[1], "Fn::Select: expected a list");
+    }
+    (void)text_decimal(bytes_text(number), &index);
+    while (json_value_item(&j, &item)) {
+        if (index-- == 0) {
+            buffer_append(out, item);
+            return true;
+        }
+    }
+    return template_fail(
+        t, a[0], "Fn::Select: the list has no item %.20s", number);
+}
+
+bool text_function_split(struct template *t,
+                         const struct bytes *a,
+                         const char *between,
+                         struct bytes whole,
+                         struct buffer *out)
+{
+    AUTO_FREE char *text = json_value_word(whole);
+    struct bytes rest;
+
+    if (text == NULL || between[0] == '\0') {
+        return template_fail(
+            t, a[0], "Fn::Split: expected a delimiter and a string");
+    }
+    buffer_u8(out, '[');
+    for (rest = bytes_text(text);;) {
+        const uint8_t *end =
+            memmem(rest.data, rest.len, between, strlen(between));
+        size_t len = end != NULL ? (size_t)(end - rest.data) : rest.len;
+
+        json_edit_next(out);
+        json_value_quote(bytes_of(rest.data, len), out);
+        if (end == NULL) {
+            break;
+        }
+        rest = bytes_from(rest, len + strlen(between));
+    }
+    buffer_u8(out, ']');
+    return true;
+}

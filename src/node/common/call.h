@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A call: one question of a shard to a backend, and its answer. The shard makes
+ * it, the world takes it, fills in the answer within the backend's time, and
+ * brings it back. Its memory is the shard's all the while: a world that ends
+ * just forgets the calls that it has.
+ *
+ * Calls have no bound of their own; handlers and sinks have. */
+#ifndef NODE_COMMON_CALL_H
+#define NODE_COMMON_CALL_H
+
+#include "base/buffer.h"
+#include "base/container/list.h"
+#include "proto/bridge/worker_frame.h"
+#include "src/node/common/backend.h"
+
+#define CALL_BODY_BYTES_MAX WORKER_FRAME_BYTES_MAX
+#define CALL_ANSWER_BYTES_MAX ((size_t)2 << 20)
+#define CALL_FIELDS_BYTES_MAX ((size_t)32 << 10)
+#define CALL_SUBJECT_BYTES 32
+#define CALL_FAILURE_BYTES_MAX 256
+
+struct call;
+typedef void call_done(void *owner, const struct call *call);
+typedef uint64_t call_lasts(const struct call *call);
+
+struct call {
+    /* The question. Code is given the body alone. */
+    uint32_t shard;
+    struct backend *backend; /* NULL: the node's control plane */
+    uint8_t id[16];
+    char *method;         /* owned; NULL: POST */
+    char *path;           /* owned; stands behind the URL; may be NULL */
+    struct buffer fields; /* "name: value\n" each */
+    struct buffer body;
+
+    /* See call_share(). */
+    bool shared;
+    uint8_t subject[CALL_SUBJECT_BYTES];
+    uint64_t lasts_ms;
+    call_lasts *lasts;
+    uint64_t age_ms; /* of the answer, which lasts that much less */
+
+    /* The answer. That of code has status 200. */
+    int status; /* 0: there is none, because of */
+    char failure[CALL_FAILURE_BYTES_MAX];
+    uint64_t retry_after_ms;
+    struct buffer answer_fields; /* lines as they came */
+    struct buffer answer;
+
+    /* The world's own. */
+    struct list node;
+    uint64_t deadline_ms;
+    bool again;            /* this is its second try */
+    uint64_t token_serial; /* of the OAuth token that it was sent with */
+    bool token_rejected;   /* it is being repeated after a 401 */
+
+    /* The shard's own. */
+    struct list in_shard;
+    call_done *done;
+    void *owner;
+};
+
+/* Those of one shard. */
+struct call_table {
+    uint32_t shard;
+    struct list all;
+    struct list fresh; /* by `node`: for the world to take */
+};
+
+void call_table_init(struct call_table *t, uint32_t shard);
+void call_table_done(struct call_table *t); /* frees all; calls nobody */
+
+/* One that leaves when the turn ends; the caller fills in the question. */
+struct call *call_new(struct call_table *t,
+                      struct backend *backend,
+                      call_done *done,
+                      void *owner);
+
+/* Let calls about the same subject, of any shard, have one answer: those that
+ * are under way together, and those within `lasts_ms` after it. With `lasts`,
+ * which any thread may call, the answer itself says what that time is. */
+void call_share(struct call *call,
+                struct bytes subject,
+                uint64_t lasts_ms,
+                call_lasts *lasts);
+
+/* For the world: there is no answer, for that reason. */
+void call_fail(struct call *call, const char *reason);
+
+/* It is back: tell its owner, and free it. */
+void call_end(struct call *call);
+
+/* The value of the response's first header of that name; data is NULL if there
+ * is none. */
+struct bytes call_field(const struct call *call, const char *name);
+
+/* Whether its status is 2xx; else `ret` says what came of it. */
+bool call_succeeded(const struct call *call, char ret[CALL_FAILURE_BYTES_MAX]);
+
+/* The same for a call that may reach Lambda's Invoke API, which reports a
+ * function's crash with status 200 and the header X-Amz-Function-Error. */
+bool call_invoked(const struct call *call, char ret[CALL_FAILURE_BYTES_MAX]);
+
+/* Whether its status is 401 or 403: a verdict, and no failure. */
+bool call_denied(const struct call *call);
+
+#endif

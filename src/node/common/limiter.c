@@ -1,0 +1,165 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Rates stand in sets of four, as large as a line of the processor's cache. */
+#include "src/node/common/limiter.h"
+
+#include "base/alloc.h"
+#include "base/check.h"
+#include "base/container/map.h"
+#include "base/hash.h"
+#include "base/splitmix.h"
+
+#include <stdlib.h>
+
+#define WAYS 4
+#define NS_PER_MS UINT64_C(1000000)
+#define NS_PER_S (1000 * NS_PER_MS)
+
+struct limiter_slot {
+    uint64_t whose;
+    uint64_t paid_ns;
+};
+
+struct limiter_site {
+    struct map_node node;
+    size_t connections;
+};
+
+struct limiter {
+    struct guard guard;
+    uint64_t seed;
+    struct map sites;
+    struct limiter_slot *slots; /* NULL until something is spent */
+};
+
+struct limiter *limiter_new(uint64_t seed, struct guard guard)
+{
+    struct limiter *l = alloc_zero(sizeof(*l));
+
+    l->guard = guard;
+    l->seed = seed;
+    map_init(&l->sites, seed);
+    return l;
+}
+
+void limiter_free(struct limiter *l)
+{
+    if (l != NULL) {
+        check(l->sites.count == 0);
+        map_done(&l->sites);
+        free(l->slots);
+        free(l);
+    }
+}
+
+/* Owe it, and say whether that was allowed. */
+static bool owe(uint64_t *paid_ns,
+                uint64_t now_ns,
+                const struct limiter_cost *cost)
+{
+    uint64_t burst_ns =
+        cost->burst > 0 ? cost->burst * NS_PER_S / cost->per_s : NS_PER_S;
+    bool paid = *paid_ns <= now_ns;
+
+    *paid_ns = larger(*paid_ns, now_ns) + cost->amount * NS_PER_S / cost->per_s;
+    return paid || *paid_ns <= now_ns + burst_ns;
+}
+
+bool limiter_spend_own(uint64_t *paid_ns,
+                       struct moment now,
+                       const struct limiter_cost *cost)
+{
+    uint64_t after_ns = *paid_ns;
+    bool allowed = owe(&after_ns, now.mono_ms * NS_PER_MS, cost);
+
+    *paid_ns = allowed ? after_ns : *paid_ns;
+    return allowed;
+}
+
+/* A new one has paid just now, so that it is not the next to make room. */
+static struct limiter_slot *slot_of(struct limiter *l,
+                                    uint64_t whose,
+                                    uint64_t now_ns)
+{
+    uint64_t state = whose ^ l->seed;
+    struct limiter_slot *set =
+        l->slots + splitmix_next(&state) % (LIMITER_SLOTS / WAYS) * WAYS;
+    struct limiter_slot *least = set;
+
+    for (size_t i = 0; i < WAYS; i++) {
+        if (set[i].whose == whose) {
+            return &set[i];
+        }
+        least = set[i].paid_ns < least->paid_ns ? &set[i] : least;
+    }
+    *least = (struct limiter_slot){whose, now_ns};
+    return least;
+}
+
+size_t limiter_spend(struct limiter *l,
+                     struct moment now,
+                     const struct limiter_cost *costs,
+                     size_t count,
+                     enum limiter_use use)
+{
+    uint64_t now_ns = now.mono_ms * NS_PER_MS;
+    struct limiter_slot *slots[LIMITER_COSTS_MAX];
+    struct limiter_slot after[LIMITER_COSTS_MAX];
+    size_t n = 0;
+
+    check(count <= LIMITER_COSTS_MAX);
+    guard_lock(&l->guard);
+    if (l->slots == NULL) {
+        l->slots = alloc_zero(LIMITER_SLOTS * sizeof(l->slots[0]));
+    }
+    for (; n < count; n++) {
+        slots[n] = slot_of(l, costs[n].whose, now_ns);
+        after[n] = *slots[n];
+        if (!owe(&after[n].paid_ns, now_ns, &costs[n]) && use != LIMITER_OWE) {
+            break;
+        }
+    }
+    for (size_t i = 0; n == count && use != LIMITER_LOOK && i < count; i++) {
+        *slots[i] = after[i];
+    }
+    guard_unlock(&l->guard, false);
+    return n;
+}
+
+uint64_t limiter_whose(const struct limiter *l, const struct ip *address)
+{
+    struct ip site = ip_site(address);
+
+    return hash_seeded(bytes_of(&site, sizeof(site)), l->seed);
+}
+
+bool limiter_enter(struct limiter *l, const struct ip *address, size_t max)
+{
+    struct ip ip = ip_site(address);
+    struct limiter_site *site;
+    bool room;
+
+    guard_lock(&l->guard);
+    site = (void *)map_find(&l->sites, bytes_of(&ip, sizeof(ip)));
+    if (site == NULL) {
+        site = map_add(&l->sites, sizeof(*site), bytes_of(&ip, sizeof(ip)));
+    }
+    room = site->connections < max;
+    site->connections += room;
+    guard_unlock(&l->guard, false);
+    return room;
+}
+
+void limiter_leave(struct limiter *l, const struct ip *address)
+{
+    struct ip ip = ip_site(address);
+    struct limiter_site *site;
+
+    guard_lock(&l->guard);
+    site = (void *)map_find(&l->sites, bytes_of(&ip, sizeof(ip)));
+    check(site != NULL);
+    if (--site->connections == 0) {
+        map_remove(&l->sites, &site->node);
+        free(site);
+    }
+    guard_unlock(&l->guard, false);
+}

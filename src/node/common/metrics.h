@@ -1,0 +1,366 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What monitors are told: one set of values a shard and one for each other
+ * thread, summed when somebody asks for /metrics. Each is written by one thread
+ * and read by any.
+ *
+ * A new one is a row here, a metrics_add() or metrics_set() where it happens,
+ * and `make pages`, which puts it into doc/metrics.md. Its name becomes what
+ * Prometheus expects by itself: "weir_" in front, but for those that all
+ * programs have ("process_"); milliseconds, "_ms", are told as "_seconds"; a
+ * counter ends in "_total". */
+#ifndef NODE_COMMON_METRICS_H
+#define NODE_COMMON_METRICS_H
+
+#include "base/buffer.h"
+
+#include <stdatomic.h>
+
+/* X(name, kind, help), in the order in which they are printed. A counter only
+ * grows; a gauge of all shards is the sum of theirs, so each adds its own. A
+ * "_timestamp_seconds" of 0 is none, and is not printed. */
+#define METRICS_MAP(X)                                                         \
+    X(connections_opened, "counter", "Connections accepted")                   \
+    X(connections_open, "gauge", "Open client connections")                    \
+    X(connections_max, "gauge", "Maximum number of client connections")        \
+    X(connections_refused,                                                     \
+      "counter",                                                               \
+      "Connections refused at the connection limit")                           \
+    X(connections_silent,                                                      \
+      "counter",                                                               \
+      "Connections closed because the client stopped acknowledging data")      \
+    X(websockets_open, "gauge", "Open WebSocket connections")                  \
+    X(subscriptions_open, "gauge", "Open subscriptions")                       \
+    X(http_requests, "counter", "HTTP requests served")                        \
+    X(http_faults, "counter", "HTTP requests that could not be parsed")        \
+    X(messages_in, "counter", "WebSocket messages received")                   \
+    X(publishes, "counter", "Publish requests received")                       \
+    X(publishes_refused,                                                       \
+      "counter",                                                               \
+      "Publish requests that failed with an error")                            \
+    X(publishes_delayed, "counter", "Publish requests delayed by pacing")      \
+    X(events, "counter", "Events accepted")                                    \
+    X(events_repeated,                                                         \
+      "counter",                                                               \
+      "Duplicate events detected by idempotency key")                          \
+    X(events_duplicate,                                                        \
+      "counter",                                                               \
+      "Retries that two nodes stored and readers get once")                    \
+    X(peer_events, "counter", "Events received from other nodes")              \
+    X(peer_events_refused, "counter", "Corrupt event frames from other nodes") \
+    X(cluster_datagrams, "counter", "Datagrams received from other nodes")     \
+    X(cluster_datagrams_foreign,                                               \
+      "counter",                                                               \
+      "Datagrams that were not from a weir node")                              \
+    X(cluster_datagrams_secret,                                                \
+      "counter",                                                               \
+      "Datagrams with a different cluster secret")                             \
+    X(cluster_links_open, "gauge", "Open links to other nodes")                \
+    X(copies_needed,                                                           \
+      "gauge",                                                                 \
+      "Highest number of copies that a namespace needs")                       \
+    X(copies_in_reach, "gauge", "Reachable nodes, including this one")         \
+    X(cluster_clock_apart_ms,                                                  \
+      "gauge",                                                                 \
+      "Clock difference from the other nodes")                                 \
+    X(cluster_clock_wrong,                                                     \
+      "gauge",                                                                 \
+      "1 if clock skew makes this node refuse publishes")                      \
+    X(cluster_forks, "counter", "Gaps caused by nodes reset to older data")    \
+    X(cluster_origins, "gauge", "Event origins that this node tracks")         \
+    X(cluster_links_foreign,                                                   \
+      "counter",                                                               \
+      "Cluster connections that used a different protocol")                    \
+    X(cluster_links_secret,                                                    \
+      "counter",                                                               \
+      "Cluster connections with a different cluster secret")                   \
+    X(cluster_links_broken,                                                    \
+      "counter",                                                               \
+      "Links closed for modified or malformed data")                           \
+    X(cluster_links_silent, "counter", "Links closed after a timeout")         \
+    X(cluster_links_crowded,                                                   \
+      "counter",                                                               \
+      "Cluster connections closed to make room for newer ones")                \
+    X(cluster_links_refused,                                                   \
+      "counter",                                                               \
+      "Links closed because the peer was refused")                             \
+    X(deliveries, "counter", "Events sent to subscribers")                     \
+    X(replays_begun, "counter", "Replays started from the log")                \
+    X(catchup_begun,                                                           \
+      "counter",                                                               \
+      "Replays started because a client was too slow")                         \
+    X(replay_pages, "counter", "Log pages read for replays")                   \
+    X(replay_records, "counter", "Events read from the log for replays")       \
+    X(gaps, "counter", "Gaps reported to subscribers")                         \
+    X(catchup_lost,                                                            \
+      "counter",                                                               \
+      "Clients without cursors disconnected because of a gap")                 \
+    X(resumes, "counter", "Subscriptions resumed by their id")                 \
+    X(resumes_lost, "counter", "Resumes that may have missed events")          \
+    X(resumes_refused, "counter", "Subscriptions over a resume limit")         \
+    X(resume_writes, "counter", "Positions written to the resume state")       \
+    X(unfinished_bytes,                                                        \
+      "gauge",                                                                 \
+      "Bytes of partly received requests and messages")                        \
+    X(unfinished_bytes_max, "gauge", "Value of limits.unfinished_bytes_max")   \
+    X(unfinished_refused,                                                      \
+      "counter",                                                               \
+      "Requests and messages refused at limits.unfinished_bytes_max")          \
+    X(unsent_bytes, "gauge", "Bytes buffered for slow clients")                \
+    X(queue_bytes, "gauge", "Bytes of publishes in progress")                  \
+    X(queue_bytes_max, "gauge", "Value of limits.queue_bytes_max")             \
+    X(cluster_queue_bytes, "gauge", "Bytes of queued events from other nodes") \
+    X(timeouts, "counter", "Connections closed after a timeout")               \
+    X(keys_refused, "counter", "Credentials refused, in all auth modes")       \
+    X(keys_refused_again,                                                      \
+      "counter",                                                               \
+      "Credentials refused as already known to be invalid")                    \
+    X(keys_unchecked,                                                          \
+      "counter",                                                               \
+      "Credentials refused without a check after earlier failures")            \
+    X(answers_held,                                                            \
+      "counter",                                                               \
+      "Responses to invalid credentials that were delayed")                    \
+    X(leases_ended,                                                            \
+      "counter",                                                               \
+      "Connections and subscriptions closed when their authorization ended")   \
+    X(provider_failures,                                                       \
+      "counter",                                                               \
+      "Failed fetches of identity provider keys")                              \
+    X(authorizer_inquiries, "counter", "Authorizer decisions requested")       \
+    X(authorizer_failures,                                                     \
+      "counter",                                                               \
+      "Authorizer requests without a usable response")                         \
+    X(audit_lines_lost, "counter", "Audit log lines that were dropped")        \
+    X(limited_connection_publishes,                                            \
+      "counter",                                                               \
+      "Refusals by limits.connection_publishes_per_second")                    \
+    X(limited_key_events, "counter", "Refusals by a key's event rate limit")   \
+    X(limited_key_bytes, "counter", "Refusals by a key's byte rate limit")     \
+    X(limited_address_events,                                                  \
+      "counter",                                                               \
+      "Refusals by limits.address_events_per_second")                          \
+    X(limited_address_bytes,                                                   \
+      "counter",                                                               \
+      "Refusals by limits.address_bytes_per_second")                           \
+    X(limited_namespace_events,                                                \
+      "counter",                                                               \
+      "Refusals by a namespace's events_per_second")                           \
+    X(limited_namespace_bytes,                                                 \
+      "counter",                                                               \
+      "Refusals by a namespace's bytes_per_second")                            \
+    X(limited_namespace_log,                                                   \
+      "counter",                                                               \
+      "Refusals by a namespace's log_bytes_max")                               \
+    X(limited_namespace_channels,                                              \
+      "counter",                                                               \
+      "Refusals by a namespace's channels_max")                                \
+    X(limited_address_connections,                                             \
+      "counter",                                                               \
+      "Refusals by limits.address_connections_max")                            \
+    X(limited_address_connects,                                                \
+      "counter",                                                               \
+      "Refusals by limits.address_connections_per_second")                     \
+    X(limited_subscriptions,                                                   \
+      "counter",                                                               \
+      "Refusals by limits.subscriptions_max")                                  \
+    X(limited_websockets,                                                      \
+      "counter",                                                               \
+      "Refusals by limits.websockets_per_second")                              \
+    X(handler_invocations, "counter", "Handler invocations")                   \
+    X(handler_refusals,                                                        \
+      "counter",                                                               \
+      "Handler invocations that rejected the request")                         \
+    X(handler_failures,                                                        \
+      "counter",                                                               \
+      "Handler invocations without a usable response")                         \
+    X(handler_busy, "counter", "Handler invocations refused by a full queue")  \
+    X(handler_queue_bytes, "gauge", "Bytes of requests waiting for handlers")  \
+    X(handler_events_dropped, "counter", "Events dropped by handlers")         \
+    X(handler_events_failed, "counter", "Events rejected by handlers")         \
+    X(backend_requests_open, "gauge", "Backend requests in progress")          \
+    X(backend_breaks,                                                          \
+      "counter",                                                               \
+      "Calls not attempted because the backend appeared to be down")           \
+    X(workers_ended,                                                           \
+      "counter",                                                               \
+      "JavaScript workers that exited or were killed")                         \
+    X(sink_requests, "counter", "Sink requests sent by this node")             \
+    X(sink_failures, "counter", "Sink requests without a 2xx response")        \
+    X(sink_events, "counter", "Events delivered by sinks")                     \
+    X(sink_gaps, "counter", "Gaps in the events that sinks had to deliver")    \
+    X(sink_queue_bytes, "gauge", "Memory used by events that sinks have read") \
+    X(presence_seats, "gauge", "Presence entries of this node's subscribers")  \
+    X(presence_events,                                                         \
+      "counter",                                                               \
+      "Events that this node stored in /weir/presence")                        \
+    X(connection_events_lost,                                                  \
+      "counter",                                                               \
+      "Events for /weir/connections that could not be stored")                 \
+    X(log_transactions, "counter", "Log write transactions")                   \
+    X(log_transaction_events, "counter", "Events in log write transactions")   \
+    X(log_failures, "counter", "Log write transactions that failed")           \
+    X(events_lost,                                                             \
+      "counter",                                                               \
+      "Events acknowledged from memory that could not be stored")              \
+    X(log_trimmed, "counter", "Events deleted from the log by retention")      \
+    X(log_corrupt_records, "gauge", "Log records with a bad checksum")         \
+    X(records_repaired, "counter", "Corrupt log records that were repaired")   \
+    X(repairs_wanted,                                                          \
+      "gauge",                                                                 \
+      "Corrupt ranges that no reachable node could repair")                    \
+    X(log_record_bytes, "gauge", "Bytes of records in the log")                \
+    X(log_window_bytes, "gauge", "Disk space used by the records in the log")  \
+    X(log_window_bytes_max, "gauge", "Value of log.bytes_max")                 \
+    X(log_events, "gauge", "Events in the log")                                \
+    X(log_evicted,                                                             \
+      "counter",                                                               \
+      "Events deleted early because their namespace exceeded its log_share")   \
+    X(log_index_bytes, "gauge", "Approximate memory used by the log index")    \
+    X(log_index_bytes_max, "gauge", "Value of log.index_bytes_max")            \
+    X(catalog_resources,                                                       \
+      "gauge",                                                                 \
+      "APIs, namespaces, keys and other resources")                            \
+    X(catalog_faults,                                                          \
+      "gauge",                                                                 \
+      "Inactive resources; see the catalog.fault log event")                   \
+    X(javascript_missing,                                                      \
+      "gauge",                                                                 \
+      "1 if a namespace has JavaScript handlers and weir-js is missing")       \
+    X(certificate_expiry_timestamp_seconds,                                    \
+      "gauge",                                                                 \
+      "Expiry time of the TLS certificate")                                    \
+    X(process_start_time_seconds, "gauge", "Start time of the process")        \
+    X(process_cpu_ms, "counter", "CPU time used by the process")               \
+    X(process_resident_memory_bytes,                                           \
+      "gauge",                                                                 \
+      "Resident memory of the process")                                        \
+    X(process_open_fds, "gauge", "Open file descriptors")                      \
+    X(process_max_fds, "gauge", "Maximum number of open file descriptors")
+
+/* X(name, "histogram", help): how long things took, as metrics_took() counts
+ * them. */
+#define METRICS_TIMES_MAP(X)                                             \
+    X(publish_ms,                                                        \
+      "histogram",                                                       \
+      "Time from receiving a publish to acknowledging it")               \
+    X(copy_ms,                                                           \
+      "histogram",                                                       \
+      "Time from writing events until enough nodes have confirmed them") \
+    X(deliver_ms,                                                        \
+      "histogram",                                                       \
+      "Time from committing events to sending them to subscribers")      \
+    X(replay_ms,                                                         \
+      "histogram",                                                       \
+      "Time from the start of a replay until the subscription is live")
+
+/* X(name, kind, help): those that somebody writes who knows them when they are
+ * asked for, with metrics_family() and metrics_sample(). */
+#define METRICS_TOLD_MAP(X)                                                    \
+    X(build_info, "gauge", "Always 1; the label has the version of weir")      \
+    X(ready, "gauge", "1 if /readyz reports ready, otherwise 0")               \
+    X(cluster_members, "gauge", "Cluster members by state")                    \
+    X(cluster_peer_behind_ms,                                                  \
+      "gauge",                                                                 \
+      "Time between the newest event on this node and the newest on the peer") \
+    X(sink_lag_ms, "gauge", "Age of a sink's oldest undelivered event")        \
+    X(sink_parked, "gauge", "Parked (dead-letter) events of a sink")           \
+    X(sink_paused, "gauge", "1 if the sink is paused, otherwise 0")            \
+    X(presence_bytes, "gauge", "Memory used by this node's presence entries")  \
+    X(presence_bytes_max, "gauge", "Value of limits.presence_bytes_max")       \
+    X(resume_bytes, "gauge", "Memory of the cluster's resume state")           \
+    X(resume_bytes_max, "gauge", "The limit of that memory")                   \
+    X(registry_bytes, "gauge", "Size of the shared catalog and sink state")    \
+    METRICS_API_MAP(X)
+
+/* X(name, kind, help): those that each API has, with its id as a label. */
+#define METRICS_API_MAP(X)                                                \
+    X(api_websockets_open, "gauge", "Open WebSocket connections per API") \
+    X(api_subscriptions_open, "gauge", "Open subscriptions per API")      \
+    X(api_events, "counter", "Events accepted for publishing per API")    \
+    X(api_deliveries, "counter", "Events sent to subscribers per API")    \
+    X(api_refusals, "counter", "Authorization failures per API")          \
+    X(api_limited, "counter", "Refusals by a rate limit or quota per API")
+
+/* Up to which times, in milliseconds, a histogram tells them apart. */
+#define METRICS_TIMES_MS 1, 2, 5, 10, 20, 50, 100, 200, 500, 1000, 2000, 5000
+#define METRICS_TIMES_COUNT 12
+
+struct metrics_times {
+    atomic_uint_least64_t sum_ms;
+    atomic_uint_least64_t counts[METRICS_TIMES_COUNT + 1]; /* and above */
+};
+
+struct metrics {
+#define X(name, kind, help) atomic_uint_least64_t name;
+    METRICS_MAP(X)
+#undef X
+#define X(name, kind, help) struct metrics_times name;
+    METRICS_TIMES_MAP(X)
+#undef X
+};
+
+/* Of one API, a set for each shard. Shared by count, from one edition of its
+ * rules to the next. */
+struct metrics_api {
+    atomic_uint refs;
+    size_t count;
+    struct {
+        uint64_t apart[8]; /* from the cache line of another shard's */
+#define X(name, kind, help) atomic_uint_least64_t name;
+        METRICS_API_MAP(X)
+#undef X
+    } shards[];
+};
+
+enum metrics_told {
+#define X(name, kind, help) METRICS_TOLD_##name,
+    METRICS_TOLD_MAP(X)
+#undef X
+};
+
+/* Only the owning thread adds, so this needs no locked instruction. `n` is
+ * unsigned: a gauge goes down by (uint64_t)-1. */
+#define metrics_add(m, name, n)                                       \
+    atomic_store_explicit(                                            \
+        &(m)->name,                                                   \
+        atomic_load_explicit(&(m)->name, memory_order_relaxed) + (n), \
+        memory_order_relaxed)
+
+/* For a gauge that is counted elsewhere. */
+#define metrics_set(m, name, n) \
+    atomic_store_explicit(&(m)->name, (n), memory_order_relaxed)
+
+/* Count something that took that long. */
+void metrics_took(struct metrics_times *times, uint64_t ms);
+
+/* The sum of one metric over `count` sets; `offset` is its place in each. */
+uint64_t metrics_sum(struct metrics *const *sets, size_t count, size_t offset);
+#define METRICS_SUM(sets, count, name) \
+    metrics_sum(sets, count, offsetof(struct metrics, name))
+
+/* Append the sums of `count` sets, as Prometheus text: "weir_connections_open
+ * 12", each below its HELP and TYPE. Any thread; what others add meanwhile may
+ * be in it or not. */
+void metrics_print(struct metrics *const *sets,
+                   size_t count,
+                   struct buffer *out);
+
+/* Append the HELP and TYPE of one that is told; its samples follow at once. */
+void metrics_family(struct buffer *out, enum metrics_told told);
+
+/* Append one of its samples. `label` is NULL where there is but one; `text`,
+ * what the label says, needs no escapes. */
+void metrics_sample(struct buffer *out,
+                    enum metrics_told told,
+                    const char *label,
+                    const char *text,
+                    uint64_t value);
+
+struct metrics_api *metrics_api_new(size_t shard_count);    /* one reference */
+struct metrics_api *metrics_api_ref(struct metrics_api *m); /* accepts NULL */
+void metrics_api_unref(struct metrics_api *m);              /* likewise */
+
+/* Of all shards; `told` is one of METRICS_API_MAP. */
+uint64_t metrics_api_sum(const struct metrics_api *m, enum metrics_told told);
+
+#endif

@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A key is found by a hash of its text, so how long that takes says nothing. */
+#include "src/node/config/api.h"
+
+#include "base/alloc.h"
+#include "base/check.h"
+#include "base/hash.h"
+
+#include <sodium.h>
+#include <stdlib.h>
+
+void api_init(struct api *api, const char *id, const char *name)
+{
+    *api = (struct api){.name = alloc_text(name)};
+    if (strcmp(id, API_ID_DEFAULT) != 0) {
+        check(api_id_valid(bytes_text(id)));
+        memcpy(api->id, id, API_ID_LEN);
+        api->mark = hash_name(bytes_text(id));
+    }
+}
+
+struct api api_copy(const struct api *api)
+{
+    struct api copy = *api;
+
+    copy.name = alloc_text(api->name);
+    copy.domains = texts_copy(&api->domains);
+    copy.unassociated = texts_copy(&api->unassociated);
+    copy.keys = alloc_raw(api->key_count * sizeof(*api->keys));
+    for (size_t i = 0; i < api->key_count; i++) {
+        copy.keys[i] = api->keys[i];
+    }
+    copy.metrics = metrics_api_ref(api->metrics);
+    return copy;
+}
+
+void api_done(struct api *api)
+{
+    free(api->name);
+    texts_done(&api->domains);
+    texts_done(&api->unassociated);
+    free(api->keys);
+    metrics_api_unref(api->metrics);
+}
+
+const char *api_shown_id(const struct api *api)
+{
+    return api->id[0] != '\0' ? api->id : API_ID_DEFAULT;
+}
+
+static void sum_of(struct bytes text, uint8_t ret[API_SUM_BYTES])
+{
+    crypto_generichash(ret, API_SUM_BYTES, text.data, text.len, NULL, 0);
+}
+
+void api_list_key(struct api *api, struct bytes text, uint64_t end_ms)
+{
+    api->keys =
+        alloc_resize(api->keys, (api->key_count + 1) * sizeof(*api->keys));
+    api->keys[api->key_count].end_ms = end_ms;
+    sum_of(text, api->keys[api->key_count++].sum);
+}
+
+const struct api_listed_key *api_find_key(const struct api *api,
+                                          struct bytes text)
+{
+    uint8_t sum[API_SUM_BYTES];
+
+    if (api->key_count > 0) {
+        sum_of(text, sum);
+    }
+    for (size_t i = 0; i < api->key_count; i++) {
+        if (memcmp(sum, api->keys[i].sum, sizeof(sum)) == 0) {
+            return &api->keys[i];
+        }
+    }
+    return NULL;
+}
+
+uint64_t api_number_of(const struct api_listed_key *key)
+{
+    uint64_t number;
+
+    memcpy(&number, key->sum, sizeof(number));
+    return number | 1;
+}
+
+const struct api_listed_key *api_find_number(const struct api *api,
+                                             uint64_t number)
+{
+    for (size_t i = 0; i < api->key_count; i++) {
+        if (api_number_of(&api->keys[i]) == number) {
+            return &api->keys[i];
+        }
+    }
+    return NULL;
+}

@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The others stand in the order of their ids. */
+#include "src/node/config/apis.h"
+
+#include "proto/appsync/api_id.h"
+#include "proto/appsync/channel_name.h"
+#include "proto/proxy/ip.h"
+#include "src/node/config/namespace.h"
+
+#include <stdlib.h>
+
+static int compare(const void *id, const void *rules)
+{
+    return memcmp(id, ((const struct shard_rules *)rules)->api.id, API_ID_LEN);
+}
+
+uint16_t apis_find(const struct shard_rules *all, struct bytes id)
+{
+    const struct shard_rules *found;
+
+    if (id.len != API_ID_LEN || all->other_count == 0) {
+        return bytes_equal_text(id, API_ID_DEFAULT) ? 0 : APIS_NONE;
+    }
+    found =
+        bsearch(id.data, all->others, all->other_count, sizeof(*all), compare);
+    return found != NULL ? (uint16_t)(found - all->others + 1) : APIS_NONE;
+}
+
+static bool lists(const struct texts *domains, struct bytes host)
+{
+    for (size_t i = 0; i < domains->count; i++) {
+        struct bytes name = ip_without_port(host);
+
+        name.len -= bytes_ends_with(name, bytes_text("."));
+        if (bytes_equal_nocase(name, domains->items[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static uint16_t find_domain(const struct shard_rules *all, struct bytes host)
+{
+    for (uint16_t number = 0; number < apis_count(all); number++) {
+        if (lists(&apis_at(all, number)->api.domains, host)) {
+            return number;
+        }
+    }
+    return APIS_NONE;
+}
+
+bool apis_unassociated(const struct shard_rules *all, struct bytes host)
+{
+    return lists(&all->api.unassociated, host);
+}
+
+uint16_t apis_of_host(const struct shard_rules *all, struct bytes host)
+{
+    char id[API_ID_LEN];
+    uint16_t number;
+
+    if (api_id_of_host(host, id)) {
+        return apis_find(all, bytes_of(id, sizeof(id)));
+    }
+    number = find_domain(all, host);
+    return number != APIS_NONE ? number : 0;
+}
+
+bool apis_serve(const struct shard_rules *all, struct bytes host)
+{
+    return all->auth->hosts.count == 0 || auth_rules_serve(all->auth, host) ||
+           find_domain(all, host) != APIS_NONE;
+}
+
+const struct namespace_rules *apis_namespace(const struct shard_rules *all,
+                                             struct bytes name)
+{
+    struct bytes id = channel_name_api(name);
+    uint16_t number = id.len > 0 ? apis_find(all, id) : 0;
+
+    return number != APIS_NONE
+               ? namespace_table_find(apis_at(all, number)->namespaces, name)
+               : NULL;
+}
+
+const struct auth_provider *apis_provider(const struct shard_rules *all,
+                                          uint64_t source)
+{
+    for (size_t number = 0; number < apis_count(all); number++) {
+        const struct auth_rules *auth = apis_at(all, number)->auth;
+
+        for (size_t i = 0; i < auth->provider_count; i++) {
+            if (auth->providers[i].source == source ||
+                auth->providers[i].keys_source == source) {
+                return &auth->providers[i];
+            }
+        }
+    }
+    return NULL;
+}
+
+const struct auth_rules *apis_authorizer(const struct shard_rules *all,
+                                         uint64_t source)
+{
+    for (size_t number = 0; number < apis_count(all); number++) {
+        const struct auth_rules *auth = apis_at(all, number)->auth;
+
+        if (auth->lambda != NULL && auth->lambda_source == source) {
+            return auth;
+        }
+    }
+    return NULL;
+}

@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Made by one thread, freed by any. */
+#include "src/node/config/handler.h"
+
+#include "base/alloc.h"
+#include "base/check.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+struct handler *handler_new(struct bytes name, size_t waiting_bytes_max)
+{
+    struct handler *h = alloc_zero(sizeof(*h));
+
+    check(name.len < sizeof(h->name));
+    atomic_init(&h->refs, 1);
+    memcpy(h->name, name.data, name.len);
+    h->waiting.bytes_max = waiting_bytes_max;
+    return h;
+}
+
+struct handler *handler_ref(struct handler *h)
+{
+    if (h != NULL) {
+        atomic_fetch_add(&h->refs, 1);
+    }
+    return h;
+}
+
+void handler_unref(struct handler *h)
+{
+    if (h == NULL || atomic_fetch_sub(&h->refs, 1) > 1) {
+        return;
+    }
+    for (int i = 0; i < HANDLER_OPERATIONS; i++) {
+        backend_unref(h->hooks[i].backend);
+    }
+    backend_unref(h->code);
+    free(h);
+}
+
+bool handler_has(const struct handler *h, enum handler_operation operation)
+{
+    return h != NULL && h->hooks[operation].kind != HANDLER_NONE;
+}

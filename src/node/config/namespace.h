@@ -1,0 +1,93 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The namespaces that exist and what each promises. Channels need no making;
+ * the namespace in front must be there, or nobody may publish or subscribe
+ * below it.
+ *
+ * A table does not change once it is shared: all shards read it at once,
+ * without a lock. Where the settings change, they are given another. */
+#ifndef NODE_CONFIG_NAMESPACE_H
+#define NODE_CONFIG_NAMESPACE_H
+
+#include "base/container/map.h"
+#include "base/texts.h"
+#include "src/node/common/limiter.h"
+#include "src/node/config/handler.h"
+
+#define NAMESPACE_COUNT_MAX 1024 /* of a table: one more ends the process */
+
+#define NAMESPACE_MEMBERS_MAX 1000 /* of a channel, that are listed */
+
+#define NAMESPACE_RESUME_MS_MAX (UINT64_C(24) * 3600 * 1000)
+
+/* The node's own: nobody else publishes there, and no star alone opens it. */
+#define NAMESPACE_SYSTEM "weir"
+#define NAMESPACE_PRESENCE_CHANNEL "/" NAMESPACE_SYSTEM "/presence"
+
+/* What an answer to a publish means: how much is lost with what. */
+enum namespace_durability {
+    NAMESPACE_QUORUM, /* synced on as many nodes as `copies` says */
+    NAMESPACE_DISK,   /* synced to this node's log */
+    NAMESPACE_MEMORY, /* named, in order, on its way there */
+};
+
+enum namespace_wildcard {
+    NAMESPACE_ALLOW,
+    NAMESPACE_DENY,
+};
+
+struct namespace_rules {
+    enum namespace_durability durability;
+    unsigned copies;    /* of a quorum, to EVENT_COPIES_MAX; 0 is 1 */
+    bool history;       /* whether its events can be had later */
+    uint64_t replay_ms; /* given to subscriptions that know no cursors; only
+                           whole seconds of it */
+    uint64_t resume_ms; /* how long they can resume; 0: they cannot */
+    bool presence;
+    bool presence_events; /* only NAMESPACE_SYSTEM has it */
+    uint64_t presence_grace_ms;
+    size_t presence_members_max;
+    struct handler *handler; /* NULL: none; a table holds a reference */
+    unsigned
+        publish_modes; /* AUTH_BIT() of each; 0: the API's, as with the next */
+    unsigned subscribe_modes;
+    enum namespace_wildcard wildcard;
+    struct texts origins; /* not given: the API's; a table has a copy */
+    struct limiter_rates rates;
+    uint64_t log_bytes_max; /* 0: no limit, as with the next */
+    uint64_t channels_max;
+    uint64_t name; /* a hash of it, which a table sets */
+};
+
+struct namespace_table {
+    struct map by_name;
+    bool any; /* all others are there, too */
+    struct namespace_rules others;
+    bool presence;  /* any of them has it */
+    unsigned modes; /* that any of them names, as the next */
+    struct texts origins;
+};
+
+/* `seed` is of the hashes, which clients must not foresee. */
+void namespace_table_init(struct namespace_table *t, uint64_t seed);
+void namespace_table_done(struct namespace_table *t);
+
+/* Both are copied. Without `rules` a namespace has one copy of its events, a
+ * history, and no replay. One that is there already keeps its rules. */
+void namespace_table_add(struct namespace_table *t,
+                         struct bytes name,
+                         const struct namespace_rules *rules);
+
+/* From now on every name is that of a namespace: with these rules, where it was
+ * not added. */
+void namespace_table_add_all(struct namespace_table *t,
+                             const struct namespace_rules *rules);
+
+/* How many copies an event needs before it is acknowledged. */
+unsigned namespace_copies(const struct namespace_rules *rules);
+
+/* Valid as long as the table; NULL: there is no such namespace. `name` is the
+ * first segment alone, without slashes (channel_name_namespace()). */
+const struct namespace_rules *namespace_table_find(
+    const struct namespace_table *t, struct bytes name);
+
+#endif

@@ -1,0 +1,256 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a shard is made with: the settings of its node, what it may ask of the
+ * log and of the cluster, and what is its own. None of it changes, but for the
+ * rules and what is behind the pointers.
+ *
+ * The functions are called in the middle of a step, so none of them may wait
+ * for more than a few records of the log, or call the shard. */
+#ifndef NODE_CONFIG_SHARD_OPTIONS_H
+#define NODE_CONFIG_SHARD_OPTIONS_H
+
+#include "base/buffer.h"
+#include "base/event/vector.h"
+#include "base/texts.h"
+#include "proto/appsync/channel_name.h"
+#include "proto/appsync/problem.h"
+#include "proto/peer/cluster_secret.h"
+#include "proto/proxy/ip.h"
+#include "src/node/common/limiter.h"
+#include "src/node/common/metrics.h"
+#include "src/node/config/api.h"
+#include "src/node/config/auth_rules.h"
+#include "src/node/config/namespace.h"
+
+struct authority;
+struct intake;
+struct key_store;
+struct registry;
+struct roster;
+
+/* The first four are what buffers are made for, and the same in all rules that
+ * a shard is given. */
+struct shard_limits {
+    size_t head_bytes_max;
+    size_t body_bytes_max;
+    size_t message_bytes_max;         /* of a WebSocket message that arrives */
+    size_t send_buffer_max;           /* above it a client reads from the log */
+    uint16_t subscriptions_max;       /* a connection */
+    uint16_t publishes_in_flight_max; /* a WebSocket connection */
+    size_t publish_events_max;
+    size_t presence_bytes_max;   /* of the node's seats */
+    size_t resume_bytes_max;     /* of the cluster's resume state */
+    size_t resume_principal_max; /* records of one principal */
+    uint64_t request_timeout_ms;
+    uint64_t idle_timeout_ms;
+    uint64_t write_timeout_ms;
+    uint64_t close_timeout_ms;
+    uint64_t keepalive_ms;          /* between two ka */
+    uint64_t connection_timeout_ms; /* told in connection_ack */
+
+    /* See limit.h; 0 is no limit. */
+    uint64_t connection_publishes_per_s;
+    struct limiter_rates key;
+    struct limiter_rates address;
+    size_t address_connections_max;
+    uint64_t address_connections_per_s;
+    uint64_t address_failures_per_min;
+    uint64_t websockets_per_s;
+    uint64_t websockets_burst;
+};
+
+/* What settings say for the clients of one API. Another set may take its place
+ * while the shard runs (SHARD_INPUT_RULES); none of them changes. */
+struct shard_rules {
+    struct api api;
+    const struct shard_limits *limits;
+    const struct namespace_table *namespaces; /* by their scoped names */
+    const struct auth_rules *auth;
+    struct texts origins; /* of the pages that are allowed; "*": any */
+
+    /* The default API's have what is of the node, and the others (apis.h). */
+    struct bytes sinks; /* of the catalog: blob name, blob definition, each */
+    const struct shard_rules *others;
+    size_t other_count;
+    const struct shard_rules *gone; /* allow nothing; NULL: none ever goes */
+};
+
+/* What the shard may ask of the log at once: all of it is in memory or a few
+ * records away. Called in the shard's thread, while the log thread writes: two
+ * answers may be of different moments. Places begin with 1. A channel with len
+ * 0 stands for all of them. */
+struct shard_lookup {
+    void *context;
+    /* What is visible: the last place, and what all up to there comes to. */
+    uint64_t (*vector)(void *context, struct vector *ret);
+
+    /* Whether the origin is one of the log's or a member's. A cursor with any
+     * other is of another cluster. */
+    bool (*knows)(void *context, uint64_t origin);
+
+    /* Up to where events of each origin may have left the disk: all, or those
+     * of the namespace of `channel`. */
+    void (*low_water)(void *context, struct bytes channel, struct vector *ret);
+
+    /* The place from which on to read for whoever has had `after`. */
+    uint64_t (*seek)(void *context, const struct vector *after);
+
+    /* A place up to which this node took everything before `ms` (Unix time),
+     * whatever the events' origins say; 0: none is known. */
+    uint64_t (*taken_before)(void *context, uint64_t ms);
+
+    /* The oldest of the channel's last `count` that are visible; 0: none is. */
+    uint64_t (*last)(void *context, struct bytes channel, uint64_t count);
+
+    /* What all events up to and with `place` come to. 0, or an RC_ when the log
+     * cannot be read, which is logged there. */
+    int (*vector_at)(void *context, uint64_t place, struct vector *ret);
+
+    /* Where what the windows hold of the patterns begins; when they hold none
+     * of it, the place of the next event. */
+    uint64_t (*retained_from)(void *context,
+                              const struct channel_name *patterns,
+                              size_t pattern_count);
+
+    /* Whether events of `channel` that `after` does not cover may have left the
+     * disk: its reader is to be told of a gap. */
+    bool (*gone)(void *context,
+                 struct bytes channel,
+                 const struct vector *after);
+
+    /* The bytes that the namespace of `channel` has on disk; and how many
+     * channels it would have there with this one, 0 if that is one of them. */
+    uint64_t (*holds)(void *context,
+                      struct bytes channel,
+                      uint64_t *ret_channels);
+};
+
+/* The node's cluster, be it the node alone; asked in the shard's thread. */
+enum shard_cluster_form {
+    SHARD_CLUSTER_JSON,
+    SHARD_CLUSTER_TEXT,
+    SHARD_CLUSTER_URLS,    /* JSON, for clients: where the nodes are */
+    SHARD_CLUSTER_METRICS, /* those of METRICS_TOLD_MAP that are of it */
+    SHARD_CLUSTER_FORMS,
+};
+
+/* Whether the node's place in its cluster lets it take clients. */
+enum shard_readiness {
+    SHARD_READY,
+    SHARD_ALONE,        /* it must join a cluster and has never met a member */
+    SHARD_INCOMPATIBLE, /* its peers speak another protocol version */
+};
+
+struct shard_cluster {
+    void *context;
+
+    /* Append what is known of it, in that form. */
+    void (*show)(void *context,
+                 enum shard_cluster_form form,
+                 struct buffer *out);
+    /* Ask that a member be forgotten; or PROBLEM_MEMBER_UNKNOWN or _LIVES. */
+    enum problem (*forget)(void *context, uint64_t node);
+    enum shard_readiness (*readiness)(void *context);
+};
+
+/* A request that its key did not open. */
+struct shard_refusal {
+    const struct ip *address; /* whose it was */
+    const char *reason;       /* for who runs the node */
+    struct bytes channel;     /* len 0: it did not come to that */
+};
+
+/* What those who run the node are to hear of, with a name and a reason. */
+enum shard_news {
+    SHARD_AUTH_FAILED,
+    SHARD_HANDLER_FAILED,
+    SHARD_CONNECTION_LOST,
+    SHARD_PRESENCE_DELAYED,
+    SHARD_RESUME_LOST,
+    SHARD_RESUME_REFUSED,
+    SHARD_SINK_BEGUN,
+    SHARD_SINK_FAILED,
+    SHARD_SINK_RECOVERED,
+    SHARD_SINK_PAUSED,
+    SHARD_SINK_PARKED,
+    SHARD_SINK_GAP,
+    SHARD_SINK_YIELDED,
+};
+
+/* Who can bring a line about: where there is no room for all, the later stay.
+ */
+enum shard_audit_cause {
+    SHARD_AUDIT_STRANGER,
+    SHARD_AUDIT_CLIENT,
+    SHARD_AUDIT_ADMIN,
+};
+
+struct shard_audit {
+    void *context;
+    /* NULL: there is no audit log. */
+    void (*write)(void *context,
+                  struct bytes line,
+                  enum shard_audit_cause cause);
+};
+
+/* The values of cors.other_origins. */
+enum shard_other_origins {
+    SHARD_ORIGINS_REFUSE,
+    SHARD_ORIGINS_SERVE,
+};
+
+/* The values of keys.on_expiry. */
+enum shard_on_expiry {
+    SHARD_EXPIRY_CLOSE,
+    SHARD_EXPIRY_KEEP,
+};
+
+struct shard_options {
+    uint32_t index;
+    uint64_t node;        /* its identity */
+    uint64_t seed;        /* of its maps */
+    uint64_t random_seed; /* of what need not be secret */
+    uint64_t last_place;  /* of the log, when the shard starts */
+    struct shard_lookup lookup;
+    struct shard_cluster cluster;
+    void (*refused)(const struct shard_refusal *refusal); /* NULL: not told */
+    const uint8_t *token_secret;                          /* the node's */
+    void (*told)(enum shard_news news, const char *name, const char *reason);
+    struct registry *registry;
+    struct roster *roster;
+    struct registry *resumes; /* resume_record.h; needed for resume_ms */
+    struct limiter *limiter;
+    struct key_store *keys; /* needed for JWT providers */
+    struct shard_audit audit;
+
+    /* What the certificate of a socket's peer says, if TLS has found it good:
+     * u64 end in Unix milliseconds, and a blob for each name. Else len 0. */
+    struct bytes (*certified)(void *socket);
+
+    struct shard_rules rules;
+    struct authority *authority; /* this shard's own: it holds a cache */
+    struct intake *intake;
+    struct intake *unfinished;          /* the node's, see unfinished.h */
+    struct metrics *metrics;            /* this shard's own */
+    struct metrics *const *all_metrics; /* for /metrics */
+    size_t all_metrics_count;
+    bool clustered;      /* other nodes may have events that we still lack */
+    bool compression;    /* take permessage-deflate when it is offered */
+    bool console;        /* serve the page of console.h */
+    bool metric_aliases; /* /metrics includes metrics_aliases.h */
+    const char *shared_host; /* api_choice.h; NULL: none, "": every host */
+    enum shard_other_origins other_origins;
+    enum shard_on_expiry on_expiry;
+    uint64_t history_wait_ms_max; /* 0: HISTORY_WAIT_MS_DEFAULT */
+};
+
+static inline void shard_options_tell(const struct shard_options *options,
+                                      enum shard_news news,
+                                      const char *name,
+                                      const char *reason)
+{
+    if (options->told != NULL) {
+        options->told(news, name, reason);
+    }
+}
+
+#endif

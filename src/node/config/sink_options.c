@@ -1,0 +1,307 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A definition says everything: what holds when nobody says is the settings'.
+ */
+#include "src/node/config/sink_options.h"
+
+#include "base/check.h"
+#include "base/cleanup.h"
+#include "base/rc.h"
+#include "base/text.h"
+#include "proto/bridge/signature.h"
+#include "proto/json/json.h"
+#include "proto/json/json_value.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+/* Older releases ignore members that they do not know, and would send events
+ * without credentials. Without "url" they leave the sink to a newer node. */
+#define GUARDED_URL "authenticated_url"
+
+#define NUMBER(name, field, least, most)                               \
+    {                                                                  \
+        name, offsetof(struct sink_options, field), least, most, false \
+    }
+
+static const struct sink_number {
+    const char *name;
+    size_t offset;
+    uint64_t least;
+    uint64_t most;
+    bool optional; /* older definitions lack it: it is 0 then */
+} numbers[] = {
+    NUMBER("timeout_ms", backend.timeout_ms, 1, BACKEND_TIMEOUT_MS_MAX),
+    NUMBER(
+        "concurrency_max", backend.concurrency_max, 1, BACKEND_CONCURRENCY_MAX),
+    NUMBER("batch_events_max", batch_events_max, 1, SINK_BATCH_EVENTS_MAX),
+    NUMBER("batch_bytes_max", batch_bytes_max, 1, SINK_BATCH_BYTES_MAX),
+    NUMBER("batch_wait_ms", batch_wait_ms, 0, SINK_WAIT_MS_MAX),
+    NUMBER("retry_min_ms", retry_min_ms, 1, SINK_WAIT_MS_MAX),
+    NUMBER("retry_max_ms", retry_max_ms, 1, SINK_WAIT_MS_MAX),
+    NUMBER("tries_max", tries_max, 1, SINK_TRIES_MAX),
+    NUMBER("parked_max", parked_max, 0, SINK_PARKED_MAX),
+    {"requests_per_second",
+     offsetof(struct sink_options, requests_per_s),
+     .most = SINK_REQUESTS_PER_S_MAX,
+     .optional = true},
+    {0},
+};
+
+int sink_options_name(struct sink_options *o,
+                      struct bytes name,
+                      struct why *why)
+{
+    bool good = name.len > 0 && name.len <= SINK_NAME_BYTES_MAX;
+
+    for (size_t i = 0; good && i < name.len; i++) {
+        uint8_t c = name.data[i];
+
+        good = ((c | 0x20) >= 'a' && (c | 0x20) <= 'z') ||
+               (c >= '0' && c <= '9') || c == '-' || c == '_';
+    }
+    if (!good) {
+        return why_set(
+            why,
+            RC_MALFORMED,
+            "a sink name must be 1 to %d letters, digits, '-' and '_'",
+            SINK_NAME_BYTES_MAX);
+    }
+    memcpy(o->name, name.data, name.len);
+    o->name[name.len] = '\0';
+    return 0;
+}
+
+static int read_patterns(const struct sink_options *o,
+                         struct channel_name *ret,
+                         struct why *why)
+{
+    if (o->channels.count == 0 ||
+        o->channels.count > SUBSCRIPTION_PATTERNS_MAX) {
+        return why_set(why,
+                       RC_MALFORMED,
+                       "channels: expected 1 to %d items",
+                       SUBSCRIPTION_PATTERNS_MAX);
+    }
+    if (o->api != NULL && !api_id_valid(bytes_text(o->api))) {
+        return why_set(
+            why, RC_MALFORMED, "api: expected an API ID or an empty value");
+    }
+    for (size_t i = 0; i < o->channels.count; i++) {
+        if (channel_name_parse_pattern(bytes_text(o->channels.items[i]),
+                                       &ret[i]) != 0 ||
+            !channel_name_scope(&ret[i], o->api != NULL ? o->api : "")) {
+            return why_set(why,
+                           RC_MALFORMED,
+                           "channels: item %zu is not a channel or a pattern "
+                           "within a namespace",
+                           i + 1);
+        }
+        for (size_t k = 0; k < i; k++) {
+            if (bytes_equal(channel_name_view(&ret[k]),
+                            channel_name_view(&ret[i]))) {
+                return why_set(why,
+                               RC_MALFORMED,
+                               "channels: item %zu is a duplicate",
+                               i + 1);
+            }
+        }
+    }
+    return 0;
+}
+
+void sink_options_patterns(const struct sink_options *o,
+                           struct channel_name ret[SUBSCRIPTION_PATTERNS_MAX])
+{
+    check(read_patterns(o, ret, NULL) == 0);
+}
+
+bool sink_options_since(const struct sink_options *o, uint64_t *ret_ms)
+{
+    return o->since != NULL && text_time_parse(bytes_text(o->since), ret_ms);
+}
+
+int sink_options_check(const struct sink_options *o, struct why *why)
+{
+    struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
+    int rc = read_patterns(o, patterns, why);
+    uint64_t ms;
+
+    if (rc == 0 && o->since != NULL && !sink_options_since(o, &ms)) {
+        rc = why_set(why,
+                     RC_MALFORMED,
+                     "since: expected a time such as 2026-01-31T12:00:00Z");
+    }
+    return rc != 0 ? rc : backend_check(&o->backend, why);
+}
+
+/* len 0: there is none of that number. */
+static struct bytes format_name(unsigned format)
+{
+    struct bytes rest = bytes_text(WEBHOOK_FORMATS);
+    struct bytes name;
+
+    while (bytes_split(&rest, ' ', &name)) {
+        if (format-- == 0) {
+            return name;
+        }
+    }
+    return bytes_of(NULL, 0);
+}
+
+static void print_list(const char *name,
+                       const struct texts *list,
+                       bool hidden,
+                       struct buffer *out)
+{
+    buffer_printf(out, ",\"%s\":[", name);
+    for (size_t i = 0; i < list->count; i++) {
+        buffer_text(out, i > 0 ? "," : "");
+        json_value_quote(bytes_text(hidden ? "(hidden)" : list->items[i]), out);
+    }
+    buffer_u8(out, ']');
+}
+
+void sink_options_print(const struct sink_options *o,
+                        bool shown,
+                        struct buffer *out)
+{
+    bool guarded = !shown && backend_auth_used(&o->backend.auth);
+
+    buffer_printf(out,
+                  "{\"name\":\"%s\",\"%s\":",
+                  o->name,
+                  guarded ? GUARDED_URL : "url");
+    backend_auth_print_url(o->backend.url, shown, out);
+    backend_auth_print(&o->backend.auth, shown, out);
+    buffer_text(out, ",\"format\":");
+    json_value_quote(format_name(o->format), out);
+    print_list("channels", &o->channels, false, out);
+    print_list("headers", &o->backend.headers, shown, out);
+    print_list("secrets", &o->backend.secrets, shown, out);
+    if (o->api != NULL) {
+        buffer_printf(out, ",\"api\":\"%s\"", o->api);
+    }
+    if (o->since != NULL) {
+        buffer_printf(out, ",\"since\":\"%s\"", o->since);
+    }
+    for (const struct sink_number *n = numbers; n->name != NULL; n++) {
+        uint64_t value;
+
+        memcpy(&value, (const char *)o + n->offset, sizeof(value));
+        buffer_printf(out, ",\"%s\":%" PRIu64, n->name, value);
+    }
+    buffer_u8(out, '}');
+}
+
+static bool parse_list(struct bytes definition,
+                       const char *name,
+                       size_t count_max,
+                       struct texts *ret)
+{
+    struct bytes item;
+    struct json j;
+
+    if (!json_value_open(
+            &j, json_value_find(definition, name), JSON_ARRAY_BEGIN)) {
+        return false;
+    }
+    while (json_value_item(&j, &item)) {
+        AUTO_FREE char *text = json_value_string(item);
+
+        if (text == NULL || ret->count == count_max) {
+            return false;
+        }
+        texts_add(ret, bytes_text(text));
+    }
+    return true;
+}
+
+static bool parse_format(struct bytes definition, enum webhook_format *ret)
+{
+    AUTO_FREE char *name =
+        json_value_string(json_value_find(definition, "format"));
+
+    for (unsigned i = 0; name != NULL && format_name(i).len > 0; i++) {
+        if (bytes_equal_text(format_name(i), name)) {
+            *ret = i;
+            return true;
+        }
+    }
+    return false;
+}
+
+static int parse_target(struct bytes definition,
+                        struct backend_options *ret,
+                        struct why *why)
+{
+    bool guarded;
+
+    if (!backend_auth_parse(definition, &ret->auth)) {
+        return why_set(why,
+                       RC_MALFORMED,
+                       "an oauth or client certificate setting is invalid");
+    }
+    guarded = backend_auth_used(&ret->auth);
+    ret->url = json_value_string(
+        json_value_find(definition, guarded ? GUARDED_URL : "url"));
+    return guarded && json_value_find(definition, "url").len > 0
+               ? why_set(why,
+                         RC_MALFORMED,
+                         "url: with credentials, the member must be "
+                         "named " GUARDED_URL)
+               : 0;
+}
+
+int sink_options_parse(struct bytes definition,
+                       struct sink_options *ret,
+                       struct why *why)
+{
+    AUTO_FREE char *name =
+        json_value_string(json_value_find(definition, "name"));
+    struct backend_options *backend = &ret->backend;
+    int rc;
+
+    *ret = (struct sink_options){.backend.status_only = true};
+    ret->api = json_value_string(json_value_find(definition, "api"));
+    ret->since = json_value_string(json_value_find(definition, "since"));
+    for (const struct sink_number *n = numbers; n->name != NULL; n++) {
+        struct bytes text = json_value_find(definition, n->name);
+        uint64_t value = 0;
+
+        if (((text.len > 0 || !n->optional) && !text_decimal(text, &value)) ||
+            value < n->least || value > n->most) {
+            return why_set(why,
+                           RC_MALFORMED,
+                           "%s: expected %" PRIu64 " to %" PRIu64,
+                           n->name,
+                           n->least,
+                           n->most);
+        }
+        memcpy((char *)ret + n->offset, &value, sizeof(value));
+    }
+    if (!parse_format(definition, &ret->format) ||
+        !parse_list(definition,
+                    "channels",
+                    SUBSCRIPTION_PATTERNS_MAX,
+                    &ret->channels) ||
+        !parse_list(
+            definition, "headers", BACKEND_HEADERS_MAX, &backend->headers) ||
+        !parse_list(
+            definition, "secrets", SIGNATURE_SECRETS_MAX, &backend->secrets)) {
+        return why_set(why,
+                       RC_MALFORMED,
+                       "format, channels, headers or secrets is invalid");
+    }
+    rc = sink_options_name(ret, bytes_text(name != NULL ? name : ""), why);
+    rc = rc != 0 ? rc : parse_target(definition, backend, why);
+    return rc != 0 ? rc : sink_options_check(ret, why);
+}
+
+void sink_options_done(struct sink_options *o)
+{
+    texts_done(&o->channels);
+    backend_options_done(&o->backend);
+    free((void *)(uintptr_t)o->since);
+    free((void *)(uintptr_t)o->api);
+}
