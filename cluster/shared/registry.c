@@ -255,18 +255,57 @@ void registry_forget(struct registry *r, const char *key)
     guard_unlock(&r->guard, false);
 }
 
-void registry_copy(struct registry *r, const char *prefix, struct buffer *out)
+static const struct registry_entry *entry_at(struct list *node)
 {
+    return list_entry(node, struct registry_entry, by_edition);
+}
+
+/* The first entry that changed after `edition`, or the list's head. */
+static struct list *first_after(struct registry *r, uint64_t edition)
+{
+    struct list *node = &r->editions;
+
+    while (node->prev != &r->editions &&
+           entry_at(node->prev)->edition > edition) {
+        node = node->prev;
+    }
+    return node;
+}
+
+bool registry_copy_since(struct registry *r,
+                         const char *prefix,
+                         uint64_t *edition,
+                         struct buffer *out)
+{
+    struct bytes start = bytes_text(prefix);
     const struct registry_entry *e;
-    size_t at;
+    bool known;
 
     guard_lock(&r->guard);
-    at = registry_table_rank(r, bytes_text(prefix));
-    while ((e = next_below(r, bytes_text(prefix), &at)) != NULL) {
-        buffer_blob(out, e->key);
-        buffer_blob(out, e->value);
+    known = *edition > 0 && *edition >= r->deleted_edition;
+    if (known) {
+        for (struct list *node = first_after(r, *edition); node != &r->editions;
+             node = node->next) {
+            if (bytes_starts_with(entry_at(node)->key, start)) {
+                buffer_blob(out, entry_at(node)->key);
+                buffer_blob(out, entry_at(node)->value);
+            }
+        }
+    } else {
+        for (size_t at = registry_table_rank(r, start);
+             (e = next_below(r, start, &at)) != NULL;) {
+            buffer_blob(out, e->key);
+            buffer_blob(out, e->value);
+        }
     }
+    *edition = r->edition;
     guard_unlock(&r->guard, false);
+    return known;
+}
+
+void registry_copy(struct registry *r, const char *prefix, struct buffer *out)
+{
+    (void)registry_copy_since(r, prefix, &(uint64_t){0}, out);
 }
 
 size_t registry_bytes(struct registry *r)
@@ -287,11 +326,6 @@ size_t registry_live_bytes(const struct registry *r)
 uint64_t registry_edition(const struct registry *r)
 {
     return r->edition;
-}
-
-static const struct registry_entry *entry_at(struct list *node)
-{
-    return list_entry(node, struct registry_entry, by_edition);
 }
 
 bool registry_changed(struct registry *r, const char *prefix, uint64_t *edition)
@@ -344,7 +378,7 @@ bool registry_news(struct registry *r,
                    bool link,
                    struct buffer *out)
 {
-    struct list *node = &r->editions;
+    struct list *node;
     struct list *end;
 
     buffer_clear(out);
@@ -352,10 +386,7 @@ bool registry_news(struct registry *r,
         return false;
     }
     guard_lock(&r->guard);
-    while (node->prev != &r->editions &&
-           entry_at(node->prev)->edition > *edition) {
-        node = node->prev;
-    }
+    node = first_after(r, *edition);
     end = piece_end(r, node, link);
     if (has_whole(r, end)) {
         buffer_append(out, more);

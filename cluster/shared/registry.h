@@ -59,6 +59,16 @@ void registry_put_all(struct registry *r,
  * in the order of bytes, as they stand at one moment. */
 void registry_copy(struct registry *r, const char *prefix, struct buffer *out);
 
+/* Append, in that form, the keys that begin with `prefix` and changed after
+ * `*edition`, which is advanced. A removed key has an empty value. Returns
+ * false if the changes are not known, because `*edition` is 0 or a removal was
+ * forgotten: `out` then has what registry_copy() gives, and the caller starts
+ * over. */
+bool registry_copy_since(struct registry *r,
+                         const char *prefix,
+                         uint64_t *edition,
+                         struct buffer *out);
+
 /* Put the value in place of what `out` holds, unless that is NULL. Returns a
  * number that is the same on all nodes and another with each change; 0: there
  * is no value. */

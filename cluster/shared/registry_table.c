@@ -50,6 +50,7 @@ void registry_table_delete(struct registry *r, struct registry_entry *e)
 {
     size_t at = registry_table_rank(r, e->key);
 
+    r->deleted_edition = larger(r->deleted_edition, e->edition);
     r->count--;
     memmove(r->entries + at,
             r->entries + at + 1,

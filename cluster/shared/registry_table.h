@@ -36,6 +36,7 @@ struct registry {
     atomic_size_t live_bytes; /* of the entries that have a value */
     struct list editions;
     struct registry_removals removals[2]; /* of whole keys: the second */
+    uint64_t deleted_edition; /* the latest of the deleted entries */
     atomic_uint_least64_t edition;
     atomic_uint_least64_t kept_edition;
 };
