@@ -4,6 +4,7 @@
 #include "src/config/catalog/resource.h"
 
 #include "base/alloc.h"
+#include "base/hash.h"
 #include "proto/json/json.h"
 
 static struct bytes with_nul(const char *text)
@@ -24,6 +25,8 @@ struct resource *resource_new(const struct resource *like)
     r->stack = (const char *)bytes_keep(&behind, with_nul(like->stack)).data;
     r->spec = bytes_keep(&behind, like->spec);
     r->made = bytes_keep(&behind, like->made);
+    r->hash = hash_name(bytes_of(r + 1, (size_t)(behind - (uint8_t *)(r + 1))));
+    r->hash += r->kind;
     return r;
 }
 

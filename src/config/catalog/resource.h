@@ -50,9 +50,10 @@ struct resource {
     uint64_t modified_s;
 
     /* Of one in a catalog. */
-    bool implied; /* nobody has made it, and no registry has it */
-    bool changed; /* since that was read; and */
-    bool fresh;   /* was not there then */
+    uint64_t hash; /* of all above but the times */
+    bool implied;  /* nobody has made it, and no registry has it */
+    bool changed;  /* since that was read; and */
+    bool fresh;    /* was not there then */
 };
 
 /* A copy, for free(), that holds all it points to. Texts that are NULL become
