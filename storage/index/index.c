@@ -79,35 +79,37 @@ static bool keeps_none(const struct index_space *s)
     return s->window.events_max == 0 || s->window.bytes_max == 0;
 }
 
-struct following {
-    struct index *index;
-    const struct index_space *space;
-};
-
 static void follow_window(struct map_node *node, void *context)
 {
-    const struct following *f = context;
+    struct index *i = context;
     struct index_channel *c = map_entry(node, struct index_channel, node);
 
-    if (c->space == f->space) {
-        index_share_channel(f->index, c, false);
+    if (c->space->revision == i->revision) {
+        index_share_channel(i, c, false);
         index_channel_follow(c);
-        index_share_channel(f->index, c, true);
+        index_share_channel(i, c, true);
     }
 }
 
 void index_window_set(struct index *i,
-                      struct bytes name_space,
-                      const struct index_window *w,
-                      uint64_t expired_before)
+                      const struct index_change *changes,
+                      size_t count)
 {
     HOLD(&i->lock);
-    struct index_space *s = find_space(i, name_space);
-    struct following f = {.index = i, .space = s};
+    bool any_channel = false;
 
-    s->window = *w;
-    s->expired_before = expired_before;
-    map_each(&i->channels, follow_window, &f);
+    i->revision++;
+    for (size_t n = 0; n < count; n++) {
+        struct index_space *s = find_space(i, changes[n].name_space);
+
+        s->window = changes[n].window;
+        s->expired_before = changes[n].expired_before;
+        s->revision = i->revision;
+        any_channel |= s->channel_count > 0;
+    }
+    if (any_channel) {
+        map_each(&i->channels, follow_window, i);
+    }
 }
 
 void index_expire_before(struct index *i,

@@ -35,16 +35,21 @@ struct index_window {
     uint32_t share;     /* of the namespace beside others'; 0 is 1 */
 };
 
-/* Bound the window of every channel of a namespace, which is what stands first
- * in a channel's name: "a" in "/a/b"; without it a namespace has no bounds.
- * Places lower than `expired_before` are too old. In a namespace that has
- * events, what is on disk is from then on in this window or not, whatever the
- * last one was; that looks at all channels. When bytes are limited that were
+/* The window of every channel of a namespace, which is what stands first in a
+ * channel's name: "a" in "/a/b". Without one, a namespace has no bounds. */
+struct index_change {
+    struct bytes name_space;
+    struct index_window window;
+    uint64_t expired_before; /* lower places are too old */
+};
+
+/* Apply the changes together. Events on disk are from then on in the new window
+ * or not, whatever the last one was. That takes one pass over all channels,
+ * unless the changed namespaces are empty. When bytes are limited that were
  * not, the events that are there count as equally long. Only the log thread. */
 void index_window_set(struct index *i,
-                      struct bytes name_space,
-                      const struct index_window *w,
-                      uint64_t expired_before);
+                      const struct index_change *changes,
+                      size_t count);
 
 /* Let every place of the namespace expire that is lower than `place`; never
  * takes one back. Costs nothing until a channel is looked at. */

@@ -21,7 +21,8 @@ struct index_space {
     uint64_t bytes;          /* of its records on disk */
     uint64_t memory;         /* of its channels here */
     uint64_t channel_count;
-    uint64_t from; /* no event of it has a lower place */
+    uint64_t from;     /* no event of it has a lower place */
+    uint64_t revision; /* of the index when the window was set */
     char name[];
 };
 
@@ -59,6 +60,7 @@ struct index {
     uint64_t bytes;
     uint64_t memory;
     uint64_t seed;
+    uint64_t revision;              /* counts the calls of index_window_set() */
     struct index_space *last_space; /* that was looked for; NULL: none yet */
     bool any_gone;
     uint64_t gone_sequences[GONE_SLOTS];

@@ -6,6 +6,7 @@
 #define STORAGE_LOG_LOG_STATE_H
 
 #include "base/buffer.h"
+#include "base/container/map.h"
 #include "storage/index/duplicates.h"
 #include "storage/index/key_table.h"
 #include "storage/log/log.h"
@@ -29,12 +30,6 @@ struct log_corrupt {
     bool nameless; /* its channel is not known */
 };
 
-/* A namespace that was given a window. */
-struct log_space {
-    struct log_window window; /* its name is owned */
-    uint64_t next_ms; /* since when the oldest there counts; 0: unknown */
-};
-
 struct log {
     MDB_env *env;
     MDB_dbi events;
@@ -54,8 +49,9 @@ struct log {
     uint64_t reserved;     /* on disk; the log thread's, as is the next */
     uint64_t reserve_next; /* with the next append */
 
-    struct log_space *spaces; /* the log thread's */
-    size_t space_count;
+    /* The namespaces that have a window; the log thread's (log_window.c). */
+    struct map spaces;
+    struct list space_order; /* as in the last log_window_change() */
 
     /* Room on disk, the log thread's (log_grow.c, log_trim.c). */
     uint64_t bytes_max;

@@ -2,6 +2,7 @@
 /* The windows of channels as those who read the log see them: what has left,
  * what of it somebody misses, and what time makes leave. */
 #include "base/alloc.h"
+#include "base/cleanup.h"
 #include "base/larger.h"
 #include "storage/hold.h"
 #include "storage/log/log_state.h"
@@ -12,51 +13,46 @@
  * may have had already, since it begins at most LOG_SEEK_SLACK too early. */
 #define LOOK_MAX 256
 
-static struct log_space *find_space(const struct log *log, struct bytes name)
+/* Results that one log_window_expire() remembers; a prime, as ages are round.
+ */
+#define AGINGS_MAX 31
+
+/* A namespace that has a window. */
+struct log_space {
+    struct map_node node;
+    struct list order;
+    struct log_window window; /* its name is the node's key */
+    uint64_t next_ms; /* since when the oldest there counts; 0: unknown */
+};
+
+static struct log_space *space_at(struct list *node)
 {
-    for (size_t n = 0; n < log->space_count; n++) {
-        if (bytes_equal(log->spaces[n].window.name_space, name)) {
-            return &log->spaces[n];
-        }
-    }
-    return NULL;
+    return list_entry(node, struct log_space, order);
 }
 
-static void free_spaces(struct log_space *spaces, size_t count)
+static void free_spaces(struct log *log, struct list *spaces)
 {
-    for (size_t n = 0; n < count; n++) {
-        free((void *)(uintptr_t)spaces[n].window.name_space.data);
+    for (struct list *node; (node = list_pop_front(spaces)) != NULL;) {
+        map_remove(&log->spaces, &space_at(node)->node);
+        free(space_at(node));
     }
-    free(spaces);
-}
-
-static void add_space(struct log *log, const struct log_window *w)
-{
-    struct log_space *s = &log->spaces[log->space_count++];
-    uint8_t *name = alloc_raw(w->name_space.len + 1);
-
-    memcpy(name, w->name_space.data, w->name_space.len);
-    *s = (struct log_space){.window = *w};
-    s->window.name_space = bytes_of(name, w->name_space.len);
 }
 
 void log_window_init(struct log *log, const struct log_options *options)
 {
     log->bytes_max = options->bytes_max;
     log->index_bytes_max = options->index_bytes_max;
-    log->spaces =
-        alloc_zero((options->window_count + 1) * sizeof(*log->spaces));
-    for (size_t n = 0; n < options->window_count; n++) {
-        const struct log_window *w = &options->windows[n];
-
-        index_window_set(log->index, w->name_space, &w->channel, 0);
-        add_space(log, w);
-    }
+    map_init(&log->spaces, options->index_seed);
+    list_init(&log->space_order);
+    /* At time 0 nothing is too old, so nothing is read. */
+    (void)log_window_change(
+        log, options->windows, options->window_count, 0, NULL);
 }
 
 void log_window_done(struct log *log)
 {
-    free_spaces(log->spaces, log->space_count);
+    free_spaces(log, &log->space_order);
+    map_done(&log->spaces);
 }
 
 /* Up to where an origin's events of a channel may have gone. */
@@ -151,8 +147,9 @@ void log_window_now(struct log *log, struct moment now)
     HOLD(&log->known_lock);
 
     if (log_taken_now(&log->taken, now, log->last_place)) {
-        for (size_t n = 0; n < log->space_count; n++) {
-            log->spaces[n].next_ms = 0;
+        list_each(node, &log->space_order)
+        {
+            space_at(node)->next_ms = 0;
         }
     }
 }
@@ -175,6 +172,7 @@ uint64_t log_window_since(const struct log *log,
 struct aging {
     const struct log *log;
     uint64_t before_ms;
+    uint64_t from;
     uint64_t place; /* the first that is not too old, as far as was read */
     uint64_t next_ms;
 };
@@ -206,35 +204,40 @@ static int find_old(struct log *log,
 
     log_seek_vector(log, &old);
     vector_cap(&old, (before_ms << 16) - 1);
-    *ret = (struct aging){.log = log, .before_ms = before_ms};
+    *ret = (struct aging){.log = log, .before_ms = before_ms, .from = from};
     ret->place = larger(larger(log_seek(log, &old), taken + 1), from);
     return log_read(log, ret->place, LOG_PAGE_BYTES_MAX, pass_old, ret, why);
 }
 
+/* Namespaces with the same age limit soon expire at the same place, and then
+ * share one read of the log. */
 int log_window_expire(struct log *log, uint64_t now_ms, struct why *why)
 {
-    int rc = 0;
+    struct aging known[AGINGS_MAX] = {{0}};
 
-    for (size_t n = 0; rc == 0 && n < log->space_count; n++) {
-        struct log_space *s = &log->spaces[n];
-        struct bytes name = s->window.name_space;
+    list_each(node, &log->space_order)
+    {
+        struct log_space *s = space_at(node);
         uint64_t age_max_ms = s->window.age_max_ms;
-        struct aging a;
+        struct aging *a;
+        uint64_t from;
 
         if (now_ms <= age_max_ms || now_ms - age_max_ms <= s->next_ms) {
             continue;
         }
-        rc = find_old(log,
-                      index_expired_before(log->index, name),
-                      now_ms - age_max_ms,
-                      &a,
-                      why);
-        if (rc == 0) {
-            index_expire_before(log->index, name, a.place);
-            s->next_ms = a.next_ms;
+        a = &known[age_max_ms % AGINGS_MAX];
+        from = index_expired_before(log->index, s->node.key);
+        if (a->before_ms != now_ms - age_max_ms || a->from != from) {
+            int rc = find_old(log, from, now_ms - age_max_ms, a, why);
+
+            if (rc != 0) {
+                return rc;
+            }
         }
+        index_expire_before(log->index, s->node.key, a->place);
+        s->next_ms = a->next_ms;
     }
-    return rc;
+    return 0;
 }
 
 static bool is_same(const struct log_window *a, const struct log_window *b)
@@ -248,56 +251,71 @@ static bool is_same(const struct log_window *a, const struct log_window *b)
 /* Give a namespace another window; what is too old for that is found first, so
  * that nobody sees it. */
 static int change(struct log *log,
+                  struct log_space *s,
                   const struct log_window *w,
                   uint64_t now_ms,
+                  struct index_change *ret,
                   struct why *why)
 {
-    struct aging a = {.place = 0};
-    uint64_t from = UINT64_MAX;
+    struct aging a = {.from = UINT64_MAX};
     int rc = 0;
 
     while (rc == 0 && now_ms > w->age_max_ms && a.next_ms == 0 &&
-           a.place != from) {
-        from = a.place;
-        rc = find_old(log, from, now_ms - w->age_max_ms, &a, why);
+           a.place != a.from) {
+        rc = find_old(log, a.place, now_ms - w->age_max_ms, &a, why);
     }
-    if (rc == 0) {
-        index_window_set(log->index, w->name_space, &w->channel, a.place);
-    }
+    s->window = *w;
+    s->window.name_space = s->node.key;
+    s->next_ms = 0;
+    *ret = (struct index_change){s->node.key, w->channel, a.place};
     return rc;
 }
 
+/* Each named space moves from `unnamed` back to the log's list. `next` follows
+ * the previous order, which saves a lookup wherever the order is the same. */
 int log_window_change(struct log *log,
                       const struct log_window *windows,
                       size_t count,
                       uint64_t now_ms,
                       struct why *why)
 {
-    static const struct index_window unbounded = {.events_max = INDEX_UNLIMITED,
-                                                  .bytes_max = INDEX_UNLIMITED};
-    struct log_space *before = log->spaces;
-    size_t before_count = log->space_count;
+    AUTO_FREE struct index_change *changes =
+        alloc_raw((count + log->spaces.count + 1) * sizeof(*changes));
+    size_t changed = 0;
+    struct list unnamed;
+    struct list *next;
     int rc = 0;
 
+    list_init(&unnamed);
+    list_splice_back(&unnamed, &log->space_order);
+    next = unnamed.next;
     for (size_t n = 0; rc == 0 && n < count; n++) {
-        const struct log_space *s = find_space(log, windows[n].name_space);
+        struct bytes name = windows[n].name_space;
+        struct log_space *s =
+            next != &unnamed && next != &log->space_order &&
+                    bytes_equal(space_at(next)->node.key, name)
+                ? space_at(next)
+                : (void *)map_find(&log->spaces, name);
+        bool is_new = s == NULL;
 
-        if (s == NULL || !is_same(&s->window, &windows[n])) {
-            rc = change(log, &windows[n], now_ms, why);
+        if (is_new) {
+            s = map_add(&log->spaces, sizeof(*s), name);
+        } else {
+            next = s->order.next;
+            list_remove(&s->order);
+        }
+        list_push_back(&log->space_order, &s->order);
+        if (is_new || !is_same(&s->window, &windows[n])) {
+            rc = change(log, s, &windows[n], now_ms, &changes[changed++], why);
         }
     }
-    log->spaces = alloc_zero((count + 1) * sizeof(*log->spaces));
-    log->space_count = 0;
-    for (size_t n = 0; n < count; n++) {
-        add_space(log, &windows[n]);
+    list_each(node, &unnamed)
+    {
+        changes[changed++] = (struct index_change){
+            .name_space = space_at(node)->node.key,
+            .window = {INDEX_UNLIMITED, INDEX_UNLIMITED, 0}};
     }
-    for (size_t n = 0; n < before_count; n++) {
-        struct bytes name = before[n].window.name_space;
-
-        if (find_space(log, name) == NULL) {
-            index_window_set(log->index, name, &unbounded, 0);
-        }
-    }
-    free_spaces(before, before_count);
+    index_window_set(log->index, changes, rc == 0 ? changed : 0);
+    free_spaces(log, &unnamed);
     return rc;
 }

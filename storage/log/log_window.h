@@ -41,8 +41,9 @@ int log_window_expire(struct log *log, uint64_t now_ms, struct why *why);
 
 /* These are the namespaces' windows from now on, as if the log had been opened
  * with them: what is on disk is in its window again where that has grown, and a
- * namespace that is not named has no bounds of its own. Costs a look at all
- * channels for each window that is another. Only the log thread. RC_IO. */
+ * namespace that is not named has no bounds of its own. A window that is
+ * unchanged and in the same order as last time costs one comparison. Only the
+ * log thread. RC_IO. */
 int log_window_change(struct log *log,
                       const struct log_window *windows,
                       size_t count,

@@ -110,8 +110,10 @@ static void open_index(struct disk *d)
     index_free(d->index);
     d->index = index_new(d->identity);
     for (size_t i = 0; i < d->window_count; i++) {
-        index_window_set(
-            d->index, d->windows[i].name_space, &d->windows[i].channel, 0);
+        const struct index_change change = {
+            d->windows[i].name_space, d->windows[i].channel, 0};
+
+        index_window_set(d->index, &change, 1);
     }
     for (size_t i = 0; i < d->count; i++) {
         struct disk_record *r = &d->records[i];

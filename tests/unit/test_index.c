@@ -281,12 +281,19 @@ TAP_CASE(index_survives_growing_and_shrinking_at_every_size)
     }
 }
 
+static void apply_window(struct index *i, struct index_window window)
+{
+    const struct index_change change = {bytes_text("default"), window, 0};
+
+    index_window_set(i, &change, 1);
+}
+
 static void set_window(struct index *i, uint64_t events, uint64_t bytes)
 {
     const struct index_window window = {.events_max = events,
                                         .bytes_max = bytes};
 
-    index_window_set(i, bytes_text("default"), &window, 0);
+    apply_window(i, window);
 }
 
 static struct index_lost lost(struct index *i, uint64_t after)
@@ -634,8 +641,8 @@ TAP_CASE(index_takes_a_place_between_others)
             struct index *all = index_new(SEED);
             struct index *i = index_new(SEED);
 
-            index_window_set(all, bytes_text("default"), &windows[w], 0);
-            index_window_set(i, bytes_text("default"), &windows[w], 0);
+            apply_window(all, windows[w]);
+            apply_window(i, windows[w]);
             for (uint64_t place = 11; place <= 22; place++) {
                 add(all, 1, place, place);
                 if (place != late) {
@@ -673,13 +680,11 @@ TAP_CASE(a_window_that_changes_is_as_if_it_had_always_been)
         struct index *always = index_new(SEED);
         struct index *changed = index_new(SEED);
 
-        index_window_set(always, bytes_text("default"), &windows[w % count], 0);
-        index_window_set(
-            changed, bytes_text("default"), &windows[w / count], 0);
+        apply_window(always, windows[w % count]);
+        apply_window(changed, windows[w / count]);
         for (uint64_t place = 1; place <= 30; place++) {
             if (place == 20) {
-                index_window_set(
-                    changed, bytes_text("default"), &windows[w % count], 0);
+                apply_window(changed, windows[w % count]);
             }
             add(always, 1, place, 20);
             add(changed, 1, place, 20);

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Windows of a log: by count, bytes and age, also when opened again; what has
  * left them, and who misses it. */
+#include "base/larger.h"
+#include "base/splitmix.h"
 #include "tests/lib/damage.h"
 #include "tests/lib/log_fixture.h"
 
@@ -134,6 +136,95 @@ TAP_CASE(a_window_can_change_and_what_left_it_is_back_where_it_grows)
     change_at(log, 1565, 0, 0); /* the namespace is gone */
     tap_equal(held(log), 60);
     log_check(log);
+    fixture_close(log);
+}
+
+enum { SPACES = 8, FILLED = 6, EACH = 10, FIRST_MS = 1000 };
+
+static const char *const channels[SPACES] = {
+    "/a/x", "/b/x", "/c/x", "/d/x", "/e/x", "/f/x", "/g/x", "/h/x"};
+
+/* The first namespaces take turns, one event each millisecond. */
+static struct log *open_filled(void)
+{
+    struct log *log = fixture_open(fixture_dir());
+
+    for (uint64_t n = 0; n < (uint64_t)FILLED * EACH; n++) {
+        struct event *event =
+            event_new(bytes_text(channels[n % FILLED]), bytes_text("1"));
+
+        event->origin = FIXTURE_ORIGIN;
+        event->sequence = at_ms(FIRST_MS + n);
+        event->predecessor = log_seek_last(log, FIXTURE_ORIGIN);
+        fixture_put(log, event);
+    }
+    return log;
+}
+
+static struct log_window any_window(size_t space, uint64_t *seed)
+{
+    /* Two of the ages differ by the size of log_window_expire()'s table. */
+    static const uint64_t ages[] = {INDEX_UNLIMITED, 500, 500, 510, 531};
+    uint64_t r = splitmix_next(seed);
+
+    return (struct log_window){
+        .name_space = event_namespace(bytes_text(channels[space])),
+        .channel = {.events_max = r % 13,
+                    .bytes_max = r & 256 ? INDEX_UNLIMITED : 100000},
+        .age_max_ms = ages[splitmix_next(seed) % 5]};
+}
+
+/* `w` is NULL for a namespace without a window. */
+static void expect_held(struct log *log,
+                        size_t space,
+                        const struct log_window *w,
+                        uint64_t now_ms)
+{
+    uint64_t places[EACH];
+    uint64_t young = 0;
+
+    for (uint64_t n = 0; space < FILLED && n < EACH; n++) {
+        young += w == NULL ||
+                 now_ms - (FIRST_MS + n * FILLED + space) <= w->age_max_ms;
+    }
+    tap_equal(index_after(
+                  log_index(log), bytes_text(channels[space]), 0, places, EACH),
+              w == NULL ? young : smaller(young, w->channel.events_max));
+}
+
+TAP_CASE(windows_follow_random_changes_in_any_order)
+{
+    struct log *log = open_filled();
+    struct log_window all[SPACES];
+    bool named[SPACES] = {false};
+    uint64_t seed = 1;
+    struct why why;
+
+    for (uint64_t step = 0; step < 2000; step++) {
+        uint64_t now_ms = 1495 + step / 20;
+        size_t start = step % 4 == 0 ? splitmix_next(&seed) % SPACES : 0;
+        size_t stride = step % 8 == 0 ? 3 : 1;
+        struct log_window list[SPACES];
+        size_t count = 0;
+
+        for (size_t n = 0; n < SPACES; n++) {
+            size_t k = (start + n * stride) % SPACES;
+
+            if (splitmix_next(&seed) % 30 == 0) {
+                all[k] = any_window(k, &seed);
+                named[k] = splitmix_next(&seed) % 4 != 0;
+            }
+            if (named[k]) {
+                list[count++] = all[k];
+            }
+        }
+        tap_equal(log_window_change(log, list, count, now_ms, &why), 0);
+        tap_equal(log_window_expire(log, now_ms, &why), 0);
+        for (size_t k = 0; k < SPACES; k++) {
+            expect_held(log, k, named[k] ? &all[k] : NULL, now_ms);
+        }
+        index_check(log_index(log));
+    }
     fixture_close(log);
 }
 
