@@ -83,12 +83,15 @@ static void make(enum kind kind, size_t i)
               buffer_view(out), 5, &a.w->shard->scratch, &msgs[i]) == 0);
 }
 
+static struct authorization auth;
+
 static enum problem ask(size_t i)
 {
     return authorize_ask(client,
                          &(struct mode_ask){.right = RIGHT_PUBLISH,
                                             .channel = &channel,
-                                            .msg = &msgs[i]});
+                                            .msg = &msgs[i]},
+                         &auth);
 }
 
 static void remember(size_t i)
@@ -108,7 +111,7 @@ __attribute__((noinline)) void measured(enum kind kind, size_t count)
 {
     for (size_t i = 0; i < COUNT; i++) {
         check((kind >= USUAL
-                   ? limit_publish(client, &channel, msgs, LIMITER_TRY)
+                   ? limit_publish(client, &auth, &channel, msgs, LIMITER_TRY)
                    : ask(i % count)) == PROBLEM_NONE);
     }
 }
@@ -136,11 +139,10 @@ static uint64_t round_ns(enum kind kind)
     limits->connection_publishes_per_s = wide.events_per_s;
     if (kind == ALL) {
         limits->key = limits->address = wide;
-        a.w->shard->admitted_rules = &rules;
+        auth.rules = &rules;
     }
     begin_ns = cpu_ns();
     measured(kind, count);
-    a.w->shard->admitted_rules = NULL;
     return cpu_ns() - begin_ns;
 }
 

@@ -16,13 +16,14 @@ static enum problem check_right(struct shard_world *w,
 {
     const struct client_msg msg = {.authorization.api_key = bytes_text(key)};
     struct mode_ask ask = {.right = right, .msg = &msg};
+    struct authorization auth;
     struct channel_name name;
 
     if (channel != NULL) {
         tap_equal(channel_name_parse_pattern(bytes_text(channel), &name), 0);
         ask.channel = &name;
     }
-    return authorize_ask(shard_world_connect(w)->client, &ask);
+    return authorize_ask(shard_world_connect(w)->client, &ask, &auth);
 }
 
 TAP_CASE(a_key_that_covers_the_channel_may)
@@ -34,6 +35,29 @@ TAP_CASE(a_key_that_covers_the_channel_may)
     tap_equal(check_right(w, key, RIGHT_PUBLISH, "/default/a"), 0);
     tap_equal(check_right(w, key, RIGHT_SUBSCRIBE, "/default/b/c"), 0);
     tap_equal(check_right(w, key, RIGHT_SUBSCRIBE, "/default/b/*"), 0);
+    shard_world_free(w);
+}
+
+TAP_CASE(a_result_is_not_changed_by_a_later_authorization)
+{
+    struct shard_world *w = shard_world_new(NULL);
+    struct client *c = shard_world_connect(w)->client;
+    struct channel_name name;
+    struct mode_ask ask = {.right = RIGHT_PUBLISH,
+                           .channel = &name,
+                           .shown.api_key = bytes_text(w->key)};
+    struct authorization granted;
+    struct authorization refused;
+
+    tap_equal(channel_name_parse(bytes_text("/default/a"), &name), 0);
+    tap_equal(authorize_ask(c, &ask, &granted), PROBLEM_NONE);
+    tap_equal(channel_name_parse(bytes_text("/none/a"), &name), 0);
+    tap_equal(authorize_ask(c, &ask, &refused), PROBLEM_NAMESPACE_UNKNOWN);
+    tap_check(refused.grant == NULL && refused.rules == NULL);
+    tap_check(bytes_equal_text(bytes_text(refused.reason),
+                               "the namespace does not exist"));
+    tap_check(granted.rules != NULL);
+    tap_equal(granted.grant->terms.mode, AUTH_API_KEY);
     shard_world_free(w);
 }
 

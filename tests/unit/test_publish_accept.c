@@ -19,11 +19,12 @@ struct attempt {
 
 static enum problem publish(struct attempt *a)
 {
+    struct authorization auth = {0};
     struct channel_name name;
 
     tap_equal(channel_name_parse(bytes_text("/default/a"), &name), 0);
-    a->world->shard->admitted_rules = shard_rules_of(a->world->shard, &name);
-    return handler_publish(a->peer->client, a->world->now, &name, &a->msg);
+    auth.rules = shard_rules_of(a->world->shard, &name);
+    return handler_publish(a->peer->client, &auth, &name, &a->msg);
 }
 
 static void attempt_init(struct attempt *a, size_t intake_bytes_max)

@@ -77,7 +77,9 @@ static bool read_request(struct bytes body,
     return ret->end_ms > now.wall_ms;
 }
 
-enum problem auth_api_revoke(struct client *client, struct moment now)
+enum problem auth_api_revoke(struct client *client,
+                             struct moment now,
+                             const struct grant *grant)
 {
     struct shard *shard = client->shard;
     const struct shard_options *o = &shard->options;
@@ -101,7 +103,7 @@ enum problem auth_api_revoke(struct client *client, struct moment now)
         client,
         &(struct audit_entry){.kind = undo ? AUDIT_ADMINISTERED : AUDIT_REVOKED,
                               .operation = undo ? "undo" : "revoke",
-                              .grant = shard->admitted,
+                              .grant = grant,
                               .target = r.id});
     buffer_clear(&shard->text);
     print(&r, &shard->text);
@@ -157,6 +159,7 @@ enum problem auth_api_can(struct client *client, struct moment now)
     struct buffer *text = &client->shard->text;
     enum problem problem = http_query_read(client, &unused, take, &q);
     bool of_channel = q.right < RIGHTS_OF_CHANNELS;
+    struct authorization auth;
 
     if (problem != PROBLEM_NONE) {
         return problem;
@@ -165,7 +168,7 @@ enum problem auth_api_can(struct client *client, struct moment now)
         (q.right == RIGHT_PUBLISH && q.channel.wildcard)) {
         return PROBLEM_QUESTION_MALFORMED;
     }
-    problem = authorize(client, q.right, of_channel ? &q.channel : NULL);
+    problem = authorize(client, q.right, of_channel ? &q.channel : NULL, &auth);
     if (problem == PROBLEM_PENDING) {
         return problem;
     }
@@ -173,9 +176,8 @@ enum problem auth_api_can(struct client *client, struct moment now)
     if (problem == PROBLEM_NONE) {
         buffer_text(text, "{\"allowed\":true}");
     } else {
-        buffer_printf(text,
-                      "{\"allowed\":false,\"reason\":\"%s\"}",
-                      client->shard->refused_for);
+        buffer_printf(
+            text, "{\"allowed\":false,\"reason\":\"%s\"}", auth.reason);
     }
     http_answer(client, now, 200, "application/json", buffer_view(text));
     return PROBLEM_NONE;

@@ -8,9 +8,12 @@
 #include "proto/appsync/problem.h"
 
 struct client;
+struct grant;
 
 /* POST /revocations, for admins; answered when it is on this node's disk. */
-enum problem auth_api_revoke(struct client *client, struct moment now);
+enum problem auth_api_revoke(struct client *client,
+                             struct moment now,
+                             const struct grant *grant);
 
 /* GET /revocations, for admins. */
 enum problem auth_api_list(struct client *client, struct moment now);

@@ -61,7 +61,9 @@ static bool parse_node(struct bytes body, uint64_t *ret)
            json_next(&j).type == JSON_END;
 }
 
-enum problem cluster_api_forget(struct client *client, struct moment now)
+enum problem cluster_api_forget(struct client *client,
+                                struct moment now,
+                                const struct grant *grant)
 {
     const struct shard_cluster *cluster = &client->shard->options.cluster;
     enum problem problem;
@@ -78,7 +80,7 @@ enum problem cluster_api_forget(struct client *client, struct moment now)
         audit(client,
               &(struct audit_entry){.kind = AUDIT_ADMINISTERED,
                                     .operation = "forget",
-                                    .grant = client->shard->admitted,
+                                    .grant = grant,
                                     .target = name});
         http_answer(client, now, 200, "application/json", bytes_text("{}"));
     }

@@ -17,6 +17,7 @@
 #include "proto/appsync/problem.h"
 
 struct client;
+struct grant;
 
 enum problem cluster_api_json(struct client *client, struct moment now);
 enum problem cluster_api_text(struct client *client, struct moment now);
@@ -24,6 +25,8 @@ enum problem cluster_api_urls(struct client *client, struct moment now);
 
 /* The key was admitted before the body was read. PROBLEM_MESSAGE_MALFORMED,
  * PROBLEM_MEMBER_UNKNOWN, PROBLEM_MEMBER_LIVES. */
-enum problem cluster_api_forget(struct client *client, struct moment now);
+enum problem cluster_api_forget(struct client *client,
+                                struct moment now,
+                                const struct grant *grant);
 
 #endif

@@ -103,7 +103,9 @@ static void on_answer(void *client, const struct call *call)
     }
 }
 
-enum problem control_api(struct client *client, struct moment now)
+enum problem control_api(struct client *client,
+                         struct moment now,
+                         const struct grant *grant)
 {
     const struct http_request *request = client->request;
     struct shard *shard = client->shard;
@@ -119,8 +121,8 @@ enum problem control_api(struct client *client, struct moment now)
     }
     shard->control_calls++;
     e = errand_begin(client, sizeof(*e), forsake);
-    e->who.terms.mode = shard->admitted->terms.mode;
-    memcpy(e->who.id, shard->admitted->id, sizeof(e->who.id));
+    e->who.terms.mode = grant->terms.mode;
+    memcpy(e->who.id, grant->id, sizeof(e->who.id));
     e->target = audit_path(client);
     e->call = call = call_new(&shard->calls, NULL, on_answer, client);
     call->method = alloc_text(http_request_method_name(request));

@@ -14,10 +14,13 @@
 #include "proto/appsync/problem.h"
 
 struct client;
+struct grant;
 
 /* A head has come: note whether it is for the control plane. */
 enum problem control_api_arrive(struct client *client);
 
-enum problem control_api(struct client *client, struct moment now);
+enum problem control_api(struct client *client,
+                         struct moment now,
+                         const struct grant *grant);
 
 #endif

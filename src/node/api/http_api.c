@@ -68,7 +68,12 @@ static enum problem act(struct client *c,
     }
     if (problem == PROBLEM_NONE &&
         (found->right == RIGHT_ADMIN || found->right == RIGHT_ANY)) {
-        problem = authorize(c, found->right, NULL);
+        struct authorization auth;
+
+        problem = authorize(c, found->right, NULL, &auth);
+        if (problem == PROBLEM_NONE && found->act_as != NULL) {
+            return found->act_as(c, now, auth.grant);
+        }
     }
     return problem == PROBLEM_NONE ? found->act(c, now) : problem;
 }

@@ -150,16 +150,16 @@ static enum problem split(struct client *c,
 /* A signature is of the whole body, and is checked for the first event. */
 static enum problem admit(struct client *c,
                           struct mode_ask *ask,
-                          const struct channel_name *name)
+                          const struct channel_name *name,
+                          struct authorization *auth)
 {
     enum problem problem;
 
     ask->channel = name;
-    problem = authorize_ask(c, ask);
+    problem = authorize_ask(c, ask, auth);
     ask->channel = NULL;
-    if (problem == PROBLEM_NONE &&
-        c->shard->admitted->terms.mode == AUTH_AWS_IAM) {
-        ask->proven_source = c->shard->admitted->terms.source;
+    if (problem == PROBLEM_NONE && auth->grant->terms.mode == AUTH_AWS_IAM) {
+        ask->proven_source = auth->grant->terms.source;
     }
     return problem;
 }
@@ -173,7 +173,7 @@ static enum problem take(struct client *c,
                          struct bytes json,
                          const size_t *index)
 {
-    struct moment now = c->shard->now;
+    struct authorization auth;
     char key[CLOUDEVENT_KEY_LEN];
     struct cloudevent event;
     struct client_msg msg;
@@ -196,10 +196,10 @@ static enum problem take(struct client *c,
     }
     client_msg_clear(&msg);
     msg.events[msg.event_count++] = json;
-    problem = admit(c, ask, &name);
+    problem = admit(c, ask, &name, &auth);
     if (problem == PROBLEM_NONE) {
         problem = limit_publish(
-            c, &name, &msg, index == NULL ? LIMITER_LOOK : LIMITER_OWE);
+            c, &auth, &name, &msg, index == NULL ? LIMITER_LOOK : LIMITER_OWE);
     }
     if (problem != PROBLEM_NONE || index == NULL) {
         return problem;
@@ -207,7 +207,7 @@ static enum problem take(struct client *c,
     cloudevent_key(&event, key);
     msg.id = bytes_of(index, sizeof(*index));
     msg.idempotency.keys[msg.idempotency.count++] = bytes_of(key, sizeof(key));
-    return handler_publish(c, now, &name, &msg);
+    return handler_publish(c, &auth, &name, &msg);
 }
 
 enum problem http_cloudevents(struct client *client, struct moment now)
@@ -223,7 +223,9 @@ enum problem http_cloudevents(struct client *client, struct moment now)
         problem = split(client, events, &count);
     }
     if (problem == PROBLEM_NONE && count == 0) {
-        problem = authorize(client, RIGHT_ANY, NULL);
+        struct authorization auth;
+
+        problem = authorize(client, RIGHT_ANY, NULL, &auth);
     }
     for (size_t i = 0; problem == PROBLEM_NONE && i < count; i++) {
         problem = cloudevent_check(events[i]);

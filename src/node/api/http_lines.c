@@ -198,12 +198,11 @@ static void cut(struct client *c, enum problem problem, const char *reason)
     }
 }
 
-static enum problem publish_line(struct client *c,
-                                 struct moment now,
-                                 struct bytes line)
+static enum problem publish_line(struct client *c, struct bytes line)
 {
     struct lines_errand *e = errand_of(c);
     struct channel_name name = e->channel;
+    struct authorization auth;
     enum problem problem = PROBLEM_NONE;
     struct client_msg msg;
 
@@ -224,14 +223,15 @@ static enum problem publish_line(struct client *c,
         problem = authorize_ask(c,
                                 &(struct mode_ask){.right = RIGHT_PUBLISH,
                                                    .channel = &name,
-                                                   .streamed = true});
+                                                   .streamed = true},
+                                &auth);
     }
     if (problem == PROBLEM_NONE) {
-        problem = limit_publish(c, &name, &msg, LIMITER_TRY);
+        problem = limit_publish(c, &auth, &name, &msg, LIMITER_TRY);
     }
     msg.id = bytes_of(&e->read_count, sizeof(e->read_count));
     return problem != PROBLEM_NONE ? problem
-                                   : handler_publish(c, now, &name, &msg);
+                                   : handler_publish(c, &auth, &name, &msg);
 }
 
 /* The body holds a whole line. An empty one only shows that its sender lives.
@@ -246,7 +246,7 @@ static void take_line(struct client *c, struct moment now)
     if (line.len > 0) {
         problem = plain_text_encoding(buffer_view(kept)) != NULL
                       ? PROBLEM_LINE_ENCODING
-                      : publish_line(c, now, line);
+                      : publish_line(c, line);
     }
     e->busy = problem == PROBLEM_BUSY || problem == PROBLEM_PENDING ||
               limit_is_rate(problem);
@@ -467,6 +467,7 @@ static const struct protocol protocol = {
 
 enum problem http_lines(struct client *client, struct moment now)
 {
+    struct authorization auth;
     struct channel_name channel;
     struct lines_errand *e;
     enum problem problem = http_query_channel(client, &channel);
@@ -476,7 +477,8 @@ enum problem http_lines(struct client *client, struct moment now)
                                 &(struct mode_ask){.right = RIGHT_PUBLISH,
                                                    .channel = &channel,
                                                    .early = true,
-                                                   .streamed = true});
+                                                   .streamed = true},
+                                &auth);
     }
     if (problem != PROBLEM_NONE) {
         return problem;

@@ -72,16 +72,16 @@ static enum problem delay_or_refuse(struct client *c, enum problem problem)
 
 /* The header is looked up only for a publish that is not accepted. */
 static enum problem submit(struct client *c,
-                           struct moment now,
+                           const struct authorization *auth,
                            const struct channel_name *name,
                            const struct client_msg *msg)
 {
     enum problem problem;
 
     c->paced = true; /* so that a rate is not counted as a refusal yet */
-    problem = limit_publish(c, name, msg, LIMITER_TRY);
+    problem = limit_publish(c, auth, name, msg, LIMITER_TRY);
     if (problem == PROBLEM_NONE) {
-        problem = handler_publish(c, now, name, msg);
+        problem = handler_publish(c, auth, name, msg);
     }
     if (problem == PROBLEM_NONE) {
         c->delays = 0;
@@ -95,6 +95,7 @@ static enum problem submit(struct client *c,
 enum problem http_publish(struct client *client, struct moment now)
 {
     struct shard *shard = client->shard;
+    struct authorization auth;
     struct channel_name name;
     struct client_msg msg;
     enum problem problem = client_msg_parse_publish(
@@ -103,6 +104,7 @@ enum problem http_publish(struct client *client, struct moment now)
         &shard->scratch,
         &msg);
 
+    (void)now;
     if (problem == PROBLEM_NONE) {
         problem = take_key(client, &msg);
     }
@@ -110,10 +112,10 @@ enum problem http_publish(struct client *client, struct moment now)
         problem = client_channel(client, msg.channel, false, &name);
     }
     if (problem == PROBLEM_NONE) {
-        problem = authorize(client, RIGHT_PUBLISH, &name);
+        problem = authorize(client, RIGHT_PUBLISH, &name, &auth);
     }
     if (problem == PROBLEM_NONE) {
-        problem = submit(client, now, &name, &msg);
+        problem = submit(client, &auth, &name, &msg);
     }
     if (problem == PROBLEM_NONE) {
         http_answer_later(client);

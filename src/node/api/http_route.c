@@ -115,26 +115,29 @@ static enum problem publish(struct client *c, struct moment now)
 }
 
 static const struct http_route routes[] = {
-    {"/cluster", cluster_api_json, RIGHT_ADMIN, 0},
-    {"/cluster.txt", cluster_api_text, RIGHT_ADMIN, 0},
-    {"/cluster/forget", cluster_api_forget, RIGHT_ADMIN, SHORT_BODY_BYTES_MAX},
-    {"/cluster/urls", cluster_api_urls, RIGHT_ANY, 0},
-    {"/event", publish, RIGHT_PUBLISH, SIZE_MAX},
-    {"/event", history_open, RIGHT_HISTORY, 0},
-    {"/event/can", auth_api_can, RIGHT_NONE, 0},
-    {"/event/presence", presence_api, RIGHT_PRESENCE, 0},
-    {"/event/realtime", realtime, RIGHT_CONNECT, 0},
-    {"/event/stream", event_stream_open, RIGHT_SUBSCRIBE, 0},
-    {"/event/token", http_token, RIGHT_ANY, SHORT_BODY_BYTES_MAX},
-    {"/healthz", http_admin_ready, RIGHT_NONE, 0},
-    {"/livez", http_admin_live, RIGHT_NONE, 0},
-    {"/metrics", http_admin_metrics, RIGHT_ADMIN, 0},
-    {"/readyz", http_admin_ready, RIGHT_NONE, 0},
-    {"/readyz/publish", http_admin_publishes, RIGHT_NONE, 0},
-    {"/revocations", auth_api_list, RIGHT_ADMIN, 0},
-    {"/revocations", auth_api_revoke, RIGHT_ADMIN, 2 * JWT_BYTES_MAX},
-    {"/sinks", sink_api_list, RIGHT_ADMIN, 0},
-    {"/sinks", sink_api_act, RIGHT_ADMIN, SINK_DEFINITION_BYTES_MAX},
+    {"/cluster", RIGHT_ADMIN, 0, .act = cluster_api_json},
+    {"/cluster.txt", RIGHT_ADMIN, 0, .act = cluster_api_text},
+    {"/cluster/forget",
+     RIGHT_ADMIN,
+     SHORT_BODY_BYTES_MAX,
+     .act_as = cluster_api_forget},
+    {"/cluster/urls", RIGHT_ANY, 0, .act = cluster_api_urls},
+    {"/event", RIGHT_PUBLISH, SIZE_MAX, .act = publish},
+    {"/event", RIGHT_HISTORY, 0, .act = history_open},
+    {"/event/can", RIGHT_NONE, 0, .act = auth_api_can},
+    {"/event/presence", RIGHT_PRESENCE, 0, .act = presence_api},
+    {"/event/realtime", RIGHT_CONNECT, 0, .act = realtime},
+    {"/event/stream", RIGHT_SUBSCRIBE, 0, .act = event_stream_open},
+    {"/event/token", RIGHT_ANY, SHORT_BODY_BYTES_MAX, .act_as = http_token},
+    {"/healthz", RIGHT_NONE, 0, .act = http_admin_ready},
+    {"/livez", RIGHT_NONE, 0, .act = http_admin_live},
+    {"/metrics", RIGHT_ADMIN, 0, .act = http_admin_metrics},
+    {"/readyz", RIGHT_NONE, 0, .act = http_admin_ready},
+    {"/readyz/publish", RIGHT_NONE, 0, .act = http_admin_publishes},
+    {"/revocations", RIGHT_ADMIN, 0, .act = auth_api_list},
+    {"/revocations", RIGHT_ADMIN, 2 * JWT_BYTES_MAX, .act_as = auth_api_revoke},
+    {"/sinks", RIGHT_ADMIN, 0, .act = sink_api_list},
+    {"/sinks", RIGHT_ADMIN, SINK_DEFINITION_BYTES_MAX, .act_as = sink_api_act},
 };
 
 static const struct http_route *find_route(const struct client *c, bool post)
@@ -158,8 +161,8 @@ static const struct http_route *find_route(const struct client *c, bool post)
 const struct http_route *http_route_find(const struct client *c)
 {
     static const struct http_route control[] = {
-        {NULL, control_api, RIGHT_ADMIN, 0},
-        {NULL, control_api, RIGHT_ADMIN, SIZE_MAX},
+        {NULL, RIGHT_ADMIN, 0, .act_as = control_api},
+        {NULL, RIGHT_ADMIN, SIZE_MAX, .act_as = control_api},
     };
     enum http_request_method method = http_request_method(c->request);
     bool post = method == HTTP_REQUEST_POST;

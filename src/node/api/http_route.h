@@ -18,16 +18,22 @@
 #include "proto/key/rights.h"
 
 struct client;
+struct grant;
 
 struct http_route {
     const char *path;
-    enum problem (*act)(struct client *c, struct moment now);
 
-    /* RIGHT_ADMIN and RIGHT_ANY are seen to before `act`; what has a channel,
-     * by that. */
+    /* RIGHT_ADMIN and RIGHT_ANY are checked before the route is called. A route
+     * with a channel checks the permission itself. */
     enum right right;
     size_t body_bytes_max; /* beside the setting's; not 0: POST, else GET and
                               HEAD */
+
+    /* One is set. `act_as` also gets the grant that `right` was checked for. */
+    enum problem (*act)(struct client *c, struct moment now);
+    enum problem (*act_as)(struct client *c,
+                           struct moment now,
+                           const struct grant *grant);
 };
 
 /* For the path and method of its request; NULL: there is none. */

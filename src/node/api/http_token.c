@@ -9,7 +9,9 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/http/http_answer.h"
 
-enum problem http_token(struct client *client, struct moment now)
+enum problem http_token(struct client *client,
+                        struct moment now,
+                        const struct grant *grant)
 {
     struct shard *shard = client->shard;
     struct buffer *text = &shard->text;
@@ -22,9 +24,9 @@ enum problem http_token(struct client *client, struct moment now)
     if (token_read_request(http_request_body(client->request), &seconds) != 0) {
         return PROBLEM_TOKEN_MALFORMED;
     }
-    if (shard->admitted->terms.mode == AUTH_AWS_IAM) {
+    if (grant->terms.mode == AUTH_AWS_IAM) {
         buffer_clear(&shard->scratch);
-        token_pack_source(shard->admitted->terms.source, &shard->scratch);
+        token_pack_source(grant->terms.source, &shard->scratch);
         key = buffer_view(&shard->scratch);
     }
     if (key.len == 0 || key.len > TOKEN_CREDENTIAL_BYTES_MAX) {

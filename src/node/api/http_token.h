@@ -8,9 +8,12 @@
 #include "proto/appsync/problem.h"
 
 struct client;
+struct grant;
 
 /* Answer with a token of the key, which was admitted. PROBLEM_TOKEN_MALFORMED:
  * the body does not say for how long. */
-enum problem http_token(struct client *client, struct moment now);
+enum problem http_token(struct client *client,
+                        struct moment now,
+                        const struct grant *grant);
 
 #endif

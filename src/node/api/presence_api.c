@@ -15,6 +15,7 @@
 enum problem presence_api(struct client *client, struct moment now)
 {
     struct shard *shard = client->shard;
+    struct authorization auth;
     struct channel_name name;
     struct roster_view view;
     enum problem problem = http_query_channel(client, &name);
@@ -23,13 +24,13 @@ enum problem presence_api(struct client *client, struct moment now)
         problem = PROBLEM_CHANNEL_MALFORMED;
     }
     if (problem == PROBLEM_NONE) {
-        problem = authorize(client, RIGHT_PRESENCE, &name);
+        problem = authorize(client, RIGHT_PRESENCE, &name, &auth);
     }
-    if (problem == PROBLEM_NONE && !shard->admitted_rules->presence) {
+    if (problem == PROBLEM_NONE && !auth.rules->presence) {
         problem = PROBLEM_PRESENCE_OFF;
     }
     if (problem != PROBLEM_NONE ||
-        !handler_gate(client, &name, &shard->admitted, 1, NULL, &problem)) {
+        !handler_gate(client, &name, &auth.grant, 1, NULL, &problem)) {
         return problem;
     }
     (void)presence_text_look(

@@ -26,7 +26,9 @@ enum problem sink_api_list(struct client *client, struct moment now)
     return PROBLEM_NONE;
 }
 
-enum problem sink_api_act(struct client *client, struct moment now)
+enum problem sink_api_act(struct client *client,
+                          struct moment now,
+                          const struct grant *grant)
 {
     struct shard *shard = client->shard;
     struct bytes body = http_request_body(client->request);
@@ -34,7 +36,7 @@ enum problem sink_api_act(struct client *client, struct moment now)
     AUTO_FREE char *name = json_value_string(json_value_find(body, "name"));
     const struct audit_entry entry = {.kind = AUDIT_ADMINISTERED,
                                       .operation = action,
-                                      .grant = shard->admitted,
+                                      .grant = grant,
                                       .target = name};
     struct problem_words words = {0};
     enum problem problem;

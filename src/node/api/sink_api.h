@@ -8,10 +8,13 @@
 #include "proto/appsync/problem.h"
 
 struct client;
+struct grant;
 
 enum problem sink_api_list(struct client *client, struct moment now);
 
 /* The key was admitted before the body was read. */
-enum problem sink_api_act(struct client *client, struct moment now);
+enum problem sink_api_act(struct client *client,
+                          struct moment now,
+                          const struct grant *grant);
 
 #endif

@@ -130,22 +130,23 @@ static bool is_standing(const struct mode_ask *ask, const struct grant *g)
  * all of what its browser sends by itself. */
 static bool is_foreign(const struct client *c,
                        const struct mode_ask *ask,
-                       const struct grant *g)
+                       const struct grant *g,
+                       const struct namespace_rules *rules)
 {
     static const struct namespace_rules as_the_api;
     bool standing = is_standing(ask, g);
     bool wide =
         ask->right == RIGHT_ADMIN || (standing && ask->right == RIGHT_ANY);
 
-    return arrival_refuses(
-        c, wide ? &as_the_api : c->shard->admitted_rules, standing);
+    return arrival_refuses(c, wide ? &as_the_api : rules, standing);
 }
 
-static const char *explain(struct shard *shard,
+static const char *explain(const struct shard *shard,
                            const struct grant *g,
                            enum right right,
                            const struct channel_name *channel,
-                           const char *lack)
+                           const char *lack,
+                           char text[GRANT_REASON_BYTES_MAX])
 {
     const struct auth_provider *provider =
         (AUTH_BIT(g->terms.mode) & AUTH_JWT_MODES) != 0
@@ -153,8 +154,7 @@ static const char *explain(struct shard *shard,
             : NULL;
 
     return provider != NULL && right < RIGHTS_OF_CHANNELS
-               ? grant_explain(
-                     g, provider, right, channel, lack, shard->lack_text)
+               ? grant_explain(g, provider, right, channel, lack, text)
                : lack;
 }
 
@@ -162,9 +162,10 @@ static const char *explain(struct shard *shard,
 static bool forbids(const struct client *c,
                     const struct mode_ask *ask,
                     unsigned allowed,
-                    struct mode_answer *a)
+                    struct mode_answer *a,
+                    struct authorization *auth)
 {
-    const struct namespace_rules *rules = c->shard->admitted_rules;
+    const struct namespace_rules *rules = auth->rules;
     const struct channel_name *channel = ask->channel;
     const struct grant *g = a->grant;
     enum problem no =
@@ -186,7 +187,7 @@ static bool forbids(const struct client *c,
             no,
             "the credential's auth mode is not allowed for this operation");
     }
-    if (c->origin != 0 && is_foreign(c, ask, g)) {
+    if (c->origin != 0 && is_foreign(c, ask, g, rules)) {
         return mode_refuse(
             a, PROBLEM_ORIGIN, "the request's origin is not allowed");
     }
@@ -207,7 +208,7 @@ static bool forbids(const struct client *c,
            mode_refuse(a,
                        g->terms.mode == AUTH_AWS_IAM ? PROBLEM_ACCESS_DENIED
                                                      : no,
-                       explain(c->shard, g, right, channel, lack));
+                       explain(c->shard, g, right, channel, lack, auth->text));
 }
 
 /* Remember which responses count as newer than the request. */
@@ -348,12 +349,13 @@ static void tell_granted(const struct client *c,
 
 /* Before its channel is known, a publish may be of any mode; and what an
  * authorizer may turn out to be asked about, no provider refuses. */
-static unsigned allowed_for(const struct client *c, const struct mode_ask *ask)
+static unsigned allowed_for(const struct client *c,
+                            const struct mode_ask *ask,
+                            const struct namespace_rules *rules)
 {
     const struct shard_rules *api = shard_api_of(c);
     bool vague = ask->right == RIGHT_PUBLISH && ask->channel == NULL;
-    unsigned modes = modes_allowed(
-        api, vague ? RIGHT_ANY : ask->right, c->shard->admitted_rules);
+    unsigned modes = modes_allowed(api, vague ? RIGHT_ANY : ask->right, rules);
 
     if (vague && (modes & AUTH_BIT(AUTH_AWS_LAMBDA)) != 0 &&
         api->auth->lambda != NULL) {
@@ -362,7 +364,9 @@ static unsigned allowed_for(const struct client *c, const struct mode_ask *ask)
     return modes;
 }
 
-enum problem authorize_ask(struct client *client, struct mode_ask *ask)
+enum problem authorize_ask(struct client *client,
+                           struct mode_ask *ask,
+                           struct authorization *ret)
 {
     struct shard *shard = client->shard;
     struct mode_answer answer = {0};
@@ -370,13 +374,13 @@ enum problem authorize_ask(struct client *client, struct mode_ask *ask)
     bool identified;
 
     complete(client, ask);
-    shard->admitted = NULL;
-    shard->refused_for = "too many requests are waiting for authorization";
-    shard->admitted_rules =
+    ret->grant = NULL;
+    ret->rules =
         ask->channel != NULL ? shard_rules_of(shard, ask->channel) : NULL;
-    allowed = allowed_for(client, ask);
+    allowed = allowed_for(client, ask, ret->rules);
     identify(shard, ask, allowed, &answer);
     if (answer.problem == PROBLEM_PENDING) {
+        ret->reason = "too many requests are waiting for authorization";
         return pause(client, ask, &answer);
     }
     identified = answer.problem == PROBLEM_NONE;
@@ -392,15 +396,16 @@ enum problem authorize_ask(struct client *client, struct mode_ask *ask)
     } else if (!forbids(client,
                         ask,
                         ask->early && ask->channel == NULL ? ~0U : allowed,
-                        &answer)) {
-        shard->admitted = answer.grant;
+                        &answer,
+                        ret)) {
+        ret->grant = answer.grant;
         if (shard->options.audit.write != NULL && !ask->early &&
             client->gate != CLIENT_GATE_PASSING) {
             tell_granted(client, ask, answer.grant);
         }
         return PROBLEM_NONE;
     }
-    shard->refused_for = answer.reason;
+    ret->reason = answer.reason;
     tell_refused(client,
                  ask,
                  answer.grant,
@@ -414,7 +419,6 @@ enum problem authorize_refuse(struct client *client,
                               enum problem problem,
                               const char *reason)
 {
-    client->shard->refused_for = reason;
     tell_refused(
         client, &(struct mode_ask){.right = right}, NULL, reason, false);
     return problem;
@@ -422,10 +426,11 @@ enum problem authorize_refuse(struct client *client,
 
 enum problem authorize(struct client *client,
                        enum right right,
-                       const struct channel_name *channel)
+                       const struct channel_name *channel,
+                       struct authorization *ret)
 {
     return authorize_ask(
-        client, &(struct mode_ask){.right = right, .channel = channel});
+        client, &(struct mode_ask){.right = right, .channel = channel}, ret);
 }
 
 enum problem authorize_head(struct client *client,
@@ -433,8 +438,9 @@ enum problem authorize_head(struct client *client,
                             bool streamed)
 {
     struct mode_ask ask = {.right = right, .early = true, .streamed = streamed};
-    enum problem problem = authorize_ask(client, &ask);
-    const struct grant *grant = client->shard->admitted;
+    struct authorization auth;
+    enum problem problem = authorize_ask(client, &ask, &auth);
+    const struct grant *grant = auth.grant;
 
     client->publisher = grant != NULL || problem != PROBLEM_NONE;
     if (grant == NULL || right != RIGHT_PUBLISH ||
@@ -448,7 +454,8 @@ enum problem authorize_head(struct client *client,
                          grant,
                          right,
                          NULL,
-                         "no publish permission in any existing namespace"),
+                         "no publish permission in any existing namespace",
+                         auth.text),
                  true);
     return PROBLEM_FORBIDDEN;
 }

@@ -24,18 +24,29 @@
 struct client;
 struct shard;
 
-/* With PROBLEM_NONE the shard has the grant as `admitted`, and the rules of the
- * namespace; else `refused_for` says why not. Of `ask` the caller fills in what
- * for, and `msg`; where nothing is `shown` there, the request's fields are.
- * With `streamed`, but not `early`, the client is not paused, and asks again by
- * itself. */
-enum problem authorize_ask(struct client *client, struct mode_ask *ask);
+/* The result of an authorization, on its caller's stack. The pointers are
+ * borrowed until the caller returns to the event loop. A paused request is
+ * authorized again, and longer work takes a lease (lease.h) or a copy. */
+struct authorization {
+    const struct grant *grant; /* NULL: refused, or too early to know */
+    const struct namespace_rules *rules; /* of the channel, if one was given */
+    const char *reason;                  /* only set with a refusal */
+    char text[GRANT_REASON_BYTES_MAX];   /* storage for `reason` */
+};
+
+/* The caller fills in the operation of `ask`, and `msg`. Without a message or
+ * `shown`, the request's header fields are the credentials. With `streamed` but
+ * not `early`, the client is not paused, and the caller must ask again. */
+enum problem authorize_ask(struct client *client,
+                           struct mode_ask *ask,
+                           struct authorization *ret);
 
 /* The same of a whole request; `channel` is NULL with rights that are of none.
  */
 enum problem authorize(struct client *client,
                        enum right right,
-                       const struct channel_name *channel);
+                       const struct channel_name *channel,
+                       struct authorization *ret);
 
 /* Log a refusal that no mode has decided, and return `problem`. */
 enum problem authorize_refuse(struct client *client,

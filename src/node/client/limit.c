@@ -2,6 +2,7 @@
 /* A limit that is not set costs a comparison. */
 #include "src/node/client/limit.h"
 
+#include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/namespace.h"
@@ -76,15 +77,16 @@ static enum problem pay(const struct client *c,
 }
 
 static enum problem pay_rates(const struct client *c,
+                              const struct authorization *auth,
                               const struct client_msg *msg,
                               enum limiter_use use)
 {
     const struct shard *shard = c->shard;
     const struct shard_rules *api = shard_api_of(c);
     const struct shard_limits *limits = api->limits;
-    const struct limiter_rates *own = &shard->admitted->rates;
+    const struct limiter_rates *own = &auth->grant->rates;
     const struct limiter_rates *rates = &limits->key;
-    uint64_t whose = shard->admitted->terms.principal + api->api.mark;
+    uint64_t whose = auth->grant->terms.principal + api->api.mark;
     uint64_t events = msg->event_count;
     struct limit_bill bill;
     uint64_t bytes = 0;
@@ -118,8 +120,8 @@ static enum problem pay_rates(const struct client *c,
             bytes,
             rates->bytes_per_s);
     }
-    rates = &shard->admitted_rules->rates;
-    whose = shard->admitted_rules->name;
+    rates = &auth->rules->rates;
+    whose = auth->rules->name;
     add(&bill,
         PROBLEM_LIMIT_NAMESPACE_EVENTS,
         whose,
@@ -131,9 +133,9 @@ static enum problem pay_rates(const struct client *c,
 
 /* By what is in the log: publishes on their way there are not counted. */
 static enum problem find_room(const struct client *c,
+                              const struct namespace_rules *rules,
                               const struct channel_name *channel)
 {
-    const struct namespace_rules *rules = c->shard->admitted_rules;
     const struct shard_lookup *log = &c->shard->options.lookup;
     uint64_t channels;
     uint64_t bytes;
@@ -151,6 +153,7 @@ static enum problem find_room(const struct client *c,
 }
 
 enum problem limit_publish(struct client *client,
+                           const struct authorization *auth,
                            const struct channel_name *channel,
                            const struct client_msg *msg,
                            enum limiter_use use)
@@ -165,8 +168,10 @@ enum problem limit_publish(struct client *client,
         !limiter_spend_own(&client->publishes_paid_ns, shard->now, &one)) {
         return refuse(client, PROBLEM_LIMIT_CONNECTION_PUBLISHES);
     }
-    problem = use == LIMITER_OWE ? PROBLEM_NONE : find_room(client, channel);
-    return problem != PROBLEM_NONE ? problem : pay_rates(client, msg, use);
+    problem = use == LIMITER_OWE ? PROBLEM_NONE
+                                 : find_room(client, auth->rules, channel);
+    return problem != PROBLEM_NONE ? problem
+                                   : pay_rates(client, auth, msg, use);
 }
 
 enum problem limit_enter(struct client *client)

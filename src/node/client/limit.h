@@ -9,10 +9,12 @@
 #include "proto/appsync/problem.h"
 #include "src/node/common/limiter.h"
 
+struct authorization;
 struct client;
 
-/* May the client, which was just authorized, publish that? */
+/* Check an authorized publish against the limits, and charge it to them. */
 enum problem limit_publish(struct client *client,
+                           const struct authorization *auth,
                            const struct channel_name *channel,
                            const struct client_msg *msg,
                            enum limiter_use use);

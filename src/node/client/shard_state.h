@@ -38,12 +38,7 @@ struct shard {
     struct refusals refusals;
     struct lease_table leases;
     struct modes modes;
-    uint64_t told_paid_ns;                  /* arrival.c */
-    const char *refused_for;                /* by authorize(), last */
-    char lack_text[GRANT_REASON_BYTES_MAX]; /* may be what that points to */
-    const struct grant
-        *admitted; /* found good last, by authorize(); valid for its request */
-    const struct namespace_rules *admitted_rules; /* of its channel */
+    uint64_t told_paid_ns; /* arrival.c */
     struct call_table calls;
     size_t control_calls;            /* of those: by admins */
     uint64_t connection_events_lost; /* that no event has told of */

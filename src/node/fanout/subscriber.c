@@ -8,24 +8,20 @@
 #include "src/node/fanout/replay.h"
 
 struct subscription *subscriber_add(struct client *client,
-                                    const struct format *format,
-                                    struct bytes id,
-                                    const struct channel_name *patterns,
-                                    size_t pattern_count,
-                                    uint64_t after_place)
+                                    const struct grant *grant,
+                                    struct subscriber_params params)
 {
     struct shard *shard = client->shard;
     struct subscription *s = subscription_new(&shard->fanout->subscriptions,
                                               client,
-                                              id,
-                                              patterns,
-                                              pattern_count,
-                                              after_place);
+                                              params.id,
+                                              params.patterns,
+                                              params.pattern_count,
+                                              params.after_place);
 
-    s->format = format;
-    if (shard->admitted != NULL) { /* a sink has no key */
-        lease_hold(
-            &shard->leases, &s->lease, LEASE_SUBSCRIPTION, shard->admitted);
+    s->format = params.format;
+    if (grant != NULL) {
+        lease_hold(&shard->leases, &s->lease, LEASE_SUBSCRIPTION, grant);
     }
     list_push_back(&client->subscriptions, &s->client_node);
     client->subscription_count++;

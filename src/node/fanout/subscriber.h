@@ -7,16 +7,23 @@
 #include "src/node/fanout/format.h"
 #include "src/node/fanout/subscription.h"
 
-/* Have it subscribe, live for events after `after_place`, for as long as the
- * key that was admitted last (authorize.h) allows, and no longer; see
- * subscription_new(). Nothing is said to the client. It is the client's, and
- * ends by subscriber_drop(), or with the client. */
+struct grant;
+
+/* See subscription_new(). */
+struct subscriber_params {
+    const struct format *format;
+    struct bytes id;
+    const struct channel_name *patterns;
+    size_t pattern_count;
+    uint64_t after_place; /* live events follow it */
+};
+
+/* Subscribe the client for as long as `grant` lasts; that is NULL for the
+ * node's own readers, such as sinks. Nothing is sent to the client. The
+ * subscription ends by subscriber_drop(), or with the client. */
 struct subscription *subscriber_add(struct client *client,
-                                    const struct format *format,
-                                    struct bytes id,
-                                    const struct channel_name *patterns,
-                                    size_t pattern_count,
-                                    uint64_t after_place);
+                                    const struct grant *grant,
+                                    struct subscriber_params params);
 
 /* It is given nothing any more; its memory is there until the step ends. What
  * was noted for the client is rendered before (delivery.h), unless that goes as

@@ -6,6 +6,7 @@
 #include "base/container/map.h"
 #include "proto/appsync/answer.h"
 #include "proto/bridge/invocation.h"
+#include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
 #include "src/node/client/client_table.h"
 #include "src/node/client/shard_state.h"
@@ -183,19 +184,16 @@ static enum problem pass_by(struct client *client,
 }
 
 static enum problem invoke(struct client *client,
-                           struct handler *handler,
+                           const struct authorization *auth,
                            const struct channel_name *name,
                            struct bytes authorization,
                            struct publish *p)
 {
+    struct handler *handler = auth->rules->handler;
     const struct handler_hook *hook = &handler->hooks[HANDLER_PUBLISH];
     bool waits = hook->invoke == HANDLER_REQUEST_RESPONSE;
-    struct handler_run *run = handler_run_new(client,
-                                              client->shard->admitted,
-                                              handler,
-                                              HANDLER_PUBLISH,
-                                              name,
-                                              authorization);
+    struct handler_run *run = handler_run_new(
+        client, auth->grant, handler, HANDLER_PUBLISH, name, authorization);
     enum problem problem;
 
     for (size_t i = 0; i < p->count; i++) {
@@ -224,24 +222,22 @@ static enum problem invoke(struct client *client,
 }
 
 enum problem handler_publish(struct client *client,
-                             struct moment now,
+                             const struct authorization *auth,
                              const struct channel_name *name,
                              const struct client_msg *msg)
 {
     struct shard *shard = client->shard;
-    const struct namespace_rules *rules = shard->admitted_rules;
+    const struct namespace_rules *rules = auth->rules;
     struct publish *p = NULL;
     enum problem problem =
-        publish_accept_make(shard->publishes, now, name, rules, msg, &p);
+        publish_accept_make(shard->publishes, shard->now, name, rules, msg, &p);
 
     if (problem == PROBLEM_NONE) {
         p->client_id = client->id;
-        problem =
-            handler_has(rules->handler, HANDLER_PUBLISH) &&
-                    publish_event_count(p) > 0
-                ? invoke(
-                      client, rules->handler, name, msg->authorization.text, p)
-                : pass_by(client, name, p);
+        problem = handler_has(rules->handler, HANDLER_PUBLISH) &&
+                          publish_event_count(p) > 0
+                      ? invoke(client, auth, name, msg->authorization.text, p)
+                      : pass_by(client, name, p);
     }
     if (problem != PROBLEM_NONE) {
         publish_free(p);

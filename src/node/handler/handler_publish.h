@@ -5,18 +5,17 @@
 #ifndef NODE_HANDLER_HANDLER_PUBLISH_H
 #define NODE_HANDLER_HANDLER_PUBLISH_H
 
-#include "base/moment.h"
 #include "proto/appsync/channel_name.h"
 #include "proto/appsync/client_msg.h"
 #include "proto/appsync/problem.h"
 
+struct authorization;
 struct client;
 
-/* Make and queue a publish (publish_accept.h) of a client that has just been
- * authorized: it is answered by its protocol, later, whatever the handler says.
- */
+/* Make and queue an authorized publish (publish_accept.h). The client's
+ * protocol answers it later, whatever the handler says. */
 enum problem handler_publish(struct client *client,
-                             struct moment now,
+                             const struct authorization *auth,
                              const struct channel_name *name,
                              const struct client_msg *msg);
 

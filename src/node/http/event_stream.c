@@ -37,6 +37,7 @@ struct stream_request {
     const struct client *client;
     struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
     const struct grant *grants[SUBSCRIPTION_PATTERNS_MAX];
+    const struct grant *grant; /* the last of those */
     size_t pattern_count;
     struct replay_request begin;
     struct bytes token; /* in the shard's text, as the next */
@@ -143,6 +144,7 @@ static enum problem admit(struct client *c,
     struct mode_ask ask = {
         .right = RIGHT_SUBSCRIBE,
         .more_rights = authorize_more(&request->begin, request->presence)};
+    struct authorization auth;
     struct buffer *inside = &c->shard->scratch;
     enum problem problem = PROBLEM_NONE;
 
@@ -166,10 +168,10 @@ static enum problem admit(struct client *c,
     for (size_t i = 0; problem == PROBLEM_NONE && i < request->pattern_count;
          i++) {
         ask.channel = &request->patterns[i];
-        problem = authorize_ask(c, &ask);
-        request->grants[i] = c->shard->admitted;
+        problem = authorize_ask(c, &ask, &auth);
+        request->grants[i] = request->grant = auth.grant;
         if (problem == PROBLEM_NONE &&
-            request->grants[i]->terms.mode != request->grants[0]->terms.mode) {
+            auth.grant->terms.mode != request->grants[0]->terms.mode) {
             problem = authorize_refuse(
                 c,
                 RIGHT_SUBSCRIBE,
@@ -322,15 +324,16 @@ static void begin(struct client *c,
                   const struct replay_start *start,
                   struct presence *seats)
 {
-    struct subscription *s = subscriber_add(c,
-                                            &format,
-                                            bytes_of(NULL, 0),
-                                            request->patterns,
-                                            request->pattern_count,
-                                            start->place - 1);
+    struct subscription *s = subscriber_add(
+        c,
+        request->grant,
+        (struct subscriber_params){.format = &format,
+                                   .patterns = request->patterns,
+                                   .pattern_count = request->pattern_count,
+                                   .after_place = start->place - 1});
 
     presence_attach(s, seats);
-    connection_event_connected(c);
+    connection_event_connected(c, request->grant);
     connection_event_subscription(s, "subscribed");
     http_request_free(c->request);
     c->request = NULL;
@@ -355,6 +358,7 @@ static enum problem answer(struct client *c,
     struct presence *seats = NULL;
     enum problem problem = c->head_only ? PROBLEM_NONE
                                         : presence_enter(c,
+                                                         request->grant,
                                                          request->patterns,
                                                          request->pattern_count,
                                                          request->presence,

@@ -275,16 +275,17 @@ enum problem history_open(struct client *client, struct moment now)
     struct shard *shard = client->shard;
     struct history_request request = {.client = client,
                                       .limit = EVENTS_INITIAL};
+    struct authorization auth;
     struct replay_start start;
     struct subscription *s;
     enum problem problem = read_query(client, &request);
 
     if (problem == PROBLEM_NONE) {
-        problem = authorize(client, RIGHT_HISTORY, &request.pattern);
+        problem = authorize(client, RIGHT_HISTORY, &request.pattern, &auth);
     }
     if (problem == PROBLEM_NONE &&
         !handler_gate(
-            client, &request.pattern, &shard->admitted, 1, NULL, &problem)) {
+            client, &request.pattern, &auth.grant, 1, NULL, &problem)) {
         return problem;
     }
     if (problem == PROBLEM_NONE) {
@@ -294,12 +295,13 @@ enum problem history_open(struct client *client, struct moment now)
     if (problem != PROBLEM_NONE) {
         return problem;
     }
-    s = subscriber_add(client,
-                       &format,
-                       bytes_of(NULL, 0),
-                       &request.pattern,
-                       1,
-                       shard->fanout->place);
+    s = subscriber_add(
+        client,
+        auth.grant,
+        (struct subscriber_params){.format = &format,
+                                   .patterns = &request.pattern,
+                                   .pattern_count = 1,
+                                   .after_place = shard->fanout->place});
     client->history =
         new_history(&request, client->shard->options.history_wait_ms_max, now);
     client->history->subscription = s;

@@ -39,7 +39,9 @@ static struct bytes field_list(struct client *c, const char *name)
 }
 
 /* What the credentials of an upgrade are worth. */
-static enum problem admit(struct client *c, bool *ret_offered)
+static enum problem admit(struct client *c,
+                          bool *ret_offered,
+                          struct authorization *auth)
 {
     struct bytes offers = field_list(c, "sec-websocket-protocol");
     struct mode_ask ask = {.right = RIGHT_CONNECT};
@@ -57,7 +59,7 @@ static enum problem admit(struct client *c, bool *ret_offered)
         return PROBLEM_SUBPROTOCOL;
     }
     api_choice_follow_key(c, ask.shown.api_key);
-    return authorize_ask(c, &ask);
+    return authorize_ask(c, &ask, auth);
 }
 
 /* Whether to compress; the answer to the offer is in the shard's text. */
@@ -96,7 +98,8 @@ enum problem upgrade_accept(struct client *c, struct moment now)
     struct bytes key = http_request_field(c->request, "sec-websocket-key");
     char accept[WS_ACCEPT_LEN];
     bool offered = false;
-    enum problem problem = admit(c, &offered);
+    struct authorization auth = {0};
+    enum problem problem = admit(c, &offered, &auth);
     bool deflate = choose_deflate(c);
     struct buffer *out;
 
@@ -127,6 +130,6 @@ enum problem upgrade_accept(struct client *c, struct moment now)
     http_request_free(c->request);
     c->request = NULL;
     ws_stream_init(&c->ws, deflate);
-    ws_session_begin(c, now, problem);
+    ws_session_begin(c, now, problem, auth.grant);
     return PROBLEM_NONE;
 }

@@ -102,7 +102,8 @@ static void publish(struct shard *shard, struct buffer *text)
     buffer_done(text);
 }
 
-void connection_event_connected(struct client *client)
+void connection_event_connected(struct client *client,
+                                const struct grant *grant)
 {
     struct shard *shard = client->shard;
     struct buffer text;
@@ -112,9 +113,7 @@ void connection_event_connected(struct client *client)
         return;
     }
     client->note = alloc_zero(sizeof(*client->note));
-    memcpy(client->note->key_id,
-           shard->admitted->id,
-           sizeof(client->note->key_id));
+    memcpy(client->note->key_id, grant->id, sizeof(client->note->key_id));
     memcpy(client->note->api, shard_api_of(client)->api.id, API_ID_LEN);
     begin(client, "connected", &text);
     publish(shard, &text);

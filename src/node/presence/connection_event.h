@@ -9,11 +9,12 @@
 #include "base/bytes.h"
 
 struct client;
+struct grant;
 struct subscription;
 
-/* By the key that was admitted last. Of a client that is not told of here,
- * nothing else is. */
-void connection_event_connected(struct client *client);
+/* The other events are published only for a client that had this one. */
+void connection_event_connected(struct client *client,
+                                const struct grant *grant);
 
 /* `type`: "subscribed", "unsubscribed"; one event for each of its channels. */
 void connection_event_subscription(const struct subscription *s,

@@ -176,6 +176,7 @@ static void leave(struct shard *shard, struct presence *p, bool with_grace)
 
 /* Put one in front of `*list`. Who has no name cannot be known again. */
 static enum problem take_seat(struct client *client,
+                              const struct grant *grant,
                               const struct channel_name *channel,
                               const struct presence_wish *wish,
                               struct presence **list)
@@ -188,11 +189,8 @@ static enum problem take_seat(struct client *client,
     uint64_t seat;
 
     client_uuid(client, connection_id);
-    if (!presence_text_member(wish,
-                              shard->admitted,
-                              connection_id,
-                              &shard->presences->text,
-                              &claim)) {
+    if (!presence_text_member(
+            wish, grant, connection_id, &shard->presences->text, &claim)) {
         return PROBLEM_PRESENCE_MALFORMED;
     }
     seat = roster_enter(shard->options.roster,
@@ -206,7 +204,7 @@ static enum problem take_seat(struct client *client,
     p->next = *list;
     p->seat = seat;
     lease_holder_init(&p->lease);
-    lease_hold(&shard->leases, &p->lease, LEASE_PRESENCE, shard->admitted);
+    lease_hold(&shard->leases, &p->lease, LEASE_PRESENCE, grant);
     if (wish->id[0] != '\0') {
         p->grace_ms = shard_rules_of(shard, channel)->presence_grace_ms;
     }
@@ -220,6 +218,7 @@ static enum problem take_seat(struct client *client,
 }
 
 enum problem presence_enter(struct client *client,
+                            const struct grant *grant,
                             const struct channel_name *patterns,
                             size_t pattern_count,
                             struct bytes wish,
@@ -235,7 +234,7 @@ enum problem presence_enter(struct client *client,
     for (size_t i = 0; problem == PROBLEM_NONE && i < pattern_count; i++) {
         if (!patterns[i].wildcard &&
             shard_rules_of(client->shard, &patterns[i])->presence) {
-            problem = take_seat(client, &patterns[i], &read, ret);
+            problem = take_seat(client, grant, &patterns[i], &read, ret);
         }
     }
     if (problem != PROBLEM_NONE) {

@@ -25,11 +25,12 @@ struct subscription;
 struct presences *presence_table_new(uint64_t seed);
 void presence_table_free(struct shard *shard); /* nobody subscribes any more */
 
-/* Take seats for a subscription that is about to be made, by the key that was
- * admitted last, where its namespaces keep presence. `wish` is the JSON that it
- * has sent as "presence"; len 0: none. `*ret` may be NULL.
- * PROBLEM_PRESENCE_OFF, PROBLEM_PRESENCE_MALFORMED, PROBLEM_BUSY. */
+/* Take seats for a subscription that is about to be made, with its grant, where
+ * its namespaces keep presence. `wish` is the JSON that it has sent as
+ * "presence"; len 0: none. `*ret` may be NULL. PROBLEM_PRESENCE_OFF,
+ * PROBLEM_PRESENCE_MALFORMED, PROBLEM_BUSY. */
 enum problem presence_enter(struct client *client,
+                            const struct grant *grant,
                             const struct channel_name *patterns,
                             size_t pattern_count,
                             struct bytes wish,

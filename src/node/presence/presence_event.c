@@ -100,13 +100,13 @@ static void read_log(struct shard *shard, struct presence_reporter *r)
         r->tick_ms = shard->now.mono_ms + RETRY_MS;
         return;
     }
-    shard->admitted = NULL;
-    r->subscription = subscriber_add(r->client,
-                                     &format,
-                                     bytes_of(NULL, 0),
-                                     &r->channel,
-                                     1,
-                                     shard->fanout->place);
+    r->subscription = subscriber_add(
+        r->client,
+        NULL,
+        (struct subscriber_params){.format = &format,
+                                   .patterns = &r->channel,
+                                   .pattern_count = 1,
+                                   .after_place = shard->fanout->place});
     replay_begin(r->subscription, &start);
 }
 

@@ -6,6 +6,7 @@
 #include "base/cleanup.h"
 #include "base/hash.h"
 #include "base/text.h"
+#include "src/node/client/authorize.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/subscription.h"
 #include "src/node/resume/resume_session.h"
@@ -33,10 +34,10 @@ static uint64_t user_of(const struct grant *g)
 }
 
 static struct resume_record_name name_of(const struct client *c,
+                                         const struct grant *g,
                                          struct bytes id,
                                          const struct channel_name *pattern)
 {
-    const struct grant *g = c->shard->admitted;
     struct resume_record_name name = {0};
     CLEANUP(buffer_done) struct buffer text;
 
@@ -53,22 +54,23 @@ static struct resume_record_name name_of(const struct client *c,
 }
 
 bool resume_find(const struct client *c,
+                 const struct authorization *auth,
                  struct bytes id,
                  const struct channel_name *pattern,
                  struct resume_claim *ret,
                  struct vector *ret_at)
 {
     const struct shard *shard = c->shard;
-    const struct namespace_rules *rules = shard->admitted_rules;
+    const struct namespace_rules *rules = auth->rules;
     struct registry *r = shard->options.resumes;
 
-    *ret = (struct resume_claim){.resumable = rules->history &&
-                                              rules->resume_ms > 0 &&
-                                              text_is_uuid(id)};
+    *ret = (struct resume_claim){
+        .resumable = rules->history && rules->resume_ms > 0 && text_is_uuid(id),
+        .window_ms = rules->resume_ms};
     if (!ret->resumable) {
         return false;
     }
-    ret->name = name_of(c, id, pattern);
+    ret->name = name_of(c, auth->grant, id, pattern);
     if (resume_record_latest(r, &ret->name)) {
         ret->age = resume_record_get(
             r, shard->now.wall_ms, &ret->name, &ret->record, ret_at);
@@ -112,7 +114,7 @@ static void add(struct subscription *s,
     e->record.first_claim = claim->age == RESUME_RECORD_VALID
                                 ? claim->record.first_claim
                                 : e->name.claim;
-    e->record.window_ms = shard->admitted_rules->resume_ms;
+    e->record.window_ms = claim->window_ms;
     resume_entry_write(e,
                        resume_entry_covers(e, t->mark) ? RESUME_RECORD_FOLLOWS
                                                        : RESUME_RECORD_LAGS);

@@ -4,19 +4,20 @@
  * position that it last confirmed, on any node.
  *
  * A subscribe calls resume_find() before it makes the subscription, and
- * resume_begin() afterwards. Both use the grant and the namespace that were
- * admitted last (authorize.h). */
+ * resume_begin() afterwards. */
 #ifndef NODE_RESUME_RESUME_H
 #define NODE_RESUME_RESUME_H
 
 #include "proto/appsync/channel_name.h"
 #include "src/node/resume/resume_record.h"
 
+struct authorization;
 struct client;
 struct subscription;
 
 struct resume_claim {
     bool resumable;
+    uint64_t window_ms;         /* of the namespace */
     enum resume_record_age age; /* of the earlier record, which follows */
     struct resume_record_name name;
     struct resume_record record;
@@ -25,6 +26,7 @@ struct resume_claim {
 /* Look up a subscribe that asks for no cursors and no replay. Returns true if
  * it continues an earlier subscription after `ret_at`. */
 bool resume_find(const struct client *c,
+                 const struct authorization *auth,
                  struct bytes id,
                  const struct channel_name *pattern,
                  struct resume_claim *ret,

@@ -107,13 +107,13 @@ void sink_refill_pump(struct sink_refill *r)
         }
         r->caught_up = false;
         channel_name_of(r->lane->node.key, &channel);
-        shard->admitted = NULL;
         replay_begin(subscriber_add(r->client,
-                                    &format,
-                                    bytes_of(NULL, 0),
-                                    &channel,
-                                    1,
-                                    shard->fanout->place),
+                                    NULL,
+                                    (struct subscriber_params){
+                                        .format = &format,
+                                        .patterns = &channel,
+                                        .pattern_count = 1,
+                                        .after_place = shard->fanout->place}),
                      &start);
     }
 }

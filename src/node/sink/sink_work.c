@@ -228,13 +228,13 @@ struct sink_work *sink_work_new(const struct sink_record *record,
     sink_refill_init(&w->refill, &w->sender);
     w->client = client_new(shard, 0, w);
     w->client->state = CLIENT_STREAM;
-    shard->admitted = NULL;
-    w->subscription = subscriber_add(w->client,
-                                     &format,
-                                     bytes_of(NULL, 0),
-                                     patterns,
-                                     w->options.channels.count,
-                                     shard->fanout->place);
+    w->subscription = subscriber_add(
+        w->client,
+        NULL,
+        (struct subscriber_params){.format = &format,
+                                   .patterns = patterns,
+                                   .pattern_count = w->options.channels.count,
+                                   .after_place = shard->fanout->place});
     replay_begin(w->subscription, &start);
     return w;
 }

@@ -52,10 +52,10 @@ static bool allows(const struct subscription *s, const struct grant *g)
             !handler_has(rules->handler, HANDLER_SUBSCRIBE));
 }
 
-static void renew_subscriptions(struct client *c, bool own_only)
+static void renew_subscriptions(struct client *c,
+                                const struct grant *g,
+                                bool own_only)
 {
-    const struct grant *g = c->shard->admitted;
-
     list_each(node, &c->subscriptions)
     {
         struct subscription *s =
@@ -70,42 +70,37 @@ static void renew_subscriptions(struct client *c, bool own_only)
     }
 }
 
-static void hold(struct client *c)
+static void hold(struct client *c, const struct grant *g)
 {
-    struct shard *shard = c->shard;
-
-    lease_hold(&shard->leases, &c->lease, LEASE_CLIENT, shard->admitted);
-    c->publisher = authorize_publishes(c, shard->admitted);
+    lease_hold(&c->shard->leases, &c->lease, LEASE_CLIENT, g);
+    c->publisher = authorize_publishes(c, g);
 }
 
-void ws_renew_connection(struct client *client)
+void ws_renew_connection(struct client *client, const struct grant *g)
 {
-    hold(client);
-    renew_subscriptions(client, false);
+    hold(client, g);
+    renew_subscriptions(client, g, false);
 }
 
-void ws_renew_own(struct client *client)
+void ws_renew_own(struct client *client, const struct grant *g)
 {
-    const struct grant *g = client->shard->admitted;
-
     if (is_own(&client->lease, g) && outlasts(g, &client->lease)) {
-        hold(client);
+        hold(client, g);
     }
-    renew_subscriptions(client, true);
+    renew_subscriptions(client, g, true);
 }
 
-bool ws_renew_subscription(struct subscription *s)
+bool ws_renew_subscription(struct subscription *s, const struct grant *g)
 {
     struct client *c = s->client;
     struct shard *shard = c->shard;
-    const struct grant *g = shard->admitted;
 
     if (memcmp(lease_terms(&s->lease), &g->terms, sizeof(g->terms)) == 0) {
         return s->renewed;
     }
     if (c->lease.lease == s->lease.lease &&
         lease_terms(&c->lease)->mode == g->terms.mode) {
-        hold(c);
+        hold(c, g);
     }
     lease_hold(&shard->leases, &s->lease, LEASE_SUBSCRIPTION, g);
     presence_renew(s, g);

@@ -81,26 +81,26 @@ static enum problem pace(struct client *c,
     return problem;
 }
 
-static enum problem publish(struct client *c,
-                            struct moment now,
-                            const struct client_msg *msg)
+static enum problem publish(struct client *c, const struct client_msg *msg)
 {
+    struct authorization auth;
     struct channel_name name;
     enum problem problem = client_channel(c, msg->channel, false, &name);
 
     if (problem != PROBLEM_NONE) {
         return problem;
     }
-    problem = authorize_ask(c,
-                            &(struct mode_ask){.right = RIGHT_PUBLISH,
-                                               .channel = &name,
-                                               .msg = msg});
+    problem =
+        authorize_ask(c,
+                      &(struct mode_ask){
+                          .right = RIGHT_PUBLISH, .channel = &name, .msg = msg},
+                      &auth);
     if (problem != PROBLEM_NONE) {
         return problem;
     }
-    problem = limit_publish(c, &name, msg, LIMITER_TRY);
+    problem = limit_publish(c, &auth, &name, msg, LIMITER_TRY);
     if (problem == PROBLEM_NONE) {
-        problem = handler_publish(c, now, &name, msg);
+        problem = handler_publish(c, &auth, &name, msg);
     }
     if (problem == PROBLEM_NONE) {
         c->publishes_in_flight++;
@@ -116,13 +116,14 @@ static enum problem connection_init(struct client *c,
 
     if (msg->authorization.api_key.len > 0 ||
         msg->authorization.authorization.len > 0) {
+        struct authorization auth;
         enum problem problem = authorize_ask(
-            c, &(struct mode_ask){.right = RIGHT_CONNECT, .msg = msg});
+            c, &(struct mode_ask){.right = RIGHT_CONNECT, .msg = msg}, &auth);
 
         if (problem != PROBLEM_NONE) {
             return problem;
         }
-        ws_renew_connection(c);
+        ws_renew_connection(c, auth.grant);
     }
     c->paced |= msg->pace;
     answer_connection_ack(ws_output_begin(c),
@@ -168,7 +169,7 @@ static enum problem act(struct client *c,
         ws_subscribe_end(c, msg);
         return PROBLEM_NONE;
     case CLIENT_MSG_PUBLISH:
-        return publish(c, now, msg);
+        return publish(c, msg);
     case CLIENT_MSG_KA:
         return PROBLEM_NONE;
     case CLIENT_MSG_UNKNOWN:
@@ -396,7 +397,8 @@ static const struct protocol protocol = {
 
 void ws_session_begin(struct client *client,
                       struct moment now,
-                      enum problem problem)
+                      enum problem problem,
+                      const struct grant *grant)
 {
     struct shard *shard = client->shard;
 
@@ -416,6 +418,6 @@ void ws_session_begin(struct client *client,
     }
     client_timer_start(client,
                        now.mono_ms + shard->options.rules.limits->keepalive_ms);
-    ws_renew_connection(client);
-    connection_event_connected(client);
+    ws_renew_connection(client, grant);
+    connection_event_connected(client, grant);
 }

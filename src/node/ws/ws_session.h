@@ -13,14 +13,16 @@
 #include "proto/appsync/problem.h"
 
 struct client;
+struct grant;
 
-/* The 101 is queued; begin. With a problem, the client is told by
+/* The 101 is queued; begin, with `grant`. With a problem, the client is told by
  * connection_error and the WebSocket closed: refusing the upgrade itself would
  * make AWS's clients try again and again. So would an error that arrives
  * together with the 101, which they do not see: it answers the first message,
  * or comes by itself when there is none for a while. */
 void ws_session_begin(struct client *client,
                       struct moment now,
-                      enum problem problem);
+                      enum problem problem,
+                      const struct grant *grant);
 
 #endif

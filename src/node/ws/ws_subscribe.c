@@ -47,15 +47,15 @@ static struct subscription *find_subscription(const struct client *c,
 
 /* What a subscription begins with: who knows no cursors is given what the
  * namespace's rules say. */
-static struct replay_request first_events(const struct shard *shard,
+static struct replay_request first_events(const struct authorization *auth,
                                           const struct client_msg *msg,
                                           const struct channel_name *pattern)
 {
-    const struct namespace_rules *rules = shard->admitted_rules;
+    const struct namespace_rules *rules = auth->rules;
 
     if (!msg->cursors && msg->replay.kind == REPLAY_NONE && rules->history &&
         rules->replay_ms >= 1000 &&
-        grant_lacks(shard->admitted, RIGHT_HISTORY, pattern) == NULL) {
+        grant_lacks(auth->grant, RIGHT_HISTORY, pattern) == NULL) {
         return (struct replay_request){.kind = REPLAY_SECONDS,
                                        .count = rules->replay_ms / 1000};
     }
@@ -64,12 +64,13 @@ static struct replay_request first_events(const struct shard *shard,
 
 /* Make it, say that it is there, and give it its first events. */
 static enum problem begin(struct client *c,
+                          const struct authorization *auth,
                           const struct client_msg *msg,
                           const struct channel_name *pattern)
 {
     struct shard *shard = c->shard;
     bool plain = !msg->cursors && msg->replay.kind == REPLAY_NONE;
-    struct replay_request request = first_events(shard, msg, pattern);
+    struct replay_request request = first_events(auth, msg, pattern);
     struct replay_start start;
     struct presence *presence = NULL;
     struct subscription *s;
@@ -77,7 +78,7 @@ static enum problem begin(struct client *c,
     struct vector confirmed;
     enum problem problem = PROBLEM_NONE;
 
-    if (plain && resume_find(c, msg->id, pattern, &claim, &confirmed)) {
+    if (plain && resume_find(c, auth, msg->id, pattern, &claim, &confirmed)) {
         replay_find_resumed(&shard->options, shard->now, &confirmed, &start);
     } else {
         problem = replay_find(
@@ -86,19 +87,23 @@ static enum problem begin(struct client *c,
     /* What was noted for this client is older than the subscription. */
     delivery_render(c);
     if (problem == PROBLEM_NONE) {
-        problem = presence_enter(c, pattern, 1, msg->presence, &presence);
+        problem = presence_enter(
+            c, auth->grant, pattern, 1, msg->presence, &presence);
     }
     if (problem != PROBLEM_NONE) {
         return problem;
     }
-    s = subscriber_add(c,
-                       plain ? &ws_format_plain : &ws_format_cursors,
-                       msg->id,
-                       pattern,
-                       1,
-                       start.place - 1);
+    s = subscriber_add(
+        c,
+        auth->grant,
+        (struct subscriber_params){.format = plain ? &ws_format_plain
+                                                   : &ws_format_cursors,
+                                   .id = msg->id,
+                                   .patterns = pattern,
+                                   .pattern_count = 1,
+                                   .after_place = start.place - 1});
     s->more_rights = (uint8_t)authorize_more(&msg->replay, msg->presence);
-    ws_renew_own(c);
+    ws_renew_own(c, auth->grant);
     presence_attach(s, presence);
     connection_event_subscription(s, "subscribed");
     if (start.last == 0) {
@@ -123,12 +128,14 @@ static bool is_for(const struct subscription *s, struct bytes channel)
 
 /* aws-amplify repeats all its subscribes on the open socket when the timer of
  * an earlier, interrupted subscribe fires. An error would end them for good. */
-static enum problem renew(struct subscription *s, const struct client_msg *msg)
+static enum problem renew(struct subscription *s,
+                          const struct grant *grant,
+                          const struct client_msg *msg)
 {
-    if (!ws_renew_subscription(s) && !ws_end_is_amplify_subscribe(msg)) {
+    if (!ws_renew_subscription(s, grant) && !ws_end_is_amplify_subscribe(msg)) {
         return PROBLEM_SUBSCRIPTION_EXISTS;
     }
-    ws_renew_own(s->client);
+    ws_renew_own(s->client, grant);
     answer_success(
         ws_output_begin(s->client), "subscribe_success", subscription_id(s));
     ws_output_send(s->client);
@@ -138,6 +145,7 @@ static enum problem renew(struct subscription *s, const struct client_msg *msg)
 enum problem ws_subscribe(struct client *c, const struct client_msg *msg)
 {
     struct subscription *s = find_subscription(c, msg->id);
+    struct authorization auth;
     struct channel_name pattern;
     struct mode_ask ask = {
         .right = RIGHT_SUBSCRIBE, .channel = &pattern, .msg = msg};
@@ -152,7 +160,7 @@ enum problem ws_subscribe(struct client *c, const struct client_msg *msg)
     }
     ask.more_rights = s != NULL ? s->more_rights
                                 : authorize_more(&msg->replay, msg->presence);
-    problem = authorize_ask(c, &ask);
+    problem = authorize_ask(c, &ask, &auth);
     if (problem != PROBLEM_NONE) {
         return problem;
     }
@@ -162,10 +170,11 @@ enum problem ws_subscribe(struct client *c, const struct client_msg *msg)
         shard_count_api(c, api_limited, 1);
         return PROBLEM_SUBSCRIPTIONS_TOO_MANY;
     }
-    if (!handler_gate(c, &pattern, &c->shard->admitted, 1, msg, &problem)) {
+    if (!handler_gate(c, &pattern, &auth.grant, 1, msg, &problem)) {
         return problem;
     }
-    return s != NULL ? renew(s, msg) : begin(c, msg, &pattern);
+    return s != NULL ? renew(s, auth.grant, msg)
+                     : begin(c, &auth, msg, &pattern);
 }
 
 void ws_subscribe_end(struct client *c, const struct client_msg *msg)
