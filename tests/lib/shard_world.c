@@ -8,8 +8,10 @@
 #include "cluster/shared/roster.h"
 #include "proto/appsync/client_msg.h"
 #include "proto/ws/ws_deflate.h"
+#include "src/node/client/shard_state.h"
 #include "src/node/commit/publish.h"
 #include "src/node/common/limiter.h"
+#include "src/node/config/config_sink.h"
 #include "src/node/config/shard_options.h"
 #include "src/node/mode/key_store.h"
 
@@ -192,6 +194,8 @@ static struct shard_lookup lookup(struct shard_world *w)
 struct shard_rules shard_world_rules(const struct shard_world *w)
 {
     return (struct shard_rules){.limits = &w->options.limits,
+                                .sinks = w->sinks,
+                                .sink_count = w->sink_count,
                                 .namespaces = &w->namespaces,
                                 .auth = w->options.auth,
                                 .origins = w->options.origins};
@@ -272,6 +276,8 @@ void shard_world_free(struct shard_world *w)
     struct list *node;
 
     shard_free(w->shard);
+    config_sink_free_list(w->sinks, w->sink_count);
+    config_sink_unref(w->catalog_sink);
     registry_free(w->registry);
     registry_free(w->resumes);
     limiter_free(w->limiter);
@@ -609,10 +615,31 @@ bool shard_world_outputs(struct shard_world *w)
     return any;
 }
 
+void shard_world_compile_sinks(struct shard_world *w)
+{
+    struct shard_rules rules = w->shard->options.rules;
+
+    config_sink_free_list(w->sinks, w->sink_count);
+    w->sinks = NULL;
+    w->sink_count = 0;
+    if (w->catalog_sink != NULL) {
+        config_sink_append(
+            &w->sinks, &w->sink_count, config_sink_ref(w->catalog_sink));
+    }
+    config_sink_append_added(&w->sinks, &w->sink_count, w->registry);
+    rules.sinks = w->sinks;
+    rules.sink_count = w->sink_count;
+    shard_world_step(
+        w, &(struct shard_input){.kind = SHARD_INPUT_RULES, .rules = &rules});
+}
+
 bool shard_world_turn(struct shard_world *w)
 {
     bool any = read_sockets(w);
 
+    if (registry_changed(w->registry, CONFIG_SINK_PREFIX, &w->sinks_edition)) {
+        shard_world_compile_sinks(w);
+    }
     return shard_world_outputs(w) || any;
 }
 

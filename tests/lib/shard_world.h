@@ -59,6 +59,10 @@ struct shard_world {
     struct authority *authority;
     struct registry *registry;
     struct registry *resumes;
+    struct config_sink *catalog_sink; /* owned; may be NULL */
+    struct config_sink **sinks;
+    size_t sink_count;
+    uint64_t sinks_edition;
     struct roster *roster;
     struct limiter *limiter;
     struct key_store *key_store;
@@ -109,6 +113,10 @@ void shard_world_free(struct shard_world *w);
 
 /* What it was made with, to be changed and given to it again. */
 struct shard_rules shard_world_rules(const struct shard_world *w);
+
+/* Give the shard `catalog_sink` and the added sinks. A turn does this when an
+ * added sink has changed. */
+void shard_world_compile_sinks(struct shard_world *w);
 
 /* A key of the issuer that the shard trusts; NULL grants nothing. The text is
  * the world's. */

@@ -56,7 +56,6 @@ struct model_request {
 struct model {
     struct shard_world *w;
     struct sink_record record;
-    struct buffer sinks;
     size_t concurrency;
     size_t bytes_max; /* that the sink may hold */
     uint64_t random;
@@ -98,7 +97,6 @@ static enum problem model_admin(struct model *m, const char *action)
 static struct model *model_new(size_t concurrency, unsigned requests_per_s)
 {
     struct model *m = alloc_zero(sizeof(*m));
-    struct shard_rules rules;
     char definition[512];
 
     (void)snprintf(
@@ -120,14 +118,10 @@ static struct model *model_new(size_t concurrency, unsigned requests_per_s)
     m->bytes_max = MODEL_BYTES_MAX;
     m->request_ms = 5;
     list_init(&m->requests);
-    buffer_init(&m->sinks, 2 * sizeof(definition));
-    buffer_blob(&m->sinks, bytes_text("s"));
-    buffer_blob(&m->sinks, bytes_text(definition));
-    rules = shard_world_rules(m->w);
-    rules.sinks = buffer_view(&m->sinks);
-    shard_world_step(
-        m->w,
-        &(struct shard_input){.kind = SHARD_INPUT_RULES, .rules = &rules});
+    m->w->catalog_sink =
+        config_sink_parse(bytes_text("s"), bytes_text(definition));
+    m->w->catalog_sink->added = false;
+    shard_world_compile_sinks(m->w);
     shard_world_step(m->w, &(struct shard_input){.kind = SHARD_INPUT_SINKS});
     shard_world_settle(m->w);
     return m;
@@ -140,7 +134,6 @@ static void model_free(struct model *m)
         free(list_entry(node, struct model_request, node));
     }
     shard_world_free(m->w);
-    buffer_done(&m->sinks);
     free(m);
 }
 

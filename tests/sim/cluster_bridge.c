@@ -49,15 +49,15 @@ void bridge_init(struct sim_bridge *b, struct check *c, uint64_t seed, bool on)
     *b = (struct sim_bridge){.check = c, .random = seed};
     if (on) {
         b->fates = alloc_zero(c->event_max);
-        buffer_init(&c->world->sinks, 2 * sizeof(definition));
-        buffer_blob(&c->world->sinks, bytes_text("s"));
-        buffer_blob(&c->world->sinks, bytes_text(definition));
+        c->world->sink =
+            config_sink_parse(bytes_text("s"), bytes_text(definition));
+        c->world->sink->added = false;
     }
 }
 
 void bridge_done(struct sim_bridge *b)
 {
-    buffer_done(&b->check->world->sinks);
+    config_sink_unref(b->check->world->sink);
     free(b->fates);
     free(b->gaps);
 }

@@ -323,7 +323,7 @@ static void begin_shared(struct world *w, struct world_node *n)
     if (kept->cap == 0) {
         buffer_init(kept, SIZE_MAX / 4);
     }
-    if (w->sinks.len > 0 && kept->len == 0) {
+    if (w->sink != NULL && kept->len == 0) {
         CLEANUP(buffer_done) struct buffer first;
 
         buffer_init(&first, CURSOR_TEXT_MAX);

@@ -120,7 +120,7 @@ void world_rules_begin(struct world *w, struct world_node *n)
         rules = (struct namespace_rules){
             .durability = told.durability,
             .copies = told.copies < w->count ? told.copies : (unsigned)w->count,
-            .presence = w->sinks.len > 0,
+            .presence = w->sink != NULL,
             .resume_ms = NAMESPACE_RESUME_MS_MAX,
             .history = told.window_max > 0};
         namespace_table_add(&n->namespaces, bytes_text(told.name), &rules);

@@ -165,7 +165,8 @@ struct world {
     struct world_clients clients;
     bool rules_change; /* when a node starts */
     uint64_t rules_random;
-    struct buffer sinks; /* of all files; with any, there is presence too */
+    struct config_sink
+        *sink; /* of all nodes, or NULL; presence comes with it */
     struct shard_limits limits; /* of shards */
     struct authority *authority;
     char key[API_KEY_TEXT_BYTES_MAX + 1]; /* that may do everything */

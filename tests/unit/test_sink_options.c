@@ -2,7 +2,12 @@
 /* Definitions of sinks as they are stored, which other releases read too. */
 #include "base/cleanup.h"
 #include "proto/json/json_value.h"
-#include "src/node/config/sink_options.h"
+#include "src/node/client/shard_state.h"
+#include "src/node/config/config_sink.h"
+#include "src/node/sink/sink_admin.h"
+#include "src/node/sink/sink_status.h"
+#include "src/node/sink/sink_table.h"
+#include "tests/lib/shard_world.h"
 #include "tests/lib/tap.h"
 
 #define DEFINITION(members)                                          \
@@ -58,6 +63,87 @@ TAP_CASE(a_stored_definition_with_a_reserved_header_still_loads)
             NULL),
         0);
     tap_check(backend_check_reserved(&o.backend, NULL) != 0);
+}
+
+#define ADD(url)                                                             \
+    "{\"action\":\"add\",\"name\":\"s\",\"definition\":{\"name\":\"s\","     \
+    "\"url\":\"" url "\",\"format\":\"json\",\"channels\":[\"/default/*\"]," \
+    "\"headers\":[],\"secrets\":[],\"timeout_ms\":1,\"tries_max\":1,"        \
+    "\"concurrency_max\":1,\"batch_events_max\":1,\"batch_bytes_max\":1,"    \
+    "\"batch_wait_ms\":0,\"retry_min_ms\":1,\"retry_max_ms\":1,"             \
+    "\"parked_max\":0}}"
+#define REMOVE "{\"action\":\"remove\",\"name\":\"s\"}"
+
+static enum problem administer(struct shard_world *w, const char *request)
+{
+    struct problem_words words = {0};
+    bool changed;
+
+    buffer_clear(&w->shard->text);
+    return sink_admin(
+        w->shard, bytes_text(request), &w->shard->text, &changed, &words);
+}
+
+static bool lists(struct shard_world *w, const char *text)
+{
+    buffer_clear(&w->shard->text);
+    sink_status_print(w->shard, NULL, &w->shard->text);
+    return bytes_contain_text(buffer_view(&w->shard->text), text);
+}
+
+TAP_CASE(a_name_is_taken_before_the_rules_have_the_sink)
+{
+    struct shard_world *w = shard_world_new(NULL);
+
+    tap_equal(administer(w, ADD("http://a")), PROBLEM_NONE);
+    tap_equal(administer(w, ADD("http://b")), PROBLEM_SINK_CONFLICT);
+    tap_equal(administer(w, REMOVE), PROBLEM_NONE);
+    shard_world_free(w);
+}
+
+TAP_CASE(a_removed_definition_does_not_run_in_place_of_its_successor)
+{
+    struct shard_world *w = shard_world_new(NULL);
+    struct list calls;
+    struct call *call;
+
+    tap_equal(administer(w, ADD("http://a")), PROBLEM_NONE);
+    shard_world_compile_sinks(w);
+    tap_equal(administer(w, REMOVE), PROBLEM_NONE);
+    tap_equal(administer(w, ADD("http://b")), PROBLEM_NONE);
+    shard_world_step(w, &(struct shard_input){.kind = SHARD_INPUT_SINKS});
+    shard_world_publish(w, "/default/a", "1");
+    shard_world_settle(w);
+    shard_world_wait(w, 1000);
+    list_init(&calls);
+    shard_take_calls(w->shard, &calls);
+    tap_check(!list_empty(&calls));
+    call = list_entry(list_pop_front(&calls), struct call, node);
+    tap_equal_text(bytes_text(call->backend->options.url), "http://b");
+    call->status = 200;
+    shard_world_step(
+        w, &(struct shard_input){.kind = SHARD_INPUT_CALL, .call = call});
+    shard_world_free(w);
+}
+
+TAP_CASE(an_unreadable_definition_is_listed_once_it_has_a_start_and_removable)
+{
+    struct shard_world *w = shard_world_new(NULL);
+
+    registry_put(w->registry,
+                 1,
+                 "sink/s/",
+                 bytes_text("{\"channels\":[\"/weir/presence\"]}"));
+    shard_world_step(w, &(struct shard_input){.kind = SHARD_INPUT_SINKS});
+    shard_world_wait(w, 1000);
+    tap_check(lists(w, "{\"sinks\":[]}"));
+    registry_put(w->registry, 1, "begin/s/", bytes_text("0"));
+    shard_world_step(w, &(struct shard_input){.kind = SHARD_INPUT_TICK});
+    tap_check(lists(w, "{\"name\":\"s\",\"state\":\"waiting\""));
+    tap_check(sink_table_names_presence(w->shard));
+    tap_equal(administer(w, REMOVE), PROBLEM_NONE);
+    tap_check(lists(w, "{\"sinks\":[]}"));
+    shard_world_free(w);
 }
 
 TAP_MAIN()

@@ -9,6 +9,7 @@
 #include "src/config/catalog/grounds.h"
 #include "src/config/compile/plane_read.h"
 #include "src/config/settings/settings_bridge.h"
+#include "src/node/config/config_sink.h"
 
 #include <stdio.h>
 
@@ -194,8 +195,9 @@ static int add_sink(struct plane_making *m,
     }
     if (rc == 0) {
         note_reserved(m, r, &sink->backend);
-        buffer_blob(&m->rules->sinks, bytes_text(r->name));
-        buffer_blob(&m->rules->sinks, buffer_view(&definition));
+        config_sink_append(&m->rules->served.sinks,
+                           &m->rules->served.sink_count,
+                           config_sink_new(sink));
     }
     return rc;
 }
@@ -263,8 +265,7 @@ void plane_rules_make(struct plane_rules *ret,
         .rules = ret, .in = {.catalog = c, .node = node}, .strict = strict};
     size_t api_count = 0;
 
-    *ret = (struct plane_rules){.sinks.cap = SINK_COUNT_MAX * 2 *
-                                             SINK_DEFINITION_BYTES_MAX};
+    *ret = (struct plane_rules){0};
     for (size_t i = 0; i < c->all.count; i++) {
         const struct resource *r = c->all.items[i];
 
@@ -282,7 +283,6 @@ void plane_rules_make(struct plane_rules *ret,
         add_api(&m, r);
     }
     ret->served.apis = ret->apis;
-    ret->served.sinks = buffer_view(&ret->sinks);
     ret->served.resource_count = c->all.count;
 }
 
@@ -295,6 +295,6 @@ void plane_rules_done(struct plane_rules *r)
     free(r->apis);
     free(r->settings);
     free(r->faults);
-    buffer_wipe(&r->sinks);
+    config_sink_free_list(r->served.sinks, r->served.sink_count);
     *r = (struct plane_rules){0};
 }

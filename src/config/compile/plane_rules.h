@@ -20,7 +20,6 @@ struct plane_rules {
     struct plane_fault *faults; /* as many as that says */
     struct server_api *apis;
     struct settings *settings; /* of each */
-    struct buffer sinks;
 };
 
 /* `node` has what is the node's own; its auth rules are made. `strict` is for

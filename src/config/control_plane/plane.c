@@ -14,6 +14,7 @@
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/node/auth/token.h"
+#include "src/node/config/config_sink.h"
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -353,14 +354,16 @@ static const struct server_catalog *follow(void *context)
 {
     CLEANUP(catalog_done) struct catalog c = {0};
     struct plane *p = context;
+    bool sinks =
+        registry_changed(p->registry, CONFIG_SINK_PREFIX, &p->sinks_edition);
     struct why why;
 
     if (!registry_changed(p->registry, CATALOG_PREFIX, &p->edition) &&
-        !p->stale) {
+        !p->stale && !sinks) {
         return NULL;
     }
     catalog_read(&c, p->registry);
-    if (c.sum == p->sum && !p->stale) {
+    if (c.sum == p->sum && !p->stale && !sinks) {
         return NULL;
     }
     /* Stale rules refer to a replaced file, so they cannot stay. */
@@ -373,6 +376,8 @@ static const struct server_catalog *follow(void *context)
     }
     plane_rules_done(&p->rules);
     plane_rules_make(&p->rules, &c, p->file, false);
+    config_sink_append_added(
+        &p->rules.served.sinks, &p->rules.served.sink_count, p->registry);
     if (c.sum != p->sum) {
         tell_changed(p, &c);
     }

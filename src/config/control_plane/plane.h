@@ -16,8 +16,9 @@ struct plane {
     struct address clients; /* where they come in */
     struct plane_rules rules;
     uint64_t edition; /* of the registry, that those are of */
-    bool stale;       /* or of another file */
-    uint64_t sum;     /* of the catalog, as it was logged */
+    uint64_t sinks_edition;
+    bool stale;   /* or of another file */
+    uint64_t sum; /* of the catalog, as it was logged */
 };
 
 /* `file` has been made (settings_bridge.h, settings_auth.h). */

@@ -3,18 +3,24 @@
 #include "src/io/server/loop_rules.h"
 
 #include "base/alloc.h"
+#include "src/node/config/config_sink.h"
 
 #include <stdlib.h>
 
-struct loop_rules *loop_rules_new(size_t api_count, struct bytes sinks)
+struct loop_rules *loop_rules_new(size_t api_count,
+                                  struct config_sink *const *sinks,
+                                  size_t sink_count)
 {
     struct loop_rules *r = alloc_zero(sizeof(*r));
 
     atomic_init(&r->refs, 1);
     r->shard = alloc_zero((api_count + 1) * sizeof(*r->shard));
     r->apis = alloc_zero((api_count + 1) * sizeof(*r->apis));
-    r->sinks = texts_string(sinks);
-    r->shard->sinks = bytes_of(r->sinks, sinks.len);
+    for (size_t i = 0; i < sink_count; i++) {
+        config_sink_append(
+            &r->sinks, &r->shard->sink_count, config_sink_ref(sinks[i]));
+    }
+    r->shard->sinks = r->sinks;
     r->shard->others = r->shard + 1;
     r->shard->other_count = api_count - 1;
     r->shard->gone = r->shard + api_count;
@@ -57,8 +63,8 @@ void loop_rules_unref(struct loop_rules *r)
         api_done(&r->shard[i].api);
         texts_done(&r->shard[i].origins);
     }
+    config_sink_free_list(r->sinks, r->shard->sink_count);
     free(r->shard);
     free(r->apis);
-    free(r->sinks);
     free(r);
 }

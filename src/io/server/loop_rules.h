@@ -23,14 +23,16 @@ struct loop_rules {
     atomic_uint refs;
     struct shard_rules *shard; /* of each API, and last of one that is gone */
     struct loop_rules_api *apis;
-    size_t count;           /* of both, that are filled in */
-    char *sinks;            /* owned; what `shard` has of them */
-    size_t connections_max; /* of all shards */
+    size_t count;               /* of both, that are filled in */
+    struct config_sink **sinks; /* owned; what `shard` has of them */
+    size_t connections_max;     /* of all shards */
     struct socket_limits socket_limits;
 };
 
 /* With one reference, and room for so many APIs. */
-struct loop_rules *loop_rules_new(size_t api_count, struct bytes sinks);
+struct loop_rules *loop_rules_new(size_t api_count,
+                                  struct config_sink *const *sinks,
+                                  size_t sink_count);
 
 /* The next of them, the default one first, and then one more that allows
  * nothing; all before anybody else has the rules. What `like` points to is

@@ -73,7 +73,8 @@ struct server_api {
 struct server_catalog {
     const struct server_api *apis; /* by their ids, the default one first */
     size_t api_count;
-    struct bytes sinks; /* as in struct shard_rules */
+    struct config_sink **sinks; /* see config_sink.h */
+    size_t sink_count;
     size_t resource_count;
     size_t fault_count;
 };

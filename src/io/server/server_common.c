@@ -214,7 +214,7 @@ bool server_common_follow(struct server_common *c)
     }
     c->catalog = catalog;
     server_common_check_javascript(c);
-    r = loop_rules_new(catalog->api_count, catalog->sinks);
+    r = loop_rules_new(catalog->api_count, catalog->sinks, catalog->sink_count);
     r->connections_max = next->connections_max;
     r->socket_limits = next->socket_limits;
     for (size_t i = 0; i < catalog->api_count; i++) {

@@ -118,28 +118,24 @@ static void send_sample(struct client *client, const struct sink_options *o)
 
 enum problem sink_test_api(struct client *client, const char *name)
 {
-    CLEANUP(buffer_wipe)
-    struct buffer added = {.cap = REGISTRY_VALUE_BYTES_MAX};
-    CLEANUP(sink_options_done) struct sink_options o = {0};
+    struct sink_options o = {0};
     struct sink_record record = {.shard = client->shard};
-    struct bytes definition;
+    const struct config_sink *config;
 
     if (name == NULL || sink_options_name(&o, bytes_text(name), NULL) != 0) {
         return PROBLEM_SINK_MALFORMED;
     }
     memcpy(record.name, o.name, sizeof(o.name));
-    (void)sink_record_get(&record, SINK_RECORD_DEFINITION, "", &added);
-    definition = sink_record_filed(&record);
-    definition = definition.len > 0 ? definition : buffer_view(&added);
-    if (definition.len == 0) {
+    config = sink_record_config(&record);
+    if (config == NULL) {
         return PROBLEM_SINK_UNKNOWN;
     }
-    if (sink_options_parse(definition, &o, NULL) != 0) {
+    if (config->error != NULL) {
         return PROBLEM_SINK_MALFORMED;
     }
     if (client->shard->control_calls >= CALLS_MAX || client->shard->draining) {
         return PROBLEM_BUSY;
     }
-    send_sample(client, &o);
+    send_sample(client, &config->options);
     return PROBLEM_NONE;
 }

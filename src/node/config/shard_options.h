@@ -68,7 +68,8 @@ struct shard_rules {
     struct texts origins; /* of the pages that are allowed; "*": any */
 
     /* The default API's have what is of the node, and the others (apis.h). */
-    struct bytes sinks; /* of the catalog: blob name, blob definition, each */
+    struct config_sink *const *sinks; /* see config_sink.h */
+    size_t sink_count;
     const struct shard_rules *others;
     size_t other_count;
     const struct shard_rules *gone; /* allow nothing; NULL: none ever goes */

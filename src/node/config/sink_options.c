@@ -260,9 +260,13 @@ int sink_options_parse(struct bytes definition,
     AUTO_FREE char *name =
         json_value_string(json_value_find(definition, "name"));
     struct backend_options *backend = &ret->backend;
+    bool listed;
     int rc;
 
+    /* First, so that even a sink that only newer nodes can run has them. */
     *ret = (struct sink_options){.backend.status_only = true};
+    listed = parse_list(
+        definition, "channels", SUBSCRIPTION_PATTERNS_MAX, &ret->channels);
     ret->api = json_value_string(json_value_find(definition, "api"));
     ret->since = json_value_string(json_value_find(definition, "since"));
     for (const struct sink_number *n = numbers; n->name != NULL; n++) {
@@ -280,11 +284,7 @@ int sink_options_parse(struct bytes definition,
         }
         memcpy((char *)ret + n->offset, &value, sizeof(value));
     }
-    if (!parse_format(definition, &ret->format) ||
-        !parse_list(definition,
-                    "channels",
-                    SUBSCRIPTION_PATTERNS_MAX,
-                    &ret->channels) ||
+    if (!parse_format(definition, &ret->format) || !listed ||
         !parse_list(
             definition, "headers", BACKEND_HEADERS_MAX, &backend->headers) ||
         !parse_list(

@@ -30,6 +30,7 @@ struct sink_request {
     struct bytes json;
     struct buffer *out; /* left empty: {} */
     struct problem_words *words;
+    const struct config_sink *config; /* may be NULL */
 };
 
 static enum problem say(const struct sink_request *r,
@@ -44,6 +45,11 @@ static enum problem say(const struct sink_request *r,
 static bool has(const struct sink_request *r, const char *kind, const char *id)
 {
     return sink_record_get(&r->record, kind, id, NULL) != 0;
+}
+
+static bool in_catalog(const struct sink_request *r)
+{
+    return r->config != NULL && !r->config->added;
 }
 
 static enum problem show(const struct sink_request *r)
@@ -65,6 +71,7 @@ static enum problem find(const struct sink_request *r,
         &shard->options, shard->now, patterns, o->channels.count, from, ret);
 }
 
+/* Asks the registry about added sinks: the rules may lack the latest. */
 static enum problem admit(const struct sink_request *r,
                           const struct sink_options *o)
 {
@@ -85,7 +92,7 @@ static enum problem admit(const struct sink_request *r,
     if (strcmp(o->name, r->record.name) != 0) {
         return PROBLEM_SINK_MALFORMED;
     }
-    if (sink_record_filed(&r->record).len > 0) {
+    if (in_catalog(r)) {
         return PROBLEM_SINK_CONFLICT;
     }
     if (has(r, SINK_RECORD_DEFINITION, "")) {
@@ -149,7 +156,7 @@ static enum problem remove_all(const struct sink_request *r)
                                         SINK_RECORD_RETRY,
                                         SINK_RECORD_PARKED};
 
-    if (sink_record_filed(&r->record).len > 0) {
+    if (in_catalog(r)) {
         return PROBLEM_SINK_CONFLICT;
     }
     if (!has(r, SINK_RECORD_DEFINITION, "") &&
@@ -185,28 +192,22 @@ static enum problem resume(const struct sink_request *r)
 /* Never forward: one that is further behind stays where it is. */
 static enum problem rewind_sink(const struct sink_request *r)
 {
-    CLEANUP(sink_options_done) struct sink_options o = {0};
-    CLEANUP(buffer_done) struct buffer added;
-    struct bytes filed = sink_record_filed(&r->record);
     struct replay_request from = {.kind = REPLAY_SECONDS};
     struct replay_start start;
     struct sink_cursor cursor;
     enum problem problem;
 
-    buffer_init(&added, REGISTRY_VALUE_BYTES_MAX);
-    (void)sink_record_get(&r->record, SINK_RECORD_DEFINITION, "", &added);
     if (!text_decimal(json_value_find(r->json, "seconds"), &from.count) ||
         from.count > REPLAY_SECONDS_MAX ||
-        sink_options_parse(
-            filed.len > 0 ? filed : buffer_view(&added), &o, NULL) != 0) {
+        (r->config != NULL && r->config->error != NULL)) {
         return PROBLEM_SINK_MALFORMED;
     }
-    if (!sink_record_cursor(&r->record, &cursor)) {
+    if (r->config == NULL || !sink_record_cursor(&r->record, &cursor)) {
         return say(r,
                    PROBLEM_SINK_CONFLICT,
                    "The sink has not started yet: try again later");
     }
-    problem = find(r, &o, &from, &start);
+    problem = find(r, &r->config->options, &from, &start);
     if (problem == PROBLEM_NONE) {
         vector_limit(&cursor.at, &start.at);
         sink_record_put_begin(&r->record, &cursor.at);
@@ -358,7 +359,7 @@ enum problem sink_admin(struct shard *shard,
 {
     AUTO_FREE char *name = json_value_string(json_value_find(request, "name"));
     struct bytes action = json_value_find(request, "action");
-    struct sink_request r = {{.shard = shard}, request, out, ret_words};
+    struct sink_request r = {{.shard = shard}, request, out, ret_words, NULL};
     const struct sink_action *a = actions;
     struct sink_options named = {0};
     enum problem problem;
@@ -375,8 +376,8 @@ enum problem sink_admin(struct shard *shard,
         return say(&r, PROBLEM_SINK_MALFORMED, why.text);
     }
     memcpy(r.record.name, named.name, sizeof(named.name));
-    if (!a->of_any && sink_record_filed(&r.record).len == 0 &&
-        !has(&r, SINK_RECORD_DEFINITION, "")) {
+    r.config = sink_record_config(&r.record);
+    if (!a->of_any && !in_catalog(&r) && !has(&r, SINK_RECORD_DEFINITION, "")) {
         return PROBLEM_SINK_UNKNOWN;
     }
     *ret_changed = !a->asks_only;

@@ -87,55 +87,33 @@ static struct buffer new_value(void)
     return value;
 }
 
-struct bytes sink_record_filed(const struct sink_record *r)
+struct config_sink *sink_record_config(const struct sink_record *r)
 {
-    struct bytes rest = r->shard->options.rules.sinks;
-    struct bytes definition;
-    struct bytes name;
+    const struct shard_rules *rules = &r->shard->options.rules;
 
-    while (bytes_take_blob(&rest, &name) &&
-           bytes_take_blob(&rest, &definition)) {
-        if (bytes_equal_text(name, r->name)) {
-            return definition;
-        }
-    }
-    return bytes_of(NULL, 0);
+    return config_sink_find(rules->sinks, rules->sink_count, r->name);
 }
 
-static struct sink_record record_of(struct shard *shard, struct bytes name)
+/* An added sink waits for its begin/ key, which may arrive later, and ends as
+ * soon as it is removed. */
+struct config_sink *sink_record_each(struct shard *shard,
+                                     size_t *index,
+                                     struct sink_record *ret)
 {
-    struct sink_record r = {.shard = shard};
+    const struct shard_rules *rules = &shard->options.rules;
 
-    memcpy(r.name, name.data, smaller(name.len, SINK_NAME_BYTES_MAX));
-    return r;
-}
+    while (*index < rules->sink_count) {
+        struct config_sink *s = rules->sinks[(*index)++];
 
-/* Of one that was added, where it begins may still be on its way. */
-void sink_record_each(struct shard *shard,
-                      sink_record_visit *visit,
-                      void *context)
-{
-    CLEANUP(buffer_done) struct buffer value = new_value();
-    struct bytes rest = shard->options.rules.sinks;
-    char next[REGISTRY_KEY_BYTES_MAX] = "";
-    struct bytes definition;
-    struct sink_record r;
-    struct bytes name;
-
-    while (bytes_take_blob(&rest, &name) &&
-           bytes_take_blob(&rest, &definition)) {
-        r = record_of(shard, name);
-        visit(context, &r, definition);
-    }
-    while (registry_next(
-        shard->options.registry, SINK_RECORD_DEFINITION "/", next)) {
-        r = record_of(shard, bytes_of(next, strlen(next) - 1));
-        if (sink_record_filed(&r).len == 0 &&
-            sink_record_get(&r, SINK_RECORD_BEGIN, "", NULL) != 0 &&
-            sink_record_get(&r, SINK_RECORD_DEFINITION, "", &value) != 0) {
-            visit(context, &r, buffer_view(&value));
+        ret->shard = shard;
+        memcpy(ret->name, s->options.name, sizeof(ret->name));
+        if (!s->added ||
+            (sink_record_get(ret, SINK_RECORD_BEGIN, "", NULL) != 0 &&
+             sink_record_get(ret, SINK_RECORD_DEFINITION, "", NULL) != 0)) {
+            return s;
         }
     }
+    return NULL;
 }
 
 bool sink_record_cursor(const struct sink_record *r, struct sink_cursor *ret)

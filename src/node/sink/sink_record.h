@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What the cluster keeps of a sink, in the registry:
  *
- *     sink/NAME/        its definition, unless a node's file has that
+ *     sink/NAME/        its definition, unless the catalog has it
  *     begin/NAME/       a cursor: where an operator has told it to begin
  *     cursor/NAME/      how far it has come from there
  *     paused/NAME/      why it is
@@ -23,7 +23,7 @@
 #include "base/text.h"
 #include "cluster/shared/registry.h"
 #include "src/node/common/call.h"
-#include "src/node/config/sink_options.h"
+#include "src/node/config/config_sink.h"
 
 struct shard;
 
@@ -65,16 +65,14 @@ bool sink_record_next(const struct sink_record *r,
 size_t sink_record_count(const struct sink_record *r, const char *kind);
 bool sink_record_any(const struct sink_record *r, const char *kind);
 
-/* The definition that the node's own file has; len 0: none. */
-struct bytes sink_record_filed(const struct sink_record *r);
+/* The compiled sink of that name, or NULL. The rules follow the registry with
+ * a short delay, so an added one may be missing or out of date. */
+struct config_sink *sink_record_config(const struct sink_record *r);
 
-/* Visit all sinks that the node knows: those of its file, then the others. */
-typedef void sink_record_visit(void *context,
-                               const struct sink_record *r,
-                               struct bytes definition);
-void sink_record_each(struct shard *shard,
-                      sink_record_visit *visit,
-                      void *context);
+/* Iterate over the node's sinks, from `*index` 0. Returns NULL at the end. */
+struct config_sink *sink_record_each(struct shard *shard,
+                                     size_t *index,
+                                     struct sink_record *ret);
 
 struct sink_cursor {
     uint64_t begin; /* which "begin" it has come from; 0: none */

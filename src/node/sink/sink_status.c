@@ -4,21 +4,14 @@
 
 #include "base/cleanup.h"
 #include "proto/appsync/cursor.h"
+#include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
 #include "src/node/common/call.h"
 #include "src/node/common/metrics.h"
-#include "src/node/config/sink_options.h"
 #include "src/node/sink/sink_record.h"
 
 #include <inttypes.h>
 #include <string.h>
-
-struct sink_listing {
-    const char *name;
-    enum metrics_told metric;
-    struct buffer *out;
-    size_t count;
-};
 
 static void print_state(const struct sink_record *r, struct buffer *out)
 {
@@ -72,77 +65,67 @@ static void print_waits(const struct sink_record *r, struct buffer *out)
     buffer_u8(out, ']');
 }
 
-static void print_one(void *context,
-                      const struct sink_record *r,
-                      struct bytes definition)
+static void print_one(const struct sink_record *r,
+                      const struct config_sink *config,
+                      bool detailed,
+                      struct buffer *out)
 {
-    CLEANUP(sink_options_done) struct sink_options options = {0};
-    struct sink_listing *l = context;
     struct sink_cursor cursor;
-    bool placed;
+    bool placed = sink_record_cursor(r, &cursor);
 
-    if (l->name != NULL && strcmp(l->name, r->name) != 0) {
-        return;
+    json_edit_next(out);
+    buffer_printf(out, "{\"name\":\"%s\"", r->name);
+    print_state(r, out);
+    if (detailed) {
+        print_waits(r, out);
     }
-    placed = sink_record_cursor(r, &cursor);
-    buffer_printf(
-        l->out, "%s{\"name\":\"%s\"", l->count++ > 0 ? "," : "", r->name);
-    print_state(r, l->out);
-    if (l->name != NULL) {
-        print_waits(r, l->out);
-    }
-    buffer_printf(l->out,
+    buffer_printf(out,
                   ",\"delivered\":%" PRIu64 ",\"gaps\":%" PRIu64
                   ",\"parked\":%zu,\"from\":\"%s\"",
                   cursor.delivered,
                   cursor.gaps,
                   sink_record_count(r, SINK_RECORD_PARKED),
-                  sink_record_filed(r).len > 0 ? "file" : "command");
-    if (l->name != NULL && placed) {
-        buffer_text(l->out, ",\"cursor\":\"");
-        cursor_print(&cursor.at, l->out);
-        buffer_u8(l->out, '"');
+                  config->added ? "command" : "file");
+    if (detailed && placed) {
+        buffer_text(out, ",\"cursor\":\"");
+        cursor_print(&cursor.at, out);
+        buffer_u8(out, '"');
     }
-    if (l->name != NULL &&
-        sink_options_parse(definition, &options, NULL) == 0) {
-        buffer_text(l->out, ",\"definition\":");
-        sink_options_print(&options, true, l->out);
+    if (detailed && config->error == NULL) {
+        buffer_text(out, ",\"definition\":");
+        sink_options_print(&config->options, true, out);
     }
-    buffer_u8(l->out, '}');
+    buffer_u8(out, '}');
 }
 
 void sink_status_print(struct shard *shard,
                        const char *name,
                        struct buffer *out)
 {
+    const struct config_sink *config;
+    struct sink_record r;
+
     buffer_text(out, "{\"sinks\":[");
-    sink_record_each(
-        shard, print_one, &(struct sink_listing){.name = name, .out = out});
+    for (size_t i = 0; (config = sink_record_each(shard, &i, &r)) != NULL;) {
+        if (name == NULL || strcmp(name, r.name) == 0) {
+            print_one(&r, config, name != NULL, out);
+        }
+    }
     buffer_text(out, "]}");
 }
 
-static void print_sample(void *context,
-                         const struct sink_record *r,
-                         struct bytes definition)
+static uint64_t sample(const struct sink_record *r, enum metrics_told metric)
 {
-    struct sink_listing *l = context;
     struct sink_lease lease;
-    uint64_t value;
 
-    (void)definition;
-    if (l->metric == METRICS_TOLD_sink_lag_ms) {
+    if (metric == METRICS_TOLD_sink_lag_ms) {
         (void)sink_record_lease(r, &lease);
-        value = lease.lag_ms;
-    } else {
-        value = sink_record_count(r,
-                                  l->metric == METRICS_TOLD_sink_parked
-                                      ? SINK_RECORD_PARKED
-                                      : SINK_RECORD_PAUSED);
+        return lease.lag_ms;
     }
-    if (l->count++ == 0) {
-        metrics_family(l->out, l->metric);
-    }
-    metrics_sample(l->out, l->metric, "sink", r->name, value);
+    return sink_record_count(r,
+                             metric == METRICS_TOLD_sink_parked
+                                 ? SINK_RECORD_PARKED
+                                 : SINK_RECORD_PAUSED);
 }
 
 void sink_status_metrics(struct shard *shard, struct buffer *out)
@@ -152,8 +135,14 @@ void sink_status_metrics(struct shard *shard, struct buffer *out)
                                             METRICS_TOLD_sink_paused};
 
     for (size_t i = 0; i < sizeof(all) / sizeof(all[0]); i++) {
-        sink_record_each(shard,
-                         print_sample,
-                         &(struct sink_listing){.metric = all[i], .out = out});
+        struct sink_record r;
+
+        for (size_t k = 0, count = 0;
+             sink_record_each(shard, &k, &r) != NULL;) {
+            if (count++ == 0) {
+                metrics_family(out, all[i]);
+            }
+            metrics_sample(out, all[i], "sink", r.name, sample(&r, all[i]));
+        }
     }
 }

@@ -6,10 +6,10 @@
 #include "base/alloc.h"
 #include "base/cleanup.h"
 #include "base/container/map.h"
+#include "base/hash.h"
 #include "base/larger.h"
 #include "base/why.h"
 #include "cluster/shared/registry.h"
-#include "proto/json/json_value.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/sink/sink_record.h"
 #include "src/node/sink/sink_work.h"
@@ -29,8 +29,8 @@ struct sink {
     struct map_node node;
     struct list entry;
     struct sink_record record;
-    struct buffer definition;
-    bool defined; /* still */
+    struct config_sink *config; /* a reference */
+    bool defined;               /* still */
     bool names_presence;
     bool holds;
     uint64_t lease;    /* the version that was seen last, */
@@ -65,7 +65,7 @@ static void forget(struct sinks *table, struct sink *s)
     sink_work_free(s->work);
     map_remove(&table->by_name, &s->node);
     list_remove(&s->entry);
-    buffer_done(&s->definition);
+    config_sink_unref(s->config);
     free(s);
 }
 
@@ -81,18 +81,12 @@ void sink_table_free(struct shard *shard)
     }
 }
 
-static bool names_presence(struct bytes definition)
+static bool names_presence(const struct texts *channels)
 {
-    struct bytes item;
-    struct json j;
-    bool listed = json_value_open(
-        &j, json_value_find(definition, "channels"), JSON_ARRAY_BEGIN);
-
-    while (listed && json_value_item(&j, &item)) {
-        AUTO_FREE char *text = json_value_string(item);
+    for (size_t i = 0; i < channels->count; i++) {
         struct channel_name name;
 
-        if (text != NULL && channel_name_parse(bytes_text(text), &name) == 0 &&
+        if (channel_name_parse(bytes_text(channels->items[i]), &name) == 0 &&
             bytes_equal_text(channel_name_view(&name),
                              NAMESPACE_PRESENCE_CHANNEL)) {
             return true;
@@ -101,11 +95,10 @@ static bool names_presence(struct bytes definition)
     return false;
 }
 
-static void define(void *context,
+static void define(struct sinks *table,
                    const struct sink_record *record,
-                   struct bytes definition)
+                   struct config_sink *config)
 {
-    struct sinks *table = context;
     struct sink *s =
         (void *)map_find(&table->by_name, bytes_text(record->name));
 
@@ -113,18 +106,18 @@ static void define(void *context,
         s = map_add(&table->by_name, sizeof(*s), bytes_text(record->name));
         s->record = *record;
         s->yield.random = record->shard->options.node;
-        buffer_init(&s->definition, REGISTRY_VALUE_BYTES_MAX);
         list_push_back(&table->all, &s->entry);
     }
     s->defined = true;
-    if (!bytes_equal(definition, buffer_view(&s->definition))) {
-        buffer_clear(&s->definition);
-        buffer_append(&s->definition, definition);
-        s->names_presence = names_presence(definition);
-        if (s->work != NULL) {
-            sink_work_stop(s->work, true);
-        }
+    if (s->config == config) {
+        return;
     }
+    if (s->work != NULL && s->config->hash != config->hash) {
+        sink_work_stop(s->work, true);
+    }
+    config_sink_unref(s->config);
+    s->config = config_sink_ref(config);
+    s->names_presence = names_presence(&config->options.channels);
 }
 
 static void renew(struct sink *s)
@@ -205,12 +198,24 @@ static void hand_back(struct sink *s)
     sink_record_remove(&s->record, SINK_RECORD_LEASE, "");
 }
 
+/* If a sink was removed and added again before the rules followed, the old
+ * endpoint must not get the new sink's events. */
+static bool is_current(const struct sink *s)
+{
+    CLEANUP(buffer_wipe)
+    struct buffer stored = {.cap = REGISTRY_VALUE_BYTES_MAX};
+
+    (void)sink_record_get(&s->record, SINK_RECORD_DEFINITION, "", &stored);
+    return !s->config->added ||
+           hash_name(buffer_view(&stored)) == s->config->hash;
+}
+
 static void begin(struct sink *s)
 {
     struct shard *shard = s->record.shard;
     struct why why;
 
-    s->work = sink_work_new(&s->record, buffer_view(&s->definition), &why);
+    s->work = sink_work_new(&s->record, s->config, &why);
     if (s->work != NULL) {
         shard_tell(shard,
                    SHARD_SINK_BEGUN,
@@ -244,7 +249,7 @@ static void tend(struct sinks *table, struct sink *s)
     }
     if (s->holds && !wanted) {
         hand_back(s);
-    } else if (s->holds && shard->now.mono_ms >= s->begin_ms) {
+    } else if (s->holds && shard->now.mono_ms >= s->begin_ms && is_current(s)) {
         begin(s);
     }
     if (!s->defined) {
@@ -269,6 +274,8 @@ static void watch_disk(struct shard *shard)
 void sink_table_tick(struct shard *shard)
 {
     struct sinks *table = shard->sinks;
+    struct config_sink *config;
+    struct sink_record record;
 
     if (table == NULL) {
         return;
@@ -280,7 +287,10 @@ void sink_table_tick(struct shard *shard)
             sink_at(entry)->defined = false;
         }
         watch_disk(shard);
-        sink_record_each(shard, define, table);
+        for (size_t i = 0;
+             (config = sink_record_each(shard, &i, &record)) != NULL;) {
+            define(table, &record, config);
+        }
         list_each_safe(entry, &table->all)
         {
             tend(table, sink_at(entry));

@@ -38,7 +38,7 @@
 #define AGAIN_BYTES_MAX ((size_t)1 << 20)
 
 struct sink_work {
-    struct sink_options options;
+    struct config_sink *config;
     struct sink_sender sender;
     struct sink_refill refill;
     struct client *client;
@@ -129,7 +129,8 @@ static bool gap(struct subscription *s,
 
     (void)now;
     shard_count(s->client->shard, sink_gaps, 1);
-    shard_tell(s->client->shard, SHARD_SINK_GAP, w->options.name, gap->reason);
+    shard_tell(
+        s->client->shard, SHARD_SINK_GAP, w->config->options.name, gap->reason);
     enqueue(s->client, sink_event_of_gap(gap), &gap->to);
     return true;
 }
@@ -200,29 +201,29 @@ static int find_start(const struct sink_record *record,
 }
 
 struct sink_work *sink_work_new(const struct sink_record *record,
-                                struct bytes definition,
+                                struct config_sink *config,
                                 struct why *why)
 {
     struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
-    struct sink_work *w = alloc_zero(sizeof(*w));
+    const struct sink_options *options = &config->options;
     struct shard *shard = record->shard;
     struct replay_start start;
     struct sink_cursor cursor;
-    int rc = sink_options_parse(definition, &w->options, why);
+    struct sink_work *w;
 
-    if (rc == 0) {
-        sink_options_patterns(&w->options, patterns);
-        if (find_start(record, &w->options, patterns, &cursor, &start) != 0) {
-            rc = why_set(why, RC_IO, "the log cannot be read");
-        }
-    }
-    if (rc != 0) {
-        sink_options_done(&w->options);
-        free(w);
+    if (config->error != NULL) {
+        (void)why_set(why, RC_MALFORMED, "%s", config->error);
         return NULL;
     }
+    sink_options_patterns(options, patterns);
+    if (find_start(record, options, patterns, &cursor, &start) != 0) {
+        (void)why_set(why, RC_IO, "the log cannot be read");
+        return NULL;
+    }
+    w = alloc_zero(sizeof(*w));
+    w->config = config_sink_ref(config);
     w->begin = cursor.begin;
-    sink_sender_init(&w->sender, record, &w->options, &cursor);
+    sink_sender_init(&w->sender, record, options, &cursor);
     w->sender.answered = on_answered;
     w->resume = sink_record_get(record, SINK_RECORD_RESUME, "", NULL);
     sink_refill_init(&w->refill, &w->sender);
@@ -233,7 +234,7 @@ struct sink_work *sink_work_new(const struct sink_record *record,
         NULL,
         (struct subscriber_params){.format = &format,
                                    .patterns = patterns,
-                                   .pattern_count = w->options.channels.count,
+                                   .pattern_count = options->channels.count,
                                    .after_place = shard->fanout->place});
     replay_begin(w->subscription, &start);
     return w;
@@ -247,7 +248,7 @@ void sink_work_free(struct sink_work *w)
         client_free(w->client);
         sink_refill_done(&w->refill);
         sink_sender_done(&w->sender);
-        sink_options_done(&w->options);
+        config_sink_unref(w->config);
         free(w);
     }
 }

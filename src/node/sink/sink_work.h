@@ -5,16 +5,15 @@
 #ifndef NODE_SINK_SINK_WORK_H
 #define NODE_SINK_SINK_WORK_H
 
-#include "base/bytes.h"
 #include "base/why.h"
 #include "src/node/sink/sink_record.h"
 
 struct sink_work;
 
-/* Begin where the records say; `record` is borrowed. NULL: the definition or
- * the log cannot be read. */
+/* Begin where the records say; `record` is borrowed, and the work takes a
+ * reference to `config`. NULL: the definition or the log cannot be read. */
 struct sink_work *sink_work_new(const struct sink_record *record,
-                                struct bytes definition,
+                                struct config_sink *config,
                                 struct why *why);
 void sink_work_free(struct sink_work *w); /* accepts NULL */
 
