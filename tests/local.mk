@@ -393,10 +393,12 @@ E2E_TESTS = \
 	%D%/e2e/vanished.test \
 	%D%/e2e/console.test \
 	%D%/e2e/replay_checker.test \
+	%D%/compat/config_errors.test \
 	%D%/compat/dev_ca.test \
 	%D%/compat/metric_aliases.test \
 	%D%/compat/migration.test \
 	%D%/compat/newer_data.test \
+	%D%/compat/old_config.test \
 	%D%/compat/old_defaults.test \
 	%D%/compat/pacing.test \
 	%D%/compat/surface.test \

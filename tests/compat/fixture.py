@@ -5,6 +5,7 @@ A fixture is fixtures/NAME.tar.xz, with the directories that one release
 wrote, and fixtures/NAME.json, with the responses that this release gave. The
 keys and secrets in them were made for the fixture and protect nothing."""
 import functools
+import io
 import json
 import pathlib
 import sys
@@ -52,8 +53,10 @@ def own(port):
 class Receiver(Backend):
     """The backend of the fixtures' sinks."""
 
+    fixed_port = RECEIVER_PORT
+
     def up(self):
-        self.port = own(RECEIVER_PORT)
+        self.port = own(self.fixed_port)
         self.url = f"http://{self.host}:{self.port}"
         super().up()
 
@@ -91,6 +94,21 @@ def history(node, pattern, after=None):
     page = response.json()
     tap.equal(page.get("gap"), None, f"the gap in {pattern}")
     return page
+
+
+def save(name, root, manifest):
+    """Writes a new fixture from the files below `root`."""
+    manifest["written"] = int(time.time())
+    with tarfile.open(FIXTURES / f"{name}.tar.xz", "x:xz") as archive:
+        for path in sorted(root.rglob("*")):
+            if path.is_file() and path.name not in ("weir.conf", "lock",
+                                                    "lock.mdb"):
+                member = tarfile.TarInfo(str(path.relative_to(root)))
+                member.size = path.stat().st_size
+                member.mode = path.stat().st_mode & 0o777
+                archive.addfile(member, io.BytesIO(path.read_bytes()))
+    (FIXTURES / f"{name}.json").write_text(
+        json.dumps(manifest, indent=1) + "\n")
 
 
 class Fixture:
