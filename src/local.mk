@@ -116,6 +116,8 @@ libprogram_a_SOURCES = \
 	%D%/cli/sink/sink_test.c \
 	%D%/config/catalog/catalog.c \
 	%D%/config/catalog/catalog.h \
+	%D%/config/catalog/catalog_list.c \
+	%D%/config/catalog/catalog_list.h \
 	%D%/config/catalog/change.c \
 	%D%/config/catalog/change.h \
 	%D%/config/catalog/grounds.c \

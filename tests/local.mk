@@ -303,6 +303,7 @@ UNIT_PROGRAM = \
 	%D%/unit/test_options \
 	%D%/unit/test_pub_batch \
 	%D%/unit/test_pub_source \
+	%D%/unit/test_catalog \
 	%D%/unit/test_intrinsic \
 	%D%/unit/test_yaml_json \
 	%D%/unit/test_settings \

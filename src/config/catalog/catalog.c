@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A key is CATALOG_PREFIX, a hash of which resource it is, and the number of a
- * piece: a resource may be longer than a value. Its pieces together are a blob.
- * One stamp is on all of them, so the first says how many are its own. */
+/* A key is CATALOG_PREFIX, a hash of the resource's identity, a slash and the
+ * number of a piece, because a resource may be longer than a value. The pieces
+ * together are a blob. They share one stamp, so the length in the first piece
+ * says how many of the others belong to it. */
 #include "src/config/catalog/catalog.h"
 
 #include "base/alloc.h"
@@ -37,54 +38,39 @@ static const struct resource implied[] = {
      .implied = true},
 };
 
-static void insert(struct catalog_list *list, size_t at, struct resource *r)
+/* The registry keys that are equal up to their first slash, decoded. */
+struct catalog_record {
+    struct map_node node; /* by that prefix */
+    uint64_t sum;
+    bool unread;
+    struct resource *resource;   /* NULL: the keys hold none */
+    struct catalog_list members; /* of a stack: see member_index() */
+};
+
+static void key_prefix(const struct resource *r,
+                       char ret[REGISTRY_KEY_BYTES_MAX])
 {
-    if ((list->count & (list->count - 1)) == 0) { /* 0, or a power of two */
-        list->items =
-            alloc_resize(list->items, (2 * list->count + 1) * sizeof(r));
-    }
-    memmove(
-        list->items + at + 1, list->items + at, (list->count - at) * sizeof(r));
-    list->items[at] = r;
-    list->count++;
+    CLEANUP(buffer_done) struct buffer identity = {.cap = KEPT_BYTES_MAX};
+    struct resource which = *r;
+
+    which.api = resource_types[r->kind].place == RESOURCE_IN_API ? r->api : "";
+    resource_put_identity(&which, &identity);
+    (void)snprintf(ret,
+                   REGISTRY_KEY_BYTES_MAX,
+                   CATALOG_PREFIX "%016" PRIx64 "/",
+                   hash_name(buffer_view(&identity)));
 }
 
-static struct resource *take_out(struct catalog_list *list, size_t at)
+static struct catalog_record *find_record(const struct catalog *c,
+                                          const char *prefix)
 {
-    struct resource *r = list->items[at];
-
-    list->count--;
-    memmove(
-        list->items + at, list->items + at + 1, (list->count - at) * sizeof(r));
-    return r;
-}
-
-/* Where it is, or would be. */
-static size_t rank(const struct catalog *c, const struct resource *r)
-{
-    size_t low = 0;
-    size_t high = c->all.count;
-
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-
-        if (resource_compare(c->all.items[middle], r) < 0) {
-            low = middle + 1;
-        } else {
-            high = middle;
-        }
-    }
-    return low;
+    return (struct catalog_record *)map_find(&c->records, bytes_text(prefix));
 }
 
 const struct resource *catalog_same(const struct catalog *c,
                                     const struct resource *r)
 {
-    size_t at = rank(c, r);
-
-    return at < c->all.count && resource_compare(c->all.items[at], r) == 0
-               ? c->all.items[at]
-               : NULL;
+    return catalog_list_find(&c->all, r);
 }
 
 const struct resource *catalog_find(const struct catalog *c,
@@ -100,7 +86,8 @@ const struct resource *catalog_next(const struct catalog *c,
                                     const struct resource *r,
                                     const char *api)
 {
-    for (size_t at = rank(c, r) + (catalog_same(c, r) != NULL);
+    for (size_t at =
+             catalog_list_rank(&c->all, r) + (catalog_same(c, r) != NULL);
          at < c->all.count && c->all.items[at]->kind == r->kind;
          at++) {
         if (api == NULL || strcmp(c->all.items[at]->api, api) == 0) {
@@ -120,79 +107,43 @@ const struct resource *catalog_first(const struct catalog *c,
     return catalog_next(c, &before, api);
 }
 
-static void add(struct catalog *c, const struct resource *r)
+/* A draft copies the array of its base before it first changes it. */
+static struct catalog_list *writable(struct catalog *c)
 {
-    if (catalog_same(c, r) == NULL) {
-        insert(&c->all, rank(c, r), resource_new(r));
+    size_t size = c->all.count * sizeof(*c->all.items);
+
+    if (c->shared) {
+        c->all.items = memcpy(
+            alloc_raw(2 * size + sizeof(*c->all.items)), c->all.items, size);
+        c->shared = false;
+    }
+    return &c->all;
+}
+
+static void show(struct catalog *c, struct resource *r)
+{
+    catalog_list_add(writable(c), r);
+    c->bytes += r->spec.len + r->made.len;
+}
+
+/* Move the resource with the identity of `r`, if any, to `former`. */
+static void retire(struct catalog *c, const struct resource *r)
+{
+    struct resource *old = catalog_list_take(writable(c), r);
+
+    if (old != NULL) {
+        c->bytes -= old->spec.len + old->made.len;
+        (void)catalog_list_take(&c->changed, old);
+        catalog_list_append(&c->former, old);
     }
 }
 
-/* False: `key` is not the key of a format. */
-static bool read_format(struct catalog *c, struct bytes key)
+static struct resource *own_copy(struct catalog *c, const struct resource *r)
 {
-    const struct bytes prefix = bytes_text(FORMAT_PREFIX);
-    uint64_t format;
+    struct resource *copy = resource_new(r);
 
-    if (!bytes_starts_with(key, prefix) ||
-        !text_decimal(bytes_from(key, prefix.len), &format)) {
-        return false;
-    }
-    c->format = larger(c->format, format);
-    return true;
-}
-
-static void read_entries(struct catalog *c, struct bytes entries)
-{
-    CLEANUP(buffer_wipe) struct buffer pieces;
-    struct bytes value;
-    struct bytes key;
-    bool within = false;
-
-    buffer_init(&pieces, KEPT_BYTES_MAX);
-    while (bytes_take_blob(&entries, &key) &&
-           bytes_take_blob(&entries, &value)) {
-        struct resource r;
-        struct bytes kept;
-        struct bytes rest;
-
-        if (read_format(c, key)) {
-            continue;
-        }
-        if (bytes_ends_with(key, bytes_text("/00"))) {
-            c->unread += within;
-            within = true;
-            buffer_clear(&pieces);
-        }
-        buffer_append(&pieces, value);
-        rest = buffer_view(&pieces);
-        if (within && bytes_take_blob(&rest, &kept)) {
-            within = false;
-            if (resource_take(kept, &r)) {
-                add(c, &r);
-            } else {
-                c->unread++;
-            }
-        }
-    }
-    c->unread += within;
-}
-
-static bool has_ground(const struct catalog *c, const struct resource *r)
-{
-    const struct resource *stack =
-        catalog_find(c, RESOURCE_STACK, "", r->stack);
-    struct member_entry member;
-
-    return (r->stack[0] == '\0' ||
-            (stack != NULL && member_find(stack->made, r, &member))) &&
-           (resource_types[r->kind].place == RESOURCE_ALONE ||
-            strcmp(r->api, API_ID_DEFAULT) == 0 ||
-            catalog_find(c, RESOURCE_API, "", r->api) != NULL);
-}
-
-static void retire(struct catalog *c, size_t at)
-{
-    insert(&c->former, c->former.count, take_out(&c->all, at));
+    catalog_list_append(&c->owned, copy);
+    return copy;
 }
 
 void catalog_imply(struct catalog *c)
@@ -202,74 +153,287 @@ void catalog_imply(struct catalog *c)
 
     catalog_each(r, c, RESOURCE_NAMESPACE, API_ID_DEFAULT)
     {
-        bare &= r->implied || strcmp(r->name, NAMESPACE_SYSTEM) == 0;
+        if (!r->implied && strcmp(r->name, NAMESPACE_SYSTEM) != 0) {
+            bare = false;
+            break;
+        }
     }
-    add(c, &implied[0]);
-    if (bare) {
-        add(c, &implied[1]);
-    } else if (lone != NULL && lone->implied) {
-        retire(c, rank(c, lone));
+    if (catalog_same(c, &implied[0]) == NULL) {
+        show(c, own_copy(c, &implied[0]));
     }
+    if (bare && lone == NULL) {
+        show(c, own_copy(c, &implied[1]));
+    } else if (!bare && lone != NULL && lone->implied) {
+        retire(c, lone);
+    }
+}
+
+static uint64_t highest_format(struct bytes entries)
+{
+    uint64_t highest = 0;
+    struct bytes value;
+    struct bytes key;
+    uint64_t format;
+
+    while (bytes_take_blob(&entries, &key) &&
+           bytes_take_blob(&entries, &value)) {
+        if (text_decimal(bytes_from(key, strlen(FORMAT_PREFIX)), &format)) {
+            highest = larger(highest, format);
+        }
+    }
+    return highest;
+}
+
+/* Pieces without a first one are left over from a longer version. */
+static void decode(struct catalog_record *record, struct bytes entries)
+{
+    CLEANUP(buffer_wipe) struct buffer pieces = {.cap = KEPT_BYTES_MAX};
+    char prefix[REGISTRY_KEY_BYTES_MAX];
+    struct bytes value;
+    struct resource r;
+    struct bytes key;
+
+    while (bytes_take_blob(&entries, &key) &&
+           bytes_take_blob(&entries, &value)) {
+        record->unread |= bytes_ends_with(key, bytes_text("/00"));
+        if (record->unread) {
+            buffer_append(&pieces, value);
+        }
+    }
+    entries = buffer_view(&pieces);
+    if (!bytes_take_blob(&entries, &value) || !resource_take(value, &r)) {
+        return;
+    }
+    key_prefix(&r, prefix);
+    if (bytes_equal_text(record->node.key, prefix)) {
+        record->unread = false;
+        record->resource = resource_new(&r);
+        if (r.kind == RESOURCE_STACK) {
+            member_index(record->resource->made, &record->members);
+        }
+    }
+}
+
+/* The resource stays in `owned` until the update is complete. */
+static void drop_record(struct map_node *node, void *catalog)
+{
+    struct catalog_record *record = (struct catalog_record *)node;
+    struct catalog *c = catalog;
+
+    c->sum -= record->sum;
+    c->unread -= record->unread;
+    if (record->resource != NULL) {
+        catalog_list_append(&c->owned, record->resource);
+    }
+    catalog_list_free(&record->members);
+    map_remove(&c->records, node);
+    free(record);
+}
+
+/* Read a record again. Its resource is an orphan until adopt_orphans(). */
+static void load(struct catalog *c,
+                 struct registry *registry,
+                 const char *prefix)
+{
+    CLEANUP(buffer_wipe) struct buffer entries = {.cap = SIZE_MAX / 4};
+    struct catalog_record *record = find_record(c, prefix);
+    uint64_t sum;
+
+    registry_copy(registry, prefix, &entries);
+    sum = hash_checksum(buffer_view(&entries));
+    if (record != NULL && record->sum == sum) {
+        return;
+    }
+    if (record != NULL) {
+        if (record->resource != NULL &&
+            catalog_list_take(&c->orphans, record->resource) == NULL) {
+            retire(c, record->resource);
+        }
+        drop_record(&record->node, c);
+    }
+    if (strcmp(prefix, FORMAT_PREFIX) == 0) {
+        c->format = highest_format(buffer_view(&entries));
+    }
+    if (entries.len > 0) {
+        record = map_add(&c->records, sizeof(*record), bytes_text(prefix));
+        decode(record, buffer_view(&entries));
+        record->sum = sum;
+        c->sum += sum;
+        c->unread += record->unread;
+        if (record->resource != NULL) {
+            catalog_list_add(&c->orphans, record->resource);
+        }
+    }
+}
+
+/* Load the records that changed. False: no key has changed. */
+static bool load_changes(struct catalog *c, struct registry *registry)
+{
+    CLEANUP(buffer_wipe) struct buffer delta = {.cap = SIZE_MAX / 4};
+    char prefix[REGISTRY_KEY_BYTES_MAX] = "";
+    uint64_t edition = c->edition;
+    struct bytes value;
+    struct bytes key;
+
+    if (c->all.count > 0 && edition == registry_edition(registry)) {
+        return false;
+    }
+    if (!registry_copy_since(registry, CATALOG_PREFIX, &edition, &delta)) {
+        catalog_done(c);
+        c->sum = 1; /* not that of a catalog that was never read */
+    }
+    c->edition = edition;
+    for (struct bytes rest = buffer_view(&delta);
+         bytes_take_blob(&rest, &key) && bytes_take_blob(&rest, &value);) {
+        const uint8_t *slash = memchr(key.data, '/', key.len);
+
+        if (slash != NULL && (prefix[0] == '\0' ||
+                              !bytes_starts_with(key, bytes_text(prefix)))) {
+            (void)snprintf(prefix,
+                           sizeof(prefix),
+                           "%.*s",
+                           (int)(slash + 1 - key.data),
+                           (const char *)key.data);
+            load(c, registry, prefix);
+        }
+    }
+    return delta.len > 0;
+}
+
+static bool is_listed(const struct catalog *c, const struct resource *r)
+{
+    const struct catalog_record *stack;
+    char prefix[REGISTRY_KEY_BYTES_MAX];
+
+    key_prefix(&(struct resource){.kind = RESOURCE_STACK, .name = r->stack},
+               prefix);
+    stack = find_record(c, prefix);
+    return stack != NULL && catalog_list_find(&stack->members, r) != NULL;
+}
+
+static bool is_orphan(const struct catalog *c, const struct resource *r)
+{
+    return (r->stack[0] != '\0' && !is_listed(c, r)) ||
+           (resource_types[r->kind].place != RESOURCE_ALONE &&
+            strcmp(r->api, API_ID_DEFAULT) != 0 &&
+            catalog_find(c, RESOURCE_API, "", r->api) == NULL);
+}
+
+/* APIs sort before their resources, so one pass is enough. */
+static void adopt_orphans(struct catalog *c)
+{
+    size_t left = 0;
+
+    for (size_t i = 0; i < c->orphans.count; i++) {
+        struct resource *r = c->orphans.items[i];
+
+        if (is_orphan(c, r)) {
+            c->orphans.items[left++] = r;
+        } else {
+            show(c, r);
+        }
+    }
+    c->orphans.count = left;
+}
+
+/* Hide the resources that depended on `owner`, which was changed or removed. */
+static void hide_orphans(struct catalog *c, const struct resource *owner)
+{
+    bool stack = owner->kind == RESOURCE_STACK;
+
+    if (!stack && (owner->kind != RESOURCE_API || owner->implied ||
+                   catalog_same(c, owner) != NULL)) {
+        return;
+    }
+    for (size_t i = c->all.count; i-- > 0;) {
+        struct resource *r = c->all.items[i];
+
+        if (strcmp(stack ? r->stack : r->api, owner->name) == 0 &&
+            is_orphan(c, r)) {
+            retire(c, r);
+            catalog_list_add(&c->orphans, r);
+        }
+    }
+}
+
+void catalog_follow(struct catalog *c, struct registry *registry)
+{
+    if (!load_changes(c, registry) && c->all.count > 0) {
+        return;
+    }
+    /* Another thread may change the registry between two records. The records
+     * are of one moment when a round finds no further change. */
+    while (load_changes(c, registry)) {
+    }
+    for (size_t i = 0; i < sizeof(implied) / sizeof(implied[0]); i++) {
+        const struct resource *r = catalog_same(c, &implied[i]);
+
+        if (r != NULL && r->implied) {
+            retire(c, r);
+        }
+    }
+    adopt_orphans(c);
+    for (size_t i = 0; i < c->former.count; i++) { /* grows meanwhile */
+        hide_orphans(c, c->former.items[i]);
+    }
+    c->former.count = 0;
+    catalog_list_free(&c->owned);
+    catalog_imply(c);
 }
 
 void catalog_read(struct catalog *c, struct registry *registry)
 {
-    CLEANUP(buffer_wipe) struct buffer entries;
-
     *c = (struct catalog){0};
-    buffer_init(&entries, SIZE_MAX / 4);
-    registry_copy(registry, CATALOG_PREFIX, &entries);
-    c->sum = hash_checksum(buffer_view(&entries));
-    read_entries(c, buffer_view(&entries));
-    for (size_t i = 0; i < c->all.count; i++) {
-        if (!has_ground(c, c->all.items[i])) {
-            free(take_out(&c->all, i--));
-        }
-    }
-    catalog_imply(c);
+    catalog_follow(c, registry);
 }
 
-static void free_list(struct catalog_list *list)
+void catalog_draft(struct catalog *c, const struct catalog *base)
 {
-    for (size_t i = 0; i < list->count; i++) {
-        free(list->items[i]);
-    }
-    free(list->items);
+    *c = (struct catalog){.all = base->all,
+                          .shared = true,
+                          .bytes = base->bytes,
+                          .unread = base->unread,
+                          .format = base->format,
+                          .sum = base->sum};
 }
 
 void catalog_done(struct catalog *c)
 {
-    free_list(&c->all);
-    free_list(&c->former);
+    map_each(&c->records, drop_record, c);
+    map_done(&c->records);
+    catalog_list_free(&c->owned);
+    free(c->shared ? NULL : c->all.items);
+    free(c->changed.items);
+    free(c->former.items);
+    free(c->orphans.items);
     *c = (struct catalog){0};
 }
 
 const struct resource *catalog_put(struct catalog *c, const struct resource *r)
 {
     const struct resource *old = catalog_same(c, r);
-    struct resource *copy = resource_new(r);
+    struct resource *copy = own_copy(c, r);
 
     copy->implied = false;
     copy->changed = true;
     copy->fresh = old == NULL || old->fresh;
-    if (old != NULL) {
-        retire(c, rank(c, r));
-    }
-    insert(&c->all, rank(c, r), copy);
+    retire(c, copy);
+    show(c, copy);
+    catalog_list_add(&c->changed, copy);
     return copy;
 }
 
 void catalog_remove(struct catalog *c, const struct resource *r)
 {
-    if (catalog_same(c, r) != NULL) {
-        retire(c, rank(c, r));
-    }
+    const struct resource *child;
+
+    retire(c, r);
     if (r->kind != RESOURCE_API || strcmp(r->name, API_ID_DEFAULT) == 0) {
         return;
     }
-    for (size_t i = 0; i < c->all.count; i++) {
-        if (strcmp(c->all.items[i]->api, r->name) == 0) {
-            retire(c, i--);
+    for (enum resource_kind kind = r->kind + 1; kind < RESOURCE_KINDS; kind++) {
+        while ((child = catalog_first(c, kind, r->name)) != NULL) {
+            retire(c, child);
         }
     }
 }
@@ -281,17 +445,13 @@ static void put_pieces(const struct resource *r,
 {
     CLEANUP(buffer_wipe) struct buffer kept;
     CLEANUP(buffer_wipe) struct buffer whole;
-    struct resource which = *r;
-    char key[REGISTRY_KEY_BYTES_MAX];
+    char prefix[REGISTRY_KEY_BYTES_MAX];
+    char key[2 * REGISTRY_KEY_BYTES_MAX];
     struct bytes rest;
-    uint64_t name;
 
     buffer_init(&kept, KEPT_BYTES_MAX);
     buffer_init(&whole, KEPT_BYTES_MAX);
-    which.api = resource_types[r->kind].place == RESOURCE_IN_API ? r->api : "";
-    resource_put_identity(&which, &kept);
-    name = hash_name(buffer_view(&kept));
-    buffer_clear(&kept);
+    key_prefix(r, prefix);
     resource_put(r, &kept);
     buffer_blob(&whole, buffer_view(&kept));
     rest = buffer_view(&whole);
@@ -300,8 +460,7 @@ static void put_pieces(const struct resource *r,
 
         (void)bytes_take(
             &rest, smaller(rest.len, REGISTRY_VALUE_BYTES_MAX), &piece);
-        (void)snprintf(
-            key, sizeof(key), CATALOG_PREFIX "%016" PRIx64 "/%02zu", name, i);
+        (void)snprintf(key, sizeof(key), "%s%02zu", prefix, i);
         buffer_blob(out, bytes_text(key));
         buffer_blob(out, removed ? bytes_of(NULL, 0) : piece);
     }
@@ -326,10 +485,8 @@ void catalog_changes(const struct catalog *c, struct buffer *out)
             put_pieces(c->former.items[i], true, out);
         }
     }
-    for (size_t i = 0; i < c->all.count; i++) {
-        if (c->all.items[i]->changed) {
-            put_pieces(c->all.items[i], false, out);
-        }
+    for (size_t i = 0; i < c->changed.count; i++) {
+        put_pieces(c->changed.items[i], false, out);
     }
     if (out->len > before && c->format < CATALOG_FORMAT) {
         put_format(out);

@@ -4,8 +4,8 @@
  *
  * Each resource is a key of the registry that is whole (registry.h), so what
  * was changed apart merges by resource, and nobody ever has half of a change.
- * What may be left without its ground by that is as if it were not there: a
- * resource whose API is gone, or whose stack does not list it.
+ * A merge can leave an orphan: a resource whose API is gone, or whose stack
+ * does not list it. Orphans are hidden.
  *
  * The default API is always there, and has the namespace "default" while it has
  * no other.
@@ -15,8 +15,9 @@
 #ifndef CONFIG_CATALOG_CATALOG_H
 #define CONFIG_CATALOG_CATALOG_H
 
+#include "base/container/map.h"
 #include "cluster/shared/registry.h"
-#include "src/config/catalog/resource.h"
+#include "src/config/catalog/catalog_list.h"
 
 #define CATALOG_PREFIX "="
 #define CATALOG_FORMAT 1
@@ -24,22 +25,36 @@
 /* That changes may bring it to. */
 #define CATALOG_BYTES_MAX ((size_t)16 << 20)
 
-struct catalog_list {
-    struct resource **items;
-    size_t count;
-};
-
-/* Zeroed, it is empty. Resources are borrowed until catalog_done(), also those
- * that were replaced or removed. */
+/* Zeroed, it is empty. Resources are borrowed until catalog_follow() or
+ * catalog_done(), also those that were replaced or removed. */
 struct catalog {
-    struct catalog_list all; /* by resource_compare() */
-    struct catalog_list former;
+    struct catalog_list all;     /* by resource_compare() */
+    struct catalog_list changed; /* those of `all` that were put, in order */
+    struct catalog_list former;  /* replaced or removed */
+    size_t bytes;                /* of `spec` and `made` in `all` */
     size_t unread;   /* entries that this weir does not understand; they stay */
     uint64_t format; /* as stored; 0: no key says it */
     uint64_t sum;    /* the same on all nodes that have the same */
+
+    /* Private. */
+    struct map records; /* the decoded registry */
+    uint64_t edition;   /* of the registry */
+    struct catalog_list orphans;
+    struct catalog_list owned; /* resources that belong to no record */
+    bool shared;               /* all.items is the array of a draft's base */
 };
 
+/* Bring `c` up to date, decoding only the resources that changed. It must not
+ * have been edited, and must have no draft. */
+void catalog_follow(struct catalog *c, struct registry *registry);
+
+/* The same for a `c` that is not initialized. */
 void catalog_read(struct catalog *c, struct registry *registry);
+
+/* Start a catalog that borrows the resources of `base`, which is not empty, and
+ * can be edited without affecting it. */
+void catalog_draft(struct catalog *c, const struct catalog *base);
+
 void catalog_done(struct catalog *c);
 
 /* Add what is implied; and take it away where it no longer is. */

@@ -3,6 +3,7 @@
  */
 #include "src/config/catalog/member.h"
 
+#include "base/alloc.h"
 #include "base/cleanup.h"
 #include "base/hash.h"
 
@@ -32,6 +33,15 @@ bool member_next(struct bytes *list, struct member_entry *ret)
         }
     }
     return false;
+}
+
+void member_index(struct bytes list, struct catalog_list *index)
+{
+    struct member_entry m;
+
+    while (member_next(&list, &m)) {
+        catalog_list_add(index, memcpy(alloc_raw(sizeof(m)), &m, sizeof(m)));
+    }
 }
 
 bool member_find(struct bytes list,

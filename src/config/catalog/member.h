@@ -6,7 +6,7 @@
 #define CONFIG_CATALOG_MEMBER_H
 
 #include "base/buffer.h"
-#include "src/config/catalog/resource.h"
+#include "src/config/catalog/catalog_list.h"
 
 struct member_entry {
     struct resource resource; /* which it is, and no more */
@@ -19,6 +19,10 @@ void member_put(const struct member_entry *m, struct buffer *list);
 
 /* Split the next off the list, whose views it has; false at the end. */
 bool member_next(struct bytes *list, struct member_entry *ret);
+
+/* Add a copy of each member, with views of `list`, to a sorted `index`. Its
+ * items are member entries, for catalog_list_free(). */
+void member_index(struct bytes list, struct catalog_list *index);
 
 /* The one that is this resource, or has this id. False: there is none. */
 bool member_find(struct bytes list,

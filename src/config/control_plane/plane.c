@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Each request works on a catalog of its own, read for it. */
+/* One catalog follows the registry, and each request works on a draft of it. */
 #include "src/config/control_plane/plane.h"
 
 #include "base/alloc.h"
@@ -74,14 +74,12 @@ static const struct resource *judge(void *context,
                                     struct why *why)
 {
     const struct plane_work *w = context;
-    CLEANUP(catalog_done) struct catalog standing = {0};
     CLEANUP(plane_rules_done) struct plane_rules before = {0};
     CLEANUP(plane_rules_done) struct plane_rules after;
 
     plane_rules_make(&after, c, w->node, !w->from_file);
     if (after.served.fault_count > 0) {
-        catalog_read(&standing, w->plane->registry);
-        plane_rules_make(&before, &standing, w->node, !w->from_file);
+        plane_rules_make(&before, &w->plane->catalog, w->node, !w->from_file);
     }
     for (size_t i = 0; i < after.served.fault_count; i++) {
         if (!has_fault(&before, &after.faults[i])) {
@@ -157,7 +155,8 @@ static void begin_work(struct plane_work *w,
                                      node->keys_select_api,
                                      plane_read_tag};
     w->change = (struct change){.world = &w->world, .now_s = w->now_ms / 1000};
-    catalog_read(&w->change.catalog, p->registry);
+    catalog_follow(&p->catalog, p->registry);
+    catalog_draft(&w->change.catalog, &p->catalog);
 }
 
 static void end_work(struct plane_work *w)
@@ -266,16 +265,16 @@ static int take_file(struct plane *p,
     return 0;
 }
 
-static void tell_overruled(const struct plane *p)
+static void tell_overruled(struct plane *p)
 {
     CLEANUP(catalog_done) struct catalog said = {0};
-    CLEANUP(catalog_done) struct catalog c;
     struct why why;
 
-    catalog_read(&c, p->registry);
+    catalog_follow(&p->catalog, p->registry);
     (void)plane_file_read(p->file, &said, &why); /* as when it was taken */
     for (size_t i = 0; i < said.all.count; i++) {
-        const struct resource *there = catalog_same(&c, said.all.items[i]);
+        const struct resource *there =
+            catalog_same(&p->catalog, said.all.items[i]);
 
         if (there == NULL ||
             !bytes_equal(there->spec, said.all.items[i]->spec)) {
@@ -352,22 +351,19 @@ static void tell_changed(const struct plane *p, const struct catalog *c)
 
 static const struct server_catalog *follow(void *context)
 {
-    CLEANUP(catalog_done) struct catalog c = {0};
     struct plane *p = context;
+    const struct catalog *c = &p->catalog;
     bool sinks =
         registry_changed(p->registry, CONFIG_SINK_PREFIX, &p->sinks_edition);
     struct why why;
 
-    if (!registry_changed(p->registry, CATALOG_PREFIX, &p->edition) &&
-        !p->stale && !sinks) {
+    catalog_follow(&p->catalog, p->registry);
+    if (c->sum == p->seen_sum && !p->stale && !sinks) {
         return NULL;
     }
-    catalog_read(&c, p->registry);
-    if (c.sum == p->sum && !p->stale && !sinks) {
-        return NULL;
-    }
+    p->seen_sum = c->sum;
     /* Stale rules refer to a replaced file, so they cannot stay. */
-    if (check_format(&c, &why) != 0 && !p->stale) {
+    if (check_format(c, &why) != 0 && !p->stale) {
         logger_line(
             LOGGER_CATALOG_FAULT,
             "reason=\"%s\" action=\"the previous rules stay in effect\"",
@@ -375,14 +371,14 @@ static const struct server_catalog *follow(void *context)
         return NULL;
     }
     plane_rules_done(&p->rules);
-    plane_rules_make(&p->rules, &c, p->file, false);
+    plane_rules_make(&p->rules, c, p->file, false);
     config_sink_append_added(
         &p->rules.served.sinks, &p->rules.served.sink_count, p->registry);
-    if (c.sum != p->sum) {
-        tell_changed(p, &c);
+    if (c->sum != p->sum) {
+        tell_changed(p, c);
     }
-    p->rules.served.fault_count += c.unread;
-    p->sum = c.sum;
+    p->rules.served.fault_count += c->unread;
+    p->sum = c->sum;
     p->stale = false;
     return &p->rules.served;
 }
@@ -466,6 +462,7 @@ void plane_init(struct plane *p, const struct settings *file)
 void plane_done(struct plane *p)
 {
     plane_rules_done(&p->rules);
+    catalog_done(&p->catalog);
     alloc_secret_free(p->issuer);
 }
 

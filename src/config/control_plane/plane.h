@@ -14,11 +14,12 @@ struct plane {
     struct registry *registry;
     uint8_t *issuer;        /* of listed keys: alloc_secret() */
     struct address clients; /* where they come in */
+    struct catalog catalog; /* follows the registry */
     struct plane_rules rules;
-    uint64_t edition; /* of the registry, that those are of */
     uint64_t sinks_edition;
-    bool stale;   /* or of another file */
-    uint64_t sum; /* of the catalog, as it was logged */
+    uint64_t sum;      /* of the catalog that the rules are made of */
+    uint64_t seen_sum; /* of the catalog that was last examined */
+    bool stale;        /* the rules are of another file */
 };
 
 /* `file` has been made (settings_bridge.h, settings_auth.h). */

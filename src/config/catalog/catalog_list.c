@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The array has room for at least the next power of two of its count. */
+#include "src/config/catalog/catalog_list.h"
+
+#include "base/alloc.h"
+
+#include <stdlib.h>
+
+static void insert(struct catalog_list *list, size_t at, struct resource *r)
+{
+    if ((list->count & (list->count - 1)) == 0) { /* 0, or a power of two */
+        list->items =
+            alloc_resize(list->items, (2 * list->count + 1) * sizeof(r));
+    }
+    memmove(
+        list->items + at + 1, list->items + at, (list->count - at) * sizeof(r));
+    list->items[at] = r;
+    list->count++;
+}
+
+void catalog_list_append(struct catalog_list *list, struct resource *r)
+{
+    insert(list, list->count, r);
+}
+
+void catalog_list_add(struct catalog_list *list, struct resource *r)
+{
+    insert(list, catalog_list_rank(list, r), r);
+}
+
+size_t catalog_list_rank(const struct catalog_list *list,
+                         const struct resource *r)
+{
+    size_t low = 0;
+    size_t high = list->count;
+
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+
+        if (resource_compare(list->items[middle], r) < 0) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
+struct resource *catalog_list_find(const struct catalog_list *list,
+                                   const struct resource *r)
+{
+    size_t at = catalog_list_rank(list, r);
+
+    return at < list->count && resource_compare(list->items[at], r) == 0
+               ? list->items[at]
+               : NULL;
+}
+
+struct resource *catalog_list_take(struct catalog_list *list,
+                                   const struct resource *r)
+{
+    struct resource *found = catalog_list_find(list, r);
+
+    if (found != NULL) {
+        size_t at = catalog_list_rank(list, r);
+
+        list->count--;
+        memmove(list->items + at,
+                list->items + at + 1,
+                (list->count - at) * sizeof(r));
+    }
+    return found;
+}
+
+void catalog_list_free(struct catalog_list *list)
+{
+    for (size_t i = 0; i < list->count; i++) {
+        free(list->items[i]);
+    }
+    free(list->items);
+    *list = (struct catalog_list){0};
+}
