@@ -14,6 +14,8 @@ libbase_a_SOURCES = \
 	%D%/container/heap.c \
 	%D%/container/heap.h \
 	%D%/container/list.h \
+	%D%/container/lru.c \
+	%D%/container/lru.h \
 	%D%/container/map.c \
 	%D%/container/map.h \
 	%D%/event/event.c \

@@ -43,6 +43,7 @@ UNIT_BASE = \
 	%D%/unit/test_heap \
 	%D%/unit/test_histogram \
 	%D%/unit/test_list \
+	%D%/unit/test_lru \
 	%D%/unit/test_map \
 	%D%/unit/test_meant \
 	%D%/unit/test_moment \
@@ -224,7 +225,6 @@ UNIT_NODE = \
 	%D%/unit/test_presence_ledger \
 	%D%/unit/test_publish \
 	%D%/unit/test_publish_accept \
-	%D%/unit/test_recall \
 	%D%/unit/test_refusals \
 	%D%/unit/test_repeats \
 	%D%/unit/test_replay \

@@ -36,8 +36,6 @@ libnode_a_SOURCES = \
 	%D%/auth/lease.h \
 	%D%/auth/permissions.c \
 	%D%/auth/permissions.h \
-	%D%/auth/recall.c \
-	%D%/auth/recall.h \
 	%D%/auth/refusals.c \
 	%D%/auth/refusals.h \
 	%D%/auth/revocation.c \

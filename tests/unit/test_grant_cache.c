@@ -24,7 +24,7 @@ TAP_CASE(a_signature_behind_another_text_finds_nothing)
     key = grant_cache_key_signed(
         &c, 1, bytes_text("eve.and-a-signature-of-some-length"));
     tap_check(grant_cache_find(&c, &key) == NULL);
-    grant_cache_done(&c);
+    grant_cache_clear(&c);
 }
 
 TAP_CASE(what_is_in_use_stays_while_others_make_room)
@@ -38,8 +38,8 @@ TAP_CASE(what_is_in_use_stays_while_others_make_room)
         add(&c, grant_cache_key(&c, 1, bytes_of(&i, sizeof(i))));
         tap_check(grant_cache_find(&c, &used) != NULL);
     }
-    tap_check(c.map.count < 50000 && c.bytes < GRANT_CACHE_BYTES_MAX + 1000);
-    grant_cache_done(&c);
+    tap_check(c.lru.map.count < 50000 && c.lru.cost <= GRANT_CACHE_BYTES_MAX);
+    grant_cache_clear(&c);
 }
 
 TAP_MAIN()

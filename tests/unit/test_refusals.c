@@ -90,7 +90,7 @@ TAP_CASE(addresses_are_bounded_and_the_latest_stay)
         memcpy(address.bytes + 4, &i, sizeof(i));
         refusals_add(&r, &address, at(0), true);
     }
-    tap_equal(r.map.count, REFUSALS_ADDRESSES_MAX);
+    tap_equal(r.addresses.map.count, REFUSALS_ADDRESSES_MAX);
     tap_check(refusals_slow(&r, &flooder, at(0)));
     refusals_done(&r);
 }

@@ -5,7 +5,7 @@
 #include "base/alloc.h"
 #include "base/buffer.h"
 #include "base/check.h"
-#include "src/node/auth/recall.h"
+#include "base/container/lru.h"
 
 #include <assert.h>
 #include <sodium.h>
@@ -23,9 +23,9 @@ static_assert(API_KEY_SIGNATURE_BYTES == crypto_sign_BYTES,
 struct authority {
     size_t issuer_count;
     uint8_t issuers[AUTHORITY_ISSUERS_MAX][API_KEY_ISSUER_BYTES];
-    struct recall proofs;   /* texts whose signature was good */
-    struct recall refusals; /* and bad, though their issuer is trusted */
-    struct api_key key;     /* the last one that was good */
+    struct lru proofs;   /* texts whose signature was good */
+    struct lru refusals; /* and bad, though their issuer is trusted */
+    struct api_key key;  /* the last one that was good */
     struct api_key warrant;
 };
 
@@ -33,8 +33,8 @@ struct authority *authority_new(uint64_t seed)
 {
     struct authority *a = alloc_zero(sizeof(*a));
 
-    recall_init(&a->proofs, seed, AUTHORITY_CACHE_MAX);
-    recall_init(&a->refusals, seed, AUTHORITY_CACHE_MAX);
+    lru_init(&a->proofs, seed, AUTHORITY_CACHE_MAX, NULL);
+    lru_init(&a->refusals, seed, AUTHORITY_CACHE_MAX, NULL);
     return a;
 }
 
@@ -43,8 +43,8 @@ void authority_free(struct authority *a)
     if (a == NULL) {
         return;
     }
-    recall_done(&a->proofs);
-    recall_done(&a->refusals);
+    lru_clear(&a->proofs);
+    lru_clear(&a->refusals);
     free(a);
 }
 
@@ -145,12 +145,13 @@ static int believe(struct authority *a,
                    struct authority_cost *cost,
                    struct api_key *ret)
 {
-    uint8_t hash[RECALL_HASH_BYTES];
+    uint8_t hash[crypto_generichash_BYTES];
+    struct bytes name = bytes_of(hash, sizeof(hash));
     struct api_key_signed parts;
     int rc;
 
     crypto_generichash(hash, sizeof(hash), text.data, text.len, NULL, 0);
-    if (recall_has(&a->refusals, hash)) {
+    if (lru_get(&a->refusals, name) != NULL) {
         cost->known = true;
         return RC_DENIED;
     }
@@ -161,11 +162,14 @@ static int believe(struct authority *a,
     if (rc == 0) {
         rc = find_issuer(a, ret, cost);
     }
-    if (rc == 0 && !recall_has(&a->proofs, hash)) {
+    if (rc == 0 && lru_get(&a->proofs, name) == NULL) {
         rc = cost->limited ? RC_BUSY : is_signed(&parts, ret) ? 0 : RC_DENIED;
         if (rc != RC_BUSY) {
             cost->checked = true;
-            recall_add(rc == 0 ? &a->proofs : &a->refusals, hash);
+            (void)lru_add(rc == 0 ? &a->proofs : &a->refusals,
+                          name,
+                          sizeof(struct lru_node),
+                          1);
         }
     }
     buffer_done(&parts.payload);

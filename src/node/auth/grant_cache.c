@@ -3,50 +3,29 @@
  * tells a stranger nothing. They are wiped when they go. */
 #include "src/node/auth/grant_cache.h"
 
-#include "base/alloc.h"
 #include "base/hash.h"
 #include "base/larger.h"
 
 #include <sodium.h>
-#include <stdlib.h>
 
 #define TAIL_BYTES 24
 
-void grant_cache_init(struct grant_cache *c, uint64_t seed)
+static void release(void *entry)
 {
-    map_init(&c->map, seed);
-    list_init(&c->recency);
-    c->bytes = 0;
-}
+    struct grant_cache_entry *e = entry;
 
-static size_t bytes_of_entry(const struct grant_cache_entry *e)
-{
-    return e->size + e->grant.rights.capacity + e->grant.identity.capacity +
-           e->grant.question.capacity;
-}
-
-static void forget(struct grant_cache *c, struct grant_cache_entry *e)
-{
-    c->bytes -= bytes_of_entry(e);
-    map_remove(&c->map, &e->node);
-    list_remove(&e->recency);
     grant_done(&e->grant);
     sodium_memzero(e, e->size);
-    free(e);
 }
 
-static void shrink(struct grant_cache *c, size_t bytes_max)
+void grant_cache_init(struct grant_cache *c, uint64_t seed)
 {
-    while (c->bytes > bytes_max) {
-        forget(c,
-               list_entry(c->recency.next, struct grant_cache_entry, recency));
-    }
+    lru_init(&c->lru, seed, GRANT_CACHE_BYTES_MAX, release);
 }
 
-void grant_cache_done(struct grant_cache *c)
+void grant_cache_clear(struct grant_cache *c)
 {
-    shrink(c, 0);
-    map_done(&c->map);
+    lru_clear(&c->lru);
 }
 
 struct grant_cache_key grant_cache_key(const struct grant_cache *c,
@@ -54,7 +33,7 @@ struct grant_cache_key grant_cache_key(const struct grant_cache *c,
                                        struct bytes text)
 {
     return (struct grant_cache_key){
-        hash_seeded(text, c->map.seed) + kind, kind, text};
+        hash_seeded(text, c->lru.map.seed) + kind, kind, text};
 }
 
 struct grant_cache_key grant_cache_key_signed(const struct grant_cache *c,
@@ -71,14 +50,11 @@ struct grant_cache_key grant_cache_key_signed(const struct grant_cache *c,
 static struct grant_cache_entry *find(const struct grant_cache *c,
                                       const struct grant_cache_key *key)
 {
-    struct list *last = c->recency.prev;
+    struct grant_cache_entry *last = lru_newest(&c->lru);
 
-    if (last != &c->recency &&
-        list_entry(last, struct grant_cache_entry, recency)->key.hash ==
-            key->hash) {
-        return list_entry(last, struct grant_cache_entry, recency);
-    }
-    return (void *)map_find(&c->map, bytes_of(&key->hash, sizeof(key->hash)));
+    return last != NULL && last->key.hash == key->hash
+               ? last
+               : lru_peek(&c->lru, bytes_of(&key->hash, sizeof(key->hash)));
 }
 
 void *grant_cache_find(struct grant_cache *c, const struct grant_cache_key *key)
@@ -89,8 +65,7 @@ void *grant_cache_find(struct grant_cache *c, const struct grant_cache_key *key)
         !bytes_equal(e->key.text, key->text)) {
         return NULL;
     }
-    list_remove(&e->recency);
-    list_push_back(&c->recency, &e->recency);
+    lru_touch(&c->lru, &e->node);
     return e;
 }
 
@@ -100,7 +75,7 @@ void grant_cache_remove(struct grant_cache *c,
     struct grant_cache_entry *e = find(c, key);
 
     if (e != NULL) {
-        forget(c, e);
+        lru_remove(&c->lru, e);
     }
 }
 
@@ -109,17 +84,20 @@ void *grant_cache_add(struct grant_cache *c,
                       const struct grant *grant,
                       size_t size)
 {
-    struct grant_cache_entry *e = alloc_zero(size + key->text.len);
-    uint8_t *behind = (uint8_t *)e + size;
+    size_t whole = size + key->text.len;
+    struct grant_cache_entry *e;
+    uint8_t *behind;
 
     grant_cache_remove(c, key);
-    shrink(c, GRANT_CACHE_BYTES_MAX);
+    e = lru_add(&c->lru,
+                bytes_of(&key->hash, sizeof(key->hash)),
+                whole,
+                whole + grant->rights.capacity + grant->identity.capacity +
+                    grant->question.capacity);
+    behind = (uint8_t *)e + size;
     e->key = *key;
     e->key.text = bytes_keep(&behind, key->text);
-    e->size = size + key->text.len;
+    e->size = whole;
     e->grant = *grant;
-    c->bytes += bytes_of_entry(e);
-    map_insert(&c->map, &e->node, bytes_of(&e->key.hash, sizeof(e->key.hash)));
-    list_push_back(&c->recency, &e->recency);
     return e;
 }

@@ -5,8 +5,7 @@
 #define NODE_AUTH_GRANT_CACHE_H
 
 #include "base/bytes.h"
-#include "base/container/list.h"
-#include "base/container/map.h"
+#include "base/container/lru.h"
 #include "src/node/auth/grant.h"
 
 #define GRANT_CACHE_BYTES_MAX ((size_t)8 << 20)
@@ -19,21 +18,18 @@ struct grant_cache_key {
 
 /* A mode that remembers more has it as the first member of its own. */
 struct grant_cache_entry {
-    struct map_node node;
-    struct list recency;
+    struct lru_node node;
     struct grant_cache_key key;
     size_t size;
     struct grant grant;
 };
 
 struct grant_cache {
-    struct map map;
-    struct list recency; /* the one used last is last */
-    size_t bytes;
+    struct lru lru;
 };
 
 void grant_cache_init(struct grant_cache *c, uint64_t seed);
-void grant_cache_done(struct grant_cache *c);
+void grant_cache_clear(struct grant_cache *c); /* it can be used again */
 
 struct grant_cache_key grant_cache_key(const struct grant_cache *c,
                                        uint64_t kind,

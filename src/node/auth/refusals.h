@@ -9,8 +9,7 @@
 #ifndef NODE_AUTH_REFUSALS_H
 #define NODE_AUTH_REFUSALS_H
 
-#include "base/container/list.h"
-#include "base/container/map.h"
+#include "base/container/lru.h"
 #include "base/moment.h"
 #include "proto/proxy/ip.h"
 
@@ -20,8 +19,7 @@
 
 struct refusals {
     uint64_t per_minute; /* of failures, before they are slow; 0: any */
-    struct map map;
-    struct list recency; /* the least recently refused is first */
+    struct lru addresses;
 };
 
 void refusals_init(struct refusals *r, uint64_t seed);

@@ -50,8 +50,8 @@ void modes_done(struct modes *m)
 {
     mode_lambda_done(m);
     key_set_free_all(m);
-    grant_cache_done(&m->grants);
-    grant_cache_done(&m->denials);
+    grant_cache_clear(&m->grants);
+    grant_cache_clear(&m->denials);
     map_done(&m->inquiries);
     revocation_table_done(&m->revocations);
     sigv4_free(m->sigv4);
@@ -165,8 +165,7 @@ bool modes_check(struct modes *m,
 
 void modes_change(struct modes *m)
 {
-    grant_cache_done(&m->grants);
-    grant_cache_init(&m->grants, m->options->seed);
+    grant_cache_clear(&m->grants);
     m->edition++;
     m->key_end_ms = 0;
     modes_tick(m);
