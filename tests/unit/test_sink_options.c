@@ -65,6 +65,24 @@ TAP_CASE(a_stored_definition_with_a_reserved_header_still_loads)
     tap_check(backend_check_reserved(&o.backend, NULL) != 0);
 }
 
+TAP_CASE(a_definition_is_printed_as_earlier_releases_stored_it)
+{
+    static const char stored[] =
+        "{\"name\":\"s\",\"url\":\"http://a\",\"format\":\"ndjson\","
+        "\"channels\":[\"/a/*\",\"/b\"],\"headers\":[\"A: 1\"],\"secrets\":[],"
+        "\"api\":\"weirbo7nku73kslt6u7buvqd2g\","
+        "\"since\":\"2026-01-31T12:00:00Z\",\"timeout_ms\":1,"
+        "\"concurrency_max\":2,\"batch_events_max\":3,\"batch_bytes_max\":4,"
+        "\"batch_wait_ms\":5,\"retry_min_ms\":6,\"retry_max_ms\":7,"
+        "\"tries_max\":8,\"parked_max\":9,\"requests_per_second\":10}";
+    CLEANUP(sink_options_done) struct sink_options o = {0};
+    CLEANUP(buffer_done) struct buffer printed = {.cap = 4096};
+
+    tap_equal(sink_options_parse(bytes_text(stored), &o, NULL), 0);
+    sink_options_print(&o, false, &printed);
+    tap_equal_text(buffer_view(&printed), stored);
+}
+
 #define ADD(url)                                                             \
     "{\"action\":\"add\",\"name\":\"s\",\"definition\":{\"name\":\"s\","     \
     "\"url\":\"" url "\",\"format\":\"json\",\"channels\":[\"/default/*\"]," \

@@ -60,26 +60,29 @@
 
 #define TABLE(of, entries) {of, entries, sizeof(entries) / sizeof((entries)[0])}
 
-/* What all backends have alike; `in` stands before each name, and `how` is
+/* What all backends have alike; `in` stands before each name, and `...` is
  * AGAIN or API. */
-#define BACKEND(in, b, concurrency, how) \
+#define BACKEND(...) BACKEND_FROM(10, __VA_ARGS__)
+#define BACKEND_FROM(timeout_ms_min, in, b, concurrency, ...) \
     TEXT(in "url", b.url, "", \
-         "HTTP or HTTPS URL of the backend.", how), \
-    DURATION(in "timeout", b.timeout_ms, "10s", 10, BACKEND_TIMEOUT_MS_MAX, \
-             "Timeout for a request, including the complete response.", how), \
+         "HTTP or HTTPS URL of the backend.", __VA_ARGS__), \
+    DURATION(in "timeout", b.timeout_ms, "10s", timeout_ms_min, \
+             BACKEND_TIMEOUT_MS_MAX, \
+             "Timeout for a request, including the complete response.", \
+             __VA_ARGS__), \
     NUMBER(in "concurrency_max", b.concurrency_max, concurrency, 1, \
            BACKEND_CONCURRENCY_MAX, \
-           "Maximum number of concurrent requests.", how), \
+           "Maximum number of concurrent requests.", __VA_ARGS__), \
     LIST(in "headers", b.headers, "", BACKEND_HEADERS_MAX, \
-         "Headers added to each request, as Name: value.", how), \
+         "Headers added to each request, as Name: value.", __VA_ARGS__), \
     PATHS(in "secret_files", b.secret_files, "", SIGNATURE_SECRETS_MAX, \
          "Files that each contain a signing secret. Requests are signed with " \
          "every secret, in the Standard Webhooks " \
-         "format.", how, INSTEAD("secrets")), \
+         "format.", __VA_ARGS__, INSTEAD("secrets")), \
     LIST(in "secrets", b.secrets, "", SIGNATURE_SECRETS_MAX, \
          "Signing secrets given directly, preferably as ${NAME} environment " \
-         "variables.", how), \
-    BACKEND_AUTH(in, b.auth, how)
+         "variables.", __VA_ARGS__), \
+    BACKEND_AUTH(in, b.auth, __VA_ARGS__)
 
 #define PEM(name, field, ...) \
     ENTRY(SETTINGS_TEXT, name, field, "", 0, BACKEND_AUTH_PEM_BYTES_MAX, NULL, \

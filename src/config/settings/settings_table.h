@@ -63,6 +63,7 @@ struct settings_entry {
     bool again;          /* read again while the node runs, on SIGHUP */
     bool optional;       /* a list that is not set is not an empty one */
     bool patterns; /* of claim_pattern.h: ${NAME} is not the environment's */
+    size_t text_bytes_max; /* of a text or an item; 0: the usual limit */
     enum settings_scope scope;
     enum settings_path path;
     /* What the catalog has in its place, where that has AWS's word for it, or

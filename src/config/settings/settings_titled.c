@@ -135,7 +135,8 @@ static const struct settings_entry sink_entries[] = {
          "ID of the API that the channels belong to. Defaults to the default "
          "API.", AGAIN,
          INSTEAD("ApiId")),
-    BACKEND("", backend, "8", AGAIN),
+    BACKEND_FROM(SINK_TIMEOUT_MS_MIN, "", backend, "8", AGAIN,
+                 .text_bytes_max = SINK_DEFINITION_BYTES_MAX),
     CHOICE("format", format, "json", WEBHOOK_FORMATS,
            "Request body format. With cloudevents and cloudevents_binary, each "
            "request has one event.", AGAIN),
@@ -143,30 +144,11 @@ static const struct settings_entry sink_entries[] = {
          "Start time of a new sink, such as 2026-01-31T12:00:00Z. If not set, "
          "a sink defined in a file starts with all retained events.",
          AGAIN),
-    NUMBER("batch_events_max", batch_events_max, "100", 1,
-           SINK_BATCH_EVENTS_MAX,
-           "Maximum number of events per request.", AGAIN),
-    SIZE("batch_bytes_max", batch_bytes_max, "96K", 1 * K,
-         SINK_BATCH_BYTES_MAX,
-         "Maximum body size, unless a single event is larger.", AGAIN),
-    DURATION("batch_wait", batch_wait_ms, "10ms", 0, SINK_WAIT_MS_MAX,
-             "How long an event waits for more events to fill a batch.", AGAIN),
-    DURATION("retry_min", retry_min_ms, "250ms", 1, SINK_WAIT_MS_MAX,
-             "Delay before the first retry. It doubles with each retry, and "
-             "random jitter shortens it by up to half.", AGAIN),
-    DURATION("retry_max", retry_max_ms, "30s", 1, SINK_WAIT_MS_MAX,
-             "Maximum delay between retries.", AGAIN),
-    NUMBER("tries_max", tries_max, "10", 1, SINK_TRIES_MAX,
-           "Number of times a single event may get status 400, 409, 413, 422 "
-           "or 500 before it is parked (dead-lettered). Status 500 counts only "
-           "while the endpoint accepts other events.", AGAIN),
-    NUMBER("parked_max", parked_max, "1000", 0, SINK_PARKED_MAX,
-           "Maximum number of parked events. Above it, a failing event is "
-           "retried indefinitely and blocks its channel.", AGAIN),
-    NUMBER("requests_per_second", requests_per_s, "0", 0,
-           SINK_REQUESTS_PER_S_MAX,
-           "Maximum rate of requests, retries included. Requests are evenly "
-           "spaced. 0 means no limit.", AGAIN),
+#define X(type, name, field, initial, least, most, sentence) \
+    ENTRY(SETTINGS_##type, name, field, initial, least, most, NULL, \
+          sentence, AGAIN),
+    SINK_SETTING_MAP(X)
+#undef X
 };
 #undef OWNER
 

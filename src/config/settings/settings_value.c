@@ -228,12 +228,19 @@ static int assign_choices(const struct settings_entry *entry,
     return 0;
 }
 
+static size_t text_bytes_max(const struct settings_entry *entry)
+{
+    return entry->text_bytes_max > 0 && entry->path == SETTINGS_PATH_NONE
+               ? entry->text_bytes_max
+               : SETTINGS_VALUE_TEXT_BYTES_MAX;
+}
+
 static int assign_text(const struct settings_entry *entry,
                        struct bytes text,
                        const char **ret,
                        struct why *why)
 {
-    size_t most = entry->most > 0 ? entry->most : SETTINGS_VALUE_TEXT_BYTES_MAX;
+    size_t most = entry->most > 0 ? entry->most : text_bytes_max(entry);
 
     if (text.len == 0) {
         return why_set(why, RC_MALFORMED, "the value is empty");
@@ -273,13 +280,12 @@ static int assign_list(const struct settings_entry *entry,
                        entry->most);
     }
     for (size_t i = 0; i < count; i++) {
-        if (values[i].len == 0 ||
-            values[i].len > SETTINGS_VALUE_TEXT_BYTES_MAX) {
+        if (values[i].len == 0 || values[i].len > text_bytes_max(entry)) {
             return why_set(why,
                            RC_MALFORMED,
-                           "item %zu is empty or exceeds %d bytes",
+                           "item %zu is empty or exceeds %zu bytes",
                            i + 1,
-                           SETTINGS_VALUE_TEXT_BYTES_MAX);
+                           text_bytes_max(entry));
         }
         if (entry->patterns && !claim_pattern_valid(values[i])) {
             return malformed(

@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "proto/bridge/signature.h"
 #include "proto/json/json.h"
+#include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
 
 #include <inttypes.h>
@@ -19,33 +20,36 @@
  * without credentials. Without "url" they leave the sink to a newer node. */
 #define GUARDED_URL "authenticated_url"
 
-#define NUMBER(name, field, least, most)                               \
-    {                                                                  \
-        name, offsetof(struct sink_options, field), least, most, false \
-    }
+#define AT(field) offsetof(struct sink_options, field)
 
-static const struct sink_number {
+/* The members of a definition that follow "format", in their stored order. */
+static const struct sink_member {
     const char *name;
     size_t offset;
+    enum { LIST, SECRET_LIST, TEXT, NUMBER, SIZE, DURATION } type;
     uint64_t least;
-    uint64_t most;
-    bool optional; /* older definitions lack it: it is 0 then */
-} numbers[] = {
-    NUMBER("timeout_ms", backend.timeout_ms, 1, BACKEND_TIMEOUT_MS_MAX),
-    NUMBER(
-        "concurrency_max", backend.concurrency_max, 1, BACKEND_CONCURRENCY_MAX),
-    NUMBER("batch_events_max", batch_events_max, 1, SINK_BATCH_EVENTS_MAX),
-    NUMBER("batch_bytes_max", batch_bytes_max, 1, SINK_BATCH_BYTES_MAX),
-    NUMBER("batch_wait_ms", batch_wait_ms, 0, SINK_WAIT_MS_MAX),
-    NUMBER("retry_min_ms", retry_min_ms, 1, SINK_WAIT_MS_MAX),
-    NUMBER("retry_max_ms", retry_max_ms, 1, SINK_WAIT_MS_MAX),
-    NUMBER("tries_max", tries_max, 1, SINK_TRIES_MAX),
-    NUMBER("parked_max", parked_max, 0, SINK_PARKED_MAX),
-    {"requests_per_second",
-     offsetof(struct sink_options, requests_per_s),
-     .most = SINK_REQUESTS_PER_S_MAX,
-     .optional = true},
-    {0},
+    uint64_t most; /* of a list: its items */
+} members[] = {
+    {"channels", AT(channels), LIST, 0, SUBSCRIPTION_PATTERNS_MAX},
+    {"headers", AT(backend.headers), SECRET_LIST, 0, BACKEND_HEADERS_MAX},
+    {"secrets", AT(backend.secrets), SECRET_LIST, 0, SIGNATURE_SECRETS_MAX},
+    {"api", AT(api), TEXT, 0, 0},
+    {"since", AT(since), TEXT, 0, 0},
+    {"timeout_ms",
+     AT(backend.timeout_ms),
+     DURATION,
+     SINK_TIMEOUT_MS_MIN,
+     BACKEND_TIMEOUT_MS_MAX},
+    {"concurrency_max",
+     AT(backend.concurrency_max),
+     NUMBER,
+     1,
+     BACKEND_CONCURRENCY_MAX},
+#define X(type, setting, field, initial, least, most, help) \
+    {#field, AT(field), type, least, most},
+    SINK_SETTING_MAP(X)
+#undef X
+        {0},
 };
 
 int sink_options_name(struct sink_options *o,
@@ -149,17 +153,28 @@ static struct bytes format_name(unsigned format)
     return bytes_of(NULL, 0);
 }
 
-static void print_list(const char *name,
-                       const struct texts *list,
-                       bool hidden,
-                       struct buffer *out)
+static void print_member(const struct sink_member *m,
+                         const void *field,
+                         bool shown,
+                         struct buffer *out)
 {
-    buffer_printf(out, ",\"%s\":[", name);
-    for (size_t i = 0; i < list->count; i++) {
-        buffer_text(out, i > 0 ? "," : "");
-        json_value_quote(bytes_text(hidden ? "(hidden)" : list->items[i]), out);
+    const struct texts *list = field;
+    bool hidden = shown && m->type == SECRET_LIST;
+
+    if (m->type >= NUMBER) {
+        buffer_printf(
+            out, ",\"%s\":%" PRIu64, m->name, *(const uint64_t *)field);
+    } else if (m->type != TEXT) {
+        json_edit_value(out, m->name, bytes_text("["));
+        for (size_t i = 0; i < list->count; i++) {
+            json_edit_next(out);
+            json_value_quote(bytes_text(hidden ? "(hidden)" : list->items[i]),
+                             out);
+        }
+        buffer_u8(out, ']');
+    } else if (*(const char *const *)field != NULL) {
+        json_edit_text(out, m->name, *(const char *const *)field);
     }
-    buffer_u8(out, ']');
 }
 
 void sink_options_print(const struct sink_options *o,
@@ -176,34 +191,18 @@ void sink_options_print(const struct sink_options *o,
     backend_auth_print(&o->backend.auth, shown, out);
     buffer_text(out, ",\"format\":");
     json_value_quote(format_name(o->format), out);
-    print_list("channels", &o->channels, false, out);
-    print_list("headers", &o->backend.headers, shown, out);
-    print_list("secrets", &o->backend.secrets, shown, out);
-    if (o->api != NULL) {
-        buffer_printf(out, ",\"api\":\"%s\"", o->api);
-    }
-    if (o->since != NULL) {
-        buffer_printf(out, ",\"since\":\"%s\"", o->since);
-    }
-    for (const struct sink_number *n = numbers; n->name != NULL; n++) {
-        uint64_t value;
-
-        memcpy(&value, (const char *)o + n->offset, sizeof(value));
-        buffer_printf(out, ",\"%s\":%" PRIu64, n->name, value);
+    for (const struct sink_member *m = members; m->name != NULL; m++) {
+        print_member(m, (const char *)o + m->offset, shown, out);
     }
     buffer_u8(out, '}');
 }
 
-static bool parse_list(struct bytes definition,
-                       const char *name,
-                       size_t count_max,
-                       struct texts *ret)
+static bool parse_list(struct bytes value, size_t count_max, struct texts *ret)
 {
     struct bytes item;
     struct json j;
 
-    if (!json_value_open(
-            &j, json_value_find(definition, name), JSON_ARRAY_BEGIN)) {
+    if (!json_value_open(&j, value, JSON_ARRAY_BEGIN)) {
         return false;
     }
     while (json_value_item(&j, &item)) {
@@ -215,6 +214,16 @@ static bool parse_list(struct bytes definition,
         texts_add(ret, bytes_text(text));
     }
     return true;
+}
+
+/* Every release has written the numbers up to parked_max. */
+static bool parse_number(const struct sink_member *m,
+                         struct bytes value,
+                         uint64_t *ret)
+{
+    return value.len == 0 ? m->offset > AT(parked_max)
+                          : text_decimal(value, ret) && *ret >= m->least &&
+                                *ret <= m->most;
 }
 
 static bool parse_format(struct bytes definition, enum webhook_format *ret)
@@ -259,42 +268,34 @@ int sink_options_parse(struct bytes definition,
 {
     AUTO_FREE char *name =
         json_value_string(json_value_find(definition, "name"));
-    struct backend_options *backend = &ret->backend;
-    bool listed;
+    bool listed = true;
     int rc;
 
-    /* First, so that even a sink that only newer nodes can run has them. */
     *ret = (struct sink_options){.backend.status_only = true};
-    listed = parse_list(
-        definition, "channels", SUBSCRIPTION_PATTERNS_MAX, &ret->channels);
-    ret->api = json_value_string(json_value_find(definition, "api"));
-    ret->since = json_value_string(json_value_find(definition, "since"));
-    for (const struct sink_number *n = numbers; n->name != NULL; n++) {
-        struct bytes text = json_value_find(definition, n->name);
-        uint64_t value = 0;
+    for (const struct sink_member *m = members; m->name != NULL; m++) {
+        struct bytes value = json_value_find(definition, m->name);
+        void *field = (char *)ret + m->offset;
 
-        if (((text.len > 0 || !n->optional) && !text_decimal(text, &value)) ||
-            value < n->least || value > n->most) {
+        if (m->type == TEXT) {
+            *(const char **)field = json_value_string(value);
+        } else if (m->type < TEXT) {
+            listed &= parse_list(value, m->most, field);
+        } else if (!parse_number(m, value, field)) {
             return why_set(why,
                            RC_MALFORMED,
                            "%s: expected %" PRIu64 " to %" PRIu64,
-                           n->name,
-                           n->least,
-                           n->most);
+                           m->name,
+                           m->least,
+                           m->most);
         }
-        memcpy((char *)ret + n->offset, &value, sizeof(value));
     }
-    if (!parse_format(definition, &ret->format) || !listed ||
-        !parse_list(
-            definition, "headers", BACKEND_HEADERS_MAX, &backend->headers) ||
-        !parse_list(
-            definition, "secrets", SIGNATURE_SECRETS_MAX, &backend->secrets)) {
+    if (!listed || !parse_format(definition, &ret->format)) {
         return why_set(why,
                        RC_MALFORMED,
                        "format, channels, headers or secrets is invalid");
     }
     rc = sink_options_name(ret, bytes_text(name != NULL ? name : ""), why);
-    rc = rc != 0 ? rc : parse_target(definition, backend, why);
+    rc = rc != 0 ? rc : parse_target(definition, &ret->backend, why);
     return rc != 0 ? rc : sink_options_check(ret, why);
 }
 
@@ -302,6 +303,9 @@ void sink_options_done(struct sink_options *o)
 {
     texts_done(&o->channels);
     backend_options_done(&o->backend);
-    free((void *)(uintptr_t)o->since);
-    free((void *)(uintptr_t)o->api);
+    for (const struct sink_member *m = members; m->name != NULL; m++) {
+        if (m->type == TEXT) {
+            free(*(void **)(void *)((char *)o + m->offset));
+        }
+    }
 }

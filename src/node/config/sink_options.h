@@ -14,12 +14,37 @@
 #define SINK_COUNT_MAX 256
 #define SINK_NAME_BYTES_MAX 50
 #define SINK_DEFINITION_BYTES_MAX ((size_t)128 << 10)
-#define SINK_BATCH_EVENTS_MAX 10000
-#define SINK_BATCH_BYTES_MAX ((size_t)4 << 20)
 #define SINK_WAIT_MS_MAX 3600000
-#define SINK_TRIES_MAX 1000
-#define SINK_PARKED_MAX 10000
-#define SINK_REQUESTS_PER_S_MAX 1000000
+#define SINK_TIMEOUT_MS_MIN 1
+
+/* X(type, setting, field, default, least, most, help): the sink's own settings,
+ * for files, templates, the command line and definitions alike. A definition
+ * names the field. The type is NUMBER, SIZE, DURATION or TEXT. Append new rows:
+ * older definitions lack them, and their fields are then 0 or NULL. */
+/* clang-format off */
+#define SINK_SETTING_MAP(X) \
+    X(NUMBER, "batch_events_max", batch_events_max, "100", 1, 10000, \
+      "Maximum number of events per request.") \
+    X(SIZE, "batch_bytes_max", batch_bytes_max, "96K", 1, 4 << 20, \
+      "Maximum body size, unless a single event is larger.") \
+    X(DURATION, "batch_wait", batch_wait_ms, "10ms", 0, SINK_WAIT_MS_MAX, \
+      "How long an event waits for more events to fill a batch.") \
+    X(DURATION, "retry_min", retry_min_ms, "250ms", 1, SINK_WAIT_MS_MAX, \
+      "Delay before the first retry. It doubles with each retry, and " \
+      "random jitter shortens it by up to half.") \
+    X(DURATION, "retry_max", retry_max_ms, "30s", 1, SINK_WAIT_MS_MAX, \
+      "Maximum delay between retries.") \
+    X(NUMBER, "tries_max", tries_max, "10", 1, 1000, \
+      "Number of times a single event may get status 400, 409, 413, 422 " \
+      "or 500 before it is parked (dead-lettered). Status 500 counts only " \
+      "while the endpoint accepts other events.") \
+    X(NUMBER, "parked_max", parked_max, "1000", 0, 10000, \
+      "Maximum number of parked events. Above it, a failing event is " \
+      "retried indefinitely and blocks its channel.") \
+    X(NUMBER, "requests_per_second", requests_per_second, "0", 0, 1000000, \
+      "Maximum rate of requests, retries included. Requests are evenly " \
+      "spaced. 0 means no limit.")
+/* clang-format on */
 
 struct sink_options {
     char name[SINK_NAME_BYTES_MAX + 1];
@@ -35,7 +60,7 @@ struct sink_options {
     uint64_t retry_max_ms;
     uint64_t tries_max;
     uint64_t parked_max;
-    uint64_t requests_per_s; /* 0: no limit */
+    uint64_t requests_per_second;
 };
 
 /* Give it its name. RC_MALFORMED: that is none. */

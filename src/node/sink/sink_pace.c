@@ -164,11 +164,11 @@ void sink_pace_sent(struct sink_pace *p,
     p->runs[kind].probe_ms =
         now_ms + smaller(o->retry_min_ms, probe_delay_ms_max(p, kind));
     p->search_ms = now_ms + SEARCH_STEP_MS;
-    if (o->requests_per_s > 0) {
+    if (o->requests_per_second > 0) {
         if (p->rate_ns / MS_NS + RATE_SLACK_MS < now_ms) {
             p->rate_ns = now_ms * MS_NS;
         }
-        p->rate_ns += 1000 * MS_NS / o->requests_per_s;
+        p->rate_ns += 1000 * MS_NS / o->requests_per_second;
     }
 }
 
