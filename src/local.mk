@@ -141,6 +141,8 @@ libprogram_a_SOURCES = \
 	%D%/config/control_plane/plane.h \
 	%D%/config/control_plane/plane_file.c \
 	%D%/config/control_plane/plane_file.h \
+	%D%/config/control_plane/plane_sinks.c \
+	%D%/config/control_plane/plane_sinks.h \
 	%D%/config/load/config_variable.c \
 	%D%/config/load/config_variable.h \
 	%D%/config/load/settings_doubts.c \

@@ -3,6 +3,7 @@
 #include "base/cleanup.h"
 #include "proto/json/json.h"
 #include "proto/json/json_edit.h"
+#include "proto/json/json_value.h"
 #include "src/cli/apply/admin.h"
 #include "src/cli/args/commands.h"
 #include "src/cli/args/say.h"
@@ -26,8 +27,8 @@ const struct command export_command = {
     .operands = "",
     .summary =
         "Print a template that recreates the cluster's APIs, namespaces, keys, "
-        "data sources, domain names and functions, and the sinks defined in "
-        "files and templates. APIs keep their IDs; keys get new values.",
+        "data sources, domain names, functions and sinks. APIs keep their "
+        "IDs; keys get new values.",
     .entries = entries,
     .entry_count = sizeof(entries) / sizeof(entries[0]),
     .run = run,
@@ -37,6 +38,7 @@ static int run(const struct options *o)
 {
     CLEANUP(buffer_wipe) struct buffer answer = {0};
     CLEANUP(buffer_wipe) struct buffer text = {.cap = SIZE_MAX / 4};
+    AUTO_FREE char *warning = NULL;
     int status =
         admin_ask(o,
                   options_has(o, "secrets") ? "/control/export?secrets=true"
@@ -50,6 +52,11 @@ static int run(const struct options *o)
     if (!json_valid(buffer_view(&answer))) {
         say_line(o->command->name, "the server's response is not JSON");
         return 1;
+    }
+    warning =
+        json_value_string(json_value_find(buffer_view(&answer), "Description"));
+    if (warning != NULL) {
+        say_line(o->command->name, "warning: %s", warning);
     }
     json_edit_pretty(buffer_view(&answer), &text);
     (void)fwrite(text.data, 1, text.len, stdout);

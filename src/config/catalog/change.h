@@ -64,6 +64,7 @@ struct change_world {
 struct change {
     const struct change_world *world;
     struct catalog catalog;
+    struct catalog added; /* sinks outside the catalog, for imports */
     uint64_t now_s;
     bool imports; /* keys are made again, and may be near their ends */
     char created_api[CHANGE_NAME_BYTES_MAX]; /* the latest; "": none */

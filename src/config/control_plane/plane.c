@@ -8,7 +8,7 @@
 #include "src/config/catalog/operation.h"
 #include "src/config/compile/plane_read.h"
 #include "src/config/control_plane/plane_file.h"
-#include "src/config/template/export_template.h"
+#include "src/config/control_plane/plane_sinks.h"
 #include "src/config/template/stack.h"
 #include "src/io/backend/worker.h"
 #include "src/io/os/clock.h"
@@ -163,6 +163,7 @@ static void end_work(struct plane_work *w)
 {
     worker_end(&w->worker);
     catalog_done(&w->change.catalog);
+    catalog_done(&w->change.added);
 }
 
 static void tell_of(enum logger_event event,
@@ -216,6 +217,7 @@ static void keep(const struct plane_work *w,
     catalog_changes(&w->change.catalog, &changes);
     registry_put_all(
         w->plane->registry, w->now_ms, buffer_view(&changes), first);
+    plane_sinks_release(&w->change, w->plane->registry, w->now_ms);
     tell_deleted(&w->change.catalog);
 }
 
@@ -384,6 +386,7 @@ static const struct server_catalog *follow(void *context)
 }
 
 static bool run(struct change *c,
+                struct registry *registry,
                 struct call *call,
                 struct bytes query,
                 bool *ret_keep)
@@ -398,14 +401,15 @@ static bool run(struct change *c,
         return false;
     }
     if (get && strcmp(call->path, "/control/export") == 0) {
-        export_template(&c->catalog,
-                        c->now_s,
-                        bytes_equal_text(query, "secrets=true"),
-                        &call->answer);
+        plane_sinks_export(c,
+                           registry,
+                           bytes_equal_text(query, "secrets=true"),
+                           &call->answer);
         return true;
     }
     if (strcmp(call->method, "POST") == 0 &&
         strcmp(call->path, "/control/apply") == 0) {
+        plane_sinks_read(c, registry);
         return stack_run(c, request.body, ret_keep, &call->answer);
     }
     return operation_run(c, &request, &call->answer);
@@ -437,7 +441,7 @@ static void answer(void *context, struct call *call)
     begin_work(&w, p, p->file);
     (void)bytes_split(&host, '\n', &query);
     find_dns(p, host, w.dns);
-    if (run(&w.change, call, query, &kept) &&
+    if (run(&w.change, p->registry, call, query, &kept) &&
         ((!call->answer.overflowed && !call->fields.overflowed) ||
          change_refuse(&w.change,
                        CHANGE_BAD,

@@ -128,6 +128,21 @@ static int add_namespace(const struct settings *s,
                why);
 }
 
+int plane_file_add_sink(const struct sink_options *sink,
+                        struct catalog *c,
+                        struct why *why)
+{
+    CLEANUP(buffer_wipe) struct buffer object = {.cap = SHAPE_BYTES_MAX};
+    const struct resource r = {.kind = RESOURCE_SINK,
+                               .api = sink->api != NULL ? sink->api
+                                                        : API_ID_DEFAULT,
+                               .name = sink->name};
+
+    begin(sink->name, &object);
+    (void)print_settings(&settings_titled_sink, sink, &object);
+    return add(c, r, &object, why);
+}
+
 int plane_file_read(const struct settings *s,
                     struct catalog *ret,
                     struct why *why)
@@ -139,17 +154,7 @@ int plane_file_read(const struct settings *s,
         rc = add_namespace(s, &s->namespaces[i], ret, &object, why);
     }
     for (size_t i = 0; rc == 0 && i < s->sink_count; i++) {
-        const struct sink_options *sink = &s->sinks[i];
-
-        begin(sink->name, &object);
-        (void)print_settings(&settings_titled_sink, sink, &object);
-        rc = add(ret,
-                 (struct resource){.kind = RESOURCE_SINK,
-                                   .api = sink->api != NULL ? sink->api
-                                                            : API_ID_DEFAULT,
-                                   .name = sink->name},
-                 &object,
-                 why);
+        rc = plane_file_add_sink(&s->sinks[i], ret, why);
     }
     for (size_t i = 0; rc == 0 && i < s->function_count; i++) {
         const struct settings_function *f = &s->functions[i];

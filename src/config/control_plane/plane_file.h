@@ -14,6 +14,11 @@ int plane_file_read(const struct settings *s,
                     struct catalog *ret,
                     struct why *why);
 
+/* Put the resource that describes `sink`. RC_MALFORMED. */
+int plane_file_add_sink(const struct sink_options *sink,
+                        struct catalog *c,
+                        struct why *why);
+
 /* Do to the change's catalog what has been done to the file between `before`,
  * the members that it had (member.h), and `said`; append those that it has now.
  * What others have changed or taken over does not go with its section. */

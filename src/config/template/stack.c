@@ -148,6 +148,9 @@ static bool provide(struct stack *s, struct template_entry *e)
                              before.logical_id);
     }
     there = catalog_same(&s->change->catalog, &m.resource);
+    if (there == NULL && s->change->imports) {
+        there = catalog_same(&s->change->added, &m.resource);
+    }
     own = owned(s, &m.resource);
     known = member_find_id(s->before, e->id, &before);
     same = known && resource_compare(&before.resource, &m.resource) == 0;

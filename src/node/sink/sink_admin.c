@@ -148,8 +148,8 @@ static enum problem add(const struct sink_request *r)
 static enum problem remove_all(const struct sink_request *r)
 {
     static const char *const kinds[] = {SINK_RECORD_DEFINITION,
-                                        SINK_RECORD_CURSOR,
                                         SINK_RECORD_BEGIN,
+                                        SINK_RECORD_CURSOR,
                                         SINK_RECORD_PAUSED,
                                         SINK_RECORD_RESUME,
                                         SINK_RECORD_SKIP,
@@ -160,7 +160,7 @@ static enum problem remove_all(const struct sink_request *r)
         return PROBLEM_SINK_CONFLICT;
     }
     if (!has(r, SINK_RECORD_DEFINITION, "") &&
-        !has(r, SINK_RECORD_CURSOR, "")) {
+        !sink_record_placed(&r->record)) {
         return PROBLEM_SINK_UNKNOWN;
     }
     for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {

@@ -116,6 +116,12 @@ struct config_sink *sink_record_each(struct shard *shard,
     return NULL;
 }
 
+bool sink_record_placed(const struct sink_record *r)
+{
+    return sink_record_get(r, SINK_RECORD_BEGIN, "", NULL) != 0 ||
+           sink_record_get(r, SINK_RECORD_CURSOR, "", NULL) != 0;
+}
+
 bool sink_record_cursor(const struct sink_record *r, struct sink_cursor *ret)
 {
     CLEANUP(buffer_done) struct buffer begin = new_value();

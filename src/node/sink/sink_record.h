@@ -81,6 +81,9 @@ struct sink_cursor {
     struct vector at; /* all up to here is delivered, parked, or told lost */
 };
 
+/* Whether it has a begin/ or cursor/ key. Only a removal deletes those. */
+bool sink_record_placed(const struct sink_record *r);
+
 /* Where the sink is to go on. False: it has no place yet. */
 bool sink_record_cursor(const struct sink_record *r, struct sink_cursor *ret);
 void sink_record_put_cursor(const struct sink_record *r,

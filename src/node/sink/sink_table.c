@@ -234,9 +234,7 @@ static void tend(struct sinks *table, struct sink *s)
     bool wanted = tend_lease(s, s->defined && !shard->draining);
 
     if (s->work != NULL) {
-        bool removed =
-            !s->defined &&
-            sink_record_get(&s->record, SINK_RECORD_CURSOR, "", NULL) == 0;
+        bool removed = !s->defined && !sink_record_placed(&s->record);
 
         if (!wanted || !s->holds) {
             sink_work_stop(s->work, s->holds && !removed);
