@@ -134,6 +134,7 @@ UNIT_CLUSTER = \
 	%D%/unit/test_handshake \
 	%D%/unit/test_hub \
 	%D%/unit/test_hub_clock \
+	%D%/unit/test_hub_copies \
 	%D%/unit/test_inflight \
 	%D%/unit/test_issuer_set \
 	%D%/unit/test_link \
@@ -162,6 +163,7 @@ EXTRA_DIST += %D%/sim/faults %D%/sim/planted %D%/sim/seeds %D%/sim/swarm \
 tests_sim_weir_sim_SOURCES = %D%/sim/weir_sim.c \
 	%D%/sim/cluster_bridge.c %D%/sim/cluster_bridge.h \
 	%D%/sim/cluster_catalog.c %D%/sim/cluster_catalog.h \
+	%D%/sim/cluster_copies.c %D%/sim/cluster_copies.h \
 	%D%/sim/cluster_check.c %D%/sim/cluster_check.h \
 	%D%/sim/cluster_client.c %D%/sim/cluster_client.h \
 	%D%/sim/cluster_disk.c %D%/sim/cluster_disk.h \
@@ -383,6 +385,7 @@ E2E_TESTS = \
 	%D%/e2e/cluster_life.test \
 	%D%/e2e/cluster_order.test \
 	%D%/e2e/catalog_cluster.test \
+	%D%/e2e/change_copies.test \
 	%D%/e2e/provision.test \
 	%D%/e2e/weir_js.test \
 	%D%/e2e/amplify_faults.test \

@@ -31,6 +31,8 @@ struct hub_settings hub_settings_default(void)
         .connect_max_ms = 5000,
         .join_timeout_ms = 5000,
         .clock_apart_ms_max = UINT64_C(15) * 60 * 1000,
+        .copies = 2,
+        .copies_timeout_ms = 5000,
     };
 }
 
@@ -60,6 +62,7 @@ struct hub *hub_new(const struct hub_options *options, struct moment now)
     h->replication = replication_new(&h->options.replication);
     list_init(&h->links);
     list_init(&h->closing);
+    list_init(&h->changes);
     list_init(&h->events);
     buffer_init(&h->plain, GOSSIP_DATAGRAM_BYTES_MAX);
     buffer_init(&h->news, PEER_CONTROL_BYTES_MAX);
@@ -74,6 +77,7 @@ struct hub *hub_new(const struct hub_options *options, struct moment now)
 
 void hub_free(struct hub *h)
 {
+    const struct moment end_of_time = {.mono_ms = MOMENT_NEVER};
     struct hub_event event;
     struct list *node;
 
@@ -85,6 +89,8 @@ void hub_free(struct hub *h)
         hub_link_free(list_entry(node, struct hub_link, node));
     }
     while (hub_events_next(h, &event)) {
+    }
+    while (hub_copies_next(h, end_of_time, &(unsigned){0}) != NULL) {
     }
     replication_free(h->replication);
     membership_free(h->membership);
@@ -301,6 +307,7 @@ uint64_t hub_deadline_ms(const struct hub *h)
     due = due < h->replication_due_ms ? due : h->replication_due_ms;
     due = due < h->connect_due_ms ? due : h->connect_due_ms;
     due = smaller(due, replication_lease_deadline_ms(h->replication));
+    due = smaller(due, hub_copies_deadline_ms(h));
     if (!h->ready && h->now_ms < ready_by_ms(h)) {
         due = due < ready_by_ms(h) ? due : ready_by_ms(h);
     }

@@ -10,6 +10,7 @@
  *     hub_link_next_output()  bytes for a connection
  *     hub_link_next_close()   a connection to close
  *     hub_connect_next()      a member to connect to
+ *     hub_copies_next()       a registry change that can be acknowledged
  *     hub_next_order()        what the committer should know, which it must
  *     hub_next_state()        be told in this order and before output leaves
  * Then call with TICK at hub_deadline_ms(), if not earlier. No function here
@@ -45,6 +46,8 @@ struct hub_settings {
     uint64_t connect_max_ms;     /* to this, less up to a half by chance */
     uint64_t join_timeout_ms;    /* that who starts waits for the others */
     uint64_t clock_apart_ms_max; /* see hub_clock.h; 0: no limit */
+    unsigned copies;             /* that a registry change waits for, */
+    uint64_t copies_timeout_ms;  /* and for how long */
 };
 
 struct hub_settings hub_settings_default(void);
@@ -58,7 +61,8 @@ struct hub_options {
     struct bytes table; /* what hub_table() gave before; len 0: none */
     bool joins;         /* there will be seeds */
     const struct issuer_set *issuers; /* that we believe; copied */
-    /* Shared with the others; borrowed. A step is to follow their changes. */
+    /* Shared with the others; borrowed. A step is to follow their changes, and
+     * each registry_kept() of `registry`. */
     struct registry *registry;
     struct roster *roster;
     struct registry *resumes; /* NULL: resume state is not shared */
@@ -171,6 +175,19 @@ bool hub_next_state(struct hub *h, struct hub_state *ret);
 
 /* The same for commit_order(). */
 bool hub_next_order(struct hub *h, struct order_state *ret);
+
+/* Wait until `settings.copies` nodes have on disk what the registry holds now,
+ * which includes `change`. The caller has saved it on this node, and a step
+ * must follow. */
+void hub_copies_await(struct hub *h, struct moment now, void *change);
+
+/* The oldest such change if its wait is over, or NULL. `ret_copies` counts this
+ * node, and is too low if the time is up or no other linked peer can confirm.
+ */
+void *hub_copies_next(struct hub *h, struct moment now, unsigned *ret_copies);
+
+/* The node is stopping: shorten every wait. A step must follow. */
+void hub_copies_hurry(struct hub *h);
 
 /* Whether clients may be served: we have what the others had when their links
  * opened, and all who live are linked or join_timeout_ms have passed, since the

@@ -98,7 +98,8 @@ struct hub_link *hub_link_begin(struct hub *h,
                                .node = h->options.identity,
                                .run = h->options.run,
                                .wall_ms = now.wall_ms,
-                               .features = PEER_FEATURE_LEASES};
+                               .features =
+                                   PEER_FEATURE_LEASES | PEER_FEATURE_SYNC};
     uint8_t ephemeral[HANDSHAKE_EPHEMERAL_BYTES];
     struct hub_link *l;
 
@@ -230,6 +231,7 @@ static int take_hello(struct feed *f, const struct peer_hello *hello)
     l->member = hello->node;
     hub_version_note(h, l->member, true);
     l->run = hello->run;
+    l->sync.supported = (hello->features & PEER_FEATURE_SYNC) != 0;
     l->opened_ms = f->now.mono_ms;
     l->peer = replication_open(
         h->replication, f->now.mono_ms, l->link, hello, &l->told);
@@ -258,6 +260,10 @@ static int on_frame(void *context, const struct peer_frame *frame)
     if (frame->kind == PEER_REGISTRY) {
         return registry_hear(
             h->options.registry, &f->link->registry_held, frame->news);
+    }
+    if (frame->kind == PEER_SYNC || frame->kind == PEER_SYNCED) {
+        hub_copies_frame(h, f->link, frame);
+        return 0;
     }
     if (frame->kind == PEER_RESUMES && h->options.resumes != NULL) {
         return registry_hear(

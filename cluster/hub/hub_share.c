@@ -30,6 +30,7 @@ void hub_share_send(struct hub *h, struct hub_link *l)
         registry_news(h->options.registry, &l->registry_told, true, &h->news)) {
         send_news(h, l, PEER_REGISTRY);
     }
+    hub_copies_send(h, l);
     while (link_takes_news(l->link) &&
            roster_news(h->options.roster, l->member, &h->news)) {
         send_news(h, l, PEER_ROSTER);

@@ -14,6 +14,16 @@
 #define HUB_REPLICATION_TICK_MS 500
 #define HUB_LINK_ENDS_MAX 16
 
+/* A link's part in hub_copies.c. */
+struct hub_sync {
+    bool supported;     /* the peer responds to SYNC */
+    bool late;          /* a wait for it has timed out */
+    uint64_t requested; /* our edition in the last SYNC that we sent */
+    uint64_t confirmed; /* our edition that is on the peer's disk */
+    uint64_t owed;      /* the nonce of the peer's open SYNC; 0: none */
+    uint64_t owed_at;   /* our edition when that SYNC arrived */
+};
+
 struct hub_link {
     struct list node; /* in `links`, or in `closing` */
     void *socket;
@@ -28,6 +38,7 @@ struct hub_link {
     struct buffer registry_held; /* of the peer's: registry_hear() */
     uint64_t resumes_told;       /* the same two for the resume state */
     struct buffer resumes_held;
+    struct hub_sync sync;
     bool told_members; /* has said whom it knows */
     bool blocked;      /* until hub_link_writable() */
     bool ended;        /* it waits in `closing` */
@@ -58,6 +69,8 @@ struct hub {
     uint64_t incompatible[MEMBERSHIP_MEMBERS_MAX]; /* see hub_version.c */
     size_t incompatible_count;
     uint64_t replication_due_ms;
+    struct list changes;      /* that wait for copies, oldest first */
+    uint64_t awaited_edition; /* of the newest */
     struct list events;
     size_t event_count;
     struct buffer plain; /* a datagram that is not sealed */
@@ -105,6 +118,14 @@ void hub_link_free(struct hub_link *l);
 void hub_share_send(struct hub *h, struct hub_link *l);
 void hub_share_unlinked(struct hub *h, uint64_t now_ms, uint64_t node);
 void hub_share_member(struct hub *h, uint64_t now_ms, uint64_t node);
+
+/* hub_copies.c. hub_copies_send() must directly follow the link's registry
+ * updates; hub_copies_frame() takes SYNC and SYNCED. */
+void hub_copies_send(struct hub *h, struct hub_link *l);
+void hub_copies_frame(struct hub *h,
+                      struct hub_link *l,
+                      const struct peer_frame *frame);
+uint64_t hub_copies_deadline_ms(const struct hub *h);
 
 /* hub_clock.c: compare our clock with the others'. */
 void hub_clock_look(struct hub *h, struct moment now);

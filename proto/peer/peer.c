@@ -383,6 +383,8 @@ static const struct kind kinds[PEER_KIND_END] = {
     [PEER_ASK] = CONTROL(lease, lease),
     [PEER_GRANT] = CONTROL(lease, lease),
     [PEER_NOTED] = CONTROL(vector, vector),
+    [PEER_SYNC] = CONTROL(nonce, nonce),
+    [PEER_SYNCED] = CONTROL(nonce, nonce),
 };
 
 void peer_encode(const struct peer_frame *frame, struct buffer *out)

@@ -63,11 +63,14 @@ enum peer_kind {
     PEER_ASK = 19,      /* tell me what you have, and grant me a lease */
     PEER_GRANT = 20,    /* the response to ASK, after a HAVE */
     PEER_NOTED = 21,    /* I know that these events of yours exist */
+    PEER_SYNC = 22,     /* confirm when my REGISTRY frames are on your disk */
+    PEER_SYNCED = 23,   /* the response to SYNC, with its nonce */
     PEER_KIND_END,      /* not on the wire: behind the last */
 };
 
-/* In HELLO: the sender responds to ASK. */
+/* In HELLO: the sender responds to ASK, and to SYNC. */
 #define PEER_FEATURE_LEASES UINT64_C(1)
+#define PEER_FEATURE_SYNC UINT64_C(2)
 
 /* Who the sender is. Both vectors are without a floor (VECTOR_FLOOR), which is
  * each node's own. */
@@ -77,7 +80,7 @@ struct peer_hello {
     uint64_t node; /* its origin */
     uint64_t run;  /* random, new at each start */
     uint64_t wall_ms;
-    uint64_t features; /* PEER_FEATURE_LEASES, or 0 */
+    uint64_t features; /* the bits defined above */
     struct bytes name; /* UTF-8, for people; may be empty */
     size_t url_count;  /* where clients reach it */
     struct bytes urls[PEER_URLS_MAX];
@@ -150,7 +153,7 @@ struct peer_frame {
         struct bytes members;    /* opaque here */
         struct bytes news;       /* REGISTRY, ROSTER, RESUMES: opaque here */
         struct {
-            uint64_t nonce;   /* PING and PONG */
+            uint64_t nonce;   /* PING, PONG, SYNC and SYNCED */
             uint64_t wall_ms; /* PONG: the sender's clock */
         };
         uint32_t goodbye; /* enum peer_goodbye, or not known here */

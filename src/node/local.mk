@@ -157,8 +157,6 @@ libnode_a_SOURCES = \
 	%D%/http/history.h \
 	%D%/http/http_answer.c \
 	%D%/http/http_answer.h \
-	%D%/http/http_kept.c \
-	%D%/http/http_kept.h \
 	%D%/http/http_parser.c \
 	%D%/http/http_parser.h \
 	%D%/http/http_query.c \

@@ -11,7 +11,6 @@
 #include "base/check.h"
 #include "base/cleanup.h"
 #include "base/container/list.h"
-#include "cluster/shared/registry.h"
 #include "proto/appsync/channel_name.h"
 #include "proto/http/http_head.h"
 #include "proto/json/json.h"
@@ -131,7 +130,6 @@ static void take_step(struct stage *s, uint8_t kind, struct bytes text)
     if (kind == 'A' && !list_empty(&s->calls)) {
         answer(s, text);
     } else if (kind == 'T') {
-        registry_kept(s->w->registry, registry_edition(s->w->registry));
         shard_world_step(s->w, &(struct shard_input){.kind = SHARD_INPUT_TICK});
         shard_world_wait(s->w, text.len > 0 ? 16000 : 300);
     } else if (kind == 'X' && !s->drains) {

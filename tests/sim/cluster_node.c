@@ -312,6 +312,8 @@ void world_node_keep(struct world_node *n)
            registry_news(n->registry, &n->kept_edition, false, &news)) {
         buffer_append(&n->disk.registry, buffer_view(&news));
     }
+    n->has_news |= !registry_is_kept(n->registry, n->kept_edition);
+    registry_kept(n->registry, n->kept_edition);
 }
 
 /* A new disk knows that the sink is due all events that there ever were. */
@@ -338,6 +340,7 @@ static void begin_shared(struct world *w, struct world_node *n)
     n->resumes = registry_new(n->identity, guard);
     check(registry_merge(n->registry, buffer_view(kept)) == 0);
     n->kept_edition = registry_edition(n->registry);
+    registry_kept(n->registry, n->kept_edition);
     n->works_sinks = false;
     list_init(&n->calls);
 }
@@ -543,6 +546,18 @@ static void plan_tick(struct world *w, struct world_node *n)
     }
 }
 
+/* A change is the place for its number of copies (cluster_copies.h). */
+static void take_changes(struct world *w, struct world_node *n)
+{
+    unsigned *change;
+    unsigned copies;
+
+    while ((change = hub_copies_next(
+                n->hub, world_moment(w, n->index), &copies)) != NULL) {
+        *change = copies;
+    }
+}
+
 void world_node_settle(struct world *w, size_t node)
 {
     struct world_node *n = &w->nodes[node];
@@ -572,6 +587,7 @@ void world_node_settle(struct world *w, size_t node)
     }
     take_events(w, n);
     take_state(w, n);
+    take_changes(w, n);
     n->ready = hub_ready(n->hub, world_moment(w, node));
     hub_check(n->hub);
     save_table(n);

@@ -17,6 +17,7 @@
 #include "tests/sim/cluster_bridge.h"
 #include "tests/sim/cluster_catalog.h"
 #include "tests/sim/cluster_client.h"
+#include "tests/sim/cluster_copies.h"
 #include "tests/sim/cluster_faults.h"
 #include "tests/sim/cluster_resume.h"
 
@@ -55,6 +56,7 @@ struct sim {
     struct faults faults;
     struct sim_bridge bridge;
     struct sim_catalog catalog;
+    struct sim_copies copies;
     struct sim_resume resume;
     uint64_t publish_permille;     /* a step and node */
     char (*story)[SIM_LINE_BYTES]; /* a ring */
@@ -176,6 +178,9 @@ static void step(struct sim *sim)
     world_run(&sim->world, sim->world.now_ms + SIM_STEP_MS);
     clients_step(&sim->clients);
     sim_catalog_step(&sim->catalog);
+    if (sim->catalog.on) {
+        sim_copies_step(&sim->copies, sim->catalog.calm);
+    }
     bridge_step(&sim->bridge);
     sim_resume_step(&sim->resume);
 }
@@ -294,6 +299,8 @@ static void leave_out(struct sim *sim, uint64_t kinds)
                      &sim->check,
                      sim->seed,
                      sim->seed % 5 == 1 && (kinds >> FAULTS_CATALOG & 1) == 0);
+    sim->copies =
+        (struct sim_copies){.check = &sim->check, .random = sim->seed};
     sim_resume_init(&sim->resume,
                     &sim->clients,
                     sim->seed,
@@ -417,6 +424,9 @@ static int run_one(uint64_t seed, const struct options *options)
            sim->bridge.repeated,
            sim->bridge.gap_count / 2);
     printf("# %zu changes of stacks\n", sim->catalog.change_count);
+    printf("# %zu changes waited for copies, %zu got them\n",
+           sim->copies.made_count,
+           sim->copies.full_count);
     printf("# %zu resumes by id, %zu events again\n",
            sim->resume.resumed,
            sim->resume.repeated);

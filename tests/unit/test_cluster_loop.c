@@ -130,7 +130,7 @@ static void await(struct node *n, enum mail_kind kind)
 
 static void node_done(struct node *n)
 {
-    cluster_loop_leave(n->cluster, 0);
+    cluster_loop_post(n->cluster, (struct mail){.kind = MAIL_LEAVE});
     await(n, MAIL_STOPPED);
     log_thread_stop(n->log_thread);
     cluster_loop_free(n->cluster);

@@ -60,6 +60,17 @@ static void complain(const struct endpoint_request *r,
     }
 }
 
+/* A change that has fewer copies than it should has still succeeded. */
+static void warn(const struct endpoint_request *r, struct bytes body)
+{
+    AUTO_FREE char *warning =
+        json_value_string(json_value_find(body, "warning"));
+
+    if (warning != NULL && r->who != NULL) {
+        say_line(r->who, "warning: %s", warning);
+    }
+}
+
 static void on_answer(void *context, int status, struct bytes body)
 {
     struct endpoint_request *r = context;
@@ -67,6 +78,7 @@ static void on_answer(void *context, int status, struct bytes body)
     r->status = status == 200 ? 0 : 1;
     if (status == 200) {
         buffer_append(r->answer, body);
+        warn(r, body);
     } else if (r->who != NULL) {
         complain(r, status, body);
     }

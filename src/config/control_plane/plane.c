@@ -447,6 +447,7 @@ static void answer(void *context, struct call *call)
                        CHANGE_BAD,
                        "the query or the response is too large"))) {
         call->status = 200;
+        call->read_only = !kept;
         if (kept) {
             keep(&w, bytes_of(NULL, 0), false);
             tell_without_host(&w.change);

@@ -346,7 +346,9 @@ static const struct settings_entry node_entries[] = {
     NUMBER("cluster.copies", cluster.copies, "2", 1, EVENT_COPIES_MAX,
            "Number of nodes that must have an event on disk before it is "
            "acknowledged and delivered; the event survives the loss of all but "
-           "one. Publishes are refused while fewer nodes are reachable."),
+           "one. Publishes are refused while fewer nodes are reachable. "
+           "Configuration changes and revocations wait for as many copies, but "
+           "succeed with a warning when there are fewer."),
     DURATION("cluster.clock_difference_max", cluster.clock_apart_ms_max,
              "15min", 0, 3650 * DAY,
              "Maximum clock difference from the other nodes. Beyond it, this "
@@ -359,7 +361,8 @@ static const struct settings_entry node_entries[] = {
     DURATION("cluster.quorum_timeout", server.log_thread.quorum_timeout_ms,
              "5s", 10, 10 * MINUTE,
              "How long a publish waits for its copies before its outcome is "
-             "reported as unknown."),
+             "reported as unknown. A configuration change waits as long, up to "
+             "8 seconds."),
 };
 #undef OWNER
 

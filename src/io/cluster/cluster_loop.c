@@ -149,20 +149,6 @@ static void take_event(struct cluster_loop *c, const struct hub_event *event)
     }
 }
 
-static void send_output(struct cluster_loop *c)
-{
-    struct hub_link *link;
-    struct bytes bytes;
-    void *socket;
-
-    while (hub_link_next_output(c->inlet.hub, &link, &socket, &bytes)) {
-        hub_link_sent(c->inlet.hub, link, cluster_socket_send(socket, bytes));
-    }
-    while (hub_link_next_close(c->inlet.hub, &socket)) {
-        cluster_socket_close(socket);
-    }
-}
-
 static void tell_state(struct cluster_loop *c)
 {
     const struct cluster_options *o = &c->options;
@@ -191,16 +177,6 @@ static void tell_state(struct cluster_loop *c)
     }
 }
 
-static void connect_members(struct cluster_loop *c)
-{
-    struct gossip_address address;
-    uint64_t node;
-
-    while (hub_connect_next(c->inlet.hub, &node, &address)) {
-        cluster_socket_connect(&c->sockets, node, &address);
-    }
-}
-
 static void follow_issuers(struct cluster_loop *c)
 {
     const struct cluster_options *o = &c->options;
@@ -226,6 +202,8 @@ static void step(void *context, struct hub_input *in)
 {
     struct cluster_loop *c = context;
     struct hub_event event;
+    unsigned copies;
+    void *change;
 
     check(!c->stepping);
     c->stepping = true;
@@ -237,8 +215,11 @@ static void step(void *context, struct hub_input *in)
         take_event(c, &event);
     }
     cluster_gossip_send(&c->gossip);
-    send_output(c);
-    connect_members(c);
+    cluster_socket_flush(&c->sockets);
+    while ((change = hub_copies_next(c->inlet.hub, clock_now(), &copies)) !=
+           NULL) {
+        c->options.on_copies(c->options.context, change, copies);
+    }
     cluster_table_save(&c->table, c->inlet.hub);
     set_hub_timer(c);
     c->stepping = false;
@@ -303,6 +284,12 @@ static void on_mail(void *context)
             forget(c, mail[i].number);
         } else if (mail[i].kind == MAIL_NAMED) {
             name_issuers(c, mail[i].content);
+        } else if (mail[i].kind == MAIL_CHANGE) {
+            hub_copies_await(c->inlet.hub, clock_now(), mail[i].content);
+            cluster_loop_wake(c);
+        } else if (mail[i].kind == MAIL_HURRY) {
+            hub_copies_hurry(c->inlet.hub);
+            cluster_loop_wake(c);
         } else {
             check(mail[i].kind == MAIL_LEAVE);
             leave(c, mail[i].number);
@@ -368,10 +355,8 @@ enum problem cluster_loop_forget(struct cluster_loop *c, uint64_t node)
     return problem;
 }
 
-void cluster_loop_leave(struct cluster_loop *c, uint64_t timeout_ms)
+void cluster_loop_post(struct cluster_loop *c, struct mail mail)
 {
-    const struct mail mail = {.kind = MAIL_LEAVE, .number = timeout_ms};
-
     mailbox_post(&c->mailbox, &mail, 1);
 }
 

@@ -41,6 +41,8 @@ struct cluster_options {
 
     /* From the thread: others are believed than before. */
     void (*on_issuers)(void *context, const struct issuer_set *issuers);
+    /* From the thread: the wait of a MAIL_CHANGE is over. */
+    void (*on_copies)(void *context, void *change, unsigned copies);
     void *context;
 };
 
@@ -54,15 +56,18 @@ int cluster_loop_open(const struct cluster_options *options,
 /* Start the thread. */
 void cluster_loop_start(struct cluster_loop *c);
 
-/* From any thread: the log has grown (log_thread_on_append()), or there is news
- * in the registry or the roster. */
+/* From any thread: the log has grown (log_thread_on_append()), there is news
+ * in the registry or the roster, or the registry has been saved. */
 void cluster_loop_wake(void *cluster_loop);
 
-/* From any thread: hand on what we have and say goodbye, within a time, then
- * end; MAIL_STOPPED follows. */
-void cluster_loop_leave(struct cluster_loop *c, uint64_t timeout_ms);
+/* From any thread:
+ *     MAIL_CHANGE  hub_copies_await(); on_copies() follows
+ *     MAIL_HURRY   hub_copies_hurry()
+ *     MAIL_LEAVE   hand on what we have and say goodbye, within a time, then
+ *                  end; MAIL_STOPPED follows */
+void cluster_loop_post(struct cluster_loop *c, struct mail mail);
 
-/* From any thread, before cluster_loop_leave(): the configuration names these
+/* From any thread, before MAIL_LEAVE: the configuration names these
  * issuers now, see cluster_issuers_name(). */
 void cluster_loop_name_issuers(struct cluster_loop *c, struct bytes named);
 

@@ -42,7 +42,7 @@ static void on_closed(struct stream *s)
     free(socket_of(s));
 }
 
-void cluster_socket_close(void *socket)
+static void close_socket(void *socket)
 {
     struct cluster_socket *s = socket;
 
@@ -96,7 +96,7 @@ static void begin_link(struct cluster_socket *s, enum hub_input_kind kind)
     cluster_inlet_step(s->all->inlet, &in);
     s->link = in.link;
     if (s->link == NULL) {
-        cluster_socket_close(s);
+        close_socket(s);
     }
 }
 
@@ -131,7 +131,7 @@ static void end(struct cluster_socket *s)
         in.kind = HUB_INPUT_REFUSED;
         in.node = s->member;
     }
-    cluster_socket_close(s);
+    close_socket(s);
     step(all, in);
 }
 
@@ -208,16 +208,16 @@ void cluster_socket_accept(struct cluster_sockets *all, int fd)
 
     s->streaming = stream_accept(&s->stream, all->timer.loop, fd, &events);
     if (!s->streaming) {
-        cluster_socket_close(s);
+        close_socket(s);
         return;
     }
     begin_link(s, HUB_INPUT_ACCEPTED);
     stream_read(&s->stream, true);
 }
 
-void cluster_socket_connect(struct cluster_sockets *all,
-                            uint64_t node,
-                            const struct gossip_address *address)
+static void connect_member(struct cluster_sockets *all,
+                           uint64_t node,
+                           const struct gossip_address *address)
 {
     struct cluster_socket *s = new_socket(all);
     struct sockaddr_storage to;
@@ -235,7 +235,7 @@ void cluster_socket_connect(struct cluster_sockets *all,
     schedule(all, in_ms);
 }
 
-size_t cluster_socket_send(void *socket, struct bytes bytes)
+static size_t send_bytes(void *socket, struct bytes bytes)
 {
     struct cluster_socket *s = socket;
 
@@ -253,7 +253,27 @@ void cluster_socket_end(struct cluster_sockets *all)
 {
     list_each_safe(node, &all->list)
     {
-        cluster_socket_close(list_entry(node, struct cluster_socket, node));
+        close_socket(list_entry(node, struct cluster_socket, node));
     }
     uv_close((uv_handle_t *)&all->timer, NULL);
+}
+
+void cluster_socket_flush(struct cluster_sockets *all)
+{
+    struct hub *hub = all->inlet->hub;
+    struct gossip_address address;
+    struct hub_link *link;
+    struct bytes bytes;
+    uint64_t node;
+    void *socket;
+
+    while (hub_link_next_output(hub, &link, &socket, &bytes)) {
+        hub_link_sent(hub, link, send_bytes(socket, bytes));
+    }
+    while (hub_link_next_close(hub, &socket)) {
+        close_socket(socket);
+    }
+    while (hub_connect_next(hub, &node, &address)) {
+        connect_member(all, node, &address);
+    }
 }

@@ -32,15 +32,8 @@ void cluster_socket_end(struct cluster_sockets *all);
 /* Somebody connected to us: takes the descriptor over. */
 void cluster_socket_accept(struct cluster_sockets *all, int fd);
 
-/* As hub_connect_next() wants it: CONNECTED or REFUSED follows, from the loop.
- */
-void cluster_socket_connect(struct cluster_sockets *all,
-                            uint64_t node,
-                            const struct gossip_address *address);
-
-/* What the hub has for a `socket` that it was given. How many bytes were taken;
- * with fewer than all, the hub is told when there is room again. */
-size_t cluster_socket_send(void *socket, struct bytes bytes);
-void cluster_socket_close(void *socket);
+/* Send, close and connect as the hub asks. CONNECTED or REFUSED follows from
+ * the loop. */
+void cluster_socket_flush(struct cluster_sockets *all);
 
 #endif

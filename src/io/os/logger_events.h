@@ -83,6 +83,12 @@
       "cluster.events",                                                        \
       "A record from another node was corrupt and is requested again. If "     \
       "this repeats, check that node's memory and disk.")                      \
+    X(CLUSTER_FEWER_COPIES,                                                    \
+      WARN,                                                                    \
+      "cluster.fewer_copies",                                                  \
+      "A change to the catalog, a sink or a revocation was applied, but "      \
+      "fewer than cluster.copies nodes confirmed that it is on their disks. "  \
+      "The other nodes copy it when they can.")                                \
     X(CLUSTER_FORKED,                                                          \
       ERROR,                                                                   \
       "cluster.forked",                                                        \

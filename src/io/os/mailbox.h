@@ -31,6 +31,8 @@ enum mail_kind {
     MAIL_SHOWN,     /* the answer to log_inbox_flush() */
     MAIL_FORGET,    /* a member: number, its identity */
     MAIL_NAMED,     /* the configuration names these issuers: struct buffer */
+    MAIL_CHANGE,    /* a struct call that is to wait for copies */
+    MAIL_HURRY,     /* the node is stopping: shorten those waits */
     MAIL_LEAVE,     /* number: within so many ms */
 
     /* For the server's, beside MAIL_ALIVE and the control plane's calls. */

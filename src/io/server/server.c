@@ -87,6 +87,10 @@ static void begin_stop(struct server *server)
                                    options->limits.close_timeout_ms +
                                    LEAVE_TIMEOUT_MS + STOP_SPARE_MS);
     server_shards_tell(&server->shards, MAIL_DRAIN);
+    if (server->threads.cluster != NULL) {
+        cluster_loop_post(server->threads.cluster,
+                          (struct mail){.kind = MAIL_HURRY});
+    }
 }
 
 static void print_address(const struct address *address,
@@ -167,7 +171,10 @@ static void take_stopped(struct server *server, const void *who)
         return;
     }
     if (who != cluster && cluster != NULL) {
-        cluster_loop_leave(cluster, server->rc == 0 ? LEAVE_TIMEOUT_MS : 0);
+        cluster_loop_post(
+            cluster,
+            (struct mail){.kind = MAIL_LEAVE,
+                          .number = server->rc == 0 ? LEAVE_TIMEOUT_MS : 0});
         return;
     }
     close_handles(server);

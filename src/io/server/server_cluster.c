@@ -6,10 +6,15 @@
 #include "base/address.h"
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/larger.h"
+#include "src/io/os/logger.h"
 #include "src/io/server/server.h"
 
 #include <stdio.h>
 #include <stdlib.h>
+
+/* Commands wait ten seconds for the response to a change. */
+#define COPIES_TIMEOUT_MS_MAX 8000
 
 /* Every shard gets a copy. */
 static void tell_issuers(const struct server_threads *threads,
@@ -29,6 +34,24 @@ static void tell_issuers(const struct server_threads *threads,
 static void on_issuers(void *context, const struct issuer_set *issuers)
 {
     tell_issuers(context, issuers);
+}
+
+/* From the cluster's thread. */
+static void on_copies(void *context, void *change, unsigned copies)
+{
+    const struct server_threads *threads = context;
+    struct call *call = change;
+
+    call->copies = copies;
+    if (copies < call->copies_required) {
+        logger_line(LOGGER_CLUSTER_FEWER_COPIES,
+                    "copies=%u required=%u",
+                    copies,
+                    call->copies_required);
+    }
+    mailbox_post(threads->shards->mailboxes[call->shard],
+                 &(struct mail){.kind = MAIL_CALL, .content = call},
+                 1);
 }
 
 static void add_url(const char *scheme, const struct address *at, char *urls)
@@ -164,9 +187,13 @@ int server_cluster_open(struct server_threads *threads,
         .server = threads->server,
         .issuers = &common->issuers,
         .on_issuers = on_issuers,
+        .on_copies = on_copies,
         .context = threads,
     };
     options.settings.clock_apart_ms_max = cluster->clock_apart_ms_max;
+    options.settings.copies = cluster->copies;
+    options.settings.copies_timeout_ms = smaller(
+        common->options->log_thread.quorum_timeout_ms, COPIES_TIMEOUT_MS_MAX);
     if (options.urls == NULL) {
         make_reached_urls(ports, cluster, urls);
         options.urls = urls;

@@ -4,11 +4,11 @@
 #include "src/io/server/server_control.h"
 
 #include "base/cleanup.h"
-#include "cluster/shared/registry.h"
 #include "proto/appsync/answer.h"
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
 #include "src/io/server/server_tls.h"
+#include "src/node/api/control_api.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -133,31 +133,37 @@ static void answer_reload(struct server_control *c, struct call *call)
     buffer_text(&call->answer, "]}");
 }
 
+/* A request that changes nothing may repeat one that lacks copies, so it waits
+ * for the whole registry too. */
 void server_control_answer(struct server_control *c, struct call *call)
 {
     struct server_common *common = c->threads->common;
+    const struct server_cluster *cluster = common->options->cluster;
     const struct server_plane *plane = &common->options->plane;
-    struct registry *registry = common->shared.registry;
-    uint64_t edition;
+    struct mail mail = {.kind = MAIL_CALL, .content = call};
+    bool saved;
 
-    if (strcmp(call->method, "POST") == 0 &&
-        strcmp(call->path, "/control/reload") == 0) {
+    if (call->path == NULL) {
+        call->status = 200; /* the shard has made the change */
+    } else if (strcmp(call->method, "POST") == 0 &&
+               strcmp(call->path, "/control/reload") == 0) {
         answer_reload(c, call);
     } else {
         plane->answer(plane->context, call);
     }
-    edition = registry_edition(registry);
-    server_shared_save(&common->shared);
+    call->read_only |= call->status != 200;
+    saved = call->read_only || server_shared_save_now(&common->shared);
     server_control_follow(c);
-    if (call->status == 200 && strcmp(call->method, "GET") != 0 &&
-        !registry_is_kept(registry, edition)) {
-        refuse(call,
-               500,
-               "InternalFailureException",
-               "The change is applied but not yet saved to this node's disk: "
-               "see the node's log");
+    if (!saved) {
+        refuse(call, 500, "InternalFailureException", CONTROL_API_NOT_SAVED);
+    } else if (!call->read_only) {
+        call->copies = 1;
+        call->copies_required = cluster != NULL ? cluster->copies : 1;
     }
-    mailbox_post(c->threads->shards->mailboxes[call->shard],
-                 &(struct mail){.kind = MAIL_CALL, .content = call},
-                 1);
+    if (call->copies < call->copies_required) {
+        mail.kind = MAIL_CHANGE;
+        cluster_loop_post(c->threads->cluster, mail);
+    } else {
+        mailbox_post(c->threads->shards->mailboxes[call->shard], &mail, 1);
+    }
 }

@@ -29,8 +29,9 @@ void server_control_follow(const struct server_control *c);
  * limits and queue bounds are taken over, and nothing else. */
 void server_control_reload(struct server_control *c);
 
-/* Answer a call for the control plane (control_api.h): once what it has changed
- * is on disk, and behind the rules that follow from it. */
+/* Answer a call for the control plane (control_api.h): behind the rules that
+ * follow from it, and once what it has changed is on disk. The cluster's thread
+ * waits for the other copies and then responds. */
 void server_control_answer(struct server_control *c, struct call *call);
 
 #endif

@@ -173,7 +173,21 @@ static void save(struct registry_file *file,
 
 void server_shared_save(struct server_shared *s)
 {
+    uint64_t before = s->file.edition;
+
     atomic_store(&s->told, false);
     save(&s->file, &s->again, LOGGER_FLOOD_REGISTRY);
+    if (s->file.edition != before && s->cluster != NULL) {
+        cluster_loop_wake(s->cluster); /* a peer may await the confirmation */
+    }
     save(&s->resumes_file, &s->resumes_again, LOGGER_FLOOD_RESUME_FILE);
+}
+
+bool server_shared_save_now(struct server_shared *s)
+{
+    uint64_t edition = registry_edition(s->registry);
+
+    (void)uv_timer_stop(&s->again);
+    server_shared_save(s);
+    return registry_is_kept(s->registry, edition);
 }

@@ -54,4 +54,8 @@ void server_shared_unwatch(struct server_shared *s);
 /* What fails is logged, and tried again. */
 void server_shared_save(struct server_shared *s);
 
+/* The same without the pause after a failure. Returns whether the registry, as
+ * it was at the call, is on disk. */
+bool server_shared_save_now(struct server_shared *s);
+
 #endif

@@ -397,6 +397,8 @@ static void take_mail(struct shard_loop *loop, const struct mail *mail)
         break;
     case MAIL_STOPPED:
     case MAIL_SHOWN:
+    case MAIL_CHANGE:
+    case MAIL_HURRY:
     case MAIL_READY:
     case MAIL_DUPLICATE:
     case MAIL_COMMITTED:

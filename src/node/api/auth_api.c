@@ -12,6 +12,7 @@
 #include "proto/json/json.h"
 #include "proto/json/json_value.h"
 #include "proto/key/rights.h"
+#include "src/node/api/control_api.h"
 #include "src/node/auth/revocation.h"
 #include "src/node/client/audit.h"
 #include "src/node/client/authorize.h"
@@ -20,7 +21,6 @@
 #include "src/node/common/metrics.h"
 #include "src/node/config/shard_options.h"
 #include "src/node/http/http_answer.h"
-#include "src/node/http/http_kept.h"
 #include "src/node/http/http_query.h"
 
 #include <inttypes.h>
@@ -86,6 +86,9 @@ enum problem auth_api_revoke(struct client *client,
     struct revocation r;
     bool undo;
 
+    if (control_api_is_full(client)) {
+        return PROBLEM_BUSY;
+    }
     if (!read_request(http_request_body(client->request), now, &r, &undo)) {
         return PROBLEM_REVOCATION_MALFORMED;
     }
@@ -107,7 +110,7 @@ enum problem auth_api_revoke(struct client *client,
                               .target = r.id});
     buffer_clear(&shard->text);
     print(&r, &shard->text);
-    http_kept_answer(client, now, buffer_view(&shard->text));
+    control_api_acknowledge(client, buffer_view(&shard->text));
     return PROBLEM_NONE;
 }
 

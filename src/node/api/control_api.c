@@ -3,18 +3,27 @@
 #include "src/node/api/control_api.h"
 
 #include "base/alloc.h"
+#include "base/cleanup.h"
 #include "base/texts.h"
 #include "proto/appsync/answer.h"
 #include "proto/http/http_reply.h"
 #include "proto/http/http_request.h"
+#include "proto/json/json_edit.h"
 #include "src/node/client/audit.h"
 #include "src/node/client/client.h"
 #include "src/node/client/errand.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/common/call.h"
 #include "src/node/http/http_answer.h"
+#include "src/node/http/http_parser.h"
 
-#define CALLS_MAX 64 /* of a shard, at once */
+#include <stdio.h>
+
+/* Of a shard, at once. Other calls must not keep a revocation out. */
+#define CALLS_MAX 64
+#define CHANGES_MAX 4096
+
+#define WARNING_BYTES_MAX 256
 
 /* While its client waits. */
 struct control_errand {
@@ -23,7 +32,7 @@ struct control_errand {
 
     /* For the audit log. */
     struct grant who; /* its mode and id */
-    char *target;
+    char *target;     /* NULL: the caller has written the entry */
 };
 
 enum problem control_api_arrive(struct client *client)
@@ -53,7 +62,8 @@ static void end(struct client *c, bool answered)
     struct control_errand *e = errand_of(c);
     const char *method = e->call->method;
 
-    if (strcmp(method, "GET") != 0 && (!answered || e->call->status == 200)) {
+    if (e->target != NULL && strcmp(method, "GET") != 0 &&
+        (!answered || e->call->status == 200)) {
         audit(
             c,
             &(struct audit_entry){
@@ -78,8 +88,30 @@ static void forsake(struct client *client)
     end(client, false);
 }
 
+/* Add members to the JSON object in `body`. AWS SDKs skip them. */
+static void add_warning(struct buffer *body, const struct call *call)
+{
+    char warning[WARNING_BYTES_MAX];
+
+    (void)snprintf(
+        warning,
+        sizeof(warning),
+        "the change is applied, but has fewer copies than cluster.copies: "
+        "%u of %u nodes confirmed that it is on disk",
+        call->copies,
+        call->copies_required);
+    body->len--;
+    json_edit_text(body, "warning", warning);
+    json_edit_number(body, "copies", call->copies);
+    json_edit_number(body, "copiesRequired", call->copies_required);
+    buffer_u8(body, '}');
+}
+
 static void answer(struct client *c, const struct call *call)
 {
+    CLEANUP(buffer_wipe)
+    struct buffer warned = {.cap = call->answer.len + 2 * WARNING_BYTES_MAX};
+    struct bytes body = buffer_view(&call->answer);
     struct moment now = c->shard->now;
     struct buffer *out =
         http_answer_begin(c, now, call->status, HTTP_ANSWER_CACHE_NOT);
@@ -88,19 +120,52 @@ static void answer(struct client *c, const struct call *call)
     if (call->failure[0] != '\0') {
         http_reply_field(out, "x-amzn-errortype", bytes_text(call->failure));
     }
-    http_answer_end(c, now, buffer_view(&call->answer));
-    client_resume(c);
+    if (call->copies_required > 0) {
+        buffer_printf(out,
+                      "weir-copies: %u\r\nweir-copies-required: %u\r\n",
+                      call->copies,
+                      call->copies_required);
+    }
+    if (call->copies < call->copies_required &&
+        bytes_ends_with(body, bytes_text("}"))) {
+        buffer_append(&warned, body);
+        add_warning(&warned, call);
+        body = buffer_view(&warned);
+    }
+    http_answer_end(c, now, body);
 }
 
 static void on_answer(void *client, const struct call *call)
 {
+    static const struct problem_words not_saved = {.message =
+                                                       CONTROL_API_NOT_SAVED};
     struct client *c = client;
 
     c->shard->control_calls--;
     end(c, true);
-    if (c->state == CLIENT_HTTP_WAITING) {
+    if (c->state != CLIENT_HTTP_WAITING) {
+        return;
+    }
+    if (call->path == NULL && call->status != 200) {
+        http_answer_problem(
+            c, c->shard->now, PROBLEM_STORAGE, &not_saved, NULL);
+    } else {
         answer(c, call);
     }
+    if (c->state == CLIENT_HTTP_IDLE && c->in.len == 0) {
+        http_parser_return(c);
+    }
+    client_resume(c);
+}
+
+static struct control_errand *begin(struct client *client)
+{
+    struct control_errand *e = errand_begin(client, sizeof(*e), forsake);
+
+    client->shard->control_calls++;
+    e->call = call_new(&client->shard->calls, NULL, on_answer, client);
+    buffer_init(&e->call->answer, ANSWER_CONTROL_BYTES_MAX);
+    return e;
 }
 
 enum problem control_api(struct client *client,
@@ -116,22 +181,31 @@ enum problem control_api(struct client *client,
     if (http_request_body(request).len > CALL_BODY_BYTES_MAX) {
         return PROBLEM_BODY_TOO_LARGE;
     }
-    if (shard->control_calls == CALLS_MAX || shard->draining) {
+    if (shard->control_calls >= CALLS_MAX || shard->draining) {
         return PROBLEM_BUSY;
     }
-    shard->control_calls++;
-    e = errand_begin(client, sizeof(*e), forsake);
+    e = begin(client);
     e->who.terms.mode = grant->terms.mode;
     memcpy(e->who.id, grant->id, sizeof(e->who.id));
     e->target = audit_path(client);
-    e->call = call = call_new(&shard->calls, NULL, on_answer, client);
+    call = e->call;
     call->method = alloc_text(http_request_method_name(request));
     call->path = texts_string(http_request_path(request));
     buffer_append(&call->fields, http_request_query(request));
     buffer_u8(&call->fields, '\n');
     buffer_append(&call->fields, http_request_field(request, "host"));
     buffer_append(&call->body, http_request_body(request));
-    buffer_init(&call->answer, ANSWER_CONTROL_BYTES_MAX);
     http_answer_later(client);
     return PROBLEM_NONE;
+}
+
+bool control_api_is_full(const struct client *client)
+{
+    return client->shard->control_calls >= CHANGES_MAX;
+}
+
+void control_api_acknowledge(struct client *client, struct bytes json)
+{
+    buffer_append(&begin(client)->call->answer, json);
+    http_answer_later(client);
 }

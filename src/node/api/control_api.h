@@ -6,12 +6,20 @@
  *     method, path, body   as they came
  *     fields               the query, a line break, and Host
  *
- * The answer's `failure` is the type of its error, or "". */
+ * The answer's `failure` is the type of its error, or "".
+ *
+ * A shard changes sinks and revocations itself. A call without a path then
+ * waits for the disks, so every change is acknowledged in the same way. */
 #ifndef NODE_API_CONTROL_API_H
 #define NODE_API_CONTROL_API_H
 
+#include "base/bytes.h"
 #include "base/moment.h"
 #include "proto/appsync/problem.h"
+
+#define CONTROL_API_NOT_SAVED                                               \
+    "The change is applied but not yet saved to this node's disk: see the " \
+    "node's log"
 
 struct client;
 struct grant;
@@ -22,5 +30,12 @@ enum problem control_api_arrive(struct client *client);
 enum problem control_api(struct client *client,
                          struct moment now,
                          const struct grant *grant);
+
+/* Whether too many changes wait already. Ask before making another. */
+bool control_api_is_full(const struct client *client);
+
+/* The request has changed the registry: respond with `json`, which is copied,
+ * once the change has its copies. */
+void control_api_acknowledge(struct client *client, struct bytes json);
 
 #endif

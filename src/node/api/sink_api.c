@@ -5,12 +5,12 @@
 #include "base/cleanup.h"
 #include "proto/http/http_request.h"
 #include "proto/json/json_value.h"
+#include "src/node/api/control_api.h"
 #include "src/node/api/sink_test_api.h"
 #include "src/node/client/audit.h"
 #include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/http/http_answer.h"
-#include "src/node/http/http_kept.h"
 #include "src/node/sink/sink_admin.h"
 #include "src/node/sink/sink_status.h"
 
@@ -42,6 +42,9 @@ enum problem sink_api_act(struct client *client,
     enum problem problem;
     bool changed = false;
 
+    if (control_api_is_full(client)) {
+        return PROBLEM_BUSY;
+    }
     if (action != NULL && strcmp(action, "test") == 0 && json_valid(body)) {
         problem = sink_test_api(client, name);
         if (problem == PROBLEM_NONE) {
@@ -56,7 +59,7 @@ enum problem sink_api_act(struct client *client,
             client, now, problem, &words, buffer_view(&shard->text));
     } else {
         audit(client, &entry);
-        http_kept_answer(client, now, buffer_view(&shard->text));
+        control_api_acknowledge(client, buffer_view(&shard->text));
     }
     return PROBLEM_NONE;
 }

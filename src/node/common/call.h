@@ -47,6 +47,11 @@ struct call {
     struct buffer answer_fields; /* lines as they came */
     struct buffer answer;
 
+    /* For the control plane. */
+    bool read_only;           /* a GET, a plan or a refused request */
+    unsigned copies;          /* nodes that have the change on disk */
+    unsigned copies_required; /* 0: there is no change */
+
     /* The world's own. */
     struct list node;
     uint64_t deadline_ms;
