@@ -1,8 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What was begun with a key ends with the key, and not before. */
 #include "base/container/list.h"
+#include "base/splitmix.h"
 #include "src/node/auth/grant.h"
 #include "src/node/auth/lease.h"
+#include "src/node/auth/revocation.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/subscription.h"
 #include "tests/lib/shard_world.h"
@@ -80,6 +82,84 @@ TAP_CASE(a_key_without_an_end_never_ends)
                                &problem) == NULL);
     lease_release(&t, &h);
     lease_release(&t, &h);
+    lease_table_done(&t);
+}
+
+struct inquiry {
+    uint64_t name;
+    size_t asked;
+};
+
+static enum problem has_name(void *context, const struct grant_terms *terms)
+{
+    struct inquiry *q = context;
+
+    q->asked++;
+    for (int i = 0; i < GRANT_NAME_COUNT; i++) {
+        if (terms->names[i] == q->name) {
+            return PROBLEM_REVOKED;
+        }
+    }
+    return PROBLEM_NONE;
+}
+
+/* Review by name: exactly the holders of that name end, and only their leases
+ * are read, since the names here differ in their low bits. */
+static void revoke_name(struct lease_table *t,
+                        struct lease_holder *holders,
+                        size_t count,
+                        uint64_t name)
+{
+    struct inquiry all = {name, 0};
+    struct inquiry q = {name, 0};
+    enum lease_kind kind;
+    enum problem problem;
+    struct lease_holder *h;
+    size_t named = 0;
+
+    for (size_t n = 0; n < count; n++) {
+        named += holders[n].lease != NULL &&
+                 has_name(&all, lease_terms(&holders[n])) != PROBLEM_NONE;
+    }
+    lease_review(t, name, has_name, &q);
+    tap_check(q.asked <= named);
+    while ((h = lease_take_ended(t, at(1), &kind, &problem)) != NULL) {
+        tap_equal(kind, (h - holders) % LEASE_KIND_COUNT);
+        tap_equal(problem, PROBLEM_REVOKED);
+        named--;
+    }
+    tap_equal(named, 0);
+}
+
+TAP_CASE(a_review_by_name_reads_and_ends_only_the_leases_with_that_name)
+{
+    enum { HOLDERS = 400, NAMES = 20 };
+    struct lease_holder holders[HOLDERS];
+    struct lease_table t;
+    uint64_t seed = 1;
+
+    lease_table_init(&t, 1);
+    for (size_t n = 0; n < HOLDERS; n++) {
+        lease_holder_init(&holders[n]);
+    }
+    for (int step = 0; step < 20000; step++) {
+        size_t n = splitmix_below(&seed, HOLDERS);
+        uint64_t dice = splitmix_below(&seed, 100);
+        uint64_t name = 1 + splitmix_below(&seed, NAMES);
+        struct grant g = {.terms.end_ms = MOMENT_NEVER};
+
+        g.terms.names[splitmix_below(&seed, GRANT_NAME_COUNT)] = name;
+        if (dice < 75) {
+            lease_hold(&t, &holders[n], n % LEASE_KIND_COUNT, &g);
+        } else if (dice < 97) {
+            lease_release(&t, &holders[n]);
+        } else {
+            revoke_name(&t, holders, HOLDERS, name);
+        }
+    }
+    for (size_t n = 0; n < HOLDERS; n++) {
+        lease_release(&t, &holders[n]);
+    }
     lease_table_done(&t);
 }
 
@@ -331,6 +411,38 @@ TAP_CASE(what_was_begun_with_keys_ends_when_their_issuer_is_withdrawn)
     tap_check(has(lines, "\"id\":\"stays\",\"event\":\"1\""));
     tap_check(!has(lines, "close"));
     tap_equal(w->metrics.subscriptions_open, 1);
+    shard_world_free(w);
+}
+
+TAP_CASE(revocations_that_arrive_together_all_end_their_connections)
+{
+    enum { RECENT = REVOCATION_RECENT_MAX };
+    static const size_t counts[] = {1, RECENT, RECENT + 1, 2};
+    struct shard_world *w = shard_world_new(NULL);
+    struct shard_peer *kept = shard_world_websocket(w);
+
+    for (size_t round = 0; round < 4; round++) {
+        struct shard_peer *peers[RECENT + 1];
+        const char *keys[RECENT + 1];
+        struct revocation r;
+
+        for (size_t n = 0; n < counts[round]; n++) {
+            keys[n] = short_key(w, 3600);
+            peers[n] = open_with(w, keys[n]);
+        }
+        for (size_t n = 0; n < counts[round]; n++) {
+            tap_check(revocation_of_credential(bytes_text(keys[n]), &r));
+            tap_equal(revocation_put(
+                          &(struct revocation_table){0}, w->registry, 1, &r),
+                      0);
+        }
+        shard_world_step(w, &(struct shard_input){.kind = SHARD_INPUT_TICK});
+        shard_world_settle(w);
+        for (size_t n = 0; n < counts[round]; n++) {
+            tap_check(has(shard_peer_lines(peers[n]), "was revoked"));
+        }
+    }
+    tap_check(!has(shard_peer_lines(kept), "close"));
     shard_world_free(w);
 }
 

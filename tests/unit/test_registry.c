@@ -286,4 +286,84 @@ TAP_CASE(a_forgotten_key_is_gone_here_and_stays_elsewhere)
     registry_free(other);
 }
 
+/* What registry_copy_since() gives for "p/", as "key=value;" each. */
+static const char *since(struct registry *r, uint64_t *edition, bool known)
+{
+    static char text[256];
+    CLEANUP(buffer_done) struct buffer copy;
+    struct bytes key;
+    struct bytes value;
+    int len = 0;
+
+    buffer_init(&copy, sizeof(text));
+    tap_equal(registry_copy_since(r, "p/", edition, &copy), known);
+    tap_equal(*edition, registry_edition(r));
+    text[0] = '\0';
+    for (struct bytes rest = buffer_view(&copy);
+         bytes_take_blob(&rest, &key) && bytes_take_blob(&rest, &value);) {
+        len += sprintf(text + len,
+                       "%.*s=%.*s;",
+                       (int)key.len,
+                       (const char *)key.data,
+                       (int)value.len,
+                       (const char *)value.data);
+    }
+    return text;
+}
+
+TAP_CASE(a_follower_gets_each_changed_key_once_with_removals)
+{
+    struct registry *r = new_registry(8);
+    uint64_t edition = 0;
+
+    registry_put(r, 1, "p/b", bytes_text("1"));
+    registry_put(r, 1, "p/a", bytes_text("2"));
+    registry_put(r, 1, "p/x", bytes_text("3"));
+    registry_put(r, 1, "p/x", bytes_of(NULL, 0));
+    tap_check(strcmp(since(r, &edition, false), "p/a=2;p/b=1;") == 0);
+    tap_check(strcmp(since(r, &edition, true), "") == 0);
+    registry_put(r, 1, "p/c", bytes_text("4"));
+    registry_put(r, 1, "q/a", bytes_text("5"));
+    registry_put(r, 1, "p/b", bytes_of(NULL, 0));
+    registry_put(r, 1, "p/c", bytes_text("6"));
+    tap_check(strcmp(since(r, &edition, true), "p/b=;p/c=6;") == 0);
+    registry_free(r);
+}
+
+TAP_CASE(a_follower_starts_over_only_if_it_missed_a_forgotten_removal)
+{
+    struct registry *r = new_registry(8);
+    uint64_t behind;
+    uint64_t ahead;
+    char key[16];
+
+    registry_put(r, 1, "p/a", bytes_text("1"));
+    registry_put(r, 1, "p/b", bytes_text("2"));
+    behind = registry_edition(r);
+    registry_put(r, 1, "p/a", bytes_of(NULL, 0));
+    ahead = registry_edition(r);
+    for (int i = 0; i < REGISTRY_REMOVALS_MAX; i++) {
+        (void)snprintf(key, sizeof(key), "q/%05d", i);
+        registry_put(r, 1, key, bytes_text("v"));
+        registry_put(r, 1, key, bytes_of(NULL, 0));
+    }
+    tap_check(strcmp(since(r, &ahead, true), "") == 0);
+    tap_check(strcmp(since(r, &behind, false), "p/b=2;") == 0);
+    registry_free(r);
+}
+
+TAP_CASE(a_follower_starts_over_after_a_key_is_forgotten)
+{
+    struct registry *r = new_registry(8);
+    uint64_t edition;
+
+    registry_put(r, 1, "p/a", bytes_text("1"));
+    registry_put(r, 1, "p/b", bytes_text("2"));
+    edition = registry_edition(r);
+    registry_put(r, 1, "p/a", bytes_text("3"));
+    registry_forget(r, "p/a");
+    tap_check(strcmp(since(r, &edition, false), "p/b=2;") == 0);
+    registry_free(r);
+}
+
 TAP_MAIN()

@@ -6,6 +6,7 @@
 #include "base/cleanup.h"
 #include "base/hash.h"
 #include "base/text.h"
+#include "cluster/shared/registry.h"
 #include "proto/appsync/channel_name.h"
 #include "proto/appsync/replay_request.h"
 #include "proto/http/http_request.h"
@@ -22,6 +23,7 @@
 #include "src/node/config/shard_options.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/http/http_query.h"
+#include "src/node/mode/modes.h"
 
 #include <inttypes.h>
 
@@ -83,6 +85,7 @@ enum problem auth_api_revoke(struct client *client,
 {
     struct shard *shard = client->shard;
     const struct shard_options *o = &shard->options;
+    struct revocation_table *table = modes_revocations(&shard->modes);
     struct revocation r;
     bool undo;
 
@@ -94,12 +97,12 @@ enum problem auth_api_revoke(struct client *client,
     }
     if (METRICS_SUM(
             o->all_metrics, o->all_metrics_count, cluster_clock_wrong) == 0) {
-        revocation_sweep(o->registry, now.wall_ms);
+        revocation_sweep(table, o->registry, now.wall_ms);
     }
     if (undo && !revocation_undo(o->registry, now.wall_ms, r.name)) {
         return PROBLEM_REVOCATION_UNKNOWN;
     }
-    if (!undo && revocation_put(o->registry, now.wall_ms, &r) != 0) {
+    if (!undo && revocation_put(table, o->registry, now.wall_ms, &r) != 0) {
         return PROBLEM_REVOCATIONS_TOO_MANY;
     }
     audit(
@@ -117,12 +120,15 @@ enum problem auth_api_revoke(struct client *client,
 enum problem auth_api_list(struct client *client, struct moment now)
 {
     CLEANUP(buffer_done) struct buffer out;
+    CLEANUP(buffer_done) struct buffer copy;
     const char *comma = "";
+    struct revocation r;
 
+    buffer_init(&copy, SIZE_MAX / 4);
+    registry_copy(client->shard->options.registry, REVOCATION_PREFIX, &copy);
     buffer_init(&out, LIST_BYTES_MAX);
     buffer_text(&out, "{\"revocations\":[");
-    for (struct revocation r = {0};
-         revocation_next(client->shard->options.registry, &r);) {
+    for (struct bytes rest = buffer_view(&copy); revocation_take(&rest, &r);) {
         if (r.end_ms > now.wall_ms) {
             buffer_text(&out, comma);
             print(&r, &out);

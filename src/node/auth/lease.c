@@ -17,18 +17,28 @@ struct lease_doubt {
 struct lease {
     struct map_node node;
     struct heap_node end;
-    struct list holders[LEASE_KIND_COUNT];
+    struct lease_holder *first[LEASE_KIND_COUNT]; /* of a ring each, or NULL */
     struct grant_terms terms;
     struct lease_doubt *doubt; /* may be NULL */
     enum problem problem;      /* of its end */
+    uint32_t row;
 };
+
+/* A search by name reads this dense array instead of every lease. An index
+ * would take four list nodes for each lease, as many leases can share a name.
+ */
+struct lease_row {
+    struct lease *lease;
+    uint16_t names[GRANT_NAME_COUNT]; /* their low bits */
+};
+_Static_assert(GRANT_NAME_COUNT == 4, "lease_review() compares one word");
 
 void lease_table_init(struct lease_table *t, uint64_t seed)
 {
+    *t = (struct lease_table){0};
     map_init(&t->leases, seed);
     heap_init(&t->ends);
     heap_init(&t->doubts);
-    t->outlives_keys = false;
 }
 
 void lease_table_done(struct lease_table *t)
@@ -37,6 +47,7 @@ void lease_table_done(struct lease_table *t)
     map_done(&t->leases);
     heap_done(&t->ends);
     heap_done(&t->doubts);
+    free(t->rows);
 }
 
 void lease_holder_init(struct lease_holder *h)
@@ -62,12 +73,18 @@ static struct lease *lease_of(struct lease_table *t, const struct grant *grant)
     lease->terms = grant->terms;
     lease->problem = grant->terms.mode == AUTH_API_KEY ? PROBLEM_KEY_ENDED
                                                        : PROBLEM_TOKEN_ENDED;
+    lease->row = (uint32_t)t->leases.count;
+    if (lease->row == t->row_capacity) {
+        t->row_capacity = 2 * t->row_capacity + 16;
+        t->rows = alloc_resize(t->rows, t->row_capacity * sizeof(*t->rows));
+    }
+    t->rows[lease->row].lease = lease;
+    for (int i = 0; i < GRANT_NAME_COUNT; i++) {
+        t->rows[lease->row].names[i] = (uint16_t)grant->terms.names[i];
+    }
     map_insert(&t->leases,
                &lease->node,
                bytes_of(&lease->terms, sizeof(lease->terms)));
-    for (int i = 0; i < LEASE_KIND_COUNT; i++) {
-        list_init(&lease->holders[i]);
-    }
     heap_node_init(&lease->end);
     if (grant->terms.end_ms != MOMENT_NEVER &&
         !(t->outlives_keys && grant->terms.mode == AUTH_API_KEY)) {
@@ -88,16 +105,24 @@ static struct lease *lease_of(struct lease_table *t, const struct grant *grant)
 void lease_release(struct lease_table *t, struct lease_holder *h)
 {
     struct lease *lease = h->lease;
+    bool held = false;
 
     if (lease == NULL) {
         return;
     }
+    for (int i = 0; i < LEASE_KIND_COUNT; i++) {
+        if (lease->first[i] == h) {
+            lease->first[i] =
+                list_empty(&h->node)
+                    ? NULL
+                    : list_entry(h->node.next, struct lease_holder, node);
+        }
+        held |= lease->first[i] != NULL;
+    }
     list_remove(&h->node);
     h->lease = NULL;
-    for (int i = 0; i < LEASE_KIND_COUNT; i++) {
-        if (!list_empty(&lease->holders[i])) {
-            return;
-        }
+    if (held) {
+        return;
     }
     if (lease->doubt != NULL) {
         heap_remove(&t->doubts, &lease->doubt->due);
@@ -105,6 +130,8 @@ void lease_release(struct lease_table *t, struct lease_holder *h)
         free(lease->doubt);
     }
     map_remove(&t->leases, &lease->node);
+    t->rows[lease->row] = t->rows[t->leases.count];
+    t->rows[lease->row].lease->row = lease->row;
     heap_remove(&t->ends, &lease->end);
     free(lease);
 }
@@ -121,7 +148,11 @@ void lease_hold(struct lease_table *t,
     }
     lease_release(t, h);
     h->lease = lease;
-    list_push_back(&lease->holders[kind], &h->node);
+    if (lease->first[kind] == NULL) {
+        lease->first[kind] = h;
+    } else {
+        list_push_back(&lease->first[kind]->node, &h->node);
+    }
 }
 
 const struct grant_terms *lease_terms(const struct lease_holder *h)
@@ -153,30 +184,28 @@ static void end_now(struct lease_table *t,
     heap_insert(&t->ends, &lease->end, 0);
 }
 
-struct lease_reviewer {
-    struct lease_table *table;
-    enum problem (*objection)(void *context, const struct grant_terms *terms);
-    void *context;
-};
-
-static void review(struct map_node *node, void *context)
-{
-    struct lease *lease = map_entry(node, struct lease, node);
-    const struct lease_reviewer *r = context;
-    enum problem problem = r->objection(r->context, &lease->terms);
-
-    if (problem != PROBLEM_NONE) {
-        end_now(r->table, lease, problem);
-    }
-}
-
 void lease_review(struct lease_table *t,
+                  uint64_t name,
                   enum problem (*objection)(void *context,
                                             const struct grant_terms *terms),
                   void *context)
 {
-    map_each(
-        &t->leases, review, &(struct lease_reviewer){t, objection, context});
+    const uint64_t ones = UINT64_C(0x0001000100010001);
+
+    for (size_t n = 0; n < t->leases.count; n++) {
+        struct lease_row *row = &t->rows[n];
+        uint64_t lanes;
+        enum problem problem;
+
+        /* Compare all four at once: an equal name leaves a lane of zeros. */
+        memcpy(&lanes, row->names, sizeof(lanes));
+        lanes ^= ones * (uint16_t)name;
+        if ((name == 0 || ((lanes - ones) & ~lanes & ones << 15) != 0) &&
+            (problem = objection(context, &row->lease->terms)) !=
+                PROBLEM_NONE) {
+            end_now(t, row->lease, problem);
+        }
+    }
 }
 
 const struct grant_terms *lease_take_doubt(struct lease_table *t,
@@ -222,11 +251,11 @@ struct lease_holder *lease_take_ended(struct lease_table *t,
     }
     lease = list_entry(first, struct lease, end);
     *ret_kind = LEASE_CLIENT;
-    while (list_empty(&lease->holders[*ret_kind])) {
+    while (lease->first[*ret_kind] == NULL) {
         ++*ret_kind;
     }
     *ret_problem = lease->problem;
-    h = list_entry(lease->holders[*ret_kind].next, struct lease_holder, node);
+    h = lease->first[*ret_kind];
     lease_release(t, h);
     return h;
 }

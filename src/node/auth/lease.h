@@ -38,9 +38,11 @@ enum lease_kind {
 };
 
 struct lease_table {
-    struct map leases;  /* by their terms */
-    struct heap ends;   /* of those that end */
-    struct heap doubts; /* of those that are asked about again */
+    struct map leases;      /* by their terms */
+    struct heap ends;       /* of those that end */
+    struct heap doubts;     /* of those that are asked about again */
+    struct lease_row *rows; /* one for each lease, in no order */
+    size_t row_capacity;
     bool outlives_keys; /* the expiry of an API key ends no lease */
 };
 
@@ -67,8 +69,10 @@ const struct grant_terms *lease_terms(const struct lease_holder *h);
 uint64_t lease_next_ms(const struct lease_table *t);
 uint64_t lease_next_doubt_ms(const struct lease_table *t);
 
-/* All to whose terms there is an objection end now, with that. */
+/* All to whose terms there is an objection end now, with that. Unless `name` is
+ * 0, leases without that name (enum grant_name) may be left out. */
 void lease_review(struct lease_table *t,
+                  uint64_t name,
                   enum problem (*objection)(void *context,
                                             const struct grant_terms *terms),
                   void *context);

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The registry is in the order of its keys, and so is the table. */
+/* Revocations in the registry, and a shard's table of them by name and end. */
 #include "src/node/auth/revocation.h"
 
-#include "base/alloc.h"
 #include "base/buffer.h"
 #include "base/cleanup.h"
 #include "base/hash.h"
@@ -24,8 +23,8 @@
 #define KEPT_MS UINT64_C(3600000)
 
 struct revocation_row {
-    uint64_t name;
-    uint64_t end_ms;
+    struct map_node node; /* by name */
+    struct heap_node end;
 };
 
 static bool of_key(struct bytes text, struct revocation *ret)
@@ -81,37 +80,43 @@ static char *key_of(uint64_t name, char ret[REGISTRY_KEY_BYTES_MAX])
 }
 
 /* One that cannot be read holds for ever. */
-static bool get(struct registry *r, uint64_t name, struct revocation *ret)
+static struct revocation decode(uint64_t name, struct bytes value)
+{
+    struct revocation ret = {.name = name,
+                             .end_ms = value.len > 0 ? MOMENT_NEVER : 0};
+    struct bytes id;
+
+    if (bytes_take_u64(&value, &ret.end_ms) && bytes_take_blob(&value, &id)) {
+        memcpy(ret.id, id.data, smaller(id.len, GRANT_ID_BYTES_MAX));
+    }
+    return ret;
+}
+
+/* 0: the name is not revoked. */
+static uint64_t stored_end_ms(struct registry *r, uint64_t name)
 {
     CLEANUP(buffer_done) struct buffer value;
     char key[REGISTRY_KEY_BYTES_MAX];
-    struct bytes rest;
-    struct bytes id;
 
     buffer_init(&value, REGISTRY_VALUE_BYTES_MAX);
     (void)registry_get(r, key_of(name, key), &value);
-    *ret = (struct revocation){.name = name, .end_ms = MOMENT_NEVER};
-    rest = buffer_view(&value);
-    if (bytes_take_u64(&rest, &ret->end_ms) && bytes_take_blob(&rest, &id)) {
-        memcpy(ret->id, id.data, smaller(id.len, GRANT_ID_BYTES_MAX));
-    }
-    return value.len > 0;
+    return decode(name, buffer_view(&value)).end_ms;
 }
 
-int revocation_put(struct registry *r,
+int revocation_put(const struct revocation_table *t,
+                   struct registry *r,
                    uint64_t wall_ms,
                    struct revocation *revocation)
 {
     CLEANUP(buffer_done) struct buffer value;
     char key[REGISTRY_KEY_BYTES_MAX];
-    struct revocation before;
+    uint64_t before_ms = stored_end_ms(r, revocation->name);
 
     buffer_init(&value, REGISTRY_VALUE_BYTES_MAX);
-    if (get(r, revocation->name, &before)) {
-        revocation->end_ms = larger(revocation->end_ms, before.end_ms);
-    } else if (registry_count(r, REVOCATION_PREFIX) >= REVOCATION_COUNT_MAX) {
+    if (before_ms == 0 && t->rows.count >= REVOCATION_COUNT_MAX) {
         return RC_TOO_LARGE;
     }
+    revocation->end_ms = larger(revocation->end_ms, before_ms);
     buffer_u64(&value, revocation->end_ms);
     buffer_blob(&value, bytes_text(revocation->id));
     registry_put(
@@ -128,70 +133,105 @@ bool revocation_undo(struct registry *r, uint64_t wall_ms, uint64_t name)
     return was;
 }
 
-bool revocation_next(struct registry *r, struct revocation *ret)
+bool revocation_take(struct bytes *copy, struct revocation *ret)
 {
-    char hex[REGISTRY_KEY_BYTES_MAX];
+    struct bytes key;
+    struct bytes value;
     uint64_t name;
 
-    (void)snprintf(hex, sizeof(hex), "%016" PRIx64, ret->name);
-    while (registry_next(r, REVOCATION_PREFIX, hex)) {
-        if (text_hex_u64(bytes_text(hex), &name) && name > ret->name &&
-            get(r, name, ret)) {
+    while (bytes_take_blob(copy, &key) && bytes_take_blob(copy, &value)) {
+        /* In a grant, 0 stands for no name. */
+        if (text_hex_u64(bytes_from(key, strlen(REVOCATION_PREFIX)), &name) &&
+            name != 0) {
+            *ret = decode(name, value);
             return true;
         }
     }
     return false;
 }
 
-void revocation_sweep(struct registry *r, uint64_t wall_ms)
+static void remove_row(struct map_node *node, void *context)
 {
-    for (struct revocation one = {0}; revocation_next(r, &one);) {
-        if (one.end_ms < wall_ms - smaller(wall_ms, KEPT_MS)) {
-            (void)revocation_undo(r, wall_ms, one.name);
+    struct revocation_table *t = context;
+
+    heap_remove(&t->ends, &map_entry(node, struct revocation_row, node)->end);
+    map_remove(&t->rows, node);
+    free(node);
+}
+
+/* The registry decides, because another thread may just have extended one. */
+void revocation_sweep(struct revocation_table *t,
+                      struct registry *r,
+                      uint64_t wall_ms)
+{
+    uint64_t before_ms = wall_ms - smaller(wall_ms, KEPT_MS);
+    struct heap_node *first;
+
+    while ((first = heap_first(&t->ends)) != NULL && first->due < before_ms) {
+        struct map_node *node =
+            &list_entry(first, struct revocation_row, end)->node;
+        uint64_t name;
+
+        memcpy(&name, node->key.data, sizeof(name));
+        if (stored_end_ms(r, name) < before_ms) {
+            (void)revocation_undo(r, wall_ms, name);
         }
+        remove_row(node, t);
     }
 }
 
-bool revocation_look(struct revocation_table *t, struct registry *r)
+static size_t follow(struct revocation_table *t, struct registry *r)
 {
-    size_t capacity = t->count;
+    CLEANUP(buffer_done) struct buffer changes;
+    size_t before = t->recent_count;
+    struct revocation one;
 
-    if (!registry_changed(r, REVOCATION_PREFIX, &t->edition)) {
-        return false;
+    buffer_init(&changes, SIZE_MAX / 4);
+    if (!registry_copy_since(r, REVOCATION_PREFIX, &t->edition, &changes)) {
+        map_each(&t->rows, remove_row, t);
     }
-    t->count = 0;
-    for (struct revocation one = {0}; revocation_next(r, &one);) {
-        if (t->count == capacity) {
-            capacity = 2 * capacity + 16;
-            t->rows = alloc_resize(t->rows, capacity * sizeof(t->rows[0]));
+    for (struct bytes rest = buffer_view(&changes);
+         revocation_take(&rest, &one);) {
+        struct bytes key = bytes_of(&one.name, sizeof(one.name));
+        struct revocation_row *row = (void *)map_find(&t->rows, key);
+
+        if (row != NULL) {
+            remove_row(&row->node, t);
         }
-        t->rows[t->count++] = (struct revocation_row){one.name, one.end_ms};
+        if (one.end_ms == 0) {
+            continue;
+        }
+        row = map_add(&t->rows, sizeof(*row), key);
+        heap_node_init(&row->end);
+        heap_insert(&t->ends, &row->end, one.end_ms);
+        if (t->recent_count++ < REVOCATION_RECENT_MAX) {
+            t->recent[t->recent_count - 1] = one.name;
+        }
     }
-    return true;
+    return t->recent_count - before;
+}
+
+size_t revocation_look(struct revocation_table *t, struct registry *r)
+{
+    return t->edition == registry_edition(r) ? 0 : follow(t, r);
 }
 
 void revocation_table_done(struct revocation_table *t)
 {
-    free(t->rows);
-}
-
-static int by_name(const void *name, const void *row)
-{
-    uint64_t a = *(const uint64_t *)name;
-    uint64_t b = ((const struct revocation_row *)row)->name;
-
-    return (a > b) - (a < b);
+    map_each(&t->rows, remove_row, t);
+    map_done(&t->rows);
+    heap_done(&t->ends);
 }
 
 bool revocation_hits(const struct revocation_table *t,
                      const struct grant_terms *terms,
                      uint64_t wall_ms)
 {
-    for (size_t i = 0; t->count > 0 && i < GRANT_NAME_COUNT; i++) {
-        const struct revocation_row *row =
-            bsearch(&terms->names[i], t->rows, t->count, sizeof(*row), by_name);
+    for (size_t i = 0; t->rows.count > 0 && i < GRANT_NAME_COUNT; i++) {
+        const struct revocation_row *row = (void *)map_find(
+            &t->rows, bytes_of(&terms->names[i], sizeof(terms->names[i])));
 
-        if (row != NULL && wall_ms < row->end_ms) {
+        if (row != NULL && wall_ms < row->end.due) {
             return true;
         }
     }

@@ -4,15 +4,19 @@
  *
  *   "revoked/" and a grant's name, in hex   u64 end_ms, blob id
  *
- * Each shard has the names in a table of its own. */
+ * Each shard has the names in a table of its own, and applies each change of
+ * the registry to it. */
 #ifndef NODE_AUTH_REVOCATION_H
 #define NODE_AUTH_REVOCATION_H
 
 #include "base/bytes.h"
+#include "base/container/heap.h"
+#include "base/container/map.h"
 #include "src/node/auth/grant.h"
 
 #define REVOCATION_PREFIX "revoked/"
 #define REVOCATION_COUNT_MAX 16384
+#define REVOCATION_RECENT_MAX 16
 
 struct registry;
 
@@ -24,9 +28,14 @@ struct revocation {
 
 /* Zeroed: empty. */
 struct revocation_table {
-    struct revocation_row *rows;
-    size_t count;
+    struct map rows;
+    struct heap ends;
     uint64_t edition; /* of the registry */
+
+    /* The number of names added or rewritten since the owner last reset it, and
+     * the first of them. */
+    size_t recent_count;
+    uint64_t recent[REVOCATION_RECENT_MAX];
 };
 
 /* Of one key, warrant or token, for as long as that lasts. False: it begins as
@@ -36,23 +45,28 @@ bool revocation_of_credential(struct bytes text, struct revocation *ret);
 /* Of all that have this id, for ever. */
 void revocation_of_id(struct bytes id, struct revocation *ret);
 
-/* One that lasts longer is not shortened. RC_TOO_LARGE: there are too many. */
-int revocation_put(struct registry *r,
+/* One that lasts longer is not shortened. RC_TOO_LARGE: `t`, which is up to
+ * date, has too many. */
+int revocation_put(const struct revocation_table *t,
+                   struct registry *r,
                    uint64_t wall_ms,
                    struct revocation *revocation);
 
 /* False: there was none. */
 bool revocation_undo(struct registry *r, uint64_t wall_ms, uint64_t name);
 
-/* The next behind `*ret`, which is zeroed at first; false: there is none. */
-bool revocation_next(struct registry *r, struct revocation *ret);
+/* Take the next from a registry_copy() of REVOCATION_PREFIX; false: there is
+ * none. A removed one has an end_ms of 0. */
+bool revocation_take(struct bytes *copy, struct revocation *ret);
 
-/* Remove those that ended an hour ago, on all nodes: only for a node whose
- * clock is known to be right. */
-void revocation_sweep(struct registry *r, uint64_t wall_ms);
+/* Remove those of `t` that ended an hour ago, on all nodes: only for a node
+ * whose clock is known to be right. */
+void revocation_sweep(struct revocation_table *t,
+                      struct registry *r,
+                      uint64_t wall_ms);
 
-/* Follow the registry; true: something is new. Cheap when nothing is. */
-bool revocation_look(struct revocation_table *t, struct registry *r);
+/* Follow the registry; returns by how much recent_count has grown. */
+size_t revocation_look(struct revocation_table *t, struct registry *r);
 void revocation_table_done(struct revocation_table *t);
 
 bool revocation_hits(const struct revocation_table *t,

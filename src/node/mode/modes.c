@@ -93,6 +93,12 @@ static void look(struct modes *m)
     }
 }
 
+struct revocation_table *modes_revocations(struct modes *m)
+{
+    look(m);
+    return &m->revocations;
+}
+
 static enum problem objection(void *context, const struct grant_terms *terms)
 {
     struct modes *m = context;
@@ -171,12 +177,29 @@ void modes_change(struct modes *m)
     modes_tick(m);
 }
 
+/* Each recent revocation has moved the edition by one. If nothing else has,
+ * only the leases with those names can have ended. */
+static void review(struct modes *m)
+{
+    struct revocation_table *t = &m->revocations;
+
+    if (m->edition - m->reviewed == t->recent_count &&
+        t->recent_count <= REVOCATION_RECENT_MAX) {
+        for (size_t i = 0; i < t->recent_count; i++) {
+            lease_review(m->leases, t->recent[i], objection, m);
+        }
+    } else {
+        lease_review(m->leases, 0, objection, m);
+    }
+    m->reviewed = m->edition;
+    t->recent_count = 0;
+}
+
 void modes_tick(struct modes *m)
 {
     look(m);
     if (m->reviewed != m->edition) {
-        m->reviewed = m->edition;
-        lease_review(m->leases, objection, m);
+        review(m);
     }
     key_set_tick(m);
     mode_lambda_tick(m);

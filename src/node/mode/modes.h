@@ -38,4 +38,7 @@ void modes_change(struct modes *m);
 void modes_tick(struct modes *m);
 uint64_t modes_due_ms(const struct modes *m); /* monotonic; MOMENT_NEVER */
 
+/* The shard's table, brought up to date. */
+struct revocation_table *modes_revocations(struct modes *m);
+
 #endif
