@@ -4,7 +4,9 @@
 #include "base/check.h"
 #include "src/cli/args/commands.h"
 #include "src/cli/args/say.h"
+#include "src/cli/bench/bench_crowd.h"
 #include "src/cli/bench/bench_modes.h"
+#include "src/cli/bench/bench_publisher.h"
 
 #include <stdlib.h>
 #include <sys/resource.h>
@@ -116,26 +118,47 @@ static int files_allow(const struct bench_settings *s, struct why *why)
     return 0;
 }
 
+static void close_connections(struct bench_run *r)
+{
+    for (size_t i = 0; i < r->publisher_count; i++) {
+        bench_publisher_close(r->publishers[i]);
+    }
+    if (r->crowd != NULL) {
+        bench_crowd_close(r->crowd);
+    }
+}
+
 static int measure(const struct bench_settings *s,
                    struct bench_report *report,
                    struct why *why)
 {
+    static const struct bench_load *const loads[] = {
+        [BENCH_SETTINGS_FANOUT] = &bench_fanout,
+        [BENCH_SETTINGS_PUBLISH] = &bench_publish,
+        [BENCH_SETTINGS_IDLE] = &bench_idle,
+        [BENCH_SETTINGS_REPLAY] = &bench_replay,
+    };
+    struct bench_run r = {.settings = s,
+                          .load = loads[s->mode],
+                          .report = report,
+                          .close = close_connections};
     int rc = files_allow(s, why);
 
     if (rc != 0) {
         return rc;
     }
-    switch (s->mode) {
-    case BENCH_SETTINGS_FANOUT:
-        return bench_fanout(s, report, why);
-    case BENCH_SETTINGS_PUBLISH:
-        return bench_publish(s, report, why);
-    case BENCH_SETTINGS_IDLE:
-        return bench_idle(s, report, why);
-    case BENCH_SETTINGS_REPLAY:
-        return bench_replay(s, report, why);
+    r.state = alloc_zero(r.load->state_bytes);
+    r.publishers =
+        alloc_zero((size_t)s->connections * sizeof(struct bench_publisher *));
+    rc = bench_run(&r, why);
+    bench_crowd_free(r.crowd);
+    for (size_t i = 0; i < r.publisher_count; i++) {
+        bench_publisher_free(r.publishers[i]);
     }
-    check_unreachable();
+    free(r.publishers);
+    free(r.next);
+    free(r.state);
+    return rc;
 }
 
 static int measure_and_report(const struct bench_settings *s)

@@ -23,8 +23,6 @@ struct subscriber {
 
 struct bench_crowd {
     struct bench_run *run;
-    const struct bench_crowd_events *events;
-    void *context;
     struct subscriber *subscribers;
     size_t count;
     size_t channels;
@@ -46,7 +44,7 @@ static void other_frame(struct subscriber *s, struct bytes text)
         s->subscribed = true;
         crowd->subscribed++;
         if (crowd->subscribed == crowd->count) {
-            crowd->events->ready(crowd->context);
+            crowd->run->load->subscribed(crowd->run);
         } else {
             open_next(crowd);
         }
@@ -98,8 +96,8 @@ static void on_frame(void *context, unsigned opcode, struct bytes payload)
         if (bench_run_measuring(crowd->run)) {
             crowd->run->report->frames++;
         }
-        crowd->events->event(
-            crowd->context, (size_t)(s - crowd->subscribers), &event);
+        crowd->run->load->event(
+            crowd->run, (size_t)(s - crowd->subscribers), &event);
     }
 }
 
@@ -121,8 +119,8 @@ static void on_received(void *context, struct bytes bytes)
     }
     if (s->client != NULL) {
         crowd->run->report->reads += crowd->run->report->frames > frames;
-        if (crowd->events->read != NULL) {
-            crowd->events->read(crowd->context);
+        if (crowd->run->load->events_read != NULL) {
+            crowd->run->load->events_read(crowd->run);
         }
     }
 }
@@ -152,11 +150,6 @@ static void subscribe(struct subscriber *s)
 static void on_opened(void *context)
 {
     subscribe(context);
-}
-
-void bench_crowd_begin(struct bench_crowd *crowd, const char *begin)
-{
-    crowd->begin = begin;
 }
 
 void bench_crowd_again(struct bench_crowd *crowd, size_t index)
@@ -197,18 +190,16 @@ static void open_next(struct bench_crowd *crowd)
     crowd->run->report->connections++;
 }
 
-struct bench_crowd *bench_crowd_new(struct bench_run *run,
-                                    size_t subscribers,
-                                    size_t channels,
-                                    const struct bench_crowd_events *events,
-                                    void *context)
+void bench_crowd_open(struct bench_run *run,
+                      size_t subscribers,
+                      size_t channels,
+                      const char *begin)
 {
     struct bench_crowd *crowd = alloc_zero(sizeof(*crowd));
 
     check(subscribers > 0 && channels > 0);
     crowd->run = run;
-    crowd->events = events;
-    crowd->context = context;
+    crowd->begin = begin;
     crowd->count = subscribers;
     crowd->channels = channels;
     crowd->subscribers = alloc_zero(subscribers * sizeof(struct subscriber));
@@ -216,11 +207,7 @@ struct bench_crowd *bench_crowd_new(struct bench_run *run,
         crowd->subscribers[i].crowd = crowd;
         bench_frames_init(&crowd->subscribers[i].frames);
     }
-    return crowd;
-}
-
-void bench_crowd_open(struct bench_crowd *crowd)
-{
+    run->crowd = crowd;
     for (size_t i = 0; i < BENCH_CROWD_OPENING_MAX; i++) {
         open_next(crowd);
     }

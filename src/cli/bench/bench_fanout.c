@@ -10,240 +10,190 @@
 #include "src/cli/bench/bench_crowd.h"
 #include "src/cli/bench/bench_publisher.h"
 
-#include <stdlib.h>
 #include <sys/timerfd.h>
 #include <unistd.h>
 
 #define NS_PER_S UINT64_C(1000000000)
 
-struct fanout_bench {
-    struct bench_run run;
-    struct bench_crowd *crowd;
-    struct bench_publisher *publisher;
-    uint64_t *next; /* the sequence that each subscriber awaits */
-    uint64_t received;
-    uint64_t begin_ns; /* of the schedule */
+struct fanout_schedule {
+    uint64_t begin_ns;
     uint64_t scheduled;
     uv_poll_t clock; /* milliseconds, uv_timer_t's, are too coarse */
     int clock_fd;
+    bool running;
 };
 
-static bool window_open(const struct fanout_bench *f)
+static bool window_open(const struct bench_run *run)
 {
-    uint64_t subscribers = f->run.settings->connections;
-    uint64_t sent = bench_publisher_sequence(f->publisher);
+    uint64_t subscribers = run->settings->connections;
+    uint64_t sent = bench_publisher_sequence(run->publishers[0]);
 
-    return bench_publisher_free_slot(f->publisher) &&
-           sent * subscribers - f->received <=
-               (f->run.settings->window - 1) * subscribers;
+    return bench_publisher_free_slot(run->publishers[0]) &&
+           sent * subscribers - run->received <=
+               (run->settings->window - 1) * subscribers;
 }
 
-static void pump(struct fanout_bench *f)
+static void pump(struct bench_run *run)
 {
-    if (f->run.settings->rate > 0 || !bench_run_publishing(&f->run)) {
+    if (run->settings->rate > 0 || !bench_run_publishing(run)) {
         return;
     }
-    while (window_open(f)) {
-        bench_publisher_publish(f->publisher, 0, uv_hrtime());
+    while (window_open(run)) {
+        bench_publisher_publish(run->publishers[0], 0, uv_hrtime());
     }
-    bench_publisher_flush(f->publisher);
+    bench_publisher_flush(run->publishers[0]);
 }
 
-static uint64_t schedule_ns(const struct fanout_bench *f, uint64_t number)
+/* When the next event is due. */
+static uint64_t due_ns(const struct bench_run *run)
 {
-    return f->begin_ns + number * NS_PER_S / f->run.settings->rate;
+    const struct fanout_schedule *s = run->state;
+
+    return s->begin_ns + s->scheduled * NS_PER_S / run->settings->rate;
 }
 
-static void clock_set(struct fanout_bench *f)
+static void clock_set(const struct bench_run *run)
 {
-    uint64_t at_ns = schedule_ns(f, f->scheduled);
+    const struct fanout_schedule *s = run->state;
+    uint64_t at_ns = due_ns(run);
     struct itimerspec at = {
         .it_value = {.tv_sec = (time_t)(at_ns / NS_PER_S),
                      .tv_nsec = (long)(at_ns % NS_PER_S)},
     };
 
-    check(timerfd_settime(f->clock_fd, TFD_TIMER_ABSTIME, &at, NULL) == 0);
+    check(timerfd_settime(s->clock_fd, TFD_TIMER_ABSTIME, &at, NULL) == 0);
 }
 
 static void on_clock(uv_poll_t *clock, int status, int events)
 {
-    struct fanout_bench *f = clock->data;
+    struct bench_run *run = clock->data;
+    struct fanout_schedule *s = run->state;
+    struct bench_publisher *p = run->publishers[0];
     uint64_t now_ns = uv_hrtime();
     uint64_t expirations;
 
     (void)status;
     (void)events;
-    (void)!read(f->clock_fd, &expirations, sizeof(expirations));
-    if (!bench_run_publishing(&f->run)) {
+    (void)!read(s->clock_fd, &expirations, sizeof(expirations));
+    if (!bench_run_publishing(run)) {
         return;
     }
     /* Events that are due in a pause are left out: sent late, they would count
      * the pause as latency. */
-    while (schedule_ns(f, f->scheduled) <= now_ns &&
-           bench_publisher_paused(f->publisher)) {
-        f->scheduled++;
+    while (due_ns(run) <= now_ns && bench_publisher_paused(p)) {
+        s->scheduled++;
     }
-    while (schedule_ns(f, f->scheduled) <= now_ns &&
-           bench_publisher_free_slot(f->publisher)) {
-        bench_publisher_publish(f->publisher, 0, schedule_ns(f, f->scheduled));
-        f->scheduled++;
+    while (due_ns(run) <= now_ns && bench_publisher_free_slot(p)) {
+        bench_publisher_publish(p, 0, due_ns(run));
+        s->scheduled++;
     }
-    bench_publisher_flush(f->publisher);
-    clock_set(f);
+    bench_publisher_flush(p);
+    clock_set(run);
 }
 
-static void on_event(void *context,
+static void on_event(struct bench_run *run,
                      size_t index,
                      const struct bench_event *event)
 {
-    struct fanout_bench *f = context;
     uint64_t now_ns = uv_hrtime();
 
-    if (event->publisher != bench_publisher_tag(f->publisher)) {
-        f->run.report->faults.foreign++;
+    if (event->publisher != bench_publisher_tag(run->publishers[0])) {
+        run->report->faults.foreign++;
         return;
     }
-    if (!bench_run_in_order(&f->run, event->sequence, 1, &f->next[index])) {
+    if (!bench_run_in_order(run, event->sequence, 1, &run->next[index])) {
         return;
     }
-    f->received++;
-    if (bench_run_measuring(&f->run) &&
-        !bench_publisher_was_delayed(f->publisher, event->sequence)) {
-        histogram_add(&f->run.report->latency_ns,
+    run->received++;
+    if (bench_run_measuring(run) &&
+        !bench_publisher_was_delayed(run->publishers[0], event->sequence)) {
+        histogram_add(&run->report->latency_ns,
                       now_ns > event->sent_ns ? now_ns - event->sent_ns : 0);
     }
 }
 
-static void on_read(void *context)
+static void on_answered(struct bench_run *run, uint64_t sent_ns, bool ok)
 {
-    pump(context);
-}
-
-static void on_answered(void *context, uint64_t sent_ns, bool ok)
-{
-    struct fanout_bench *f = context;
-
     (void)sent_ns;
-    if (ok && bench_run_measuring(&f->run)) {
-        f->run.report->publishes++;
+    if (ok && bench_run_measuring(run)) {
+        run->report->publishes++;
     }
 }
 
-static void on_answers_read(void *context, struct bench_publisher *p)
+static void on_answers_read(struct bench_run *run, struct bench_publisher *p)
 {
     (void)p;
-    pump(context);
+    pump(run);
 }
 
-static void on_publisher_ready(void *context)
+static void on_subscribed(struct bench_run *run)
 {
-    struct fanout_bench *f = context;
-
-    bench_run_ready(&f->run);
+    bench_publisher_open(run, run->settings->transport);
 }
 
-static const struct bench_publisher_events publisher_events = {
-    .ready = on_publisher_ready,
-    .answered = on_answered,
-    .read = on_answers_read,
-};
-
-static void on_crowd_ready(void *context)
+static void load_open(struct bench_run *run)
 {
-    struct fanout_bench *f = context;
+    size_t subscribers = (size_t)run->settings->connections;
 
-    f->publisher = bench_publisher_open(
-        &f->run, 0, f->run.settings->transport, &publisher_events, f);
+    run->next = alloc_zero(subscribers * sizeof(*run->next));
+    bench_crowd_open(run, subscribers, 1, NULL);
 }
 
-static const struct bench_crowd_events crowd_events = {
-    .ready = on_crowd_ready,
-    .event = on_event,
-    .read = on_read,
-};
-
-static void load_open(void *context)
+static void load_start(struct bench_run *run)
 {
-    struct fanout_bench *f = context;
+    struct fanout_schedule *s = run->state;
 
-    f->crowd = bench_crowd_new(
-        &f->run, (size_t)f->run.settings->connections, 1, &crowd_events, f);
-    bench_crowd_open(f->crowd);
-}
-
-static void load_start(void *context)
-{
-    struct fanout_bench *f = context;
-
-    if (f->run.settings->rate == 0) {
-        pump(f);
+    if (run->settings->rate == 0) {
+        pump(run);
         return;
     }
-    f->begin_ns = uv_hrtime();
-    f->clock_fd = timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC);
-    check(f->clock_fd >= 0);
-    check(uv_poll_init(&f->run.loop, &f->clock, f->clock_fd) == 0);
-    f->clock.data = f;
-    check(uv_poll_start(&f->clock, UV_READABLE, on_clock) == 0);
-    clock_set(f);
+    s->running = true;
+    s->begin_ns = uv_hrtime();
+    s->clock_fd = timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC);
+    check(s->clock_fd >= 0);
+    check(uv_poll_init(&run->loop, &s->clock, s->clock_fd) == 0);
+    s->clock.data = run;
+    check(uv_poll_start(&s->clock, UV_READABLE, on_clock) == 0);
+    clock_set(run);
 }
 
-static uint64_t missing(const struct fanout_bench *f)
+static uint64_t undelivered(const struct bench_run *run)
 {
-    return bench_publisher_sequence(f->publisher) *
-               f->run.settings->connections -
-           f->received;
+    uint64_t sent = bench_publisher_sequence(run->publishers[0]);
+
+    return sent * run->settings->connections - run->received;
 }
 
-static bool load_settled(void *context)
+static bool load_settled(struct bench_run *run)
 {
-    struct fanout_bench *f = context;
-
-    return missing(f) == 0 && bench_publisher_outstanding(f->publisher) == 0;
+    return undelivered(run) == 0 &&
+           bench_publisher_outstanding(run->publishers[0]) == 0;
 }
 
-static void load_close(void *context)
+static void load_end(struct bench_run *run)
 {
-    struct fanout_bench *f = context;
+    struct fanout_schedule *s = run->state;
 
-    if (f->clock_fd >= 0) {
-        uv_close((uv_handle_t *)&f->clock, NULL);
-        (void)close(f->clock_fd);
-        f->clock_fd = -1;
+    if (s->running) {
+        uv_close((uv_handle_t *)&s->clock, NULL);
+        (void)close(s->clock_fd);
     }
-    if (f->publisher != NULL) {
-        f->run.report->faults.missing = missing(f);
-        f->run.report->faults.missing +=
-            bench_publisher_outstanding(f->publisher);
-        bench_publisher_close(f->publisher);
-    }
-    if (f->crowd != NULL) {
-        bench_crowd_close(f->crowd);
+    if (run->publisher_count > 0) {
+        run->report->faults.missing =
+            undelivered(run) + bench_publisher_outstanding(run->publishers[0]);
     }
 }
 
-static const struct bench_load load = {
+const struct bench_load bench_fanout = {
+    .state_bytes = sizeof(struct fanout_schedule),
     .open = load_open,
+    .subscribed = on_subscribed,
+    .connected = bench_run_ready,
     .start = load_start,
+    .event = on_event,
+    .events_read = pump,
+    .answered = on_answered,
+    .answers_read = on_answers_read,
     .settled = load_settled,
-    .close = load_close,
+    .end = load_end,
 };
-
-int bench_fanout(const struct bench_settings *settings,
-                 struct bench_report *report,
-                 struct why *why)
-{
-    struct fanout_bench *f = alloc_zero(sizeof(*f));
-    int rc;
-
-    f->run = (struct bench_run){
-        .settings = settings, .load = &load, .context = f, .report = report};
-    f->clock_fd = -1;
-    f->next = alloc_zero((size_t)settings->connections * sizeof(uint64_t));
-    rc = bench_run(&f->run, why);
-    bench_crowd_free(f->crowd);
-    bench_publisher_free(f->publisher);
-    free(f->next);
-    free(f);
-    return rc;
-}

@@ -6,142 +6,74 @@
 #include "src/cli/bench/bench_modes.h"
 
 #include "base/alloc.h"
-#include "base/check.h"
 #include "src/cli/bench/bench_crowd.h"
 #include "src/cli/bench/bench_publisher.h"
 
-#include <stdlib.h>
-
 #define PROOF_WINDOW 64 /* publishes without an answer */
 
-struct idle {
-    struct bench_run run;
-    struct bench_crowd *crowd;
-    struct bench_publisher *publisher;
-    bool *arrived; /* by connection */
-    uint64_t received;
-};
-
-static void pump(struct idle *s)
+static void pump(struct bench_run *run, struct bench_publisher *p)
 {
-    while (bench_publisher_free_slot(s->publisher) &&
-           bench_publisher_outstanding(s->publisher) < PROOF_WINDOW &&
-           bench_publisher_sequence(s->publisher) <
-               s->run.settings->connections) {
-        bench_publisher_publish(s->publisher,
-                                (size_t)bench_publisher_sequence(s->publisher),
-                                uv_hrtime());
+    while (bench_publisher_free_slot(p) &&
+           bench_publisher_outstanding(p) < PROOF_WINDOW &&
+           bench_publisher_sequence(p) < run->settings->connections) {
+        bench_publisher_publish(
+            p, (size_t)bench_publisher_sequence(p), uv_hrtime());
     }
-    bench_publisher_flush(s->publisher);
+    bench_publisher_flush(p);
 }
 
-static void on_event(void *context,
+/* Subscriber `index` gets one event, whose sequence is its index. */
+static void on_event(struct bench_run *run,
                      size_t index,
                      const struct bench_event *event)
 {
-    struct idle *s = context;
-    struct bench_report_faults *faults = &s->run.report->faults;
-
-    if (s->publisher == NULL ||
-        event->publisher != bench_publisher_tag(s->publisher) ||
+    if (run->publisher_count == 0 ||
+        event->publisher != bench_publisher_tag(run->publishers[0]) ||
         event->sequence != index) {
-        faults->foreign++;
-    } else if (s->arrived[index]) {
-        faults->repeats++;
+        run->report->faults.foreign++;
+    } else if (run->next[index] > index) {
+        run->report->faults.repeats++;
     } else {
-        s->arrived[index] = true;
-        s->received++;
+        run->next[index] = index + 1;
+        run->received++;
     }
 }
 
-static void on_answers_read(void *context, struct bench_publisher *p)
+static void on_connected(struct bench_run *run)
 {
-    (void)p;
-    pump(context);
+    pump(run, run->publishers[0]);
 }
 
-static void on_crowd_ready(void *context)
+static void load_open(struct bench_run *run)
 {
-    struct idle *s = context;
+    size_t connections = (size_t)run->settings->connections;
 
-    bench_run_ready(&s->run);
+    run->next = alloc_zero(connections * sizeof(*run->next));
+    bench_crowd_open(run, connections, connections, NULL);
 }
 
-static const struct bench_crowd_events crowd_events = {
-    .ready = on_crowd_ready,
-    .event = on_event,
-};
-
-static void on_publisher_ready(void *context)
+static bool load_settled(struct bench_run *run)
 {
-    pump(context);
-}
+    bool ws = run->settings->transport == BENCH_SETTINGS_WS;
 
-static const struct bench_publisher_events publisher_events = {
-    .ready = on_publisher_ready,
-    .read = on_answers_read,
-};
-
-static void load_open(void *context)
-{
-    struct idle *s = context;
-    size_t connections = (size_t)s->run.settings->connections;
-
-    s->crowd =
-        bench_crowd_new(&s->run, connections, connections, &crowd_events, s);
-    bench_crowd_open(s->crowd);
-}
-
-static bool load_settled(void *context)
-{
-    struct idle *s = context;
-
-    if (s->publisher == NULL) {
-        enum bench_settings_transport transport =
-            s->run.settings->transport == BENCH_SETTINGS_WS
-                ? BENCH_SETTINGS_WS
-                : BENCH_SETTINGS_HTTP;
-
-        s->publisher =
-            bench_publisher_open(&s->run, 0, transport, &publisher_events, s);
+    if (run->publisher_count == 0) {
+        bench_publisher_open(run, ws ? BENCH_SETTINGS_WS : BENCH_SETTINGS_HTTP);
     }
-    return s->received == s->run.settings->connections &&
-           bench_publisher_outstanding(s->publisher) == 0;
+    return run->received == run->settings->connections &&
+           bench_publisher_outstanding(run->publishers[0]) == 0;
 }
 
-static void load_close(void *context)
+static void load_end(struct bench_run *run)
 {
-    struct idle *s = context;
-
-    s->run.report->faults.missing = s->run.settings->connections - s->received;
-    if (s->publisher != NULL) {
-        bench_publisher_close(s->publisher);
-    }
-    if (s->crowd != NULL) {
-        bench_crowd_close(s->crowd);
-    }
+    run->report->faults.missing = run->settings->connections - run->received;
 }
 
-static const struct bench_load load = {
+const struct bench_load bench_idle = {
     .open = load_open,
+    .subscribed = bench_run_ready,
+    .connected = on_connected,
+    .event = on_event,
+    .answers_read = pump,
     .settled = load_settled,
-    .close = load_close,
+    .end = load_end,
 };
-
-int bench_idle(const struct bench_settings *settings,
-               struct bench_report *report,
-               struct why *why)
-{
-    struct idle *s = alloc_zero(sizeof(*s));
-    int rc;
-
-    s->run = (struct bench_run){
-        .settings = settings, .load = &load, .context = s, .report = report};
-    s->arrived = alloc_zero((size_t)settings->connections * sizeof(bool));
-    rc = bench_run(&s->run, why);
-    bench_crowd_free(s->crowd);
-    bench_publisher_free(s->publisher);
-    free(s->arrived);
-    free(s);
-    return rc;
-}

@@ -40,8 +40,6 @@ struct sent_request {
 
 struct bench_publisher {
     struct bench_run *run;
-    const struct bench_publisher_events *events;
-    void *context;
     uint32_t index;
     enum bench_settings_transport transport;
     struct ws_client *client;  /* WebSocket; NULL once it closed */
@@ -181,7 +179,7 @@ static void on_pause_end(uv_timer_t *timer)
     struct bench_publisher *p = timer->data;
 
     p->paused = false;
-    p->events->read(p->context, p);
+    p->run->load->answers_read(p->run, p);
 }
 
 /* The node delays the publish `first`, and with it all that were sent later. */
@@ -224,9 +222,9 @@ static void answer(struct bench_publisher *p,
                            : BENCH_RUN_QUOTED_BYTES_MAX),
                  (const char *)said.data);
     }
-    if (p->events->answered != NULL) {
-        p->events->answered(
-            p->context, p->sent_ns[sequence % BENCH_SETTINGS_WINDOW_MAX], ok);
+    if (p->run->load->answered != NULL) {
+        p->run->load->answered(
+            p->run, p->sent_ns[sequence % BENCH_SETTINGS_WINDOW_MAX], ok);
     }
 }
 
@@ -260,14 +258,14 @@ static void ws_received(void *context, struct bytes bytes)
     if (bench_frames_receive(&p->frames, bytes, on_frame, p) != 0) {
         p->run->report->faults.foreign++;
     }
-    p->events->read(p->context, p);
+    p->run->load->answers_read(p->run, p);
 }
 
 static void ready(void *context)
 {
     struct bench_publisher *p = context;
 
-    p->events->ready(p->context);
+    p->run->load->connected(p->run);
 }
 
 static void closed(void *context, int rc, const struct why *why)
@@ -312,7 +310,7 @@ static void http_received(void *context, struct bytes bytes)
         answer(p, p->answered++, http_ok(p), http_response_body(p->response));
         http_response_next(p->response);
     }
-    p->events->read(p->context, p);
+    p->run->load->answers_read(p->run, p);
 }
 
 static const struct ws_client_events ws_events = {
@@ -327,20 +325,16 @@ static const struct outbound_events http_events = {
     .closed = closed,
 };
 
-struct bench_publisher *bench_publisher_open(
-    struct bench_run *run,
-    uint32_t index,
-    enum bench_settings_transport transport,
-    const struct bench_publisher_events *events,
-    void *context)
+void bench_publisher_open(struct bench_run *run,
+                          enum bench_settings_transport transport)
 {
     struct bench_publisher *p = alloc_zero(sizeof(*p));
 
+    check(run->publisher_count < run->settings->connections);
     p->run = run;
-    p->index = index;
+    p->index = (uint32_t)run->publisher_count;
+    run->publishers[run->publisher_count++] = p;
     p->transport = transport;
-    p->events = events;
-    p->context = context;
     buffer_init(&p->out, OUT_BYTES_MAX);
     bench_frames_init(&p->frames);
     request_prepare(p);
@@ -360,7 +354,6 @@ struct bench_publisher *bench_publisher_open(
         p->outbound =
             outbound_open(&run->loop, &options.target, &http_events, p);
     }
-    return p;
 }
 
 bool bench_publisher_free_slot(const struct bench_publisher *p)
@@ -470,9 +463,6 @@ void bench_publisher_close(struct bench_publisher *p)
 
 void bench_publisher_free(struct bench_publisher *p)
 {
-    if (p == NULL) {
-        return;
-    }
     http_response_free(p->response);
     bench_frames_done(&p->frames);
     buffer_done(&p->request.text);

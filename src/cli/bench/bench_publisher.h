@@ -8,27 +8,10 @@
 
 #define BENCH_PUBLISHER_INDEX_BITS 16
 
-struct bench_publisher;
-
-struct bench_publisher_events {
-    /* Its connection is open. */
-    void (*ready)(void *context);
-    /* A publish was answered; `ok`: it was successful. `sent_ns` is 0 if the
-     * node delayed it. May be NULL. */
-    void (*answered)(void *context, uint64_t sent_ns, bool ok);
-    /* One read's answers have all been told, or a pause is over: publish and
-     * flush. */
-    void (*read)(void *context, struct bench_publisher *p);
-};
-
-/* Begin to open publisher `index` of the run, which learns of faults; `events`
- * is borrowed. Never NULL. */
-struct bench_publisher *bench_publisher_open(
-    struct bench_run *run,
-    uint32_t index,
-    enum bench_settings_transport transport,
-    const struct bench_publisher_events *events,
-    void *context);
+/* Add a publisher to those of the run, which learns of faults, and begin to
+ * open its connection. */
+void bench_publisher_open(struct bench_run *run,
+                          enum bench_settings_transport transport);
 
 /* Prepare one event on a channel; `sent_ns` is the time that its latency counts
  * from. Its sequence is how many there were before. Not while the window is
@@ -40,7 +23,7 @@ void bench_publisher_publish(struct bench_publisher *p,
 /* Send what was prepared, in one write. */
 void bench_publisher_flush(struct bench_publisher *p);
 
-/* As it was opened with. */
+/* Its place among the run's publishers. */
 uint32_t bench_publisher_index(const struct bench_publisher *p);
 
 /* What its events carry as publisher: its index and a number that this process
@@ -70,7 +53,7 @@ bool bench_publisher_was_delayed(const struct bench_publisher *p,
 /* No answer is told any more. Call it once. */
 void bench_publisher_close(struct bench_publisher *p);
 
-/* After the loop has ended. Accepts NULL. */
+/* After the loop has ended.  */
 void bench_publisher_free(struct bench_publisher *p);
 
 #endif

@@ -9,159 +9,108 @@
 
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 
 struct replay_bench {
-    struct bench_run run;
-    struct bench_crowd *crowd;
-    struct bench_publisher *publisher;
     char begin[64];
-    uint64_t *next; /* the sequence that each subscriber awaits */
-    size_t done;    /* subscribers that have all, and ask no more */
-    bool opened;    /* the subscribers */
+    size_t done; /* subscribers that have all, and ask no more */
 };
 
-static void on_event(void *context,
+static void on_event(struct bench_run *run,
                      size_t index,
                      const struct bench_event *event)
 {
-    struct replay_bench *r = context;
+    struct replay_bench *r = run->state;
 
-    if (event->publisher != bench_publisher_tag(r->publisher)) {
-        r->run.report->faults.foreign++;
+    if (event->publisher != bench_publisher_tag(run->publishers[0])) {
+        run->report->faults.foreign++;
         return;
     }
-    if (!bench_run_in_order(&r->run, event->sequence, 1, &r->next[index]) ||
-        r->next[index] < r->run.settings->events) {
+    if (!bench_run_in_order(run, event->sequence, 1, &run->next[index]) ||
+        run->next[index] < run->settings->events) {
         return;
     }
-    if (r->run.phase < BENCH_RUN_SETTLING) {
-        r->next[index] = 0;
-        bench_crowd_again(r->crowd, index);
+    if (run->phase < BENCH_RUN_SETTLING) {
+        run->next[index] = 0;
+        bench_crowd_again(run->crowd, index);
     } else {
         r->done++;
     }
 }
 
-static void on_crowd_ready(void *context)
+static void pump(struct bench_run *run)
 {
-    struct replay_bench *r = context;
+    struct bench_publisher *p = run->publishers[0];
 
-    bench_run_ready(&r->run);
-}
-
-static const struct bench_crowd_events crowd_events = {
-    .ready = on_crowd_ready,
-    .event = on_event,
-};
-
-static void pump(struct replay_bench *r)
-{
-    while (bench_publisher_sequence(r->publisher) < r->run.settings->events &&
-           bench_publisher_outstanding(r->publisher) <
-               r->run.settings->window &&
-           bench_publisher_free_slot(r->publisher)) {
-        bench_publisher_publish(r->publisher, 0, uv_hrtime());
+    while (bench_publisher_sequence(p) < run->settings->events &&
+           bench_publisher_outstanding(p) < run->settings->window &&
+           bench_publisher_free_slot(p)) {
+        bench_publisher_publish(p, 0, uv_hrtime());
     }
-    bench_publisher_flush(r->publisher);
+    bench_publisher_flush(p);
 }
 
-static void on_publisher_ready(void *context)
+static void on_answered(struct bench_run *run, uint64_t sent_ns, bool ok)
 {
-    pump(context);
-}
-
-static void on_answered(void *context, uint64_t sent_ns, bool ok)
-{
-    struct replay_bench *r = context;
     struct why why;
 
     (void)sent_ns;
     if (!ok) {
-        bench_run_fail(&r->run,
-                       why_set(&why, RC_DENIED, "the server refused an event"),
-                       &why);
+        bench_run_fail(
+            run, why_set(&why, RC_DENIED, "the server refused an event"), &why);
     }
 }
 
-static void on_answers_read(void *context, struct bench_publisher *p)
+static void on_answers_read(struct bench_run *run, struct bench_publisher *p)
 {
-    struct replay_bench *r = context;
+    const struct replay_bench *r = run->state;
 
-    if (r->run.phase != BENCH_RUN_OPENING) {
+    if (run->phase != BENCH_RUN_OPENING) {
         return;
     }
-    pump(r);
-    if (!r->opened && bench_publisher_outstanding(p) == 0 &&
-        bench_publisher_sequence(p) == r->run.settings->events) {
-        r->opened = true;
-        bench_crowd_open(r->crowd);
+    pump(run);
+    if (run->crowd == NULL && bench_publisher_outstanding(p) == 0 &&
+        bench_publisher_sequence(p) == run->settings->events) {
+        bench_crowd_open(run, (size_t)run->settings->connections, 1, r->begin);
     }
 }
 
-static const struct bench_publisher_events publisher_events = {
-    .ready = on_publisher_ready,
-    .answered = on_answered,
-    .read = on_answers_read,
-};
-
-static void load_open(void *context)
+static void load_open(struct bench_run *run)
 {
-    struct replay_bench *r = context;
+    struct replay_bench *r = run->state;
 
-    r->crowd = bench_crowd_new(
-        &r->run, (size_t)r->run.settings->connections, 1, &crowd_events, r);
-    bench_crowd_begin(r->crowd, r->begin);
-    r->publisher = bench_publisher_open(
-        &r->run, 0, r->run.settings->transport, &publisher_events, r);
-}
-
-static bool load_settled(void *context)
-{
-    const struct replay_bench *r = context;
-
-    return r->done == r->run.settings->connections;
-}
-
-static void load_close(void *context)
-{
-    struct replay_bench *r = context;
-
-    for (uint64_t i = 0; r->opened && i < r->run.settings->connections; i++) {
-        r->run.report->faults.missing += r->run.settings->events - r->next[i];
-    }
-    if (r->publisher != NULL) {
-        bench_publisher_close(r->publisher);
-    }
-    if (r->crowd != NULL) {
-        bench_crowd_close(r->crowd);
-    }
-}
-
-static const struct bench_load load = {
-    .open = load_open,
-    .settled = load_settled,
-    .close = load_close,
-};
-
-int bench_replay(const struct bench_settings *settings,
-                 struct bench_report *report,
-                 struct why *why)
-{
-    struct replay_bench *r = alloc_zero(sizeof(*r));
-    int rc;
-
-    r->run = (struct bench_run){
-        .settings = settings, .load = &load, .context = r, .report = report};
     (void)snprintf(r->begin,
                    sizeof(r->begin),
                    "\"replay\":{\"last\":%" PRIu64 "}",
-                   settings->events);
-    r->next = alloc_zero((size_t)settings->connections * sizeof(uint64_t));
-    rc = bench_run(&r->run, why);
-    bench_crowd_free(r->crowd);
-    bench_publisher_free(r->publisher);
-    free(r->next);
-    free(r);
-    return rc;
+                   run->settings->events);
+    run->next =
+        alloc_zero((size_t)run->settings->connections * sizeof(*run->next));
+    bench_publisher_open(run, run->settings->transport);
 }
+
+static bool load_settled(struct bench_run *run)
+{
+    const struct replay_bench *r = run->state;
+
+    return r->done == run->settings->connections;
+}
+
+static void load_end(struct bench_run *run)
+{
+    uint64_t subscribers = run->crowd != NULL ? run->settings->connections : 0;
+
+    for (uint64_t i = 0; i < subscribers; i++) {
+        run->report->faults.missing += run->settings->events - run->next[i];
+    }
+}
+
+const struct bench_load bench_replay = {
+    .state_bytes = sizeof(struct replay_bench),
+    .open = load_open,
+    .subscribed = bench_run_ready,
+    .connected = pump,
+    .event = on_event,
+    .answered = on_answered,
+    .answers_read = on_answers_read,
+    .settled = load_settled,
+    .end = load_end,
+};

@@ -56,7 +56,8 @@ static void close_all(struct bench_run *run)
     run->phase = BENCH_RUN_CLOSING;
     uv_close((uv_handle_t *)&run->timer, NULL);
     uv_close((uv_handle_t *)&run->progress, NULL);
-    run->load->close(run->context);
+    run->load->end(run);
+    run->close(run);
 }
 
 void bench_run_fail(struct bench_run *run, int rc, const struct why *why)
@@ -113,7 +114,7 @@ void bench_run_ready(struct bench_run *run)
     sample(run, &r->ready);
     enter(run, BENCH_RUN_WARMING, run->settings->warmup * 1000);
     if (run->phase == BENCH_RUN_WARMING && run->load->start != NULL) {
-        run->load->start(run->context);
+        run->load->start(run);
     }
 }
 
@@ -139,9 +140,8 @@ static void settle(struct bench_run *run)
     uint64_t waited_ms = (uv_hrtime() - run->phase_ns) / 1000000;
     uint64_t quiet_ms = uv_now(&run->loop) - run->answered_ms;
 
-    if (run->load->settled(run->context) ||
-        (waited_ms > BENCH_RUN_SETTLE_MS_MAX &&
-         quiet_ms > BENCH_RUN_SETTLE_MS_MAX)) {
+    if (run->load->settled(run) || (waited_ms > BENCH_RUN_SETTLE_MS_MAX &&
+                                    quiet_ms > BENCH_RUN_SETTLE_MS_MAX)) {
         close_all(run);
     } else {
         check(uv_timer_start(&run->timer, on_timer, SETTLE_POLL_MS, 0) == 0);
@@ -212,7 +212,7 @@ int bench_run(struct bench_run *run, struct why *why)
             &run->progress, on_progress, PROGRESS_MS, PROGRESS_MS);
     }
     if (run->phase == BENCH_RUN_OPENING) {
-        run->load->open(run->context);
+        run->load->open(run);
     }
     (void)uv_run(&run->loop, UV_RUN_DEFAULT);
     check(uv_loop_close(&run->loop) == 0);

@@ -4,6 +4,7 @@
 #ifndef CLI_BENCH_BENCH_RUN_H
 #define CLI_BENCH_BENCH_RUN_H
 
+#include "src/cli/bench/bench_event.h"
 #include "src/cli/bench/bench_report.h"
 #include "src/cli/bench/bench_settings.h"
 
@@ -15,13 +16,37 @@
 #define BENCH_RUN_OPEN_MS_MAX 120000   /* for all connections together */
 #define BENCH_RUN_QUOTED_BYTES_MAX 200 /* of a refusal, in our sentence */
 
-/* What a mode does when its time has come. */
+struct bench_crowd;
+struct bench_publisher;
+struct bench_run;
+
+/* What a mode does when its time has come, and when its connections report. */
 struct bench_load {
-    void (*open)(void *context);    /* begin to open connections */
-    void (*start)(void *context);   /* all are open: begin to publish; may be
-                                       NULL */
-    bool (*settled)(void *context); /* nothing is under way any more */
-    void (*close)(void *context);   /* end all connections */
+    size_t state_bytes; /* the size of the run's `state` */
+    /* Begin to open connections. */
+    void (*open)(struct bench_run *run);
+    /* All subscribers are subscribed; once. */
+    void (*subscribed)(struct bench_run *run);
+    /* A publisher's connection is open. */
+    void (*connected)(struct bench_run *run);
+    /* After bench_run_ready(): begin to publish; may be NULL. */
+    void (*start)(struct bench_run *run);
+    /* Subscriber `index` got an event. */
+    void (*event)(struct bench_run *run,
+                  size_t index,
+                  const struct bench_event *event);
+    /* One read's events have all been told; may be NULL. */
+    void (*events_read)(struct bench_run *run);
+    /* A publish was answered; `ok`: it was successful. `sent_ns` is 0 if the
+     * node delayed it. May be NULL. */
+    void (*answered)(struct bench_run *run, uint64_t sent_ns, bool ok);
+    /* One read's answers have all been told, or a pause is over: publish and
+     * flush. */
+    void (*answers_read)(struct bench_run *run, struct bench_publisher *p);
+    /* Whether nothing is under way any more. */
+    bool (*settled)(struct bench_run *run);
+    /* The connections are about to close: count what is missing. */
+    void (*end)(struct bench_run *run);
 };
 
 /* In this order; a failure leads straight to the last. */
@@ -37,8 +62,15 @@ struct bench_run {
     uv_loop_t loop;
     const struct bench_settings *settings;
     const struct bench_load *load;
-    void *context; /* the load's */
     struct bench_report *report;
+    void (*close)(struct bench_run *run); /* ends all connections */
+    struct bench_crowd *crowd;            /* NULL: none was opened */
+    struct bench_publisher **publishers;  /* room for settings->connections */
+    size_t publisher_count;
+    /* the load's; `state` begins zeroed, and `next` is freed with the run */
+    void *state;
+    uint64_t *next; /* the sequences that subscribers await */
+    uint64_t received;
     enum bench_run_phase phase;
     struct why why; /* of `rc` */
     int rc;
@@ -50,8 +82,9 @@ struct bench_run {
     double generator_cpu_s;
 };
 
-/* Run to the end; `run` needs nothing but settings, load, context and report.
- * Returns as the functions of src/cli/bench/bench_modes.h do. */
+/* Run to the end and fill the report, which begins zeroed, with the figures and
+ * faults. Returns 0 also when there are faults; otherwise what kept it from
+ * measuring anything, with a sentence. */
 int bench_run(struct bench_run *run, struct why *why);
 
 /* All connections are open and subscribed: the load starts now. */
