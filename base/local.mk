@@ -42,7 +42,6 @@ libbase_a_SOURCES = \
 	%D%/moment.h \
 	%D%/printable.c \
 	%D%/printable.h \
-	%D%/rc.c \
 	%D%/rc.h \
 	%D%/splitmix.h \
 	%D%/text.c \

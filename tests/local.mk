@@ -48,7 +48,6 @@ UNIT_BASE = \
 	%D%/unit/test_meant \
 	%D%/unit/test_moment \
 	%D%/unit/test_plain_text \
-	%D%/unit/test_rc \
 	%D%/unit/test_text \
 	%D%/unit/test_vector \
 	%D%/unit/test_printable \
