@@ -6,7 +6,6 @@
 #include "base/check.h"
 
 #include <stddef.h>
-#include <string.h>
 
 #define SLOTS_EACH (UINT64_C(1) << HISTOGRAM_SLOT_BITS)
 
@@ -34,11 +33,6 @@ static uint64_t slot_end(size_t slot)
     shift = (unsigned)(slot / SLOTS_EACH) - 1;
     below = SLOTS_EACH + slot % SLOTS_EACH;
     return (below << shift) + ((UINT64_C(1) << shift) - 1);
-}
-
-void histogram_clear(struct histogram *h)
-{
-    memset(h, 0, sizeof(*h));
 }
 
 void histogram_add(struct histogram *h, uint64_t value)

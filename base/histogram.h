@@ -10,13 +10,13 @@
 #define HISTOGRAM_SLOT_BITS 7 /* slots for each power of two: 128 */
 #define HISTOGRAM_SLOTS ((65 - HISTOGRAM_SLOT_BITS) << HISTOGRAM_SLOT_BITS)
 
+/* Zeroed, it is empty. */
 struct histogram {
     uint64_t count; /* of all values */
     uint64_t max;   /* exactly */
     uint64_t slots[HISTOGRAM_SLOTS];
 };
 
-void histogram_clear(struct histogram *h); /* also makes a new one */
 void histogram_add(struct histogram *h, uint64_t value);
 
 /* The least value that at least `fraction` (0 to 1) of all values do not

@@ -139,9 +139,7 @@ static void take_authorization(struct msg_reading *r, struct json_token first)
     if (credentials_read(&r->json, first, r->scratch, &r->msg->authorization) !=
         0) {
         r->mistyped |= MEMBER_AUTHORIZATION;
-        return;
     }
-    r->msg->has_authorization = true;
 }
 
 static bool take_flag(struct msg_reading *r,

@@ -27,10 +27,9 @@ enum client_msg_type {
 
 struct client_msg {
     enum client_msg_type type;
-    struct bytes text;      /* all of it */
-    struct bytes id;        /* [a-zA-Z0-9-_+]{1,128}, or len 0 when it is not */
-    struct bytes channel;   /* as sent; not yet checked */
-    bool has_authorization; /* a well-formed one */
+    struct bytes text;    /* all of it */
+    struct bytes id;      /* [a-zA-Z0-9-_+]{1,128}, or len 0 when it is not */
+    struct bytes channel; /* as sent; not yet checked */
     struct credentials authorization;
     struct bytes presence; /* of a subscribe: JSON; len 0: none */
     bool cursors;          /* of a subscribe: with them, please */

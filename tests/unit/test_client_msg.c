@@ -44,7 +44,7 @@ TAP_CASE(client_msg_reads_connection_init)
     tap_equal(parse("{\"type\":\"connection_init\"}"), PROBLEM_NONE);
     tap_equal(msg.type, CLIENT_MSG_CONNECTION_INIT);
     tap_equal(msg.id.len, 0);
-    tap_check(!msg.has_authorization);
+    tap_equal(msg.authorization.text.len, 0);
 }
 
 TAP_CASE(client_msg_reads_ka)
@@ -61,7 +61,6 @@ TAP_CASE(client_msg_reads_subscribe)
     tap_equal(msg.type, CLIENT_MSG_SUBSCRIBE);
     tap_equal_text(msg.id, "ee849ef0-4b");
     tap_equal_text(msg.channel, "/default/room/*");
-    tap_check(msg.has_authorization);
     tap_equal_text(msg.authorization.api_key, "da2-k");
     tap_equal(msg.event_count, 0);
 }
@@ -345,7 +344,7 @@ TAP_CASE(client_msg_refuses_an_authorization_that_is_no_object_of_strings)
                  "\"authorization\":%s}",
                  values[i]);
         tap_equal(parse(text), PROBLEM_MESSAGE_MALFORMED);
-        tap_check(!msg.has_authorization);
+        tap_equal(msg.authorization.text.len, 0);
         tap_equal(msg.authorization.api_key.len, 0);
     }
 }

@@ -7,7 +7,7 @@ static struct histogram histogram;
 
 static void fill(uint64_t first, uint64_t last)
 {
-    histogram_clear(&histogram);
+    memset(&histogram, 0, sizeof(histogram));
     for (uint64_t value = first; value <= last; value++) {
         histogram_add(&histogram, value);
     }
@@ -15,7 +15,7 @@ static void fill(uint64_t first, uint64_t last)
 
 TAP_CASE(histogram_without_values_answers_zero)
 {
-    histogram_clear(&histogram);
+    memset(&histogram, 0, sizeof(histogram));
 
     tap_equal(histogram_quantile(&histogram, 0.5), 0);
     tap_equal(histogram_quantile(&histogram, 1), 0);
@@ -24,7 +24,7 @@ TAP_CASE(histogram_without_values_answers_zero)
 
 TAP_CASE(histogram_keeps_a_value_of_zero)
 {
-    histogram_clear(&histogram);
+    memset(&histogram, 0, sizeof(histogram));
     histogram_add(&histogram, 0);
 
     tap_equal(histogram.count, 1);
@@ -50,7 +50,7 @@ TAP_CASE(histogram_quantile_of_zero_is_the_least_value)
 
 TAP_CASE(histogram_steps_by_two_from_256_on)
 {
-    histogram_clear(&histogram);
+    memset(&histogram, 0, sizeof(histogram));
     histogram_add(&histogram, 255);
     histogram_add(&histogram, 256);
     histogram_add(&histogram, 257);
@@ -68,7 +68,7 @@ TAP_CASE(histogram_errs_by_less_than_one_percent_everywhere)
         uint64_t value = (UINT64_C(1) << bit) + (UINT64_C(1) << bit) / 3;
         uint64_t read;
 
-        histogram_clear(&histogram);
+        memset(&histogram, 0, sizeof(histogram));
         histogram_add(&histogram, value);
         histogram_add(&histogram, UINT64_MAX);
         read = histogram_quantile(&histogram, 0.5);
@@ -80,7 +80,7 @@ TAP_CASE(histogram_errs_by_less_than_one_percent_everywhere)
 
 TAP_CASE(histogram_takes_the_largest_number)
 {
-    histogram_clear(&histogram);
+    memset(&histogram, 0, sizeof(histogram));
     histogram_add(&histogram, UINT64_MAX);
 
     tap_check(histogram.max == UINT64_MAX);
@@ -89,7 +89,7 @@ TAP_CASE(histogram_takes_the_largest_number)
 
 TAP_CASE(histogram_never_answers_more_than_its_largest_value)
 {
-    histogram_clear(&histogram);
+    memset(&histogram, 0, sizeof(histogram));
     histogram_add(&histogram, 1000001);
 
     tap_equal(histogram_quantile(&histogram, 0.5), 1000001);
@@ -98,7 +98,7 @@ TAP_CASE(histogram_never_answers_more_than_its_largest_value)
 
 TAP_CASE(histogram_finds_the_rare_slow_one)
 {
-    histogram_clear(&histogram);
+    memset(&histogram, 0, sizeof(histogram));
     for (int i = 0; i < 999; i++) {
         histogram_add(&histogram, 10);
     }
@@ -107,17 +107,6 @@ TAP_CASE(histogram_finds_the_rare_slow_one)
     tap_equal(histogram_quantile(&histogram, 0.5), 10);
     tap_equal(histogram_quantile(&histogram, 0.999), 10);
     tap_equal(histogram_quantile(&histogram, 0.9999), 5000000);
-}
-
-TAP_CASE(histogram_clear_forgets_everything)
-{
-    fill(1, 1000);
-
-    histogram_clear(&histogram);
-    histogram_add(&histogram, 3);
-
-    tap_equal(histogram.count, 1);
-    tap_equal(histogram_quantile(&histogram, 1), 3);
 }
 
 TAP_MAIN()

@@ -63,7 +63,7 @@ static void begin(uint64_t min_ms)
     uint32_t request = 0;
 
     s.store = key_store_new((struct guard){0});
-    s.entry = key_store_open(s.store, 7);
+    s.entry = key_store_open_in(s.store, 0, 7);
     s.a = s.b = (struct key_store_view){0};
     s.min_ms = min_ms;
     s.now_ms = 1000;
@@ -85,7 +85,7 @@ TAP_CASE(one_shard_fetches_and_all_get_the_text_once)
     uint64_t edition;
 
     begin(5000);
-    tap_check(key_store_open(s.store, 7) == s.entry);
+    tap_check(key_store_open_in(s.store, 0, 7) == s.entry);
     tap_check(follows_to(&s.b, "one") && follows_to(&s.b, ""));
     s.now_ms = s.b.due_ms;
     edition = key_store_edition(s.store);

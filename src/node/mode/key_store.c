@@ -121,11 +121,6 @@ struct key_store_entry *key_store_open_in(struct key_store *store,
     return e;
 }
 
-struct key_store_entry *key_store_open(struct key_store *store, uint64_t source)
-{
-    return key_store_open_in(store, 0, source);
-}
-
 void key_store_prove(struct key_store_entry *entry)
 {
     guard_lock(&entry->store->guard);

@@ -32,17 +32,13 @@ void key_store_free(struct key_store *store);
 /* Grows whenever a fetch ends. Takes no lock. */
 uint64_t key_store_edition(const struct key_store *store);
 
-/* An entry exists while any shard has it open. */
-struct key_store_entry *key_store_open(struct key_store *store,
-                                       uint64_t source);
-void key_store_close(struct key_store_entry *entry);
-
-/* As key_store_open(), but NULL if the entry is new and `group`, which is not
- * 0, is at a limit. An entry is unproven until key_store_prove() says that its
- * keys have verified a token. */
+/* An entry exists while any shard has it open. NULL: it is new and `group`,
+ * which is not 0, is at a limit. An entry is unproven until key_store_prove()
+ * says that its keys have verified a token. */
 struct key_store_entry *key_store_open_in(struct key_store *store,
                                           uint64_t group,
                                           uint64_t source);
+void key_store_close(struct key_store_entry *entry);
 void key_store_prove(struct key_store_entry *entry);
 
 /* A shard's last look at an entry. Starts zeroed. */
