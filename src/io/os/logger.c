@@ -4,13 +4,14 @@
 #include "src/io/os/logger.h"
 
 #include "base/check.h"
+#include "base/input/timestamp.h"
 #include "base/printable.h"
+#include "src/io/os/clock.h"
 
 #include <stdarg.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
 /* With its newline; a longer one is cut. Up to PIPE_BUF a write stays whole. */
@@ -25,6 +26,13 @@ static const struct {
 #undef X
 };
 
+static const char *const levels[] = {
+    [LOGGER_DEBUG] = "debug",
+    [LOGGER_INFO] = "info",
+    [LOGGER_WARN] = "warn",
+    [LOGGER_ERROR] = "error",
+};
+
 static atomic_int target = STDERR_FILENO;
 static atomic_int least_level = LOGGER_INFO;
 
@@ -32,42 +40,6 @@ void logger_init(int fd, enum logger_level least)
 {
     atomic_store(&target, fd);
     atomic_store(&least_level, (int)least);
-}
-
-static const char *level_name(enum logger_level level)
-{
-    switch (level) {
-    case LOGGER_DEBUG:
-        return "debug";
-    case LOGGER_INFO:
-        return "info";
-    case LOGGER_WARN:
-        return "warn";
-    case LOGGER_ERROR:
-        return "error";
-    }
-    check_unreachable();
-}
-
-static size_t print_head(char *line,
-                         size_t size,
-                         enum logger_level level,
-                         const char *event)
-{
-    struct timespec now;
-    struct tm utc;
-    size_t len;
-
-    clock_gettime(CLOCK_REALTIME, &now);
-    gmtime_r(&now.tv_sec, &utc);
-    len = strftime(line, size, "%Y-%m-%dT%H:%M:%S", &utc);
-    len += (size_t)snprintf(line + len,
-                            size - len,
-                            ".%03dZ %s %s",
-                            (int)(now.tv_nsec / 1000000),
-                            level_name(level),
-                            event);
-    return len;
 }
 
 /* Nothing that is told can break the line or reach a terminal's controls; what
@@ -98,14 +70,20 @@ __attribute__((format(printf, 3, 0))) static void write_line(
 {
     char line[LOGGER_LINE_BYTES_MAX];
     char shown[LOGGER_LINE_BYTES_MAX];
+    char time[TIMESTAMP_TEXT_BYTES_MAX];
     size_t len;
 
     if ((int)level < atomic_load(&least_level)) {
         return;
     }
-    len = print_head(line, sizeof(line), level, events[event].name);
+    timestamp_print_ms(clock_now().wall_ms, time);
+    len = (size_t)snprintf(line,
+                           sizeof(line),
+                           "%s %s %s ",
+                           time,
+                           levels[level],
+                           events[event].name);
     check(len < sizeof(line) / 2);
-    line[len++] = ' ';
     vsnprintf(line + len, sizeof(line) - len, format, arguments);
     len = one_line(line, shown);
 
