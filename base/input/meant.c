@@ -5,6 +5,7 @@
 #include "base/input/meant.h"
 
 #include "base/check.h"
+#include "base/larger.h"
 
 #include <stdio.h>
 
@@ -24,11 +25,6 @@ static int fold(uint8_t c)
     return c >= 'A' && c <= 'Z' ? c - 'A' + 'a' : c;
 }
 
-static size_t least(size_t a, size_t b)
-{
-    return a < b ? a : b;
-}
-
 static size_t count_differences(struct bytes a, struct bytes b)
 {
     /* [i][j]: between the first i letters of a and the first j of b. */
@@ -44,11 +40,11 @@ static size_t count_differences(struct bytes a, struct bytes b)
             bool same = fold(a.data[i - 1]) == fold(b.data[j - 1]);
             size_t count = between[i - 1][j - 1] + (same ? 0 : 1);
 
-            count = least(count, between[i - 1][j] + 1);
-            count = least(count, between[i][j - 1] + 1);
+            count = smaller(count, between[i - 1][j] + 1);
+            count = smaller(count, between[i][j - 1] + 1);
             if (i > 1 && j > 1 && fold(a.data[i - 1]) == fold(b.data[j - 2]) &&
                 fold(a.data[i - 2]) == fold(b.data[j - 1])) {
-                count = least(count, between[i - 2][j - 2] + 1);
+                count = smaller(count, between[i - 2][j - 2] + 1);
             }
             between[i][j] = (uint8_t)count;
         }

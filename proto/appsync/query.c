@@ -2,14 +2,7 @@
 /* Decoding what browsers encode. */
 #include "proto/appsync/query.h"
 
-static int hex_digit(uint8_t c)
-{
-    if (c >= '0' && c <= '9') {
-        return c - '0';
-    }
-    c |= 0x20;
-    return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
+#include "base/text.h"
 
 static int decode(struct bytes text, uint8_t *out, size_t *ret_len)
 {
@@ -19,13 +12,13 @@ static int decode(struct bytes text, uint8_t *out, size_t *ret_len)
         uint8_t c = text.data[i];
 
         if (c == '%') {
-            int high = text.len - i > 2 ? hex_digit(text.data[i + 1]) : -1;
-            int low = text.len - i > 2 ? hex_digit(text.data[i + 2]) : -1;
+            uint64_t coded;
 
-            if (high < 0 || low < 0) {
+            if (text.len - i <= 2 ||
+                !text_hex_u64(bytes_of(text.data + i + 1, 2), &coded)) {
                 return RC_MALFORMED;
             }
-            c = (uint8_t)(high * 16 + low);
+            c = (uint8_t)coded;
             i += 2;
         } else if (c == '+') {
             c = ' ';

@@ -31,9 +31,7 @@ static void *at(void *target, size_t offset)
     return (char *)target + offset;
 }
 
-static bool string_keep(struct reader *r,
-                        struct json_token value,
-                        struct bytes *ret)
+static bool read_string(struct reader *r, struct json_token value, void *ret)
 {
     size_t start = r->scratch->len;
 
@@ -42,13 +40,8 @@ static bool string_keep(struct reader *r,
     }
     /* The whole text's room was reserved, so nothing moves here. */
     json_unescape(value, r->scratch);
-    *ret = bytes_from(buffer_view(r->scratch), start);
+    *(struct bytes *)ret = bytes_from(buffer_view(r->scratch), start);
     return true;
-}
-
-static bool read_string(struct reader *r, struct json_token value, void *ret)
-{
-    return string_keep(r, value, ret);
 }
 
 /* Null stands for absence where a string may be missing. */
@@ -56,7 +49,7 @@ static bool read_string_or_null(struct reader *r,
                                 struct json_token value,
                                 void *ret)
 {
-    return value.type == JSON_NULL || string_keep(r, value, ret);
+    return value.type == JSON_NULL || read_string(r, value, ret);
 }
 
 static bool read_number(struct reader *r, struct json_token value, void *ret)

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* `weir key issue`: what the options grant, signed with the issuer's secret. */
+#include "base/alloc.h"
 #include "base/buffer.h"
 #include "base/check.h"
 #include "base/cleanup.h"
@@ -385,12 +386,11 @@ static int hand_out(const struct options *o,
 
 static int run(const struct options *o)
 {
-    AUTO_FREE struct api_key *key = calloc(1, sizeof(*key));
+    AUTO_FREE struct api_key *key = alloc_zero(sizeof(*key));
     CLEANUP(buffer_done) struct buffer text;
     struct why why;
     int status;
 
-    check(key != NULL);
     buffer_init(&text, API_KEY_TEXT_BYTES_MAX + 1);
     if (!options_has(o, "issuer")) {
         return options_complain(o->command, "missing --issuer FILE");

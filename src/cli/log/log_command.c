@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* `weir log`: reads a node's log beside it, or without it, and changes
  * nothing. */
-#include "base/check.h"
+#include "base/alloc.h"
 #include "base/cleanup.h"
 #include "base/input/timestamp.h"
 #include "base/printable.h"
@@ -74,16 +74,10 @@ static uint64_t time_at(struct log *log, uint64_t place)
     return time_ms;
 }
 
-struct channel_count {
-    uint64_t channels;
-};
-
 static void count_channel(const struct index_channel_stat *stat, void *context)
 {
-    struct channel_count *count = context;
-
     (void)stat;
-    count->channels++;
+    ++*(uint64_t *)context;
 }
 
 static void print_time(const char *label, uint64_t time_ms)
@@ -96,14 +90,14 @@ static void print_time(const char *label, uint64_t time_ms)
 
 static int print_summary(struct log *log)
 {
-    struct channel_count count = {0};
+    uint64_t channels = 0;
     struct log_stat stat;
 
     log_stat(log, &stat);
-    index_each(log_index(log), count_channel, &count);
+    index_each(log_index(log), count_channel, &channels);
     printf("%-12s %016" PRIx64 "\n", "origin", stat.origin);
     printf("%-12s %" PRIu64 "\n", "events", stat.event_count);
-    printf("%-12s %" PRIu64 "\n", "channels", count.channels);
+    printf("%-12s %" PRIu64 "\n", "channels", channels);
     printf("%-12s %" PRIu64 " in %" PRIu64 " of pages\n",
            "bytes",
            stat.record_bytes,
@@ -137,17 +131,14 @@ struct channels {
 static void take_channel(const struct index_channel_stat *stat, void *context)
 {
     struct channels *c = context;
-    uint8_t *name = malloc(stat->channel.len + 1);
+    uint8_t *name = alloc_raw(stat->channel.len);
 
-    check(name != NULL);
     if (c->count == c->room) {
         c->room = c->room * 2 + 64;
-        c->list = reallocarray(c->list, c->room, sizeof(*c->list));
-        check(c->list != NULL);
+        c->list = alloc_resize(c->list, c->room * sizeof(*c->list));
     }
-    memcpy(name, stat->channel.data, stat->channel.len);
     c->list[c->count] = *stat;
-    c->list[c->count].channel.data = name;
+    c->list[c->count].channel = bytes_keep(&name, stat->channel);
     c->count++;
 }
 

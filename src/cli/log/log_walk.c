@@ -2,6 +2,7 @@
 /* Visits a log page by page beside a node that may append to it and trim it. */
 #include "src/cli/log/log_walk.h"
 
+#include "base/alloc.h"
 #include "base/check.h"
 #include "base/cleanup.h"
 #include "base/input/timestamp.h"
@@ -163,8 +164,7 @@ static uint64_t channel_after(const struct log_walk *w, struct bytes channel)
     if (max == 0) {
         return 0;
     }
-    places = calloc(max, sizeof(*places));
-    check(places != NULL);
+    places = alloc_zero(max * sizeof(*places));
     count = index_last(log_index(w->log), channel, places, max);
     return count == 0 ? 0 : places[0] - 1;
 }

@@ -4,9 +4,9 @@
 
 #include "base/check.h"
 #include "base/cleanup.h"
+#include "proto/proxy/ip.h"
 #include "src/io/tls/tls_context.h"
 
-#include <arpa/inet.h>
 #include <openssl/ec.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
@@ -157,10 +157,7 @@ static bool is_dns_name(const char *name)
 
 static bool is_address(const char *host)
 {
-    unsigned char address[sizeof(struct in6_addr)];
-
-    return inet_pton(AF_INET, host, address) == 1 ||
-           inet_pton(AF_INET6, host, address) == 1;
+    return ip_parse(bytes_text(host), &(struct ip){{0}});
 }
 
 /* What OpenSSL permits an authority; a name stands for those below it, too. */

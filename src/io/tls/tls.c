@@ -5,8 +5,8 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "proto/proxy/ip.h"
 
-#include <arpa/inet.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
@@ -77,21 +77,13 @@ static void method_make(void)
     check(BIO_meth_set_ctrl(method, bio_ctrl));
 }
 
-static bool is_address(const char *host)
-{
-    unsigned char address[sizeof(struct in6_addr)];
-
-    return inet_pton(AF_INET, host, address) == 1 ||
-           inet_pton(AF_INET6, host, address) == 1;
-}
-
 static void expect_host(SSL *ssl, const char *host)
 {
     X509_VERIFY_PARAM *param = SSL_get0_param(ssl);
 
     X509_VERIFY_PARAM_set_hostflags(param,
                                     X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
-    if (is_address(host)) {
+    if (ip_parse(bytes_text(host), &(struct ip){{0}})) {
         check(X509_VERIFY_PARAM_set1_ip_asc(param, host));
         return;
     }
