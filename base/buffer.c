@@ -210,6 +210,17 @@ void buffer_base64(struct buffer *b, struct bytes bytes)
     buffer_advance(b, len);
 }
 
+void buffer_base64url(struct buffer *b, struct bytes bytes)
+{
+    size_t len = text_base64url_len(bytes.len);
+    char *at = (char *)buffer_reserve(b, len);
+
+    if (at != NULL) {
+        text_base64url_encode(bytes, at);
+        buffer_advance(b, len);
+    }
+}
+
 void buffer_lower(struct buffer *b, struct bytes text)
 {
     size_t from = b->len;

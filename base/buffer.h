@@ -60,10 +60,11 @@ void buffer_u32(struct buffer *b, uint32_t value);
 void buffer_u64(struct buffer *b, uint64_t value);
 void buffer_blob(struct buffer *b, struct bytes bytes); /* u32 length first */
 
-void buffer_decimal(struct buffer *b, uint64_t value);    /* as text */
-void buffer_uuid(struct buffer *b, const uint8_t id[16]); /* text_uuid() */
-void buffer_base64(struct buffer *b, struct bytes bytes); /* RFC 4648, 4 */
-void buffer_lower(struct buffer *b, struct bytes text);   /* A to Z as a to z */
+void buffer_decimal(struct buffer *b, uint64_t value);       /* as text */
+void buffer_uuid(struct buffer *b, const uint8_t id[16]);    /* text_uuid() */
+void buffer_base64(struct buffer *b, struct bytes bytes);    /* RFC 4648, 4 */
+void buffer_base64url(struct buffer *b, struct bytes bytes); /* unpadded */
+void buffer_lower(struct buffer *b, struct bytes text); /* A to Z as a to z */
 
 /* All of the text or nothing, as with every append; no NUL is counted. */
 void buffer_printf(struct buffer *b, const char *format, ...)

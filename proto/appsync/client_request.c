@@ -3,7 +3,6 @@
 #include "proto/appsync/client_request.h"
 
 #include "base/check.h"
-#include "base/text.h"
 #include "proto/appsync/credentials.h"
 #include "proto/json/json.h"
 
@@ -64,19 +63,12 @@ void client_request_subprotocols(const struct client_request_identity *who,
                                  struct buffer *out)
 {
     struct buffer json;
-    uint8_t *room;
-    size_t len;
 
     buffer_init(&json, 2 * CREDENTIALS_BYTES_MAX); /* with escapes */
     identity_write(who, &json);
     check(!json.overflowed);
     buffer_text(out, "aws-appsync-event-ws, header-");
-    len = text_base64url_len(json.len);
-    room = buffer_reserve(out, len);
-    if (room != NULL) {
-        text_base64url_encode(buffer_view(&json), (char *)room);
-        buffer_advance(out, len);
-    }
+    buffer_base64url(out, buffer_view(&json));
     buffer_done(&json);
 }
 

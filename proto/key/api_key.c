@@ -205,7 +205,6 @@ void api_key_print(struct bytes payload,
     uint8_t packed[API_KEY_TEXT_BYTES_MAX];
     size_t packed_len;
     size_t text_len;
-    uint8_t *room;
 
     message.payload = pack_field(payload.data, payload.len);
     message.signature = pack_field(signature, API_KEY_SIGNATURE_BYTES);
@@ -217,11 +216,7 @@ void api_key_print(struct bytes payload,
     }
     check(weir__signed_key__pack(&message, packed) == packed_len);
     buffer_text(text, API_KEY_TEXT_PREFIX);
-    room = buffer_reserve(text, text_len);
-    if (room != NULL) {
-        text_base64url_encode(bytes_of(packed, packed_len), (char *)room);
-        buffer_advance(text, text_len);
-    }
+    buffer_base64url(text, bytes_of(packed, packed_len));
 }
 
 int api_key_parse(struct bytes text, struct api_key_signed *ret)

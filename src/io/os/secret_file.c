@@ -11,14 +11,9 @@
 
 void secret_file_print(const char *prefix, struct bytes key, struct buffer *out)
 {
-    size_t len = text_base64url_len(key.len);
-    uint8_t *room;
-
     buffer_text(out, prefix);
-    room = buffer_reserve(out, len);
-    check(room != NULL);
-    text_base64url_encode(key, (char *)room);
-    buffer_advance(out, len);
+    buffer_base64url(out, key);
+    check(!out->overflowed);
 }
 
 int secret_file_parse(struct bytes text,

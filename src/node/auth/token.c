@@ -48,7 +48,6 @@ void token_seal(const uint8_t secret[TOKEN_SECRET_BYTES],
     struct buffer inside;
     uint8_t box[BOX_BYTES_MAX];
     size_t box_len;
-    char *text;
 
     buffer_init(&inside, 8 + TOKEN_CREDENTIAL_BYTES_MAX);
     buffer_u64(&inside, expires_s);
@@ -63,11 +62,7 @@ void token_seal(const uint8_t secret[TOKEN_SECRET_BYTES],
     (void)crypto_secretbox_easy(
         box + NONCE_BYTES, inside.data, inside.len, box, secret);
     box_len = NONCE_BYTES + crypto_secretbox_MACBYTES + inside.len;
-    text = (char *)buffer_reserve(out, text_base64url_len(box_len));
-    if (text != NULL) {
-        text_base64url_encode(bytes_of(box, box_len), text);
-        buffer_advance(out, text_base64url_len(box_len));
-    }
+    buffer_base64url(out, bytes_of(box, box_len));
     buffer_done(&inside);
 }
 
