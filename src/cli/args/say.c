@@ -48,3 +48,13 @@ void say_json(FILE *to, struct bytes json)
     }
     (void)fwrite(out.data, 1, out.len, to);
 }
+
+void say_quote(struct bytes text, struct buffer *out)
+{
+    CLEANUP(buffer_done) struct buffer escaped = {.cap = out->cap};
+
+    json_escape(text, &escaped);
+    buffer_u8(out, '"');
+    printable_json(buffer_view(&escaped), out);
+    buffer_u8(out, '"');
+}

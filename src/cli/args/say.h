@@ -4,7 +4,7 @@
 #ifndef CLI_ARGS_SAY_H
 #define CLI_ARGS_SAY_H
 
-#include "base/bytes.h"
+#include "base/buffer.h"
 
 #include <stdio.h>
 
@@ -17,5 +17,8 @@ void say_text(FILE *to, struct bytes text);
 
 /* JSON, on one line, as JSON; what is none, as text. */
 void say_json(FILE *to, struct bytes json);
+
+/* Append any text as a JSON string that is safe to show. */
+void say_quote(struct bytes text, struct buffer *out);
 
 #endif

@@ -5,6 +5,7 @@
 
 #include "base/printable.h"
 #include "proto/json/json.h"
+#include "src/cli/args/say.h"
 
 #include <errno.h>
 #include <limits.h>
@@ -27,28 +28,16 @@ void sub_output_done(struct sub_output *o)
     buffer_done(&o->lines);
 }
 
-static void string_write(struct bytes text, struct buffer *out)
-{
-    struct buffer escaped;
-
-    if (text.data == NULL) {
-        buffer_text(out, "null");
-        return;
-    }
-    buffer_init(&escaped, LINES_BYTES_MAX);
-    json_escape(text, &escaped);
-    buffer_u8(out, '"');
-    printable_json(buffer_view(&escaped), out);
-    buffer_u8(out, '"');
-    buffer_done(&escaped);
-}
-
 static void member_write(const char *begin,
                          struct bytes text,
                          struct buffer *out)
 {
     buffer_text(out, begin);
-    string_write(text, out);
+    if (text.data == NULL) {
+        buffer_text(out, "null");
+    } else {
+        say_quote(text, out);
+    }
 }
 
 int sub_output_event(struct sub_output *o,

@@ -4,11 +4,10 @@
 #include "base/alloc.h"
 #include "base/cleanup.h"
 #include "base/input/timestamp.h"
-#include "base/printable.h"
 #include "base/text.h"
-#include "proto/json/json.h"
 #include "src/cli/args/commands.h"
 #include "src/cli/args/options.h"
+#include "src/cli/args/say.h"
 #include "src/cli/log/log_dir.h"
 #include "src/cli/log/log_walk.h"
 #include "storage/log/log.h"
@@ -161,14 +160,11 @@ static int print_channels(struct log *log)
     }
     for (size_t i = 0; i < all.count; i++) {
         const struct index_channel_stat *stat = &all.list[i];
-        CLEANUP(buffer_done) struct buffer escaped;
         CLEANUP(buffer_done) struct buffer name;
 
-        buffer_init(&escaped, LINE_BYTES_MAX);
         buffer_init(&name, LINE_BYTES_MAX);
-        json_escape(stat->channel, &escaped);
-        printable_json(buffer_view(&escaped), &name);
-        printf("{\"channel\":\"%.*s\",\"events\":%" PRIu64 ",\"bytes\":%" PRIu64
+        say_quote(stat->channel, &name);
+        printf("{\"channel\":%.*s,\"events\":%" PRIu64 ",\"bytes\":%" PRIu64
                ",\"first\":%" PRIu64 ",\"last\":%" PRIu64 "}\n",
                (int)name.len,
                (const char *)name.data,

@@ -6,9 +6,8 @@
 #include "base/check.h"
 #include "base/cleanup.h"
 #include "base/input/timestamp.h"
-#include "base/printable.h"
 #include "base/text.h"
-#include "proto/json/json.h"
+#include "src/cli/args/say.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -32,17 +31,6 @@ void log_walk_done(struct log_walk *w)
     buffer_done(&w->page);
 }
 
-/* A string of JSON's, without its quotes. */
-static void add_string(struct log_walk *w, struct bytes text)
-{
-    struct buffer escaped;
-
-    buffer_init(&escaped, w->page.cap);
-    json_escape(text, &escaped);
-    printable_json(buffer_view(&escaped), &w->page);
-    buffer_done(&escaped);
-}
-
 static void add_line(struct log_walk *w, uint64_t place, const struct record *r)
 {
     char time[TIMESTAMP_TEXT_BYTES_MAX];
@@ -54,17 +42,16 @@ static void add_line(struct log_walk *w, uint64_t place, const struct record *r)
     timestamp_print_ms(event_sequence_ms(r->sequence), time);
     buffer_printf(&w->page,
                   "{\"place\":%" PRIu64 ",\"id\":\"%.*s\",\"time\":\"%s\","
-                  "\"channel\":\"",
+                  "\"channel\":",
                   place,
                   TEXT_UUID_LEN,
                   id_text,
                   time);
-    add_string(w, r->channel);
-    buffer_printf(&w->page, "\",\"bytes\":%zu", r->content.len);
+    say_quote(r->channel, &w->page);
+    buffer_printf(&w->page, ",\"bytes\":%zu", r->content.len);
     if (w->content) {
-        buffer_text(&w->page, ",\"content\":\"");
-        add_string(w, r->content);
-        buffer_text(&w->page, "\"");
+        buffer_text(&w->page, ",\"content\":");
+        say_quote(r->content, &w->page);
     }
     buffer_text(&w->page, "}\n");
     check(!w->page.overflowed);
