@@ -37,8 +37,6 @@ static void open_next(struct bench_crowd *crowd);
 static void other_frame(struct subscriber *s, struct bytes text)
 {
     struct bench_crowd *crowd = s->crowd;
-    struct why why;
-    int rc;
 
     if (!s->subscribed && bytes_contain_text(text, "\"subscribe_success\"")) {
         s->subscribed = true;
@@ -49,14 +47,13 @@ static void other_frame(struct subscriber *s, struct bytes text)
             open_next(crowd);
         }
     } else if (bytes_contain_text(text, "\"errors\"")) {
-        rc = why_set(&why,
-                     RC_DENIED,
-                     "the server refused a subscription: %.*s",
-                     (int)(text.len < BENCH_RUN_QUOTED_BYTES_MAX
-                               ? text.len
-                               : BENCH_RUN_QUOTED_BYTES_MAX),
-                     (const char *)text.data);
-        bench_run_fail(crowd->run, rc, &why);
+        bench_run_fail(crowd->run,
+                       RC_DENIED,
+                       "the server refused a subscription: %.*s",
+                       (int)(text.len < BENCH_RUN_QUOTED_BYTES_MAX
+                                 ? text.len
+                                 : BENCH_RUN_QUOTED_BYTES_MAX),
+                       (const char *)text.data);
     } else if (!bytes_contain_text(text, "\"ka\"") &&
                !(crowd->begin != NULL &&
                  bytes_contain_text(text, "ubscribe_success\""))) {
@@ -106,15 +103,12 @@ static void on_received(void *context, struct bytes bytes)
     struct subscriber *s = context;
     struct bench_crowd *crowd = s->crowd;
     uint64_t frames = crowd->run->report->frames;
-    struct why why;
 
     if (bench_frames_receive(&s->frames, bytes, on_frame, s) != 0) {
-        int rc = why_set(&why,
-                         RC_MALFORMED,
-                         "the server sent a frame that is fragmented, "
-                         "compressed or masked");
-
-        bench_run_fail(crowd->run, rc, &why);
+        bench_run_fail(crowd->run,
+                       RC_MALFORMED,
+                       "the server sent a frame that is fragmented, "
+                       "compressed or masked");
         return;
     }
     if (s->client != NULL) {

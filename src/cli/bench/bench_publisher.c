@@ -301,10 +301,7 @@ static void http_received(void *context, struct bytes bytes)
             break;
         }
         if (rc != 0) {
-            struct why why;
-
-            rc = why_set(&why, rc, "the server's response is not HTTP");
-            bench_run_fail(p->run, rc, &why);
+            bench_run_fail(p->run, rc, "the server's response is not HTTP");
             return;
         }
         answer(p, p->answered++, http_ok(p), http_response_body(p->response));

@@ -51,12 +51,9 @@ static void pump(struct bench_run *run)
 
 static void on_answered(struct bench_run *run, uint64_t sent_ns, bool ok)
 {
-    struct why why;
-
     (void)sent_ns;
     if (!ok) {
-        bench_run_fail(
-            run, why_set(&why, RC_DENIED, "the server refused an event"), &why);
+        bench_run_fail(run, RC_DENIED, "the server refused an event");
     }
 }
 

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "src/cli/args/say.h"
 
+#include <stdarg.h>
 #include <stdio.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -34,7 +35,7 @@ static void sample(struct bench_run *run, struct bench_server_sample *ret)
     }
     rc = bench_server_sample((unsigned)run->settings->server_pid, ret, &why);
     if (rc != 0) {
-        bench_run_fail(run, rc, &why);
+        bench_run_fail(run, rc, "%s", why.text);
     }
 }
 
@@ -60,21 +61,25 @@ static void close_all(struct bench_run *run)
     run->close(run);
 }
 
-void bench_run_fail(struct bench_run *run, int rc, const struct why *why)
+void bench_run_fail(struct bench_run *run, int rc, const char *format, ...)
 {
+    va_list arguments;
+
     check(rc != 0);
     if (run->phase == BENCH_RUN_CLOSING) {
         return;
     }
     run->rc = rc;
-    run->why = *why;
+    va_start(arguments, format);
+    (void)vsnprintf(run->why.text, sizeof(run->why.text), format, arguments);
+    va_end(arguments);
     close_all(run);
 }
 
 void bench_run_lost(struct bench_run *run, int rc, const struct why *why)
 {
     if (run->phase == BENCH_RUN_OPENING) {
-        bench_run_fail(run, rc, why);
+        bench_run_fail(run, rc, "%s", why->text);
     } else if (run->phase != BENCH_RUN_CLOSING) {
         run->report->faults.closed++;
     }
@@ -151,16 +156,13 @@ static void settle(struct bench_run *run)
 static void on_timer(uv_timer_t *timer)
 {
     struct bench_run *run = timer->data;
-    struct why why;
-    int rc;
 
     switch (run->phase) {
     case BENCH_RUN_OPENING:
-        rc = why_set(&why,
-                     RC_EXPIRED,
-                     "not all connections were open within %d s",
-                     BENCH_RUN_OPEN_MS_MAX / 1000);
-        bench_run_fail(run, rc, &why);
+        bench_run_fail(run,
+                       RC_EXPIRED,
+                       "not all connections were open within %d s",
+                       BENCH_RUN_OPEN_MS_MAX / 1000);
         break;
     case BENCH_RUN_WARMING:
         measure_begin(run);

@@ -97,7 +97,8 @@ void bench_run_answered(struct bench_run *run);
 void bench_run_delayed(struct bench_run *run);
 
 /* Give up and close: bench_run() returns `rc` and this sentence. */
-void bench_run_fail(struct bench_run *run, int rc, const struct why *why);
+void bench_run_fail(struct bench_run *run, int rc, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
 
 /* A connection ended by itself: fatal while they open, later a fault. */
 void bench_run_lost(struct bench_run *run, int rc, const struct why *why);

@@ -10,6 +10,8 @@
 #include "proto/ws/ws_accept.h"
 
 #include <sodium.h>
+#include <stdarg.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #define WS_PATH "/event/realtime"
@@ -54,20 +56,21 @@ static void end(struct ws_client *c)
     uv_close((uv_handle_t *)&c->timer, timer_closed);
 }
 
-static void fail(struct ws_client *c, int rc, const struct why *why)
+__attribute__((format(printf, 3, 4))) static void fail(struct ws_client *c,
+                                                       int rc,
+                                                       const char *format,
+                                                       ...)
 {
     const struct ws_client_events *events = c->events;
     void *context = c->context;
-
-    end(c);
-    events->closed(context, rc, why);
-}
-
-static void fail_text(struct ws_client *c, const char *sentence)
-{
+    va_list arguments;
     struct why why;
 
-    fail(c, why_set(&why, RC_MALFORMED, "%s", sentence), &why);
+    va_start(arguments, format);
+    (void)vsnprintf(why.text, sizeof(why.text), format, arguments);
+    va_end(arguments);
+    end(c);
+    events->closed(context, rc, &why);
 }
 
 /* Send what a callback of the stream, or one of ours, put into `out`. */
@@ -138,16 +141,13 @@ static void on_opened(void *context)
     client_request_subprotocols(&c->options.who, &out);
     buffer_text(&out, "\r\n\r\n");
     if (send_out(c, &out) != 0) {
-        fail_text(c, "the API key is too long to send");
+        fail(c, RC_MALFORMED, "the API key is too long to send");
     }
 }
 
 /* What the messages of the server do while the connection opens. */
 static void opening_message(struct ws_client *c, const struct server_msg *msg)
 {
-    struct why why;
-    int rc;
-
     if (msg->type == SERVER_MSG_CONNECTION_ACK) {
         c->phase = PHASE_OPEN;
         if (msg->timeout_ms > 0) {
@@ -162,16 +162,15 @@ static void opening_message(struct ws_client *c, const struct server_msg *msg)
         c->events->opened(c->context);
     } else if (msg->type == SERVER_MSG_CONNECTION_ERROR ||
                msg->type == SERVER_MSG_ERROR) {
-        rc = why_set(&why,
-                     bytes_equal_text(msg->error_type, "ServiceUnavailable")
-                         ? RC_BUSY
-                         : RC_DENIED,
-                     "%.*s: %.*s",
-                     (int)msg->error_type.len,
-                     (const char *)msg->error_type.data,
-                     (int)msg->error_message.len,
-                     (const char *)msg->error_message.data);
-        fail(c, rc, &why);
+        fail(c,
+             bytes_equal_text(msg->error_type, "ServiceUnavailable")
+                 ? RC_BUSY
+                 : RC_DENIED,
+             "%.*s: %.*s",
+             (int)msg->error_type.len,
+             (const char *)msg->error_type.data,
+             (int)msg->error_message.len,
+             (const char *)msg->error_message.data);
     }
 }
 
@@ -189,7 +188,9 @@ static bool on_message(void *context,
     buffer_init(&scratch, WS_CLIENT_MESSAGE_BYTES_MAX);
     if (kind == WS_STREAM_BINARY ||
         server_msg_parse(message, &scratch, &msg) != 0) {
-        fail_text(c, "the server sent an invalid AppSync Events message");
+        fail(c,
+             RC_MALFORMED,
+             "the server sent an invalid AppSync Events message");
     } else if (c->phase == PHASE_OPEN) {
         c->events->message(c->context, &msg);
     } else {
@@ -203,18 +204,14 @@ static bool on_message(void *context,
 
 static void stream_closed(struct ws_client *c)
 {
-    struct why why;
-    int rc;
-
     if (c->stream.close_code == 1005) {
-        rc = why_set(&why, RC_CLOSED, "the server closed the WebSocket");
+        fail(c, RC_CLOSED, "the server closed the WebSocket");
     } else {
-        rc = why_set(&why,
-                     RC_CLOSED,
-                     "the WebSocket was closed with code %u",
-                     (unsigned)c->stream.close_code);
+        fail(c,
+             RC_CLOSED,
+             "the WebSocket was closed with code %u",
+             (unsigned)c->stream.close_code);
     }
-    fail(c, rc, &why);
 }
 
 /* Pass bytes through the WebSocket's stream; returns what it left. */
@@ -244,22 +241,20 @@ static bool handshake_agreed(struct ws_client *c)
     struct bytes accept = http_response_field(r, "sec-websocket-accept");
     struct bytes protocol = http_response_field(r, "sec-websocket-protocol");
     int status = http_response_status(r);
-    struct why why;
-    int rc;
 
     if (status != 101) {
         /* A proxy in front of a server that is away, too, says 5xx. */
-        rc = why_set(&why,
-                     status == 429 || status >= 500 ? RC_BUSY : RC_DENIED,
-                     "the server refused the WebSocket with HTTP status %d",
-                     status);
-        fail(c, rc, &why);
+        fail(c,
+             status == 429 || status >= 500 ? RC_BUSY : RC_DENIED,
+             "the server refused the WebSocket with HTTP status %d",
+             status);
         return false;
     }
     if (!bytes_equal(accept, bytes_of(c->accept, WS_ACCEPT_LEN)) ||
         !bytes_equal_text(protocol, "aws-appsync-event-ws")) {
-        fail_text(c,
-                  "the server's response is not an AppSync Events handshake");
+        fail(c,
+             RC_MALFORMED,
+             "the server's response is not an AppSync Events handshake");
         return false;
     }
     return true;
@@ -275,7 +270,7 @@ static struct bytes receive_handshake(struct ws_client *c, struct bytes bytes)
         return bytes_of(NULL, 0);
     }
     if (rc != 0) {
-        fail_text(c, "the server's response is not HTTP");
+        fail(c, RC_MALFORMED, "the server's response is not HTTP");
         return bytes_of(NULL, 0);
     }
     if (!handshake_agreed(c)) {
@@ -314,7 +309,7 @@ static void on_closed(void *context, int rc, const struct why *why)
     struct ws_client *c = context;
 
     c->outbound = NULL;
-    fail(c, rc, why);
+    fail(c, rc, "%s", why->text);
 }
 
 /* Before connection_ack this is its deadline. After it, silence is counted in
@@ -323,21 +318,17 @@ static void on_closed(void *context, int rc, const struct why *why)
 static void on_timer(uv_timer_t *timer)
 {
     struct ws_client *c = timer->data;
-    struct why why;
-    int rc;
 
     if (c->phase != PHASE_OPEN) {
-        rc = why_set(&why,
-                     RC_EXPIRED,
-                     "the server did not respond within %d s",
-                     WS_CLIENT_ACK_MS_MAX / 1000);
-        fail(c, rc, &why);
+        fail(c,
+             RC_EXPIRED,
+             "the server did not respond within %d s",
+             WS_CLIENT_ACK_MS_MAX / 1000);
     } else if (++c->silent_ticks > SILENCE_TICKS) {
-        rc = why_set(&why,
-                     RC_EXPIRED,
-                     "no data from the server for %llu s",
-                     (unsigned long long)c->silence_ms / 1000);
-        fail(c, rc, &why);
+        fail(c,
+             RC_EXPIRED,
+             "no data from the server for %llu s",
+             (unsigned long long)c->silence_ms / 1000);
     }
 }
 
