@@ -154,40 +154,4 @@ TAP_CASE(bench_frames_refuses_a_frame_over_its_bound)
     tap_equal(seen.count, 1);
 }
 
-TAP_CASE(bench_frames_writes_masked_frames)
-{
-    static const char text[] = "hello";
-    const uint8_t *key;
-
-    begin();
-    bench_frames_write(WS_FRAME_TEXT, bytes_text(text), 0x01020304, &wire);
-
-    tap_equal(wire.len, 2 + 4 + 5);
-    tap_equal(wire.data[0], 0x81);
-    tap_equal(wire.data[1], 0x80 | 5);
-    key = wire.data + 2;
-    for (size_t i = 0; i < 5; i++) {
-        tap_equal(wire.data[6 + i] ^ key[i % 4], text[i]);
-    }
-}
-
-TAP_CASE(bench_frames_writes_long_and_empty_frames)
-{
-    struct buffer payload;
-
-    buffer_init(&payload, 70000);
-    tap_check(buffer_reserve(&payload, 70000) != NULL);
-    memset(payload.data, 'x', 70000);
-    buffer_advance(&payload, 70000);
-    begin();
-    bench_frames_write(WS_FRAME_TEXT, buffer_view(&payload), 7, &wire);
-    tap_equal(wire.len, 10 + 4 + 70000);
-    tap_equal(wire.data[1], 0x80 | 127);
-
-    begin();
-    bench_frames_write(WS_FRAME_PONG, bytes_of(NULL, 0), 7, &wire);
-    tap_equal(wire.len, 6);
-    buffer_done(&payload);
-}
-
 TAP_MAIN()

@@ -64,9 +64,10 @@ static void other_frame(struct subscriber *s, struct bytes text)
 static void answer_ping(struct subscriber *s, struct bytes payload)
 {
     struct buffer out;
+    uint64_t mask_state = 1;
 
     buffer_init(&out, REQUEST_BYTES_MAX);
-    bench_frames_write(WS_FRAME_PONG, payload, 0, &out);
+    ws_frame_append(&out, WS_FRAME_PONG, payload, &mask_state);
     (void)ws_client_send_frames(s->client, buffer_view(&out));
     buffer_done(&out);
 }

@@ -10,7 +10,6 @@
 #define FLAG_BITS 0xf0 /* FIN and the three reserved bits */
 #define FIN_ALONE 0x80
 #define MASK_BIT 0x80
-#define MASK_LEN 4
 
 void bench_frames_init(struct bench_frames *f)
 {
@@ -125,30 +124,4 @@ int bench_frames_receive(struct bench_frames *f,
         check(!f->partial.overflowed);
     }
     return rc;
-}
-
-void bench_frames_write(unsigned opcode,
-                        struct bytes payload,
-                        uint32_t mask,
-                        struct buffer *out)
-{
-    uint8_t header[WS_FRAME_HEADER_MAX + MASK_LEN];
-    size_t header_len = ws_frame_header(
-        header, (enum ws_frame_opcode)opcode, false, payload.len);
-    const uint8_t *key = header + header_len;
-    uint8_t *room;
-
-    header[1] |= MASK_BIT;
-    memcpy(header + header_len, &mask, MASK_LEN);
-    buffer_append(out, bytes_of(header, header_len + MASK_LEN));
-    if (payload.len == 0) {
-        return;
-    }
-    room = buffer_reserve(out, payload.len);
-    if (room != NULL) {
-        for (size_t i = 0; i < payload.len; i++) {
-            room[i] = payload.data[i] ^ key[i % MASK_LEN];
-        }
-        buffer_advance(out, payload.len);
-    }
 }

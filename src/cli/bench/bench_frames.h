@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* WebSocket frames at the price that a load generator can pay: splits what a
- * server sends, which is unmasked, into frames without copying the whole ones,
- * and writes a client's. Trusts the server it measures more than ws_stream
+ * server sends, which is unmasked, into frames without copying the whole ones.
+ * Trusts the server it measures more than ws_stream
  * would: fragments and compression are faults here. */
 #ifndef CLI_BENCH_BENCH_FRAMES_H
 #define CLI_BENCH_BENCH_FRAMES_H
@@ -32,11 +32,5 @@ int bench_frames_receive(struct bench_frames *f,
                          struct bytes in,
                          bench_frames_on_frame *on_frame,
                          void *context);
-
-/* Append one whole frame as a client sends it, masked with `mask`. */
-void bench_frames_write(unsigned opcode,
-                        struct bytes payload,
-                        uint32_t mask,
-                        struct buffer *out);
 
 #endif

@@ -26,9 +26,7 @@
 #define OUT_BYTES_MAX (8 * 1024 * 1024)
 #define ANSWER_BYTES_MAX 65536
 #define PAUSE_MS 500 /* less than the second that a rate saves up */
-#define MASK_FACTOR                                          \
-    UINT64_C(2654435761) /* any odd number spreads the masks \
-                          */
+#define MASK_SEED UINT64_C(2654435761) /* any but 0 */
 
 /* A request with the places where its digits go. */
 struct sent_request {
@@ -48,6 +46,7 @@ struct bench_publisher {
     struct bench_frames frames;
     struct sent_request request;
     struct buffer out;
+    uint64_t mask_state;
     uint64_t sequence;
     uint64_t outstanding;
     uint64_t answered; /* HTTP: the sequence that is answered next */
@@ -234,7 +233,7 @@ static void on_frame(void *context, unsigned opcode, struct bytes payload)
     uint64_t sequence;
 
     if (opcode == WS_FRAME_PING) {
-        bench_frames_write(WS_FRAME_PONG, payload, 0, &p->out);
+        ws_frame_append(&p->out, WS_FRAME_PONG, payload, &p->mask_state);
     } else if (opcode == WS_FRAME_TEXT &&
                id_read(payload, "\"id\":\"p", &sequence)) {
         answer(p,
@@ -332,6 +331,7 @@ void bench_publisher_open(struct bench_run *run,
     p->index = (uint32_t)run->publisher_count;
     run->publishers[run->publisher_count++] = p;
     p->transport = transport;
+    p->mask_state = MASK_SEED;
     buffer_init(&p->out, OUT_BYTES_MAX);
     bench_frames_init(&p->frames);
     request_prepare(p);
@@ -388,10 +388,10 @@ void bench_publisher_publish(struct bench_publisher *p,
     bench_channel_digits(channel, text + p->request.channel);
     if (is_ws(p)) {
         id_write(p->sequence, text + p->request.id);
-        bench_frames_write(WS_FRAME_TEXT,
-                           buffer_view(&p->request.text),
-                           (uint32_t)(p->sequence * MASK_FACTOR),
-                           &p->out);
+        ws_frame_append(&p->out,
+                        WS_FRAME_TEXT,
+                        buffer_view(&p->request.text),
+                        &p->mask_state);
     } else {
         buffer_append(&p->out, buffer_view(&p->request.text));
     }
