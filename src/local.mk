@@ -173,6 +173,8 @@ libprogram_a_SOURCES = \
 	%D%/config/settings/settings_titled.c \
 	%D%/config/settings/settings_value.c \
 	%D%/config/settings/settings_value.h \
+	%D%/config/template/assets.c \
+	%D%/config/template/assets.h \
 	%D%/config/template/entry.c \
 	%D%/config/template/entry.h \
 	%D%/config/template/export_template.c \

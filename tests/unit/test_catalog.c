@@ -5,6 +5,7 @@
 #include "base/splitmix.h"
 #include "src/config/catalog/catalog.h"
 #include "src/config/catalog/member.h"
+#include "src/config/template/assets.h"
 #include "src/node/config/namespace.h"
 #include "tests/lib/tap.h"
 
@@ -345,6 +346,73 @@ TAP_CASE(a_change_that_arrives_meanwhile_is_never_seen_in_part)
             bytes_equal(function(&c, "f")->spec, function(&c, "g")->spec));
         registry_free(other.registry);
     }
+}
+
+static void expect_names(const struct catalog *c,
+                         enum resource_kind kind,
+                         const char *api,
+                         const char *after,
+                         const char *expected)
+{
+    SCRATCH(names);
+
+    catalog_each_after(r, c, kind, api, after)
+    {
+        buffer_text(&names, r->name);
+    }
+    tap_equal_text(buffer_view(&names), expected);
+}
+
+TAP_CASE(iteration_yields_the_resources_of_one_kind_and_api_in_order)
+{
+    CLEANUP(catalog_done) struct catalog c = {0};
+
+    expect_names(&c, RESOURCE_KEY, NULL, "", "");
+    for (int i = 0; i < 12; i++) {
+        (void)catalog_put(
+            &c,
+            &(struct resource){.kind = i < 6 ? RESOURCE_KEY : RESOURCE_SINK,
+                               .api = i % 2 == 0 ? "x" : "y",
+                               .name = (char[]){(char)('a' + i), '\0'}});
+    }
+    expect_names(&c, RESOURCE_KEY, NULL, "", "acebdf");
+    expect_names(&c, RESOURCE_KEY, "x", "", "ace");
+    expect_names(&c, RESOURCE_KEY, "y", "b", "df");
+    expect_names(&c, RESOURCE_KEY, "y", "c", "df");
+    expect_names(&c, RESOURCE_KEY, "w", "", "");
+    expect_names(&c, RESOURCE_SOURCE, NULL, "", "");
+    expect_names(&c, RESOURCE_SINK, "x", "", "gik");
+    expect_names(&c, RESOURCE_SINK, "y", "", "hjl");
+    expect_names(&c, RESOURCE_SINK, NULL, "l", "");
+    catalog_remove(&c, &(struct resource){.kind = RESOURCE_API, .name = "x"});
+    expect_names(&c, RESOURCE_KEY, NULL, "", "bdf");
+    expect_names(&c, RESOURCE_SINK, NULL, "", "hjl");
+}
+
+TAP_CASE(an_arn_names_an_api_or_a_namespace)
+{
+    struct resource r;
+    char api[] = "apis/a";
+    char name_space[] = "apis/a/channelNamespace/n";
+    char domain[] = "domainnames/a";
+
+    tap_check(resource_parse_arn(api, &r) && r.kind == RESOURCE_API);
+    tap_equal_text(bytes_text(r.name), "a");
+    tap_check(resource_parse_arn(name_space, &r));
+    tap_equal(r.kind, RESOURCE_NAMESPACE);
+    tap_equal_text(bytes_text(r.api), "a");
+    tap_equal_text(bytes_text(r.name), "n");
+    tap_check(!resource_parse_arn(domain, &r));
+}
+
+TAP_CASE(an_asset_is_found_by_its_location_before_its_file_name)
+{
+    CLEANUP(assets_done) struct map assets = {0};
+
+    assets_index(&assets, bytes_text("{\"f\":0,\"s3:\\/\\/b/f\":1,\"f\":2}"));
+    tap_equal_text(assets_find(&assets, "s3://b/f"), "1");
+    tap_equal_text(assets_find(&assets, "s3://c/f"), "2");
+    tap_equal_text(assets_find(&assets, "g"), "");
 }
 
 TAP_MAIN()

@@ -82,29 +82,15 @@ const struct resource *catalog_find(const struct catalog *c,
         c, &(struct resource){.kind = kind, .api = api, .name = name});
 }
 
-const struct resource *catalog_next(const struct catalog *c,
-                                    const struct resource *r,
-                                    const char *api)
-{
-    for (size_t at =
-             catalog_list_rank(&c->all, r) + (catalog_same(c, r) != NULL);
-         at < c->all.count && c->all.items[at]->kind == r->kind;
-         at++) {
-        if (api == NULL || strcmp(c->all.items[at]->api, api) == 0) {
-            return c->all.items[at];
-        }
-    }
-    return NULL;
-}
-
 const struct resource *catalog_first(const struct catalog *c,
                                      enum resource_kind kind,
                                      const char *api)
 {
-    const struct resource before = {
-        .kind = kind, .api = api != NULL ? api : "", .name = ""};
-
-    return catalog_next(c, &before, api);
+    catalog_each(r, c, kind, api)
+    {
+        return r;
+    }
+    return NULL;
 }
 
 /* A draft copies the array of its base before it first changes it. */
@@ -308,7 +294,7 @@ static bool is_listed(const struct catalog *c, const struct resource *r)
     key_prefix(&(struct resource){.kind = RESOURCE_STACK, .name = r->stack},
                prefix);
     stack = find_record(c, prefix);
-    return stack != NULL && catalog_list_find(&stack->members, r) != NULL;
+    return stack != NULL && member_find(&stack->members, r) != NULL;
 }
 
 static bool is_orphan(const struct catalog *c, const struct resource *r)

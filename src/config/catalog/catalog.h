@@ -73,14 +73,13 @@ const struct resource *catalog_first(const struct catalog *c,
                                      enum resource_kind kind,
                                      const char *api);
 
-/* The next such behind `r`, which need not be there. */
-const struct resource *catalog_next(const struct catalog *c,
-                                    const struct resource *r,
-                                    const char *api);
-
-#define catalog_each(r, c, kind, api)                                       \
-    for (const struct resource *r = catalog_first(c, kind, api); r != NULL; \
-         r = catalog_next(c, r, api))
+/* All such, or those whose names sort behind `after`. The catalog must not
+ * change during the loop. */
+#define catalog_each(r, c, kind, api) catalog_each_after(r, c, kind, api, "")
+#define catalog_each_after(r, c, kind, api, after)                            \
+    for (const struct resource *r,                                            \
+             *const *r##_at = catalog_list_seek(&(c)->all, kind, api, after); \
+         (r = catalog_list_next(&(c)->all, &r##_at, kind, api)) != NULL;)
 
 /* A copy of `r` is there from now on, in the place of the same one. */
 const struct resource *catalog_put(struct catalog *c, const struct resource *r);

@@ -72,6 +72,38 @@ struct resource *catalog_list_take(struct catalog_list *list,
     return found;
 }
 
+const struct resource *const *catalog_list_seek(const struct catalog_list *list,
+                                                enum resource_kind kind,
+                                                const char *api,
+                                                const char *after)
+{
+    const struct resource r = {
+        .kind = kind, .api = api != NULL ? api : "", .name = after};
+    size_t at =
+        catalog_list_rank(list, &r) + (catalog_list_find(list, &r) != NULL);
+
+    return at < list->count ? (const void *)&list->items[at] : NULL;
+}
+
+const struct resource *catalog_list_next(const struct catalog_list *list,
+                                         const struct resource *const **at,
+                                         enum resource_kind kind,
+                                         const char *api)
+{
+    while (*at != NULL && (**at)->kind == kind) {
+        const struct resource *r = **at;
+
+        *at = r != list->items[list->count - 1] ? *at + 1 : NULL;
+        if (api == NULL || strcmp(r->api, api) == 0) {
+            return r;
+        }
+        if (resource_types[kind].place == RESOURCE_IN_API) {
+            break; /* these are sorted by API */
+        }
+    }
+    return NULL;
+}
+
 void catalog_list_free(struct catalog_list *list)
 {
     for (size_t i = 0; i < list->count; i++) {

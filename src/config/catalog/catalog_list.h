@@ -27,6 +27,17 @@ struct resource *catalog_list_find(const struct catalog_list *list,
 struct resource *catalog_list_take(struct catalog_list *list,
                                    const struct resource *r);
 
+/* Iterate over the items of one kind and API (NULL: of any) whose names sort
+ * behind `after`. The list must not change meanwhile. NULL: no more. */
+const struct resource *const *catalog_list_seek(const struct catalog_list *list,
+                                                enum resource_kind kind,
+                                                const char *api,
+                                                const char *after);
+const struct resource *catalog_list_next(const struct catalog_list *list,
+                                         const struct resource *const **at,
+                                         enum resource_kind kind,
+                                         const char *api);
+
 /* Free the items and the array. The list is empty afterwards. */
 void catalog_list_free(struct catalog_list *list);
 

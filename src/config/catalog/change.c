@@ -252,13 +252,12 @@ static size_t bytes_of_all(const struct catalog_list *list, bool changed)
 
 bool change_finish(struct change *c)
 {
-    const struct catalog_list *all = &c->catalog.all;
+    const struct catalog_list *changed = &c->catalog.changed;
     const struct resource *counted = NULL;
-    size_t put_bytes = bytes_of_all(all, true);
 
     catalog_imply(&c->catalog);
-    for (size_t i = 0; i < all->count; i++) {
-        const struct resource *r = all->items[i];
+    for (size_t i = 0; i < changed->count; i++) {
+        const struct resource *r = changed->items[i];
 
         if (r->fresh &&
             (counted == NULL || counted->kind != r->kind ||
@@ -268,8 +267,8 @@ bool change_finish(struct change *c)
         }
     }
     /* One that a merge has left too large can still be made smaller. */
-    if (put_bytes > bytes_of_all(&c->catalog.former, false) &&
-        put_bytes + bytes_of_all(all, false) > CATALOG_BYTES_MAX) {
+    if (bytes_of_all(changed, true) > bytes_of_all(&c->catalog.former, false) &&
+        c->catalog.bytes > CATALOG_BYTES_MAX) {
         return change_refuse(
             c,
             CHANGE_QUOTA,

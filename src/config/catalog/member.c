@@ -35,37 +35,24 @@ bool member_next(struct bytes *list, struct member_entry *ret)
     return false;
 }
 
+void member_index_add(struct catalog_list *index, const struct member_entry *m)
+{
+    catalog_list_add(index, memcpy(alloc_raw(sizeof(*m)), m, sizeof(*m)));
+}
+
 void member_index(struct bytes list, struct catalog_list *index)
 {
     struct member_entry m;
 
     while (member_next(&list, &m)) {
-        catalog_list_add(index, memcpy(alloc_raw(sizeof(m)), &m, sizeof(m)));
+        member_index_add(index, &m);
     }
 }
 
-bool member_find(struct bytes list,
-                 const struct resource *r,
-                 struct member_entry *ret)
+const struct member_entry *member_find(const struct catalog_list *index,
+                                       const struct resource *r)
 {
-    while (member_next(&list, ret)) {
-        if (resource_compare(&ret->resource, r) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
-bool member_find_id(struct bytes list,
-                    const char *logical_id,
-                    struct member_entry *ret)
-{
-    while (member_next(&list, ret)) {
-        if (strcmp(ret->logical_id, logical_id) == 0) {
-            return true;
-        }
-    }
-    return false;
+    return (const struct member_entry *)catalog_list_find(index, r);
 }
 
 bool member_stands(const struct member_entry *m, const struct resource *r)

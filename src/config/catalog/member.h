@@ -20,17 +20,14 @@ void member_put(const struct member_entry *m, struct buffer *list);
 /* Split the next off the list, whose views it has; false at the end. */
 bool member_next(struct bytes *list, struct member_entry *ret);
 
-/* Add a copy of each member, with views of `list`, to a sorted `index`. Its
- * items are member entries, for catalog_list_free(). */
+/* Add one member, or all of a list, to an index: a sorted list of shallow
+ * copies, for catalog_list_free(). */
+void member_index_add(struct catalog_list *index, const struct member_entry *m);
 void member_index(struct bytes list, struct catalog_list *index);
 
-/* The one that is this resource, or has this id. False: there is none. */
-bool member_find(struct bytes list,
-                 const struct resource *r,
-                 struct member_entry *ret);
-bool member_find_id(struct bytes list,
-                    const char *logical_id,
-                    struct member_entry *ret);
+/* The member that is this resource, or NULL. */
+const struct member_entry *member_find(const struct catalog_list *index,
+                                       const struct resource *r);
 
 /* Whether `r`, which may be NULL, is as it was given. */
 bool member_stands(const struct member_entry *m, const struct resource *r);

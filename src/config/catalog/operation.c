@@ -3,6 +3,7 @@
  * and what is below it is read, replaced and deleted. */
 #include "src/config/catalog/operation.h"
 
+#include "base/alloc.h"
 #include "base/cleanup.h"
 #include "base/hash.h"
 #include "base/text.h"
@@ -116,22 +117,22 @@ static bool read_page(const struct operation *o,
 
 static bool list(const struct operation *o)
 {
-    const struct catalog *catalog = &o->change->catalog;
     AUTO_FREE char *after = NULL;
     const char *last = NULL;
-    const struct resource *r;
+    bool more = false;
     uint64_t count = 0;
 
     if (!read_page(o, &count, &after)) {
         return false;
     }
     count = count > 0 ? count : PAGE_COUNT_MAX;
-    r = catalog_next(
-        catalog,
-        &(struct resource){.kind = o->of->kind, .api = o->api, .name = after},
-        o->api);
     buffer_printf(o->out, "{\"%s\":[", o->of->many);
-    for (; r != NULL && count > 0; r = catalog_next(catalog, r, o->api)) {
+    catalog_each_after(r, &o->change->catalog, o->of->kind, o->api, after)
+    {
+        if (count == 0) {
+            more = true;
+            break;
+        }
         if (!is_forgotten(o, r)) {
             json_edit_next(o->out);
             operation_print(o->change, r, o->out);
@@ -140,7 +141,7 @@ static bool list(const struct operation *o)
         }
     }
     buffer_u8(o->out, ']');
-    if (r != NULL) {
+    if (more) {
         buffer_printf(o->out,
                       ",\"nextToken\":\"%016" PRIx64 "%s\"",
                       hash_checksum(bytes_text(last)),
@@ -186,19 +187,30 @@ static bool read_spec(const struct operation *o,
     return c->error == CHANGE_OK;
 }
 
-/* What is there only for want of another stays when an SDK adds one; and keys
- * that are listed no more make room. */
+static const struct resource *forgotten_key(const struct operation *o)
+{
+    catalog_each(r, &o->change->catalog, RESOURCE_KEY, o->api)
+    {
+        if (is_forgotten(o, r)) {
+            return r;
+        }
+    }
+    return NULL;
+}
+
+/* An implied namespace stays when an SDK adds another, and keys that are no
+ * longer listed make room for a new one. */
 static void prepare_place(const struct operation *o)
 {
     struct catalog *catalog = &o->change->catalog;
+    const struct resource *r =
+        catalog_find(catalog, o->of->kind, o->api, "default");
 
-    catalog_each(r, catalog, o->of->kind, o->api)
-    {
-        if (r->implied && r->kind == RESOURCE_NAMESPACE) {
-            (void)change_put(o->change, r);
-        } else if (is_forgotten(o, r)) {
-            catalog_remove(catalog, r);
-        }
+    if (o->of->kind == RESOURCE_NAMESPACE && r != NULL && r->implied) {
+        (void)change_put(o->change, r);
+    }
+    while (o->of->kind == RESOURCE_KEY && (r = forgotten_key(o)) != NULL) {
+        catalog_remove(catalog, r);
     }
 }
 
@@ -310,7 +322,8 @@ static const struct resource *find(const struct operation *o,
     if (kind == RESOURCE_KEY) {
         catalog_each(r, &o->change->catalog, RESOURCE_KEY, o->api)
         {
-            if (json_value_is(json_value_find(r->made, "key"), name)) {
+            if (bytes_contain_text(r->made, name) &&
+                json_value_is(json_value_find(r->made, "key"), name)) {
                 found = r;
             }
         }
@@ -394,28 +407,24 @@ static bool run_tags(const struct operation *o, const struct resource *r)
  */
 static bool run_arn(const struct operation *o, const char *arn)
 {
-    const struct catalog_list *all = &o->change->catalog.all;
     const char *tail = strrchr(arn, ':');
-    CLEANUP(buffer_done) struct buffer own;
+    AUTO_FREE char *path = NULL;
+    const struct resource *r;
+    struct resource which;
 
-    buffer_init(&own, SHAPE_BYTES_MAX);
     if (tail == NULL || strncmp(arn, "arn:", 4) != 0) {
         return change_refuse(
             o->change, CHANGE_BAD, "resourceArn: expected an ARN");
     }
-    for (size_t i = 0; i < all->count; i++) {
-        const struct resource *r = all->items[i];
-
-        buffer_clear(&own);
-        resource_arn(r, &own);
-        if ((r->kind == RESOURCE_API || r->kind == RESOURCE_NAMESPACE) &&
-            bytes_ends_with(buffer_view(&own), bytes_text(tail))) {
-            return run_tags(o, r);
-        }
-    }
-    return change_refuse(o->change,
-                         CHANGE_NOT_FOUND,
-                         "there is no such API or channel namespace");
+    path = alloc_text(tail + 1);
+    r = resource_parse_arn(path, &which)
+            ? catalog_same(&o->change->catalog, &which)
+            : NULL;
+    return r != NULL
+               ? run_tags(o, r)
+               : change_refuse(o->change,
+                               CHANGE_NOT_FOUND,
+                               "there is no such API or channel namespace");
 }
 
 /* `name` NULL: of the collection itself. */

@@ -125,3 +125,24 @@ void resource_arn(const struct resource *r, struct buffer *out)
                                                : resource_types[r->kind].word,
                   r->name);
 }
+
+bool resource_parse_arn(char *path, struct resource *ret)
+{
+    static const char apis[] = "apis/";
+    static const char namespaces[] = "/channelNamespace/";
+    char *end;
+
+    if (strncmp(path, apis, strlen(apis)) != 0) {
+        return false;
+    }
+    path += strlen(apis);
+    end = strchr(path, '/');
+    *ret = (struct resource){.kind = RESOURCE_API, .api = "", .name = path};
+    if (end != NULL && strncmp(end, namespaces, strlen(namespaces)) == 0) {
+        *end = '\0';
+        *ret = (struct resource){.kind = RESOURCE_NAMESPACE,
+                                 .api = path,
+                                 .name = end + strlen(namespaces)};
+    }
+    return true;
+}

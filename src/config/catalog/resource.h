@@ -80,6 +80,10 @@ bool resource_take_text(struct bytes *rest, const char **ret);
 void resource_describe(const struct resource *r, struct buffer *out);
 void resource_arn(const struct resource *r, struct buffer *out);
 
+/* The API or channel namespace that an ARN names. `path` is the part behind the
+ * ARN's last colon; it is modified, and `ret` points into it. */
+bool resource_parse_arn(char *path, struct resource *ret);
+
 #define RESOURCE_REGION "us-east-1"
 #define RESOURCE_ACCOUNT "000000000000"
 

@@ -236,17 +236,19 @@ bool plane_file_follow(struct change *c,
                        const struct catalog *said,
                        struct buffer *ret)
 {
+    CLEANUP(catalog_list_free) struct catalog_list index = {0};
     struct member_entry old;
 
+    member_index(before, &index);
     for (size_t i = 0; i < said->all.count; i++) {
         struct member_entry m = {.resource = *said->all.items[i],
                                  .logical_id = ""};
         const struct resource *there = catalog_same(&c->catalog, &m.resource);
+        const struct member_entry *previous = member_find(&index, &m.resource);
 
         m.sum = hash_name(m.resource.spec);
         member_put(&m, ret);
-        if ((member_find(before, &m.resource, &old) &&
-             member_stands(&old, &m.resource)) ||
+        if ((previous != NULL && member_stands(previous, &m.resource)) ||
             (member_stands(&m, there) && !there->implied)) {
             continue;
         }

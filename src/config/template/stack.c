@@ -105,7 +105,7 @@ static bool take_over(struct stack *s,
 
     if (imports && there->stack[0] == '\0') {
         tell("import", m, there, &s->changes);
-        member_put(m, &s->members);
+        stack_state_add(s, m);
         return put(s, e);
     }
     if (imports && member_stands(m, there)) {
@@ -124,10 +124,10 @@ static bool take_over(struct stack *s,
 static bool provide(struct stack *s, struct template_entry *e)
 {
     struct member_entry m = {.logical_id = e->id};
+    const struct member_entry *before = e->previous;
+    const struct member_entry *twin;
     const struct resource *there;
     const struct resource *own;
-    struct member_entry before;
-    bool known;
     bool same;
 
     if (!stack_wish_read(s, e)) {
@@ -141,37 +141,38 @@ static bool provide(struct stack *s, struct template_entry *e)
     if (!retains(s, e, "DeletionPolicy", &m.retained)) {
         return false;
     }
-    if (member_find(buffer_view(&s->members), &m.resource, &before)) {
+    twin = member_find(&s->members_index, &m.resource);
+    if (twin != NULL) {
         return template_fail(&s->template,
                              e->body,
                              "%.100s has the same name",
-                             before.logical_id);
+                             twin->logical_id);
     }
     there = catalog_same(&s->change->catalog, &m.resource);
     if (there == NULL && s->change->imports) {
         there = catalog_same(&s->change->added, &m.resource);
     }
     own = owned(s, &m.resource);
-    known = member_find_id(s->before, e->id, &before);
-    same = known && resource_compare(&before.resource, &m.resource) == 0;
-    if (same && member_stands(&before, &m.resource) &&
+    same =
+        before != NULL && resource_compare(&before->resource, &m.resource) == 0;
+    if (same && member_stands(before, &m.resource) &&
         (!s->reverts || member_stands(&m, own))) {
         if (!member_stands(&m, own)) {
             tell(own != NULL ? "modified" : "deleted", &m, own, &s->drift);
         }
-        member_put(&m, &s->members);
+        stack_state_add(s, &m);
         return true;
     }
     if (there != NULL && own == NULL && !there->implied) {
         return take_over(s, e, &m, there);
     }
-    tell(same && own != NULL ? "update"
-         : known && !same    ? "replace"
-                             : "create",
+    tell(same && own != NULL       ? "update"
+         : before != NULL && !same ? "replace"
+                                   : "create",
          &m,
          same ? own : NULL,
          &s->changes);
-    member_put(&m, &s->members);
+    stack_state_add(s, &m);
     return put(s, e);
 }
 
@@ -181,9 +182,8 @@ static bool let_go(struct stack *s, struct member_entry *m)
         template_find(&s->template, TEMPLATE_RESOURCES, m->logical_id);
     const struct resource *own = owned(s, &m->resource);
     bool replaced = e != NULL && e->made != NULL;
-    struct member_entry now;
 
-    if (member_find(buffer_view(&s->members), &m->resource, &now)) {
+    if (member_find(&s->members_index, &m->resource) != NULL) {
         if (!replaced) { /* it goes on under another logical id */
             tell("delete", m, NULL, &s->changes);
         }
@@ -283,6 +283,7 @@ static bool work_through(struct stack *s,
                 parameter_check_all(t) && read_metadata(s);
     struct member_entry m;
 
+    stack_wish_match(s);
     for (size_t i = 0; good && i < resources->count; i++) {
         good = template_visit(t, &resources->items[i], t->text);
     }
@@ -308,13 +309,13 @@ static bool blame(struct stack *s)
 {
     struct change *c = s->change;
     struct template *t = &s->template;
-    struct member_entry m;
+    const struct member_entry *m =
+        c->culprit != NULL ? member_find(&s->members_index, c->culprit) : NULL;
 
-    if (c->culprit == NULL ||
-        !member_find(buffer_view(&s->members), c->culprit, &m)) {
+    if (m == NULL) {
         return change_name_culprit(c);
     }
-    t->current = template_find(t, TEMPLATE_RESOURCES, m.logical_id);
+    t->current = template_find(t, TEMPLATE_RESOURCES, m->logical_id);
     (void)template_fail(
         t,
         template_follow(json_value_find(t->current->body, "Properties"),
@@ -472,7 +473,6 @@ bool stack_run(struct change *c,
         .reverts = bytes_equal_text(v[REVERT], "true"),
         .values = v[VALUES],
         .ignored = v[IGNORED],
-        .assets = v[ASSETS],
         .functions = v[FUNCTIONS],
         .metadata.cap = TEMPLATE_BYTES_MAX,
         .members.cap = LIST_BYTES_MAX,
@@ -487,14 +487,10 @@ bool stack_run(struct change *c,
                              "expected an object with a stack name of 1 to 128 "
                              "ASCII characters, without spaces");
     }
+    assets_index(&s.assets, v[ASSETS]);
     (void)text_decimal(v[LINE], &s.template.first_line);
     *ret_keep = !bytes_equal_text(v[PLAN], "true");
     good = check_request(c, request, v) && apply(&s, *ret_keep, out);
-    template_done(&s.template);
-    buffer_done(&s.metadata);
-    texts_done(&s.imports);
-    buffer_done(&s.members);
-    buffer_done(&s.changes);
-    buffer_done(&s.drift);
+    stack_state_done(&s);
     return good;
 }

@@ -16,17 +16,28 @@ static void remember(struct texts *imports, const char *name)
     texts_add(imports, bytes_text(name));
 }
 
+/* A search that is much faster than parsing. An escape may hide the name. */
+static bool may_mention(struct bytes json, const char *name)
+{
+    return bytes_contain_text(json, name) || bytes_contain_text(json, "\\");
+}
+
 struct bytes stack_export_find(void *stack, const char *name)
 {
     struct stack *s = stack;
 
     catalog_each(r, &s->change->catalog, RESOURCE_STACK, NULL)
     {
-        struct bytes value =
-            json_value_find(json_value_find(r->spec, "exports"), name);
+        struct bytes value;
 
+        if (strcmp(r->name, s->name) == 0) {
+            continue;
+        }
         s->template.work_bytes += r->spec.len;
-        if (value.len > 0 && strcmp(r->name, s->name) != 0) {
+        value = may_mention(r->spec, name)
+                    ? json_value_find(json_value_find(r->spec, "exports"), name)
+                    : bytes_of(NULL, 0);
+        if (value.len > 0) {
             remember(&s->imports, name);
             return value;
         }
@@ -48,8 +59,10 @@ bool stack_export_check(struct stack *s,
     {
         struct bytes item;
         struct json j;
-        bool any = json_value_open(
-            &j, json_value_find(r->spec, "imports"), JSON_ARRAY_BEGIN);
+        bool any = !bytes_ends_with(r->spec, bytes_text("\"imports\":[]}")) &&
+                   json_value_open(&j,
+                                   json_value_find(r->spec, "imports"),
+                                   JSON_ARRAY_BEGIN);
 
         while (any && json_value_item(&j, &item)) {
             AUTO_FREE char *name = json_value_string(item);

@@ -28,7 +28,7 @@ static bool pass_over(struct stack *s,
     bool wanted = !json_value_has(s->ignored, e->id);
     const char *meant = spelling_of_type(type);
     struct template *t = &s->template;
-    struct member_entry before;
+    const struct member_entry *before = e->previous;
 
     if (wanted && meant != NULL) {
         return template_fail(t,
@@ -37,14 +37,14 @@ static bool pass_over(struct stack *s,
                              type,
                              meant);
     }
-    if (member_find_id(s->before, e->id, &before) && !before.retained) {
+    if (before != NULL && !before->retained) {
         return template_fail(t,
                              e->body,
                              "skipping this resource would delete the %s "
                              "%.100s; to delete that, remove %.100s from the "
                              "template",
-                             resource_types[before.resource.kind].word,
-                             before.resource.name,
+                             resource_types[before->resource.kind].word,
+                             before->resource.name,
                              e->id);
     }
     if (wanted &&
@@ -61,7 +61,6 @@ static bool pass_over(struct stack *s,
     return !wanted || spelling_check_resource(t, e->body, false);
 }
 
-/* By all of its location, or by the name at its end. */
 static bool add_code(struct stack *s,
                      struct bytes at,
                      struct bytes properties,
@@ -75,10 +74,7 @@ static bool add_code(struct stack *s,
         return template_fail(
             &s->template, at, "CodeS3Location: expected a string");
     }
-    code = json_value_find(s->assets, location);
-    if (code.len == 0 && strrchr(location, '/') != NULL) {
-        code = json_value_find(s->assets, strrchr(location, '/') + 1);
-    }
+    code = assets_find(&s->assets, location);
     json_edit_value(object, "CodeHandlers", code);
     return code.len > 0 ||
            template_fail(&s->template,
@@ -170,7 +166,7 @@ static bool finish(struct stack *s,
         json_value_word(named != NULL ? json_value_find(wish.spec, named)
                                       : json_value_find(own, "Id"));
     char drawn[CHANGE_NAME_BYTES_MAX];
-    struct member_entry before;
+    const struct member_entry *before = e->previous;
     TEMPLATE_SCRATCH(room);
 
     if (named == NULL && name != NULL && !is_id(name)) {
@@ -180,10 +176,9 @@ static bool finish(struct stack *s,
     }
     if (name != NULL) {
         wish.name = name;
-    } else if (member_find_id(s->before, e->id, &before) &&
-               before.resource.kind == wish.kind &&
-               strcmp(before.resource.api, wish.api) == 0) {
-        wish.name = before.resource.name;
+    } else if (before != NULL && before->resource.kind == wish.kind &&
+               strcmp(before->resource.api, wish.api) == 0) {
+        wish.name = before->resource.name;
     } else {
         change_name(s->change, wish.kind, drawn);
         wish.name = drawn;
@@ -245,6 +240,20 @@ static bool read_as(struct stack *s,
     }
     wish.spec = buffer_view(&spec);
     return finish(s, e, wish, buffer_view(&own));
+}
+
+void stack_wish_match(struct stack *s)
+{
+    member_index(s->before, &s->before_index);
+    for (size_t i = 0; i < s->before_index.count; i++) {
+        const struct member_entry *m = (void *)s->before_index.items[i];
+        struct template_entry *e =
+            template_find(&s->template, TEMPLATE_RESOURCES, m->logical_id);
+
+        if (e != NULL) {
+            e->previous = m;
+        }
+    }
 }
 
 bool stack_wish_read(struct stack *s, struct template_entry *e)
@@ -421,7 +430,6 @@ void stack_wish_remark(struct stack *s, const struct template_entry *e)
     AUTO_FREE char *arn = grounds_arn(wish);
     struct change trial = {.world = s->change->world};
     struct template *t = &s->template;
-    struct member_entry member;
     TEMPLATE_SCRATCH(settings);
 
     if (arn != NULL &&
@@ -433,7 +441,8 @@ void stack_wish_remark(struct stack *s, const struct template_entry *e)
                       arn,
                       strrchr(arn, ':') != NULL ? strrchr(arn, ':') + 1 : arn);
     }
-    if (wish->kind == RESOURCE_API && !member_find(s->before, wish, &member) &&
+    if (wish->kind == RESOURCE_API &&
+        member_find(&s->before_index, wish) == NULL &&
         change_needs_host(s->change, wish)) {
         template_note(t,
                       e->body,

@@ -6,6 +6,10 @@
 
 #include "src/config/template/stack_state.h"
 
+/* Index the stack's present members, and make each the `previous` of the
+ * template's entry with its logical ID. */
+void stack_wish_match(struct stack *s);
+
 /* Set its `made`, or note that it is ignored. */
 bool stack_wish_read(struct stack *s, struct template_entry *e);
 

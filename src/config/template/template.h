@@ -47,7 +47,8 @@ struct template_entry {
     char *id;
     struct bytes body;
     enum template_state state;
-    void *made; /* of a resource: its host's, for free() */
+    void *made;           /* of a resource: its host's, for free() */
+    const void *previous; /* also the host's: the resource before this change */
 };
 
 struct template_host {

@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Of two members with one name the last counts, as in json_value_find(). */
+#include "src/config/template/assets.h"
+
+#include "base/cleanup.h"
+#include "proto/json/json_value.h"
+
+struct asset {
+    struct map_node node;
+    struct bytes value;
+};
+
+static struct asset *find(const struct map *assets, const char *name)
+{
+    return (struct asset *)map_find(assets, bytes_text(name));
+}
+
+void assets_index(struct map *assets, struct bytes object)
+{
+    struct json_token token;
+    struct bytes value;
+    struct json j;
+    bool any = json_value_open(&j, object, JSON_OBJECT_BEGIN);
+
+    while (any && json_value_member(&j, &token, &value)) {
+        AUTO_FREE char *name = json_value_name(token);
+        struct asset *a = find(assets, name);
+
+        a = a != NULL ? a : map_add(assets, sizeof(*a), bytes_text(name));
+        a->value = value;
+    }
+}
+
+static void free_asset(struct map_node *node, void *assets)
+{
+    map_remove(assets, node);
+    free(node);
+}
+
+void assets_done(struct map *assets)
+{
+    map_each(assets, free_asset, assets);
+    map_done(assets);
+}
+
+struct bytes assets_find(const struct map *assets, const char *location)
+{
+    const struct asset *a = find(assets, location);
+    const char *slash = strrchr(location, '/');
+
+    if (a == NULL && slash != NULL) {
+        a = find(assets, slash + 1);
+    }
+    return a != NULL ? a->value : bytes_of(NULL, 0);
+}

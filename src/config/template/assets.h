@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The code files that come with a template, indexed by name. */
+#ifndef CONFIG_TEMPLATE_ASSETS_H
+#define CONFIG_TEMPLATE_ASSETS_H
+
+#include "base/container/map.h"
+
+/* Add the members of a JSON object to a zeroed map, which borrows their values.
+ */
+void assets_index(struct map *assets, struct bytes object);
+void assets_done(struct map *assets);
+
+/* The JSON value for a whole location, or else for the file name at its end.
+ * len 0: there is none. */
+struct bytes assets_find(const struct map *assets, const char *location);
+
+#endif
