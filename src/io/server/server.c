@@ -210,7 +210,6 @@ static void on_mail(void *context)
         } else if (mail[i].kind == MAIL_SHARED) {
             /* They do not wait for the disk; and more may come meanwhile. */
             tell_shards(server);
-            server_control_follow(&server->control);
             server_shared_save(&server->common.shared);
             tell_shards(server);
             server_control_follow(&server->control);
