@@ -120,14 +120,6 @@ static int find(const struct address *listen,
     return 0;
 }
 
-int cluster_address_find(const struct address *listen,
-                         const struct address *advertise,
-                         struct gossip_address *ret,
-                         struct why *why)
-{
-    return find(listen, advertise, 0, ret, why);
-}
-
 int cluster_address_await(const struct address *listen,
                           const struct address *advertise,
                           struct gossip_address *ret,

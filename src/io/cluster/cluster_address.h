@@ -21,13 +21,9 @@ socklen_t cluster_address_to(const struct gossip_address *address,
 
 /* Where the others reach us: `advertise`, or `listen` when its host is "". The
  * port is always that of `listen`, unless another is advertised. RC_NOT_FOUND,
- * RC_MALFORMED (a wildcard address reaches nobody), with a sentence. */
-int cluster_address_find(const struct address *listen,
-                         const struct address *advertise,
-                         struct gossip_address *ret,
-                         struct why *why);
-
-/* As cluster_address_find(), but an advertised name that is not known is looked
+ * RC_MALFORMED (a wildcard address reaches nobody), with a sentence.
+ *
+ * An advertised name that is not known is looked
  * up again each second until it is: in Kubernetes, a pod's own name is not yet
  * known when it starts. Blocks a thread that has SIGTERM and SIGINT blocked;
  * with one of them RC_CLOSED. */
@@ -36,7 +32,7 @@ int cluster_address_await(const struct address *listen,
                           struct gossip_address *ret,
                           struct why *why);
 
-/* Whether cluster_address_find() may succeed, as far as that can be said
+/* Whether cluster_address_await() may succeed, as far as that can be said
  * without looking up a name: RC_MALFORMED, with a sentence. */
 int cluster_address_check(const struct address *listen,
                           const struct address *advertise,
