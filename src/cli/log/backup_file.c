@@ -24,18 +24,8 @@ int backup_file_take(void *file, struct bytes part, struct why *why)
     struct backup_file *f = file;
 
     crypto_hash_sha256_update(&f->sum, part.data, part.len);
-    while (part.len > 0) {
-        ssize_t n = write(f->fd, part.data, part.len);
-
-        if (n < 0 && errno == EINTR) {
-            continue;
-        }
-        if (n < 0) {
-            return file_failed(why, "write", f->path);
-        }
-        part = bytes_from(part, (size_t)n);
-    }
-    return 0;
+    return file_write_fd(f->fd, part) != 0 ? file_failed(why, "write", f->path)
+                                           : 0;
 }
 
 int backup_file_end(struct backup_file *f,

@@ -120,7 +120,7 @@ int file_read_text(const char *path, struct buffer *ret, struct why *why)
                   : file_read_text_fd(fd, path, ret, why);
 }
 
-static int write_all(int fd, struct bytes content)
+int file_write_fd(int fd, struct bytes content)
 {
     while (content.len > 0) {
         ssize_t n = write(fd, content.data, content.len);
@@ -177,7 +177,7 @@ static int write_temporary(const char *path,
     if (fd < 0) {
         return file_failed(why, "write", path);
     }
-    if (write_all(fd, content) != 0 || fchmod(fd, (mode_t)mode) != 0 ||
+    if (file_write_fd(fd, content) != 0 || fchmod(fd, (mode_t)mode) != 0 ||
         fsync(fd) != 0) {
         int rc = file_failed(why, "write", path);
 

@@ -45,6 +45,9 @@ int file_create(const char *path,
                 struct bytes content,
                 struct why *why);
 
+/* Write all of `content` to a descriptor, without a sync. -1 sets errno. */
+int file_write_fd(int fd, struct bytes content);
+
 /* Make a directory of mode 0700, unless there is one, which is left as it is.
  * Its parent must be there: RC_NOT_FOUND. RC_EXISTS: it is something else. */
 int file_make_directory(const char *path, struct why *why);
