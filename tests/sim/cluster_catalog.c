@@ -105,6 +105,13 @@ void sim_catalog_init(struct sim_catalog *c,
     }
 }
 
+void sim_catalog_done(struct sim_catalog *c)
+{
+    for (size_t i = 0; i < WORLD_NODES_MAX; i++) {
+        catalog_done(&c->sights[i].catalog);
+    }
+}
+
 /* Of all that says it belongs to the stack. */
 static uint64_t sum_of(const struct catalog *catalog,
                        const struct sim_stack *s,
@@ -184,15 +191,14 @@ static void look_at_stack(struct sim_catalog *c,
 
 static void look(struct sim_catalog *c, const struct world_node *n)
 {
-    CLEANUP(catalog_done) struct catalog catalog;
+    struct catalog *catalog = &c->sights[n->index].catalog;
 
-    catalog_read(&catalog, n->registry);
-    c->sights[n->index].sum = catalog.sum;
-    if (catalog.unread > 0) {
+    catalog_follow(catalog, n->registry);
+    if (catalog->unread > 0) {
         check_wrong(c->check, "node %zu has a part of a resource", n->index);
     }
     for (size_t i = 0; i < SIM_CATALOG_STACKS; i++) {
-        look_at_stack(c, n->index, &catalog, i);
+        look_at_stack(c, n->index, catalog, i);
     }
 }
 
@@ -212,6 +218,7 @@ static void meet(struct sim_catalog *c, const struct world_node *n)
             }
         }
     }
+    catalog_done(&sight->catalog);
     *sight = (struct sim_sight){.run = n->run, .identity = n->identity};
     look(c, n);
 }
@@ -395,7 +402,7 @@ bool sim_catalog_settled(const struct sim_catalog *c,
 
     for (size_t i = 0; c->on && i < w->count; i++) {
         if (c->sights[i].run != w->nodes[i].run ||
-            c->sights[i].sum != first->sum) {
+            c->sights[i].catalog.sum != first->catalog.sum) {
             return UNSETTLED("node %zu has another catalog", i);
         }
     }

@@ -11,6 +11,7 @@
 #ifndef TESTS_SIM_CLUSTER_CATALOG_H
 #define TESTS_SIM_CLUSTER_CATALOG_H
 
+#include "src/config/catalog/catalog.h"
 #include "tests/sim/cluster_check.h"
 
 #define SIM_CATALOG_STACKS 3
@@ -37,7 +38,7 @@ struct sim_sight {
     uint64_t run;
     uint64_t identity;
     uint64_t edition;
-    uint64_t sum;
+    struct catalog catalog;         /* follows its registry */
     size_t has[SIM_CATALOG_STACKS]; /* 0 too for one that is deleted */
     uint64_t knows[SIM_CATALOG_STACKS];
 };
@@ -58,6 +59,7 @@ void sim_catalog_init(struct sim_catalog *c,
                       struct check *check,
                       uint64_t seed,
                       bool on);
+void sim_catalog_done(struct sim_catalog *c);
 
 /* Look at each node, and perhaps change something there. It is by their lengths
  * that it knows disks that were set back, so it comes before others keep a

@@ -360,6 +360,7 @@ static void sim_free(struct sim *sim)
 {
     world_done(&sim->world);
     bridge_done(&sim->bridge);
+    sim_catalog_done(&sim->catalog);
     sim_resume_done(&sim->resume);
     clients_done(&sim->clients);
     check_done(&sim->check);
