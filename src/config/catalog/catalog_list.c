@@ -9,11 +9,12 @@
 static void insert(struct catalog_list *list, size_t at, struct resource *r)
 {
     if ((list->count & (list->count - 1)) == 0) { /* 0, or a power of two */
-        list->items =
-            alloc_resize(list->items, (2 * list->count + 1) * sizeof(r));
+        list->items = alloc_resize(
+            list->items, (2 * list->count + 1) * sizeof(struct resource *));
     }
-    memmove(
-        list->items + at + 1, list->items + at, (list->count - at) * sizeof(r));
+    memmove(list->items + at + 1,
+            list->items + at,
+            (list->count - at) * sizeof(struct resource *));
     list->items[at] = r;
     list->count++;
 }
@@ -67,7 +68,7 @@ struct resource *catalog_list_take(struct catalog_list *list,
         list->count--;
         memmove(list->items + at,
                 list->items + at + 1,
-                (list->count - at) * sizeof(r));
+                (list->count - at) * sizeof(struct resource *));
     }
     return found;
 }
