@@ -58,6 +58,20 @@ bool text_hex_u64(struct bytes text, uint64_t *ret)
     return true;
 }
 
+bool text_is_word(struct bytes text, const char *others)
+{
+    for (size_t i = 0; i < text.len; i++) {
+        uint8_t c = text.data[i];
+        uint8_t letter = c | 0x20;
+
+        if ((letter < 'a' || letter > 'z') && (c < '0' || c > '9') &&
+            (c == '\0' || strchr(others, c) == NULL)) {
+            return false;
+        }
+    }
+    return text.len > 0;
+}
+
 size_t text_base64url_len(size_t byte_count)
 {
     return byte_count / 3 * 4 + (byte_count % 3 * 4 + 2) / 3;

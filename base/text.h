@@ -13,6 +13,9 @@ bool text_decimal(struct bytes text, uint64_t *ret);
 /* 1 to 16 hexadecimal digits of either case, no prefix. */
 bool text_hex_u64(struct bytes text, uint64_t *ret);
 
+/* Whether it is not empty, and has only ASCII letters, digits and `others`. */
+bool text_is_word(struct bytes text, const char *others);
+
 /* How many characters of base64url, without padding, so many bytes make. */
 size_t text_base64url_len(size_t byte_count);
 

@@ -9,7 +9,6 @@
 #include "base/hash.h"
 #include "base/input/plain_text.h"
 #include "base/rc.h"
-#include "base/text.h"
 #include "proto/json/json.h"
 #include "proto/json/json_value.h"
 
@@ -71,19 +70,13 @@ static const struct jwks_algorithm *algorithm_of(struct bytes name)
     return NULL;
 }
 
-/* Append what a string stands for in base64url; how many bytes, 0 for none. */
-static size_t decode(struct bytes value, struct buffer *out)
+/* Append a member of the key, decoded. Returns its size, or 0. */
+static size_t decode(struct bytes jwk, const char *name, struct buffer *out)
 {
-    AUTO_FREE char *text = json_value_string(value);
-    uint8_t *at = buffer_reserve(out, value.len + 3);
-    size_t len;
+    size_t before = out->len;
 
-    if (text == NULL || at == NULL ||
-        !text_base64url_decode(bytes_text(text), at, &len)) {
-        return 0;
-    }
-    buffer_advance(out, len);
-    return len;
+    (void)json_value_base64(json_value_find(jwk, name), out);
+    return out->len - before;
 }
 
 /* Frees `numbers`. NULL: they are no key. */
@@ -105,8 +98,8 @@ static EVP_PKEY *build(const char *type, OSSL_PARAM_BLD *numbers)
 
 static EVP_PKEY *read_rsa(struct bytes jwk, struct buffer *raw)
 {
-    size_t n_len = decode(json_value_find(jwk, "n"), raw);
-    size_t e_len = decode(json_value_find(jwk, "e"), raw);
+    size_t n_len = decode(jwk, "n", raw);
+    size_t e_len = decode(jwk, "e", raw);
     EVP_PKEY *key = NULL;
     BIGNUM *n;
     BIGNUM *e;
@@ -138,8 +131,8 @@ static EVP_PKEY *read_point(struct bytes jwk,
     OSSL_PARAM_BLD *numbers;
 
     buffer_u8(raw, POINT_CONVERSION_UNCOMPRESSED);
-    if (decode(json_value_find(jwk, "x"), raw) != a->half_bytes ||
-        decode(json_value_find(jwk, "y"), raw) != a->half_bytes) {
+    if (decode(jwk, "x", raw) != a->half_bytes ||
+        decode(jwk, "y", raw) != a->half_bytes) {
         return NULL;
     }
     numbers = OSSL_PARAM_BLD_new();
@@ -177,7 +170,7 @@ static bool read_key(struct bytes jwk, struct jwks_key *ret)
         ret->key = read_point(jwk, a, &raw);
     } else if (a->digest != NULL) {
         ret->key = read_rsa(jwk, &raw);
-    } else if (decode(json_value_find(jwk, "x"), &raw) > 0) {
+    } else if (decode(jwk, "x", &raw) > 0) {
         ret->key = EVP_PKEY_new_raw_public_key(
             EVP_PKEY_ED25519, NULL, raw.data, raw.len);
     }

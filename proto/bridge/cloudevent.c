@@ -103,20 +103,6 @@ static bool reads_as_utf8(struct bytes content_type, struct bytes text)
     return !has_prefix(charset, "utf-");
 }
 
-static bool decode_base64(struct bytes value, struct buffer *out)
-{
-    AUTO_FREE char *text = json_value_string(value);
-    uint8_t *at = buffer_reserve(out, value.len);
-    size_t len;
-
-    if (text == NULL || at == NULL ||
-        !text_base64url_decode(bytes_text(text), at, &len)) {
-        return false;
-    }
-    buffer_advance(out, len);
-    return true;
-}
-
 /* The members that make up a body in binary mode, as JSON values. */
 struct cloudevent_data {
     struct bytes type;
@@ -155,7 +141,7 @@ enum problem cloudevent_check(struct bytes json)
     buffer_init(&text, json.len);
     if (!read_data(json, &d) ||
         (d.type.len > 0 && json_value_type(d.type) != JSON_STRING) ||
-        (d.base64.len > 0 && !decode_base64(d.base64, &text))) {
+        (d.base64.len > 0 && !json_value_base64(d.base64, &text))) {
         return PROBLEM_CLOUDEVENT_DATA;
     }
     if (!json_value_open(&j, json, JSON_OBJECT_BEGIN)) {
@@ -381,7 +367,7 @@ static bool add_body(const struct cloudevent_data *d,
                      struct buffer *body)
 {
     if (d->base64.len > 0) {
-        return decode_base64(d->base64, body) &&
+        return json_value_base64(d->base64, body) &&
                (!is_json_type(type) || json_valid(buffer_view(body)));
     }
     if (is_json_type(type)) {

@@ -207,3 +207,32 @@ void json_value_line(struct bytes value, struct buffer *out)
     blank(at, value.len, '\r');
     buffer_advance(out, value.len);
 }
+
+struct bytes json_value_only(struct bytes text, const char *name)
+{
+    struct json_token found;
+    struct bytes value;
+    struct json j;
+
+    return json_value_open(&j, text, JSON_OBJECT_BEGIN) &&
+                   json_value_member(&j, &found, &value) &&
+                   json_equal_text(found, name) &&
+                   json_next(&j).type == JSON_OBJECT_END &&
+                   json_next(&j).type == JSON_END
+               ? value
+               : bytes_of(NULL, 0);
+}
+
+bool json_value_base64(struct bytes value, struct buffer *out)
+{
+    AUTO_FREE char *text = json_value_string(value);
+    uint8_t *at = buffer_reserve(out, value.len);
+    size_t len;
+
+    if (text == NULL || at == NULL ||
+        !text_base64url_decode(bytes_text(text), at, &len)) {
+        return false;
+    }
+    buffer_advance(out, len);
+    return true;
+}

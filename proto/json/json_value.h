@@ -38,6 +38,9 @@ struct bytes json_value_find(struct bytes object, const char *name);
 /* The same of a member of a member: "a.b.c". */
 struct bytes json_value_at(struct bytes object, const char *path);
 
+/* The value of `name`, if the text is a valid object with no other member. */
+struct bytes json_value_only(struct bytes text, const char *name);
+
 /* Whether it is a string that stands for `text`. */
 bool json_value_is(struct bytes value, const char *text);
 
@@ -50,7 +53,10 @@ bool json_value_text(struct bytes value, struct buffer *out);
 /* The same as a C string, for free(). NULL: it is none, or holds a NUL. */
 char *json_value_string(struct bytes value);
 
-/* The same, or a number or a truth as it is written. */
+/* Append the bytes of a string in base64 or base64url; false: it is not one. */
+bool json_value_base64(struct bytes value, struct buffer *out);
+
+/* json_value_string(), or a number or a truth as it is written. */
 char *json_value_word(struct bytes value);
 
 /* What a member's name stands for, up to a NUL if it has one; for free(). */

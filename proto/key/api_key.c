@@ -14,19 +14,7 @@
 
 static bool is_id(struct bytes id)
 {
-    if (id.len == 0 || id.len > API_KEY_ID_BYTES_MAX) {
-        return false;
-    }
-    for (size_t i = 0; i < id.len; i++) {
-        uint8_t byte = id.data[i];
-        uint8_t letter = byte | 0x20;
-
-        if ((letter < 'a' || letter > 'z') && (byte < '0' || byte > '9') &&
-            byte != '.' && byte != '_' && byte != '-') {
-            return false;
-        }
-    }
-    return true;
+    return id.len <= API_KEY_ID_BYTES_MAX && text_is_word(id, "._-");
 }
 
 const struct api_key_grants *api_key_grants(const struct api_key *key,

@@ -4,6 +4,7 @@
 #include "proto/ws/ws_accept.h"
 
 #include "base/check.h"
+#include "base/text.h"
 
 #include <openssl/evp.h>
 #include <openssl/sha.h>
@@ -11,24 +12,11 @@
 #define GUID "258EAFA5-E914-47DA-95CA-C5AB0DC85B11"
 #define GUID_LEN (sizeof(GUID) - 1)
 
-static bool base64_digit(uint8_t byte)
-{
-    return (byte >= 'A' && byte <= 'Z') || (byte >= 'a' && byte <= 'z') ||
-           (byte >= '0' && byte <= '9') || byte == '+' || byte == '/';
-}
-
 bool ws_accept_key_valid(struct bytes key)
 {
-    if (key.len != WS_ACCEPT_KEY_LEN) {
-        return false;
-    }
-    for (size_t i = 0; i < WS_ACCEPT_KEY_LEN - 2; i++) {
-        if (!base64_digit(key.data[i])) {
-            return false;
-        }
-    }
-    return key.data[WS_ACCEPT_KEY_LEN - 2] == '=' &&
-           key.data[WS_ACCEPT_KEY_LEN - 1] == '=';
+    return key.len == WS_ACCEPT_KEY_LEN &&
+           text_is_word(bytes_of(key.data, key.len - 2), "+/") &&
+           bytes_ends_with(key, bytes_text("=="));
 }
 
 void ws_accept_reply(struct bytes key, char out[WS_ACCEPT_LEN])

@@ -39,4 +39,30 @@ TAP_CASE(any_bytes_can_be_quoted)
     tap_equal_text(buffer_view(&out), "\"\xc3\xa9\\\"\xef\xbf\xbd\"");
 }
 
+TAP_CASE(an_only_member_has_nothing_beside_it)
+{
+    static const char *const bad[] = {"",
+                                      "{}",
+                                      "[1]",
+                                      "{\"b\":1}",
+                                      "{\"a\":1",
+                                      "{\"a\":1,\"a\":1}",
+                                      "{\"a\":1} 2"};
+
+    tap_equal_text(json_value_only(bytes_text(" {\"a\" : 12 } "), "a"), "12");
+    for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
+        tap_equal(json_value_only(bytes_text(bad[i]), "a").len, 0);
+    }
+}
+
+TAP_CASE(only_a_string_in_base64_is_decoded)
+{
+    CLEANUP(buffer_done) struct buffer out = {.cap = 64};
+
+    tap_check(json_value_base64(bytes_text("\"Pz8\\/\""), &out));
+    tap_check(!json_value_base64(bytes_text("\"a b\""), &out));
+    tap_check(!json_value_base64(bytes_text("1234"), &out));
+    tap_equal_text(buffer_view(&out), "???");
+}
+
 TAP_MAIN()

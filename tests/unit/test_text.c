@@ -339,4 +339,15 @@ TAP_CASE(other_sizes_are_refused)
     }
 }
 
+TAP_CASE(a_word_has_letters_digits_and_the_listed_others)
+{
+    tap_check(text_is_word(bytes_text("azAZ09._"), "._"));
+    tap_check(!text_is_word(bytes_text("a-b"), "._"));
+    tap_check(!text_is_word(bytes_text(""), "._"));
+    tap_check(!text_is_word(bytes_of("a", 2), "._"));
+    for (const char *c = "/:@[`{\xc1"; *c != '\0'; c++) {
+        tap_check(!text_is_word(bytes_of(c, 1), ""));
+    }
+}
+
 TAP_MAIN()

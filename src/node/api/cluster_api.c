@@ -4,7 +4,7 @@
 
 #include "base/rc.h"
 #include "base/text.h"
-#include "proto/json/json.h"
+#include "proto/json/json_value.h"
 #include "src/node/client/audit.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/http/http_answer.h"
@@ -44,21 +44,10 @@ enum problem cluster_api_urls(struct client *client, struct moment now)
 /* {"node":"0123456789abcdef"} and nothing else. */
 static bool parse_node(struct bytes body, uint64_t *ret)
 {
-    struct json_token token;
-    struct json j;
+    struct bytes node = json_value_only(body, "node");
 
-    json_init(&j, body);
-    if (json_next(&j).type != JSON_OBJECT_BEGIN) {
-        return false;
-    }
-    token = json_next(&j);
-    if (token.type != JSON_STRING || !json_equal_text(token, "node")) {
-        return false;
-    }
-    token = json_next(&j);
-    return token.type == JSON_STRING && text_hex_u64(token.raw, ret) &&
-           json_next(&j).type == JSON_OBJECT_END &&
-           json_next(&j).type == JSON_END;
+    return json_value_type(node) == JSON_STRING &&
+           text_hex_u64(bytes_of(node.data + 1, node.len - 2), ret);
 }
 
 enum problem cluster_api_forget(struct client *client,

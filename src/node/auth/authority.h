@@ -12,7 +12,6 @@
 #ifndef NODE_AUTH_AUTHORITY_H
 #define NODE_AUTH_AUTHORITY_H
 
-#include "base/moment.h"
 #include "base/rc.h"
 #include "proto/key/api_key.h"
 

@@ -8,7 +8,6 @@
 #include "base/hash.h"
 #include "base/larger.h"
 #include "base/moment.h"
-#include "base/texts.h"
 #include "proto/json/json.h"
 #include "proto/json/json_value.h"
 #include "src/node/auth/authority.h"

@@ -4,6 +4,7 @@
 
 #include "base/buffer.h"
 #include "base/cleanup.h"
+#include "base/text.h"
 #include "base/texts.h"
 #include "src/node/common/backend.h"
 
@@ -42,16 +43,8 @@ static bool has_several(const char *text)
 
 static bool is_name(struct bytes name)
 {
-    for (size_t i = 0; i < name.len; i++) {
-        uint8_t c = name.data[i];
-        uint8_t letter = c | 0x20;
-
-        if (!(letter >= 'a' && letter <= 'z') && !(c >= '0' && c <= '9') &&
-            (i == 0 || (c != '.' && c != '_' && c != '-'))) {
-            return false;
-        }
-    }
-    return name.len > 0 && name.len <= TENANT_BYTES_MAX;
+    return name.len <= TENANT_BYTES_MAX && text_is_word(name, "._-") &&
+           text_is_word(bytes_of(name.data, 1), "");
 }
 
 /* An HTTP URL up to the slash that begins its path. */

@@ -4,7 +4,7 @@
 #include "src/node/auth/token.h"
 
 #include "base/text.h"
-#include "proto/json/json.h"
+#include "proto/json/json_value.h"
 
 #include <sodium.h>
 
@@ -14,26 +14,11 @@
 
 int token_read_request(struct bytes body, uint64_t *ret_seconds)
 {
-    struct json json;
-    struct json_token name;
-    struct json_token value;
-    uint64_t seconds;
+    uint64_t seconds = TOKEN_SECONDS_INITIAL;
 
-    if (body.len == 0) {
-        *ret_seconds = TOKEN_SECONDS_INITIAL;
-        return 0;
-    }
-    json_init(&json, body);
-    if (json_next(&json).type != JSON_OBJECT_BEGIN) {
-        return RC_MALFORMED;
-    }
-    name = json_next(&json);
-    value = json_next(&json);
-    if (name.type != JSON_STRING || !json_equal_text(name, "seconds") ||
-        value.type != JSON_NUMBER || !text_decimal(value.raw, &seconds) ||
-        seconds < 1 || seconds > TOKEN_SECONDS_MAX ||
-        json_next(&json).type != JSON_OBJECT_END ||
-        json_next(&json).type != JSON_END) {
+    if (body.len > 0 &&
+        (!text_decimal(json_value_only(body, "seconds"), &seconds) ||
+         seconds < 1 || seconds > TOKEN_SECONDS_MAX)) {
         return RC_MALFORMED;
     }
     *ret_seconds = seconds;

@@ -7,7 +7,6 @@
 #include "base/cleanup.h"
 #include "base/container/list.h"
 #include "base/hash.h"
-#include "base/texts.h"
 #include "proto/appsync/client_msg.h"
 #include "proto/http/http_request.h"
 #include "proto/json/json_value.h"

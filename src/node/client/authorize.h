@@ -18,7 +18,6 @@
 #include "proto/appsync/replay_request.h"
 #include "proto/key/rights.h"
 #include "src/node/auth/grant.h"
-#include "src/node/config/shard_options.h"
 #include "src/node/mode/mode.h"
 
 struct client;

@@ -23,7 +23,6 @@
 #include "proto/proxy/ip.h"
 #include "proto/ws/ws_stream.h"
 #include "src/node/auth/lease.h"
-#include "src/node/auth/refusals.h"
 #include "src/node/client/protocol.h"
 
 struct connection_note;

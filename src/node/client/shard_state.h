@@ -7,7 +7,7 @@
 
 #include "proto/appsync/channel_name.h"
 #include "proto/http/http_date.h"
-#include "src/node/auth/grant.h"
+#include "src/node/auth/refusals.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
 #include "src/node/client/client_table.h"
