@@ -7,6 +7,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/larger.h"
+#include "proto/json/json_edit.h"
 #include "src/io/os/logger.h"
 #include "src/io/server/server.h"
 
@@ -15,6 +16,7 @@
 
 /* Commands wait ten seconds for the response to a change. */
 #define COPIES_TIMEOUT_MS_MAX 8000
+#define WARNING_BYTES_MAX 256
 
 /* Every shard gets a copy. */
 static void tell_issuers(const struct server_threads *threads,
@@ -36,6 +38,30 @@ static void on_issuers(void *context, const struct issuer_set *issuers)
     tell_issuers(context, issuers);
 }
 
+/* Every response to a change is a JSON object. AWS SDKs skip these members. */
+static void warn(struct buffer *json, unsigned copies, unsigned required)
+{
+    char text[WARNING_BYTES_MAX];
+
+    logger_line(
+        LOGGER_CLUSTER_FEWER_COPIES, "copies=%u required=%u", copies, required);
+    (void)snprintf(
+        text,
+        sizeof(text),
+        "the change is applied, but has fewer copies than "
+        "cluster.copies: %u of %u nodes confirmed that it is on disk",
+        copies,
+        required);
+    if (bytes_ends_with(buffer_view(json), bytes_text("}"))) {
+        json->cap += 2 * sizeof(text);
+        json->len--;
+        json_edit_text(json, "warning", text);
+        json_edit_number(json, "copies", copies);
+        json_edit_number(json, "copiesRequired", required);
+        buffer_u8(json, '}');
+    }
+}
+
 /* From the cluster's thread. */
 static void on_copies(void *context, void *change, unsigned copies)
 {
@@ -44,10 +70,7 @@ static void on_copies(void *context, void *change, unsigned copies)
 
     call->copies = copies;
     if (copies < call->copies_required) {
-        logger_line(LOGGER_CLUSTER_FEWER_COPIES,
-                    "copies=%u required=%u",
-                    copies,
-                    call->copies_required);
+        warn(&call->answer, copies, call->copies_required);
     }
     mailbox_post(threads->shards->mailboxes[call->shard],
                  &(struct mail){.kind = MAIL_CALL, .content = call},

@@ -3,12 +3,10 @@
 #include "src/node/api/control_api.h"
 
 #include "base/alloc.h"
-#include "base/cleanup.h"
 #include "base/texts.h"
 #include "proto/appsync/answer.h"
 #include "proto/http/http_reply.h"
 #include "proto/http/http_request.h"
-#include "proto/json/json_edit.h"
 #include "src/node/client/audit.h"
 #include "src/node/client/client.h"
 #include "src/node/client/errand.h"
@@ -17,13 +15,9 @@
 #include "src/node/http/http_answer.h"
 #include "src/node/http/http_parser.h"
 
-#include <stdio.h>
-
 /* Of a shard, at once. Other calls must not keep a revocation out. */
 #define CALLS_MAX 64
 #define CHANGES_MAX 4096
-
-#define WARNING_BYTES_MAX 256
 
 /* While its client waits. */
 struct control_errand {
@@ -88,30 +82,8 @@ static void forsake(struct client *client)
     end(client, false);
 }
 
-/* Add members to the JSON object in `body`. AWS SDKs skip them. */
-static void add_warning(struct buffer *body, const struct call *call)
-{
-    char warning[WARNING_BYTES_MAX];
-
-    (void)snprintf(
-        warning,
-        sizeof(warning),
-        "the change is applied, but has fewer copies than cluster.copies: "
-        "%u of %u nodes confirmed that it is on disk",
-        call->copies,
-        call->copies_required);
-    body->len--;
-    json_edit_text(body, "warning", warning);
-    json_edit_number(body, "copies", call->copies);
-    json_edit_number(body, "copiesRequired", call->copies_required);
-    buffer_u8(body, '}');
-}
-
 static void answer(struct client *c, const struct call *call)
 {
-    CLEANUP(buffer_wipe)
-    struct buffer warned = {.cap = call->answer.len + 2 * WARNING_BYTES_MAX};
-    struct bytes body = buffer_view(&call->answer);
     struct moment now = c->shard->now;
     struct buffer *out =
         http_answer_begin(c, now, call->status, HTTP_ANSWER_CACHE_NOT);
@@ -126,13 +98,7 @@ static void answer(struct client *c, const struct call *call)
                       call->copies,
                       call->copies_required);
     }
-    if (call->copies < call->copies_required &&
-        bytes_ends_with(body, bytes_text("}"))) {
-        buffer_append(&warned, body);
-        add_warning(&warned, call);
-        body = buffer_view(&warned);
-    }
-    http_answer_end(c, now, body);
+    http_answer_end(c, now, buffer_view(&call->answer));
 }
 
 static void on_answer(void *client, const struct call *call)
