@@ -25,6 +25,7 @@ libbase_a_SOURCES = \
 	%D%/event/rank.h \
 	%D%/event/vector.c \
 	%D%/event/vector.h \
+	%D%/event/window.h \
 	%D%/guard.h \
 	%D%/hash.c \
 	%D%/hash.h \

@@ -116,6 +116,7 @@ libprogram_a_SOURCES = \
 	%D%/cli/sink/sink_test.c \
 	%D%/config/catalog/catalog.c \
 	%D%/config/catalog/catalog.h \
+	%D%/config/catalog/catalog_changes.c \
 	%D%/config/catalog/catalog_list.c \
 	%D%/config/catalog/catalog_list.h \
 	%D%/config/catalog/change.c \
@@ -133,34 +134,46 @@ libprogram_a_SOURCES = \
 	%D%/config/catalog/resource_types.c \
 	%D%/config/catalog/shape.c \
 	%D%/config/catalog/shape.h \
-	%D%/config/compile/plane_read.c \
-	%D%/config/compile/plane_read.h \
-	%D%/config/compile/plane_rules.c \
-	%D%/config/compile/plane_rules.h \
+	%D%/config/compile/compile_api.c \
+	%D%/config/compile/compile_api.h \
+	%D%/config/compile/compile_auth.c \
+	%D%/config/compile/compile_auth.h \
+	%D%/config/compile/compile_entry.c \
+	%D%/config/compile/compile_entry.h \
+	%D%/config/compile/compile_namespace.c \
+	%D%/config/compile/compile_namespace.h \
+	%D%/config/compile/compile_sink.c \
+	%D%/config/compile/compile_sink.h \
+	%D%/config/compile/config_compile.c \
+	%D%/config/compile/config_compile.h \
 	%D%/config/control_plane/plane.c \
 	%D%/config/control_plane/plane.h \
 	%D%/config/control_plane/plane_file.c \
 	%D%/config/control_plane/plane_file.h \
 	%D%/config/control_plane/plane_sinks.c \
 	%D%/config/control_plane/plane_sinks.h \
+	%D%/config/load/access_keys.c \
+	%D%/config/load/access_keys.h \
 	%D%/config/load/config_variable.c \
 	%D%/config/load/config_variable.h \
+	%D%/config/load/load_auth.c \
+	%D%/config/load/load_auth.h \
+	%D%/config/load/load_catalog.c \
+	%D%/config/load/load_catalog.h \
 	%D%/config/load/settings_doubts.c \
 	%D%/config/load/settings_doubts.h \
 	%D%/config/load/settings_file.c \
 	%D%/config/load/settings_file.h \
+	%D%/config/load/settings_load.c \
+	%D%/config/load/settings_load.h \
 	%D%/config/load/settings_path.c \
 	%D%/config/load/settings_path.h \
-	%D%/config/settings/access_keys.c \
-	%D%/config/settings/access_keys.h \
 	%D%/config/settings/config_text.c \
 	%D%/config/settings/config_text.h \
 	%D%/config/settings/settings.c \
 	%D%/config/settings/settings.h \
 	%D%/config/settings/settings_auth.c \
 	%D%/config/settings/settings_auth.h \
-	%D%/config/settings/settings_bridge.c \
-	%D%/config/settings/settings_bridge.h \
 	%D%/config/settings/settings_find.c \
 	%D%/config/settings/settings_find.h \
 	%D%/config/settings/settings_json.c \
@@ -171,6 +184,8 @@ libprogram_a_SOURCES = \
 	%D%/config/settings/settings_table.c \
 	%D%/config/settings/settings_table.h \
 	%D%/config/settings/settings_titled.c \
+	%D%/config/settings/settings_types.c \
+	%D%/config/settings/settings_types.h \
 	%D%/config/settings/settings_value.c \
 	%D%/config/settings/settings_value.h \
 	%D%/config/template/assets.c \

@@ -75,10 +75,10 @@ libio_a_SOURCES = \
 	%D%/net/localhost.h \
 	%D%/net/lookup.c \
 	%D%/net/lookup.h \
-	%D%/net/service.c \
-	%D%/net/service.h \
 	%D%/net/outbound.c \
 	%D%/net/outbound.h \
+	%D%/net/service.c \
+	%D%/net/service.h \
 	%D%/net/socket.c \
 	%D%/net/socket.h \
 	%D%/net/socket_watch.c \
@@ -124,8 +124,6 @@ libio_a_SOURCES = \
 	%D%/sandbox/sandbox_files.h \
 	%D%/server/audit_log.c \
 	%D%/server/audit_log.h \
-	%D%/server/loop_rules.c \
-	%D%/server/loop_rules.h \
 	%D%/server/server.c \
 	%D%/server/server.h \
 	%D%/server/server_cluster.c \

@@ -107,6 +107,8 @@ libnode_a_SOURCES = \
 	%D%/config/auth_rules.h \
 	%D%/config/config_sink.c \
 	%D%/config/config_sink.h \
+	%D%/config/config_snapshot.c \
+	%D%/config/config_snapshot.h \
 	%D%/config/handler.c \
 	%D%/config/handler.h \
 	%D%/config/namespace.c \

@@ -17,23 +17,14 @@
 #define STORAGE_INDEX_INDEX_H
 
 #include "base/event/event.h"
+#include "base/event/window.h"
 
 struct index;
-
-#define INDEX_UNLIMITED UINT64_MAX
 
 struct index *index_new(uint64_t seed); /* of hashes, not to be foreseen */
 void index_free(struct index *i);       /* accepts NULL */
 
 /* Windows. */
-
-/* Of one channel; an event that exceeds bytes_max alone is never in it. A
- * window of zero events retains none. */
-struct index_window {
-    uint64_t events_max;
-    uint64_t bytes_max; /* of records */
-    uint32_t share;     /* of the namespace beside others'; 0 is 1 */
-};
 
 /* The window of every channel of a namespace, which is what stands first in a
  * channel's name: "a" in "/a/b". Without one, a namespace has no bounds. */

@@ -12,13 +12,6 @@
 
 struct log;
 
-/* Bounds of the windows of a namespace's channels. */
-struct log_window {
-    struct bytes name_space;
-    struct index_window channel;
-    uint64_t age_max_ms; /* INDEX_UNLIMITED: no limit */
-};
-
 /* An event's age counts from when it happened, by its origin's clock, or from
  * when this node took it, by its own, whichever is earlier: a clock that was
  * ahead makes nothing young, and a copy that came late is as old as the others.

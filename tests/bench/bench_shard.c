@@ -39,9 +39,10 @@ static void paced(struct shard_world *w, uint64_t resume_ms, int events)
 {
     struct shard_peer *peers[SUBSCRIBERS];
 
-    namespace_table_add(
+    shard_world_namespace(
+        w,
         &w->namespaces,
-        bytes_text("paced"),
+        "paced",
         &(struct namespace_rules){.history = true, .resume_ms = resume_ms});
     for (int i = 0; i < SUBSCRIBERS; i++) {
         char id[40];

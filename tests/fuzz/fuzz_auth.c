@@ -13,7 +13,7 @@
 #include "proto/proxy/forwarded.h"
 #include "proto/proxy/ip.h"
 #include "proto/proxy/proxy_preface.h"
-#include "src/config/settings/access_keys.h"
+#include "src/config/load/access_keys.h"
 #include "src/node/auth/token.h"
 #include "src/node/config/auth_rules.h"
 

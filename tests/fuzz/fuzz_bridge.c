@@ -47,13 +47,14 @@ static void add_namespace(struct shard_world *w,
             backend_new(name, "url", &(struct backend_options){.url = ""});
         check(channel_name_parse(bytes_text("/p"), &h->hooks[i].bus) == 0);
     }
-    namespace_table_add(&w->namespaces,
-                        bytes_text(name),
-                        &(struct namespace_rules){.history = true,
-                                                  .presence = true,
-                                                  .presence_grace_ms = 500,
-                                                  .presence_members_max = 2,
-                                                  .handler = h});
+    shard_world_namespace(w,
+                          &w->namespaces,
+                          name,
+                          &(struct namespace_rules){.history = true,
+                                                    .presence = true,
+                                                    .presence_grace_ms = 500,
+                                                    .presence_members_max = 2,
+                                                    .handler = h});
     handler_unref(h);
 }
 

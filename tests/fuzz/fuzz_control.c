@@ -16,10 +16,7 @@
 #include "proto/json/json_value.h"
 #include "src/cli/apply/yaml_json.h"
 #include "src/config/catalog/operation.h"
-#include "src/config/compile/plane_read.h"
-#include "src/config/compile/plane_rules.h"
-#include "src/config/settings/settings_auth.h"
-#include "src/config/settings/settings_bridge.h"
+#include "src/config/load/settings_load.h"
 #include "src/config/template/export_template.h"
 #include "src/config/template/stack.h"
 
@@ -32,7 +29,9 @@
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
-static struct settings node;
+static struct settings settings;
+static struct config_node node;
+static struct config_snapshot *previous;
 static uint8_t drawn;
 
 /* The first API is weiraaa..., so that an input can name it. */
@@ -66,20 +65,21 @@ static const struct resource *judge(void *context,
                                     const struct catalog *c,
                                     struct why *why)
 {
-    CLEANUP(plane_rules_done) struct plane_rules rules;
+    struct config_snapshot *before = previous;
 
     (void)context;
-    plane_rules_make(&rules, c, &node, true);
-    if (rules.served.fault_count == 0) {
+    previous = config_compile(c, &node, before);
+    config_snapshot_unref(before);
+    if (previous->error_count == 0) {
         return NULL;
     }
-    *why = rules.faults[0].why;
-    return rules.faults[0].resource;
+    *why = previous->errors[0]->why;
+    return catalog_same(c, previous->errors[0]->resource);
 }
 
 static const uint8_t issuer[crypto_sign_SECRETKEYBYTES];
 static const struct change_world world = {
-    NULL, draw, issuer, "weir", try_code, judge, false, plane_read_tag};
+    NULL, draw, issuer, "weir", try_code, judge, false};
 
 static bool run_template(struct change *c,
                          struct bytes name,
@@ -163,13 +163,11 @@ static void check_kept(struct registry *registry)
 static void begin(void)
 {
     static bool begun;
-    struct why why;
 
     if (!begun) {
         check(sodium_init() >= 0);
-        settings_init(&node);
-        check(settings_bridge_make(&node, &why) == 0);
-        check(settings_auth_make(&node, &why) == 0);
+        settings_init(&settings);
+        node = settings_load_node(&settings);
     }
     begun = true;
     drawn = 0;
@@ -187,6 +185,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         answer(registry, text);
     }
     check_kept(registry);
+    config_snapshot_unref(previous);
+    previous = NULL;
     registry_free(registry);
     return 0;
 }

@@ -613,9 +613,9 @@ static void begin_world(struct run *r)
     }
     r->world = shard_world_new(&options);
     r->world->states = r->states;
-    namespace_table_add(&r->world->namespaces, bytes_text("quiet"), &rules[0]);
-    namespace_table_add(&r->world->namespaces, bytes_text("again"), &rules[1]);
-    namespace_table_add(&r->world->namespaces, bytes_text("light"), &light);
+    shard_world_namespace(r->world, &r->world->namespaces, "quiet", &rules[0]);
+    shard_world_namespace(r->world, &r->world->namespaces, "again", &rules[1]);
+    shard_world_namespace(r->world, &r->world->namespaces, "light", &light);
     r->keys[0] = r->world->key;
     r->keys[1] = shard_world_key(r->world, NULL, "/default/*", true, 0);
     r->keys[2] = shard_world_key(

@@ -8,10 +8,10 @@
 #include "base/container/list.h"
 #include "base/text.h"
 #include "proto/auth/sigv4.h"
+#include "src/config/load/access_keys.h"
 #include "src/config/load/settings_file.h"
-#include "src/config/settings/access_keys.h"
+#include "src/config/load/settings_load.h"
 #include "src/config/settings/settings.h"
-#include "src/config/settings/settings_auth.h"
 #include "src/node/common/call.h"
 #include "src/node/shard/shard.h"
 #include "tests/lib/shard_world.h"
@@ -29,6 +29,7 @@
 struct auth_world {
     struct shard_world *w;
     struct settings settings;
+    struct config_snapshot *config;
     EVP_PKEY *key;
     struct buffer jwks;
     struct sigv4 *sigv4;
@@ -69,27 +70,35 @@ static inline void auth_world_init(struct auth_world *a)
         "lambda { url = http://lambda; ttl = 3s } }";
     struct shard_world_options options = shard_world_defaults();
     struct settings *s = &a->settings;
+    struct catalog catalog = {0};
+    struct config_node node;
 
     tap_check(sodium_init() >= 0);
     auth_world_make_keys(a);
     a->sigv4 = sigv4_new();
     settings_init(s);
     tap_equal(settings_file_parse(s, "", bytes_text(text), NULL, NULL), 0);
-    s->auth.publish_modes = s->auth.subscribe_modes = s->auth.connect_modes;
-    tap_equal(settings_auth_make(s, NULL), 0);
+    s->api.auth.publish_modes = s->api.auth.subscribe_modes =
+        s->api.auth.connect_modes;
+    tap_equal(settings_load(s, &catalog, NULL), 0);
     tap_equal(access_keys_parse(bytes_text("[a]\naws_access_key_id = ANN\n"
                                            "aws_secret_access_key = secret"),
-                                &s->server.auth->access_keys,
+                                &s->api.rules->access_keys,
                                 NULL),
               0);
-    s->server.auth->access_keys.items[0].source = 1;
-    options.auth = s->server.auth;
+    s->api.rules->access_keys.items[0].source = 1;
+    node = settings_load_node(s);
+    catalog_imply(&catalog);
+    a->config = config_compile(&catalog, &node, NULL);
+    catalog_done(&catalog);
+    options.auth = a->config->apis->auth;
     a->w = shard_world_new(&options);
 }
 
 static inline void auth_world_done(struct auth_world *a)
 {
     shard_world_free(a->w);
+    config_snapshot_unref(a->config);
     settings_done(&a->settings);
     sigv4_free(a->sigv4);
     buffer_done(&a->jwks);

@@ -3,7 +3,9 @@
 #include "tests/lib/shard_world.h"
 
 #include "base/alloc.h"
+#include "base/cleanup.h"
 #include "base/guard.h"
+#include "base/hash.h"
 #include "cluster/shared/registry.h"
 #include "cluster/shared/roster.h"
 #include "proto/appsync/client_msg.h"
@@ -194,11 +196,32 @@ static struct shard_lookup lookup(struct shard_world *w)
 struct shard_rules shard_world_rules(const struct shard_world *w)
 {
     return (struct shard_rules){.limits = &w->options.limits,
-                                .sinks = w->sinks,
-                                .sink_count = w->sink_count,
                                 .namespaces = &w->namespaces,
                                 .auth = w->options.auth,
                                 .origins = w->options.origins};
+}
+
+void shard_world_namespace(struct shard_world *w,
+                           struct namespace_table *table,
+                           const char *name,
+                           const struct namespace_rules *rules)
+{
+    struct namespace_rules *copy = &w->namespace_rules[w->namespace_count++];
+
+    tap_check(w->namespace_count <= SHARD_WORLD_NAMESPACES_MAX);
+    *copy = rules != NULL ? *rules : (struct namespace_rules){.history = true};
+    copy->window.name_space = bytes_text(name);
+    copy->name = hash_checksum(bytes_text(name));
+    (void)handler_ref(copy->handler);
+    namespace_table_add(table, copy);
+}
+
+static void release_sinks(struct shard_world *w)
+{
+    while (w->config.sink_count > 0) {
+        config_sink_unref(w->config.sinks[--w->config.sink_count]);
+    }
+    free(w->config.sinks);
 }
 
 static void make_shard(struct shard_world *w)
@@ -207,7 +230,7 @@ static void make_shard(struct shard_world *w)
                                     .seed = 1,
                                     .random_seed = 2,
                                     .last_place = 0,
-                                    .rules = shard_world_rules(w),
+                                    .config = &w->config,
                                     .authority = w->authority,
                                     .intake = &w->intake,
                                     .unfinished = &w->unfinished,
@@ -244,9 +267,8 @@ struct shard_world *shard_world_new(const struct shard_world_options *options)
     crypto_sign_seed_keypair(public_key, w->secret, seed);
     w->authority = authority_new(1);
     tap_equal(authority_trust(w->authority, public_key), 0);
-    namespace_table_init(&w->namespaces, 1);
-    namespace_table_add(&w->namespaces, bytes_text("default"), NULL);
-    namespace_table_add(&w->namespaces, bytes_text("other"), NULL);
+    shard_world_namespace(w, &w->namespaces, "default", NULL);
+    shard_world_namespace(w, &w->namespaces, "other", NULL);
     w->intake.bytes_max = w->options.intake_bytes_max;
     w->unfinished.bytes_max = w->options.unfinished_bytes_max;
     w->all_metrics[0] = &w->metrics;
@@ -258,6 +280,8 @@ struct shard_world *shard_world_new(const struct shard_world_options *options)
     w->read_bytes_max = (size_t)64 * 1024;
     w->inflate = ws_deflate_new();
     log_page_init(&w->page);
+    w->rules = shard_world_rules(w);
+    w->config = (struct config_snapshot){.apis = &w->rules, .api_count = 1};
     make_shard(w);
     w->key = shard_world_key(w, "/*", "/*", false, 0);
     return w;
@@ -276,7 +300,10 @@ void shard_world_free(struct shard_world *w)
     struct list *node;
 
     shard_free(w->shard);
-    config_sink_free_list(w->sinks, w->sink_count);
+    release_sinks(w);
+    for (size_t i = 0; i < w->namespace_count; i++) {
+        handler_unref(w->namespace_rules[i].handler);
+    }
     config_sink_unref(w->catalog_sink);
     registry_free(w->registry);
     registry_free(w->resumes);
@@ -615,22 +642,41 @@ bool shard_world_outputs(struct shard_world *w)
     return any;
 }
 
+void shard_world_change(struct shard_world *w, struct shard_rules rules)
+{
+    w->rules = rules;
+    shard_world_step(
+        w,
+        &(struct shard_input){.kind = SHARD_INPUT_RULES, .config = &w->config});
+}
+
 void shard_world_compile_sinks(struct shard_world *w)
 {
-    struct shard_rules rules = w->shard->options.rules;
+    CLEANUP(buffer_done) struct buffer stored = {.cap = SIZE_MAX / 4};
+    struct config_snapshot *c = &w->config;
+    struct bytes definition;
+    struct bytes key;
 
-    config_sink_free_list(w->sinks, w->sink_count);
-    w->sinks = NULL;
-    w->sink_count = 0;
+    release_sinks(w);
+    c->sinks = alloc_raw((registry_count(w->registry, CONFIG_SINK_PREFIX) + 1) *
+                         sizeof(void *));
     if (w->catalog_sink != NULL) {
-        config_sink_append(
-            &w->sinks, &w->sink_count, config_sink_ref(w->catalog_sink));
+        c->sinks[c->sink_count++] = config_sink_ref(w->catalog_sink);
     }
-    config_sink_append_added(&w->sinks, &w->sink_count, w->registry);
-    rules.sinks = w->sinks;
-    rules.sink_count = w->sink_count;
-    shard_world_step(
-        w, &(struct shard_input){.kind = SHARD_INPUT_RULES, .rules = &rules});
+    registry_copy(w->registry, CONFIG_SINK_PREFIX, &stored);
+    for (struct bytes rest = buffer_view(&stored);
+         bytes_take_blob(&rest, &key) && bytes_take_blob(&rest, &definition);) {
+        struct config_sink *s = config_sink_parse(
+            bytes_from(key, strlen(CONFIG_SINK_PREFIX)), definition);
+
+        if (config_sink_find(c->sinks, c->sink_count, s->options.name) ==
+            NULL) {
+            c->sinks[c->sink_count++] = s;
+        } else {
+            config_sink_unref(s);
+        }
+    }
+    shard_world_change(w, w->rules);
 }
 
 bool shard_world_turn(struct shard_world *w)

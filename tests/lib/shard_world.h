@@ -17,6 +17,7 @@
 #include "tests/lib/shard_peer.h"
 #include "tests/lib/tap.h"
 
+#define SHARD_WORLD_NAMESPACES_MAX 16
 #define SHARD_WORLD_PEERS_MAX 256
 #define SHARD_WORLD_FAILURES_MAX 200 /* in a minute */
 #define SHARD_WORLD_WALL_MS UINT64_C(1700000000000)
@@ -60,8 +61,10 @@ struct shard_world {
     struct registry *registry;
     struct registry *resumes;
     struct config_sink *catalog_sink; /* owned; may be NULL */
-    struct config_sink **sinks;
-    size_t sink_count;
+    struct config_snapshot config;
+    struct shard_rules rules; /* of its only API */
+    struct namespace_rules namespace_rules[SHARD_WORLD_NAMESPACES_MAX];
+    size_t namespace_count;
     uint64_t sinks_edition;
     struct roster *roster;
     struct limiter *limiter;
@@ -113,6 +116,16 @@ void shard_world_free(struct shard_world *w);
 
 /* What it was made with, to be changed and given to it again. */
 struct shard_rules shard_world_rules(const struct shard_world *w);
+
+/* Give the shard these rules. What they point to stays the caller's. */
+void shard_world_change(struct shard_world *w, struct shard_rules rules);
+
+/* Add a namespace to `table`. `name` is borrowed, and `rules` is copied; NULL
+ * gives it a history and nothing else. */
+void shard_world_namespace(struct shard_world *w,
+                           struct namespace_table *table,
+                           const char *name,
+                           const struct namespace_rules *rules);
 
 /* Give the shard `catalog_sink` and the added sinks. A turn does this when an
  * added sink has changed. */

@@ -80,7 +80,7 @@ static const struct resource *judge(void *context,
 
 static const uint8_t issuer[crypto_sign_SECRETKEYBYTES];
 static const struct change_world surroundings = {
-    NULL, draw, issuer, "weir", try_code, judge, false, NULL};
+    NULL, draw, issuer, "weir", try_code, judge, false};
 
 static uint64_t bit(size_t generation)
 {

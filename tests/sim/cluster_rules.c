@@ -109,7 +109,6 @@ static void change(struct world *w, struct world_namespace *n)
 void world_rules_begin(struct world *w, struct world_node *n)
 {
     namespace_table_done(&n->namespaces);
-    namespace_table_init(&n->namespaces, 1);
     for (size_t i = 0; i < WORLD_NAMESPACES; i++) {
         struct world_namespace told = world_namespaces[i];
         struct namespace_rules rules;
@@ -123,19 +122,20 @@ void world_rules_begin(struct world *w, struct world_node *n)
             .presence = w->sink != NULL,
             .resume_ms = NAMESPACE_RESUME_MS_MAX,
             .history = told.window_max > 0};
-        namespace_table_add(&n->namespaces, bytes_text(told.name), &rules);
         n->windows[i] =
             (struct log_window){.name_space = bytes_text(told.name),
                                 .channel = {.events_max = told.window_max,
                                             .bytes_max = INDEX_UNLIMITED},
                                 .age_max_ms = INDEX_UNLIMITED};
+        rules.window = n->windows[i];
+        n->namespace_rules[i] = rules;
+        namespace_table_add(&n->namespaces, &n->namespace_rules[i]);
     }
 }
 
 void world_rules_init(struct world *w)
 {
     for (size_t i = 0; i < w->count; i++) {
-        namespace_table_init(&w->nodes[i].namespaces, 1);
         world_rules_begin(w, &w->nodes[i]);
     }
     w->rules_random = ~w->random;

@@ -101,6 +101,13 @@ void world_shards_save(struct world_node *n)
 
 void world_shards_begin(struct world *w, struct world_node *n)
 {
+    n->rules = (struct shard_rules){.limits = &w->limits,
+                                    .auth = &auth_rules_initial,
+                                    .namespaces = &n->namespaces};
+    n->config = (struct config_snapshot){.apis = &n->rules,
+                                         .api_count = 1,
+                                         .sinks = &w->sink,
+                                         .sink_count = w->sink != NULL};
     load_resumes(n);
     for (size_t i = 0; i < WORLD_SHARDS; i++) {
         struct world_shard *s = &n->shards[i];
@@ -113,11 +120,7 @@ void world_shards_begin(struct world *w, struct world_node *n)
             .cluster = {.show = show_cluster,
                         .forget = forget_member,
                         .readiness = readiness},
-            .rules = {.limits = &w->limits,
-                      .auth = &auth_rules_initial,
-                      .namespaces = &n->namespaces,
-                      .sinks = &w->sink,
-                      .sink_count = w->sink != NULL},
+            .config = &n->config,
             .node = n->identity,
             .registry = n->registry,
             .roster = n->roster,

@@ -87,6 +87,9 @@ struct world_node {
     uint64_t linked_ms[WORLD_NODES_MAX]; /* when it last linked with each */
     uint64_t paused_until_ms;
     struct namespace_table namespaces;
+    struct namespace_rules namespace_rules[WORLD_NAMESPACES];
+    struct shard_rules rules;
+    struct config_snapshot config;
     struct log_window windows[WORLD_NAMESPACES];
     struct hub *hub;
     struct commit *commit;

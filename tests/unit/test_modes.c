@@ -229,9 +229,7 @@ static void step(void)
     } else if (dice < 98) {
         shard_peer_end(s.peers[below(PEERS)], true);
     } else {
-        shard_world_step(
-            s.a.w,
-            &(struct shard_input){.kind = SHARD_INPUT_RULES, .rules = &rules});
+        shard_world_change(s.a.w, rules);
     }
 }
 

@@ -10,9 +10,10 @@
 
 static void add_namespace(struct shard_world *w, const char *name)
 {
-    namespace_table_add(
+    shard_world_namespace(
+        w,
         &w->namespaces,
-        bytes_text(name),
+        name,
         &(struct namespace_rules){.presence = true, .presence_members_max = 9});
 }
 

@@ -68,8 +68,7 @@ static struct shard_world *forgetful_world(char cursor[1024])
     w = lossy_world(states, cursor);
     w->page_bytes_max = 4096; /* a gap ends with the page */
     namespace_table_done(&w->namespaces);
-    namespace_table_init(&w->namespaces, 1);
-    namespace_table_add(&w->namespaces, bytes_text("default"), &rules);
+    shard_world_namespace(w, &w->namespaces, "default", &rules);
     return w;
 }
 

@@ -18,9 +18,10 @@ static struct shard_world *new_world(void)
 {
     struct shard_world *w = shard_world_new(NULL);
 
-    namespace_table_add(
+    shard_world_namespace(
+        w,
         &w->namespaces,
-        bytes_text("kept"),
+        "kept",
         &(struct namespace_rules){.history = true, .resume_ms = WINDOW_MS});
     return w;
 }

@@ -22,8 +22,7 @@ static struct rules_world begin(void)
     struct rules_world r = {.w = shard_world_new(NULL)};
 
     r.limits = r.w->options.limits;
-    namespace_table_init(&r.namespaces, 2);
-    namespace_table_add(&r.namespaces, bytes_text("default"), NULL);
+    shard_world_namespace(r.w, &r.namespaces, "default", NULL);
     return r;
 }
 
@@ -37,12 +36,13 @@ static void end(struct rules_world *r)
 static void change(struct rules_world *r, const char *other)
 {
     struct shard_rules rules = shard_world_rules(r->w);
-    struct shard_input in = {.kind = SHARD_INPUT_RULES, .rules = &rules};
 
-    namespace_table_add(&r->namespaces, bytes_text(other), NULL);
+    if (namespace_table_find(&r->namespaces, bytes_text(other)) == NULL) {
+        shard_world_namespace(r->w, &r->namespaces, other, NULL);
+    }
     rules.namespaces = &r->namespaces;
     rules.limits = &r->limits;
-    shard_world_step(r->w, &in);
+    shard_world_change(r->w, rules);
 }
 
 static struct shard_peer *get(struct shard_world *w, const char *path)

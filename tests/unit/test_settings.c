@@ -18,17 +18,17 @@ TAP_CASE(settings_begin_with_their_defaults)
     tap_check(s.tls.context.certificate_file == NULL);
     tap_equal(s.log_level, 1);
     tap_equal(s.server.shards, 0);
-    tap_equal(s.allowed_origins.count, 1);
-    tap_equal_text(bytes_text(s.allowed_origins.items[0]), "*");
+    tap_equal(s.api.allowed_origins.count, 1);
+    tap_equal_text(bytes_text(s.api.allowed_origins.items[0]), "*");
     tap_equal(s.issuers.count, 0);
-    tap_equal(s.server.connections_max, 100000);
-    tap_equal(s.server.limits.body_bytes_max, 8 * 1024 * 1024);
-    tap_equal(s.server.limits.request_timeout_ms, 15000);
+    tap_equal(s.api.limits.connections_max, 100000);
+    tap_equal(s.api.limits.body_bytes_max, 8 * 1024 * 1024);
+    tap_equal(s.api.limits.request_timeout_ms, 15000);
     tap_equal(s.server.queue_bytes_max, 64 * 1024 * 1024);
     tap_equal(s.server.unfinished_bytes_max, 128 * 1024 * 1024);
     tap_check(!s.server.loop.shard.compression);
-    tap_equal(s.server.limits.keepalive_ms, 25000);
-    tap_equal(s.server.limits.connection_timeout_ms, 300000);
+    tap_equal(s.api.limits.keepalive_ms, 25000);
+    tap_equal(s.api.limits.connection_timeout_ms, 300000);
     tap_equal(s.server.log.bytes_max, 1024 * 1024 * 1024);
     tap_equal(s.server.log_thread.age_max_ms, 24 * 3600 * 1000);
     tap_equal(s.namespace_count, 0);
@@ -37,7 +37,7 @@ TAP_CASE(settings_begin_with_their_defaults)
 
 static int add(struct settings *s, const char *name)
 {
-    struct server_namespace *added;
+    struct settings_namespace *added;
 
     return settings_add_namespace(s, bytes_text(name), &added, NULL);
 }
@@ -61,12 +61,13 @@ TAP_CASE(settings_namespaces_have_names_of_1_to_50_bytes)
     tap_equal(add(&s, "a/b"), RC_MALFORMED);
     tap_equal(add(&s, "a"), RC_EXISTS);
     tap_equal(s.namespace_count, 3);
-    tap_equal_text(s.namespaces[2].window.name_space, "A-9");
+    tap_equal_text(s.namespaces[2].rules.window.name_space, "A-9");
     tap_equal(s.namespaces[2].rules.durability, NAMESPACE_QUORUM);
     tap_check(s.namespaces[2].rules.history);
-    tap_equal(s.namespaces[2].window.age_max_ms, 24 * 3600 * 1000);
-    tap_equal(s.namespaces[2].window.channel.events_max, 1000000);
-    tap_equal(s.namespaces[2].window.channel.bytes_max, 1024 * 1024 * 1024);
+    tap_equal(s.namespaces[2].rules.window.age_max_ms, 24 * 3600 * 1000);
+    tap_equal(s.namespaces[2].rules.window.channel.events_max, 1000000);
+    tap_equal(s.namespaces[2].rules.window.channel.bytes_max,
+              1024 * 1024 * 1024);
     tap_equal(s.namespaces[2].rules.replay_ms, 0);
     settings_done(&s);
 }

@@ -32,7 +32,7 @@ TAP_CASE(settings_file_of_nothing_has_the_default_namespace)
 
     tap_equal(parse(&s, "", NULL), 0);
     tap_equal(s.namespace_count, 1);
-    tap_equal_text(s.namespaces[0].window.name_space, "default");
+    tap_equal_text(s.namespaces[0].rules.window.name_space, "default");
     settings_done(&s);
 }
 
@@ -53,15 +53,15 @@ TAP_CASE(settings_file_sets_what_it_says)
 
     tap_equal(rc, 0);
     tap_equal_text(bytes_text(s.server.log.dir), "/tmp/x");
-    tap_equal(s.server.limits.body_bytes_max, 1024 * 1024);
-    tap_equal(s.server.limits.head_bytes_max, 16384);
-    tap_equal(s.server.limits.idle_timeout_ms, 300000);
+    tap_equal(s.api.limits.body_bytes_max, 1024 * 1024);
+    tap_equal(s.api.limits.head_bytes_max, 16384);
+    tap_equal(s.api.limits.idle_timeout_ms, 300000);
     tap_equal(s.issuers.count, 1);
-    tap_equal_text(bytes_text(s.allowed_origins.items[1]),
+    tap_equal_text(bytes_text(s.api.allowed_origins.items[1]),
                    "https://b.example:8443");
     tap_equal(s.namespace_count, 2);
-    tap_equal_text(s.namespaces[0].window.name_space, "orders");
-    tap_equal_text(s.namespaces[1].window.name_space, "news");
+    tap_equal_text(s.namespaces[0].rules.window.name_space, "orders");
+    tap_equal_text(s.namespaces[1].rules.window.name_space, "news");
     settings_done(&s);
 }
 
@@ -159,7 +159,7 @@ TAP_CASE(settings_file_takes_one_value_for_a_list)
     struct settings s;
 
     tap_equal(parse(&s, "cors.allowed_origins = https://a.example", NULL), 0);
-    tap_equal(s.allowed_origins.count, 1);
+    tap_equal(s.api.allowed_origins.count, 1);
     settings_done(&s);
 }
 
@@ -254,8 +254,9 @@ TAP_CASE(settings_file_puts_the_environment_into_values)
               0);
     tap_equal_text(bytes_text(s.server.listen.host), "192.0.2.1");
     tap_equal_text(bytes_text(s.server.log.dir), "/a 192.0.2.1");
-    tap_equal_text(bytes_text(s.allowed_origins.items[0]), "http://192.0.2.1");
-    tap_equal_text(bytes_text(s.allowed_origins.items[1]), "x");
+    tap_equal_text(bytes_text(s.api.allowed_origins.items[0]),
+                   "http://192.0.2.1");
+    tap_equal_text(bytes_text(s.api.allowed_origins.items[1]), "x");
     settings_done(&s);
     expect_refused("shards = 1\ndata_dir = ${NOT_HERE}",
                    "weir.conf:2: data_dir: the environment variable NOT_HERE "
@@ -303,7 +304,7 @@ TAP_CASE(settings_file_is_overruled_by_the_command_line)
     tap_check(!wrong);
     tap_equal(s.server.shards, 3);
     tap_equal_text(bytes_text(s.server.log.dir), "/a b=${c}");
-    tap_equal(s.allowed_origins.count, 0);
+    tap_equal(s.api.allowed_origins.count, 0);
     tap_equal(s.issuer_files.count, 2);
     tap_equal_text(bytes_text(s.issuer_files.items[1]), "b");
     settings_done(&s);

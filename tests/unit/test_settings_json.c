@@ -3,7 +3,8 @@
 #include "src/config/settings/settings_json.h"
 
 #include "base/cleanup.h"
-#include "src/config/settings/settings_auth.h"
+#include "src/config/compile/compile_auth.h"
+#include "src/config/settings/settings.h"
 #include "tests/lib/tap.h"
 
 static int read_api(const char *json, struct settings *s)
@@ -11,12 +12,12 @@ static int read_api(const char *json, struct settings *s)
     struct why why;
 
     return settings_json_read(
-        &settings_table_node, "", bytes_text(json), s, &why);
+        &settings_table_api, "", bytes_text(json), &s->api, &why);
 }
 
-static struct server_namespace *add(struct settings *s, const char *name)
+static struct settings_namespace *add(struct settings *s, const char *name)
 {
-    struct server_namespace *n = NULL;
+    struct settings_namespace *n = NULL;
     struct why why;
 
     tap_equal(settings_add_namespace(s, bytes_text(name), &n, &why), 0);
@@ -30,8 +31,8 @@ TAP_CASE(a_section_is_an_object_or_a_dotted_name)
     settings_init(&s);
     tap_equal(read_api("{\"limits\":{\"subscriptions_max\":7}}", &s), 0);
     tap_equal(read_api("{\"limits.key_events_per_second\":\"9\"}", &s), 0);
-    tap_equal(s.server.limits.subscriptions_max, 7);
-    tap_equal(s.server.limits.key.events_per_s, 9);
+    tap_equal(s.api.limits.subscriptions_max, 7);
+    tap_equal(s.api.limits.key.events_per_s, 9);
 }
 
 TAP_CASE(nothing_that_is_a_nodes_own_or_names_a_file_is_taken)
@@ -62,26 +63,28 @@ TAP_CASE(what_tags_have_said_is_printed_and_read_back)
     const struct settings_table *table = &settings_titled_namespace;
     CLEANUP(buffer_done) struct buffer out = {.cap = 1000};
     CLEANUP(settings_done) struct settings s;
-    struct server_namespace *n;
+    struct settings_namespace *n;
     struct why why;
 
     settings_init(&s);
     n = add(&s, "a");
     settings_json_print(table, n, &out);
     tap_equal_text(buffer_view(&out), "{}");
-    tap_equal(settings_json_tags(
-                  table,
-                  bytes_text("{\"team\":\"x\",\"weir:age_max\":\"90s\"}"),
-                  n,
-                  &why),
-              0);
+    tap_equal(
+        settings_json_spec(
+            table,
+            bytes_text("{\"tags\":{\"team\":\"x\",\"weir:age_max\":\"90s\"}}"),
+            n,
+            &why),
+        0);
     out.len = 0;
     settings_json_print(table, n, &out);
     n = add(&s, "b");
     tap_equal(settings_json_read(table, "", buffer_view(&out), n, &why), 0);
-    tap_equal(n->window.age_max_ms, 90000);
+    tap_equal(n->rules.window.age_max_ms, 90000);
     tap_equal(
-        settings_json_tags(table, bytes_text("{\"weir:age\":\"1s\"}"), n, &why),
+        settings_json_spec(
+            table, bytes_text("{\"tags\":{\"weir:age\":\"1s\"}}"), n, &why),
         RC_MALFORMED);
 }
 
@@ -97,8 +100,8 @@ TAP_CASE(a_provider_without_roles_or_tenants_keeps_its_source)
                  "\"subscribe\":[\"/u/${sub}\"]}}}",
                  &s),
         0);
-    tap_equal(settings_auth_api(&s, &why), 0);
-    tap_equal(s.server.auth->providers[0].source, UINT64_C(0xfaa9de5fe59ddc67));
+    tap_equal(compile_auth_provider(s.api.rules->providers, "", &why), 0);
+    tap_equal(s.api.rules->providers[0].source, UINT64_C(0xfaa9de5fe59ddc67));
 }
 
 TAP_MAIN()

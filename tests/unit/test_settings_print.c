@@ -34,7 +34,7 @@ TAP_CASE(settings_print_sample_changes_nothing_when_it_is_read)
     tap_equal(sample.server.log_thread.age_max_ms,
               untouched.server.log_thread.age_max_ms);
     tap_equal(sample.tls.listen.host[0], 0);
-    tap_equal(sample.allowed_origins.count, 1);
+    tap_equal(sample.api.allowed_origins.count, 1);
     tap_equal(sample.namespace_count, 1);
     settings_done(&sample);
     settings_done(&untouched);

@@ -135,7 +135,7 @@ TAP_CASE(settings_keep_a_value_when_a_new_one_is_refused)
     settings_init(&s);
     tap_equal(assign(&s, "limits.head_bytes_max", "64K", NULL), 0);
     tap_check(assign(&s, "limits.head_bytes_max", "9G", &why) != 0);
-    tap_equal(s.server.limits.head_bytes_max, 65536);
+    tap_equal(s.api.limits.head_bytes_max, 65536);
     tap_check(assign(&s, "data_dir", "", &why) != 0);
     tap_equal_text(bytes_text(s.server.log.dir), "/var/lib/weir");
     settings_done(&s);
@@ -150,12 +150,12 @@ TAP_CASE(settings_replace_lists_whole)
     tap_equal(settings_value_assign(
                   entry_of("cors.allowed_origins"), &s, words, 2, NULL),
               0);
-    tap_equal(s.allowed_origins.count, 2);
-    tap_equal_text(bytes_text(s.allowed_origins.items[1]), "b");
+    tap_equal(s.api.allowed_origins.count, 2);
+    tap_equal_text(bytes_text(s.api.allowed_origins.items[1]), "b");
     tap_equal(settings_value_assign(
                   entry_of("cors.allowed_origins"), &s, words, 0, NULL),
               0);
-    tap_equal(s.allowed_origins.count, 0);
+    tap_equal(s.api.allowed_origins.count, 0);
     settings_done(&s);
 }
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Definitions of sinks as they are stored, which other releases read too. */
 #include "base/cleanup.h"
+#include "cluster/shared/registry.h"
 #include "proto/json/json_value.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/config_sink.h"

@@ -11,10 +11,8 @@
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
 #include "src/cli/apply/yaml_json.h"
-#include "src/config/control_plane/plane_file.h"
 #include "src/config/load/settings_file.h"
-#include "src/config/settings/settings_auth.h"
-#include "src/config/settings/settings_bridge.h"
+#include "src/config/load/settings_load.h"
 #include "src/config/template/export_template.h"
 #include "src/config/template/template.h"
 #include "src/io/backend/worker.h"
@@ -191,9 +189,7 @@ static int read_settings(const char *path,
     rc = sodium_init() < 0
              ? why_set(why, RC_IO, "cannot get random numbers from the system")
              : settings_file_parse(&s, path, text, NULL, why);
-    if (rc == 0 && (settings_bridge_make(&s, why) != 0 ||
-                    settings_auth_api(&s, why) != 0 ||
-                    plane_file_read(&s, &said, why) != 0)) {
+    if (rc == 0 && settings_load_shared(&s, &said, why) != 0) {
         rc = why_wrap(why, RC_MALFORMED, "%s", path);
     }
     export_template(&said, 0, true, &ret->template);

@@ -129,7 +129,7 @@ static void print(const struct options *o, struct bytes object)
 
 static void add_credentials(const struct serve_options *o, struct buffer *out)
 {
-    const struct auth_accounts *keys = &o->settings.server.auth->access_keys;
+    const struct auth_accounts *keys = &o->settings.api.rules->access_keys;
     CLEANUP(buffer_wipe) struct buffer key = {.cap = TEXT_BYTES_MAX};
     struct why why;
 

@@ -160,7 +160,8 @@ static int serve(struct serve *s,
 
     settings_doubts_tell(&o->settings, o->is_dev, serve_server_doubt);
     s->reload = (struct serve_reload){.options = o, .cluster = cluster};
-    plane_init(&s->reload.plane, &o->settings);
+    plane_init(&s->reload.plane,
+               (struct plane_source){&o->settings, &server.declared});
     server.options.loop.shard.console = o->is_dev;
     server.options.loop.shard.shared_host =
         o->is_dev ? dev_shared_host(&o->dev, o->settings.tls.listen.host)

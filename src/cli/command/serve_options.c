@@ -9,8 +9,7 @@
 #include "src/cli/command/serve_cluster.h"
 #include "src/config/load/settings_doubts.h"
 #include "src/config/load/settings_file.h"
-#include "src/config/settings/settings_auth.h"
-#include "src/config/settings/settings_bridge.h"
+#include "src/config/load/settings_load.h"
 #include "src/config/settings/settings_print.h"
 #include "src/config/settings/settings_table.h"
 #include "src/config/settings/settings_value.h"
@@ -95,7 +94,7 @@ static int take_replay(const struct options *o, struct settings *s)
         settings_table_find(&settings_titled_namespace, "replay");
     struct bytes usual = bytes_text(SERVE_OPTIONS_REPLAY);
     struct bytes name = bytes_text("default");
-    struct server_namespace *others = settings_namespace(s, name);
+    struct settings_namespace *others = settings_namespace(s, name);
 
     if (others == NULL) {
         check(settings_add_namespace(s, name, &others, NULL) == 0);
@@ -203,10 +202,11 @@ static int begin_dev(const struct options *o,
 
     set(s, "tls.listen", SERVE_OPTIONS_TLS_LISTEN);
     set(s, "auth.iam.credentials_file", dev->aws_credentials);
-    s->auth.connect_modes |= AUTH_BIT(AUTH_AWS_IAM);
-    s->auth.publish_modes = s->auth.subscribe_modes = s->auth.connect_modes;
+    s->api.auth.connect_modes |= AUTH_BIT(AUTH_AWS_IAM);
+    s->api.auth.publish_modes = s->api.auth.subscribe_modes =
+        s->api.auth.connect_modes;
     s->keys_select_api = true;
-    s->server.any_namespace = !options_has(o, "fixed-namespaces");
+    s->any_namespace = !options_has(o, "fixed-namespaces");
     own_files(dev, s);
     return config != NULL ? settings_file_read(s, config, NULL, why) : 0;
 }
@@ -282,8 +282,7 @@ struct texts serve_options_files(const char *config, const struct settings *s)
         }
     }
     texts_add_all(&files, &s->issuer_files);
-    settings_bridge_files(s, &files);
-    settings_auth_files(s, &files);
+    settings_load_files(s, &files);
     return files;
 }
 
@@ -341,6 +340,7 @@ static void say_verdict(const char *config, const struct settings *s)
 
 static int read_config(const struct options *o, struct settings *s)
 {
+    CLEANUP(catalog_done) struct catalog said = {0};
     int status = read_settings(o, options_value(o, "config"), s);
     struct why why;
 
@@ -350,8 +350,7 @@ static int read_config(const struct options *o, struct settings *s)
     if (status != 0 || !options_has(o, "check")) {
         return status;
     }
-    if (check_files(s, &why) != 0 || settings_bridge_make(s, &why) != 0 ||
-        settings_auth_make(s, &why) != 0) {
+    if (check_files(s, &why) != 0 || settings_load(s, &said, &why) != 0) {
         return options_fail(o, &why);
     }
     settings_doubts_tell(s, false, say_doubt);

@@ -8,28 +8,14 @@
 #include "proto/peer/cluster_secret.h"
 #include "src/cli/command/serve_cluster.h"
 #include "src/config/load/settings_doubts.h"
+#include "src/config/load/settings_load.h"
 #include "src/config/settings/settings.h"
-#include "src/config/settings/settings_auth.h"
-#include "src/config/settings/settings_bridge.h"
 #include "src/io/os/logger.h"
-#include "src/io/os/machine.h"
 #include "src/io/server/server.h"
 
 #include <sodium.h>
 #include <stdlib.h>
 #include <unistd.h>
-
-/* How long a peer may take to answer our close. */
-#define CLOSE_TIMEOUT_MS 5000
-
-/* As many as are wanted, and as the system has descriptors for. */
-static size_t connections_max(const struct server_options *wanted)
-{
-    size_t descriptors;
-    size_t most = machine_connections_max(wanted->shards, &descriptors);
-
-    return wanted->connections_max < most ? wanted->connections_max : most;
-}
 
 int serve_server_make(const char *config,
                       struct settings *s,
@@ -37,17 +23,12 @@ int serve_server_make(const char *config,
                       struct why *why)
 {
     struct server_options *options = &ret->options;
-    int rc = settings_bridge_make(s, why);
+    int rc;
 
-    if (rc == 0) {
-        rc = settings_auth_make(s, why);
-    }
-    s->server.limits.close_timeout_ms = CLOSE_TIMEOUT_MS;
-    *ret = (struct serve_server){.options = s->server,
-                                 .files = serve_options_files(config, s)};
+    *ret = (struct serve_server){.options = s->server};
+    rc = settings_load(s, &ret->declared, why);
+    ret->files = serve_options_files(config, s);
     options->tls = s->tls.listen.host[0] != '\0' ? &s->tls : NULL;
-    options->connections_max = connections_max(options);
-    options->socket_limits.unsent_bytes_max = options->limits.send_buffer_max;
     options->files =
         s->watch_files ? (const char *const *)ret->files.items : NULL;
     buffer_init(&ret->issuers, SERVE_OPTIONS_ISSUERS_BYTES_MAX);
@@ -60,6 +41,7 @@ int serve_server_make(const char *config,
 
 void serve_server_done(struct serve_server *s)
 {
+    catalog_done(&s->declared);
     texts_done(&s->files);
     buffer_done(&s->issuers);
 }
@@ -158,7 +140,11 @@ const struct server_options *serve_server_reload(struct serve_reload *r,
     const char *file = options_value(r->options->command_line, "config");
 
     if (read_all(r, file, next, ret_restart, why) != 0 ||
-        plane_take_file(&r->plane, &next->settings, cause, why) != 0) {
+        plane_take_file(
+            &r->plane,
+            (struct plane_source){&next->settings, &next->server.declared},
+            cause,
+            why) != 0) {
         logger_line(LOGGER_CONFIG_REFUSED,
                     "reason=\"%s\" action=\"the previous configuration stays "
                     "in effect\"",

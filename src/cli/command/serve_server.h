@@ -10,6 +10,7 @@
 
 struct serve_server {
     struct server_options options; /* points to what stands below */
+    struct catalog declared;       /* the resources of the file */
     struct texts files;
     struct buffer issuers;
 };

@@ -18,7 +18,7 @@
 #include "src/cli/client/endpoint.h"
 #include "src/cli/client/endpoint_ask.h"
 #include "src/cli/sink/sink_print.h"
-#include "src/config/settings/settings_bridge.h"
+#include "src/config/load/settings_load.h"
 #include "src/config/settings/settings_find.h"
 #include "src/config/settings/settings_table.h"
 #include "src/config/settings/settings_value.h"
@@ -136,7 +136,7 @@ static int run_add(const struct options *o)
                   ",\"replace\":%s,\"definition\":",
                   options_has(o, "replace") ? "true" : "false");
     if (read_sink(o, &sink, &why) != 0 ||
-        settings_bridge_sink(&sink, &request, &why) != 0) {
+        settings_load_sink(&sink, &request, &why) != 0) {
         return options_complain(o->command, "%s", why.text);
     }
     for (size_t i = 0; i < sink.backend.secrets.count; i++) {

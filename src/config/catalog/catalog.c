@@ -1,8 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A key is CATALOG_PREFIX, a hash of the resource's identity, a slash and the
- * number of a piece, because a resource may be longer than a value. The pieces
- * together are a blob. They share one stamp, so the length in the first piece
- * says how many of the others belong to it. */
+/* Each group of registry keys is decoded once, and again when it changes. */
 #include "src/config/catalog/catalog.h"
 
 #include "base/alloc.h"
@@ -12,13 +9,11 @@
 #include "base/text.h"
 #include "proto/appsync/api_id.h"
 #include "src/config/catalog/member.h"
+#include "src/node/config/config_sink.h"
 #include "src/node/config/namespace.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 
-#define FORMAT_PREFIX CATALOG_PREFIX "format/"
-#define KEPT_BYTES_MAX (4 * SHAPE_BYTES_MAX)
 #define BY_KEY "[{\"authType\":\"API_KEY\"}]"
 
 static const struct resource implied[] = {
@@ -46,20 +41,6 @@ struct catalog_record {
     struct resource *resource;   /* NULL: the keys hold none */
     struct catalog_list members; /* of a stack: see member_index() */
 };
-
-static void key_prefix(const struct resource *r,
-                       char ret[REGISTRY_KEY_BYTES_MAX])
-{
-    CLEANUP(buffer_done) struct buffer identity = {.cap = KEPT_BYTES_MAX};
-    struct resource which = *r;
-
-    which.api = resource_types[r->kind].place == RESOURCE_IN_API ? r->api : "";
-    resource_put_identity(&which, &identity);
-    (void)snprintf(ret,
-                   REGISTRY_KEY_BYTES_MAX,
-                   CATALOG_PREFIX "%016" PRIx64 "/",
-                   hash_name(buffer_view(&identity)));
-}
 
 static struct catalog_record *find_record(const struct catalog *c,
                                           const char *prefix)
@@ -163,7 +144,8 @@ static uint64_t highest_format(struct bytes entries)
 
     while (bytes_take_blob(&entries, &key) &&
            bytes_take_blob(&entries, &value)) {
-        if (text_decimal(bytes_from(key, strlen(FORMAT_PREFIX)), &format)) {
+        if (text_decimal(bytes_from(key, strlen(CATALOG_FORMAT_PREFIX)),
+                         &format)) {
             highest = larger(highest, format);
         }
     }
@@ -173,7 +155,7 @@ static uint64_t highest_format(struct bytes entries)
 /* Pieces without a first one are left over from a longer version. */
 static void decode(struct catalog_record *record, struct bytes entries)
 {
-    CLEANUP(buffer_wipe) struct buffer pieces = {.cap = KEPT_BYTES_MAX};
+    CLEANUP(buffer_wipe) struct buffer pieces = {.cap = CATALOG_KEPT_BYTES_MAX};
     char prefix[REGISTRY_KEY_BYTES_MAX];
     struct bytes value;
     struct resource r;
@@ -190,7 +172,7 @@ static void decode(struct catalog_record *record, struct bytes entries)
     if (!bytes_take_blob(&entries, &value) || !resource_take(value, &r)) {
         return;
     }
-    key_prefix(&r, prefix);
+    catalog_changes_prefix(&r, prefix);
     if (bytes_equal_text(record->node.key, prefix)) {
         record->unread = false;
         record->resource = resource_new(&r);
@@ -237,7 +219,7 @@ static void load(struct catalog *c,
         }
         drop_record(&record->node, c);
     }
-    if (strcmp(prefix, FORMAT_PREFIX) == 0) {
+    if (strcmp(prefix, CATALOG_FORMAT_PREFIX) == 0) {
         c->format = highest_format(buffer_view(&entries));
     }
     if (entries.len > 0) {
@@ -291,8 +273,8 @@ static bool is_listed(const struct catalog *c, const struct resource *r)
     const struct catalog_record *stack;
     char prefix[REGISTRY_KEY_BYTES_MAX];
 
-    key_prefix(&(struct resource){.kind = RESOURCE_STACK, .name = r->stack},
-               prefix);
+    catalog_changes_prefix(
+        &(struct resource){.kind = RESOURCE_STACK, .name = r->stack}, prefix);
     stack = find_record(c, prefix);
     return stack != NULL && member_find(&stack->members, r) != NULL;
 }
@@ -342,7 +324,33 @@ static void hide_orphans(struct catalog *c, const struct resource *owner)
     }
 }
 
-void catalog_follow(struct catalog *c, struct registry *registry)
+static void follow_added_sinks(struct catalog *c, struct registry *registry)
+{
+    CLEANUP(buffer_wipe) struct buffer delta = {.cap = SIZE_MAX / 4};
+    struct resource r = {.kind = RESOURCE_SINK};
+    struct bytes key;
+
+    if (!registry_copy_since(
+            registry, CONFIG_SINK_PREFIX, &c->added_sinks_edition, &delta)) {
+        catalog_list_free(&c->added_sinks);
+    } else if (delta.len == 0) {
+        return;
+    }
+    c->added_sinks_revision = c->added_sinks_edition;
+    for (struct bytes rest = buffer_view(&delta);
+         bytes_take_blob(&rest, &key) && bytes_take_blob(&rest, &r.spec);) {
+        AUTO_FREE char *name =
+            texts_string(bytes_from(key, strlen(CONFIG_SINK_PREFIX)));
+
+        r.name = name;
+        free(catalog_list_take(&c->added_sinks, &r));
+        if (r.spec.len > 0) {
+            catalog_list_add(&c->added_sinks, resource_new(&r));
+        }
+    }
+}
+
+static void follow_resources(struct catalog *c, struct registry *registry)
 {
     if (!load_changes(c, registry) && c->all.count > 0) {
         return;
@@ -367,6 +375,12 @@ void catalog_follow(struct catalog *c, struct registry *registry)
     catalog_imply(c);
 }
 
+void catalog_follow(struct catalog *c, struct registry *registry)
+{
+    follow_resources(c, registry);
+    follow_added_sinks(c, registry);
+}
+
 void catalog_read(struct catalog *c, struct registry *registry)
 {
     *c = (struct catalog){0};
@@ -376,7 +390,8 @@ void catalog_read(struct catalog *c, struct registry *registry)
 void catalog_draft(struct catalog *c, const struct catalog *base)
 {
     *c = (struct catalog){.all = base->all,
-                          .shared = true,
+                          .shared = base->all.items != NULL,
+                          .added_sinks = base->added_sinks,
                           .bytes = base->bytes,
                           .unread = base->unread,
                           .format = base->format,
@@ -385,6 +400,9 @@ void catalog_draft(struct catalog *c, const struct catalog *base)
 
 void catalog_done(struct catalog *c)
 {
+    if (c->added_sinks_edition != 0) {
+        catalog_list_free(&c->added_sinks);
+    }
     map_each(&c->records, drop_record, c);
     map_done(&c->records);
     catalog_list_free(&c->owned);
@@ -421,60 +439,5 @@ void catalog_remove(struct catalog *c, const struct resource *r)
         while ((child = catalog_first(c, kind, r->name)) != NULL) {
             retire(c, child);
         }
-    }
-}
-
-/* Append its pieces, or a removal of each. */
-static void put_pieces(const struct resource *r,
-                       bool removed,
-                       struct buffer *out)
-{
-    CLEANUP(buffer_wipe) struct buffer kept;
-    CLEANUP(buffer_wipe) struct buffer whole;
-    char prefix[REGISTRY_KEY_BYTES_MAX];
-    char key[2 * REGISTRY_KEY_BYTES_MAX];
-    struct bytes rest;
-
-    buffer_init(&kept, KEPT_BYTES_MAX);
-    buffer_init(&whole, KEPT_BYTES_MAX);
-    key_prefix(r, prefix);
-    resource_put(r, &kept);
-    buffer_blob(&whole, buffer_view(&kept));
-    rest = buffer_view(&whole);
-    for (size_t i = 0; rest.len > 0; i++) {
-        struct bytes piece;
-
-        (void)bytes_take(
-            &rest, smaller(rest.len, REGISTRY_VALUE_BYTES_MAX), &piece);
-        (void)snprintf(key, sizeof(key), "%s%02zu", prefix, i);
-        buffer_blob(out, bytes_text(key));
-        buffer_blob(out, removed ? bytes_of(NULL, 0) : piece);
-    }
-}
-
-static void put_format(struct buffer *out)
-{
-    char key[REGISTRY_KEY_BYTES_MAX];
-
-    (void)snprintf(key, sizeof(key), FORMAT_PREFIX "%d", CATALOG_FORMAT);
-    buffer_blob(out, bytes_text(key));
-    buffer_blob(out, bytes_text("weir catalog")); /* no value is a removal */
-}
-
-/* Of a removal and a value with one stamp, the value holds. */
-void catalog_changes(const struct catalog *c, struct buffer *out)
-{
-    size_t before = out->len;
-
-    for (size_t i = 0; i < c->former.count; i++) {
-        if (!c->former.items[i]->implied) {
-            put_pieces(c->former.items[i], true, out);
-        }
-    }
-    for (size_t i = 0; i < c->changed.count; i++) {
-        put_pieces(c->changed.items[i], false, out);
-    }
-    if (out->len > before && c->format < CATALOG_FORMAT) {
-        put_format(out);
     }
 }

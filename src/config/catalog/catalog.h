@@ -21,6 +21,8 @@
 
 #define CATALOG_PREFIX "="
 #define CATALOG_FORMAT 1
+#define CATALOG_FORMAT_PREFIX CATALOG_PREFIX "format/"
+#define CATALOG_KEPT_BYTES_MAX (4 * SHAPE_BYTES_MAX)
 
 /* That changes may bring it to. */
 #define CATALOG_BYTES_MAX ((size_t)16 << 20)
@@ -36,9 +38,15 @@ struct catalog {
     uint64_t format; /* as stored; 0: no key says it */
     uint64_t sum;    /* the same on all nodes that have the same */
 
+    /* The sinks that POST /sinks stored. They cannot be edited here. Each has
+     * "NAME/" as its name and its stored definition as its spec. */
+    struct catalog_list added_sinks;
+    uint64_t added_sinks_revision; /* changes with them */
+
     /* Private. */
-    struct map records; /* the decoded registry */
-    uint64_t edition;   /* of the registry */
+    struct map records;           /* the decoded registry */
+    uint64_t edition;             /* of the registry */
+    uint64_t added_sinks_edition; /* 0 in a draft, which borrows them */
     struct catalog_list orphans;
     struct catalog_list owned; /* resources that belong to no record */
     bool shared;               /* all.items is the array of a draft's base */
@@ -51,7 +59,7 @@ void catalog_follow(struct catalog *c, struct registry *registry);
 /* The same for a `c` that is not initialized. */
 void catalog_read(struct catalog *c, struct registry *registry);
 
-/* Start a catalog that borrows the resources of `base`, which is not empty, and
+/* Start a catalog that borrows the resources of `base` and
  * can be edited without affecting it. */
 void catalog_draft(struct catalog *c, const struct catalog *base);
 
@@ -90,5 +98,9 @@ void catalog_remove(struct catalog *c, const struct resource *r);
 /* Append what was put and removed, for registry_put_all(), and with it the
  * format's key if the catalog has none. */
 void catalog_changes(const struct catalog *c, struct buffer *out);
+
+/* What the registry keys of a resource begin with. */
+void catalog_changes_prefix(const struct resource *r,
+                            char ret[REGISTRY_KEY_BYTES_MAX]);
 
 #endif

@@ -5,13 +5,14 @@
 
 #include "base/check.h"
 #include "base/cleanup.h"
-#include "base/input/plain_text.h"
 #include "base/text.h"
 #include "proto/appsync/api_id.h"
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
 #include "proto/key/api_key.h"
 #include "src/config/catalog/grounds.h"
+#include "src/config/settings/settings_json.h"
+#include "src/config/settings/settings_types.h"
 #include "src/node/auth/authority.h"
 #include "src/node/config/auth_rules.h"
 
@@ -115,13 +116,29 @@ static bool make_key(struct change *c,
     return true;
 }
 
+/* If the settings are invalid, their error is reported instead of the code's.
+ */
 static bool has_any_syntax(const struct resource *r)
 {
-    AUTO_FREE char *said =
-        json_value_word(json_value_at(r->spec, "settings.any_syntax"));
-    bool any;
+    CLEANUP(settings_types_namespace_done) struct settings_namespace n = {0};
 
-    return said != NULL && plain_text_boolean(bytes_text(said), &any) && any;
+    return settings_json_spec(&settings_titled_namespace, r->spec, &n, NULL) !=
+               0 ||
+           n.any_syntax;
+}
+
+void change_print_exports(const enum handler_kind kinds[HANDLER_OPERATIONS],
+                          struct buffer *made)
+{
+    buffer_u8(made, '{');
+    for (size_t i = 0; i < HANDLER_OPERATIONS; i++) {
+        if (kinds[i] != HANDLER_NONE) {
+            json_edit_text(made,
+                           grounds_handlers[i],
+                           kinds[i] == HANDLER_SOURCE ? "object" : "function");
+        }
+    }
+    buffer_u8(made, '}');
 }
 
 static bool make_code(struct change *c,
@@ -132,7 +149,7 @@ static bool make_code(struct change *c,
     struct bytes value = json_value_find(wish->spec, "codeHandlers");
     AUTO_FREE char *code = json_value_string(value);
     enum handler_kind kinds[HANDLER_OPERATIONS];
-    bool any = has_any_syntax(wish);
+    bool any = code != NULL && has_any_syntax(wish);
     int rc;
 
     if (code == NULL) {
@@ -155,15 +172,7 @@ static bool make_code(struct change *c,
         c->error = rc == RC_MALFORMED ? CHANGE_BAD_CODE : CHANGE_INTERNAL;
         return false;
     }
-    buffer_u8(made, '{');
-    for (size_t i = 0; i < HANDLER_OPERATIONS; i++) {
-        if (kinds[i] != HANDLER_NONE) {
-            json_edit_text(made,
-                           grounds_handlers[i],
-                           kinds[i] == HANDLER_SOURCE ? "object" : "function");
-        }
-    }
-    buffer_u8(made, '}');
+    change_print_exports(kinds, made);
     return true;
 }
 
@@ -173,10 +182,14 @@ bool change_check_tags(struct change *c,
 {
     struct bytes before =
         old != NULL ? json_value_find(old->spec, "tags") : bytes_of(NULL, 0);
+    const struct settings_table *table =
+        wish->kind == RESOURCE_API         ? &settings_table_api
+        : wish->kind == RESOURCE_NAMESPACE ? &settings_titled_namespace
+                                           : NULL;
     struct json_token token;
     struct bytes value;
     struct json j;
-    bool any = c->world->check_tag != NULL && !c->imports &&
+    bool any = table != NULL && !c->imports &&
                json_value_open(
                    &j, json_value_find(wish->spec, "tags"), JSON_OBJECT_BEGIN);
 
@@ -184,7 +197,7 @@ bool change_check_tags(struct change *c,
         AUTO_FREE char *name = json_value_name(token);
 
         if (!bytes_equal(json_value_find(before, name), value) &&
-            c->world->check_tag(wish->kind, name, &c->why) != 0) {
+            settings_json_check_tag(table, name, &c->why) != 0) {
             return change_refuse(
                 c, CHANGE_BAD, "tags: '%s': %s", name, c->why.text);
         }

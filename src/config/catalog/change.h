@@ -53,12 +53,6 @@ struct change_world {
                                     struct why *why);
 
     bool keys_select_api; /* as at the shared host of api_choice.h */
-
-    /* RC_MALFORMED: the name of a new tag narrowly misses that of a setting.
-     * May be NULL. */
-    int (*check_tag)(enum resource_kind kind,
-                     const char *name,
-                     struct why *why);
 };
 
 struct change {
@@ -91,6 +85,10 @@ void change_name(const struct change *c,
 bool change_check_tags(struct change *c,
                        const struct resource *wish,
                        const struct resource *old);
+
+/* Append the `made` of a namespace whose code exports these handlers. */
+void change_print_exports(const enum handler_kind kinds[HANDLER_OPERATIONS],
+                          struct buffer *made);
 
 /* Have the resource that `wish` is, with its spec and its stack; its times and
  * what is made of it are seen to here. */

@@ -1,28 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What resources need of each other, as AWS and its CDK have it, and what
- * stands in for the Lambda functions that they name. */
+/* Reads what a resource's spec refers to: auth modes, and the backends that
+ * stand in for Lambda functions. */
 #ifndef CONFIG_CATALOG_GROUNDS_H
 #define CONFIG_CATALOG_GROUNDS_H
 
-#include "base/why.h"
 #include "src/config/catalog/catalog.h"
 
 /* The members of handlerConfigs, by enum handler_operation. */
 extern const char *const grounds_handlers[2];
 
-/* Whether the resource, which is there, goes together with itself and with the
- * others. RC_MALFORMED. */
-int grounds_check(const struct catalog *c,
-                  const struct resource *r,
-                  struct why *why);
-
-/* AUTH_BIT() of each authType in a list. */
+/* AUTH_BIT() of an object's authType, and of each in a list. */
+unsigned grounds_mode(struct bytes item);
 unsigned grounds_modes(struct bytes list);
-
-/* The data source of one of a namespace's handlerConfigs; NULL: none. */
-const struct resource *grounds_source(const struct catalog *c,
-                                      const struct resource *name_space,
-                                      struct bytes config);
 
 /* The ARN that a data source or an API's authorizer has, for free(); NULL:
  * none. */
@@ -33,11 +22,16 @@ char *grounds_arn(const struct resource *r);
  * that the CDK puts behind a construct's id. */
 struct bytes grounds_url(struct bytes functions, const char *arn);
 
-/* Append the settings of the backend that stands in for its ARN: that itself if
- * it is a URL, else by its own "functions", else by the catalog's. False: none
- * does. */
-bool grounds_function(const struct catalog *c,
-                      const struct resource *r,
-                      struct buffer *out);
+/* JSON values, of which at most one is present. */
+struct grounds_backend {
+    bool known;
+    struct bytes url;
+    struct bytes settings;
+};
+
+/* The backend for the resource's ARN: from its own "functions", else the ARN
+ * itself if that is a URL, else from the catalog's functions. */
+struct grounds_backend grounds_function(const struct catalog *c,
+                                        const struct resource *r);
 
 #endif

@@ -4,17 +4,17 @@
 
 #include "base/alloc.h"
 #include "base/cleanup.h"
+#include "base/hash.h"
 #include "proto/proxy/ip.h"
 #include "src/config/catalog/operation.h"
-#include "src/config/compile/plane_read.h"
 #include "src/config/control_plane/plane_file.h"
 #include "src/config/control_plane/plane_sinks.h"
+#include "src/config/load/settings_load.h"
 #include "src/config/template/stack.h"
 #include "src/io/backend/worker.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/node/auth/token.h"
-#include "src/node/config/config_sink.h"
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -26,7 +26,9 @@
 /* One change, and what it is made with. */
 struct plane_work {
     struct plane *plane;
-    const struct settings *node;
+    const struct settings *settings;
+    struct config_node node;
+    struct config_snapshot *validated; /* NULL: nothing was validated */
     struct change change;
     struct change_world world;
     struct worker worker;
@@ -43,11 +45,11 @@ static int try_code(void *context,
 {
     struct plane_work *w = context;
     AUTO_FREE char *use =
-        worker_use("tried", WORKER_CODE_FILE, code, any_syntax);
-    int rc =
-        w->worker.pid != 0
-            ? 0
-            : worker_start(&w->node->server.backends.workers, &w->worker, why);
+        handler_code_use("tried", HANDLER_CODE_FILE, code, any_syntax);
+    int rc = w->worker.pid != 0
+                 ? 0
+                 : worker_start(
+                       &w->settings->server.backends.workers, &w->worker, why);
 
     if (rc == RC_NOT_FOUND) {
         return RC_MALFORMED; /* no use asking again */
@@ -55,39 +57,22 @@ static int try_code(void *context,
     return rc != 0 ? rc : worker_try(&w->worker, use, ret, why);
 }
 
-static bool has_fault(const struct plane_rules *rules,
-                      const struct plane_fault *fault)
+static const struct resource *validate(void *context,
+                                       const struct catalog *c,
+                                       struct why *why)
 {
-    for (size_t i = 0; i < rules->served.fault_count; i++) {
-        if (resource_compare(rules->faults[i].resource, fault->resource) == 0 &&
-            bytes_equal(rules->faults[i].resource->spec,
-                        fault->resource->spec)) {
-            return true;
-        }
-    }
-    return false;
-}
+    struct plane_work *w = context;
+    const struct config_snapshot *before = w->plane->config;
+    const struct config_error *error;
 
-/* What a merge has broken stands in the way of nothing else. */
-static const struct resource *judge(void *context,
-                                    const struct catalog *c,
-                                    struct why *why)
-{
-    const struct plane_work *w = context;
-    CLEANUP(plane_rules_done) struct plane_rules before = {0};
-    CLEANUP(plane_rules_done) struct plane_rules after;
-
-    plane_rules_make(&after, c, w->node, !w->from_file);
-    if (after.served.fault_count > 0) {
-        plane_rules_make(&before, &w->plane->catalog, w->node, !w->from_file);
+    config_snapshot_unref(w->validated);
+    w->validated = config_compile(c, &w->node, before);
+    error = config_compile_new_error(w->validated, before, !w->from_file);
+    if (error == NULL) {
+        return NULL;
     }
-    for (size_t i = 0; i < after.served.fault_count; i++) {
-        if (!has_fault(&before, &after.faults[i])) {
-            *why = after.faults[i].why;
-            return after.faults[i].resource;
-        }
-    }
-    return NULL;
+    *why = error->why;
+    return catalog_same(c, error->resource);
 }
 
 /* Who listens everywhere is reached by the name that the admin has used. */
@@ -95,8 +80,8 @@ static void find_dns(const struct plane *p,
                      struct bytes host,
                      char ret[ADDRESS_URL_BYTES_MAX])
 {
-    const struct texts *urls = &p->file->cluster_urls;
-    const char *said = p->file->dns;
+    const struct texts *urls = &p->file.settings->cluster_urls;
+    const char *said = p->file.settings->dns;
     bool everywhere = strcmp(p->clients.host, "0.0.0.0") == 0 ||
                       strcmp(p->clients.host, "::") == 0;
 
@@ -108,11 +93,11 @@ static void find_dns(const struct plane *p,
     if (said != NULL) {
         (void)snprintf(
             ret, ADDRESS_URL_BYTES_MAX, "%.*s", (int)strcspn(said, "/"), said);
-    } else if (p->file->dns_domain != NULL) {
+    } else if (p->file.settings->dns_domain != NULL) {
         (void)snprintf(ret,
                        ADDRESS_URL_BYTES_MAX,
                        "*.%s:%u",
-                       p->file->dns_domain,
+                       p->file.settings->dns_domain,
                        p->clients.port);
     } else if (everywhere && host.len > 0) {
         (void)snprintf(ret,
@@ -140,28 +125,55 @@ static int check_format(const struct catalog *c, struct why *why)
                    CATALOG_FORMAT);
 }
 
+/* Bring the catalog and the snapshot up to date with the registry. */
+static void refresh(struct plane *p)
+{
+    struct config_snapshot *before = p->config;
+    uint64_t inputs[3];
+    uint64_t hash;
+
+    catalog_follow(&p->catalog, p->registry);
+    inputs[0] = p->catalog.sum;
+    inputs[1] = p->catalog.added_sinks_revision;
+    inputs[2] = p->node.revision;
+    hash = hash_checksum(bytes_of(inputs, sizeof(inputs)));
+    if (before == NULL ||
+        (hash != p->config_inputs && check_format(&p->catalog, NULL) == 0)) {
+        p->config =
+            config_compile(&p->catalog,
+                           &p->node,
+                           p->validated != NULL ? p->validated : before);
+        p->config_inputs = hash;
+        config_snapshot_unref(before);
+    }
+    config_snapshot_unref(p->validated);
+    p->validated = NULL;
+}
+
 static void begin_work(struct plane_work *w,
                        struct plane *p,
-                       const struct settings *node)
+                       const struct settings *settings)
 {
-    *w = (struct plane_work){
-        .plane = p, .node = node, .now_ms = clock_now().wall_ms};
+    *w = (struct plane_work){.plane = p,
+                             .settings = settings,
+                             .node = p->node,
+                             .now_ms = clock_now().wall_ms};
     w->world = (struct change_world){w,
                                      randombytes_buf,
                                      p->issuer,
                                      w->dns,
                                      try_code,
-                                     judge,
-                                     node->keys_select_api,
-                                     plane_read_tag};
+                                     validate,
+                                     settings->keys_select_api};
     w->change = (struct change){.world = &w->world, .now_s = w->now_ms / 1000};
-    catalog_follow(&p->catalog, p->registry);
+    refresh(p);
     catalog_draft(&w->change.catalog, &p->catalog);
 }
 
 static void end_work(struct plane_work *w)
 {
     worker_end(&w->worker);
+    config_snapshot_unref(w->validated);
     catalog_done(&w->change.catalog);
     catalog_done(&w->change.added);
 }
@@ -224,26 +236,27 @@ static void keep(const struct plane_work *w,
 /* What a node says at its first start is no change, but a first configuration:
  * it gives way to all that the cluster may have, which is not known yet. */
 static int take_file(struct plane *p,
-                     const struct settings *next,
+                     struct plane_source next,
                      enum server_reload cause,
                      struct why *why)
 {
     CLEANUP(buffer_done)
     struct buffer before = {.cap = REGISTRY_VALUE_BYTES_MAX};
     CLEANUP(buffer_done) struct buffer now = {.cap = REGISTRY_VALUE_BYTES_MAX};
-    CLEANUP(catalog_done) struct catalog said = {0};
+    CLEANUP(catalog_done) struct catalog said;
     CLEANUP(end_work) struct plane_work w;
     bool first = registry_get(p->registry, FILE_KEY, &before) == 0;
     struct bytes members = bytes_from(buffer_view(&before), !first);
     struct change *c = &w.change;
 
-    begin_work(&w, p, next);
+    catalog_draft(&said, next.declared);
+    begin_work(&w, p, next.settings);
+    w.node = settings_load_node(next.settings);
+    w.node.shard_count = p->node.shard_count;
+    w.node.revision = p->node.revision + 1;
     w.from_file = true;
     if (check_format(&c->catalog, why) != 0) {
         return RC_UNSUPPORTED;
-    }
-    if (plane_file_read(next, &said, why) != 0) {
-        return RC_MALFORMED;
     }
     buffer_u8(&now, 1);
     if (cause == SERVER_RELOAD_SAVED) {
@@ -263,25 +276,24 @@ static int take_file(struct plane *p,
         keep(&w, buffer_view(&now), first);
     }
     p->file = next;
-    p->stale = true;
+    p->node = w.node;
+    p->validated = w.validated;
+    w.validated = NULL;
     return 0;
 }
 
 static void tell_overruled(struct plane *p)
 {
-    CLEANUP(catalog_done) struct catalog said = {0};
-    struct why why;
+    const struct catalog_list *said = &p->file.declared->all;
 
     catalog_follow(&p->catalog, p->registry);
-    (void)plane_file_read(p->file, &said, &why); /* as when it was taken */
-    for (size_t i = 0; i < said.all.count; i++) {
+    for (size_t i = 0; i < said->count; i++) {
         const struct resource *there =
-            catalog_same(&p->catalog, said.all.items[i]);
+            catalog_same(&p->catalog, said->items[i]);
 
-        if (there == NULL ||
-            !bytes_equal(there->spec, said.all.items[i]->spec)) {
+        if (there == NULL || !bytes_equal(there->spec, said->items[i]->spec)) {
             tell_of(LOGGER_CONFIG_OVERRULED,
-                    said.all.items[i],
+                    said->items[i],
                     there == NULL ? "the resource does not exist in the cluster"
                                   : "the cluster has a different definition");
         }
@@ -289,7 +301,7 @@ static void tell_overruled(struct plane *p)
 }
 
 int plane_take_file(struct plane *p,
-                    const struct settings *next,
+                    struct plane_source next,
                     enum server_reload cause,
                     struct why *why)
 {
@@ -311,6 +323,7 @@ void plane_ready(struct plane *p, const struct address at[SERVER_PORTS])
 static int open_plane(void *context,
                       struct registry *registry,
                       const uint8_t *token_secret,
+                      unsigned shard_count,
                       struct why *why)
 {
     static const struct bytes purpose = BYTES_LITERAL("weir listed keys 1");
@@ -319,6 +332,7 @@ static int open_plane(void *context,
     struct plane *p = context;
 
     p->registry = registry;
+    p->node.shard_count = shard_count;
     p->issuer = alloc_secret(crypto_sign_SECRETKEYBYTES);
     crypto_generichash(seed,
                        sizeof(seed),
@@ -335,13 +349,15 @@ static void tell_changed(const struct plane *p, const struct catalog *c)
 {
     logger_line(LOGGER_CATALOG_CHANGED,
                 "apis=%zu resources=%zu sum=%016" PRIx64,
-                p->rules.served.api_count,
+                p->config->api_count,
                 c->all.count,
                 c->sum);
-    for (size_t i = 0; i < p->rules.served.fault_count; i++) {
-        tell_of(LOGGER_CATALOG_FAULT,
-                p->rules.faults[i].resource,
-                p->rules.faults[i].why.text);
+    for (size_t i = 0; i < p->config->error_count; i++) {
+        const struct config_error *e = p->config->errors[i];
+
+        if (!e->tolerated) {
+            tell_of(LOGGER_CATALOG_FAULT, e->resource, e->why.text);
+        }
     }
     if (c->unread > 0) {
         logger_line(
@@ -351,42 +367,28 @@ static void tell_changed(const struct plane *p, const struct catalog *c)
     }
 }
 
-static const struct server_catalog *follow(void *context)
+static struct config_snapshot *current_config(void *context)
 {
     struct plane *p = context;
-    const struct catalog *c = &p->catalog;
-    bool sinks =
-        registry_changed(p->registry, CONFIG_SINK_PREFIX, &p->sinks_edition);
     struct why why;
 
-    catalog_follow(&p->catalog, p->registry);
-    if (c->sum == p->seen_sum && !p->stale && !sinks) {
-        return NULL;
+    refresh(p);
+    if (p->catalog.sum == p->logged_sum) {
+        return p->config;
     }
-    p->seen_sum = c->sum;
-    /* Stale rules refer to a replaced file, so they cannot stay. */
-    if (check_format(c, &why) != 0 && !p->stale) {
+    p->logged_sum = p->catalog.sum;
+    if (check_format(&p->catalog, &why) == 0) {
+        tell_changed(p, &p->catalog);
+    } else {
         logger_line(
             LOGGER_CATALOG_FAULT,
             "reason=\"%s\" action=\"the previous rules stay in effect\"",
             why.text);
-        return NULL;
     }
-    plane_rules_done(&p->rules);
-    plane_rules_make(&p->rules, c, p->file, false);
-    config_sink_append_added(
-        &p->rules.served.sinks, &p->rules.served.sink_count, p->registry);
-    if (c->sum != p->sum) {
-        tell_changed(p, c);
-    }
-    p->rules.served.fault_count += c->unread;
-    p->sum = c->sum;
-    p->stale = false;
-    return &p->rules.served;
+    return p->config;
 }
 
 static bool run(struct change *c,
-                struct registry *registry,
                 struct call *call,
                 struct bytes query,
                 bool *ret_keep)
@@ -401,15 +403,13 @@ static bool run(struct change *c,
         return false;
     }
     if (get && strcmp(call->path, "/control/export") == 0) {
-        plane_sinks_export(c,
-                           registry,
-                           bytes_equal_text(query, "secrets=true"),
-                           &call->answer);
+        plane_sinks_export(
+            c, bytes_equal_text(query, "secrets=true"), &call->answer);
         return true;
     }
     if (strcmp(call->method, "POST") == 0 &&
         strcmp(call->path, "/control/apply") == 0) {
-        plane_sinks_read(c, registry);
+        plane_sinks_read(c);
         return stack_run(c, request.body, ret_keep, &call->answer);
     }
     return operation_run(c, &request, &call->answer);
@@ -438,10 +438,10 @@ static void answer(void *context, struct call *call)
     const char *type;
     bool kept;
 
-    begin_work(&w, p, p->file);
+    begin_work(&w, p, p->file.settings);
     (void)bytes_split(&host, '\n', &query);
     find_dns(p, host, w.dns);
-    if (run(&w.change, p->registry, call, query, &kept) &&
+    if (run(&w.change, call, query, &kept) &&
         ((!call->answer.overflowed && !call->fields.overflowed) ||
          change_refuse(&w.change,
                        CHANGE_BAD,
@@ -451,6 +451,8 @@ static void answer(void *context, struct call *call)
         if (kept) {
             keep(&w, bytes_of(NULL, 0), false);
             tell_without_host(&w.change);
+            p->validated = w.validated;
+            w.validated = NULL;
         }
         return;
     }
@@ -459,19 +461,21 @@ static void answer(void *context, struct call *call)
     (void)snprintf(call->failure, sizeof(call->failure), "%s", type);
 }
 
-void plane_init(struct plane *p, const struct settings *file)
+void plane_init(struct plane *p, struct plane_source file)
 {
-    *p = (struct plane){.file = file};
+    *p =
+        (struct plane){.file = file, .node = settings_load_node(file.settings)};
 }
 
 void plane_done(struct plane *p)
 {
-    plane_rules_done(&p->rules);
+    config_snapshot_unref(p->config);
+    config_snapshot_unref(p->validated);
     catalog_done(&p->catalog);
     alloc_secret_free(p->issuer);
 }
 
 struct server_plane plane_view(struct plane *p)
 {
-    return (struct server_plane){p, open_plane, follow, answer};
+    return (struct server_plane){p, open_plane, current_config, answer};
 }

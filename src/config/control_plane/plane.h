@@ -5,25 +5,32 @@
 #ifndef CONFIG_CONTROL_PLANE_PLANE_H
 #define CONFIG_CONTROL_PLANE_PLANE_H
 
-#include "src/config/compile/plane_rules.h"
+#include "src/config/compile/config_compile.h"
 #include "src/config/settings/settings.h"
 #include "src/io/server/server.h"
 
+/* A configuration file after settings_load(). Both are borrowed. */
+struct plane_source {
+    const struct settings *settings;
+    const struct catalog *declared;
+};
+
 struct plane {
-    const struct settings *file; /* in force; borrowed */
+    struct plane_source file; /* in effect */
+    struct config_node node;  /* from that file */
     struct registry *registry;
     uint8_t *issuer;        /* of listed keys: alloc_secret() */
     struct address clients; /* where they come in */
     struct catalog catalog; /* follows the registry */
-    struct plane_rules rules;
-    uint64_t sinks_edition;
-    uint64_t sum;      /* of the catalog that the rules are made of */
-    uint64_t seen_sum; /* of the catalog that was last examined */
-    bool stale;        /* the rules are of another file */
+    struct config_snapshot *config;
+    uint64_t config_inputs; /* a hash of what it was compiled from */
+    /* The snapshot that validated the latest change, until the next compile
+     * reuses its parts; else NULL. */
+    struct config_snapshot *validated;
+    uint64_t logged_sum; /* of the catalog */
 };
 
-/* `file` has been made (settings_bridge.h, settings_auth.h). */
-void plane_init(struct plane *p, const struct settings *file);
+void plane_init(struct plane *p, struct plane_source file);
 void plane_done(struct plane *p);
 
 struct server_plane plane_view(struct plane *p);
@@ -34,7 +41,7 @@ void plane_ready(struct plane *p, const struct address at[SERVER_PORTS]);
 /* The file is `next` now, which is borrowed in the other's place. RC_MALFORMED:
  * it does not go with what others have made, and all stays as it was. */
 int plane_take_file(struct plane *p,
-                    const struct settings *next,
+                    struct plane_source next,
                     enum server_reload cause,
                     struct why *why);
 

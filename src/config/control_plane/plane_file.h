@@ -6,18 +6,6 @@
 #define CONFIG_CONTROL_PLANE_PLANE_FILE_H
 
 #include "src/config/catalog/change.h"
-#include "src/config/settings/settings.h"
-
-/* Put it into an empty catalog, with all that the files hold which it names.
- * Its handlers and providers have been made. RC_MALFORMED. */
-int plane_file_read(const struct settings *s,
-                    struct catalog *ret,
-                    struct why *why);
-
-/* Put the resource that describes `sink`. RC_MALFORMED. */
-int plane_file_add_sink(const struct sink_options *sink,
-                        struct catalog *c,
-                        struct why *why);
 
 /* Do to the change's catalog what has been done to the file between `before`,
  * the members that it had (member.h), and `said`; append those that it has now.

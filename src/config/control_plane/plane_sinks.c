@@ -4,7 +4,7 @@
 
 #include "base/cleanup.h"
 #include "proto/json/json_edit.h"
-#include "src/config/control_plane/plane_file.h"
+#include "src/config/load/load_catalog.h"
 #include "src/config/template/export_template.h"
 #include "src/node/config/config_sink.h"
 
@@ -20,34 +20,30 @@ static void omit(const char *name, const char *reason, struct buffer *omitted)
 }
 
 /* Put the added sinks into `into`, except where it has the name. */
-static void read_added(struct catalog *into,
-                       struct registry *registry,
+static void read_added(const struct catalog_list *added,
+                       struct catalog *into,
                        struct buffer *omitted)
 {
-    struct config_sink **sinks = NULL;
-    size_t count = 0;
-    struct why why;
-
-    config_sink_append_added(&sinks, &count, registry);
-    for (size_t i = 0; i < count; i++) {
-        const struct sink_options *o = &sinks[i]->options;
+    for (size_t i = 0; i < added->count; i++) {
+        struct config_sink *sink = config_sink_parse(
+            bytes_text(added->items[i]->name), added->items[i]->spec);
+        const struct sink_options *o = &sink->options;
+        struct why why;
 
         if (catalog_find(into, RESOURCE_SINK, "", o->name) == NULL &&
-            (sinks[i]->error != NULL ||
-             plane_file_add_sink(o, into, &why) != 0)) {
-            omit(o->name,
-                 sinks[i]->error != NULL ? sinks[i]->error : why.text,
-                 omitted);
+            (sink->error != NULL || load_catalog_sink(o, into, &why) != 0)) {
+            omit(
+                o->name, sink->error != NULL ? sink->error : why.text, omitted);
         }
+        config_sink_unref(sink);
     }
-    config_sink_free_list(sinks, count);
 }
 
-void plane_sinks_read(struct change *c, struct registry *registry)
+void plane_sinks_read(struct change *c)
 {
     CLEANUP(buffer_done) struct buffer unused = {.cap = WHY_BYTES_MAX};
 
-    read_added(&c->added, registry, &unused);
+    read_added(&c->catalog.added_sinks, &c->added, &unused);
 }
 
 void plane_sinks_release(const struct change *c,
@@ -66,17 +62,14 @@ void plane_sinks_release(const struct change *c,
     }
 }
 
-void plane_sinks_export(struct change *c,
-                        struct registry *registry,
-                        bool with_secrets,
-                        struct buffer *out)
+void plane_sinks_export(struct change *c, bool with_secrets, struct buffer *out)
 {
     AUTO_FREE char *description = NULL;
     CLEANUP(buffer_done) struct buffer omitted = {.cap = out->cap};
     const struct resource *r;
     struct why why;
 
-    read_added(&c->catalog, registry, &omitted);
+    read_added(&c->catalog.added_sinks, &c->catalog, &omitted);
     /* For example, its namespace was deleted after the sink was added. */
     while (c->catalog.changed.count > 0 &&
            (r = c->world->judge(c->world->context, &c->catalog, &why)) !=

@@ -7,7 +7,7 @@
 #include "src/config/catalog/change.h"
 
 /* Fill `c->added`, before a template is applied. */
-void plane_sinks_read(struct change *c, struct registry *registry);
+void plane_sinks_read(struct change *c);
 
 /* After `c` is stored: delete the added definitions that it has imported, so
  * that they do not return when their stack is deleted. Cursors stay. */
@@ -18,7 +18,6 @@ void plane_sinks_release(const struct change *c,
 /* As export_template(), with the added sinks. It omits those that no template
  * could create, and names them in Description. `c` must not be stored. */
 void plane_sinks_export(struct change *c,
-                        struct registry *registry,
                         bool with_secrets,
                         struct buffer *out);
 

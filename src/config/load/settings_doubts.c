@@ -74,13 +74,13 @@ static void doubt_modes(const struct settings *s,
                         bool is_dev,
                         doubt_teller *tell)
 {
-    const struct auth_rules *r = s->server.auth;
-    unsigned named = s->auth.connect_modes | s->auth.publish_modes |
-                     s->auth.subscribe_modes | AUTH_BIT(AUTH_API_KEY);
+    const struct auth_rules *r = s->api.rules;
+    unsigned named = s->api.auth.connect_modes | s->api.auth.publish_modes |
+                     s->api.auth.subscribe_modes | AUTH_BIT(AUTH_API_KEY);
     unsigned set_up =
         AUTH_BIT(AUTH_API_KEY) |
         (s->credentials_file != NULL ? AUTH_BIT(AUTH_AWS_IAM) : 0) |
-        (s->lambda.url != NULL ? AUTH_BIT(AUTH_AWS_LAMBDA) : 0) |
+        (s->api.lambda.url != NULL ? AUTH_BIT(AUTH_AWS_LAMBDA) : 0) |
         (r->certificates.count > 0 ? AUTH_BIT(AUTH_CLIENT_CERTIFICATE) : 0);
     char reason[REASON_BYTES_MAX];
 
@@ -178,7 +178,7 @@ static void doubt_backends(const struct settings *s, doubt_teller *tell)
 {
     char reason[REASON_BYTES_MAX];
 
-    doubt_backend("auth", "lambda", &s->lambda, tell);
+    doubt_backend("auth", "lambda", &s->api.lambda, tell);
     for (size_t i = 0; i < s->sink_count; i++) {
         doubt_backend("sink", s->sinks[i].name, &s->sinks[i].backend, tell);
     }
@@ -188,8 +188,8 @@ static void doubt_backends(const struct settings *s, doubt_teller *tell)
         doubt_backend("function", f->name, &f->backend, tell);
     }
     for (size_t i = 0; i < s->namespace_count; i++) {
-        const struct server_namespace *n = &s->namespaces[i];
-        AUTO_FREE char *name = texts_string(n->window.name_space);
+        const struct settings_namespace *n = &s->namespaces[i];
+        AUTO_FREE char *name = texts_string(n->rules.window.name_space);
 
         if (n->code != NULL && !text_utf8_valid(bytes_text(n->code))) {
             (void)snprintf(reason,
@@ -229,7 +229,7 @@ void settings_doubts_tell(const struct settings *s,
              "no issuer is configured, so no issued API key is accepted; "
              "create one with 'weir key issuer'");
     }
-    doubt_origins("cors.allowed_origins", &s->allowed_origins, tell);
+    doubt_origins("cors.allowed_origins", &s->api.allowed_origins, tell);
     for (size_t i = 0; i < s->namespace_count; i++) {
         doubt_origins("origins", &s->namespaces[i].rules.origins, tell);
     }
@@ -241,7 +241,7 @@ void settings_doubts_tell(const struct settings *s,
              "its relative path is resolved against the working directory, "
              "not the configuration file's directory; use an absolute path");
     }
-    if (s->server.connections_max > most) {
+    if (s->api.limits.connections_max > most) {
         (void)snprintf(reason,
                        sizeof(reason),
                        "lowered to %zu by the open-file limit of %zu (ulimit "

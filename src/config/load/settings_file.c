@@ -145,7 +145,7 @@ static int take_setting(struct load *l,
         texts_add(&l->settings->from_working_directory, bytes_text(name));
     }
     if (table == &settings_titled_namespace && l->copies_line == 0 &&
-        ((struct server_namespace *)l->target)->rules.copies > 1) {
+        ((struct settings_namespace *)l->target)->rules.copies > 1) {
         l->copies_line = item->line;
     }
     return rc == 0 ? 0 : why_wrap(why, rc, "%s", name);
@@ -156,7 +156,7 @@ static int open_titled(struct load *l,
                        const struct config_text_item *item,
                        struct why *why)
 {
-    struct server_namespace *name_space = NULL;
+    struct settings_namespace *name_space = NULL;
     struct settings_function *function = NULL;
     struct sink_options *sink = NULL;
     int rc;
@@ -180,8 +180,8 @@ static int open_titled(struct load *l,
     } else if (table == &settings_titled_role) {
         rc = settings_auth_add_role(l->target, item->title, &l->target, why);
     } else {
-        rc =
-            settings_auth_add(l->settings, table, item->title, &l->target, why);
+        rc = settings_auth_add(
+            l->settings->api.rules, table, item->title, &l->target, why);
     }
     memset(lines_of(l, table), 0, sizeof(l->titled_lines));
     l->table = table;
@@ -375,8 +375,7 @@ static int check_together(struct load *l, struct why *why)
     if (l->line == 0) {
         l->line = line_of(l, "websocket.keepalive");
     }
-    if (s->server.limits.keepalive_ms >=
-        s->server.limits.connection_timeout_ms) {
+    if (s->api.limits.keepalive_ms >= s->api.limits.connection_timeout_ms) {
         return why_set(why,
                        RC_MALFORMED,
                        "websocket.timeout: must be longer than "
@@ -415,7 +414,7 @@ int settings_file_parse(struct settings *s,
                         .table = &settings_table_node,
                         .target = s,
                         .name = name};
-    struct server_namespace *added;
+    struct settings_namespace *added;
     struct why fault;
     int rc;
 

@@ -4,9 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/rc.h"
-#include "proto/appsync/channel_name.h"
 #include "src/config/settings/settings_value.h"
-#include "src/node/config/handler.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -15,23 +13,14 @@ void settings_init(struct settings *s)
 {
     memset(s, 0, sizeof(*s));
     settings_value_begin(&settings_table_node, s);
-    s->server.auth = auth_rules_new();
-}
-
-void settings_remove_namespace(struct settings *s, struct server_namespace *n)
-{
-    settings_value_free(&settings_titled_namespace, n);
-    handler_unref(n->rules.handler);
-    free(n->code);
-    free((void *)(uintptr_t)n->window.name_space.data);
-    *n = s->namespaces[--s->namespace_count];
+    s->api.rules = auth_rules_new();
 }
 
 void settings_done(struct settings *s)
 {
     settings_value_free(&settings_table_node, s);
-    while (s->namespace_count > 0) {
-        settings_remove_namespace(s, s->namespaces);
+    for (size_t i = 0; i < s->namespace_count; i++) {
+        settings_types_namespace_done(&s->namespaces[i]);
     }
     for (size_t i = 0; i < s->function_count; i++) {
         settings_value_free(&settings_titled_function, &s->functions[i]);
@@ -40,7 +29,7 @@ void settings_done(struct settings *s)
     for (size_t i = 0; i < s->sink_count; i++) {
         sink_options_done(&s->sinks[i]);
     }
-    auth_rules_unref(s->server.auth);
+    auth_rules_unref(s->api.rules);
     texts_done(&s->from_working_directory);
     free(s->functions);
     free(s->sinks);
@@ -48,37 +37,24 @@ void settings_done(struct settings *s)
     memset(s, 0, sizeof(*s));
 }
 
-static bool is_namespace(struct bytes name)
-{
-    struct channel_name channel;
-
-    return channel_name_parse(name, &channel) == 0 &&
-           channel.namespace_len == name.len;
-}
-
-struct server_namespace *settings_namespace(const struct settings *s,
-                                            struct bytes name)
+struct settings_namespace *settings_namespace(const struct settings *s,
+                                              struct bytes name)
 {
     for (size_t i = 0; i < s->namespace_count; i++) {
-        if (bytes_equal(name, s->namespaces[i].window.name_space)) {
+        if (bytes_equal(name, s->namespaces[i].rules.window.name_space)) {
             return &s->namespaces[i];
         }
     }
     return NULL;
 }
 
-static int check_name(const struct settings *s,
-                      struct bytes name,
-                      struct why *why)
+int settings_add_namespace(struct settings *s,
+                           struct bytes name,
+                           struct settings_namespace **ret,
+                           struct why *why)
 {
-    if (!is_namespace(name)) {
-        return why_set(why,
-                       RC_MALFORMED,
-                       "'%.*s' is not a valid namespace name: use 1 to 50 "
-                       "letters, digits and '-', with no '-' at either end",
-                       (int)(name.len > 100 ? 100 : name.len),
-                       (const char *)name.data);
-    }
+    int rc;
+
     if (settings_namespace(s, name) != NULL) {
         return why_set(why,
                        RC_EXISTS,
@@ -90,34 +66,12 @@ static int check_name(const struct settings *s,
         return why_set(
             why, RC_TOO_LARGE, "more than %d namespaces", NAMESPACE_COUNT_MAX);
     }
-    return 0;
-}
-
-int settings_add_namespace(struct settings *s,
-                           struct bytes name,
-                           struct server_namespace **ret,
-                           struct why *why)
-{
-    struct server_namespace *added;
-    struct buffer text;
-    int rc = check_name(s, name, why);
-
-    if (rc != 0) {
-        return rc;
-    }
     s->namespaces =
-        alloc_resize(s->namespaces, (s->namespace_count + 1) * sizeof(*added));
-    added = &s->namespaces[s->namespace_count++];
-    memset(added, 0, sizeof(*added));
-    buffer_init(&text, CHANNEL_NAME_NAMESPACE_BYTES_MAX);
-    if (s->api[0] != '\0') {
-        buffer_printf(&text, "%s.", s->api);
-    }
-    buffer_append(&text, name);
-    added->window.name_space = buffer_view(&text);
-    settings_value_begin(&settings_titled_namespace, added);
-    *ret = added;
-    return 0;
+        alloc_resize(s->namespaces, (s->namespace_count + 1) * sizeof(**ret));
+    *ret = &s->namespaces[s->namespace_count];
+    rc = settings_types_namespace_init(*ret, "", name, why);
+    s->namespace_count += rc == 0;
+    return rc;
 }
 
 int settings_add_function(struct settings *s,

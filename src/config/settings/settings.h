@@ -9,23 +9,18 @@
 #include "base/texts.h"
 #include "base/why.h"
 #include "src/config/settings/settings_table.h"
+#include "src/config/settings/settings_types.h"
 #include "src/io/os/logger.h"
 #include "src/io/server/server.h"
-#include "src/node/common/backend.h"
-#include "src/node/config/auth_rules.h"
 #include "src/node/config/sink_options.h"
 
 #define SETTINGS_FUNCTIONS_MAX 256
 
-/* What stands in for a Lambda function. */
-struct settings_function {
-    char *name; /* or its ARN */
-    struct backend_options backend;
-};
-
-/* Of a file; and of one API of the catalog, those that an API has. */
+/* The contents of a configuration file. */
 struct settings {
-    char api[API_ID_LEN + 1];      /* "": the default one */
+    /* The default API, and the limits and authentication that all APIs inherit.
+     * It comes first, so that its rows also fit a struct settings_api. */
+    struct settings_api api;
     struct server_options server;  /* but what `weir serve` adds */
     struct server_tls tls;         /* listen.host "": none */
     struct server_cluster cluster; /* listen.host "": a node on its own */
@@ -34,20 +29,16 @@ struct settings {
     const char *dns;
     const char *dns_domain; /* of APIs without `dns`; set by --dev */
     bool keys_select_api;   /* see api_choice.h; set by --dev */
-    struct texts allowed_origins;
+    bool any_namespace;     /* see config_compile.h; set by --dev */
     struct texts hosts;
     struct texts proxies;
-    struct auth_options auth; /* these make `server.auth` (settings_auth.h) */
-    struct backend_options lambda;
-    const char *lambda_token;
-    bool lambda_unknown; /* it is a function whose URL is not known */
     const char *credentials_file;
     struct texts issuers;      /* checked: issuer_parse() */
     struct texts issuer_files; /* not read yet */
     struct texts cluster_join; /* HOST:PORT, not read yet */
     struct texts cluster_urls;
     const char *cluster_secret_file;
-    struct server_namespace *namespaces; /* their names are scoped */
+    struct settings_namespace *namespaces;
     size_t namespace_count;
     bool namespace_implied; /* the file has named none */
     struct settings_function *functions;
@@ -65,10 +56,8 @@ void settings_done(struct settings *s); /* accepts a zeroed one */
  * the next is added. RC_MALFORMED: not a name; RC_EXISTS; RC_TOO_LARGE. */
 int settings_add_namespace(struct settings *s,
                            struct bytes name,
-                           struct server_namespace **ret,
+                           struct settings_namespace **ret,
                            struct why *why);
-
-void settings_remove_namespace(struct settings *s, struct server_namespace *n);
 
 /* The same with a function, and with a sink. */
 int settings_add_function(struct settings *s,
@@ -80,9 +69,9 @@ int settings_add_sink(struct settings *s,
                       struct sink_options **ret,
                       struct why *why);
 
-/* The namespace of that scoped name; NULL: there is none. */
-struct server_namespace *settings_namespace(const struct settings *s,
-                                            struct bytes name);
+/* The namespace of that name; NULL: there is none. */
+struct settings_namespace *settings_namespace(const struct settings *s,
+                                              struct bytes name);
 
 /* Before `next` takes the place of `now` while the node runs: what is not read
  * again stays as it is. Append the names of those that are others in `next`,

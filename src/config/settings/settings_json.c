@@ -10,6 +10,7 @@
 #include "proto/json/json_value.h"
 #include "src/config/settings/settings_auth.h"
 #include "src/config/settings/settings_find.h"
+#include "src/config/settings/settings_types.h"
 #include "src/config/settings/settings_value.h"
 
 #include <stdio.h>
@@ -18,12 +19,6 @@
 #define TAG_PREFIX "weir:"
 #define SHORT_NAME_LEN 5 /* a typo makes another word: weir-node, weir-code */
 #define VALUE_BYTES_MAX ((size_t)2 << 20)
-
-static const struct settings_table *table_of(enum auth_mode mode)
-{
-    return mode == AUTH_OPENID_CONNECT ? &settings_titled_oidc
-                                       : &settings_titled_user_pool;
-}
 
 static bool is_jwks(const struct settings_entry *entry)
 {
@@ -45,8 +40,7 @@ static const struct settings_entry *find(const struct settings_table *table,
                       entry->instead);
         return NULL;
     }
-    if (entry != NULL && table == &settings_table_node &&
-        entry->scope == SETTINGS_OF_NODE) {
+    if (entry != NULL && !settings_table_has(table, entry)) {
         (void)why_set(
             why,
             RC_MALFORMED,
@@ -108,29 +102,30 @@ static int assign_keys(const struct settings_entry *entry,
                : why_set(why, RC_MALFORMED, "expected a URL or a JWK Set");
 }
 
-static int read_provider(struct settings *s,
+static int read_provider(struct settings_api *s,
                          const struct settings_table *table,
                          const char *title,
                          struct bytes object,
                          struct why *why)
 {
-    const struct auth_rules *r = s->server.auth;
+    const struct auth_rules *r = s->rules;
     void *provider = NULL;
     int rc = 0;
 
     for (size_t i = 0; i < r->provider_count; i++) {
-        if (table_of(r->providers[i].mode) == table &&
+        if (settings_auth_table(r->providers[i].mode) == table &&
             strcmp(r->providers[i].name, title) == 0) {
             provider = &r->providers[i];
         }
     }
     if (provider == NULL) {
-        rc = settings_auth_add(s, table, bytes_text(title), &provider, why);
+        rc = settings_auth_add(
+            s->rules, table, bytes_text(title), &provider, why);
     }
     return rc != 0 ? rc : settings_json_read(table, "", object, provider, why);
 }
 
-static int read_providers(struct settings *s,
+static int read_providers(struct settings_api *s,
                           const struct settings_table *table,
                           struct bytes object,
                           struct why *why)
@@ -179,11 +174,11 @@ static int read_roles(struct auth_provider *p,
     return 0;
 }
 
-static int read_member(const struct settings_table *table,
-                       const char *name,
-                       struct bytes value,
-                       void *target,
-                       struct why *why)
+int settings_json_set(const struct settings_table *table,
+                      const char *name,
+                      struct bytes value,
+                      void *target,
+                      struct why *why)
 {
     const struct settings_entry *entry;
     char section[NAME_BYTES_MAX + 1];
@@ -197,7 +192,7 @@ static int read_member(const struct settings_table *table,
         settings_table_find(table, name) == NULL) {
         bool oidc = strcmp(name, settings_titled_oidc.of) == 0;
 
-        if (table == &settings_table_node &&
+        if (table == &settings_table_api &&
             (oidc || strcmp(name, settings_titled_user_pool.of) == 0)) {
             return read_providers(target,
                                   oidc ? &settings_titled_oidc
@@ -238,15 +233,15 @@ int settings_json_read(const struct settings_table *table,
         char name[NAME_BYTES_MAX];
 
         (void)snprintf(name, sizeof(name), "%s%s", section, own);
-        rc = read_member(table, name, value, target, why);
+        rc = settings_json_set(table, name, value, target, why);
     }
     return rc == 0 ? 0 : RC_MALFORMED;
 }
 
-int settings_json_tags(const struct settings_table *table,
-                       struct bytes tags,
-                       void *target,
-                       struct why *why)
+static int read_tags(const struct settings_table *table,
+                     struct bytes tags,
+                     void *target,
+                     struct why *why)
 {
     struct json_token token;
     struct bytes value;
@@ -271,6 +266,19 @@ int settings_json_tags(const struct settings_table *table,
     return 0;
 }
 
+int settings_json_spec(const struct settings_table *table,
+                       struct bytes spec,
+                       void *target,
+                       struct why *why)
+{
+    int rc = settings_json_read(
+        table, "", json_value_find(spec, "settings"), target, why);
+
+    return rc != 0
+               ? rc
+               : read_tags(table, json_value_find(spec, "tags"), target, why);
+}
+
 int settings_json_check_tag(const struct settings_table *table,
                             const char *name,
                             struct why *why)
@@ -290,7 +298,7 @@ int settings_json_check_tag(const struct settings_table *table,
         const char *known = table->entries[i].name;
 
         if (strlen(known) <= SHORT_NAME_LEN
-                ? strcasecmp(rest, known) == 0
+                ? bytes_equal_nocase(bytes_text(rest), known)
                 : meant_is_near(bytes_text(rest), known)) {
             return why_set(
                 why, RC_MALFORMED, "did you mean '" TAG_PREFIX "%s'?", known);
@@ -350,11 +358,12 @@ static void print_providers(const struct auth_rules *r,
             continue;
         }
         if (!any) {
-            json_edit_value(out, table_of(mode)->of, bytes_text("{"));
+            json_edit_value(
+                out, settings_auth_table(mode)->of, bytes_text("{"));
             any = true;
         }
         json_edit_name(out, bytes_text(r->providers[i].name));
-        settings_json_print(table_of(mode), &r->providers[i], out);
+        settings_json_print(settings_auth_table(mode), &r->providers[i], out);
     }
     buffer_text(out, any ? "}" : "");
 }
@@ -376,9 +385,8 @@ void settings_json_print(const struct settings_table *table,
                          const void *target,
                          struct buffer *out)
 {
-    AUTO_FREE void *initial =
-        alloc_zero(sizeof(struct settings)); /* the largest */
-    bool of_node = table == &settings_table_node;
+    AUTO_FREE void *initial = alloc_zero(table->bytes);
+    bool of_api = table == &settings_table_api;
 
     settings_value_begin(table, initial);
     buffer_u8(out, '{');
@@ -390,7 +398,7 @@ void settings_json_print(const struct settings_table *table,
         buffer_init(&value, VALUE_BYTES_MAX);
         buffer_init(&usual, VALUE_BYTES_MAX);
         if (entry->instead == NULL &&
-            (!of_node || entry->scope == SETTINGS_OF_API)) {
+            (!of_api || entry->scope == SETTINGS_OF_API)) {
             print_value(entry, target, &value);
             print_value(entry, initial, &usual);
         }
@@ -398,9 +406,9 @@ void settings_json_print(const struct settings_table *table,
             json_edit_value(out, entry->name, buffer_view(&value));
         }
     }
-    if (of_node) {
+    if (of_api) {
         const struct auth_rules *r =
-            ((const struct settings *)target)->server.auth;
+            ((const struct settings_api *)target)->rules;
 
         print_providers(r, AUTH_OPENID_CONNECT, out);
         print_providers(r, AUTH_AMAZON_COGNITO_USER_POOLS, out);

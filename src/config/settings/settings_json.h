@@ -12,10 +12,10 @@
 
 #include "base/buffer.h"
 #include "base/why.h"
-#include "src/config/settings/settings.h"
+#include "src/config/settings/settings_table.h"
 
 /* Set in `target` what `object`, which need not be there, says, with `section`
- * before each name. Of struct settings, only what an API may say. A provider
+ * before each name. A provider
  * that is there already is changed. RC_MALFORMED, with the setting's name. */
 int settings_json_read(const struct settings_table *table,
                        const char *section,
@@ -23,10 +23,17 @@ int settings_json_read(const struct settings_table *table,
                        void *target,
                        struct why *why);
 
-/* The same with AWS's tags, of which "weir:NAME" is a setting, its value as on
- * a command line. */
-int settings_json_tags(const struct settings_table *table,
-                       struct bytes tags,
+/* The same with one setting and its JSON value. */
+int settings_json_set(const struct settings_table *table,
+                      const char *name,
+                      struct bytes value,
+                      void *target,
+                      struct why *why);
+
+/* The same with a resource's spec: first its member "settings", then its tags.
+ * A tag "weir:NAME" is a setting, with its value as on a command line. */
+int settings_json_spec(const struct settings_table *table,
+                       struct bytes spec,
                        void *target,
                        struct why *why);
 
@@ -36,8 +43,8 @@ int settings_json_check_tag(const struct settings_table *table,
                             const char *name,
                             struct why *why);
 
-/* Append the object of all that is not as when nobody says. Of struct settings,
- * only what is the API's. */
+/* Append an object with the settings that differ from their defaults. An API's
+ * limits are left out, because a file sets them for its node only. */
 void settings_json_print(const struct settings_table *table,
                          const void *target,
                          struct buffer *out);

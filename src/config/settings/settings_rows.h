@@ -58,7 +58,8 @@
     ENTRY(SETTINGS_SET, name, field, initial, 0, 0, AUTH_MODE_MAP(MODE_WORD), \
           __VA_ARGS__)
 
-#define TABLE(of, entries) {of, entries, sizeof(entries) / sizeof((entries)[0])}
+#define TABLE(of, entries, type) \
+    {of, entries, sizeof(entries) / sizeof((entries)[0]), sizeof(struct type)}
 
 /* What all backends have alike; `in` stands before each name, and `...` is
  * AGAIN or API. */

@@ -61,7 +61,7 @@ static const struct settings_entry node_entries[] = {
          "requests a client certificate; see auth.certificate."),
     BOOL("tls.client_required", tls.context.client_required, "false",
          "Fail the TLS handshake of a client that has no valid certificate."),
-    DURATION("tls.hsts", auth.hsts_ms, "0", 0, 3650 * DAY,
+    DURATION("tls.hsts", api.auth.hsts_ms, "0", 0, 3650 * DAY,
              "The max-age of the Strict-Transport-Security header; 0 omits the "
              "header.", AGAIN),
     ADDRESS("admin.listen", server.admin_listen, "",
@@ -78,14 +78,14 @@ static const struct settings_entry node_entries[] = {
     LIST("proxies.trusted", proxies, "", AUTH_PROXIES_MAX,
          "Addresses or networks, such as 10.0.0.0/8, of proxies that are "
          "trusted to report the client's address.", AGAIN),
-    BOOL("proxies.protocol", auth.proxy_protocol, "false",
+    BOOL("proxies.protocol", api.auth.proxy_protocol, "false",
          "Expect the PROXY protocol, version 1 or 2, on connections from "
          "trusted proxies.", AGAIN),
-    CHOICE("proxies.header", auth.forwarded, "x-forwarded-for",
+    CHOICE("proxies.header", api.auth.forwarded, "x-forwarded-for",
            "x-forwarded-for forwarded none",
            "Header in which trusted proxies report the client's "
            "address.", AGAIN),
-    LIST("cors.allowed_origins", allowed_origins, "*", SETTINGS_LIST_MAX,
+    LIST("cors.allowed_origins", api.allowed_origins, "*", SETTINGS_LIST_MAX,
          "Web origins that may use the node, such as https://app.example.org; "
          "* allows all.",
          API),
@@ -108,61 +108,61 @@ static const struct settings_entry node_entries[] = {
            "issued API key expires. New requests with that key are always "
            "refused."),
 
-    MODES("auth.connect", auth.connect_modes, "API_KEY",
+    MODES("auth.connect", api.auth.connect_modes, "API_KEY",
           "Auth modes allowed for opening a WebSocket.", API,
           INSTEAD("connectionAuthModes")),
-    MODES("auth.publish", auth.publish_modes, "API_KEY",
+    MODES("auth.publish", api.auth.publish_modes, "API_KEY",
           "Default auth modes for publishing. A namespace can override "
           "them.", API,
           INSTEAD("defaultPublishAuthModes")),
-    MODES("auth.subscribe", auth.subscribe_modes, "API_KEY",
+    MODES("auth.subscribe", api.auth.subscribe_modes, "API_KEY",
           "Default auth modes for subscribing, history and presence. A "
           "namespace can override "
           "them.", API, INSTEAD("defaultSubscribeAuthModes")),
-    BACKEND("auth.lambda.", lambda, "256", API),
-    DURATION("auth.lambda.ttl", auth.lambda_ttl_ms, "5min", 0,
+    BACKEND("auth.lambda.", api.lambda, "256", API),
+    DURATION("auth.lambda.ttl", api.auth.lambda_ttl_ms, "5min", 0,
              AUTHORIZER_TTL_MS_MAX,
              "How long to cache an authorizer's decision, unless its response "
              "overrides this. Open connections are then authorized "
              "again.", API),
-    TEXT("auth.lambda.token", lambda_token, "",
+    TEXT("auth.lambda.token", api.lambda_token, "",
          "Regular expression that a token must match before the authorizer is "
          "called.", API),
-    CHOICE("auth.lambda.fail", auth.lambda_fail, "closed", "closed keep",
+    CHOICE("auth.lambda.fail", api.auth.lambda_fail, "closed", "closed keep",
            "Whether to close or keep open connections when the authorizer "
            "fails. New requests are always refused.", API),
     PATH("auth.iam.credentials_file", credentials_file, "",
          "AWS shared credentials file. Each profile is an access key for "
          "AWS_IAM.", AGAIN),
-    NUMBER("limits.connections_max", server.connections_max,
+    NUMBER("limits.connections_max", api.limits.connections_max,
            "100000", 1, 10000000,
            "Maximum number of open connections. Further clients are told to "
            "retry later.",
            AGAIN),
-    SIZE("limits.head_bytes_max", server.limits.head_bytes_max,
+    SIZE("limits.head_bytes_max", api.limits.head_bytes_max,
          "32K", 1 * K, 1 * M,
          "Maximum size of the request line and headers together."),
-    SIZE("limits.body_bytes_max", server.limits.body_bytes_max,
+    SIZE("limits.body_bytes_max", api.limits.body_bytes_max,
          "8M", 1 * K, 64 * M,
          "Maximum size of a request body."),
-    SIZE("limits.message_bytes_max", server.limits.message_bytes_max,
+    SIZE("limits.message_bytes_max", api.limits.message_bytes_max,
          "8M", 1 * K, 64 * M,
          "Maximum size of a WebSocket message from a client."),
-    DURATION("limits.request_timeout", server.limits.request_timeout_ms,
+    DURATION("limits.request_timeout", api.limits.request_timeout_ms,
              "15s", 100, 10 * MINUTE,
              "Time allowed to send a complete request or WebSocket message, or "
              "to finish a TLS handshake. Slower clients are disconnected.",
              AGAIN),
-    DURATION("limits.idle_timeout", server.limits.idle_timeout_ms,
+    DURATION("limits.idle_timeout", api.limits.idle_timeout_ms,
              "75s", 100, 1 * DAY,
              "How long an HTTP connection may stay idle between requests.",
              AGAIN),
-    DURATION("limits.write_timeout", server.limits.write_timeout_ms,
+    DURATION("limits.write_timeout", api.limits.write_timeout_ms,
              "30s", 100, 10 * MINUTE,
              "How long a client may go without reading any of its pending "
              "data.",
              AGAIN),
-    DURATION("limits.silence_timeout", server.socket_limits.silence_ms,
+    DURATION("limits.silence_timeout", api.limits.silence_timeout_ms,
              "90s", 1 * SECOND, 1 * HOUR,
              "How long a client may go without any TCP acknowledgement before "
              "it is considered dead.",
@@ -171,38 +171,38 @@ static const struct settings_entry node_entries[] = {
              "45s", 1 * SECOND, 1 * MINUTE,
              "Upper limit for the wait parameter of GET /event. Keep it below "
              "the timeout of any proxy."),
-    SIZE("limits.send_buffer_max", server.limits.send_buffer_max,
+    SIZE("limits.send_buffer_max", api.limits.send_buffer_max,
          "64K", 4 * K, 64 * M,
          "Send buffer per connection. A client that falls further behind is "
          "served from the log. The kernel may buffer about the same amount."),
     SIZE("limits.receive_buffer_max",
-         server.socket_limits.receive_bytes_max, "256K", 4 * K, 64 * M,
+         api.limits.receive_buffer_max, "256K", 4 * K, 64 * M,
          "Kernel receive buffer per connection. The system limit may be lower.",
          AGAIN),
-    NUMBER("limits.subscriptions_max", server.limits.subscriptions_max,
+    NUMBER("limits.subscriptions_max", api.limits.subscriptions_max,
            "200", 1, 65535,
            "Maximum number of subscriptions per connection.",
            EITHER),
     NUMBER("limits.publishes_in_flight_max",
-           server.limits.publishes_in_flight_max, "64", 1, 65535,
+           api.limits.publishes_in_flight_max, "64", 1, 65535,
            "Maximum number of unacknowledged publishes per WebSocket "
            "connection.",
            AGAIN),
-    NUMBER("limits.publish_events_max", server.limits.publish_events_max,
+    NUMBER("limits.publish_events_max", api.limits.publish_events_max,
            "5", CLIENT_MSG_EVENTS_MAX, CLIENT_MSG_EVENTS_MOST,
            "Maximum number of events per publish (5 at AWS). Their total size "
            "is still limited to that of five events.", EITHER),
-    SIZE("limits.presence_bytes_max", server.limits.presence_bytes_max,
+    SIZE("limits.presence_bytes_max", api.limits.presence_bytes_max,
          "64M", 1 * K, 64 * G,
          "Memory for the presence of this node's subscribers, which is copied "
          "to every node. Further subscriptions are refused as busy.",
          AGAIN),
-    SIZE("limits.resume_bytes_max", server.limits.resume_bytes_max,
+    SIZE("limits.resume_bytes_max", api.limits.resume_bytes_max,
          "32M", 1 * K, 128 * M,
          "Memory for the resume state of the whole cluster, of which every "
          "node has a copy; further subscriptions work but cannot be resumed.",
          AGAIN),
-    NUMBER("limits.resume_principal_max", server.limits.resume_principal_max,
+    NUMBER("limits.resume_principal_max", api.limits.resume_principal_max,
            "50000", 1, 1000000,
            "Resumable subscriptions of one principal in the cluster, open or "
            "ended, where all clients of one API key are one principal; "
@@ -219,55 +219,55 @@ static const struct settings_entry node_entries[] = {
          AGAIN),
 
     NUMBER("limits.connection_publishes_per_second",
-           server.limits.connection_publishes_per_s, "25", 0, 1000000000,
+           api.limits.connection_publishes_per_s, "25", 0, 1000000000,
            "Publishes per second per WebSocket (25 at AWS); 0 means no "
            "limit.", EITHER),
-    NUMBER("limits.key_events_per_second", server.limits.key.events_per_s, "0",
+    NUMBER("limits.key_events_per_second", api.limits.key.events_per_s, "0",
            0, 1000000000,
            "Events per second that one key, user or access key may publish on "
            "this node; 0 means no limit.", EITHER),
-    SIZE("limits.key_bytes_per_second", server.limits.key.bytes_per_s, "0", 0, 8
+    SIZE("limits.key_bytes_per_second", api.limits.key.bytes_per_s, "0", 0, 8
          * G,
          "Bytes per second that one key, user or access key may publish on "
          "this node; 0 means no limit.", EITHER),
     NUMBER("limits.address_events_per_second",
-           server.limits.address.events_per_s, "0", 0, 1000000000,
+           api.limits.address.events_per_s, "0", 0, 1000000000,
            "Events per second from one IPv4 address or IPv6 /64; 0 means no "
            "limit.",
            EITHER),
-    SIZE("limits.address_bytes_per_second", server.limits.address.bytes_per_s,
+    SIZE("limits.address_bytes_per_second", api.limits.address.bytes_per_s,
          "0", 0, 8 * G,
          "Bytes per second that one key, user or access key may publish on "
          "this node; 0 means no limit.", EITHER),
     NUMBER("limits.address_connections_max",
-           server.limits.address_connections_max, "0", 0, 1000000000,
+           api.limits.address_connections_max, "0", 0, 1000000000,
            "Open connections per client address; 0 means no limit.", AGAIN),
     NUMBER("limits.address_connections_per_second",
-           server.limits.address_connections_per_s, "0", 0, 1000000000,
+           api.limits.address_connections_per_s, "0", 0, 1000000000,
            "New connections per second per client address; 0 means no "
            "limit.", AGAIN),
     NUMBER("limits.address_failures_per_minute",
-           server.limits.address_failures_per_min, "200", 0, 1000000,
+           api.limits.address_failures_per_min, "200", 0, 1000000,
            "Invalid credentials per minute from one address, per shard. "
            "Further ones get their response a second late; 0 means no "
            "limit.", AGAIN),
-    NUMBER("limits.websockets_per_second", server.limits.websockets_per_s,
+    NUMBER("limits.websockets_per_second", api.limits.websockets_per_s,
            "2000", 0, 1000000000,
            "New WebSockets per second per API on this node (2000 at AWS); 0 "
            "means no limit.",
            EITHER),
-    NUMBER("limits.websockets_burst", server.limits.websockets_burst, "100000",
+    NUMBER("limits.websockets_burst", api.limits.websockets_burst, "100000",
            1, 10000000,
            "Burst of new WebSockets allowed above that rate, for example after "
            "another node fails.", EITHER),
     BOOL("websocket.compression", server.loop.shard.compression, "false",
          "Allow WebSocket compression (permessage-deflate). Messages that "
          "inflate to more than 8 times their size share 8 MB/s in each shard."),
-    DURATION("websocket.keepalive", server.limits.keepalive_ms,
+    DURATION("websocket.keepalive", api.limits.keepalive_ms,
              "25s", 100, 1 * HOUR,
              "Interval between keep-alive messages to a client.",
              AGAIN),
-    DURATION("websocket.timeout", server.limits.connection_timeout_ms,
+    DURATION("websocket.timeout", api.limits.connection_timeout_ms,
              "300s", 200, 1 * DAY,
              "Timeout announced to clients: they treat the connection as dead "
              "after this long without a keep-alive.",
@@ -368,7 +368,10 @@ static const struct settings_entry node_entries[] = {
 
 /* clang-format on */
 
-const struct settings_table settings_table_node = TABLE("", node_entries);
+const struct settings_table settings_table_node =
+    TABLE("", node_entries, settings);
+const struct settings_table settings_table_api =
+    TABLE("", node_entries, settings_api);
 
 const struct settings_entry *settings_table_find(
     const struct settings_table *table, const char *name)

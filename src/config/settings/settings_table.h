@@ -3,7 +3,7 @@
  * stands in the structure that is handed to the server, what it is when nobody
  * says and what it may be.
  *
- *     SIZE("limits.body_bytes_max", server.limits.body_bytes_max,
+ *     SIZE("limits.body_bytes_max", api.limits.body_bytes_max,
  *          "8M", 1 * K, 64 * M,
  *          "Bytes of a request's body.")
  *
@@ -76,11 +76,22 @@ struct settings_table {
     const char *of; /* the section that has them, with a title; "": none */
     const struct settings_entry *entries;
     size_t count;
+    size_t bytes; /* of the structure that it fills */
 };
 
 extern const struct settings_table settings_table_node; /* struct settings */
 
-/* Of each namespace: struct server_namespace. */
+/* struct settings_api. The rows are the node's; see settings_table_has(). */
+extern const struct settings_table settings_table_api;
+
+/* Whether the table's structure may be given that row's setting. */
+static inline bool settings_table_has(const struct settings_table *table,
+                                      const struct settings_entry *entry)
+{
+    return table != &settings_table_api || entry->scope != SETTINGS_OF_NODE;
+}
+
+/* Of each namespace: struct settings_namespace. */
 extern const struct settings_table settings_titled_namespace;
 extern const struct settings_table settings_titled_sink; /* sink_options */
 extern const struct settings_table

@@ -5,7 +5,6 @@
 #include "proto/bridge/webhook.h"
 #include "src/config/settings/settings_rows.h"
 #include "src/config/settings/settings_table.h"
-#include "src/io/server/server.h"
 #include "src/node/config/auth_rules.h"
 #include "src/node/config/namespace.h"
 #include "src/node/config/sink_options.h"
@@ -29,7 +28,7 @@
          "Channel on which the code's PutEvents entries are published as " \
          "CloudEvents, for a sink to deliver.", AGAIN)
 
-#define OWNER struct server_namespace
+#define OWNER struct settings_namespace
 static const struct settings_entry namespace_entries[] = {
     CHOICE("durability", rules.durability, "quorum", "quorum disk memory",
            "When a publish is acknowledged. With quorum, after it is synced to "
@@ -45,19 +44,20 @@ static const struct settings_entry namespace_entries[] = {
          "Retain events for history and replay. If false, events are kept only "
          "for live delivery, and a slow subscriber is told of a gap.",
          AGAIN),
-    DURATION("age_max", window.age_max_ms, "24h", 0, 3650 * DAY,
+    DURATION("age_max", rules.window.age_max_ms, "24h", 0, 3650 * DAY,
              "Retention time, also limited by log.age_max; 0 is the same as "
              "history = false.",
              AGAIN),
-    NUMBER("events_max", window.channel.events_max, "1000000", 0, 1000000000,
+    NUMBER("events_max", rules.window.channel.events_max, "1000000", 0,
+           1000000000,
            "Number of newest events retained per channel; 0 is the same as "
            "history = false.",
            AGAIN),
-    SIZE("bytes_max", window.channel.bytes_max, "1G", 0, 16 * 1024 * G,
+    SIZE("bytes_max", rules.window.channel.bytes_max, "1G", 0, 16 * 1024 * G,
          "Bytes of newest events retained per channel, as stored on disk; 0 is "
          "the same as history = false.",
          AGAIN),
-    NUMBER("log_share", window.channel.share, "1", 1, 1000,
+    NUMBER("log_share", rules.window.channel.share, "1", 1, 1000,
            "Weight of this namespace in a full log. The namespace that uses "
            "the most space relative to its weight loses its oldest events "
            "first.",
@@ -278,17 +278,19 @@ static const struct settings_entry certificate_entries[] = {
 /* clang-format on */
 
 const struct settings_table settings_titled_namespace =
-    TABLE("namespace", namespace_entries);
-const struct settings_table settings_titled_sink = TABLE("sink", sink_entries);
+    TABLE("namespace", namespace_entries, settings_namespace);
+const struct settings_table settings_titled_sink =
+    TABLE("sink", sink_entries, sink_options);
 const struct settings_table settings_titled_function =
-    TABLE("function", function_entries);
+    TABLE("function", function_entries, settings_function);
 const struct settings_table settings_titled_oidc =
-    TABLE("auth.oidc", provider_entries);
+    TABLE("auth.oidc", provider_entries, auth_provider);
 const struct settings_table settings_titled_user_pool =
-    TABLE("auth.user_pool", provider_entries);
-const struct settings_table settings_titled_role = TABLE("role", role_entries);
+    TABLE("auth.user_pool", provider_entries, auth_provider);
+const struct settings_table settings_titled_role =
+    TABLE("role", role_entries, auth_role);
 const struct settings_table settings_titled_certificate =
-    TABLE("auth.certificate", certificate_entries);
+    TABLE("auth.certificate", certificate_entries, auth_account);
 
 const struct settings_table *const settings_titled_all[] = {
     &settings_titled_namespace,

@@ -419,7 +419,7 @@ void settings_value_begin(const struct settings_table *table, void *target)
         const struct settings_entry *entry = &table->entries[i];
         struct bytes initial = bytes_text(entry->initial);
 
-        if (initial.len > 0) {
+        if (initial.len > 0 && settings_table_has(table, entry)) {
             check(settings_value_assign(entry, target, &initial, 1, NULL) == 0);
         }
     }
@@ -428,6 +428,9 @@ void settings_value_begin(const struct settings_table *table, void *target)
 void settings_value_free(const struct settings_table *table, void *target)
 {
     for (size_t i = 0; i < table->count; i++) {
+        if (!settings_table_has(table, &table->entries[i])) {
+            continue;
+        }
         void *field = (char *)target + table->entries[i].offset;
 
         if (table->entries[i].type == SETTINGS_TEXT) {

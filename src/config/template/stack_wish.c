@@ -430,10 +430,8 @@ void stack_wish_remark(struct stack *s, const struct template_entry *e)
     AUTO_FREE char *arn = grounds_arn(wish);
     struct change trial = {.world = s->change->world};
     struct template *t = &s->template;
-    TEMPLATE_SCRATCH(settings);
 
-    if (arn != NULL &&
-        !grounds_function(&s->change->catalog, wish, &settings)) {
+    if (arn != NULL && !grounds_function(&s->change->catalog, wish).known) {
         template_note(t,
                       e->body,
                       "no URL is configured for %.200s, so calls to it fail: "

@@ -218,25 +218,6 @@ static enum handler_kind kind_of(struct bytes answer, const char *name)
                                            : HANDLER_NONE;
 }
 
-char *worker_use(const char *name,
-                 const char *file,
-                 struct bytes code,
-                 bool any_syntax)
-{
-    CLEANUP(buffer_done) struct buffer use;
-
-    buffer_init(&use, WORKER_FRAME_BYTES_MAX);
-    buffer_printf(&use,
-                  "{\"name\":\"%s\",\"any\":%s,\"file\":",
-                  name,
-                  any_syntax ? "true" : "false");
-    json_value_quote(bytes_text(file), &use);
-    buffer_text(&use, ",\"code\":");
-    json_value_quote(code, &use);
-    buffer_u8(&use, '}');
-    return texts_string(buffer_view(&use));
-}
-
 /* A misspelled onSubscribe would let everyone subscribe. A name that is two
  * letters longer, such as onUnsubscribe or onPublished, is another word. */
 static int check_exports(struct bytes response,
@@ -298,7 +279,7 @@ int worker_load(const struct worker *w,
                 any_syntax ? WORKER_ANY_CODE_BYTES_MAX : WORKER_CODE_BYTES_MAX);
     rc = file_read_text(path, &text, why);
     if (rc == 0) {
-        use = worker_use(name, path, buffer_view(&text), any_syntax);
+        use = handler_code_use(name, path, buffer_view(&text), any_syntax);
         rc = worker_try(w, use, ret->kinds, why);
     }
     if (rc == 0) {

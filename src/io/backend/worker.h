@@ -15,7 +15,6 @@
 #include <sys/types.h>
 
 #define WORKER_CODE_BYTES_MAX 32768 /* as AWS has it */
-#define WORKER_CODE_FILE "code" /* what is said of code that is in no file */
 #define WORKER_ANY_CODE_BYTES_MAX ((size_t)1 << 20)
 
 /* A worker that says nothing for so much longer than a call may take hangs. */
@@ -56,14 +55,8 @@ int worker_ask(const struct worker *w,
                struct buffer *ret,
                struct why *why);
 
-/* The text that has a worker use `code` under that name, for free(). */
-char *worker_use(const char *name,
-                 const char *file,
-                 struct bytes code,
-                 bool any_syntax);
-
-/* Have it use that, and say what the code exports. What is wrong with it is
- * said as "FILE:LINE:COLUMN: ...". */
+/* Send it the text of handler_code_use(), and say what the code exports. What
+ * is wrong with it is said as "FILE:LINE:COLUMN: ...". */
 int worker_try(const struct worker *w,
                const char *use,
                enum handler_kind ret[HANDLER_OPERATIONS],

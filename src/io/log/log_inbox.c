@@ -47,7 +47,7 @@ void log_inbox_drop(struct log_work *work)
         free(list_entry(list_pop_front(&work->mends), struct log_mend, node));
     }
     free(work->nodes);
-    free(work->windows);
+    config_snapshot_unref(work->config);
 }
 
 static void unlock_and_wake(struct log_inbox *in)
@@ -107,41 +107,15 @@ void log_inbox_prune(struct log_inbox *in, uint64_t *nodes, size_t count)
     unlock_and_wake(in);
 }
 
-/* One piece of memory: the names stand behind the windows. */
-static struct log_window *copy_windows(const struct log_window *windows,
-                                       size_t count)
+void log_inbox_config(struct log_inbox *in, struct config_snapshot *config)
 {
-    size_t bytes = (count + 1) * sizeof(*windows);
-    struct log_window *ret;
-    uint8_t *name;
-
-    for (size_t i = 0; i < count; i++) {
-        bytes += windows[i].name_space.len;
-    }
-    ret = alloc_raw(bytes);
-    name = (uint8_t *)(ret + count + 1);
-    for (size_t i = 0; i < count; i++) {
-        struct bytes from = windows[i].name_space;
-
-        ret[i] = windows[i];
-        ret[i].name_space = bytes_of(name, from.len);
-        memcpy(name, from.data, from.len);
-        name += from.len;
-    }
-    return ret;
-}
-
-void log_inbox_windows(struct log_inbox *in,
-                       const struct log_window *windows,
-                       size_t count)
-{
-    struct log_window *copy = copy_windows(windows, count);
+    struct config_snapshot *unseen;
 
     pthread_mutex_lock(&in->mutex);
-    free(in->work.windows);
-    in->work.windows = copy;
-    in->work.window_count = count;
+    unseen = in->work.config;
+    in->work.config = config_snapshot_ref(config);
     unlock_and_wake(in);
+    config_snapshot_unref(unseen);
 }
 
 void log_inbox_cluster(struct log_inbox *in, const struct log_cluster *cluster)
@@ -214,7 +188,7 @@ static bool is_idle(const struct log_inbox *in, size_t under_way)
 
     return (list_empty(&w->publishes) || gathers(in, under_way)) &&
            list_empty(&w->batches) && list_empty(&w->mends) &&
-           w->windows == NULL && w->nodes == NULL && !w->cluster_changed &&
+           w->config == NULL && w->nodes == NULL && !w->cluster_changed &&
            w->shown == NULL && !(w->order_changed && in->awaits_order) &&
            !in->stopping;
 }
@@ -275,10 +249,9 @@ bool log_inbox_take(struct log_inbox *in,
     }
     list_splice_back(&ret->batches, &w->batches);
     list_splice_back(&ret->mends, &w->mends);
-    if (w->windows != NULL) {
-        ret->windows = w->windows;
-        ret->window_count = w->window_count;
-        w->windows = NULL;
+    if (w->config != NULL) {
+        ret->config = w->config;
+        w->config = NULL;
     }
     if (w->nodes != NULL) {
         ret->nodes = w->nodes;

@@ -18,7 +18,7 @@
 #include "base/event/vector.h"
 #include "src/io/log/log_mend.h"
 #include "src/node/commit/batch.h"
-#include "storage/log/log_window.h"
+#include "src/node/config/config_snapshot.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
@@ -32,11 +32,10 @@ struct log_cluster {
 
 /* One turn's work. */
 struct log_work {
-    struct list publishes;      /* struct publish */
-    struct list batches;        /* of peers, see commit_store() */
-    struct list mends;          /* struct log_mend */
-    struct log_window *windows; /* log_inbox_windows(); NULL: as before */
-    size_t window_count;
+    struct list publishes;          /* struct publish */
+    struct list batches;            /* of peers, see commit_store() */
+    struct list mends;              /* struct log_mend */
+    struct config_snapshot *config; /* a reference; NULL: as before */
     uint64_t *nodes; /* see log_inbox_prune(); NULL: nothing to prune */
     size_t node_count;
     bool cluster_changed;
@@ -83,11 +82,8 @@ void log_inbox_mend(struct log_inbox *in, struct log_mend *mend);
  * log_prune(). Takes over `nodes`. */
 void log_inbox_prune(struct log_inbox *in, uint64_t *nodes, size_t count);
 
-/* The windows are to be these, see log_window_change(); copied, with their
- * names. */
-void log_inbox_windows(struct log_inbox *in,
-                       const struct log_window *windows,
-                       size_t count);
+/* Apply the retention of this snapshot, see log_window_change(). */
+void log_inbox_config(struct log_inbox *in, struct config_snapshot *config);
 
 /* In place of what was said before. */
 void log_inbox_cluster(struct log_inbox *in, const struct log_cluster *cluster);

@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/cleanup.h"
 #include "src/io/log/log_commit.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
@@ -256,24 +257,22 @@ static void trim(struct log_thread *t)
     count_log(t);
 }
 
-/* The settings have changed. */
 static void change_windows(struct log_thread *t)
 {
-    struct log_work *w = &t->work;
+    AUTO_FREE struct log_window *windows = NULL;
     struct why why;
+    size_t count;
 
-    if (w->windows == NULL) {
+    if (t->work.config == NULL) {
         return;
     }
-    if (log_window_change(t->options.log,
-                          w->windows,
-                          w->window_count,
-                          clock_now().wall_ms,
-                          &why) != 0) {
+    windows = config_snapshot_windows(t->work.config, &count);
+    if (log_window_change(
+            t->options.log, windows, count, clock_now().wall_ms, &why) != 0) {
         end_process(&why);
     }
-    free(w->windows);
-    w->windows = NULL;
+    config_snapshot_unref(t->work.config);
+    t->work.config = NULL;
 }
 
 /* One hole a turn, so that no publisher waits for long. */

@@ -82,10 +82,11 @@ static void begin_stop(struct server *server)
                 server->common.shard_count,
                 server->control.stopping ? "no" : "yes");
     server->control.stopping = true;
-    server_supervisor_stopping(&server->supervisor,
-                               options->loop.drain_ms +
-                                   options->limits.close_timeout_ms +
-                                   LEAVE_TIMEOUT_MS + STOP_SPARE_MS);
+    server_supervisor_stopping(
+        &server->supervisor,
+        options->loop.drain_ms +
+            server->common.config->apis->limits->close_timeout_ms +
+            LEAVE_TIMEOUT_MS + STOP_SPARE_MS);
     server_shards_tell(&server->shards, MAIL_DRAIN);
     if (server->threads.cluster != NULL) {
         cluster_loop_post(server->threads.cluster,
@@ -125,7 +126,7 @@ static void tell_started(const struct server *server)
                 tls,
                 cluster,
                 server->common.shard_count,
-                o->connections_max,
+                server->common.config->apis->limits->connections_max,
                 o->queue_bytes_max,
                 (unsigned long long)o->log.bytes_max,
                 admin);

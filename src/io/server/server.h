@@ -12,11 +12,7 @@
 #include "src/io/sandbox/sandbox.h"
 #include "src/io/server/shard_loop.h"
 #include "src/io/tls/tls_context.h"
-#include "src/node/common/backend.h"
 #include "src/node/common/call.h"
-#include "src/node/config/api.h"
-#include "src/node/config/auth_rules.h"
-#include "src/node/config/handler.h"
 #include "src/node/shard/shard.h"
 #include "storage/log/log.h"
 
@@ -39,46 +35,6 @@ struct server_cluster {
     const char *table_file; /* what is known of the members */
 };
 
-struct server_hook {
-    struct backend_options backend;
-    enum handler_invoke invoke;
-    enum handler_fail fail;
-    const char *channel;
-    bool unknown; /* it is for a Lambda function whose URL is not known */
-};
-
-struct server_namespace {
-    struct namespace_rules rules; /* copies 0: as many as the cluster says */
-    struct log_window window;     /* its name, too */
-    /* What settings say, of which they make `rules.handler`. */
-    const char *code_file;
-    char
-        *code; /* owned: the text, wherever it is from; and what that exports */
-    enum handler_kind code_kinds[HANDLER_OPERATIONS];
-    bool any_syntax;
-    size_t handler_queue_bytes_max;
-    struct server_hook hooks[HANDLER_OPERATIONS];
-};
-
-struct server_api {
-    struct api api;
-    struct shard_limits limits;
-    struct auth_rules *auth;
-    struct texts origins;
-    const struct server_namespace *namespaces;
-    size_t namespace_count;
-};
-
-/* What all nodes of a cluster have alike, as this one serves it. */
-struct server_catalog {
-    const struct server_api *apis; /* by their ids, the default one first */
-    size_t api_count;
-    struct config_sink **sinks; /* see config_sink.h */
-    size_t sink_count;
-    size_t resource_count;
-    size_t fault_count;
-};
-
 enum server_reload {
     SERVER_RELOAD_ASKED, /* by SIGHUP or by an admin */
     SERVER_RELOAD_SAVED, /* a watched file has changed: nothing is deleted */
@@ -88,15 +44,16 @@ enum server_reload {
 struct server_plane {
     void *context;
 
-    /* Once, before the others. Both are borrowed until the server's end. */
+    /* Once, before the others. The pointers are valid until the server's end.
+     */
     int (*open)(void *context,
                 struct registry *registry,
                 const uint8_t *token_secret,
+                unsigned shard_count,
                 struct why *why);
 
-    /* What is in force now, borrowed until another is returned; NULL: as
-     * before. */
-    const struct server_catalog *(*follow)(void *context);
+    /* The current configuration, borrowed until the next call. */
+    struct config_snapshot *(*config)(void *context);
 
     /* Fill in the answer: see control_api.h. */
     void (*answer)(void *context, struct call *call);
@@ -110,10 +67,6 @@ struct server_options {
     struct log_thread_options log_thread;
     struct backend_loop_options backends;
     struct shard_loop_options loop; /* of each shard */
-    struct shard_limits limits;     /* where an API has no others */
-    size_t connections_max;
-    struct socket_limits socket_limits;
-    struct auth_rules *auth; /* what is the node's own of them */
     struct sandbox_options sandbox;
     const char *audit_file; /* NULL: none */
     struct address listen;
@@ -125,7 +78,6 @@ struct server_options {
     size_t unfinished_bytes_max;
     const struct server_cluster *cluster; /* NULL: a node on its own */
     struct server_plane plane;
-    bool any_namespace; /* the default API has: with the rules of "default" */
 
     /* Issuers of API keys that the configuration names: public keys, one behind
      * the other. What comes of it, cluster_issuers.h says. */

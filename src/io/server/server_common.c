@@ -6,12 +6,10 @@
 #include "base/check.h"
 #include "base/cleanup.h"
 #include "base/larger.h"
-#include "base/texts.h"
 #include "src/io/backend/worker.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/machine.h"
-#include "src/node/config/apis.h"
 #include "storage/log/log.h"
 
 #include <assert.h>
@@ -92,23 +90,6 @@ static void tell_opened(struct log *log)
     }
 }
 
-struct log_window *server_common_windows(const struct server_common *c,
-                                         size_t *ret_count)
-{
-    struct log_window *ret =
-        alloc_zero((c->catalog->resource_count + 1) * sizeof(*ret));
-
-    *ret_count = 0;
-    for (size_t i = 0; i < c->catalog->api_count; i++) {
-        const struct server_api *api = &c->catalog->apis[i];
-
-        for (size_t k = 0; k < api->namespace_count; k++) {
-            ret[(*ret_count)++] = api->namespaces[k].window;
-        }
-    }
-    return ret;
-}
-
 static int open_log(struct server_common *c, struct why *why)
 {
     struct log_options options = c->options->log;
@@ -125,74 +106,14 @@ static int open_log(struct server_common *c, struct why *why)
     return rc;
 }
 
-/* Returns the most copies that one of its namespaces needs. */
-static uint64_t add_api(const struct server_common *c,
-                        const struct server_api *api,
-                        struct loop_rules *r)
-{
-    const struct server_cluster *cluster = c->options->cluster;
-    const struct shard_rules like = {
-        .api = api->api, .limits = &api->limits, .origins = api->origins};
-    struct namespace_table *table =
-        loop_rules_add(r, &like, api->auth, server_common_random());
-    uint16_t before =
-        c->rules == NULL
-            ? APIS_NONE
-            : apis_find(c->rules->shard, bytes_text(api_shown_id(&api->api)));
-    uint64_t copies = 1;
-
-    r->shard[r->count - 1].api.metrics =
-        before != APIS_NONE
-            ? metrics_api_ref(c->rules->shard[before].api.metrics)
-            : metrics_api_new(c->shard_count);
-    for (size_t i = 0; i < api->namespace_count; i++) {
-        const struct server_namespace *n = &api->namespaces[i];
-        struct namespace_rules rules = n->rules;
-
-        if (rules.copies == 0 && cluster != NULL) {
-            rules.copies = cluster->copies;
-        }
-        namespace_table_add(table, n->window.name_space, &rules);
-        if (c->options->any_namespace &&
-            bytes_equal(n->window.name_space, bytes_text("default"))) {
-            namespace_table_add_all(table, &rules);
-        }
-        copies = larger(copies, namespace_copies(&rules));
-    }
-    return copies;
-}
-
-/* For the clients of an API that is deleted, until they have gone. */
-static void add_gone(const struct server_options *o, struct loop_rules *r)
-{
-    struct shard_rules like = {.limits = &o->limits};
-    struct auth_rules *nobody = auth_rules_new();
-
-    api_init(&like.api, API_ID_PREFIX "0000000000000000000000", "");
-    auth_rules_inherit(nobody, o->auth);
-    (void)loop_rules_add(r, &like, nobody, 0);
-    auth_rules_unref(nobody);
-    api_done(&like.api);
-}
-
-static bool has_code(const struct server_catalog *catalog)
-{
-    for (size_t i = 0; i < catalog->api_count; i++) {
-        const struct server_api *api = &catalog->apis[i];
-
-        for (size_t k = 0; k < api->namespace_count; k++) {
-            if (api->namespaces[k].code != NULL) {
-                return true;
-            }
-        }
-    }
-    return false;
-}
-
 void server_common_check_javascript(struct server_common *c)
 {
-    bool missing = has_code(c->catalog) && !worker_is_installed();
+    bool missing = false;
 
+    for (size_t i = 0; i < c->config->api_count; i++) {
+        missing |= c->config->apis[i].namespaces->has_code;
+    }
+    missing = missing && !worker_is_installed();
     if (missing && c->server_metrics->javascript_missing == 0) {
         logger_line(LOGGER_HANDLER_UNAVAILABLE,
                     "program=%s action=\"the node is not ready\"",
@@ -204,35 +125,31 @@ void server_common_check_javascript(struct server_common *c)
 bool server_common_follow(struct server_common *c)
 {
     const struct server_plane *plane = &c->options->plane;
-    const struct server_catalog *catalog = plane->follow(plane->context);
+    struct config_snapshot *config = plane->config(plane->context);
     const struct server_options *next = c->in_force;
-    struct loop_rules *r;
     uint64_t copies = 1;
 
-    if (catalog == NULL) {
+    if (config == c->config) {
         return false;
     }
-    c->catalog = catalog;
+    config_snapshot_unref(c->config);
+    c->config = config_snapshot_ref(config);
     server_common_check_javascript(c);
-    r = loop_rules_new(catalog->api_count, catalog->sinks, catalog->sink_count);
-    r->connections_max = next->connections_max;
-    r->socket_limits = next->socket_limits;
-    for (size_t i = 0; i < catalog->api_count; i++) {
-        copies = larger(copies, add_api(c, &catalog->apis[i], r));
+    for (size_t i = 0; i < config->api_count; i++) {
+        copies = larger(copies, config->apis[i].namespaces->copies);
     }
-    add_gone(next, r);
     metrics_set(c->cluster_metrics, copies_needed, copies);
-    metrics_set(c->server_metrics, catalog_resources, catalog->resource_count);
-    metrics_set(c->server_metrics, catalog_faults, catalog->fault_count);
-    metrics_set(c->server_metrics, connections_max, next->connections_max);
+    metrics_set(c->server_metrics, catalog_resources, config->resource_count);
+    metrics_set(c->server_metrics, catalog_faults, config->unusable_count);
+    metrics_set(c->server_metrics,
+                connections_max,
+                config->apis->limits->connections_max);
     metrics_set(c->server_metrics, queue_bytes_max, next->queue_bytes_max);
     metrics_set(
         c->server_metrics, unfinished_bytes_max, next->unfinished_bytes_max);
     c->intake.bytes_max = next->queue_bytes_max;
     c->unfinished.bytes_max = next->unfinished_bytes_max;
     c->peer_intake.bytes_max = next->queue_bytes_max;
-    loop_rules_unref(c->rules);
-    c->rules = r;
     return true;
 }
 
@@ -244,14 +161,17 @@ static int open_catalog(struct server_common *c, struct why *why)
     AUTO_FREE struct log_window *windows = NULL;
     struct moment now = clock_now();
     size_t count;
-    int rc =
-        plane->open(plane->context, c->shared.registry, c->token_secret, why);
+    int rc = plane->open(plane->context,
+                         c->shared.registry,
+                         c->token_secret,
+                         c->shard_count,
+                         why);
 
     if (rc != 0) {
         return rc;
     }
     check(server_common_follow(c));
-    windows = server_common_windows(c, &count);
+    windows = config_snapshot_windows(c->config, &count);
     log_window_now(c->log, now);
     rc = log_window_change(c->log, windows, count, now.wall_ms, why);
     return rc != 0 ? rc : log_window_expire(c->log, now.wall_ms, why);
@@ -313,6 +233,6 @@ void server_common_close(struct server_common *c)
     for (size_t i = 0; i < c->all_metrics_count; i++) {
         free(c->all_metrics[i]);
     }
-    loop_rules_unref(c->rules);
+    config_snapshot_unref(c->config);
     cluster_status_done(&c->status);
 }

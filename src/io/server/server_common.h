@@ -21,10 +21,9 @@ struct server_common {
     const struct server_options *options; /* of the start */
     const struct server_options
         *in_force; /* for the main thread, as the next */
-    const struct server_catalog *catalog;
     unsigned shard_count;
-    struct log *log;          /* NULL until it is open */
-    struct loop_rules *rules; /* of all shards; for the main thread */
+    struct log *log;                /* NULL until it is open */
+    struct config_snapshot *config; /* in effect; for the main thread */
     struct cluster_status status;
     struct cluster_issuers issuers;
     struct server_shared shared;
@@ -56,18 +55,13 @@ int server_common_open(struct server_common *c,
                        struct why *why);
 void server_common_close(struct server_common *c);
 
-/* Where the catalog or the settings have changed: make the rules of what they
- * say now, and set the bounds that all threads share. Shards are to be told
- * then. */
+/* Take the control plane's current snapshot, and set the bounds that all
+ * threads share. True: it is a new one, which the other threads need. */
 bool server_common_follow(struct server_common *c);
 
 /* Set the gauge javascript_missing, on which readiness depends. Call it from
  * time to time, since weir-js may be installed while the node runs. */
 void server_common_check_javascript(struct server_common *c);
-
-/* The windows of all namespaces; to be freed. */
-struct log_window *server_common_windows(const struct server_common *c,
-                                         size_t *ret_count);
 
 /* For what clients must not foresee, but need not be secret. */
 uint64_t server_common_random(void);

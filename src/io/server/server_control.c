@@ -18,19 +18,16 @@
 void server_control_follow(const struct server_control *c)
 {
     const struct server_threads *threads = c->threads;
-    struct log_window *windows;
-    size_t count;
 
     if (!server_common_follow(threads->common)) {
         return;
     }
-    windows = server_common_windows(threads->common, &count);
-    log_inbox_windows(log_thread_inbox(threads->log_thread), windows, count);
-    free(windows);
+    log_inbox_config(log_thread_inbox(threads->log_thread),
+                     threads->common->config);
     for (unsigned i = 0; i < threads->shards->count; i++) {
-        const struct mail mail = {.kind = MAIL_RULES,
-                                  .content =
-                                      loop_rules_ref(threads->common->rules)};
+        const struct mail mail = {
+            .kind = MAIL_RULES,
+            .content = config_snapshot_ref(threads->common->config)};
 
         mailbox_post(threads->shards->mailboxes[i], &mail, 1);
     }

@@ -84,7 +84,7 @@ static void on_timer(uv_timer_t *timer)
     const struct use uses[SERVER_LIMITS_COUNT] = {
         {.setting = "limits.connections_max", /* accept.refused: it holds */
          .used = c->connections,
-         .max = c->rules->connections_max},
+         .max = c->config->apis->limits->connections_max},
         {.setting = "limits.queue_bytes_max",
          .used = c->intake.bytes,
          .max = c->intake.bytes_max,

@@ -140,7 +140,7 @@ void server_shards_start(struct server_shards *s,
         if (options.tls_context != NULL) {
             options.tls_context = tls_context_ref(options.tls_context);
         }
-        options.rules = loop_rules_ref(common->rules);
+        options.config = config_snapshot_ref(common->config);
         s->loops[i] = shard_loop_start(&options);
         s->mailboxes[i] = shard_loop_mailbox(s->loops[i]);
     }

@@ -281,20 +281,24 @@ static void on_accepted(void *context, struct acceptor *acceptor, int fd)
 {
     struct shard_loop *loop = context;
     struct shard_input in = {.kind = SHARD_INPUT_OPENED};
-    const struct auth_rules *auth = loop->options.rules->shard->auth;
+    const struct auth_rules *auth = loop->options.config->apis->auth;
+    const struct shard_limits *limits = loop->options.config->apis->limits;
+    const struct socket_limits bounds = {limits->send_buffer_max,
+                                         limits->receive_buffer_max,
+                                         limits->silence_timeout_ms};
     size_t port = (size_t)(acceptor - loop->acceptors);
     bool tls = is_secure(loop, port);
     struct socket *s;
 
     if (atomic_fetch_add(loop->options.connections, 1) >=
-        loop->options.rules->connections_max) {
+        limits->connections_max) {
         atomic_fetch_sub(loop->options.connections, 1);
         acceptor_refuse(acceptor, fd);
         return;
     }
     s = socket_new(&loop->uv,
                    fd,
-                   &loop->options.rules->socket_limits,
+                   &bounds,
                    tls ? loop->options.tls_context : NULL,
                    &socket_events);
     if (s == NULL) {
@@ -350,16 +354,15 @@ static void take_issuers(struct shard_loop *loop, struct buffer *issuers)
     free(issuers);
 }
 
-static void take_rules(struct shard_loop *loop, struct loop_rules *rules)
+static void take_config(struct shard_loop *loop, struct config_snapshot *config)
 {
-    struct loop_rules *before = loop->options.rules;
+    struct config_snapshot *before = loop->options.config;
 
-    loop->options.rules = rules;
-    loop->watch.silence_ms = rules->socket_limits.silence_ms;
+    loop->options.config = config;
+    loop->watch.silence_ms = config->apis->limits->silence_timeout_ms;
     step(loop,
-         &(struct shard_input){.kind = SHARD_INPUT_RULES,
-                               .rules = rules->shard});
-    loop_rules_unref(before);
+         &(struct shard_input){.kind = SHARD_INPUT_RULES, .config = config});
+    config_snapshot_unref(before);
 }
 
 static void take_mail(struct shard_loop *loop, const struct mail *mail)
@@ -393,7 +396,7 @@ static void take_mail(struct shard_loop *loop, const struct mail *mail)
         take_issuers(loop, mail->content);
         break;
     case MAIL_RULES:
-        take_rules(loop, mail->content);
+        take_config(loop, mail->content);
         break;
     case MAIL_STOPPED:
     case MAIL_SHOWN:
@@ -436,7 +439,7 @@ struct shard_loop *shard_loop_start(const struct shard_loop_options *options)
     struct shard_loop *loop = alloc_zero(sizeof(*loop));
 
     loop->options = *options;
-    loop->options.shard.rules = *options->rules->shard;
+    loop->options.shard.config = options->config;
     loop->timer_at_ms = MOMENT_NEVER;
     log_page_init(&loop->page);
     check(uv_loop_init(&loop->uv) == 0);
@@ -447,7 +450,7 @@ struct shard_loop *shard_loop_start(const struct shard_loop_options *options)
     check(mailbox_init(&loop->mailbox, &loop->uv, on_mail, loop) == 0);
     socket_watch_start(&loop->watch,
                        &loop->uv,
-                       options->rules->socket_limits.silence_ms,
+                       options->config->apis->limits->silence_timeout_ms,
                        on_silent);
     loop->turn_end.data = loop->timer.data = loop;
     check(uv_prepare_start(&loop->turn_end, on_turn_end) == 0);
@@ -474,7 +477,7 @@ void shard_loop_free(struct shard_loop *loop)
     check(uv_loop_close(&loop->uv) == 0);
     mailbox_done(&loop->mailbox);
     tls_context_unref(loop->options.tls_context);
-    loop_rules_unref(loop->options.rules);
+    config_snapshot_unref(loop->options.config);
     log_page_done(&loop->page);
     free(loop);
 }

@@ -9,7 +9,6 @@
 #include "src/io/log/log_inbox.h"
 #include "src/io/net/socket.h"
 #include "src/io/os/mailbox.h"
-#include "src/io/server/loop_rules.h"
 #include "src/node/shard/shard.h"
 #include "storage/log/log.h"
 
@@ -27,8 +26,8 @@ enum server_port {
 };
 
 struct shard_loop_options {
-    struct shard_options shard; /* but its rules */
-    struct loop_rules *rules;   /* a reference, taken over */
+    struct shard_options shard;     /* but its configuration */
+    struct config_snapshot *config; /* a reference, taken over */
     struct log *log;
     struct log_inbox *log_inbox;   /* where publishes go */
     struct backend_loop *backends; /* and calls */

@@ -3,9 +3,9 @@
 #include "src/io/server/shard_mail.h"
 
 #include "base/buffer.h"
-#include "src/io/server/loop_rules.h"
 #include "src/io/tls/tls_context.h"
 #include "src/node/commit/batch.h"
+#include "src/node/config/config_snapshot.h"
 
 #include <stdlib.h>
 #include <unistd.h>
@@ -32,7 +32,7 @@ static void drop(const struct mail *mail)
         buffer_done(mail->content);
         free(mail->content);
     } else if (mail->kind == MAIL_RULES) {
-        loop_rules_unref(mail->content);
+        config_snapshot_unref(mail->content);
     }
 }
 

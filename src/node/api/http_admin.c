@@ -35,10 +35,10 @@ static void tell(struct buffer *out, enum metrics_told metric, uint64_t value)
 
 static void tell_apis(struct buffer *out,
                       enum metrics_told metric,
-                      const struct shard_rules *all)
+                      const struct config_snapshot *all)
 {
     metrics_family(out, metric);
-    for (size_t i = 0; i < apis_count(all); i++) {
+    for (size_t i = 0; i < all->api_count; i++) {
         const struct api *api = &apis_at(all, i)->api;
 
         if (api->metrics != NULL) {
@@ -79,7 +79,7 @@ enum problem http_admin_metrics(struct client *client, struct moment now)
          options->rules.limits->resume_bytes_max);
     tell(text, METRICS_TOLD_registry_bytes, registry_bytes(options->registry));
 #define X(name, kind, help) \
-    tell_apis(text, METRICS_TOLD_##name, &options->rules);
+    tell_apis(text, METRICS_TOLD_##name, options->config);
     METRICS_API_MAP(X)
 #undef X
     sink_status_metrics(client->shard, text);

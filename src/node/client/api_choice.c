@@ -19,7 +19,7 @@ static struct bytes host_of(const struct http_request *request)
 
 /* nginx and Apache replace Host by default. The original cannot select the API
  * instead: caches do not key on these headers, and signatures cover Host. */
-static bool proxy_replaced_host(const struct shard_rules *all,
+static bool proxy_replaced_host(const struct config_snapshot *all,
                                 const struct http_request *request)
 {
     struct bytes x = forwarded_host(
@@ -42,7 +42,7 @@ static bool is_shared_host(const struct shard *shard, struct bytes host)
 
 enum problem api_choice_make(struct client *c)
 {
-    const struct shard_rules *all = &c->shard->options.rules;
+    const struct config_snapshot *all = c->shard->options.config;
     struct bytes host = host_of(c->request);
     struct bytes path = http_request_path(c->request);
     struct bytes id;
@@ -55,7 +55,7 @@ enum problem api_choice_make(struct client *c)
     }
     if (api_id_take_path(&path, &id)) {
         api = apis_find(all, id);
-    } else if (all->other_count > 0 && api == 0 &&
+    } else if (all->api_count > 1 && api == 0 &&
                bytes_starts_with(path, bytes_text("/event"))) {
         if (proxy_replaced_host(all, c->request)) {
             return PROBLEM_HOST_REPLACED;
@@ -81,7 +81,7 @@ void api_choice_follow_key(struct client *c, struct bytes text)
     if (!c->shares_host || api_key_read(text, &key) != 0) {
         return;
     }
-    api = apis_find(&c->shard->options.rules, bytes_text(key.api));
+    api = apis_find(c->shard->options.config, bytes_text(key.api));
     if (api != APIS_NONE) {
         c->api = api;
         c->shares_host = c->unclaimed = false;
@@ -93,7 +93,7 @@ void api_choice_follow_key(struct client *c, struct bytes text)
  * a domain name counts only against the default API. */
 static bool names_another(const struct client *c, struct bytes endpoint)
 {
-    const struct shard_rules *all = &c->shard->options.rules;
+    const struct config_snapshot *all = c->shard->options.config;
     char label[API_ID_LEN];
     struct bytes path = endpoint;
     struct bytes host;
@@ -113,10 +113,10 @@ static bool fits_another(const struct client *c,
                          const struct mode_ask *ask,
                          enum auth_mode mode)
 {
-    const struct shard_rules *all = &c->shard->options.rules;
+    const struct config_snapshot *all = c->shard->options.config;
     struct bytes name = channel_name_namespace(ask->channel);
 
-    for (size_t number = 1; number < apis_count(all); number++) {
+    for (size_t number = 1; number < all->api_count; number++) {
         const struct shard_rules *other = apis_at(all, number);
         char scoped[API_ID_LEN + 1 + CHANNEL_NAME_BYTES_MAX + 1];
         const struct namespace_rules *rules;

@@ -149,7 +149,7 @@ static const char *explain(const struct shard *shard,
 {
     const struct auth_provider *provider =
         (AUTH_BIT(g->terms.mode) & AUTH_JWT_MODES) != 0
-            ? apis_provider(&shard->options.rules, g->terms.source)
+            ? apis_provider(shard->options.config, g->terms.source)
             : NULL;
 
     return provider != NULL && right < RIGHTS_OF_CHANNELS
@@ -172,7 +172,7 @@ static bool forbids(const struct client *c,
     enum right right = ask->right;
     const char *lack = grant_lacks(g, right, channel);
 
-    if (c->shard->options.rules.other_count > 0 &&
+    if (c->shard->options.config->api_count > 1 &&
         api_choice_refuses(c, ask, a)) {
         return true;
     }

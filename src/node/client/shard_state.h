@@ -63,7 +63,7 @@ struct shard {
 /* The rules of the API that a client has come for. */
 static inline const struct shard_rules *shard_api_of(const struct client *c)
 {
-    return apis_at(&c->shard->options.rules, c->api);
+    return apis_at(c->shard->options.config, c->api);
 }
 
 /* Count in the metrics of that. */
@@ -90,7 +90,7 @@ static inline void shard_tell(const struct shard *shard,
 static inline const struct namespace_rules *shard_rules_of(
     const struct shard *shard, const struct channel_name *name)
 {
-    return apis_namespace(&shard->options.rules, channel_name_namespace(name));
+    return apis_namespace(shard->options.config, channel_name_namespace(name));
 }
 
 #endif

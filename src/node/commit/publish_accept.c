@@ -92,7 +92,7 @@ enum problem publish_accept_own(struct publish_accept *accept,
                                 void *owner)
 {
     const struct namespace_rules *rules =
-        apis_namespace(&accept->options->rules, channel_name_namespace(name));
+        apis_namespace(accept->options->config, channel_name_namespace(name));
     struct publish *p = NULL;
     enum problem problem =
         rules == NULL ? PROBLEM_NAMESPACE_UNKNOWN

@@ -19,21 +19,6 @@ void api_init(struct api *api, const char *id, const char *name)
     }
 }
 
-struct api api_copy(const struct api *api)
-{
-    struct api copy = *api;
-
-    copy.name = alloc_text(api->name);
-    copy.domains = texts_copy(&api->domains);
-    copy.unassociated = texts_copy(&api->unassociated);
-    copy.keys = alloc_raw(api->key_count * sizeof(*api->keys));
-    for (size_t i = 0; i < api->key_count; i++) {
-        copy.keys[i] = api->keys[i];
-    }
-    copy.metrics = metrics_api_ref(api->metrics);
-    return copy;
-}
-
 void api_done(struct api *api)
 {
     free(api->name);
@@ -48,17 +33,9 @@ const char *api_shown_id(const struct api *api)
     return api->id[0] != '\0' ? api->id : API_ID_DEFAULT;
 }
 
-static void sum_of(struct bytes text, uint8_t ret[API_SUM_BYTES])
+void api_key_sum(struct bytes text, uint8_t ret[API_SUM_BYTES])
 {
     crypto_generichash(ret, API_SUM_BYTES, text.data, text.len, NULL, 0);
-}
-
-void api_list_key(struct api *api, struct bytes text, uint64_t end_ms)
-{
-    api->keys =
-        alloc_resize(api->keys, (api->key_count + 1) * sizeof(*api->keys));
-    api->keys[api->key_count].end_ms = end_ms;
-    sum_of(text, api->keys[api->key_count++].sum);
 }
 
 const struct api_listed_key *api_find_key(const struct api *api,
@@ -67,7 +44,7 @@ const struct api_listed_key *api_find_key(const struct api *api,
     uint8_t sum[API_SUM_BYTES];
 
     if (api->key_count > 0) {
-        sum_of(text, sum);
+        api_key_sum(text, sum);
     }
     for (size_t i = 0; i < api->key_count; i++) {
         if (memcmp(sum, api->keys[i].sum, sizeof(sum)) == 0) {

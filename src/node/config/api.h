@@ -32,12 +32,11 @@ struct api {
 
 /* One of that id, which may be API_ID_DEFAULT, and name. */
 void api_init(struct api *api, const char *id, const char *name);
-struct api api_copy(const struct api *api);
 void api_done(struct api *api);
 
 const char *api_shown_id(const struct api *api); /* as people see it */
 
-void api_list_key(struct api *api, struct bytes text, uint64_t end_ms);
+void api_key_sum(struct bytes text, uint8_t ret[API_SUM_BYTES]);
 
 /* NULL: it lists none with that text, or none that goes by that number. */
 const struct api_listed_key *api_find_key(const struct api *api,

@@ -14,16 +14,16 @@ static int compare(const void *id, const void *rules)
     return memcmp(id, ((const struct shard_rules *)rules)->api.id, API_ID_LEN);
 }
 
-uint16_t apis_find(const struct shard_rules *all, struct bytes id)
+uint16_t apis_find(const struct config_snapshot *all, struct bytes id)
 {
     const struct shard_rules *found;
 
-    if (id.len != API_ID_LEN || all->other_count == 0) {
+    if (id.len != API_ID_LEN || all->api_count == 1) {
         return bytes_equal_text(id, API_ID_DEFAULT) ? 0 : APIS_NONE;
     }
-    found =
-        bsearch(id.data, all->others, all->other_count, sizeof(*all), compare);
-    return found != NULL ? (uint16_t)(found - all->others + 1) : APIS_NONE;
+    found = bsearch(
+        id.data, all->apis + 1, all->api_count - 1, sizeof(*found), compare);
+    return found != NULL ? (uint16_t)(found - all->apis) : APIS_NONE;
 }
 
 static bool lists(const struct texts *domains, struct bytes host)
@@ -39,9 +39,10 @@ static bool lists(const struct texts *domains, struct bytes host)
     return false;
 }
 
-static uint16_t find_domain(const struct shard_rules *all, struct bytes host)
+static uint16_t find_domain(const struct config_snapshot *all,
+                            struct bytes host)
 {
-    for (uint16_t number = 0; number < apis_count(all); number++) {
+    for (uint16_t number = 0; number < all->api_count; number++) {
         if (lists(&apis_at(all, number)->api.domains, host)) {
             return number;
         }
@@ -49,12 +50,12 @@ static uint16_t find_domain(const struct shard_rules *all, struct bytes host)
     return APIS_NONE;
 }
 
-bool apis_unassociated(const struct shard_rules *all, struct bytes host)
+bool apis_unassociated(const struct config_snapshot *all, struct bytes host)
 {
-    return lists(&all->api.unassociated, host);
+    return lists(&all->apis->api.unassociated, host);
 }
 
-uint16_t apis_of_host(const struct shard_rules *all, struct bytes host)
+uint16_t apis_of_host(const struct config_snapshot *all, struct bytes host)
 {
     char id[API_ID_LEN];
     uint16_t number;
@@ -66,13 +67,14 @@ uint16_t apis_of_host(const struct shard_rules *all, struct bytes host)
     return number != APIS_NONE ? number : 0;
 }
 
-bool apis_serve(const struct shard_rules *all, struct bytes host)
+bool apis_serve(const struct config_snapshot *all, struct bytes host)
 {
-    return all->auth->hosts.count == 0 || auth_rules_serve(all->auth, host) ||
+    return all->apis->auth->hosts.count == 0 ||
+           auth_rules_serve(all->apis->auth, host) ||
            find_domain(all, host) != APIS_NONE;
 }
 
-const struct namespace_rules *apis_namespace(const struct shard_rules *all,
+const struct namespace_rules *apis_namespace(const struct config_snapshot *all,
                                              struct bytes name)
 {
     struct bytes id = channel_name_api(name);
@@ -83,10 +85,10 @@ const struct namespace_rules *apis_namespace(const struct shard_rules *all,
                : NULL;
 }
 
-const struct auth_provider *apis_provider(const struct shard_rules *all,
+const struct auth_provider *apis_provider(const struct config_snapshot *all,
                                           uint64_t source)
 {
-    for (size_t number = 0; number < apis_count(all); number++) {
+    for (size_t number = 0; number < all->api_count; number++) {
         const struct auth_rules *auth = apis_at(all, number)->auth;
 
         for (size_t i = 0; i < auth->provider_count; i++) {
@@ -99,10 +101,10 @@ const struct auth_provider *apis_provider(const struct shard_rules *all,
     return NULL;
 }
 
-const struct auth_rules *apis_authorizer(const struct shard_rules *all,
+const struct auth_rules *apis_authorizer(const struct config_snapshot *all,
                                          uint64_t source)
 {
-    for (size_t number = 0; number < apis_count(all); number++) {
+    for (size_t number = 0; number < all->api_count; number++) {
         const struct auth_rules *auth = apis_at(all, number)->auth;
 
         if (auth->lambda != NULL && auth->lambda_source == source) {

@@ -36,6 +36,7 @@ struct config_sink *config_sink_parse(struct bytes name,
     if (sink_options_parse(definition, &s->options, &why) != 0) {
         s->error = alloc_text(why.text);
     }
+    name.len -= bytes_ends_with(name, bytes_text("/"));
     name.len = smaller(name.len, SINK_NAME_BYTES_MAX);
     memcpy(s->options.name, name.data, name.len);
     s->options.name[name.len] = '\0';
@@ -57,38 +58,6 @@ void config_sink_unref(struct config_sink *s)
     }
 }
 
-void config_sink_append(struct config_sink ***list,
-                        size_t *count,
-                        struct config_sink *s)
-{
-    *list = alloc_resize(*list, (*count + 1) * sizeof(struct config_sink *));
-    (*list)[(*count)++] = s;
-}
-
-void config_sink_append_added(struct config_sink ***list,
-                              size_t *count,
-                              struct registry *registry)
-{
-    CLEANUP(buffer_wipe) struct buffer stored = {.cap = SIZE_MAX / 4};
-    struct bytes definition;
-    struct bytes key;
-
-    registry_copy(registry, CONFIG_SINK_PREFIX, &stored);
-    for (struct bytes rest = buffer_view(&stored);
-         bytes_take_blob(&rest, &key) && bytes_take_blob(&rest, &definition);) {
-        struct bytes name = bytes_from(key, strlen(CONFIG_SINK_PREFIX));
-        struct config_sink *s;
-
-        name.len -= bytes_ends_with(name, bytes_text("/"));
-        s = config_sink_parse(name, definition);
-        if (config_sink_find(*list, *count, s->options.name) == NULL) {
-            config_sink_append(list, count, s);
-        } else {
-            config_sink_unref(s);
-        }
-    }
-}
-
 struct config_sink *config_sink_find(struct config_sink *const *list,
                                      size_t count,
                                      const char *name)
@@ -99,12 +68,4 @@ struct config_sink *config_sink_find(struct config_sink *const *list,
         }
     }
     return NULL;
-}
-
-void config_sink_free_list(struct config_sink **list, size_t count)
-{
-    for (size_t i = 0; i < count; i++) {
-        config_sink_unref(list[i]);
-    }
-    free(list);
 }

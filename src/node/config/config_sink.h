@@ -6,7 +6,6 @@
 #ifndef NODE_CONFIG_CONFIG_SINK_H
 #define NODE_CONFIG_CONFIG_SINK_H
 
-#include "cluster/shared/registry.h"
 #include "src/node/config/sink_options.h"
 
 #include <stdatomic.h>
@@ -27,28 +26,16 @@ struct config_sink {
  * owns, and zeroes it. */
 struct config_sink *config_sink_new(struct sink_options *checked);
 
-/* An added sink, with one reference. */
+/* An added sink, with one reference. `name` may end in its key's slash. */
 struct config_sink *config_sink_parse(struct bytes name,
                                       struct bytes definition);
 
 struct config_sink *config_sink_ref(struct config_sink *s);
 void config_sink_unref(struct config_sink *s); /* accepts NULL */
 
-/* Append `s` to a list, which takes over the reference. */
-void config_sink_append(struct config_sink ***list,
-                        size_t *count,
-                        struct config_sink *s);
-
-/* Append the registry's added sinks, except those whose name is in the list. */
-void config_sink_append_added(struct config_sink ***list,
-                              size_t *count,
-                              struct registry *registry);
-
 /* Returns NULL if the list has no sink of that name. */
 struct config_sink *config_sink_find(struct config_sink *const *list,
                                      size_t count,
                                      const char *name);
-
-void config_sink_free_list(struct config_sink **list, size_t count);
 
 #endif

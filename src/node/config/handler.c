@@ -4,6 +4,9 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/cleanup.h"
+#include "proto/bridge/worker_frame.h"
+#include "proto/json/json_value.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -42,4 +45,23 @@ void handler_unref(struct handler *h)
 bool handler_has(const struct handler *h, enum handler_operation operation)
 {
     return h != NULL && h->hooks[operation].kind != HANDLER_NONE;
+}
+
+char *handler_code_use(const char *name,
+                       const char *file,
+                       struct bytes code,
+                       bool any_syntax)
+{
+    CLEANUP(buffer_done) struct buffer use;
+
+    buffer_init(&use, WORKER_FRAME_BYTES_MAX);
+    buffer_printf(&use,
+                  "{\"name\":\"%s\",\"any\":%s,\"file\":",
+                  name,
+                  any_syntax ? "true" : "false");
+    json_value_quote(bytes_text(file), &use);
+    buffer_text(&use, ",\"code\":");
+    json_value_quote(code, &use);
+    buffer_u8(&use, '}');
+    return texts_string(buffer_view(&use));
 }

@@ -63,4 +63,13 @@ void handler_unref(struct handler *h);
 /* Whether there is a hook for the operation; accepts NULL. */
 bool handler_has(const struct handler *h, enum handler_operation operation);
 
+/* The file name in messages about code that is in no file. */
+#define HANDLER_CODE_FILE "code"
+
+/* The text of a WORKER_FRAME_USE for `code`, for free(). */
+char *handler_code_use(const char *name,
+                       const char *file,
+                       struct bytes code,
+                       bool any_syntax);
+
 #endif

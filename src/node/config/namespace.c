@@ -1,49 +1,27 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The table of namespaces. */
+/* A sorted array: the compiler rebuilds it by copying pointers, and a lookup
+ * needs no hash. */
 #include "src/node/config/namespace.h"
 
 #include "base/alloc.h"
-#include "base/check.h"
-#include "base/hash.h"
+#include "base/larger.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-struct namespace
-{
-    struct map_node node;
-    struct namespace_rules rules;
-    char name[];
-};
-
-void namespace_table_init(struct namespace_table *t, uint64_t seed)
-{
-    *t = (struct namespace_table){0};
-    map_init(&t->by_name, seed);
-}
-
-static void free_namespace(struct map_node *node, void *context)
-{
-    struct namespace_table *t = context;
-
-    map_remove(&t->by_name, node);
-    handler_unref(map_entry(node, struct namespace, node)->rules.handler);
-    texts_done(&map_entry(node, struct namespace, node)->rules.origins);
-    free(map_entry(node, struct namespace, node));
-}
-
 void namespace_table_done(struct namespace_table *t)
 {
-    map_each(&t->by_name, free_namespace, t);
-    map_done(&t->by_name);
+    free(t->items);
     texts_done(&t->origins);
-    texts_done(&t->others.origins);
+    *t = (struct namespace_table){0};
 }
 
 static void gather(struct namespace_table *t,
                    const struct namespace_rules *rules)
 {
     t->presence |= rules->presence;
+    t->has_code |= rules->handler != NULL && rules->handler->code != NULL;
+    t->copies = (unsigned)larger(t->copies, namespace_copies(rules));
     t->modes |= rules->publish_modes | rules->subscribe_modes;
     for (size_t i = 0; i < rules->origins.count; i++) {
         size_t k = 0;
@@ -59,23 +37,20 @@ static void gather(struct namespace_table *t,
 }
 
 void namespace_table_add(struct namespace_table *t,
-                         struct bytes name,
                          const struct namespace_rules *rules)
 {
-    static const struct namespace_rules initial = {.history = true};
+    size_t at = t->count++;
 
-    if (map_find(&t->by_name, name) != NULL) {
-        return;
+    if ((at & (at - 1)) == 0) { /* 0, or a power of two */
+        t->items = alloc_resize(t->items, (2 * at + 1) * sizeof(void *));
     }
-    check(t->by_name.count < NAMESPACE_COUNT_MAX);
-    struct namespace *n = alloc_raw(sizeof(*n) + name.len);
-    n->rules = rules != NULL ? *rules : initial;
-    (void)handler_ref(n->rules.handler);
-    n->rules.origins = texts_copy(&n->rules.origins);
-    n->rules.name = hash_checksum(name);
-    gather(t, &n->rules);
-    memcpy(n->name, name.data, name.len);
-    map_insert(&t->by_name, &n->node, bytes_of(n->name, name.len));
+    for (; at > 0 && bytes_compare(t->items[at - 1]->window.name_space,
+                                   rules->window.name_space) > 0;
+         at--) {
+        t->items[at] = t->items[at - 1];
+    }
+    t->items[at] = rules;
+    gather(t, rules);
 }
 
 void namespace_table_add_all(struct namespace_table *t,
@@ -84,7 +59,7 @@ void namespace_table_add_all(struct namespace_table *t,
     t->any = true;
     t->others = *rules;
     t->others.handler = NULL;
-    t->others.origins = texts_copy(&rules->origins);
+    t->others.name = 0;
 }
 
 unsigned namespace_copies(const struct namespace_rules *rules)
@@ -97,10 +72,15 @@ unsigned namespace_copies(const struct namespace_rules *rules)
 const struct namespace_rules *namespace_table_find(
     const struct namespace_table *t, struct bytes name)
 {
-    struct map_node *node = map_find(&t->by_name, name);
+    for (size_t low = 0, high = t->count; low < high;) {
+        size_t middle = (low + high) / 2;
+        int order = bytes_compare(name, t->items[middle]->window.name_space);
 
-    if (node != NULL) {
-        return &map_entry(node, struct namespace, node)->rules;
+        if (order == 0) {
+            return t->items[middle];
+        }
+        low = order > 0 ? middle + 1 : low;
+        high = order > 0 ? high : middle;
     }
     return t->any && name.len > 0 && !bytes_equal_text(name, NAMESPACE_SYSTEM)
                ? &t->others

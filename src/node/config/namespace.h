@@ -8,12 +8,12 @@
 #ifndef NODE_CONFIG_NAMESPACE_H
 #define NODE_CONFIG_NAMESPACE_H
 
-#include "base/container/map.h"
+#include "base/event/window.h"
 #include "base/texts.h"
 #include "src/node/common/limiter.h"
 #include "src/node/config/handler.h"
 
-#define NAMESPACE_COUNT_MAX 1024 /* of a table: one more ends the process */
+#define NAMESPACE_COUNT_MAX 1024 /* of a cluster */
 
 #define NAMESPACE_MEMBERS_MAX 1000 /* of a channel, that are listed */
 
@@ -46,39 +46,41 @@ struct namespace_rules {
     bool presence_events; /* only NAMESPACE_SYSTEM has it */
     uint64_t presence_grace_ms;
     size_t presence_members_max;
-    struct handler *handler; /* NULL: none; a table holds a reference */
+    struct handler *handler; /* NULL: none */
     unsigned
         publish_modes; /* AUTH_BIT() of each; 0: the API's, as with the next */
     unsigned subscribe_modes;
     enum namespace_wildcard wildcard;
-    struct texts origins; /* not given: the API's; a table has a copy */
+    struct texts origins; /* not given: the API's */
     struct limiter_rates rates;
     uint64_t log_bytes_max; /* 0: no limit, as with the next */
     uint64_t channels_max;
-    uint64_t name; /* a hash of it, which a table sets */
+    uint64_t name;            /* hash_checksum() of the scoped name */
+    struct log_window window; /* includes the scoped name */
 };
 
+/* Zeroed, it is empty. It borrows the rules that are added. */
 struct namespace_table {
-    struct map by_name;
-    bool any; /* all others are there, too */
+    const struct namespace_rules **items; /* sorted by name */
+    size_t count;
+    bool any; /* every other name is a namespace too, with `others` */
     struct namespace_rules others;
-    bool presence;  /* any of them has it */
-    unsigned modes; /* that any of them names, as the next */
+
+    /* Summaries of all items. */
+    bool presence;
+    bool has_code;
+    unsigned copies; /* the most that an event needs */
+    unsigned modes;
     struct texts origins;
 };
 
-/* `seed` is of the hashes, which clients must not foresee. */
-void namespace_table_init(struct namespace_table *t, uint64_t seed);
 void namespace_table_done(struct namespace_table *t);
 
-/* Both are copied. Without `rules` a namespace has one copy of its events, a
- * history, and no replay. One that is there already keeps its rules. */
+/* The name must be new to the table. Adding in sorted order is fastest. */
 void namespace_table_add(struct namespace_table *t,
-                         struct bytes name,
                          const struct namespace_rules *rules);
 
-/* From now on every name is that of a namespace: with these rules, where it was
- * not added. */
+/* Accept every name that was not added, with these rules but no handler. */
 void namespace_table_add_all(struct namespace_table *t,
                              const struct namespace_rules *rules);
 

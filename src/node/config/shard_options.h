@@ -10,70 +10,19 @@
 
 #include "base/buffer.h"
 #include "base/event/vector.h"
-#include "base/texts.h"
 #include "proto/appsync/channel_name.h"
 #include "proto/appsync/problem.h"
 #include "proto/peer/cluster_secret.h"
 #include "proto/proxy/ip.h"
 #include "src/node/common/limiter.h"
 #include "src/node/common/metrics.h"
-#include "src/node/config/api.h"
-#include "src/node/config/auth_rules.h"
-#include "src/node/config/namespace.h"
+#include "src/node/config/config_snapshot.h"
 
 struct authority;
 struct intake;
 struct key_store;
 struct registry;
 struct roster;
-
-/* The first four are what buffers are made for, and the same in all rules that
- * a shard is given. */
-struct shard_limits {
-    size_t head_bytes_max;
-    size_t body_bytes_max;
-    size_t message_bytes_max;         /* of a WebSocket message that arrives */
-    size_t send_buffer_max;           /* above it a client reads from the log */
-    uint16_t subscriptions_max;       /* a connection */
-    uint16_t publishes_in_flight_max; /* a WebSocket connection */
-    size_t publish_events_max;
-    size_t presence_bytes_max;   /* of the node's seats */
-    size_t resume_bytes_max;     /* of the cluster's resume state */
-    size_t resume_principal_max; /* records of one principal */
-    uint64_t request_timeout_ms;
-    uint64_t idle_timeout_ms;
-    uint64_t write_timeout_ms;
-    uint64_t close_timeout_ms;
-    uint64_t keepalive_ms;          /* between two ka */
-    uint64_t connection_timeout_ms; /* told in connection_ack */
-
-    /* See limit.h; 0 is no limit. */
-    uint64_t connection_publishes_per_s;
-    struct limiter_rates key;
-    struct limiter_rates address;
-    size_t address_connections_max;
-    uint64_t address_connections_per_s;
-    uint64_t address_failures_per_min;
-    uint64_t websockets_per_s;
-    uint64_t websockets_burst;
-};
-
-/* What settings say for the clients of one API. Another set may take its place
- * while the shard runs (SHARD_INPUT_RULES); none of them changes. */
-struct shard_rules {
-    struct api api;
-    const struct shard_limits *limits;
-    const struct namespace_table *namespaces; /* by their scoped names */
-    const struct auth_rules *auth;
-    struct texts origins; /* of the pages that are allowed; "*": any */
-
-    /* The default API's have what is of the node, and the others (apis.h). */
-    struct config_sink *const *sinks; /* see config_sink.h */
-    size_t sink_count;
-    const struct shard_rules *others;
-    size_t other_count;
-    const struct shard_rules *gone; /* allow nothing; NULL: none ever goes */
-};
 
 /* What the shard may ask of the log at once: all of it is in memory or a few
  * records away. Called in the shard's thread, while the log thread writes: two
@@ -227,7 +176,8 @@ struct shard_options {
      * u64 end in Unix milliseconds, and a blob for each name. Else len 0. */
     struct bytes (*certified)(void *socket);
 
-    struct shard_rules rules;
+    const struct config_snapshot *config;
+    struct shard_rules rules;    /* the default API's; the shard copies them */
     struct authority *authority; /* this shard's own: it holds a cache */
     struct intake *intake;
     struct intake *unfinished;          /* the node's, see unfinished.h */

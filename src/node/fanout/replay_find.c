@@ -97,7 +97,7 @@ static bool has_history(const struct shard_options *options,
                         struct bytes name_space)
 {
     const struct namespace_rules *rules =
-        apis_namespace(&options->rules, name_space);
+        apis_namespace(options->config, name_space);
 
     return rules == NULL || rules->history;
 }

@@ -27,7 +27,7 @@
 /* NULL: the settings have none any more. */
 static const struct auth_provider *provider_of(const struct key_set *set)
 {
-    return apis_provider(&set->modes->options->rules, set->source);
+    return apis_provider(set->modes->options->config, set->source);
 }
 
 static void keep_for_a_retry(struct key_set *set)

@@ -118,7 +118,7 @@ static inline bool mode_refuse_limited(struct mode_answer *ret)
 static inline const struct shard_rules *mode_api(const struct modes *m,
                                                  const struct mode_ask *ask)
 {
-    return apis_at(&m->options->rules, ask->api);
+    return apis_at(m->options->config, ask->api);
 }
 
 /* The kind of a mode's entries in the cache, which goes with the rules. */

@@ -84,7 +84,7 @@ static bool is_host_of(const struct modes *m,
                        const struct mode_ask *ask,
                        const struct sigv4_request *r)
 {
-    return apis_of_host(&m->options->rules, r->host) == ask->api;
+    return apis_of_host(m->options->config, r->host) == ask->api;
 }
 
 /* Whoever could add one of these would change what is published. */
@@ -119,7 +119,7 @@ static const char *objection(const struct modes *m,
     if (!bytes_equal_text(claim->service, "appsync")) {
         return "the signature is for a service other than appsync";
     }
-    if (!apis_serve(&m->options->rules, r->host)) {
+    if (!apis_serve(m->options->config, r->host)) {
         return "the signature is for a host that is not served here";
     }
     if (claim->time_ms > now_ms + SKEW_MS ||

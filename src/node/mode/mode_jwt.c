@@ -292,7 +292,7 @@ static bool believe(struct modes *m,
 static bool vouches(struct modes *m, const struct grant_terms *terms)
 {
     const struct auth_provider *p =
-        apis_provider(&m->options->rules, terms->source);
+        apis_provider(m->options->config, terms->source);
 
     if (p != NULL && terms->by_secret) {
         return jwt_secret_has(&p->secrets, terms->signer);

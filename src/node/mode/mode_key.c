@@ -109,9 +109,9 @@ static bool check_key(struct modes *m,
 static const struct api_listed_key *listed_of(const struct modes *m,
                                               const struct grant_terms *terms)
 {
-    const struct shard_rules *all = &m->options->rules;
+    const struct config_snapshot *all = m->options->config;
 
-    for (size_t i = 0; i < apis_count(all); i++) {
+    for (size_t i = 0; i < all->api_count; i++) {
         if (apis_at(all, i)->api.mark == terms->source) {
             return api_find_number(&apis_at(all, i)->api, terms->signer);
         }
@@ -137,10 +137,10 @@ bool mode_key_ended(const struct modes *m, const struct grant_terms *terms)
 
 uint64_t mode_key_next_end_ms(const struct modes *m)
 {
-    const struct shard_rules *all = &m->options->rules;
+    const struct config_snapshot *all = m->options->config;
     uint64_t next_ms = MOMENT_NEVER;
 
-    for (size_t i = 0; i < apis_count(all); i++) {
+    for (size_t i = 0; i < all->api_count; i++) {
         const struct api *api = &apis_at(all, i)->api;
 
         for (size_t k = 0; k < api->key_count; k++) {

@@ -155,7 +155,7 @@ static void end_inquiry(struct map_node *node, void *context)
 static void settle(struct modes *m, const struct grant *g, enum problem problem)
 {
     const struct auth_rules *rules =
-        apis_authorizer(&m->options->rules, g->terms.source);
+        apis_authorizer(m->options->config, g->terms.source);
 
     if (problem == PROBLEM_AUTHORIZER && rules != NULL &&
         rules->options.lambda_fail == AUTH_FAIL_KEEP) {
@@ -342,7 +342,7 @@ static bool check_verdict(struct modes *m,
 
 static bool vouches(struct modes *m, const struct grant_terms *terms)
 {
-    return apis_authorizer(&m->options->rules, terms->source) != NULL;
+    return apis_authorizer(m->options->config, terms->source) != NULL;
 }
 
 const struct mode mode_lambda = {check_verdict, vouches};
@@ -355,7 +355,7 @@ void mode_lambda_tick(struct modes *m)
     while (m->doubts < DOUBTS_MAX &&
            (terms = lease_take_doubt(m->leases, *m->now, &question)) != NULL) {
         const struct auth_rules *rules =
-            apis_authorizer(&m->options->rules, terms->source);
+            apis_authorizer(m->options->config, terms->source);
 
         if (rules != NULL) {
             struct lambda_inquiry *i = inquire(m, rules, question);

@@ -277,13 +277,13 @@ uint64_t presence_event_due_ms(const struct shard *shard)
 
 static bool is_wanted(const struct shard *shard)
 {
-    const struct shard_rules *rules = &shard->options.rules;
-    const struct namespace_rules *own =
-        namespace_table_find(rules->namespaces, bytes_text(NAMESPACE_SYSTEM));
+    const struct config_snapshot *all = shard->options.config;
+    const struct namespace_rules *own = namespace_table_find(
+        all->apis->namespaces, bytes_text(NAMESPACE_SYSTEM));
     bool presence = false;
 
-    for (size_t i = 0; i < apis_count(rules); i++) {
-        presence |= apis_at(rules, i)->namespaces->presence;
+    for (size_t i = 0; i < all->api_count; i++) {
+        presence |= apis_at(all, i)->namespaces->presence;
     }
     return presence && !shard->draining && own != NULL &&
            (own->presence_events || shard->reporter->named);

@@ -155,7 +155,7 @@ bool presence_text_look(const struct shard_options *options,
                         struct roster_view *ret)
 {
     const struct namespace_rules *rules =
-        apis_namespace(&options->rules, event_namespace(channel));
+        apis_namespace(options->config, event_namespace(channel));
 
     *ret = (struct roster_view){0};
     buffer_init(&ret->members, 2 * PRESENCE_TEXT_BYTES_MAX);

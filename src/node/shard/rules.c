@@ -86,7 +86,7 @@ static enum problem review_subscription(const struct subscription *s)
     for (size_t i = 0; problem == PROBLEM_NONE && i < s->link_count; i++) {
         struct bytes topic = s->links[i].topic->node.key;
         const struct namespace_rules *rules =
-            apis_namespace(&shard->options.rules, event_namespace(topic));
+            apis_namespace(shard->options.config, event_namespace(topic));
 
         if (rules == NULL) {
             return PROBLEM_NAMESPACE_UNKNOWN;
@@ -124,17 +124,18 @@ static void review(struct client *c)
     }
 }
 
-void rules_change(struct shard *shard, const struct shard_rules *rules)
+void rules_change(struct shard *shard, const struct config_snapshot *config)
 {
     for (uint32_t i = 0; i < shard->clients.slot_count; i++) {
         struct client *c = shard->clients.slots[i];
 
         if (c != NULL && c->api != 0) {
-            c->api = apis_find(rules, bytes_text(shard_api_of(c)->api.id));
+            c->api = apis_find(config, bytes_text(shard_api_of(c)->api.id));
         }
     }
-    shard->options.rules = *rules;
-    shard->refusals.per_minute = rules->limits->address_failures_per_min;
+    shard->options.config = config;
+    shard->options.rules = config->apis[0];
+    shard->refusals.per_minute = config->apis->limits->address_failures_per_min;
     modes_change(&shard->modes);
     for (uint32_t i = 0; i < shard->clients.slot_count; i++) {
         if (shard->clients.slots[i] != NULL) {

@@ -14,7 +14,7 @@ struct shard;
 
 /* From now on these hold. Looks at all subscriptions where a namespace is gone,
  * and costs nothing else. */
-void rules_change(struct shard *shard, const struct shard_rules *rules);
+void rules_change(struct shard *shard, const struct config_snapshot *config);
 
 struct client;
 struct subscription;

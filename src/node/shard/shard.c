@@ -45,10 +45,11 @@
 
 struct shard *shard_new(const struct shard_options *options)
 {
-    const struct shard_limits *limits = options->rules.limits;
+    const struct shard_limits *limits = options->config->apis->limits;
     struct shard *shard = alloc_zero(sizeof(*shard));
 
     shard->options = *options;
+    shard->options.rules = options->config->apis[0];
     buffer_init(&shard->scratch,
                 limits->message_bytes_max + limits->body_bytes_max +
                     CREDENTIALS_BYTES_MAX);
@@ -67,7 +68,7 @@ struct shard *shard_new(const struct shard_options *options)
                &shard->calls,
                &shard->leases);
     shard->publishes = publish_accept_new(&shard->options);
-    shard->fanout = fanout_new(options);
+    shard->fanout = fanout_new(&shard->options);
     shard->parsers = http_parser_pool_new(limits);
     shard->parsers->limits.streams = http_lines_asked;
     call_table_init(&shard->calls, options->index);
@@ -241,7 +242,7 @@ void shard_step(struct shard *shard, struct moment now, struct shard_input *in)
         deadline_expire(shard, now);
         break;
     case SHARD_INPUT_RULES:
-        rules_change(shard, in->rules);
+        rules_change(shard, in->config);
         presence_event_review(shard);
         tick_sinks(shard);
         break;

@@ -68,10 +68,9 @@ struct shard_input {
             struct batch *const *list; /* borrowed for the step */
             size_t count;
         } batches;
-        const struct shard_rules *rules; /* RULES: copied; what it points to is
-                                            borrowed until the next */
-        struct call *call;               /* CALL */
-        uint64_t drain_ms;               /* DRAIN: over how long */
+        const struct config_snapshot *config; /* RULES: valid until the next */
+        struct call *call;                    /* CALL */
+        uint64_t drain_ms;                    /* DRAIN: over how long */
     };
 };
 

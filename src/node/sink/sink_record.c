@@ -89,9 +89,9 @@ static struct buffer new_value(void)
 
 struct config_sink *sink_record_config(const struct sink_record *r)
 {
-    const struct shard_rules *rules = &r->shard->options.rules;
+    const struct config_snapshot *config = r->shard->options.config;
 
-    return config_sink_find(rules->sinks, rules->sink_count, r->name);
+    return config_sink_find(config->sinks, config->sink_count, r->name);
 }
 
 /* An added sink waits for its begin/ key, which may arrive later, and ends as
@@ -100,10 +100,10 @@ struct config_sink *sink_record_each(struct shard *shard,
                                      size_t *index,
                                      struct sink_record *ret)
 {
-    const struct shard_rules *rules = &shard->options.rules;
+    const struct config_snapshot *config = shard->options.config;
 
-    while (*index < rules->sink_count) {
-        struct config_sink *s = rules->sinks[(*index)++];
+    while (*index < config->sink_count) {
+        struct config_sink *s = config->sinks[(*index)++];
 
         ret->shard = shard;
         memcpy(ret->name, s->options.name, sizeof(ret->name));

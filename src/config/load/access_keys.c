@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Read here and in place: a library would leave copies of the secrets about. */
-#include "src/config/settings/access_keys.h"
+#include "src/config/load/access_keys.h"
 
 #include "base/input/meant.h"
 #include "base/input/plain_text.h"

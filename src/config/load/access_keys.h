@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* An AWS shared credentials file as the node's access keys (doc/auth.md): a
  * profile is a key, and names that begin with weir_ say what it may do. */
-#ifndef CONFIG_SETTINGS_ACCESS_KEYS_H
-#define CONFIG_SETTINGS_ACCESS_KEYS_H
+#ifndef CONFIG_LOAD_ACCESS_KEYS_H
+#define CONFIG_LOAD_ACCESS_KEYS_H
 
 #include "base/bytes.h"
 #include "base/why.h"

@@ -1,30 +1,26 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What code exports says what a hook's URL is: the handler itself, or the data
- * source of request() and response(). */
-#include "src/config/settings/settings_bridge.h"
+/* This file checks only what does not reach the catalog: the named files and
+ * the node's own settings. The compiler checks the rest. */
+#include "src/config/load/settings_load.h"
 
 #include "base/cleanup.h"
 #include "base/input/plain_text.h"
 #include "base/larger.h"
-#include "base/rc.h"
 #include "base/text.h"
-#include "proto/appsync/channel_name.h"
 #include "proto/bridge/signature.h"
+#include "src/config/load/load_auth.h"
+#include "src/config/load/load_catalog.h"
 #include "src/config/settings/settings_value.h"
-#include "src/io/backend/backend_http.h"
 #include "src/io/backend/backend_reach.h"
 #include "src/io/backend/worker.h"
 #include "src/io/os/file.h"
+#include "src/io/os/machine.h"
 #include "src/io/os/secret_file.h"
-#include "src/io/server/server.h"
 #include "src/io/tls/pem_file.h"
 #include "src/io/tls/tls_identity.h"
-#include "src/node/common/backend.h"
-#include "src/node/config/handler.h"
-#include "src/node/config/namespace.h"
-#include "src/node/fanout/subscription.h"
 
-static const char *const hook_names[] = {"on_publish", "on_subscribe"};
+/* How long a peer may take to answer our close. */
+#define CLOSE_TIMEOUT_MS 5000
 
 /* Earlier releases signed with a file's bytes as saved, byte order mark
  * included. A receiver may verify with those, so they go to `as_saved`. */
@@ -115,7 +111,8 @@ static int read_auth(struct backend_auth *a, struct why *why)
                : tls_identity_check(a->certificate, a->key, why);
 }
 
-int settings_bridge_secrets(struct backend_options *o, struct why *why)
+/* Read the files that a backend names, and check it with their content. */
+static int load_backend(struct backend_options *o, struct why *why)
 {
     CLEANUP(texts_done) struct texts as_saved = {0};
     int rc = read_auth(&o->auth, why);
@@ -131,117 +128,25 @@ int settings_bridge_secrets(struct backend_options *o, struct why *why)
                        "invisible characters from the files");
     }
     texts_add_all(&o->secrets, &as_saved);
-    return rc;
+    return rc != 0 || o->secret_files.count == 0 ? rc : backend_check(o, why);
 }
 
-/* NULL: they go together. */
-static const char *contradiction(const struct server_hook *said,
-                                 enum handler_kind coded)
+static int load_hook(struct backend_options *o, struct why *why)
 {
-    bool has_url = said->backend.url != NULL || said->unknown;
-
-    if (coded == HANDLER_FUNCTION && has_url) {
-        return "url: not allowed, because the code handles this hook without a "
-               "data source";
+    if (o->url != NULL) {
+        return load_backend(o, why);
     }
-    if (coded != HANDLER_SOURCE && said->channel != NULL) {
-        return "channel: needs code with request() and response()";
-    }
-    if (said->invoke == HANDLER_EVENT && (coded != HANDLER_NONE || !has_url)) {
-        return "invoke: event needs a url and cannot be used with code for "
-               "this hook";
-    }
-    if (!has_url &&
-        (said->backend.headers.count + said->backend.secret_files.count > 0 ||
-         backend_auth_used(&said->backend.auth) ||
-         said->backend.auth.certificate_file != NULL)) {
-        return "needs a url";
-    }
-    return NULL;
+    return o->secret_files.count > 0 || o->auth.certificate_file != NULL
+               ? why_set(why, RC_MALFORMED, "needs a url")
+               : 0;
 }
 
-static int make_hook(const struct settings *s,
-                     struct server_hook *said,
-                     struct handler *h,
-                     enum handler_operation operation,
-                     struct why *why)
-{
-    struct handler_hook *hook = &h->hooks[operation];
-    const char *wrong = contradiction(said, hook->kind);
-    int rc;
-
-    if (said->channel != NULL &&
-        (channel_name_parse(bytes_text(said->channel), &hook->bus) != 0 ||
-         !channel_name_scope(&hook->bus, s->api) ||
-         settings_namespace(s, channel_name_namespace(&hook->bus)) == NULL)) {
-        wrong = "channel: expected a channel in a configured namespace";
-    }
-    if (wrong != NULL) {
-        return why_set(why, RC_MALFORMED, "%s", wrong);
-    }
-    hook->invoke = said->invoke;
-    hook->fail = said->fail;
-    if (said->backend.url == NULL && !said->unknown) {
-        return 0;
-    }
-    rc = settings_bridge_secrets(&said->backend, why);
-    said->backend.breaks = true;
-    said->backend.status_only = said->invoke == HANDLER_EVENT;
-    hook->backend = backend_new(h->name, hook_names[operation], &said->backend);
-    hook->kind = hook->kind == HANDLER_NONE ? HANDLER_DIRECT : hook->kind;
-    return rc != 0 || said->backend.url == NULL
-               ? rc
-               : backend_check(&said->backend, why);
-}
-
-static void make_code(const struct server_namespace *n, struct handler *h)
-{
-    struct backend_options o = {.concurrency_max = UINT64_MAX};
-    AUTO_FREE char *use = worker_use(
-        h->name, WORKER_CODE_FILE, bytes_text(n->code), n->any_syntax);
-
-    for (int i = 0; i < HANDLER_OPERATIONS; i++) {
-        h->hooks[i].kind = n->code_kinds[i];
-        o.timeout_ms = larger(o.timeout_ms, n->hooks[i].backend.timeout_ms);
-    }
-    o.code = use;
-    h->code = backend_new(h->name, "code", &o);
-}
-
-int settings_bridge_handler(const struct settings *s,
-                            struct server_namespace *n,
-                            struct why *why)
-{
-    struct handler *h =
-        handler_new(n->window.name_space, n->handler_queue_bytes_max);
-
-    n->rules.handler = h;
-    if (n->rules.presence_events &&
-        !bytes_equal_text(n->window.name_space, NAMESPACE_SYSTEM)) {
-        return why_set(why,
-                       RC_MALFORMED,
-                       "presence_events: set it in the namespace \"%s\"",
-                       NAMESPACE_SYSTEM);
-    }
-    if (n->code != NULL) {
-        make_code(n, h);
-    }
-    for (int i = 0; i < HANDLER_OPERATIONS; i++) {
-        int rc = make_hook(s, &n->hooks[i], h, i, why);
-
-        if (rc != 0) {
-            return why_wrap(why, rc, "%s", hook_names[i]);
-        }
-    }
-    return 0;
-}
-
-static int make_namespace(const struct settings *s,
-                          struct server_namespace *n,
+static int load_namespace(const struct settings *s,
+                          struct settings_namespace *n,
                           struct worker *worker,
                           struct why *why)
 {
-    AUTO_FREE char *name = texts_string(n->window.name_space);
+    AUTO_FREE char *name = texts_string(n->rules.window.name_space);
     struct worker_code code = {0};
     int rc = 0;
 
@@ -253,27 +158,21 @@ static int make_namespace(const struct settings *s,
     }
     n->code = code.text;
     memcpy(n->code_kinds, code.kinds, sizeof(code.kinds));
-    if (rc == 0) {
-        rc = settings_bridge_handler(s, n, why);
+    for (size_t i = 0; rc == 0 && i < HANDLER_OPERATIONS; i++) {
+        rc = load_hook(&n->hooks[i].backend, why);
+        if (rc != 0) {
+            (void)why_wrap(
+                why, rc, i == HANDLER_PUBLISH ? "on_publish" : "on_subscribe");
+        }
     }
     return rc == 0 ? 0 : why_wrap(why, rc, "namespace \"%s\"", name);
 }
 
-static int make_function(struct settings_function *f, struct why *why)
+int settings_load_sink(struct sink_options *sink,
+                       struct buffer *out,
+                       struct why *why)
 {
-    int rc = settings_bridge_secrets(&f->backend, why);
-
-    if (rc == 0) {
-        rc = backend_check(&f->backend, why);
-    }
-    return rc == 0 ? 0 : why_wrap(why, rc, "function \"%.200s\"", f->name);
-}
-
-int settings_bridge_sink(struct sink_options *sink,
-                         struct buffer *out,
-                         struct why *why)
-{
-    int rc = settings_bridge_secrets(&sink->backend, why);
+    int rc = load_backend(&sink->backend, why);
 
     if (rc == 0) {
         rc = sink_options_check(sink, why);
@@ -286,46 +185,27 @@ int settings_bridge_sink(struct sink_options *sink,
                : rc;
 }
 
-/* Who has connection events sent somewhere wants them made. */
-static int find_namespaces(struct settings *s,
-                           const struct sink_options *sink,
-                           struct why *why)
-{
-    struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
-    struct server_namespace *added;
-    int rc = 0;
-
-    sink_options_patterns(sink, patterns);
-    for (size_t i = 0; rc == 0 && i < sink->channels.count; i++) {
-        struct bytes name = channel_name_namespace(&patterns[i]);
-
-        if (settings_namespace(s, name) != NULL) {
-            continue;
-        }
-        if (bytes_equal_text(name, NAMESPACE_SYSTEM)) {
-            rc = settings_add_namespace(s, name, &added, why);
-        } else if (!s->server.any_namespace) {
-            rc = why_set(why,
-                         RC_NOT_FOUND,
-                         "channels: there is no namespace \"%.*s\"",
-                         (int)name.len,
-                         (const char *)name.data);
-        }
-    }
-    return rc;
-}
-
-static int make_sink(struct settings *s,
+/* A sink for connection events implies the namespace in which they are made. */
+static int load_sink(struct settings *s,
                      struct sink_options *sink,
                      struct why *why)
 {
-    CLEANUP(buffer_done) struct buffer definition;
-    int rc;
+    CLEANUP(buffer_wipe)
+    struct buffer definition = {.cap = SINK_DEFINITION_BYTES_MAX - 256};
+    struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
+    struct settings_namespace *added;
+    int rc = settings_load_sink(sink, &definition, why);
 
-    buffer_init(&definition, SINK_DEFINITION_BYTES_MAX - 256);
-    rc = settings_bridge_sink(sink, &definition, why);
-    if (rc == 0 && sink->api == NULL) {
-        rc = find_namespaces(s, sink, why);
+    if (rc == 0) {
+        sink_options_patterns(sink, patterns);
+    }
+    for (size_t i = 0; rc == 0 && i < sink->channels.count; i++) {
+        struct bytes name = channel_name_namespace(&patterns[i]);
+
+        if (bytes_equal_text(name, NAMESPACE_SYSTEM) &&
+            settings_namespace(s, name) == NULL) {
+            rc = settings_add_namespace(s, name, &added, why);
+        }
     }
     return rc == 0 ? 0 : why_wrap(why, rc, "sink \"%s\"", sink->name);
 }
@@ -356,21 +236,68 @@ static int check_http(const struct backend_http_options *o, struct why *why)
                          o->ca_file);
 }
 
-int settings_bridge_make(struct settings *s, struct why *why)
+static int load_resources(struct settings *s, struct why *why)
 {
     CLEANUP(worker_end) struct worker worker = {0};
     int rc = check_http(&s->server.backends.http, why);
 
     for (size_t i = 0; rc == 0 && i < s->sink_count; i++) {
-        rc = make_sink(s, &s->sinks[i], why);
+        rc = load_sink(s, &s->sinks[i], why);
     }
     for (size_t i = 0; rc == 0 && i < s->function_count; i++) {
-        rc = make_function(&s->functions[i], why);
+        rc = load_backend(&s->functions[i].backend, why);
+        if (rc != 0) {
+            return why_wrap(
+                why, rc, "function \"%.200s\"", s->functions[i].name);
+        }
     }
     for (size_t i = 0; rc == 0 && i < s->namespace_count; i++) {
-        rc = make_namespace(s, &s->namespaces[i], &worker, why);
+        rc = load_namespace(s, &s->namespaces[i], &worker, why);
     }
-    return rc;
+    if (rc == 0 && (s->api.lambda.url != NULL || s->api.lambda_token != NULL)) {
+        rc = load_backend(&s->api.lambda, why);
+        if (rc != 0) {
+            return why_wrap(why, rc, "auth.lambda");
+        }
+    }
+    return rc != 0 ? rc : load_auth_providers(s->api.rules, why);
+}
+
+struct config_node settings_load_node(const struct settings *s)
+{
+    struct config_node node = {
+        .limits = s->api.limits,
+        .auth = s->api.rules,
+        .log_bytes_max = s->server.log.bytes_max,
+        .log_age_max_ms = s->server.log_thread.age_max_ms,
+        .copies = s->cluster.listen.host[0] != '\0' ? s->cluster.copies : 0,
+        .any_namespace = s->any_namespace,
+        .check_identity = tls_identity_check};
+    size_t descriptors;
+
+    node.limits.close_timeout_ms = CLOSE_TIMEOUT_MS;
+    node.limits.connections_max =
+        smaller(node.limits.connections_max,
+                machine_connections_max(s->server.shards, &descriptors));
+    return node;
+}
+
+int settings_load_shared(struct settings *s,
+                         struct catalog *ret,
+                         struct why *why)
+{
+    struct config_node node = settings_load_node(s);
+    int rc = load_resources(s, why);
+
+    rc = rc != 0 ? rc : load_catalog(s, ret, why);
+    return rc != 0 ? rc : load_catalog_check(ret, &node, why);
+}
+
+int settings_load(struct settings *s, struct catalog *ret, struct why *why)
+{
+    int rc = settings_load_shared(s, ret, why);
+
+    return rc != 0 ? rc : load_auth_node(s, why);
 }
 
 static void add_files(const struct backend_options *o, struct texts *files)
@@ -386,14 +313,25 @@ static void add_files(const struct backend_options *o, struct texts *files)
     }
 }
 
-void settings_bridge_files(const struct settings *s, struct texts *files)
+void settings_load_files(const struct settings *s, struct texts *files)
 {
-    add_files(&s->lambda, files);
+    const struct auth_rules *r = s->api.rules;
+
+    for (size_t i = 0; i < r->provider_count; i++) {
+        if (r->providers[i].jwks_text != NULL) {
+            texts_add(files, bytes_text(r->providers[i].jwks));
+        }
+        texts_add_all(files, &r->providers[i].secret_files);
+    }
+    if (s->credentials_file != NULL) {
+        texts_add(files, bytes_text(s->credentials_file));
+    }
+    add_files(&s->api.lambda, files);
     if (s->server.backends.http.ca_file != NULL) {
         texts_add(files, bytes_text(s->server.backends.http.ca_file));
     }
     for (size_t i = 0; i < s->namespace_count; i++) {
-        const struct server_namespace *n = &s->namespaces[i];
+        const struct settings_namespace *n = &s->namespaces[i];
 
         if (n->code_file != NULL) {
             texts_add(files, bytes_text(n->code_file));

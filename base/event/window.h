@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Retention limits, as the configuration states them and storage applies
+ * them. */
+#ifndef BASE_EVENT_WINDOW_H
+#define BASE_EVENT_WINDOW_H
+
+#include "base/bytes.h"
+
+#define INDEX_UNLIMITED UINT64_MAX
+
+/* Of one channel; an event that exceeds bytes_max alone is never in it. A
+ * window of zero events retains none. */
+struct index_window {
+    uint64_t events_max;
+    uint64_t bytes_max; /* of records */
+    uint32_t share;     /* of the namespace beside others'; 0 is 1 */
+};
+
+/* Bounds of the windows of a namespace's channels. */
+struct log_window {
+    struct bytes name_space;
+    struct index_window channel;
+    uint64_t age_max_ms; /* INDEX_UNLIMITED: no limit */
+};
+
+#endif

@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* One compiled resource, and the compile functions' access to other resources.
+ * Each access is recorded, so an entry is compiled again exactly when its
+ * resource or something that it read has changed. Private to this folder. */
+#ifndef CONFIG_COMPILE_COMPILE_ENTRY_H
+#define CONFIG_COMPILE_COMPILE_ENTRY_H
+
+#include "src/config/compile/config_compile.h"
+#include "src/config/settings/settings_table.h"
+
+struct compile_context {
+    const struct catalog *catalog; /* read it through the functions below */
+    const struct config_node *node;
+    uint64_t functions_hash;
+    unsigned modes; /* that the current API's namespaces may use */
+    const struct resource *resource;
+    struct compile_entry *entry;
+    struct why why;
+};
+
+/* Sets the sentence and returns RC_MALFORMED. */
+#define compile_entry_refuse(c, ...) \
+    why_set(&(c)->why, RC_MALFORMED, __VA_ARGS__)
+
+/* How a kind of resource is compiled. */
+struct compile_kind {
+    /* Compile `c->resource` into `value`, which is zeroed. */
+    int (*compile)(struct compile_context *c, void *value);
+    size_t bytes;
+    void (*done)(void *value); /* also after a failure; may be NULL */
+};
+
+/* Immutable once made, and shared between snapshots. */
+struct compile_entry {
+    atomic_uint refs;
+    const struct compile_kind *kind;
+    struct texts references; /* each is a letter for the kind, and a name */
+    uint64_t inputs;         /* a hash of what they referred to */
+    struct config_error *error;
+    bool failed;
+    max_align_t value[];
+};
+
+/* A reference to `previous` if that is up to date, else to a new entry.
+ * `previous` is NULL, or was compiled from an equal resource. */
+struct compile_entry *compile_entry_make(struct compile_context *c,
+                                         const struct compile_kind *kind,
+                                         const struct resource *r,
+                                         struct compile_entry *previous);
+void compile_entry_unref(struct compile_entry *e);
+
+/* Whether that resource exists; in the same API, if it is of a kind that is. */
+bool compile_entry_exists(struct compile_context *c,
+                          enum resource_kind kind,
+                          const char *name);
+
+/* That data source of the same API; NULL: there is none. */
+const struct resource *compile_entry_source(struct compile_context *c,
+                                            const char *name);
+
+/* Read the list of auth modes called `name` in `object`. It may have only
+ * modes among the API's authProviders. */
+int compile_entry_modes(struct compile_context *c,
+                        struct bytes object,
+                        const char *name,
+                        unsigned *ret);
+
+/* Set a backend's settings, whose names begin with `section`, to those of the
+ * Lambda function that `r` names. `*ret_unknown`: there is no such function. */
+int compile_entry_function(struct compile_context *c,
+                           const struct resource *r,
+                           const struct settings_table *table,
+                           const char *section,
+                           void *target,
+                           bool *ret_unknown);
+
+/* Check a backend. A reserved header is a tolerated error. */
+int compile_entry_backend(struct compile_context *c,
+                          const struct backend_options *backend,
+                          bool may_lack_url);
+
+#endif

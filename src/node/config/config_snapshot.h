@@ -1,0 +1,85 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The complete configuration that a node serves, made by config_compile().
+ * A snapshot never changes, so shards and the log thread read it without a
+ * lock. After a change each of them gets the next one, and the last thread to
+ * release the old one frees it. */
+#ifndef NODE_CONFIG_CONFIG_SNAPSHOT_H
+#define NODE_CONFIG_CONFIG_SNAPSHOT_H
+
+#include "src/node/config/api.h"
+#include "src/node/config/auth_rules.h"
+#include "src/node/config/namespace.h"
+
+#include <stdatomic.h>
+
+/* The first four are what buffers are made for, and the same in all rules that
+ * a shard is given. */
+struct shard_limits {
+    size_t head_bytes_max;
+    size_t body_bytes_max;
+    size_t message_bytes_max;         /* of a WebSocket message that arrives */
+    size_t send_buffer_max;           /* above it a client reads from the log */
+    uint16_t subscriptions_max;       /* a connection */
+    uint16_t publishes_in_flight_max; /* a WebSocket connection */
+    size_t publish_events_max;
+    size_t presence_bytes_max;   /* of the node's seats */
+    size_t resume_bytes_max;     /* of the cluster's resume state */
+    size_t resume_principal_max; /* records of one principal */
+    uint64_t request_timeout_ms;
+    uint64_t idle_timeout_ms;
+    uint64_t write_timeout_ms;
+    uint64_t close_timeout_ms;
+    uint64_t keepalive_ms;          /* between two ka */
+    uint64_t connection_timeout_ms; /* told in connection_ack */
+
+    /* For the loop around the shard. */
+    size_t connections_max; /* of all shards together */
+    size_t receive_buffer_max;
+    uint64_t silence_timeout_ms;
+
+    /* See limit.h; 0 is no limit. */
+    uint64_t connection_publishes_per_s;
+    struct limiter_rates key;
+    struct limiter_rates address;
+    size_t address_connections_max;
+    uint64_t address_connections_per_s;
+    uint64_t address_failures_per_min;
+    uint64_t websockets_per_s;
+    uint64_t websockets_burst;
+};
+
+/* The configuration of one API. */
+struct shard_rules {
+    struct api api;
+    const struct shard_limits *limits;
+    const struct namespace_table *namespaces; /* by their scoped names */
+    const struct auth_rules *auth;
+    struct texts origins; /* of the pages that are allowed; "*": any */
+};
+
+struct config_snapshot {
+    atomic_uint refs;
+    void (*destroy)(struct config_snapshot *s);
+
+    /* The default API, then the others by ID. One more follows, which allows
+     * nothing; it serves the clients of a deleted API until they have left. */
+    struct shard_rules *apis;
+    size_t api_count;
+    struct config_sink **sinks; /* see config_sink.h */
+    size_t sink_count;
+
+    const struct config_error **errors; /* see config_compile.h */
+    size_t error_count;
+    size_t resource_count; /* in the catalog */
+    size_t unusable_count; /* of those, and of entries not understood */
+};
+
+/* For any thread. */
+struct config_snapshot *config_snapshot_ref(struct config_snapshot *s);
+void config_snapshot_unref(struct config_snapshot *s); /* accepts NULL */
+
+/* The retention of all namespaces, for free(). It borrows their names. */
+struct log_window *config_snapshot_windows(const struct config_snapshot *s,
+                                           size_t *ret_count);
+
+#endif
