@@ -192,7 +192,7 @@ static int make_auth(struct compile_context *c,
         }
     }
     if (s->lambda.url == NULL && s->lambda_token == NULL && !lambda_unknown) {
-        return 0;
+        return compile_entry_backend(c, &s->lambda, true);
     }
     if (compile_entry_backend(c, &s->lambda, lambda_unknown) != 0 ||
         compile_auth_lambda(s, id, &c->why) != 0) {

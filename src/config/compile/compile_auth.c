@@ -118,32 +118,30 @@ static int make_roles(struct auth_provider *p, struct why *why)
     return 0;
 }
 
-static int check_secrets(const struct auth_provider *p, struct why *why)
+int compile_auth_check_provider(const struct auth_provider *p, struct why *why)
 {
+    const char *fault;
+
     for (size_t i = 0; i < p->secrets.count; i++) {
-        const char *fault = jwt_secret_fault(bytes_text(p->secrets.items[i]));
+        fault = jwt_secret_fault(bytes_text(p->secrets.items[i]));
 
         if (fault != NULL) {
             return why_set(
                 why, RC_MALFORMED, "secrets: item %zu: %s", i + 1, fault);
         }
     }
-    return 0;
+    fault = p->issuer == NULL || (p->jwks == NULL && auth_rules_has_keys(p) &&
+                                  !backend_url_valid(p->issuer))
+                ? "needs issuer, and also jwks or secret_files unless issuer "
+                  "is a URL"
+                : tenant_settings_fault(p);
+    return fault == NULL ? 0 : why_set(why, RC_MALFORMED, "%s", fault);
 }
 
 static int make_keys(struct auth_provider *p, struct why *why)
 {
-    int rc = check_secrets(p, why);
-    const char *fault =
-        p->issuer == NULL || (p->jwks == NULL && auth_rules_has_keys(p) &&
-                              !backend_url_valid(p->issuer))
-            ? "needs issuer, and also jwks or secret_files unless issuer is a "
-              "URL"
-            : tenant_settings_fault(p);
+    int rc = compile_auth_check_provider(p, why);
 
-    if (rc == 0 && fault != NULL) {
-        rc = why_set(why, RC_MALFORMED, "%s", fault);
-    }
     if (rc == 0 && p->jwks != NULL && !backend_url_valid(p->jwks)) {
         rc = compile_auth_check_keys(p, why);
     }

@@ -19,7 +19,8 @@ int compile_auth_lambda(struct settings_api *s,
                         const char *api,
                         struct why *why);
 
-/* RC_MALFORMED unless the provider's `jwks_text` has a usable key. */
+/* Two of those checks: of the settings, and of the keys in `jwks_text`. */
+int compile_auth_check_provider(const struct auth_provider *p, struct why *why);
 int compile_auth_check_keys(const struct auth_provider *p, struct why *why);
 
 /* Set the sources of access keys or certificates. */

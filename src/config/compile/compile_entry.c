@@ -158,13 +158,13 @@ int compile_entry_backend(struct compile_context *c,
                           bool may_lack_url)
 {
     const struct backend_auth *auth = &backend->auth;
-    int rc =
-        auth->certificate != NULL && auth->key != NULL
-            ? c->node->check_identity(auth->certificate, auth->key, &c->why)
-            : 0;
+    int rc = 0;
 
-    if (rc == 0 && (backend->url != NULL || !may_lack_url)) {
-        rc = backend_check(backend, &c->why);
+    if (backend->url != NULL || !may_lack_url) {
+        if (auth->certificate != NULL && auth->key != NULL) {
+            rc = c->node->check_identity(auth->certificate, auth->key, &c->why);
+        }
+        rc = rc != 0 ? rc : backend_check(backend, &c->why);
     }
     if (rc == 0 && backend_check_reserved(backend, &c->why) != 0) {
         set_error(c, true);

@@ -42,8 +42,8 @@ static int compile_declared(struct compile_context *c, void *value)
     if (sink_options_name(&sink, bytes_text(r->name), &c->why) != 0 ||
         settings_json_spec(&settings_titled_sink, r->spec, &sink, &c->why) !=
             0 ||
-        sink_options_check(&sink, &c->why) != 0 ||
-        compile_entry_backend(c, &sink.backend, false) != 0) {
+        compile_entry_backend(c, &sink.backend, true) != 0 ||
+        sink_options_check(&sink, &c->why) != 0) {
         return RC_MALFORMED;
     }
     sink_options_print(&sink, false, &definition);

@@ -48,8 +48,9 @@ static int read_provider(struct auth_provider *p, struct why *why)
             return why_wrap(why, rc, "secret_files");
         }
     }
-    if (p->jwks == NULL || backend_url_valid(p->jwks)) {
-        return 0;
+    rc = compile_auth_check_provider(p, why);
+    if (rc != 0 || p->jwks == NULL || backend_url_valid(p->jwks)) {
+        return rc;
     }
     rc = file_read_text(p->jwks, &text, why);
     p->jwks_text = texts_string(buffer_view(&text));
