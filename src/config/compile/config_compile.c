@@ -359,6 +359,7 @@ static void finish(struct compile_result *result,
     for (size_t i = 0; i < result->group_count; i++) {
         const struct compile_group *g = result->groups[i];
 
+        s->apis_hash += g->hash;
         if (g->served) {
             s->apis[s->api_count++] = g->rules;
         }

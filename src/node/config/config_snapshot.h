@@ -65,6 +65,7 @@ struct config_snapshot {
      * nothing; it serves the clients of a deleted API until they have left. */
     struct shard_rules *apis;
     size_t api_count;
+    uint64_t apis_hash;         /* equal if the APIs are; 0: not known */
     struct config_sink **sinks; /* see config_sink.h */
     size_t sink_count;
 

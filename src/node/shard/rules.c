@@ -126,7 +126,10 @@ static void review(struct client *c)
 
 void rules_change(struct shard *shard, const struct config_snapshot *config)
 {
-    for (uint32_t i = 0; i < shard->clients.slot_count; i++) {
+    bool same = config->apis_hash != 0 &&
+                config->apis_hash == shard->options.config->apis_hash;
+
+    for (uint32_t i = 0; !same && i < shard->clients.slot_count; i++) {
         struct client *c = shard->clients.slots[i];
 
         if (c != NULL && c->api != 0) {
@@ -135,6 +138,9 @@ void rules_change(struct shard *shard, const struct config_snapshot *config)
     }
     shard->options.config = config;
     shard->options.rules = config->apis[0];
+    if (same) {
+        return; /* only sinks have changed */
+    }
     shard->refusals.per_minute = config->apis->limits->address_failures_per_min;
     modes_change(&shard->modes);
     for (uint32_t i = 0; i < shard->clients.slot_count; i++) {

@@ -12,8 +12,7 @@
 
 struct shard;
 
-/* From now on these hold. Looks at all subscriptions where a namespace is gone,
- * and costs nothing else. */
+/* Switch to this snapshot. If an API has changed, every client is reviewed. */
 void rules_change(struct shard *shard, const struct config_snapshot *config);
 
 struct client;
