@@ -63,7 +63,9 @@ struct shard {
 /* The rules of the API that a client has come for. */
 static inline const struct shard_rules *shard_api_of(const struct client *c)
 {
-    return apis_at(c->shard->options.config, c->api);
+    const struct shard_options *o = &c->shard->options;
+
+    return c->api == 0 ? &o->rules : apis_at(o->config, c->api);
 }
 
 /* Count in the metrics of that. */
