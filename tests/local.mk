@@ -160,6 +160,7 @@ SIM_CLUSTER = %D%/sim/weir_sim
 EXTRA_DIST += %D%/sim/faults %D%/sim/planted %D%/sim/seeds %D%/sim/swarm \
 	%D%/sim/tuned
 tests_sim_weir_sim_SOURCES = %D%/sim/weir_sim.c \
+	%D%/lib/snapshot_text.c %D%/lib/snapshot_text.h \
 	%D%/sim/cluster_bridge.c %D%/sim/cluster_bridge.h \
 	%D%/sim/cluster_catalog.c %D%/sim/cluster_catalog.h \
 	%D%/sim/cluster_copies.c %D%/sim/cluster_copies.h \

@@ -11,6 +11,7 @@
 #include "cluster/shared/registry.h"
 #include "proto/json/json_value.h"
 #include "src/config/template/stack.h"
+#include "tests/lib/snapshot_text.h"
 
 #include <sodium.h>
 #include <stdio.h>
@@ -23,7 +24,14 @@
 #define BY_KEY "[{\"AuthType\":\"API_KEY\"}]"
 #define IN_API "\"ApiId\":{\"Fn::GetAtt\":[\"P0\",\"ApiId\"]},"
 
-enum { PART_API, PART_LARGE };
+enum {
+    PART_API,
+    PART_LARGE,
+    PART_RENAMED,
+    PART_KEY,
+    PART_SOURCE,
+    PART_OUTSIDE
+};
 
 /* The properties of each end within a text, to which its generation is added.
  */
@@ -39,13 +47,15 @@ static const struct {
     [PART_LARGE] = {"ChannelNamespace",
                     IN_API "\"Name\":\"code\",\"Settings\":{\"any_syntax\":"
                            "true},\"CodeHandlers\":\"//"},
-    {"ChannelNamespace", IN_API "\"Name\":\"replaced"},
-    {"ApiKey", IN_API "\"Description\":\""},
-    {"DataSource",
-     IN_API "\"Name\":\"s\",\"Type\":\"NONE\",\"Description\":\""},
-    {"ChannelNamespace",
-     "\"ApiId\":\"default\",\"Name\":{\"Ref\":\"AWS::StackName\"},"
-     "\"CodeHandlers\":\"//"},
+    [PART_RENAMED] = {"ChannelNamespace", IN_API "\"Name\":\"replaced"},
+    [PART_KEY] = {"ApiKey", IN_API "\"Description\":\""},
+    [PART_SOURCE] = {"DataSource",
+                     IN_API
+                     "\"Name\":\"s\",\"Type\":\"NONE\",\"Description\":\""},
+    [PART_OUTSIDE] =
+        {"ChannelNamespace",
+         "\"ApiId\":\"default\",\"Name\":{\"Ref\":\"AWS::StackName\"},"
+         "\"CodeHandlers\":\"//"},
 };
 
 static uint64_t names_random; /* what draws them is given no context */
@@ -70,17 +80,31 @@ static int try_code(void *context,
     return 0;
 }
 
+/* The context of a change. */
+struct sim_validation {
+    const struct config_node *node;
+    const struct config_snapshot *before;
+};
+
 static const struct resource *judge(void *context,
                                     const struct catalog *c,
                                     struct why *why)
 {
-    (void)context, (void)c, (void)why;
-    return NULL;
+    const struct sim_validation *v = context;
+    struct config_snapshot *next = config_compile(c, v->node, v->before);
+    const struct config_error *error =
+        config_compile_new_error(next, v->before, true);
+    const struct resource *culprit = NULL;
+
+    if (error != NULL) {
+        *why = error->why;
+        culprit = catalog_same(c, error->resource);
+    }
+    config_snapshot_unref(next);
+    return culprit;
 }
 
 static const uint8_t issuer[crypto_sign_SECRETKEYBYTES];
-static const struct change_world surroundings = {
-    NULL, draw, issuer, "weir", try_code, judge, false};
 
 static uint64_t bit(size_t generation)
 {
@@ -109,6 +133,7 @@ void sim_catalog_done(struct sim_catalog *c)
 {
     for (size_t i = 0; i < WORLD_NODES_MAX; i++) {
         catalog_done(&c->sights[i].catalog);
+        config_snapshot_unref(c->sights[i].config);
     }
 }
 
@@ -189,9 +214,118 @@ static void look_at_stack(struct sim_catalog *c,
     sight->knows[stack] |= bit(has) | s->generations[has].replaces;
 }
 
+/* The served API that the stack owns, or NULL. */
+static const struct shard_rules *api_of(const struct sim_sight *sight,
+                                        const struct sim_stack *s)
+{
+    for (size_t i = 1; i < sight->config->api_count; i++) {
+        const struct shard_rules *rules = &sight->config->apis[i];
+        const struct resource *r =
+            catalog_find(&sight->catalog, RESOURCE_API, "", rules->api.id);
+
+        if (r != NULL && strcmp(r->stack, s->name) == 0) {
+            return rules;
+        }
+    }
+    return NULL;
+}
+
+/* Whether the stack's namespace in the default API has that generation's code,
+ * or with 0 is absent. */
+static bool serves_outside(const struct config_snapshot *config,
+                           const struct sim_stack *s,
+                           unsigned number)
+{
+    const struct namespace_rules *rules =
+        namespace_table_find(config->apis[0].namespaces, bytes_text(s->name));
+    AUTO_FREE char *use = NULL;
+    char code[16];
+
+    if (rules == NULL || rules->handler->code == NULL) {
+        return rules == NULL && number == 0;
+    }
+    (void)snprintf(code, sizeof(code), "//%u", number);
+    use = handler_code_use(s->name, HANDLER_CODE_FILE, bytes_text(code), false);
+    return strcmp(rules->handler->code->options.code, use) == 0;
+}
+
+static bool serves_api(const struct shard_rules *rules,
+                       const struct sim_generation *g)
+{
+    bool has_code = g->parts[PART_LARGE] != 0;
+    bool has_renamed = g->parts[PART_RENAMED] != 0;
+    char renamed[CHANNEL_NAME_NAMESPACE_BYTES_MAX + 1];
+    char name[4];
+
+    if (rules == NULL) {
+        return is_deleted(g);
+    }
+    (void)snprintf(name, sizeof(name), "%u", g->parts[PART_API]);
+    (void)snprintf(renamed,
+                   sizeof(renamed),
+                   "%s.replaced%u",
+                   rules->api.id,
+                   g->parts[PART_RENAMED]);
+    return strcmp(rules->api.name, name) == 0 &&
+           rules->api.key_count == (g->parts[PART_KEY] != 0) &&
+           rules->namespaces->count == (size_t)has_code + has_renamed &&
+           rules->namespaces->has_code == has_code &&
+           (namespace_table_find(rules->namespaces, bytes_text(renamed)) !=
+            NULL) == has_renamed;
+}
+
+static void look_at_snapshot(struct sim_catalog *c, size_t node)
+{
+    const struct sim_sight *sight = &c->sights[node];
+    size_t api_count = 1;
+
+    for (size_t i = 0; i < SIM_CATALOG_STACKS; i++) {
+        const struct sim_stack *s = &c->stacks[i];
+        const struct sim_generation *g = &s->generations[sight->has[i]];
+
+        api_count += !is_deleted(g);
+        if (!serves_api(api_of(sight, s), g) ||
+            !serves_outside(sight->config, s, g->parts[PART_OUTSIDE])) {
+            check_wrong(c->check,
+                        "node %zu does not serve generation %zu of stack %s",
+                        node,
+                        sight->has[i],
+                        s->name);
+        }
+    }
+    if (sight->config->api_count != api_count ||
+        sight->config->error_count > 0) {
+        check_wrong(c->check, "node %zu has a stray API or an error", node);
+    }
+}
+
+static void compile(struct sim_catalog *c, const struct world_node *n)
+{
+    CLEANUP(buffer_done) struct buffer got = {.cap = SIZE_MAX / 4};
+    CLEANUP(buffer_done) struct buffer wanted = {.cap = SIZE_MAX / 4};
+    const struct config_node *node = &n->world->config_node;
+    struct sim_sight *sight = &c->sights[n->index];
+    struct config_snapshot *previous = sight->config;
+    struct config_snapshot *scratch =
+        config_compile(&sight->catalog, node, NULL);
+
+    sight->config = config_compile(&sight->catalog, node, previous);
+    config_snapshot_unref(previous);
+    snapshot_text(sight->config, &got);
+    snapshot_text(scratch, &wanted);
+    config_snapshot_unref(scratch);
+    if (!bytes_equal(buffer_view(&got), buffer_view(&wanted))) {
+        check_wrong(c->check,
+                    "node %zu's snapshot depends on its previous one",
+                    n->index);
+    }
+    look_at_snapshot(c, n->index);
+}
+
 static void look(struct sim_catalog *c, const struct world_node *n)
 {
     struct catalog *catalog = &c->sights[n->index].catalog;
+    uint64_t sum = catalog->sum;
 
     catalog_follow(catalog, n->registry);
     if (catalog->unread > 0) {
@@ -199,6 +333,9 @@ static void look(struct sim_catalog *c, const struct world_node *n)
     }
     for (size_t i = 0; i < SIM_CATALOG_STACKS; i++) {
         look_at_stack(c, n->index, catalog, i);
+    }
+    if (c->sights[n->index].config == NULL || catalog->sum != sum) {
+        compile(c, n);
     }
 }
 
@@ -219,6 +356,7 @@ static void meet(struct sim_catalog *c, const struct world_node *n)
         }
     }
     catalog_done(&sight->catalog);
+    config_snapshot_unref(sight->config);
     *sight = (struct sim_sight){.run = n->run, .identity = n->identity};
     look(c, n);
 }
@@ -289,6 +427,10 @@ static void apply(struct sim_catalog *c,
     CLEANUP(buffer_done) struct buffer answer = {.cap = REQUEST_BYTES_MAX};
     CLEANUP(buffer_done) struct buffer changes = {.cap = SIZE_MAX / 4};
     uint64_t wall_ms = world_moment(n->world, n->index).wall_ms;
+    struct sim_validation validation = {&n->world->config_node,
+                                        c->sights[n->index].config};
+    const struct change_world surroundings = {
+        &validation, draw, issuer, "weir", try_code, judge, false};
     struct change change = {.world = &surroundings, .now_s = wall_ms / 1000};
     size_t count;
     bool keep;

@@ -4,6 +4,8 @@
  *
  *  - a node has all of one generation of a stack and nothing of another, or
  *    nothing of it at all;
+ *  - the snapshot that it compiles from the previous one serves exactly those
+ *    generations, and equals one that is compiled from scratch;
  *  - while it runs, it never goes back to one that it knows to be replaced;
  *  - in the end all have the same catalog, and in it no generation that an
  *    acknowledged change has replaced: such a change gives way only to one that
@@ -39,6 +41,7 @@ struct sim_sight {
     uint64_t identity;
     uint64_t edition;
     struct catalog catalog;         /* follows its registry */
+    struct config_snapshot *config; /* compiled from that */
     size_t has[SIM_CATALOG_STACKS]; /* 0 too for one that is deleted */
     uint64_t knows[SIM_CATALOG_STACKS];
 };

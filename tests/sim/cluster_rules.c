@@ -1,14 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What all nodes of a simulated cluster have been told: namespaces, limits, and
- * whom to believe. */
+ * whom to believe. The real compiler turns it into each node's snapshot. */
 #include "base/check.h"
+#include "base/cleanup.h"
 #include "base/splitmix.h"
 #include "proto/appsync/channel_name.h"
 #include "proto/appsync/client_msg.h"
 #include "proto/key/api_key.h"
 #include "tests/sim/cluster_world.h"
 
+#include <inttypes.h>
 #include <sodium.h>
+
+#define BY_KEY "[{\"authType\":\"API_KEY\"}]"
 
 const struct world_namespace world_namespaces[WORLD_NAMESPACES] = {
     {"quorum", NAMESPACE_QUORUM, 2, INDEX_UNLIMITED},
@@ -84,11 +88,10 @@ const struct world_namespace *world_rules_of(const char *channel)
     check_unreachable();
 }
 
-const struct namespace_rules *world_rules_at(const struct world_node *n,
+const struct world_namespace *world_rules_at(const struct world_node *n,
                                              const char *channel)
 {
-    return namespace_table_find(&n->namespaces,
-                                bytes_text(world_rules_of(channel)->name));
+    return &n->namespaces[world_rules_of(channel) - world_namespaces];
 }
 
 /* It gets the promise of any other, and where it has a window, another. */
@@ -106,49 +109,104 @@ static void change(struct world *w, struct world_namespace *n)
     }
 }
 
+static void put_namespace(const struct world *w,
+                          const struct world_namespace *n,
+                          struct catalog *catalog)
+{
+    static const char *const durabilities[] = {[NAMESPACE_QUORUM] = "quorum",
+                                               [NAMESPACE_DISK] = "disk",
+                                               [NAMESPACE_MEMORY] = "memory"};
+    CLEANUP(buffer_done) struct buffer spec = {.cap = 1024};
+
+    buffer_printf(&spec,
+                  "{\"name\":\"%s\",\"settings\":{\"durability\":\"%s\","
+                  "\"copies\":%u,\"presence\":%s,\"resume\":\"24h\","
+                  "\"presence_grace\":\"0\",\"presence_members_max\":0,"
+                  "\"history\":%s",
+                  n->name,
+                  durabilities[n->durability],
+                  n->copies,
+                  w->sink != NULL ? "true" : "false",
+                  n->window_max > 0 ? "true" : "false");
+    if (n->window_max > 0 && n->window_max != INDEX_UNLIMITED) {
+        buffer_printf(&spec, ",\"events_max\":%" PRIu64, n->window_max);
+    }
+    buffer_text(&spec, "}}");
+    (void)catalog_put(catalog,
+                      &(struct resource){.kind = RESOURCE_NAMESPACE,
+                                         .api = API_ID_DEFAULT,
+                                         .name = n->name,
+                                         .spec = buffer_view(&spec)});
+}
+
+/* A real process has no snapshot of the previous one. Passing it here has the
+ * checks of the cluster cover what the compiler reuses. */
+static void compile(struct world *w, struct world_node *n)
+{
+    const struct resource api = {
+        .kind = RESOURCE_API,
+        .api = "",
+        .name = API_ID_DEFAULT,
+        .spec = bytes_text("{\"eventConfig\":{\"connectionAuthModes\":" BY_KEY
+                           ",\"defaultPublishAuthModes\":" BY_KEY
+                           ",\"defaultSubscribeAuthModes\":" BY_KEY "},"
+                           "\"settings\":{\"cors.allowed_origins\":[]}}")};
+    CLEANUP(catalog_done) struct catalog catalog = {0};
+    struct config_snapshot *previous = n->compiled;
+    AUTO_FREE struct log_window *windows = NULL;
+    size_t count;
+
+    for (size_t i = 0; i < WORLD_NAMESPACES; i++) {
+        put_namespace(w, &n->namespaces[i], &catalog);
+    }
+    (void)catalog_put(&catalog, &api);
+    n->compiled = config_compile(&catalog, &w->config_node, previous);
+    config_snapshot_unref(previous);
+    windows = config_snapshot_windows(n->compiled, &count);
+    check(n->compiled->error_count == 0 && count == WORLD_NAMESPACES);
+    memcpy(n->windows, windows, sizeof(n->windows));
+}
+
 void world_rules_begin(struct world *w, struct world_node *n)
 {
-    namespace_table_done(&n->namespaces);
     for (size_t i = 0; i < WORLD_NAMESPACES; i++) {
-        struct world_namespace told = world_namespaces[i];
-        struct namespace_rules rules;
+        struct world_namespace *told = &n->namespaces[i];
 
+        *told = world_namespaces[i];
         if (w->rules_change && splitmix_below(&w->rules_random, 2) == 0) {
-            change(w, &told);
+            change(w, told);
         }
-        rules = (struct namespace_rules){
-            .durability = told.durability,
-            .copies = told.copies < w->count ? told.copies : (unsigned)w->count,
-            .presence = w->sink != NULL,
-            .resume_ms = NAMESPACE_RESUME_MS_MAX,
-            .history = told.window_max > 0};
-        n->windows[i] =
-            (struct log_window){.name_space = bytes_text(told.name),
-                                .channel = {.events_max = told.window_max,
-                                            .bytes_max = INDEX_UNLIMITED},
-                                .age_max_ms = INDEX_UNLIMITED};
-        rules.window = n->windows[i];
-        n->namespace_rules[i] = rules;
-        namespace_table_add(&n->namespaces, &n->namespace_rules[i]);
+        if (told->copies > w->count) {
+            told->copies = (unsigned)w->count;
+        }
     }
+    compile(w, n);
 }
 
 void world_rules_init(struct world *w)
 {
+    /* The log's limits are below the namespaces' defaults, which therefore do
+     * not apply. */
+    w->config_node = (struct config_node){.limits = limits,
+                                          .auth = auth_rules_new(),
+                                          .log_bytes_max = 1,
+                                          .log_age_max_ms = 1,
+                                          .copies = 1,
+                                          .shard_count = WORLD_SHARDS};
     for (size_t i = 0; i < w->count; i++) {
         world_rules_begin(w, &w->nodes[i]);
     }
     w->rules_random = ~w->random;
     w->rules_change = splitmix_below(&w->rules_random, 4) == 0;
-    w->limits = limits;
     make_key(w);
 }
 
 void world_rules_done(struct world *w)
 {
     for (size_t i = 0; i < w->count; i++) {
-        namespace_table_done(&w->nodes[i].namespaces);
+        config_snapshot_unref(w->nodes[i].compiled);
         buffer_done(&w->nodes[i].resumes_file);
     }
+    auth_rules_unref(w->config_node.auth);
     authority_free(w->authority);
 }

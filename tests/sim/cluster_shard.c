@@ -101,11 +101,8 @@ void world_shards_save(struct world_node *n)
 
 void world_shards_begin(struct world *w, struct world_node *n)
 {
-    n->rules = (struct shard_rules){.limits = &w->limits,
-                                    .auth = &auth_rules_initial,
-                                    .namespaces = &n->namespaces};
-    n->config = (struct config_snapshot){.apis = &n->rules,
-                                         .api_count = 1,
+    n->config = (struct config_snapshot){.apis = n->compiled->apis,
+                                         .api_count = n->compiled->api_count,
                                          .sinks = &w->sink,
                                          .sink_count = w->sink != NULL};
     load_resumes(n);

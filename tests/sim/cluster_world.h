@@ -13,6 +13,7 @@
 
 #include "base/buffer.h"
 #include "base/container/list.h"
+#include "src/config/compile/config_compile.h"
 #include "src/node/shard/shard.h"
 #include "tests/sim/cluster_disk.h"
 #include "tests/sim/cluster_net.h"
@@ -86,10 +87,9 @@ struct world_node {
     uint64_t started_ms;
     uint64_t linked_ms[WORLD_NODES_MAX]; /* when it last linked with each */
     uint64_t paused_until_ms;
-    struct namespace_table namespaces;
-    struct namespace_rules namespace_rules[WORLD_NAMESPACES];
-    struct shard_rules rules;
-    struct config_snapshot config;
+    struct world_namespace namespaces[WORLD_NAMESPACES]; /* as configured */
+    struct config_snapshot *compiled; /* from those; outlives the process */
+    struct config_snapshot config;    /* borrows that, and adds the sink */
     struct log_window windows[WORLD_NAMESPACES];
     struct hub *hub;
     struct commit *commit;
@@ -170,7 +170,7 @@ struct world {
     uint64_t rules_random;
     struct config_sink
         *sink; /* of all nodes, or NULL; presence comes with it */
-    struct shard_limits limits; /* of shards */
+    struct config_node config_node;
     struct authority *authority;
     char key[API_KEY_TEXT_BYTES_MAX + 1]; /* that may do everything */
     uint8_t secret[CLUSTER_SECRET_BYTES];
@@ -263,9 +263,11 @@ bool world_issuers_agree(const struct world *w, char *ret, size_t ret_bytes);
 void world_rules_init(struct world *w);
 void world_rules_done(struct world *w);
 
-/* The namespaces of a process that starts, and what it has for a channel. */
+/* The namespaces of a process that starts, and what it was configured to
+ * promise for a channel. That does not come from the compiler, so it can check
+ * it. */
 void world_rules_begin(struct world *w, struct world_node *n);
-const struct namespace_rules *world_rules_at(const struct world_node *n,
+const struct world_namespace *world_rules_at(const struct world_node *n,
                                              const char *channel);
 
 /* cluster_world.c */
