@@ -27,6 +27,8 @@ libtap_a_SOURCES = \
 	%D%/lib/shard_world.c \
 	%D%/lib/shard_world.h \
 	%D%/lib/sink_model.h \
+	%D%/lib/snapshot_text.c \
+	%D%/lib/snapshot_text.h \
 	%D%/lib/replay_told.h \
 	%D%/lib/tls_files.h
 libreplay_a_SOURCES = %D%/fuzz/replay.c
@@ -160,7 +162,6 @@ SIM_CLUSTER = %D%/sim/weir_sim
 EXTRA_DIST += %D%/sim/faults %D%/sim/planted %D%/sim/seeds %D%/sim/swarm \
 	%D%/sim/tuned
 tests_sim_weir_sim_SOURCES = %D%/sim/weir_sim.c \
-	%D%/lib/snapshot_text.c %D%/lib/snapshot_text.h \
 	%D%/sim/cluster_bridge.c %D%/sim/cluster_bridge.h \
 	%D%/sim/cluster_catalog.c %D%/sim/cluster_catalog.h \
 	%D%/sim/cluster_copies.c %D%/sim/cluster_copies.h \
@@ -306,6 +307,7 @@ UNIT_PROGRAM = \
 	%D%/unit/test_pub_batch \
 	%D%/unit/test_pub_source \
 	%D%/unit/test_catalog \
+	%D%/unit/test_config_compile \
 	%D%/unit/test_intrinsic \
 	%D%/unit/test_yaml_json \
 	%D%/unit/test_settings \
