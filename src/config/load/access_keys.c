@@ -33,17 +33,6 @@ static const char *take_patterns(struct bytes value, struct texts *ret)
     return NULL;
 }
 
-static const char *take_apis(struct bytes value, struct texts *ret)
-{
-    struct bytes name;
-
-    texts_give(ret);
-    while (bytes_split(&value, ',', &name)) {
-        texts_add(ret, bytes_trim(name));
-    }
-    return NULL;
-}
-
 enum access_keys_name {
     NAME_EXPIRES = RIGHTS_OF_CHANNELS,
     NAME_APIS,
@@ -94,7 +83,11 @@ static const char *take_value(struct auth_accounts *all,
                    ? NULL
                    : "expected a time such as 2026-01-31T12:00:00Z";
     case NAME_APIS:
-        return take_apis(value, &a->apis);
+        texts_give(&a->apis);
+        for (struct bytes api; bytes_split(&value, ',', &api);) {
+            texts_add(&a->apis, bytes_trim(api));
+        }
+        return NULL;
     case NAME_ADMIN:
         return plain_text_boolean(value, &a->admin) ? NULL
                                                     : "expected true or false";

@@ -18,8 +18,6 @@
 #include "src/config/settings/settings_value.h"
 #include "src/io/os/file.h"
 #include "src/io/os/issuer.h"
-#include "src/io/server/server.h"
-#include "src/node/config/sink_options.h"
 
 #include <limits.h>
 #include <stdio.h>
@@ -29,20 +27,18 @@
 #define NAME_BYTES_MAX 128
 #define LINE_OF_SET UINT_MAX /* the command line's */
 
-/* What a section has interrupted. */
-struct load_outside {
+/* The section that the reader is in. */
+struct load_place {
     const struct settings_table *table;
-    void *target;
-    char section[NAME_BYTES_MAX];
+    void *target;                 /* what the table's settings fill */
+    char section[NAME_BYTES_MAX]; /* "limits." while inside limits */
 };
 
 struct load {
     struct settings *settings;
-    struct load_outside outside[CONFIG_TEXT_DEPTH_MAX];
+    struct load_place at;
+    struct load_place outside[CONFIG_TEXT_DEPTH_MAX]; /* of `at` */
     size_t depth;
-    const struct settings_table *table; /* of where the reader is, */
-    void *target;                       /* and what that fills */
-    char section[NAME_BYTES_MAX];       /* "limits." while inside limits */
     unsigned lines[ENTRIES_MAX]; /* where each entry was set; 0: nowhere */
     unsigned titled_lines[ENTRIES_MAX];
     unsigned role_lines[ENTRIES_MAX];
@@ -75,34 +71,15 @@ static int full_name(const struct load *l,
                      char ret[NAME_BYTES_MAX],
                      struct why *why)
 {
-    size_t len = strlen(l->section);
+    size_t len = strlen(l->at.section);
 
     if (len + name.len >= NAME_BYTES_MAX) {
         return why_set(why, RC_TOO_LARGE, "the name is too long");
     }
-    memcpy(ret, l->section, len);
+    memcpy(ret, l->at.section, len);
     memcpy(ret + len, name.data, name.len);
     ret[len + name.len] = 0;
     return 0;
-}
-
-static int assign(const struct settings_entry *entry,
-                  void *target,
-                  struct config_text_item *item,
-                  struct why *why)
-{
-    CLEANUP(buffer_done) struct buffer texts;
-    int rc;
-
-    buffer_init(&texts, CONFIG_VARIABLE_BYTES_MAX);
-    rc = entry->patterns ? 0
-                         : config_variable_replace(
-                               item->values, item->value_count, &texts, why);
-    if (rc != 0) {
-        return rc;
-    }
-    return settings_value_assign(
-        entry, target, item->values, item->value_count, why);
 }
 
 static unsigned *lines_of(struct load *l, const struct settings_table *table)
@@ -116,7 +93,9 @@ static int take_setting(struct load *l,
                         struct config_text_item *item,
                         struct why *why)
 {
-    const struct settings_table *table = l->table;
+    CLEANUP(buffer_done)
+    struct buffer texts = {.cap = CONFIG_VARIABLE_BYTES_MAX};
+    const struct settings_table *table = l->at.table;
     unsigned *lines = lines_of(l, table);
     char name[NAME_BYTES_MAX];
     const struct settings_entry *entry;
@@ -140,12 +119,19 @@ static int take_setting(struct load *l,
         return why_set(
             why, RC_MALFORMED, "%s: expected one value, not a list", name);
     }
-    rc = assign(entry, l->target, item, why);
-    if (rc == 0 && settings_path_resolve(l->name, entry, l->target)) {
+    if (!entry->patterns) {
+        rc = config_variable_replace(
+            item->values, item->value_count, &texts, why);
+    }
+    if (rc == 0) {
+        rc = settings_value_assign(
+            entry, l->at.target, item->values, item->value_count, why);
+    }
+    if (rc == 0 && settings_path_resolve(l->name, entry, l->at.target)) {
         texts_add(&l->settings->from_working_directory, bytes_text(name));
     }
     if (table == &settings_titled_namespace && l->copies_line == 0 &&
-        ((struct settings_namespace *)l->target)->rules.copies > 1) {
+        ((struct settings_namespace *)l->at.target)->rules.copies > 1) {
         l->copies_line = item->line;
     }
     return rc == 0 ? 0 : why_wrap(why, rc, "%s", name);
@@ -157,8 +143,7 @@ static int open_titled(struct load *l,
                        struct why *why)
 {
     struct settings_namespace *name_space = NULL;
-    struct settings_function *function = NULL;
-    struct sink_options *sink = NULL;
+    void **target = &l->at.target;
     int rc;
 
     if (!item->has_title) {
@@ -169,23 +154,21 @@ static int open_titled(struct load *l,
                        table->of);
     }
     if (table == &settings_titled_sink) {
-        rc = settings_add_sink(l->settings, item->title, &sink, why);
-        l->target = sink;
+        rc = settings_add_sink(l->settings, item->title, target, why);
     } else if (table == &settings_titled_function) {
-        rc = settings_add_function(l->settings, item->title, &function, why);
-        l->target = function;
+        rc = settings_add_function(l->settings, item->title, target, why);
     } else if (table == &settings_titled_namespace) {
         rc = settings_add_namespace(l->settings, item->title, &name_space, why);
-        l->target = name_space;
+        *target = name_space;
     } else if (table == &settings_titled_role) {
-        rc = settings_auth_add_role(l->target, item->title, &l->target, why);
+        rc = settings_auth_add_role(*target, item->title, target, why);
     } else {
         rc = settings_auth_add(
-            l->settings->api.rules, table, item->title, &l->target, why);
+            l->settings->api.rules, table, item->title, target, why);
     }
     memset(lines_of(l, table), 0, sizeof(l->titled_lines));
-    l->table = table;
-    l->section[0] = '\0';
+    l->at.table = table;
+    l->at.section[0] = '\0';
     return rc;
 }
 
@@ -193,38 +176,29 @@ static int open_section(struct load *l,
                         const struct config_text_item *item,
                         struct why *why)
 {
-    struct load_outside *outside = &l->outside[l->depth++];
     char name[NAME_BYTES_MAX];
     int rc = full_name(l, item->name, name, why);
 
-    check(l->depth <= CONFIG_TEXT_DEPTH_MAX);
-    *outside = (struct load_outside){.table = l->table, .target = l->target};
-    memcpy(outside->section, l->section, sizeof(l->section));
+    check(l->depth < CONFIG_TEXT_DEPTH_MAX);
+    l->outside[l->depth++] = l->at;
     if (rc != 0) {
         return rc;
     }
     for (size_t i = 0; settings_titled_all[i] != NULL; i++) {
-        if (l->table == &settings_table_node &&
+        if (l->at.table == &settings_table_node &&
             strcmp(name, settings_titled_all[i]->of) == 0) {
             return open_titled(l, settings_titled_all[i], item, why);
         }
     }
-    if (settings_table_has_roles(l->table) &&
+    if (settings_table_has_roles(l->at.table) &&
         strcmp(name, settings_titled_role.of) == 0) {
         return open_titled(l, &settings_titled_role, item, why);
     }
-    (void)snprintf(l->section, sizeof(l->section), "%.100s.", name);
-    return settings_find_section(
-        l->table, bytes_text(name), item->has_title ? " with a name" : "", why);
-}
-
-static void close_section(struct load *l)
-{
-    const struct load_outside *outside = &l->outside[--l->depth];
-
-    l->table = outside->table;
-    l->target = outside->target;
-    memcpy(l->section, outside->section, sizeof(l->section));
+    (void)snprintf(l->at.section, sizeof(l->at.section), "%.100s.", name);
+    return settings_find_section(l->at.table,
+                                 bytes_text(name),
+                                 item->has_title ? " with a name" : "",
+                                 why);
 }
 
 static int take_items(struct load *l, struct bytes text, struct why *why)
@@ -256,23 +230,9 @@ static int take_items(struct load *l, struct bytes text, struct why *why)
             rc = open_section(l, &item, why);
             break;
         case CONFIG_TEXT_SECTION_END:
-            close_section(l);
+            l->at = l->outside[--l->depth];
             break;
         }
-    }
-    return rc;
-}
-
-/* What the command line says of a setting of the node. */
-static int take_set(struct load *l, const char *text, struct why *why)
-{
-    const struct settings_entry *entry;
-    int rc =
-        settings_find_set(&settings_table_node, l->settings, text, &entry, why);
-
-    l->line = LINE_OF_SET;
-    if (rc == 0) {
-        l->lines[entry - settings_table_node.entries] = LINE_OF_SET;
     }
     return rc;
 }
@@ -411,8 +371,7 @@ int settings_file_parse(struct settings *s,
                         struct why *why)
 {
     struct load load = {.settings = s,
-                        .table = &settings_table_node,
-                        .target = s,
+                        .at = {.table = &settings_table_node, .target = s},
                         .name = name};
     struct settings_namespace *added;
     struct why fault;
@@ -427,7 +386,14 @@ int settings_file_parse(struct settings *s,
         rc = take_items(&load, text, &fault);
     }
     for (size_t i = 0; rc == 0 && sets != NULL && i < sets->count; i++) {
-        rc = take_set(&load, sets->texts[i], &fault);
+        const struct settings_entry *entry;
+
+        load.line = LINE_OF_SET;
+        rc = settings_find_set(
+            &settings_table_node, s, sets->texts[i], &entry, &fault);
+        if (rc == 0) {
+            load.lines[entry - settings_table_node.entries] = LINE_OF_SET;
+        }
     }
     if (rc == 0 && load.rc == 0) {
         rc = check_together(&load, &fault);

@@ -76,7 +76,7 @@ int settings_add_namespace(struct settings *s,
 
 int settings_add_function(struct settings *s,
                           struct bytes name,
-                          struct settings_function **ret,
+                          void **ret,
                           struct why *why)
 {
     for (size_t i = 0; i < s->function_count; i++) {
@@ -88,17 +88,18 @@ int settings_add_function(struct settings *s,
                            "many functions");
         }
     }
-    s->functions =
-        alloc_resize(s->functions, (s->function_count + 1) * sizeof(**ret));
+    s->functions = alloc_resize(
+        s->functions, (s->function_count + 1) * sizeof(*s->functions));
+    s->functions[s->function_count] =
+        (struct settings_function){.name = texts_string(name)};
     *ret = &s->functions[s->function_count++];
-    **ret = (struct settings_function){.name = texts_string(name)};
     settings_value_begin(&settings_titled_function, *ret);
     return 0;
 }
 
 int settings_add_sink(struct settings *s,
                       struct bytes name,
-                      struct sink_options **ret,
+                      void **ret,
                       struct why *why)
 {
     struct sink_options sink = {0};
@@ -116,8 +117,8 @@ int settings_add_sink(struct settings *s,
     if (rc == 0) {
         settings_value_begin(&settings_titled_sink, &sink);
         s->sinks = alloc_resize(s->sinks, (s->sink_count + 1) * sizeof(sink));
+        s->sinks[s->sink_count] = sink;
         *ret = &s->sinks[s->sink_count++];
-        **ret = sink;
     }
     return rc;
 }

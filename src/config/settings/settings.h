@@ -62,11 +62,11 @@ int settings_add_namespace(struct settings *s,
 /* The same with a function, and with a sink. */
 int settings_add_function(struct settings *s,
                           struct bytes name,
-                          struct settings_function **ret,
+                          void **ret,
                           struct why *why);
 int settings_add_sink(struct settings *s,
                       struct bytes name,
-                      struct sink_options **ret,
+                      void **ret,
                       struct why *why);
 
 /* The namespace of that name; NULL: there is none. */

@@ -102,27 +102,18 @@ static int assign_keys(const struct settings_entry *entry,
                : why_set(why, RC_MALFORMED, "expected a URL or a JWK Set");
 }
 
-static int read_provider(struct settings_api *s,
-                         const struct settings_table *table,
-                         const char *title,
-                         struct bytes object,
-                         struct why *why)
+/* NULL: there is none. */
+static void *find_provider(const struct auth_rules *r,
+                           const struct settings_table *table,
+                           const char *title)
 {
-    const struct auth_rules *r = s->rules;
-    void *provider = NULL;
-    int rc = 0;
-
     for (size_t i = 0; i < r->provider_count; i++) {
         if (settings_auth_table(r->providers[i].mode) == table &&
             strcmp(r->providers[i].name, title) == 0) {
-            provider = &r->providers[i];
+            return &r->providers[i];
         }
     }
-    if (provider == NULL) {
-        rc = settings_auth_add(
-            s->rules, table, bytes_text(title), &provider, why);
-    }
-    return rc != 0 ? rc : settings_json_read(table, "", object, provider, why);
+    return NULL;
 }
 
 static int read_providers(struct settings_api *s,
@@ -137,8 +128,12 @@ static int read_providers(struct settings_api *s,
     (void)json_value_open(&j, object, JSON_OBJECT_BEGIN);
     while (json_value_member(&j, &name, &value)) {
         AUTO_FREE char *title = json_value_name(name);
-        int rc = read_provider(s, table, title, value, why);
+        void *p = find_provider(s->rules, table, title);
+        int rc = p != NULL ? 0
+                           : settings_auth_add(
+                                 s->rules, table, bytes_text(title), &p, why);
 
+        rc = rc != 0 ? rc : settings_json_read(table, "", value, p, why);
         if (rc != 0) {
             return why_wrap(why, rc, "%s \"%.200s\"", table->of, title);
         }
@@ -238,16 +233,21 @@ int settings_json_read(const struct settings_table *table,
     return rc == 0 ? 0 : RC_MALFORMED;
 }
 
-static int read_tags(const struct settings_table *table,
-                     struct bytes tags,
-                     void *target,
-                     struct why *why)
+int settings_json_spec(const struct settings_table *table,
+                       struct bytes spec,
+                       void *target,
+                       struct why *why)
 {
     struct json_token token;
     struct bytes value;
     struct json j;
-    bool any = json_value_open(&j, tags, JSON_OBJECT_BEGIN);
+    bool any =
+        json_value_open(&j, json_value_find(spec, "tags"), JSON_OBJECT_BEGIN);
 
+    if (settings_json_read(
+            table, "", json_value_find(spec, "settings"), target, why) != 0) {
+        return RC_MALFORMED;
+    }
     while (any && json_value_member(&j, &token, &value)) {
         AUTO_FREE char *name = json_value_name(token);
         AUTO_FREE char *text = json_value_string(value);
@@ -264,19 +264,6 @@ static int read_tags(const struct settings_table *table,
         }
     }
     return 0;
-}
-
-int settings_json_spec(const struct settings_table *table,
-                       struct bytes spec,
-                       void *target,
-                       struct why *why)
-{
-    int rc = settings_json_read(
-        table, "", json_value_find(spec, "settings"), target, why);
-
-    return rc != 0
-               ? rc
-               : read_tags(table, json_value_find(spec, "tags"), target, why);
 }
 
 int settings_json_check_tag(const struct settings_table *table,

@@ -7,7 +7,6 @@
 #include "src/config/settings/settings_value.h"
 
 #include "base/cleanup.h"
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 

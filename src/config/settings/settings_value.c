@@ -15,87 +15,53 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-static void print_size(uint64_t value, char *ret)
-{
-    static const char units[] = "KMG";
-    size_t unit = 0;
-
-    if (value == 0 || value % 1024 != 0) {
-        snprintf(ret, SETTINGS_VALUE_BYTES_MAX, "%" PRIu64, value);
-        return;
-    }
-    value /= 1024;
-    while (value % 1024 == 0 && units[unit + 1] != 0) {
-        value /= 1024;
-        unit++;
-    }
-    snprintf(
-        ret, SETTINGS_VALUE_BYTES_MAX, "%" PRIu64 "%c", value, units[unit]);
-}
-
 void settings_value_print(const struct settings_entry *entry,
                           uint64_t value,
                           char ret[SETTINGS_VALUE_BYTES_MAX])
 {
-    if (entry->type == SETTINGS_SIZE) {
-        print_size(value, ret);
-    } else if (entry->type == SETTINGS_DURATION) {
+    static const char *const units[] = {"", "K", "M", "G"};
+    size_t unit = 0;
+
+    if (entry->type == SETTINGS_DURATION) {
         duration_print(value, ret);
-    } else {
-        snprintf(ret, SETTINGS_VALUE_BYTES_MAX, "%" PRIu64, value);
+        return;
     }
-}
-
-static void print_bound_pair(const struct settings_entry *entry,
-                             const char *what,
-                             struct buffer *out)
-{
-    char least[SETTINGS_VALUE_BYTES_MAX];
-    char most[SETTINGS_VALUE_BYTES_MAX];
-
-    settings_value_print(entry, entry->least, least);
-    settings_value_print(entry, entry->most, most);
-    buffer_printf(out, "%s, %s to %s", what, least, most);
+    while (entry->type == SETTINGS_SIZE && value > 0 && value % 1024 == 0 &&
+           unit < 3) {
+        value /= 1024;
+        unit++;
+    }
+    snprintf(
+        ret, SETTINGS_VALUE_BYTES_MAX, "%" PRIu64 "%s", value, units[unit]);
 }
 
 void settings_value_print_bounds(const struct settings_entry *entry,
                                  struct buffer *out)
 {
-    struct bytes rest;
-    struct bytes choice;
+    static const char *const words[] = {
+        [SETTINGS_BOOL] = "true or false",
+        [SETTINGS_NUMBER] = "number",
+        [SETTINGS_SIZE] = "size",
+        [SETTINGS_DURATION] = "time",
+        [SETTINGS_CHOICE] = "one of ",
+        [SETTINGS_SET] = "list of ",
+        [SETTINGS_TEXT] = "text",
+        [SETTINGS_LIST] = "list, at most ",
+        [SETTINGS_ADDRESS] = "HOST:PORT",
+    };
+    char least[SETTINGS_VALUE_BYTES_MAX];
+    char most[SETTINGS_VALUE_BYTES_MAX];
 
-    switch (entry->type) {
-    case SETTINGS_BOOL:
-        buffer_text(out, "true or false");
-        return;
-    case SETTINGS_NUMBER:
-        print_bound_pair(entry, "number", out);
-        return;
-    case SETTINGS_SIZE:
-        print_bound_pair(entry, "size", out);
-        return;
-    case SETTINGS_DURATION:
-        print_bound_pair(entry, "time", out);
-        return;
-    case SETTINGS_TEXT:
-        buffer_text(out, "text");
-        return;
-    case SETTINGS_LIST:
-        buffer_text(out, "list, at most ");
+    buffer_text(out, words[entry->type]);
+    if (entry->type == SETTINGS_NUMBER || entry->type == SETTINGS_SIZE ||
+        entry->type == SETTINGS_DURATION) {
+        settings_value_print(entry, entry->least, least);
+        settings_value_print(entry, entry->most, most);
+        buffer_printf(out, ", %s to %s", least, most);
+    } else if (entry->type == SETTINGS_LIST) {
         buffer_decimal(out, entry->most);
-        return;
-    case SETTINGS_ADDRESS:
-        buffer_text(out, "HOST:PORT");
-        return;
-    case SETTINGS_SET:
-    case SETTINGS_CHOICE:
-        break;
-    }
-    rest = bytes_text(entry->choices);
-    buffer_text(out, entry->type == SETTINGS_SET ? "list of" : "one of");
-    while (bytes_split(&rest, ' ', &choice)) {
-        buffer_u8(out, ' ');
-        buffer_append(out, choice);
+    } else if (entry->choices != NULL) {
+        buffer_append(out, bytes_trim(bytes_text(entry->choices)));
     }
 }
 
@@ -178,35 +144,6 @@ static int assign_number(const struct settings_entry *entry,
     return 0;
 }
 
-static int assign_bool(struct bytes text, bool *ret, struct why *why)
-{
-    return plain_text_boolean(text, ret)
-               ? 0
-               : malformed(text, "true or false", why);
-}
-
-static int find_choice(const struct settings_entry *entry,
-                       struct bytes text,
-                       uint64_t *ret,
-                       struct why *why)
-{
-    struct bytes rest = bytes_text(entry->choices);
-    struct bytes choice;
-
-    for (uint64_t i = 0; bytes_split(&rest, ' ', &choice); i++) {
-        if (bytes_equal(text, choice)) {
-            *ret = i;
-            return 0;
-        }
-    }
-    return why_set(why,
-                   RC_MALFORMED,
-                   "'%.*s' is not one of: %s",
-                   (int)(text.len > 100 ? 100 : text.len),
-                   (const char *)text.data,
-                   entry->choices);
-}
-
 static int assign_choices(const struct settings_entry *entry,
                           void *target,
                           const struct bytes *values,
@@ -217,10 +154,22 @@ static int assign_choices(const struct settings_entry *entry,
     uint64_t set = 0;
 
     for (size_t i = 0; i < count; i++) {
-        int rc = find_choice(entry, values[i], &index, why);
+        struct bytes rest = bytes_text(entry->choices);
+        struct bytes choice;
+        bool more;
 
-        if (rc != 0) {
-            return rc;
+        index = 0;
+        while ((more = bytes_split(&rest, ' ', &choice)) &&
+               !bytes_equal(values[i], choice)) {
+            index++;
+        }
+        if (!more) {
+            return why_set(why,
+                           RC_MALFORMED,
+                           "'%.*s' is not one of: %s",
+                           (int)(values[i].len > 100 ? 100 : values[i].len),
+                           (const char *)values[i].data,
+                           entry->choices);
         }
         set |= UINT64_C(1) << index;
     }
@@ -311,31 +260,27 @@ int settings_value_assign(const struct settings_entry *entry,
 {
     void *field = (char *)target + entry->offset;
 
-    if (entry->type == SETTINGS_LIST) {
-        return assign_list(entry, values, value_count, field, why);
-    }
-    if (entry->type == SETTINGS_SET) {
-        return assign_choices(entry, target, values, value_count, why);
-    }
-    if (value_count != 1) {
+    if (value_count != 1 && !settings_table_is_list(entry)) {
         return why_set(why, RC_MALFORMED, "expected one value, not a list");
     }
     switch (entry->type) {
     case SETTINGS_BOOL:
-        return assign_bool(values[0], field, why);
+        return plain_text_boolean(values[0], field)
+                   ? 0
+                   : malformed(values[0], "true or false", why);
     case SETTINGS_NUMBER:
     case SETTINGS_SIZE:
     case SETTINGS_DURATION:
         return assign_number(entry, target, values[0], why);
     case SETTINGS_CHOICE:
-        return assign_choices(entry, target, values, 1, why);
+    case SETTINGS_SET:
+        return assign_choices(entry, target, values, value_count, why);
     case SETTINGS_TEXT:
         return assign_text(entry, values[0], field, why);
     case SETTINGS_ADDRESS:
         return assign_address(entry, values[0], field, why);
-    case SETTINGS_SET:
     case SETTINGS_LIST:
-        break;
+        return assign_list(entry, values, value_count, field, why);
     }
     check_unreachable();
 }

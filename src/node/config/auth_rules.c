@@ -23,12 +23,6 @@ struct auth_rules *auth_rules_new(void)
     return r;
 }
 
-struct auth_rules *auth_rules_ref(struct auth_rules *r)
-{
-    atomic_fetch_add(&r->refs, 1);
-    return r;
-}
-
 static void free_role(struct auth_role *role)
 {
     for (size_t i = 0; i < RIGHTS_OF_CHANNELS; i++) {
@@ -102,7 +96,8 @@ void auth_rules_unref(struct auth_rules *r)
 
 void auth_rules_inherit(struct auth_rules *r, struct auth_rules *node)
 {
-    r->node = auth_rules_ref(node);
+    atomic_fetch_add(&node->refs, 1);
+    r->node = node;
     r->options.proxy_protocol = node->options.proxy_protocol;
     r->options.forwarded = node->options.forwarded;
     r->options.hsts_ms = node->options.hsts_ms;

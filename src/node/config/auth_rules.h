@@ -147,8 +147,7 @@ struct auth_rules {
 /* API keys and nothing else; it is not counted. */
 extern const struct auth_rules auth_rules_initial;
 
-struct auth_rules *auth_rules_new(void); /* empty, with one reference */
-struct auth_rules *auth_rules_ref(struct auth_rules *r);
+struct auth_rules *auth_rules_new(void);     /* empty, with one reference */
 void auth_rules_unref(struct auth_rules *r); /* accepts NULL */
 
 /* Have all that is the node's own as `node` has it. Once. */

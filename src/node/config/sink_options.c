@@ -162,8 +162,7 @@ static void print_member(const struct sink_member *m,
     bool hidden = shown && m->type == SECRET_LIST;
 
     if (m->type >= NUMBER) {
-        buffer_printf(
-            out, ",\"%s\":%" PRIu64, m->name, *(const uint64_t *)field);
+        json_edit_number(out, m->name, *(const uint64_t *)field);
     } else if (m->type != TEXT) {
         json_edit_value(out, m->name, bytes_text("["));
         for (size_t i = 0; i < list->count; i++) {
