@@ -196,7 +196,8 @@ static bool call_on_values(struct template *t,
 
     return intrinsic_text(t, a[0], &first) &&
            intrinsic_value(t, a[1], &second) &&
-           function(t, a, first, buffer_view(&second), out);
+           function(&(struct text_call){t, a, first, buffer_view(&second)},
+                    out);
 }
 
 static bool call_if(struct template *t,

@@ -20,9 +20,11 @@
 
 #define LIST_BYTES_MAX ((size_t)8 << 20)
 
-static void begin_item(const char *action,
-                       const struct member_entry *m,
-                       struct buffer *out)
+/* With which members differ, where there are two. */
+static void tell(const char *action,
+                 const struct member_entry *m,
+                 const struct resource *before,
+                 struct buffer *out)
 {
     json_edit_next(out);
     buffer_u8(out, '{');
@@ -30,15 +32,6 @@ static void begin_item(const char *action,
     json_edit_text(out, "logicalId", m->logical_id);
     json_edit_text(out, "type", resource_types[m->resource.kind].type);
     json_edit_text(out, "name", m->resource.name);
-}
-
-/* With which members differ, where there are two. */
-static void tell(const char *action,
-                 const struct member_entry *m,
-                 const struct resource *before,
-                 struct buffer *out)
-{
-    begin_item(action, m, out);
     if (before != NULL) {
         json_edit_value(out, "properties", bytes_text("["));
         for (const struct shape *s = resource_types[before->kind].shape;
@@ -83,16 +76,16 @@ static bool retains(struct stack *s,
                &s->template, said, "%s: expected Delete or Retain", policy);
 }
 
-static bool put(struct stack *s, const struct template_entry *e)
+/* Report the change's error at the property that it names. */
+static bool fail_at(struct stack *s, const struct template_entry *e)
 {
-    struct change *c = s->change;
+    const char *sentence = s->change->why.text;
 
-    return change_put(c, stack_state_wish(e)) != NULL ||
-           template_fail(&s->template,
-                         template_follow(json_value_find(e->body, "Properties"),
-                                         c->why.text),
-                         "%s",
-                         c->why.text);
+    return template_fail(
+        &s->template,
+        template_follow(json_value_find(e->body, "Properties"), sentence),
+        "%s",
+        sentence);
 }
 
 /* The template wants one that is there, and not its own. */
@@ -106,7 +99,7 @@ static bool take_over(struct stack *s,
     if (imports && there->stack[0] == '\0') {
         tell("import", m, there, &s->changes);
         stack_state_add(s, m);
-        return put(s, e);
+        return change_put(s->change, e->made) != NULL || fail_at(s, e);
     }
     if (imports && member_stands(m, there)) {
         return true; /* it stays the other's */
@@ -136,7 +129,7 @@ static bool provide(struct stack *s, struct template_entry *e)
     if (e->made == NULL) {
         return true;
     }
-    m.resource = *stack_state_wish(e);
+    m.resource = *e->made;
     m.sum = hash_name(m.resource.spec);
     if (!retains(s, e, "DeletionPolicy", &m.retained)) {
         return false;
@@ -173,7 +166,7 @@ static bool provide(struct stack *s, struct template_entry *e)
          same ? own : NULL,
          &s->changes);
     stack_state_add(s, &m);
-    return put(s, e);
+    return change_put(s->change, e->made) != NULL || fail_at(s, e);
 }
 
 static bool let_go(struct stack *s, struct member_entry *m)
@@ -252,24 +245,19 @@ static bool visit(void *stack, struct template_entry *e)
     return good;
 }
 
-/* A member that is absent is false. */
-static bool read_flag(struct bytes value, bool *ret)
-{
-    AUTO_FREE char *word = json_value_word(value);
-
-    *ret = false;
-    return !json_value_given(value) ||
-           (word != NULL && plain_text_boolean(bytes_text(word), ret));
-}
-
 static bool read_metadata(struct stack *s)
 {
     struct template *t = &s->template;
     struct bytes written = json_value_at(t->text, "Metadata.Weir");
+    bool good = intrinsic_value(t, written, &s->metadata);
+    struct bytes value = json_value_find(buffer_view(&s->metadata), "Import");
+    AUTO_FREE char *word = json_value_word(value);
 
-    return intrinsic_value(t, written, &s->metadata) &&
-           (read_flag(json_value_find(buffer_view(&s->metadata), "Import"),
-                      &s->change->imports) ||
+    s->change->imports = false;
+    return good &&
+           (!json_value_given(value) ||
+            (word != NULL &&
+             plain_text_boolean(bytes_text(word), &s->change->imports)) ||
             template_fail(t, written, "Import: expected true or false"));
 }
 
@@ -316,12 +304,7 @@ static bool blame(struct stack *s)
         return change_name_culprit(c);
     }
     t->current = template_find(t, TEMPLATE_RESOURCES, m->logical_id);
-    (void)template_fail(
-        t,
-        template_follow(json_value_find(t->current->body, "Properties"),
-                        c->why.text),
-        "%s",
-        c->why.text);
+    (void)fail_at(s, t->current);
     return change_refuse(c, c->error, "%s", t->why.text);
 }
 

@@ -50,12 +50,4 @@ static inline void stack_state_done(struct stack *s)
     buffer_done(&s->drift);
 }
 
-/* What an entry of Resources has as `made`, unless it is ignored: the resource
- * as the template wants it. */
-static inline const struct resource *stack_state_wish(
-    const struct template_entry *e)
-{
-    return e->made;
-}
-
 #endif

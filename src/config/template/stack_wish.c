@@ -321,17 +321,6 @@ static bool print_ignored(struct stack *s,
     return true;
 }
 
-static void print_key(const struct stack *s,
-                      const struct resource *wish,
-                      struct buffer *text)
-{
-    const struct resource *key = catalog_same(&s->change->catalog, wish);
-
-    if (key != NULL) {
-        (void)json_value_text(json_value_find(key->made, "key"), text);
-    }
-}
-
 enum stack_wish_part { PART_ARN, PART_NAME, PART_DNS, PART_KEY, PART_NODE };
 
 static const struct {
@@ -364,12 +353,26 @@ static const struct {
     {RESOURCE_FUNCTION, PART_NAME, ""},
 };
 
-static void print_part(const struct stack *s,
-                       const struct resource *wish,
-                       enum stack_wish_part part,
-                       struct buffer *text)
+static bool print_own(struct stack *s,
+                      const struct template_entry *e,
+                      const char *name,
+                      struct bytes at,
+                      struct buffer *text)
 {
-    switch (part) {
+    const size_t count = sizeof(attributes) / sizeof(attributes[0]);
+    const struct resource *wish = e->made;
+    const struct resource *stored = catalog_same(&s->change->catalog, wish);
+    size_t i = 0;
+
+    while (i < count && (attributes[i].kind != wish->kind ||
+                         strcmp(attributes[i].name, name) != 0)) {
+        i++;
+    }
+    if (i == count) {
+        return template_fail(
+            &s->template, at, "%.100s has no attribute '%.100s'", e->id, name);
+    }
+    switch (attributes[i].part) {
     case PART_ARN:
         resource_arn(wish, text);
         break;
@@ -380,31 +383,15 @@ static void print_part(const struct stack *s,
         change_dns(s->change, wish->name, text);
         break;
     case PART_KEY:
-        print_key(s, wish, text);
+        if (stored != NULL) {
+            (void)json_value_text(json_value_find(stored->made, "key"), text);
+        }
         break;
     case PART_NODE:
         change_dns(s->change, API_ID_DEFAULT, text);
         break;
     }
-}
-
-static bool print_own(struct stack *s,
-                      const struct template_entry *e,
-                      const char *name,
-                      struct bytes at,
-                      struct buffer *text)
-{
-    const struct resource *wish = stack_state_wish(e);
-
-    for (size_t i = 0; i < sizeof(attributes) / sizeof(attributes[0]); i++) {
-        if (attributes[i].kind == wish->kind &&
-            strcmp(attributes[i].name, name) == 0) {
-            print_part(s, wish, attributes[i].part, text);
-            return true;
-        }
-    }
-    return template_fail(
-        &s->template, at, "%.100s has no attribute '%.100s'", e->id, name);
+    return true;
 }
 
 bool stack_wish_attribute(void *stack,
@@ -425,7 +412,7 @@ bool stack_wish_attribute(void *stack,
 
 void stack_wish_remark(struct stack *s, const struct template_entry *e)
 {
-    const struct resource *wish = stack_state_wish(e);
+    const struct resource *wish = e->made;
     struct bytes written = json_value_find(e->body, "Properties");
     AUTO_FREE char *arn = grounds_arn(wish);
     struct change trial = {.world = s->change->world};

@@ -47,8 +47,10 @@ struct template_entry {
     char *id;
     struct bytes body;
     enum template_state state;
-    void *made;           /* of a resource: its host's, for free() */
-    const void *previous; /* also the host's: the resource before this change */
+    /* Of a resource, and its host's: as the template wants it, for free(), or
+     * NULL if it is ignored; and as it was before this change. */
+    struct resource *made;
+    const struct member_entry *previous;
 };
 
 struct template_host {

@@ -16,31 +16,23 @@ bool text_function_print(struct template *t,
            template_fail(t, at, "the resulting string is too long");
 }
 
-bool text_function_base64(struct template *t,
-                          const struct bytes *a,
-                          const char *plain,
-                          struct bytes none,
-                          struct buffer *out)
+bool text_function_base64(const struct text_call *c, struct buffer *out)
 {
     TEMPLATE_SCRATCH(text);
 
-    (void)none;
-    buffer_base64(&text, bytes_text(plain));
-    return text_function_print(t, &text, a[0], out);
+    buffer_base64(&text, bytes_text(c->first));
+    return text_function_print(c->template, &text, c->at[0], out);
 }
 
-bool text_function_join(struct template *t,
-                        const struct bytes *a,
-                        const char *between,
-                        struct bytes list,
-                        struct buffer *out)
+bool text_function_join(const struct text_call *c, struct buffer *out)
 {
     struct bytes item;
     struct json j;
     TEMPLATE_SCRATCH(text);
 
-    if (!json_value_open(&j, list, JSON_ARRAY_BEGIN)) {
-        return template_fail(t, a[1], "Fn::Join: expected a list");
+    if (!json_value_open(&j, c->second, JSON_ARRAY_BEGIN)) {
+        return template_fail(
+            c->template, c->at[1], "Fn::Join: expected a list");
     }
     for (bool first = true; !text.overflowed && json_value_item(&j, &item);
          first = false) {
@@ -48,54 +40,50 @@ bool text_function_join(struct template *t,
 
         if (word == NULL) {
             return template_fail(
-                t, a[1], "Fn::Join: expected a list of strings");
+                c->template, c->at[1], "Fn::Join: expected a list of strings");
         }
-        buffer_printf(&text, "%s%s", first ? "" : between, word);
+        buffer_printf(&text, "%s%s", first ? "" : c->first, word);
     }
-    return text_function_print(t, &text, a[1], out);
+    return text_function_print(c->template, &text, c->at[1], out);
 }
 
-bool text_function_select(struct template *t,
-                          const struct bytes *a,
-                          const char *number,
-                          struct bytes list,
-                          struct buffer *out)
+bool text_function_select(const struct text_call *c, struct buffer *out)
 {
     uint64_t index = UINT64_MAX;
     struct bytes item;
     struct json j;
 
-    if (!json_value_open(&j, list, JSON_ARRAY_BEGIN)) {
-        return template_fail(t, a[1], "Fn::Select: expected a list");
+    if (!json_value_open(&j, c->second, JSON_ARRAY_BEGIN)) {
+        return template_fail(
+            c->template, c->at[1], "Fn::Select: expected a list");
     }
-    (void)text_decimal(bytes_text(number), &index);
+    (void)text_decimal(bytes_text(c->first), &index);
     while (json_value_item(&j, &item)) {
         if (index-- == 0) {
             buffer_append(out, item);
             return true;
         }
     }
-    return template_fail(
-        t, a[0], "Fn::Select: the list has no item %.20s", number);
+    return template_fail(c->template,
+                         c->at[0],
+                         "Fn::Select: the list has no item %.20s",
+                         c->first);
 }
 
-bool text_function_split(struct template *t,
-                         const struct bytes *a,
-                         const char *between,
-                         struct bytes whole,
-                         struct buffer *out)
+bool text_function_split(const struct text_call *c, struct buffer *out)
 {
-    AUTO_FREE char *text = json_value_word(whole);
+    AUTO_FREE char *text = json_value_word(c->second);
     struct bytes rest;
 
-    if (text == NULL || between[0] == '\0') {
-        return template_fail(
-            t, a[0], "Fn::Split: expected a delimiter and a string");
+    if (text == NULL || c->first[0] == '\0') {
+        return template_fail(c->template,
+                             c->at[0],
+                             "Fn::Split: expected a delimiter and a string");
     }
     buffer_u8(out, '[');
     for (rest = bytes_text(text);;) {
         const uint8_t *end =
-            memmem(rest.data, rest.len, between, strlen(between));
+            memmem(rest.data, rest.len, c->first, strlen(c->first));
         size_t len = end != NULL ? (size_t)(end - rest.data) : rest.len;
 
         json_edit_next(out);
@@ -103,7 +91,7 @@ bool text_function_split(struct template *t,
         if (end == NULL) {
             break;
         }
-        rest = bytes_from(rest, len + strlen(between));
+        rest = bytes_from(rest, len + strlen(c->first));
     }
     buffer_u8(out, ']');
     return true;
