@@ -135,7 +135,7 @@ static void answer(struct registry *registry, struct bytes text)
     const char *type;
     bool keep;
 
-    catalog_read(&c.catalog, registry);
+    catalog_follow(&c.catalog, registry);
     if (!run(&c, text, &keep, &out)) {
         buffer_clear(&out);
         check(change_tell(&c, &type, &out) >= 400);
@@ -150,10 +150,10 @@ static void answer(struct registry *registry, struct bytes text)
 static void check_kept(struct registry *registry)
 {
     CLEANUP(buffer_done) struct buffer out = {.cap = ANSWER_BYTES_MAX};
-    CLEANUP(catalog_done) struct catalog c;
+    CLEANUP(catalog_done) struct catalog c = {0};
     struct why why;
 
-    catalog_read(&c, registry);
+    catalog_follow(&c, registry);
     check(c.unread == 0);
     check(judge(NULL, &c, &why) == NULL);
     export_template(&c, NOW_S, false, &out);

@@ -437,7 +437,7 @@ static void apply(struct sim_catalog *c,
 
     names_random = splitmix_next(&c->random);
     print_request(c, s, number, &request);
-    catalog_read(&change.catalog, n->registry);
+    catalog_follow(&change.catalog, n->registry);
     if (stack_run(&change, buffer_view(&request), &keep, &answer)) {
         s->generations[number].sum = sum_of(&change.catalog, s, &count);
         catalog_changes(&change.catalog, &changes);

@@ -193,11 +193,11 @@ static void expect_equal(const struct catalog *a, const struct catalog *b)
 
 static void expect_current(struct node *n)
 {
-    CLEANUP(catalog_done) struct catalog fresh;
+    CLEANUP(catalog_done) struct catalog fresh = {0};
     CLEANUP(catalog_done) struct catalog expected;
 
     catalog_follow(&n->catalog, n->registry);
-    catalog_read(&fresh, n->registry);
+    catalog_follow(&fresh, n->registry);
     model(n->registry, &expected);
     expect_equal(&n->catalog, &expected);
     expect_equal(&fresh, &expected);
@@ -333,12 +333,12 @@ static void unlock(void *context, bool changed)
 TAP_CASE(a_change_that_arrives_meanwhile_is_never_seen_in_part)
 {
     for (int locks = 1; locks < 6; locks++) {
-        CLEANUP(catalog_done) struct catalog c;
+        CLEANUP(catalog_done) struct catalog c = {0};
         struct intruder other = {0};
 
         other.registry = registry_new(8, (struct guard){&other, lock, unlock});
         put_both(other.registry, "1");
-        catalog_read(&c, other.registry);
+        catalog_follow(&c, other.registry);
         put_both(other.registry, "2");
         other.locks_left = locks;
         catalog_follow(&c, other.registry);

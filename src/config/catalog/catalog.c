@@ -381,12 +381,6 @@ void catalog_follow(struct catalog *c, struct registry *registry)
     follow_added_sinks(c, registry);
 }
 
-void catalog_read(struct catalog *c, struct registry *registry)
-{
-    *c = (struct catalog){0};
-    catalog_follow(c, registry);
-}
-
 void catalog_draft(struct catalog *c, const struct catalog *base)
 {
     *c = (struct catalog){.all = base->all,

@@ -52,12 +52,9 @@ struct catalog {
     bool shared;               /* all.items is the array of a draft's base */
 };
 
-/* Bring `c` up to date, decoding only the resources that changed. It must not
- * have been edited, and must have no draft. */
+/* Bring `c`, which is zeroed at first, up to date, decoding only the resources
+ * that changed. It must not have been edited, and must have no draft. */
 void catalog_follow(struct catalog *c, struct registry *registry);
-
-/* The same for a `c` that is not initialized. */
-void catalog_read(struct catalog *c, struct registry *registry);
 
 /* Start a catalog that borrows the resources of `base` and
  * can be edited without affecting it. */

@@ -19,18 +19,8 @@ static void insert(struct catalog_list *list, size_t at, struct resource *r)
     list->count++;
 }
 
-void catalog_list_append(struct catalog_list *list, struct resource *r)
-{
-    insert(list, list->count, r);
-}
-
-void catalog_list_add(struct catalog_list *list, struct resource *r)
-{
-    insert(list, catalog_list_rank(list, r), r);
-}
-
-size_t catalog_list_rank(const struct catalog_list *list,
-                         const struct resource *r)
+/* The number of items that sort before `r`. */
+static size_t rank(const struct catalog_list *list, const struct resource *r)
 {
     size_t low = 0;
     size_t high = list->count;
@@ -47,10 +37,20 @@ size_t catalog_list_rank(const struct catalog_list *list,
     return low;
 }
 
+void catalog_list_append(struct catalog_list *list, struct resource *r)
+{
+    insert(list, list->count, r);
+}
+
+void catalog_list_add(struct catalog_list *list, struct resource *r)
+{
+    insert(list, rank(list, r), r);
+}
+
 struct resource *catalog_list_find(const struct catalog_list *list,
                                    const struct resource *r)
 {
-    size_t at = catalog_list_rank(list, r);
+    size_t at = rank(list, r);
 
     return at < list->count && resource_compare(list->items[at], r) == 0
                ? list->items[at]
@@ -63,7 +63,7 @@ struct resource *catalog_list_take(struct catalog_list *list,
     struct resource *found = catalog_list_find(list, r);
 
     if (found != NULL) {
-        size_t at = catalog_list_rank(list, r);
+        size_t at = rank(list, r);
 
         list->count--;
         memmove(list->items + at,
@@ -80,8 +80,7 @@ const struct resource *const *catalog_list_seek(const struct catalog_list *list,
 {
     const struct resource r = {
         .kind = kind, .api = api != NULL ? api : "", .name = after};
-    size_t at =
-        catalog_list_rank(list, &r) + (catalog_list_find(list, &r) != NULL);
+    size_t at = rank(list, &r) + (catalog_list_find(list, &r) != NULL);
 
     return at < list->count ? (const void *)&list->items[at] : NULL;
 }

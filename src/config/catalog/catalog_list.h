@@ -15,10 +15,6 @@ struct catalog_list {
 void catalog_list_append(struct catalog_list *list, struct resource *r);
 void catalog_list_add(struct catalog_list *list, struct resource *r);
 
-/* The number of items that sort before `r`. */
-size_t catalog_list_rank(const struct catalog_list *list,
-                         const struct resource *r);
-
 /* The item with the identity of `r`, or NULL. */
 struct resource *catalog_list_find(const struct catalog_list *list,
                                    const struct resource *r);

@@ -15,7 +15,6 @@
 #include "src/config/catalog/operation_print.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 
 #define PAGE_COUNT_MAX 25
 #define SEGMENTS_MAX 5

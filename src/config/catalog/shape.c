@@ -6,7 +6,6 @@
 #include "base/cleanup.h"
 #include "base/input/meant.h"
 #include "base/text.h"
-#include "base/texts.h"
 #include "proto/auth/regex.h"
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
