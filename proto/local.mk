@@ -77,6 +77,7 @@ libproto_a_SOURCES = \
 	%D%/json/json_string.h \
 	%D%/json/json_value.c \
 	%D%/json/json_value.h \
+	%D%/json/json_walk.h \
 	%D%/key/api_key.c \
 	%D%/key/api_key.h \
 	%D%/key/rights.c \

@@ -9,7 +9,7 @@
 #include "base/text.h"
 #include "base/texts.h"
 #include "proto/json/json_edit.h"
-#include "proto/json/json_value.h"
+#include "proto/json/json_walk.h"
 #include "src/cli/apply/yaml_json.h"
 #include "src/config/load/settings_file.h"
 #include "src/config/load/settings_load.h"
@@ -102,24 +102,15 @@ static int add_of_assembly(struct apply_source *s,
                            struct bytes location,
                            struct why *why)
 {
-    struct json_token name;
-    struct bytes asset;
-    struct json j;
-    struct json k;
-    bool any = json_value_open(&j, files, JSON_OBJECT_BEGIN);
-
-    while (any && json_value_member(&j, &name, &asset)) {
+    for (JSON_WALK(m, files); json_walk_next(&m);) {
+        JSON_WALK(first, json_value_find(m.value, "destinations"));
         AUTO_FREE char *file =
-            json_value_string(json_value_at(asset, "source.path"));
-        AUTO_FREE char *key = NULL;
-        struct bytes destination;
+            json_value_string(json_value_at(m.value, "source.path"));
+        AUTO_FREE char *key =
+            json_walk_next(&first)
+                ? json_value_string(json_value_find(first.value, "objectKey"))
+                : NULL;
 
-        if (json_value_open(&k,
-                            json_value_find(asset, "destinations"),
-                            JSON_OBJECT_BEGIN) &&
-            json_value_member(&k, &name, &destination)) {
-            key = json_value_string(json_value_find(destination, "objectKey"));
-        }
         if (file != NULL && key != NULL && bytes_contain_text(location, key)) {
             return add_asset(s,
                              strrchr(key, '/') != NULL ? strrchr(key, '/') + 1
@@ -135,13 +126,7 @@ static int read_assets(struct apply_source *s, struct why *why)
 {
     CLEANUP(buffer_done) struct buffer manifest = {.cap = MANIFEST_BYTES_MAX};
     char path[FILE_PATH_BYTES_MAX] = "";
-    struct json_token name;
-    struct bytes resource;
-    struct json j;
-    bool any =
-        json_value_open(&j,
-                        json_value_find(buffer_view(&s->template), "Resources"),
-                        JSON_OBJECT_BEGIN);
+    JSON_WALK(m, json_value_find(buffer_view(&s->template), "Resources"));
     int rc;
 
     if (ends(s->file, OF_CDK)) {
@@ -153,9 +138,9 @@ static int read_assets(struct apply_source *s, struct why *why)
     }
     rc = file_exists(path) ? read_json(path, &manifest, why) : 0;
     buffer_u8(&s->assets, '{');
-    while (any && rc == 0 && json_value_member(&j, &name, &resource)) {
+    while (rc == 0 && json_walk_next(&m)) {
         struct bytes location =
-            json_value_at(resource, "Properties.CodeS3Location");
+            json_value_at(m.value, "Properties.CodeS3Location");
         AUTO_FREE char *text = json_value_string(location);
 
         if (text != NULL && strncmp(text, "s3://", 5) != 0) {
@@ -243,10 +228,7 @@ static int read_assembly(const char *dir,
     CLEANUP(buffer_done) struct buffer names = {.cap = WHY_BYTES_MAX / 2};
     char path[FILE_PATH_BYTES_MAX];
     AUTO_FREE char *file = NULL;
-    struct json_token token;
-    struct bytes artifact;
     size_t count = 0;
-    struct json j;
 
     if (file_join(dir, "manifest.json", path, why) != 0 ||
         read_json(path, &manifest, why) != 0) {
@@ -256,16 +238,13 @@ static int read_assembly(const char *dir,
             "'%s' is not a cloud assembly; run 'cdk synth' to create one",
             dir);
     }
-    (void)json_value_open(&j,
-                          json_value_find(buffer_view(&manifest), "artifacts"),
-                          JSON_OBJECT_BEGIN);
-    while (json_value_member(&j, &token, &artifact)) {
-        AUTO_FREE char *id = json_value_name(token);
+    for (JSON_WALK(m, json_value_find(buffer_view(&manifest), "artifacts"));
+         json_walk_next(&m);) {
         AUTO_FREE char *own =
-            json_value_string(json_value_at(artifact, "properties.stackName"));
-        const char *name = own != NULL ? own : id;
+            json_value_string(json_value_at(m.value, "properties.stackName"));
+        const char *name = own != NULL ? own : m.name;
 
-        if (!json_value_is(json_value_find(artifact, "type"),
+        if (!json_value_is(json_value_find(m.value, "type"),
                            "aws:cloudformation:stack")) {
             continue;
         }
@@ -273,7 +252,7 @@ static int read_assembly(const char *dir,
         if ((wanted == NULL || strcmp(wanted, name) == 0) && count++ == 0) {
             ret->stack = alloc_text(name);
             file = json_value_string(
-                json_value_at(artifact, "properties.templateFile"));
+                json_value_at(m.value, "properties.templateFile"));
         }
     }
     if (count != 1 || file == NULL) {

@@ -8,7 +8,7 @@
 #include "base/text.h"
 #include "proto/appsync/api_id.h"
 #include "proto/json/json_edit.h"
-#include "proto/json/json_value.h"
+#include "proto/json/json_walk.h"
 #include "proto/key/api_key.h"
 #include "src/config/catalog/grounds.h"
 #include "src/config/settings/settings_json.h"
@@ -186,20 +186,13 @@ bool change_check_tags(struct change *c,
         wish->kind == RESOURCE_API         ? &settings_table_api
         : wish->kind == RESOURCE_NAMESPACE ? &settings_titled_namespace
                                            : NULL;
-    struct json_token token;
-    struct bytes value;
-    struct json j;
-    bool any = table != NULL && !c->imports &&
-               json_value_open(
-                   &j, json_value_find(wish->spec, "tags"), JSON_OBJECT_BEGIN);
+    JSON_WALK(m, json_value_find(wish->spec, "tags"));
 
-    while (any && json_value_member(&j, &token, &value)) {
-        AUTO_FREE char *name = json_value_name(token);
-
-        if (!bytes_equal(json_value_find(before, name), value) &&
-            settings_json_check_tag(table, name, &c->why) != 0) {
+    while (table != NULL && !c->imports && json_walk_next(&m)) {
+        if (!bytes_equal(json_value_find(before, m.name), m.value) &&
+            settings_json_check_tag(table, m.name, &c->why) != 0) {
             return change_refuse(
-                c, CHANGE_BAD, "tags: '%s': %s", name, c->why.text);
+                c, CHANGE_BAD, "tags: '%s': %s", m.name, c->why.text);
         }
     }
     return true;

@@ -4,7 +4,7 @@
 
 #include "base/cleanup.h"
 #include "base/text.h"
-#include "proto/json/json_value.h"
+#include "proto/json/json_walk.h"
 #include "src/node/common/backend.h"
 #include "src/node/config/auth_rules.h"
 
@@ -88,17 +88,12 @@ static int fit(const char *arn, const char *name)
 struct bytes grounds_url(struct bytes functions, const char *arn)
 {
     struct bytes found = {0};
-    struct json_token token;
-    struct bytes url;
-    struct json j;
-    bool any = json_value_open(&j, functions, JSON_OBJECT_BEGIN);
+    JSON_WALK(m, functions);
 
-    for (int best = 0; any && json_value_member(&j, &token, &url);) {
-        AUTO_FREE char *name = json_value_name(token);
-
-        if (fit(arn, name) > best) {
-            best = fit(arn, name);
-            found = url;
+    for (int best = 0; json_walk_next(&m);) {
+        if (fit(arn, m.name) > best) {
+            best = fit(arn, m.name);
+            found = m.value;
         }
     }
     return found;

@@ -11,7 +11,7 @@
 #include "proto/appsync/api_id.h"
 #include "proto/appsync/query.h"
 #include "proto/json/json_edit.h"
-#include "proto/json/json_value.h"
+#include "proto/json/json_walk.h"
 #include "src/config/catalog/operation_print.h"
 
 #include <inttypes.h>
@@ -371,9 +371,6 @@ static bool run_tags(const struct operation *o, const struct resource *r)
 {
     CLEANUP(texts_done) struct texts keys = {0};
     struct bytes tags = json_value_find(r->spec, "tags");
-    struct json_token key;
-    struct bytes value;
-    struct json j;
 
     if (is(o, "GET")) {
         buffer_u8(o->out, '{');
@@ -389,12 +386,8 @@ static bool run_tags(const struct operation *o, const struct resource *r)
         return false;
     }
     tags = json_value_find(is(o, "POST") ? tags : bytes_of(NULL, 0), "tags");
-    if (json_value_open(&j, tags, JSON_OBJECT_BEGIN)) {
-        while (json_value_member(&j, &key, &value)) {
-            AUTO_FREE char *name = json_value_name(key);
-
-            texts_add(&keys, bytes_text(name));
-        }
+    for (JSON_WALK(m, tags); json_walk_next(&m);) {
+        texts_add(&keys, bytes_text(m.name));
     }
     return keys.count > 0 ? retag(o, r, tags, &keys)
                           : change_refuse(o->change,

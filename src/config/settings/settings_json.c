@@ -7,7 +7,7 @@
 #include "base/cleanup.h"
 #include "base/input/meant.h"
 #include "proto/json/json_edit.h"
-#include "proto/json/json_value.h"
+#include "proto/json/json_walk.h"
 #include "src/config/settings/settings_auth.h"
 #include "src/config/settings/settings_find.h"
 #include "src/config/settings/settings_types.h"
@@ -121,21 +121,15 @@ static int read_providers(struct settings_api *s,
                           struct bytes object,
                           struct why *why)
 {
-    struct json_token name;
-    struct bytes value;
-    struct json j;
-
-    (void)json_value_open(&j, object, JSON_OBJECT_BEGIN);
-    while (json_value_member(&j, &name, &value)) {
-        AUTO_FREE char *title = json_value_name(name);
-        void *p = find_provider(s->rules, table, title);
+    for (JSON_WALK(m, object); json_walk_next(&m);) {
+        void *p = find_provider(s->rules, table, m.name);
         int rc = p != NULL ? 0
                            : settings_auth_add(
-                                 s->rules, table, bytes_text(title), &p, why);
+                                 s->rules, table, bytes_text(m.name), &p, why);
 
-        rc = rc != 0 ? rc : settings_json_read(table, "", value, p, why);
+        rc = rc != 0 ? rc : settings_json_read(table, "", m.value, p, why);
         if (rc != 0) {
-            return why_wrap(why, rc, "%s \"%.200s\"", table->of, title);
+            return why_wrap(why, rc, "%s \"%.200s\"", table->of, m.name);
         }
     }
     return 0;
@@ -145,25 +139,22 @@ static int read_roles(struct auth_provider *p,
                       struct bytes object,
                       struct why *why)
 {
-    struct json_token name;
-    struct bytes value;
-    struct json j;
+    JSON_WALK(m, object);
 
-    if (!json_value_open(&j, object, JSON_OBJECT_BEGIN)) {
+    if (!m.is_object) {
         return why_set(
             why, RC_MALFORMED, "role: expected an object of roles by name");
     }
-    while (json_value_member(&j, &name, &value)) {
-        AUTO_FREE char *title = json_value_name(name);
+    while (json_walk_next(&m)) {
         void *role;
-        int rc = settings_auth_add_role(p, bytes_text(title), &role, why);
+        int rc = settings_auth_add_role(p, bytes_text(m.name), &role, why);
 
         if (rc != 0) {
             return rc;
         }
-        rc = settings_json_read(&settings_titled_role, "", value, role, why);
+        rc = settings_json_read(&settings_titled_role, "", m.value, role, why);
         if (rc != 0) {
-            return why_wrap(why, rc, "role \"%.200s\"", title);
+            return why_wrap(why, rc, "role \"%.200s\"", m.name);
         }
     }
     return 0;
@@ -213,22 +204,19 @@ int settings_json_read(const struct settings_table *table,
                        void *target,
                        struct why *why)
 {
-    struct json_token token;
-    struct bytes value;
-    struct json j;
+    JSON_WALK(m, object);
     int rc = 0;
 
-    if (!json_value_open(&j, object, JSON_OBJECT_BEGIN)) {
+    if (!m.is_object) {
         return object.len == 0
                    ? 0
                    : why_set(why, RC_MALFORMED, "expected an object");
     }
-    while (rc == 0 && json_value_member(&j, &token, &value)) {
-        AUTO_FREE char *own = json_value_name(token);
+    while (rc == 0 && json_walk_next(&m)) {
         char name[NAME_BYTES_MAX];
 
-        (void)snprintf(name, sizeof(name), "%s%s", section, own);
-        rc = settings_json_set(table, name, value, target, why);
+        (void)snprintf(name, sizeof(name), "%s%s", section, m.name);
+        rc = settings_json_set(table, name, m.value, target, why);
     }
     return rc == 0 ? 0 : RC_MALFORMED;
 }
@@ -238,29 +226,22 @@ int settings_json_spec(const struct settings_table *table,
                        void *target,
                        struct why *why)
 {
-    struct json_token token;
-    struct bytes value;
-    struct json j;
-    bool any =
-        json_value_open(&j, json_value_find(spec, "tags"), JSON_OBJECT_BEGIN);
-
     if (settings_json_read(
             table, "", json_value_find(spec, "settings"), target, why) != 0) {
         return RC_MALFORMED;
     }
-    while (any && json_value_member(&j, &token, &value)) {
-        AUTO_FREE char *name = json_value_name(token);
-        AUTO_FREE char *text = json_value_string(value);
+    for (JSON_WALK(m, json_value_find(spec, "tags")); json_walk_next(&m);) {
+        AUTO_FREE char *text = json_value_string(m.value);
         const struct settings_entry *entry;
 
-        if (strncmp(name, TAG_PREFIX, strlen(TAG_PREFIX)) != 0 ||
+        if (strncmp(m.name, TAG_PREFIX, strlen(TAG_PREFIX)) != 0 ||
             text == NULL) {
             continue;
         }
-        entry = find(table, name + strlen(TAG_PREFIX), why);
+        entry = find(table, m.name + strlen(TAG_PREFIX), why);
         if (entry == NULL || settings_value_assign_text(
                                  entry, target, bytes_text(text), why) != 0) {
-            return why_wrap(why, RC_MALFORMED, "tag %s", name);
+            return why_wrap(why, RC_MALFORMED, "tag %s", m.name);
         }
     }
     return 0;

@@ -2,8 +2,7 @@
 /* Of two members with one name the last counts, as in json_value_find(). */
 #include "src/config/template/assets.h"
 
-#include "base/cleanup.h"
-#include "proto/json/json_value.h"
+#include "proto/json/json_walk.h"
 
 struct asset {
     struct map_node node;
@@ -17,17 +16,11 @@ static struct asset *find(const struct map *assets, const char *name)
 
 void assets_index(struct map *assets, struct bytes object)
 {
-    struct json_token token;
-    struct bytes value;
-    struct json j;
-    bool any = json_value_open(&j, object, JSON_OBJECT_BEGIN);
+    for (JSON_WALK(m, object); json_walk_next(&m);) {
+        struct asset *a = find(assets, m.name);
 
-    while (any && json_value_member(&j, &token, &value)) {
-        AUTO_FREE char *name = json_value_name(token);
-        struct asset *a = find(assets, name);
-
-        a = a != NULL ? a : map_add(assets, sizeof(*a), bytes_text(name));
-        a->value = value;
+        a = a != NULL ? a : map_add(assets, sizeof(*a), bytes_text(m.name));
+        a->value = m.value;
     }
 }
 

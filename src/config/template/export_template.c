@@ -5,7 +5,7 @@
 #include "base/cleanup.h"
 #include "base/hash.h"
 #include "proto/json/json_edit.h"
-#include "proto/json/json_value.h"
+#include "proto/json/json_walk.h"
 #include "src/config/catalog/change.h"
 #include "src/config/template/template.h"
 
@@ -90,16 +90,14 @@ static void print_setting(struct export *e,
                           struct bytes value)
 {
     bool secret = !e->with_secrets && is_secret(name);
-    struct json_token inner;
+    JSON_WALK(m, value);
     struct json j;
 
-    if (json_value_open(&j, value, JSON_OBJECT_BEGIN)) {
+    if (m.is_object) {
         buffer_u8(e->out, '{');
-        while (json_value_member(&j, &inner, &value)) {
-            AUTO_FREE char *text = json_value_name(inner);
-
-            json_edit_name(e->out, bytes_text(text));
-            print_setting(e, bytes_text(text), value);
+        while (json_walk_next(&m)) {
+            json_edit_name(e->out, bytes_text(m.name));
+            print_setting(e, bytes_text(m.name), m.value);
         }
         buffer_u8(e->out, '}');
     } else if (secret && json_value_open(&j, value, JSON_ARRAY_BEGIN)) {

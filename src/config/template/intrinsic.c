@@ -4,7 +4,7 @@
 
 #include "base/cleanup.h"
 #include "proto/json/json_edit.h"
-#include "proto/json/json_value.h"
+#include "proto/json/json_walk.h"
 #include "src/config/template/parameter.h"
 #include "src/config/template/text_function.h"
 
@@ -342,7 +342,6 @@ static bool work_out_object(struct template *t,
 {
     struct json_token token;
     struct bytes value;
-    struct json j;
 
     if (is_call(object, &token, &value)) {
         AUTO_FREE char *name = json_value_name(token);
@@ -352,18 +351,15 @@ static bool work_out_object(struct template *t,
         }
     }
     buffer_u8(out, '{');
-    (void)json_value_open(&j, object, JSON_OBJECT_BEGIN);
-    while (json_value_member(&j, &token, &value)) {
-        AUTO_FREE char *name = json_value_name(token);
-
-        if (strncmp(name, "Fn::", 4) == 0) {
+    for (JSON_WALK(m, object); json_walk_next(&m);) {
+        if (strncmp(m.name, "Fn::", 4) == 0) {
             return template_fail(
                 t,
-                value,
+                m.value,
                 "%.100s: must be the only member of its object",
-                name);
+                m.name);
         }
-        if (!add(t, name, value, out)) {
+        if (!add(t, m.name, m.value, out)) {
             return false;
         }
     }

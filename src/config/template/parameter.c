@@ -5,7 +5,7 @@
 #include "base/cleanup.h"
 #include "proto/auth/regex.h"
 #include "proto/json/json_edit.h"
-#include "proto/json/json_value.h"
+#include "proto/json/json_walk.h"
 #include "src/config/catalog/resource.h"
 
 /* NULL: the stack's name. */
@@ -185,17 +185,11 @@ static bool check_one(struct template *t, const struct template_entry *p)
 bool parameter_check_all(struct template *t)
 {
     const struct template_list *list = &t->sections[TEMPLATE_PARAMETERS];
-    struct json_token token;
-    struct bytes value;
-    struct json j;
-    bool any = json_value_open(&j, t->host.given, JSON_OBJECT_BEGIN);
 
-    while (any && json_value_member(&j, &token, &value)) {
-        AUTO_FREE char *name = json_value_name(token);
-
-        if (!parameter_exists(t, name)) {
+    for (JSON_WALK(m, t->host.given); json_walk_next(&m);) {
+        if (!parameter_exists(t, m.name)) {
             return template_fail(
-                t, t->text, "there is no parameter '%.100s'", name);
+                t, t->text, "there is no parameter '%.100s'", m.name);
         }
     }
     for (size_t i = 0; i < list->count; i++) {

@@ -3,7 +3,7 @@
 #include "src/config/template/spelling.h"
 
 #include "base/input/meant.h"
-#include "proto/json/json_value.h"
+#include "proto/json/json_walk.h"
 #include "src/config/catalog/resource.h"
 
 #define NAMES(...) ((const char *const[]){__VA_ARGS__, NULL})
@@ -15,32 +15,28 @@ static bool check_names(struct template *t,
                         const char *const *known,
                         const char *only)
 {
-    struct json_token token;
-    struct bytes value;
     uint32_t seen = 0;
-    struct json j;
-    bool any = json_value_open(&j, object, JSON_OBJECT_BEGIN);
 
-    while (any && json_value_member(&j, &token, &value)) {
-        AUTO_FREE char *name = json_value_name(token);
-        const char *meant = meant_near_miss(bytes_text(name), known);
+    for (JSON_WALK(m, object); json_walk_next(&m);) {
+        const char *meant = meant_near_miss(bytes_text(m.name), known);
         unsigned i = 0;
 
-        while (known[i] != NULL && strcmp(known[i], name) != 0) {
+        while (known[i] != NULL && strcmp(known[i], m.name) != 0) {
             i++;
         }
         if (meant != NULL) {
             return template_fail(t,
-                                 value,
+                                 m.value,
                                  "unknown name '%.100s'; did you mean '%s'?",
-                                 name,
+                                 m.name,
                                  meant);
         }
         if (known[i] == NULL && only != NULL) {
-            return template_fail(t, object, "%s, not '%.100s'", only, name);
+            return template_fail(t, object, "%s, not '%.100s'", only, m.name);
         }
         if (known[i] != NULL && (seen & 1U << i) != 0) {
-            return template_fail(t, value, "%s is given more than once", name);
+            return template_fail(
+                t, m.value, "%s is given more than once", m.name);
         }
         seen |= 1U << i;
     }
@@ -51,14 +47,10 @@ static bool check_names(struct template *t,
  * "Weir.Settings" as one key. */
 static bool check_metadata(struct template *t, struct bytes metadata)
 {
-    struct json_token token;
-    struct bytes value;
-    struct json j;
-    bool any = json_value_open(&j, metadata, JSON_OBJECT_BEGIN);
+    struct bytes settings = json_value_find(metadata, "Settings");
 
-    while (any && json_value_member(&j, &token, &value)) {
-        AUTO_FREE char *name = json_value_name(token);
-        struct bytes rest = bytes_text(name);
+    for (JSON_WALK(m, metadata); json_walk_next(&m);) {
+        struct bytes rest = bytes_text(m.name);
         struct bytes start;
 
         if (meant_is_near(rest, "Weir.Settings") ||
@@ -67,21 +59,21 @@ static bool check_metadata(struct template *t, struct bytes metadata)
               bytes_equal_nocase(start, "weir:")))) {
             return template_fail(
                 t,
-                value,
+                m.value,
                 "unknown name '%.100s' in Metadata; write "
                 "nested objects, such as Weir: {Settings: ...}",
-                name);
+                m.name);
         }
-        if (strcmp(name, "<<") == 0 && json_value_find(value, "Weir").len > 0) {
+        if (strcmp(m.name, "<<") == 0 &&
+            json_value_find(m.value, "Weir").len > 0) {
             return template_fail(
-                t, value, "YAML merge keys (<<) are not supported");
+                t, m.value, "YAML merge keys (<<) are not supported");
         }
     }
-    value = json_value_find(metadata, "Settings");
-    if (value.len > 0 && json_value_find(metadata, "Weir").len > 0 &&
+    if (settings.len > 0 && json_value_find(metadata, "Weir").len > 0 &&
         json_value_at(metadata, "Weir.Settings").len == 0) {
         return template_fail(
-            t, value, "Settings belongs inside Weir; check its indentation");
+            t, settings, "Settings belongs inside Weir; check its indentation");
     }
     return check_names(t, metadata, NAMES("Weir"), NULL);
 }
@@ -169,20 +161,15 @@ const char *spelling_of_type(const char *type)
 /* A resource that is indented too far becomes an attribute of the one above. */
 static bool check_nesting(struct template *t, struct bytes body)
 {
-    struct json_token name;
-    struct bytes value;
-    struct json j;
-    bool any = json_value_open(&j, body, JSON_OBJECT_BEGIN);
-
-    while (any && json_value_member(&j, &name, &value)) {
-        struct bytes type = json_value_find(value, "Type");
+    for (JSON_WALK(m, body); json_walk_next(&m);) {
+        struct bytes type = json_value_find(m.value, "Type");
 
         for (enum resource_kind kind = 0; kind < RESOURCE_KINDS; kind++) {
             const char *own = resource_types[kind].type;
 
             if (own != NULL && json_value_is(type, own)) {
                 return template_fail(t,
-                                     value,
+                                     m.value,
                                      "a resource of type %s is nested in this "
                                      "one; check its indentation",
                                      own);

@@ -7,7 +7,7 @@
 #include "base/input/meant.h"
 #include "base/text.h"
 #include "proto/json/json_edit.h"
-#include "proto/json/json_value.h"
+#include "proto/json/json_walk.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -230,17 +230,14 @@ static bool read_part(struct template *t, const char *name, struct bytes value)
 
 bool template_open(struct template *t)
 {
-    struct json_token token;
-    struct bytes value;
-    struct json j;
+    JSON_WALK(m, t->text);
 
     buffer_init(&t->notes, NOTES_BYTES_MAX);
     buffer_init(&t->line_ends, sizeof(uint32_t) * TEMPLATE_BYTES_MAX);
     for (size_t i = 0; i < TEMPLATE_SECTIONS; i++) {
         map_init(&t->sections[i].by_id, 0);
     }
-    if (t->text.len > TEMPLATE_BYTES_MAX ||
-        !json_value_open(&j, t->text, JSON_OBJECT_BEGIN)) {
+    if (t->text.len > TEMPLATE_BYTES_MAX || !m.is_object) {
         return template_fail(
             t, t->text, "a template must be an object of at most 4M");
     }
@@ -249,10 +246,8 @@ bool template_open(struct template *t)
             buffer_u32(&t->line_ends, i);
         }
     }
-    while (json_value_member(&j, &token, &value)) {
-        AUTO_FREE char *name = json_value_name(token);
-
-        if (!read_part(t, name, value)) {
+    while (json_walk_next(&m)) {
+        if (!read_part(t, m.name, m.value)) {
             return false;
         }
     }
