@@ -233,38 +233,23 @@ static enum problem add_data(struct bytes type,
     return PROBLEM_NONE;
 }
 
-/* The first header with the name of number `index`. */
-static size_t first_alike(const struct http_request *request,
-                          size_t index,
-                          struct bytes *ret_value)
-{
-    struct bytes name;
-    struct bytes other;
-    size_t i = 0;
-
-    (void)http_request_field_at(request, index, &name);
-    do {
-        *ret_value = http_request_field_at(request, i++, &other);
-    } while (!bytes_alike(name, other));
-    return i - 1;
-}
-
-static enum problem add_attribute(const struct http_request *request,
+static enum problem add_attribute(const struct http_head *head,
                                   size_t index,
                                   struct buffer *out)
 {
     struct bytes name;
-    struct bytes value = http_request_field_at(request, index, &name);
+    struct bytes value = http_head_at(head, index, &name);
     struct bytes first;
+    size_t next = 0;
 
     if (!has_prefix(name, "ce-")) {
         return PROBLEM_NONE;
     }
-    name = bytes_from(name, strlen("ce-"));
-    if (first_alike(request, index, &first) < index) {
+    if (http_head_next(head, name, &next, &first) && next <= index) {
         return bytes_equal(first, value) ? PROBLEM_NONE
                                          : PROBLEM_CLOUDEVENT_HEADER;
     }
+    name = bytes_from(name, strlen("ce-"));
     if (name.len == 0 || bytes_equal_nocase(name, "data") ||
         bytes_equal_nocase(name, "data_base64")) {
         return PROBLEM_CLOUDEVENT_HEADER;
@@ -283,15 +268,14 @@ static enum problem add_attribute(const struct http_request *request,
 enum problem cloudevent_from_binary(const struct http_request *request,
                                     struct buffer *out)
 {
+    const struct http_head *head = http_request_head(request);
     struct bytes type = http_request_field(request, "content-type");
     enum problem problem = PROBLEM_NONE;
 
     buffer_text(out, "{\"specversion\":");
     (void)decode_field(http_request_field(request, "ce-specversion"), out);
-    for (size_t i = 0;
-         problem == PROBLEM_NONE && i < http_request_field_count(request);
-         i++) {
-        problem = add_attribute(request, i, out);
+    for (size_t i = 0; problem == PROBLEM_NONE && i < head->field_count; i++) {
+        problem = add_attribute(head, i, out);
     }
     if (type.len == 0) {
         type = http_request_field(request, "ce-datacontenttype");

@@ -32,53 +32,29 @@ static void print_name(struct bytes name, struct buffer *out)
     buffer_text(out, "\":");
 }
 
-/* Which fields are called so, a bit each. */
-static uint64_t named(const struct http_request *request, struct bytes name)
+/* One that is repeated is an array, at the place of the first. */
+static void print_fields(const struct http_head *head, struct buffer *out)
 {
-    size_t count = http_request_field_count(request);
-    uint64_t set = 0;
-
-    _Static_assert(HTTP_REQUEST_FIELDS_MAX <= 64, "a bit each");
-    for (size_t i = 0; i < count; i++) {
-        struct bytes other;
-
-        (void)http_request_field_at(request, i, &other);
-        set |= (uint64_t)bytes_alike(name, other) << i;
-    }
-    return set;
-}
-
-/* The value of the first field in a set, which is taken out. */
-static struct bytes take_value(const struct http_request *request,
-                               uint64_t *set)
-{
-    size_t index = (size_t)__builtin_ctzll(*set);
-    struct bytes name;
-
-    *set &= *set - 1;
-    return http_request_field_at(request, index, &name);
-}
-
-/* One that is repeated is an array. */
-static void print_fields(const struct http_request *request, struct buffer *out)
-{
-    for (size_t i = 0; i < http_request_field_count(request); i++) {
+    for (size_t i = 0; i < head->field_count; i++) {
         struct bytes name;
-        uint64_t set;
+        struct bytes first = http_head_at(head, i, &name);
+        struct bytes value;
+        size_t next = 0;
         bool many;
 
-        (void)http_request_field_at(request, i, &name);
-        set = named(request, name);
-        many = set != UINT64_C(1) << i;
-        if (is_withheld(name) || (size_t)__builtin_ctzll(set) != i) {
+        if (is_withheld(name) ||
+            (http_head_next(head, name, &next, &value) && next <= i)) {
             continue;
         }
+        many = http_head_next(head, name, &next, &value);
         print_name(name, out);
         buffer_text(out, many ? "[" : "");
-        while (set != 0) {
-            json_value_quote(take_value(request, &set), out);
-            buffer_text(out, many && set == 0 ? "]," : ",");
+        json_value_quote(first, out);
+        for (next = i + 1; http_head_next(head, name, &next, &value);) {
+            buffer_u8(out, ',');
+            json_value_quote(value, out);
         }
+        buffer_text(out, many ? "]," : ",");
     }
 }
 
@@ -104,18 +80,19 @@ static void print_members(struct bytes object, struct buffer *out)
 void invocation_headers(const struct invocation_caller *caller,
                         struct buffer *out)
 {
-    uint64_t forwarded = 0;
+    const struct http_head *head = NULL;
+    struct bytes value;
+    size_t i = 0;
 
     if (caller->request != NULL) {
-        print_fields(caller->request, out);
-        forwarded = named(caller->request, bytes_text(FORWARDED));
+        head = http_request_head(caller->request);
+        print_fields(head, out);
     } else {
         print_members(caller->authorization, out);
     }
     buffer_text(out, "\"" FORWARDED "\":\"");
-    while (forwarded != 0) {
-        struct bytes value = take_value(caller->request, &forwarded);
-
+    while (head != NULL &&
+           http_head_next(head, bytes_text(FORWARDED), &i, &value)) {
         json_escape(text_utf8_valid(value) ? value : bytes_text("unknown"),
                     out);
         buffer_text(out, ", ");

@@ -4,6 +4,7 @@
 #include "proto/http/http_head.h"
 
 #include "base/check.h"
+#include "base/larger.h"
 
 #include <string.h>
 
@@ -26,21 +27,36 @@ void http_head_clear(struct http_head *h)
     buffer_trim(&h->raw, KEPT_BYTES_MAX);
     h->feed = NULL;
     h->field_count = 0;
+    h->ended = false;
+    h->crowded = false;
     h->naming = false;
     h->valuing = false;
 }
 
-void http_head_feed(struct http_head *h, struct bytes part)
+llhttp_errno_t http_head_execute(llhttp_t *parser, struct bytes *part)
 {
-    check(h->raw.len + part.len <= h->raw.cap);
-    h->feed = part.data;
-}
+    struct http_head *h = parser->data;
+    bool in_head = !h->ended;
+    llhttp_errno_t error;
 
-void http_head_keep(struct http_head *h, size_t n)
-{
-    buffer_append(&h->raw, bytes_of(h->feed, n));
-    check(!h->raw.overflowed);
-    h->feed = NULL;
+    if (in_head) {
+        part->len = smaller(part->len, h->raw.cap - h->raw.len);
+        h->feed = part->data;
+    }
+    error = llhttp_execute(parser, (const char *)part->data, part->len);
+    if (error == HPE_PAUSED) {
+        const char *at = llhttp_get_error_pos(parser);
+        size_t n = (size_t)((const uint8_t *)at - part->data);
+
+        check(n <= part->len);
+        part->len = n;
+    }
+    if (in_head) {
+        buffer_append(&h->raw, *part);
+        check(!h->raw.overflowed);
+        h->feed = NULL;
+    }
+    return error;
 }
 
 uint32_t http_head_offset(const struct http_head *h, const char *at)
@@ -49,46 +65,67 @@ uint32_t http_head_offset(const struct http_head *h, const char *at)
     return (uint32_t)(h->raw.len + (size_t)((const uint8_t *)at - h->feed));
 }
 
-bool http_head_name(struct http_head *h, const char *at, size_t len)
+int http_head_on_name(llhttp_t *parser, const char *at, size_t len)
 {
+    struct http_head *h = parser->data;
+
+    if (h->ended) {
+        return 0;
+    }
     uint32_t start = http_head_offset(h, at);
     uint32_t end = start + (uint32_t)len;
 
     if (h->naming) {
         h->fields[h->field_count - 1].name_end = end;
-        return true;
+        return 0;
     }
     if (h->field_count == HTTP_HEAD_FIELDS_MAX) {
-        return false;
+        h->crowded = true;
+        llhttp_set_error_reason(parser, "too many header fields");
+        return HPE_USER;
     }
     h->fields[h->field_count++] =
         (struct http_head_field){start, end, end, end};
     h->naming = true;
-    return true;
+    return 0;
 }
 
-bool http_head_value(struct http_head *h, const char *at, size_t len)
+int http_head_on_value(llhttp_t *parser, const char *at, size_t len)
 {
-    uint32_t start = http_head_offset(h, at);
-    struct http_head_field *field = NULL;
+    struct http_head *h = parser->data;
 
-    if (!h->naming && !h->valuing) {
-        return false;
+    if (h->ended) {
+        return 0;
     }
-    field = &h->fields[h->field_count - 1];
+    if (!h->naming && !h->valuing) {
+        llhttp_set_error_reason(parser, "a header field has no name");
+        return HPE_USER;
+    }
+    struct http_head_field *field = &h->fields[h->field_count - 1];
+    uint32_t start = http_head_offset(h, at);
+
     if (h->naming) {
         field->value = start;
     }
     field->value_end = start + (uint32_t)len;
     h->naming = false;
     h->valuing = true;
-    return true;
+    return 0;
 }
 
-void http_head_value_end(struct http_head *h)
+int http_head_on_value_end(llhttp_t *parser)
 {
+    struct http_head *h = parser->data;
+
     h->naming = false;
     h->valuing = false;
+    return 0;
+}
+
+int http_head_on_end(llhttp_t *parser)
+{
+    ((struct http_head *)parser->data)->ended = true;
+    return HPE_PAUSED;
 }
 
 static struct bytes head_slice(const struct http_head *h,
@@ -116,8 +153,7 @@ static bool field_is(const struct http_head *h, size_t index, struct bytes name)
     const struct http_head_field *field = &h->fields[index];
 
     return field->name_end - field->name == name.len &&
-           bytes_equal_nocase(head_slice(h, field->name, field->name_end),
-                              (const char *)name.data);
+           bytes_alike(head_slice(h, field->name, field->name_end), name);
 }
 
 struct bytes http_head_find(const struct http_head *h, const char *name)
@@ -134,6 +170,21 @@ struct bytes http_head_find(const struct http_head *h, const char *name)
     return bytes_of(NULL, 0);
 }
 
+bool http_head_next(const struct http_head *h,
+                    struct bytes name,
+                    size_t *index,
+                    struct bytes *ret)
+{
+    for (size_t i = *index; i < h->field_count; i++) {
+        if (field_is(h, i, name)) {
+            *ret = http_head_at(h, i, &name);
+            *index = i + 1;
+            return true;
+        }
+    }
+    return false;
+}
+
 size_t http_head_count(const struct http_head *h, const char *name)
 {
     struct bytes wanted = bytes_text(name);
@@ -145,29 +196,18 @@ size_t http_head_count(const struct http_head *h, const char *name)
     return count;
 }
 
-static bool list_has_token(struct bytes list, const char *token)
-{
-    struct bytes item;
-
-    while (bytes_split(&list, ',', &item)) {
-        if (bytes_equal_nocase(bytes_trim(item), token)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 bool http_head_has_token(const struct http_head *h,
                          const char *name,
                          const char *token)
 {
-    struct bytes wanted = bytes_text(name);
-    struct bytes found;
+    struct bytes list;
+    struct bytes item;
 
-    for (size_t i = 0; i < h->field_count; i++) {
-        if (field_is(h, i, wanted) &&
-            list_has_token(http_head_at(h, i, &found), token)) {
-            return true;
+    for (size_t i = 0; http_head_next(h, bytes_text(name), &i, &list);) {
+        while (bytes_split(&list, ',', &item)) {
+            if (bytes_equal_nocase(bytes_trim(item), token)) {
+                return true;
+            }
         }
     }
     return false;

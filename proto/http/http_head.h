@@ -10,6 +10,8 @@
 #include "base/buffer.h"
 #include "base/bytes.h"
 
+#include <llhttp.h>
+
 #define HTTP_HEAD_FIELDS_MAX 64
 
 struct http_head_field {
@@ -25,6 +27,8 @@ struct http_head {
     uint32_t field_count;
     bool naming;  /* the last field's name may go on */
     bool valuing; /* the last field's value may go on */
+    bool ended;   /* further fields are trailers, and are dropped */
+    bool crowded; /* there are more fields than HTTP_HEAD_FIELDS_MAX */
     struct http_head_field fields[HTTP_HEAD_FIELDS_MAX];
 };
 
@@ -33,24 +37,20 @@ void http_head_init(struct http_head *h, size_t bytes_max);
 void http_head_done(struct http_head *h);
 void http_head_clear(struct http_head *h); /* for the next message */
 
-/* Before llhttp reads `part`, which follows all that was kept. */
-void http_head_feed(struct http_head *h, struct bytes part);
-
-/* Keep the first `n` bytes of what was fed: they belong to the head. */
-void http_head_keep(struct http_head *h, size_t n);
+/* Run a parser whose `data` is a head, and shorten `part` to what it has read.
+ * Until the head ends, that is kept, and is at most what the head has room for.
+ */
+llhttp_errno_t http_head_execute(llhttp_t *parser, struct bytes *part);
 
 /* Where a byte that llhttp points at will stand once it is kept. */
 uint32_t http_head_offset(const struct http_head *h, const char *at);
 
-/* llhttp has found a field's name, or a further piece of it. False: there are
- * more fields than HTTP_HEAD_FIELDS_MAX. */
-bool http_head_name(struct http_head *h, const char *at, size_t len);
-
-/* The same for its value. False: no name came before it. */
-bool http_head_value(struct http_head *h, const char *at, size_t len);
-
-/* The value has no further piece: the field has wholly come. */
-void http_head_value_end(struct http_head *h);
+/* Callbacks for such a parser. The last one pauses it, at the end of the head
+ * and of the message. */
+int http_head_on_name(llhttp_t *parser, const char *at, size_t len);
+int http_head_on_value(llhttp_t *parser, const char *at, size_t len);
+int http_head_on_value_end(llhttp_t *parser);
+int http_head_on_end(llhttp_t *parser);
 
 /* The value of a field by its number, trimmed, and its name as it was sent.
  * Both are views into what was kept, and hold until more is. */
@@ -61,6 +61,13 @@ struct bytes http_head_at(const struct http_head *h,
 /* The first field of that name (any case) that has wholly come; data is NULL
  * when there is none. */
 struct bytes http_head_find(const struct http_head *h, const char *name);
+
+/* The value of the next field of that name (any case), from number `*index` on.
+ * `*index` moves behind it. False: there is none. */
+bool http_head_next(const struct http_head *h,
+                    struct bytes name,
+                    size_t *index,
+                    struct bytes *ret);
 
 /* How many fields have that name, in any case. */
 size_t http_head_count(const struct http_head *h, const char *name);

@@ -5,17 +5,14 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/container/list.h"
 #include "proto/http/http_body.h"
-#include "proto/http/http_head.h"
 #include "proto/http/http_rules.h"
 
 #include <llhttp.h>
 #include <stdlib.h>
 
 #define BODY_TOO_LARGE "the request body is too large"
-
-_Static_assert(HTTP_REQUEST_FIELDS_MAX == HTTP_HEAD_FIELDS_MAX,
-               "the head keeps the fields");
 
 enum phase {
     PHASE_HEAD,
@@ -44,7 +41,7 @@ struct http_request {
 
 static struct http_request *request_of(llhttp_t *parser)
 {
-    return parser->data;
+    return list_entry(parser, struct http_request, parser);
 }
 
 static void refuse(struct http_request *r, int status, const char *reason)
@@ -77,41 +74,6 @@ static int on_version_complete(llhttp_t *parser)
         return HPE_USER;
     }
     return 0;
-}
-
-/* Trailers come through the same callbacks as fields, and are dropped. */
-static int on_header_field(llhttp_t *parser, const char *at, size_t len)
-{
-    struct http_request *r = request_of(parser);
-
-    if (r->phase == PHASE_HEAD && !http_head_name(&r->head, at, len)) {
-        refuse(r, 431, "too many header fields");
-        return HPE_USER;
-    }
-    return 0;
-}
-
-static int on_header_value(llhttp_t *parser, const char *at, size_t len)
-{
-    struct http_request *r = request_of(parser);
-
-    if (r->phase == PHASE_HEAD && !http_head_value(&r->head, at, len)) {
-        refuse(r, 400, "a header field has no name");
-        return HPE_USER;
-    }
-    return 0;
-}
-
-static int on_header_value_complete(llhttp_t *parser)
-{
-    http_head_value_end(&request_of(parser)->head);
-    return 0;
-}
-
-static int on_pause(llhttp_t *parser)
-{
-    (void)parser;
-    return HPE_PAUSED;
 }
 
 static int on_chunk_header(llhttp_t *parser)
@@ -152,19 +114,19 @@ static int on_body(llhttp_t *parser, const char *at, size_t len)
 static const llhttp_settings_t request_settings = {
     .on_url = on_url,
     .on_version_complete = on_version_complete,
-    .on_header_field = on_header_field,
-    .on_header_value = on_header_value,
-    .on_header_value_complete = on_header_value_complete,
-    .on_headers_complete = on_pause,
+    .on_header_field = http_head_on_name,
+    .on_header_value = http_head_on_value,
+    .on_header_value_complete = http_head_on_value_end,
+    .on_headers_complete = http_head_on_end,
     .on_chunk_header = on_chunk_header,
     .on_body = on_body,
-    .on_message_complete = on_pause,
+    .on_message_complete = http_head_on_end,
 };
 
 static void request_reset(struct http_request *r)
 {
     llhttp_init(&r->parser, HTTP_REQUEST, &request_settings);
-    r->parser.data = r;
+    r->parser.data = &r->head;
     r->phase = PHASE_HEAD;
     r->status = 0;
     r->reason = NULL;
@@ -223,7 +185,9 @@ static enum http_request_event llhttp_fail(struct http_request *r,
     const char *reason = llhttp_get_error_reason(&r->parser);
 
     refuse(r,
-           http_rules_status(error, buffer_view(&r->head.raw)),
+           r->head.crowded
+               ? 431
+               : http_rules_status(error, buffer_view(&r->head.raw)),
            reason != NULL ? reason : "malformed");
     return request_fail(r);
 }
@@ -279,37 +243,17 @@ static enum http_request_event head_complete(struct http_request *r)
     return body_begin(r);
 }
 
-/* How far llhttp came in `part` when it stopped. */
-static size_t llhttp_position(const struct http_request *r, struct bytes part)
-{
-    const char *at = llhttp_get_error_pos(&r->parser);
-    size_t n = (size_t)((const uint8_t *)at - part.data);
-
-    check(n <= part.len);
-    return n;
-}
-
 static enum http_request_event receive_head(struct http_request *r,
                                             struct bytes in,
                                             size_t *ret_consumed)
 {
-    size_t room = r->limits.head_bytes_max - r->head.raw.len;
-    struct bytes part = bytes_of(in.data, in.len < room ? in.len : room);
-    llhttp_errno_t error = HPE_OK;
-    size_t n = part.len;
+    llhttp_errno_t error = http_head_execute(&r->parser, &in);
 
-    http_head_feed(&r->head, part);
-    error = llhttp_execute(&r->parser, (const char *)part.data, part.len);
     if (error != HPE_OK && error != HPE_PAUSED) {
-        http_head_keep(&r->head, n);
         return llhttp_fail(r, error);
     }
-    if (error == HPE_PAUSED) {
-        n = llhttp_position(r, part);
-    }
-    http_head_keep(&r->head, n);
-    *ret_consumed += n;
-    const char *reason = http_head_lines(&r->last, bytes_of(part.data, n));
+    *ret_consumed += in.len;
+    const char *reason = http_head_lines(&r->last, in);
 
     if (reason != NULL) {
         refuse(r, 400, reason);
@@ -341,25 +285,21 @@ static enum http_request_event receive_chunks(struct http_request *r,
                                               struct bytes in,
                                               size_t *ret_consumed)
 {
-    llhttp_errno_t error = HPE_OK;
-    size_t n = in.len;
+    llhttp_errno_t error;
 
     r->body.framing = in.data;
-    error = llhttp_execute(&r->parser, (const char *)in.data, in.len);
+    error = http_head_execute(&r->parser, &in);
     if (error != HPE_OK && error != HPE_PAUSED) {
         return llhttp_fail(r, error);
     }
-    if (error == HPE_PAUSED) {
-        n = llhttp_position(r, in);
-    }
-    framing_until(r, in.data + n);
+    framing_until(r, in.data + in.len);
     if (error == HPE_PAUSED && r->last != '\n') {
         refuse(r, 400, "the body does not end with an empty line");
     }
     if (r->status != 0) {
         return request_fail(r);
     }
-    *ret_consumed += n;
+    *ret_consumed += in.len;
     if (error != HPE_PAUSED) {
         return HTTP_REQUEST_MORE;
     }
@@ -468,18 +408,10 @@ struct bytes http_request_field(const struct http_request *r, const char *name)
     return http_head_find(&r->head, name);
 }
 
-size_t http_request_field_count(const struct http_request *r)
+const struct http_head *http_request_head(const struct http_request *r)
 {
     check(head_stands(r));
-    return r->head.field_count;
-}
-
-struct bytes http_request_field_at(const struct http_request *r,
-                                   size_t index,
-                                   struct bytes *ret_name)
-{
-    check(head_stands(r));
-    return http_head_at(&r->head, index, ret_name);
+    return &r->head;
 }
 
 bool http_request_expects_continue(const struct http_request *r)

@@ -16,8 +16,7 @@
 #include "base/bytes.h"
 #include "base/larger.h"
 #include "proto/http/http_body.h"
-
-#define HTTP_REQUEST_FIELDS_MAX 64
+#include "proto/http/http_head.h"
 
 struct http_request;
 
@@ -131,10 +130,7 @@ struct http_body *http_request_incoming(struct http_request *r);
  * little, whatever they were. */
 size_t http_request_held(const struct http_request *r);
 
-/* All fields in order, for those that may be lists. */
-size_t http_request_field_count(const struct http_request *r);
-struct bytes http_request_field_at(const struct http_request *r,
-                                   size_t index,
-                                   struct bytes *ret_name);
+/* After BODY and READY: all fields, for those that may be repeated. */
+const struct http_head *http_request_head(const struct http_request *r);
 
 #endif

@@ -6,6 +6,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/container/list.h"
 #include "base/rc.h"
 #include "proto/http/http_head.h"
 
@@ -21,70 +22,27 @@ struct http_response {
     struct http_head head;
 };
 
-static struct http_response *response_of(llhttp_t *parser)
-{
-    check(parser->data != NULL);
-    return parser->data;
-}
-
-static int on_header_field(llhttp_t *parser, const char *at, size_t len)
-{
-    struct http_response *r = response_of(parser);
-
-    if (r->part == PART_HEAD && !http_head_name(&r->head, at, len)) {
-        r->rc = RC_TOO_LARGE;
-        return HPE_USER;
-    }
-    return 0;
-}
-
-static int on_header_value(llhttp_t *parser, const char *at, size_t len)
-{
-    struct http_response *r = response_of(parser);
-
-    if (r->part == PART_HEAD && !http_head_value(&r->head, at, len)) {
-        return HPE_USER;
-    }
-    return 0;
-}
-
-static int on_header_value_complete(llhttp_t *parser)
-{
-    http_head_value_end(&response_of(parser)->head);
-    return 0;
-}
-
 static int on_body(llhttp_t *parser, const char *at, size_t len)
 {
-    struct http_response *r = response_of(parser);
+    struct http_response *r = list_entry(parser, struct http_response, parser);
 
     buffer_append(&r->body, bytes_of(at, len));
-    if (r->body.overflowed) {
-        r->rc = RC_TOO_LARGE;
-        return HPE_USER;
-    }
-    return 0;
-}
-
-static int on_pause(llhttp_t *parser)
-{
-    (void)parser;
-    return HPE_PAUSED;
+    return r->body.overflowed ? HPE_USER : 0;
 }
 
 static const llhttp_settings_t response_settings = {
-    .on_header_field = on_header_field,
-    .on_header_value = on_header_value,
-    .on_header_value_complete = on_header_value_complete,
-    .on_headers_complete = on_pause,
+    .on_header_field = http_head_on_name,
+    .on_header_value = http_head_on_value,
+    .on_header_value_complete = http_head_on_value_end,
+    .on_headers_complete = http_head_on_end,
     .on_body = on_body,
-    .on_message_complete = on_pause,
+    .on_message_complete = http_head_on_end,
 };
 
 static void response_reset(struct http_response *r)
 {
     llhttp_init(&r->parser, HTTP_RESPONSE, &response_settings);
-    r->parser.data = r;
+    r->parser.data = &r->head;
     r->part = PART_HEAD;
     http_head_clear(&r->head);
     buffer_clear(&r->body);
@@ -146,31 +104,15 @@ static int message_complete(struct http_response *r)
 /* Take part of `in`, up to the end of the head or of the message. */
 static int response_step(struct http_response *r, struct bytes *in)
 {
-    size_t room = r->head.raw.cap - r->head.raw.len;
     bool in_head = r->part == PART_HEAD;
     struct bytes part = *in;
-    size_t n = 0;
-
-    if (in_head) {
-        part.len = part.len < room ? part.len : room;
-        http_head_feed(&r->head, part);
-    }
-    llhttp_errno_t error =
-        llhttp_execute(&r->parser, (const char *)part.data, part.len);
+    llhttp_errno_t error = http_head_execute(&r->parser, &part);
 
     if (error != HPE_OK && error != HPE_PAUSED) {
-        return r->rc != 0 ? r->rc : RC_MALFORMED;
+        return r->head.crowded || r->body.overflowed ? RC_TOO_LARGE
+                                                     : RC_MALFORMED;
     }
-    n = part.len;
-    if (error == HPE_PAUSED) {
-        const char *at = llhttp_get_error_pos(&r->parser);
-
-        n = (size_t)((const uint8_t *)at - part.data);
-    }
-    *in = bytes_from(*in, n);
-    if (in_head) {
-        http_head_keep(&r->head, n);
-    }
+    *in = bytes_from(*in, part.len);
     if (error == HPE_PAUSED) {
         return in_head ? head_complete(r) : message_complete(r);
     }

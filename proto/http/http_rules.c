@@ -221,13 +221,10 @@ static void read_expect(struct http_rules *rules,
                         const struct http_head *head,
                         unsigned version_minor)
 {
-    for (size_t i = 0; i < head->field_count; i++) {
-        struct bytes name;
-        struct bytes value = http_head_at(head, i, &name);
+    struct bytes value;
 
-        if (!bytes_equal_nocase(name, "expect")) {
-            continue;
-        }
+    for (size_t i = 0;
+         http_head_next(head, bytes_text("expect"), &i, &value);) {
         if (!bytes_equal_nocase(value, "100-continue")) {
             refuse(rules, 417, "only Expect: 100-continue is supported");
         }

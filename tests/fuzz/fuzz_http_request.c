@@ -29,10 +29,10 @@ static void look_at_head(const struct http_request *r, struct buffer *seen)
     take(seen, http_request_query(r));
     take(seen, http_request_field(r, "host"));
     check(http_request_path(r).len > 0);
-    for (size_t i = 0; i < http_request_field_count(r); i++) {
+    for (size_t i = 0; i < http_request_head(r)->field_count; i++) {
         struct bytes name;
 
-        take(seen, http_request_field_at(r, i, &name));
+        take(seen, http_head_at(http_request_head(r), i, &name));
         take(seen, name);
         check(name.len > 0);
     }

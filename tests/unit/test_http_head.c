@@ -8,37 +8,54 @@
 
 #define HEAD_MAX 4096
 
-static const char *at(const struct http_head *h, size_t offset)
+static llhttp_t parser;
+
+static llhttp_errno_t feed(const char *text)
 {
-    return (const char *)h->feed + offset;
+    struct bytes part = bytes_text(text);
+
+    return http_head_execute(&parser, &part);
 }
 
-/* Keep "A: bc\r\n" as llhttp would hand it out, split within the value. */
-static void keep_field(struct http_head *h, const char *name, const char *value)
+static void begin(struct http_head *h)
 {
-    char line[256];
-    size_t name_len = strlen(name);
-    size_t value_len = strlen(value);
+    static const llhttp_settings_t settings = {
+        .on_header_field = http_head_on_name,
+        .on_header_value = http_head_on_value,
+        .on_header_value_complete = http_head_on_value_end,
+        .on_headers_complete = http_head_on_end,
+    };
 
-    snprintf(line, sizeof(line), "%s: %s\r\n", name, value);
-    http_head_feed(h, bytes_text(line));
-    tap_check(http_head_name(h, at(h, 0), name_len));
-    tap_check(http_head_value(h, at(h, name_len + 2), value_len / 2));
-    tap_check(http_head_value(
-        h, at(h, name_len + 2 + value_len / 2), value_len - value_len / 2));
-    http_head_value_end(h);
-    http_head_keep(h, strlen(line));
+    llhttp_init(&parser, HTTP_REQUEST, &settings);
+    parser.data = h;
+    tap_equal(feed("GET / HTTP/1.1\r\n"), HPE_OK);
+}
+
+/* Keep "A: bc\r\n", split within the value. */
+static void keep_field(const char *name, const char *value)
+{
+    char piece[256];
+    int half = (int)strlen(value) / 2;
+
+    snprintf(piece, sizeof(piece), "%s: %.*s", name, half, value);
+    tap_equal(feed(piece), HPE_OK);
+    tap_equal(feed(value + half), HPE_OK);
+    tap_equal(feed("\r\n"), HPE_OK);
 }
 
 TAP_CASE(fields_are_found_by_name_in_any_case_and_trimmed)
 {
     static struct http_head h;
     struct bytes name;
+    struct bytes value;
+    size_t i = 0;
 
     http_head_init(&h, HEAD_MAX);
-    keep_field(&h, "Host", "localhost");
-    keep_field(&h, "X-Key", " a b \t");
-    keep_field(&h, "x-key", "c");
+    begin(&h);
+    keep_field("Host", "localhost");
+    keep_field("X-Key", " a b \t");
+    keep_field("x-key", "c");
+    tap_equal(feed("\r\n"), HPE_PAUSED);
     tap_equal(h.field_count, 3);
     tap_equal_text(http_head_find(&h, "host"), "localhost");
     tap_equal_text(http_head_find(&h, "X-KEY"), "a b");
@@ -47,6 +64,11 @@ TAP_CASE(fields_are_found_by_name_in_any_case_and_trimmed)
     tap_equal(http_head_count(&h, "x-ke"), 0);
     tap_equal_text(http_head_at(&h, 2, &name), "c");
     tap_equal_text(name, "x-key");
+    tap_check(http_head_next(&h, name, &i, &value) && i == 2);
+    tap_equal_text(value, "a b");
+    tap_check(http_head_next(&h, name, &i, &value) && i == 3);
+    tap_equal_text(value, "c");
+    tap_check(!http_head_next(&h, name, &i, &value));
     http_head_done(&h);
 }
 
@@ -56,15 +78,9 @@ TAP_CASE(a_name_may_come_in_pieces_over_two_reads)
     struct bytes name;
 
     http_head_init(&h, HEAD_MAX);
-    http_head_feed(&h, bytes_text("Ho"));
-    tap_check(http_head_name(&h, at(&h, 0), 2));
-    http_head_keep(&h, 2);
-    http_head_feed(&h, bytes_text("st:h\r\n"));
-    tap_equal(http_head_offset(&h, at(&h, 0)), 2);
-    tap_check(http_head_name(&h, at(&h, 0), 2));
-    tap_check(http_head_value(&h, at(&h, 3), 1));
-    http_head_value_end(&h);
-    http_head_keep(&h, 6);
+    begin(&h);
+    tap_equal(feed("Ho"), HPE_OK);
+    tap_equal(feed("st:h\r\n"), HPE_OK);
     tap_equal_text(http_head_at(&h, 0, &name), "h");
     tap_equal_text(name, "Host");
     http_head_done(&h);
@@ -75,12 +91,11 @@ TAP_CASE(a_value_without_a_name_is_refused)
     static struct http_head h;
 
     http_head_init(&h, HEAD_MAX);
-    http_head_feed(&h, bytes_text(": b\r\n"));
-    tap_check(!http_head_value(&h, at(&h, 2), 1));
-    http_head_keep(&h, 5);
-    keep_field(&h, "a", "b");
-    http_head_feed(&h, bytes_text(": b\r\n"));
-    tap_check(!http_head_value(&h, at(&h, 2), 1));
+    begin(&h);
+    tap_equal(http_head_on_value(&parser, "b", 1), HPE_USER);
+    keep_field("a", "b");
+    tap_equal(http_head_on_value_end(&parser), 0);
+    tap_equal(http_head_on_value(&parser, "b", 1), HPE_USER);
     http_head_done(&h);
 }
 
@@ -89,13 +104,18 @@ TAP_CASE(there_is_room_for_64_fields)
     static struct http_head h;
 
     http_head_init(&h, HEAD_MAX);
+    begin(&h);
     for (int i = 0; i < HTTP_HEAD_FIELDS_MAX; i++) {
-        keep_field(&h, "a", "b");
+        keep_field("a", "b");
     }
-    http_head_feed(&h, bytes_text("a: b\r\n"));
-    tap_check(!http_head_name(&h, at(&h, 0), 1));
+    tap_equal(feed("a: b\r\n"), HPE_USER);
+    tap_check(h.crowded);
+    tap_equal_text(bytes_text(llhttp_get_error_reason(&parser)),
+                   "too many header fields");
     http_head_clear(&h);
-    keep_field(&h, "c", "d");
+    begin(&h);
+    keep_field("c", "d");
+    tap_check(!h.crowded);
     tap_equal(h.field_count, 1);
     tap_check(http_head_find(&h, "a").data == NULL);
     http_head_done(&h);
@@ -106,8 +126,9 @@ TAP_CASE(tokens_are_found_in_lists_over_several_fields)
     static struct http_head h;
 
     http_head_init(&h, HEAD_MAX);
-    keep_field(&h, "Connection", "keep-alive,\tUpgrade ");
-    keep_field(&h, "connection", "TE");
+    begin(&h);
+    keep_field("Connection", "keep-alive,\tUpgrade ");
+    keep_field("connection", "TE");
     tap_check(http_head_has_token(&h, "connection", "upgrade"));
     tap_check(http_head_has_token(&h, "connection", "keep-alive"));
     tap_check(http_head_has_token(&h, "connection", "te"));

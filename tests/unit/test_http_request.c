@@ -38,9 +38,9 @@ TAP_CASE(repeated_fields_are_listed_in_order_and_found_first)
         ready_text("GET / HTTP/1.1\r\n" HOST "A: 1\r\nB: 2\r\na: 3\r\n\r\n");
     struct bytes name;
 
-    tap_equal(http_request_field_count(r), 4);
+    tap_equal(http_request_head(r)->field_count, 4);
     tap_equal_text(http_request_field(r, "a"), "1");
-    tap_equal_text(http_request_field_at(r, 3, &name), "3");
+    tap_equal_text(http_head_at(http_request_head(r), 3, &name), "3");
     tap_equal_text(name, "a");
     http_request_free(r);
 }
@@ -142,7 +142,7 @@ TAP_CASE(trailers_are_accepted_and_dropped)
                         "Upgrade: websocket\r\n\r\n");
 
     tap_equal_text(http_request_body(r), "x");
-    tap_equal(http_request_field_count(r), 2);
+    tap_equal(http_request_head(r)->field_count, 2);
     tap_check(http_request_field(r, "expires").data == NULL);
     tap_check(http_request_keep_alive(r));
     http_request_free(r);

@@ -79,8 +79,8 @@ static int refusal_of_fields(int count)
 
 TAP_CASE(a_head_may_have_64_fields_and_no_more)
 {
-    tap_equal(refusal_of_fields(HTTP_REQUEST_FIELDS_MAX), 0);
-    tap_equal(refusal_of_fields(HTTP_REQUEST_FIELDS_MAX + 1), 431);
+    tap_equal(refusal_of_fields(HTTP_HEAD_FIELDS_MAX), 0);
+    tap_equal(refusal_of_fields(HTTP_HEAD_FIELDS_MAX + 1), 431);
 }
 
 TAP_CASE(a_body_may_have_its_limit_and_no_byte_more)

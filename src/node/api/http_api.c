@@ -29,15 +29,12 @@
  * AWS's signers call amz-1.0 is none. */
 static bool is_coded(const struct http_request *request)
 {
-    if (http_request_field(request, "content-encoding").data == NULL) {
-        return false;
-    }
-    for (size_t i = 0; i < http_request_field_count(request); i++) {
-        struct bytes name;
-        struct bytes value = http_request_field_at(request, i, &name);
+    const struct http_head *head = http_request_head(request);
+    struct bytes name = bytes_text("content-encoding");
+    struct bytes value;
 
-        if (bytes_equal_nocase(name, "content-encoding") && value.len > 0 &&
-            !bytes_equal_nocase(value, "identity") &&
+    for (size_t i = 0; http_head_next(head, name, &i, &value);) {
+        if (value.len > 0 && !bytes_equal_nocase(value, "identity") &&
             !bytes_equal_nocase(value, "amz-1.0")) {
             return true;
         }

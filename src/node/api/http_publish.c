@@ -11,39 +11,19 @@
 #include "src/node/handler/handler_publish.h"
 #include "src/node/http/http_answer.h"
 
-/* The value of Idempotency-Key; false when the field comes twice, which cannot
- * be one key. Data NULL: there is none. */
-static bool key_field(const struct http_request *request, struct bytes *ret)
-{
-    size_t count = http_request_field_count(request);
-
-    *ret = bytes_of(NULL, 0);
-    for (size_t i = 0; i < count; i++) {
-        struct bytes name;
-        struct bytes value = http_request_field_at(request, i, &name);
-
-        if (bytes_equal_nocase(name, "idempotency-key")) {
-            if (ret->data != NULL) {
-                return false;
-            }
-            *ret = value;
-        }
-    }
-    return true;
-}
-
 /* Put what the field says into the message, which has said nothing of it. */
 static enum problem take_key(struct client *c, struct client_msg *msg)
 {
+    const struct http_head *head = http_request_head(c->request);
+    struct bytes name = bytes_text("idempotency-key");
     struct bytes value;
+    size_t i = 0;
 
-    if (!key_field(c->request, &value)) {
-        return PROBLEM_KEYS_MALFORMED;
-    }
-    if (value.data == NULL) {
+    if (!http_head_next(head, name, &i, &value)) {
         return PROBLEM_NONE;
     }
-    if (msg->idempotency.count > 0 ||
+    /* Two fields cannot be one key. */
+    if (http_head_next(head, name, &i, &value) || msg->idempotency.count > 0 ||
         idempotency_from_field(
             value, msg->event_count, &c->shard->text, &msg->idempotency) != 0) {
         return PROBLEM_KEYS_MALFORMED;

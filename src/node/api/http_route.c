@@ -26,21 +26,9 @@
 /* Of a request whose body is a few words. */
 #define SHORT_BODY_BYTES_MAX ((size_t)4 * 1024)
 
-static size_t field_count(const struct http_request *request, const char *name)
-{
-    size_t count = 0;
-
-    for (size_t i = 0; i < http_request_field_count(request); i++) {
-        struct bytes found;
-
-        (void)http_request_field_at(request, i, &found);
-        count += bytes_equal_nocase(found, name) ? 1 : 0;
-    }
-    return count;
-}
-
 static enum problem realtime(struct client *c, struct moment now)
 {
+    const struct http_head *head = http_request_head(c->request);
     struct bytes version =
         http_request_field(c->request, "sec-websocket-version");
 
@@ -56,8 +44,8 @@ static enum problem realtime(struct client *c, struct moment now)
         return PROBLEM_NONE;
     }
     /* RFC 6455, 11.3.1 and 11.3.5: neither may come twice. */
-    if (field_count(c->request, "sec-websocket-key") != 1 ||
-        field_count(c->request, "sec-websocket-version") != 1 ||
+    if (http_head_count(head, "sec-websocket-key") != 1 ||
+        http_head_count(head, "sec-websocket-version") != 1 ||
         !ws_accept_key_valid(
             http_request_field(c->request, "sec-websocket-key"))) {
         c->keep_alive = false;

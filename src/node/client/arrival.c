@@ -54,10 +54,12 @@ static enum problem take_forwarded(struct client *c)
         c->address = (struct ip){{0}};
         c->forwarded = false;
     }
-    for (size_t i = http_request_field_count(c->request); further && i > 0;
+    for (size_t i = http_request_head(c->request)->field_count;
+         further && i > 0;
          i--) {
         struct bytes name;
-        struct bytes value = http_request_field_at(c->request, i - 1, &name);
+        struct bytes value =
+            http_head_at(http_request_head(c->request), i - 1, &name);
 
         if (bytes_equal_nocase(
                 name, field == FORWARDED_X ? "x-forwarded-for" : "forwarded")) {

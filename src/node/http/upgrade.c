@@ -23,17 +23,13 @@
 static struct bytes field_list(struct client *c, const char *name)
 {
     struct buffer *text = &c->shard->text;
-    size_t count = http_request_field_count(c->request);
+    const struct http_head *head = http_request_head(c->request);
+    struct bytes value;
 
     buffer_clear(text);
-    for (size_t i = 0; i < count; i++) {
-        struct bytes field;
-        struct bytes value = http_request_field_at(c->request, i, &field);
-
-        if (bytes_equal_nocase(field, name)) {
-            buffer_append(text, value);
-            buffer_text(text, ",");
-        }
+    for (size_t i = 0; http_head_next(head, bytes_text(name), &i, &value);) {
+        buffer_append(text, value);
+        buffer_text(text, ",");
     }
     return text->overflowed ? bytes_of(NULL, 0) : buffer_view(text);
 }

@@ -63,7 +63,7 @@ static void read_request(const struct mode_ask *ask,
     const struct http_request *http = ask->request;
     bool realtime = is_realtime(ask);
 
-    _Static_assert(HTTP_REQUEST_FIELDS_MAX <= SIGV4_FIELDS_MAX, "all fit");
+    _Static_assert(HTTP_HEAD_FIELDS_MAX <= SIGV4_FIELDS_MAX, "all fit");
     r->method = realtime ? "POST" : http_request_method_name(http);
     r->path = realtime ? bytes_text("/event") : http_request_path(http);
     r->query = realtime ? bytes_of(NULL, 0) : http_request_query(http);
@@ -71,10 +71,10 @@ static void read_request(const struct mode_ask *ask,
     if (ask->shown.text.len > 0) {
         read_pairs(ask->shown.text, room, r);
     } else {
-        r->field_count = http_request_field_count(http);
+        r->field_count = http_request_head(http)->field_count;
         for (size_t i = 0; i < r->field_count; i++) {
             r->fields[i].value =
-                http_request_field_at(http, i, &r->fields[i].name);
+                http_head_at(http_request_head(http), i, &r->fields[i].name);
         }
     }
     r->host = sigv4_field(r, "host");
