@@ -59,3 +59,20 @@ int query_next(struct bytes *rest,
     buffer_advance(out, name_len + value_len);
     return 0;
 }
+
+struct bytes query_encode(struct bytes text, bool path, struct buffer *out)
+{
+    size_t from = out->len;
+    uint8_t c;
+
+    while (bytes_take_u8(&text, &c)) {
+        if (((c | 0x20) >= 'a' && (c | 0x20) <= 'z') ||
+            (c >= '0' && c <= '9') ||
+            memchr("-._~/", c, path ? 5 : 4) != NULL) {
+            buffer_u8(out, c);
+        } else {
+            buffer_printf(out, "%%%02X", c);
+        }
+    }
+    return bytes_from(buffer_view(out), from);
+}

@@ -16,4 +16,8 @@ int query_next(struct bytes *rest,
                struct bytes *ret_name,
                struct bytes *ret_value);
 
+/* Append `text` with %XX for all but the unreserved characters (RFC 3986, 2.3)
+ * and, in a `path`, slashes. Returns what was appended. */
+struct bytes query_encode(struct bytes text, bool path, struct buffer *out);
+
 #endif

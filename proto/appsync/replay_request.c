@@ -8,65 +8,38 @@
 static const struct {
     const char *name;
     enum replay_kind kind;
+    enum json_type type; /* of its value in a message */
     uint64_t count_max;
 } words[] = {
-    {"after", REPLAY_AFTER, 0},
-    {"last", REPLAY_LAST, REPLAY_LAST_MAX},
-    {"seconds", REPLAY_SECONDS, REPLAY_SECONDS_MAX},
-    {"since", REPLAY_SINCE, 0},
-    {"all", REPLAY_ALL, 0},
+    {"after", REPLAY_AFTER, JSON_STRING, 0},
+    {"last", REPLAY_LAST, JSON_NUMBER, REPLAY_LAST_MAX},
+    {"seconds", REPLAY_SECONDS, JSON_NUMBER, REPLAY_SECONDS_MAX},
+    {"since", REPLAY_SINCE, JSON_STRING, 0},
+    {"all", REPLAY_ALL, JSON_TRUE, 0},
 };
 
 #define WORD_COUNT (sizeof(words) / sizeof(words[0]))
 
-static enum problem take_cursor(struct bytes text, struct replay_request *ret)
-{
-    return cursor_parse(text, &ret->after) == 0 ? PROBLEM_NONE
-                                                : PROBLEM_CURSOR_MALFORMED;
-}
-
-static enum problem take_count(struct bytes text,
-                               uint64_t count_max,
+static enum problem take_value(size_t word,
+                               struct bytes text,
                                struct replay_request *ret)
 {
-    return text_decimal(text, &ret->count) && ret->count <= count_max
-               ? PROBLEM_NONE
-               : PROBLEM_REPLAY_MALFORMED;
-}
+    bool good;
 
-static enum problem take_time(struct bytes text, struct replay_request *ret)
-{
-    return text_time_parse(text, &ret->count) ? PROBLEM_NONE
-                                              : PROBLEM_REPLAY_MALFORMED;
-}
-
-static enum problem take_json(size_t word,
-                              struct json_token value,
-                              struct buffer *scratch,
-                              struct replay_request *ret)
-{
     ret->kind = words[word].kind;
-    switch (ret->kind) {
-    case REPLAY_AFTER:
-        return value.type == JSON_STRING
-                   ? take_cursor(json_text(value, scratch), ret)
-                   : PROBLEM_REPLAY_MALFORMED;
-    case REPLAY_LAST:
-    case REPLAY_SECONDS:
-        return value.type == JSON_NUMBER
-                   ? take_count(value.raw, words[word].count_max, ret)
-                   : PROBLEM_REPLAY_MALFORMED;
-    case REPLAY_SINCE:
-        return value.type == JSON_STRING
-                   ? take_time(json_text(value, scratch), ret)
-                   : PROBLEM_REPLAY_MALFORMED;
-    case REPLAY_ALL:
-        return value.type == JSON_TRUE ? PROBLEM_NONE
-                                       : PROBLEM_REPLAY_MALFORMED;
-    case REPLAY_NONE:
-        break;
+    if (ret->kind == REPLAY_AFTER) {
+        return cursor_parse(text, &ret->after) == 0 ? PROBLEM_NONE
+                                                    : PROBLEM_CURSOR_MALFORMED;
     }
-    return PROBLEM_REPLAY_MALFORMED;
+    if (ret->kind == REPLAY_SINCE) {
+        good = text_time_parse(text, &ret->count);
+    } else if (ret->kind == REPLAY_ALL) {
+        good = bytes_equal_nocase(text, "true");
+    } else {
+        good = text_decimal(text, &ret->count) &&
+               ret->count <= words[word].count_max;
+    }
+    return good ? PROBLEM_NONE : PROBLEM_REPLAY_MALFORMED;
 }
 
 static size_t find_word(struct json_token name)
@@ -97,10 +70,15 @@ enum problem replay_request_read(struct json *reader,
         struct json_token value = json_next(reader);
 
         /* An unknown member is a misspelt one: all would be sent, or none. */
-        if (word == WORD_COUNT || ret->kind != REPLAY_NONE) {
+        if (word == WORD_COUNT || ret->kind != REPLAY_NONE ||
+            value.type != words[word].type) {
             problem = PROBLEM_REPLAY_MALFORMED;
         } else if (problem == PROBLEM_NONE) {
-            problem = take_json(word, value, scratch, ret);
+            problem =
+                take_value(word,
+                           value.type == JSON_TRUE ? bytes_text("true")
+                                                   : json_text(value, scratch),
+                           ret);
         }
         (void)json_skip(reader, value);
     }
@@ -122,21 +100,7 @@ bool replay_request_take(struct bytes name,
     if (word == WORD_COUNT) {
         return false;
     }
-    if (ret->kind != REPLAY_NONE) {
-        *ret_problem = PROBLEM_REPLAY_MALFORMED;
-        return true;
-    }
-    ret->kind = words[word].kind;
-    if (ret->kind == REPLAY_AFTER) {
-        *ret_problem = take_cursor(value, ret);
-    } else if (ret->kind == REPLAY_SINCE) {
-        *ret_problem = take_time(value, ret);
-    } else if (ret->kind == REPLAY_ALL) {
-        *ret_problem = bytes_equal_nocase(value, "true")
-                           ? PROBLEM_NONE
-                           : PROBLEM_REPLAY_MALFORMED;
-    } else {
-        *ret_problem = take_count(value, words[word].count_max, ret);
-    }
+    *ret_problem = ret->kind != REPLAY_NONE ? PROBLEM_REPLAY_MALFORMED
+                                            : take_value(word, value, ret);
     return true;
 }

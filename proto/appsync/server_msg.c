@@ -26,11 +26,6 @@ struct json_member {
     size_t offset; /* in the target */
 };
 
-static void *at(void *target, size_t offset)
-{
-    return (char *)target + offset;
-}
-
 static bool read_string(struct reader *r, struct json_token value, void *ret)
 {
     size_t start = r->scratch->len;
@@ -107,11 +102,8 @@ static bool read_object(struct reader *r,
         while (m->name != NULL && !json_equal_text(name, m->name)) {
             m++;
         }
-        if (m->name == NULL) {
-            if (!json_skip(&r->json, value)) {
-                return false;
-            }
-        } else if (!m->read(r, value, at(target, m->offset))) {
+        if (m->name == NULL ? !json_skip(&r->json, value)
+                            : !m->read(r, value, (char *)target + m->offset)) {
             return false;
         }
     }

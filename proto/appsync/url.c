@@ -33,17 +33,14 @@ static bool scheme_take(struct bytes *rest, struct url *ret)
     return false;
 }
 
-static bool host_byte_valid(uint8_t c, bool ipv6)
+static bool host_valid(struct bytes host, bool ipv6)
 {
-    bool digit = c >= '0' && c <= '9';
-    bool lower = c >= 'a' && c <= 'z';
-    bool upper = c >= 'A' && c <= 'Z';
-
-    if (ipv6) {
-        return digit || (c >= 'a' && c <= 'f') || (c >= 'A' && c <= 'F') ||
-               c == ':' || c == '.';
+    for (size_t i = 0; ipv6 && i < host.len; i++) {
+        if ((host.data[i] | 0x20) > 'f') { /* not a hexadecimal digit */
+            return false;
+        }
     }
-    return digit || lower || upper || c == '-' || c == '.' || c == '_';
+    return text_is_word(host, ipv6 ? ":." : "-._");
 }
 
 /* Splits "host", "host:port" or "[address]:port"; `ret_port` has no data when
@@ -88,14 +85,12 @@ static int host_parse(struct bytes host, struct url *ret, struct why *why)
                        "the host is longer than %d characters",
                        URL_HOST_BYTES_MAX);
     }
-    for (size_t i = 0; i < host.len; i++) {
-        if (!host_byte_valid(host.data[i], ret->host_is_ipv6)) {
-            return why_set(why,
-                           RC_MALFORMED,
-                           "the host '%.*s' contains an invalid character",
-                           (int)host.len,
-                           (const char *)host.data);
-        }
+    if (!host_valid(host, ret->host_is_ipv6)) {
+        return why_set(why,
+                       RC_MALFORMED,
+                       "the host '%.*s' contains an invalid character",
+                       (int)host.len,
+                       (const char *)host.data);
     }
     memcpy(ret->host, host.data, host.len);
     ret->host[host.len] = '\0';
@@ -163,10 +158,7 @@ static int parse(struct bytes rest, struct url *ret, struct why *why)
                        (int)rest.len,
                        (const char *)rest.data);
     }
-    if (authority.len == 0) {
-        return why_set(why, RC_MALFORMED, "the host is missing");
-    }
-    ret->host_is_ipv6 = authority.data[0] == '[';
+    ret->host_is_ipv6 = bytes_starts_with(authority, bytes_text("["));
     if (!authority_split(authority, &host, &port)) {
         return why_set(
             why,
@@ -194,19 +186,16 @@ void url_authority(const struct url *url, char out[URL_AUTHORITY_BYTES_MAX])
     const char *open = url->host_is_ipv6 ? "[" : "";
     const char *close = url->host_is_ipv6 ? "]" : "";
     bool usual = url->port == (url->tls ? PORT_HTTPS : PORT_HTTP);
+    char port[sizeof(":65535")];
     int len;
 
-    if (usual) {
-        len = snprintf(
-            out, URL_AUTHORITY_BYTES_MAX, "%s%s%s", open, url->host, close);
-    } else {
-        len = snprintf(out,
-                       URL_AUTHORITY_BYTES_MAX,
-                       "%s%s%s:%u",
-                       open,
-                       url->host,
-                       close,
-                       (unsigned)url->port);
-    }
+    (void)snprintf(port, sizeof(port), ":%u", (unsigned)url->port);
+    len = snprintf(out,
+                   URL_AUTHORITY_BYTES_MAX,
+                   "%s%s%s%s",
+                   open,
+                   url->host,
+                   close,
+                   usual ? "" : port);
     check(len > 0 && len < URL_AUTHORITY_BYTES_MAX);
 }

@@ -199,24 +199,6 @@ void sigv4_derive(struct sigv4 *s,
     sodium_memzero(first, sizeof(first));
 }
 
-/* Returns what was appended. */
-static struct bytes encode(struct bytes text, bool path, struct buffer *out)
-{
-    size_t from = out->len;
-    uint8_t c;
-
-    while (bytes_take_u8(&text, &c)) {
-        if (((c | 0x20) >= 'a' && (c | 0x20) <= 'z') ||
-            (c >= '0' && c <= '9') ||
-            memchr("-._~/", c, path ? 5 : 4) != NULL) {
-            buffer_u8(out, c);
-        } else {
-            buffer_printf(out, "%%%02X", c);
-        }
-    }
-    return bytes_from(buffer_view(out), from);
-}
-
 static int by_name(const void *a, const void *b)
 {
     const struct sigv4_field *one = a;
@@ -240,8 +222,8 @@ static bool print_query(struct bytes query, struct buffer *out)
     (void)buffer_reserve(&room, room.cap);
     while ((rc = query_next(&query, &room, &one.name, &one.value)) == 0 &&
            count < PARAMETERS_MAX) {
-        all[count].name = encode(one.name, false, &room);
-        all[count++].value = encode(one.value, false, &room);
+        all[count].name = query_encode(one.name, false, &room);
+        all[count++].value = query_encode(one.value, false, &room);
     }
     qsort(all, count, sizeof(all[0]), by_name);
     for (size_t i = 0; i < count; i++) {
@@ -326,7 +308,7 @@ static bool print_canonical(const struct sigv4_request *r,
     buffer_clear(out);
     buffer_text(out, r->method);
     buffer_u8(out, '\n');
-    (void)encode(r->path, true, out);
+    (void)query_encode(r->path, true, out);
     buffer_u8(out, '\n');
     good = r->query.len == 0 || print_query(r->query, out);
     buffer_u8(out, '\n');

@@ -8,6 +8,7 @@
 #include "proto/appsync/client_msg.h"
 #include "proto/http/http_request.h"
 #include "proto/json/json.h"
+#include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
 
 #include <string.h>
@@ -156,9 +157,7 @@ void invocation_event(struct buffer *out,
                       const uint8_t id[16],
                       struct bytes payload)
 {
-    if (!bytes_ends_with(buffer_view(out), bytes_text("["))) {
-        buffer_u8(out, ',');
-    }
+    json_edit_next(out);
     buffer_text(out, "{\"payload\":");
     buffer_append(out, payload);
     buffer_text(out, ",\"id\":\"");

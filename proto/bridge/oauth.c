@@ -6,23 +6,11 @@
 #include "base/input/plain_text.h"
 #include "base/larger.h"
 #include "base/text.h"
+#include "proto/appsync/query.h"
 #include "proto/json/json.h"
 #include "proto/json/json_value.h"
 
 #include <stdlib.h>
-#include <string.h>
-
-static void print_encoded(const char *text, struct buffer *out)
-{
-    for (const uint8_t *c = (const uint8_t *)text; *c != '\0'; c++) {
-        if (((*c | 0x20) >= 'a' && (*c | 0x20) <= 'z') ||
-            (*c >= '0' && *c <= '9') || strchr("-._~", *c) != NULL) {
-            buffer_u8(out, *c);
-        } else {
-            buffer_printf(out, "%%%02X", *c);
-        }
-    }
-}
 
 static void print_parameter(const char *name,
                             const char *value,
@@ -30,7 +18,7 @@ static void print_parameter(const char *name,
 {
     if (value != NULL) {
         buffer_printf(out, "&%s=", name);
-        print_encoded(value, out);
+        (void)query_encode(bytes_text(value), false, out);
     }
 }
 
@@ -39,9 +27,9 @@ static void print_basic(const struct oauth_client *client, struct buffer *out)
 {
     CLEANUP(buffer_wipe) struct buffer pair = {.cap = out->cap};
 
-    print_encoded(client->id, &pair);
+    (void)query_encode(bytes_text(client->id), false, &pair);
     buffer_u8(&pair, ':');
-    print_encoded(client->secret, &pair);
+    (void)query_encode(bytes_text(client->secret), false, &pair);
     buffer_text(out, "authorization: Basic ");
     buffer_base64(out, buffer_view(&pair));
     buffer_u8(out, '\n');

@@ -90,11 +90,12 @@ static bool split_unquoted(struct bytes *rest,
     return true;
 }
 
-struct offer {
-    bool server_no_context_takeover;
-    bool client_no_context_takeover;
-    bool server_max_window_bits;
-    bool client_max_window_bits;
+/* The parameters of an offer, a bit each. */
+enum {
+    SERVER_TAKEOVER = 1 << 0,
+    CLIENT_TAKEOVER = 1 << 1,
+    SERVER_WINDOW = 1 << 2,
+    CLIENT_WINDOW = 1 << 3,
 };
 
 /* 8 to 15 without leading zeros, quoted or not; 0 when it is anything else. */
@@ -112,66 +113,53 @@ static unsigned window_bits(struct bytes value)
     return bits >= 8 && bits <= WINDOW_BITS ? (unsigned)bits : 0;
 }
 
-/* Mark a parameter as seen; false when it already was. */
-static bool mark(bool *seen)
+/* Its bit; 0 for what is unknown, or more than can be promised. */
+static unsigned read_parameter(struct bytes parameter)
 {
-    bool first = !*seen;
-
-    *seen = true;
-    return first;
-}
-
-/* False for what is unknown, repeated, or more than can be promised. */
-static bool read_parameter(struct offer *offer, struct bytes parameter)
-{
-    bool has_value = memchr(parameter.data, '=', parameter.len) != NULL;
+    bool has_value = bytes_contain_text(parameter, "=");
     struct bytes value = parameter;
     struct bytes name;
 
     if (!split_unquoted(&value, '=', &name)) {
-        return false;
+        return 0;
     }
     value = bytes_trim(value);
     if (bytes_equal_nocase(name, "server_no_context_takeover")) {
-        return !has_value && mark(&offer->server_no_context_takeover);
+        return has_value ? 0 : SERVER_TAKEOVER;
     }
     if (bytes_equal_nocase(name, "client_no_context_takeover")) {
-        return !has_value && mark(&offer->client_no_context_takeover);
+        return has_value ? 0 : CLIENT_TAKEOVER;
     }
     if (bytes_equal_nocase(name, "server_max_window_bits")) {
-        return window_bits(value) == WINDOW_BITS &&
-               mark(&offer->server_max_window_bits);
+        return window_bits(value) == WINDOW_BITS ? SERVER_WINDOW : 0;
     }
     if (bytes_equal_nocase(name, "client_max_window_bits")) {
         /* A hint: a window of 15 inflates what any smaller one made. */
-        return (!has_value || window_bits(value) != 0) &&
-               mark(&offer->client_max_window_bits);
+        return !has_value || window_bits(value) != 0 ? CLIENT_WINDOW : 0;
     }
-    return false;
+    return 0;
 }
 
-static bool read_offer(struct bytes text, struct offer *ret_offer)
+static bool read_offer(struct bytes text, unsigned *ret)
 {
-    struct offer offer = {0};
     struct bytes part;
+    bool good = split_unquoted(&text, ';', &part) &&
+                bytes_equal_nocase(part, "permessage-deflate");
 
-    if (!split_unquoted(&text, ';', &part) ||
-        !bytes_equal_nocase(part, "permessage-deflate")) {
-        return false;
+    *ret = 0;
+    while (good && split_unquoted(&text, ';', &part)) {
+        unsigned bit = read_parameter(part);
+
+        good = bit != 0 && (*ret & bit) == 0;
+        *ret |= bit;
     }
-    while (split_unquoted(&text, ';', &part)) {
-        if (part.len == 0 || !read_parameter(&offer, part)) {
-            return false;
-        }
-    }
-    *ret_offer = offer;
-    return true;
+    return good;
 }
 
 bool ws_deflate_negotiate(struct bytes offers, struct buffer *out)
 {
     struct bytes text;
-    struct offer offer;
+    unsigned offer;
 
     while (split_unquoted(&offers, ',', &text)) {
         if (!read_offer(text, &offer)) {
@@ -181,7 +169,7 @@ bool ws_deflate_negotiate(struct bytes offers, struct buffer *out)
                     "permessage-deflate; server_no_context_takeover; "
                     "client_no_context_takeover");
         /* RFC 7692, 7.1.2.1: accepting the offer means to repeat it. */
-        if (offer.server_max_window_bits) {
+        if ((offer & SERVER_WINDOW) != 0) {
             buffer_text(out, "; server_max_window_bits=15");
         }
         return true;
