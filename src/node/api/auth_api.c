@@ -11,6 +11,7 @@
 #include "proto/appsync/replay_request.h"
 #include "proto/http/http_request.h"
 #include "proto/json/json.h"
+#include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
 #include "proto/key/rights.h"
 #include "src/node/api/control_api.h"
@@ -121,7 +122,6 @@ enum problem auth_api_list(struct client *client, struct moment now)
 {
     CLEANUP(buffer_done) struct buffer out;
     CLEANUP(buffer_done) struct buffer copy;
-    const char *comma = "";
     struct revocation r;
 
     buffer_init(&copy, SIZE_MAX / 4);
@@ -130,9 +130,8 @@ enum problem auth_api_list(struct client *client, struct moment now)
     buffer_text(&out, "{\"revocations\":[");
     for (struct bytes rest = buffer_view(&copy); revocation_take(&rest, &r);) {
         if (r.end_ms > now.wall_ms) {
-            buffer_text(&out, comma);
+            json_edit_next(&out);
             print(&r, &out);
-            comma = ",";
         }
     }
     buffer_text(&out, "]}");

@@ -49,6 +49,12 @@ static void on_unawaited(void *shard, const struct call *call)
     ((struct shard *)shard)->control_calls--;
 }
 
+void control_api_abandon(struct client *client, struct call *call)
+{
+    call->done = on_unawaited;
+    call->owner = client->shard;
+}
+
 /* Also a change whose end nobody waits for is told, or hanging up would hide
  * one. */
 static void end(struct client *c, bool answered)
@@ -77,8 +83,7 @@ static void forsake(struct client *client)
 {
     struct control_errand *e = errand_of(client);
 
-    e->call->done = on_unawaited;
-    e->call->owner = client->shard;
+    control_api_abandon(client, e->call);
     end(client, false);
 }
 

@@ -21,6 +21,7 @@
     "The change is applied but not yet saved to this node's disk: see the " \
     "node's log"
 
+struct call;
 struct client;
 struct grant;
 
@@ -30,6 +31,9 @@ enum problem control_api_arrive(struct client *client);
 enum problem control_api(struct client *client,
                          struct moment now,
                          const struct grant *grant);
+
+/* The client has left: its call only counts, until it is back. */
+void control_api_abandon(struct client *client, struct call *call);
 
 /* Whether too many changes wait already. Ask before making another. */
 bool control_api_is_full(const struct client *client);

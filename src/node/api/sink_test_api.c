@@ -8,6 +8,7 @@
 #include "base/hash.h"
 #include "proto/bridge/webhook.h"
 #include "proto/json/json_value.h"
+#include "src/node/api/control_api.h"
 #include "src/node/client/client.h"
 #include "src/node/client/errand.h"
 #include "src/node/client/shard_state.h"
@@ -31,18 +32,11 @@ struct test_errand {
     uint64_t started_ms;
 };
 
-static void on_unawaited(void *shard, const struct call *call)
-{
-    (void)call;
-    ((struct shard *)shard)->control_calls--;
-}
-
 static void on_close(struct client *client)
 {
     struct test_errand *e = errand_of(client);
 
-    e->call->done = on_unawaited;
-    e->call->owner = client->shard;
+    control_api_abandon(client, e->call);
     errand_end(client);
 }
 

@@ -363,7 +363,7 @@ static void on_put(void *owner, const struct publish *publish)
 {
     struct handler_run *run = owner;
 
-    handler_source_put_reply(publish, &run->invocation);
+    publish_print(publish, bytes_of(NULL, 0), &run->invocation);
     respond(run);
 }
 

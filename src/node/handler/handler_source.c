@@ -116,8 +116,3 @@ const char *handler_source_put(struct handler_run *run,
     }
     return problem == PROBLEM_NONE ? NULL : problem_message_http(problem);
 }
-
-void handler_source_put_reply(const struct publish *publish, struct buffer *out)
-{
-    publish_print(publish, bytes_of(NULL, 0), out);
-}

@@ -27,7 +27,5 @@ void handler_source_reply(const struct call *call, struct buffer *out);
 const char *handler_source_put(struct handler_run *run,
                                struct bytes put,
                                publish_done *done);
-void handler_source_put_reply(const struct publish *publish,
-                              struct buffer *out);
 
 #endif

@@ -303,10 +303,7 @@ bool shard_next_send(struct shard *shard,
 /* All is out: a client that closes can go, one that replays can read on. */
 static void drained(struct client *c, struct moment now, size_t taken)
 {
-    size_t cap = c->out.cap;
-
     buffer_done(&c->out);
-    buffer_init(&c->out, cap);
     if (c->state == CLIENT_CLOSING) {
         /* A WebSocket waits for the peer's close first (RFC 6455, 7.1.1). */
         if (!c->websocket || c->ws.closed || c->ignores_close) {

@@ -11,6 +11,7 @@
 #include "proto/appsync/channel_name.h"
 #include "proto/appsync/replay_request.h"
 #include "proto/json/json.h"
+#include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/sink_options.h"
@@ -221,7 +222,6 @@ static enum problem list_parked(const struct sink_request *r)
     AUTO_FREE char *after =
         json_value_string(json_value_find(r->json, "after"));
     char id[REGISTRY_KEY_BYTES_MAX];
-    const char *comma = "";
     uint16_t status;
 
     (void)snprintf(id, sizeof(id), "%s", after != NULL ? after : "");
@@ -231,9 +231,9 @@ static enum problem list_parked(const struct sink_request *r)
         struct event *event = sink_record_parked(&r->record, id, &status);
 
         if (event != NULL) {
+            json_edit_next(r->out);
             buffer_printf(r->out,
-                          "%s{\"identifier\":\"%s\",\"status\":%u,\"channel\":",
-                          comma,
+                          "{\"identifier\":\"%s\",\"status\":%u,\"channel\":",
                           id,
                           status);
             json_value_quote(event->channel, r->out);
@@ -242,7 +242,6 @@ static enum problem list_parked(const struct sink_request *r)
             json_value_quote(event->content, r->out);
             buffer_u8(r->out, '}');
             event_unref(event);
-            comma = ",";
         }
     }
     buffer_text(r->out, "]}");

@@ -42,25 +42,22 @@ static void print_waits(const struct sink_record *r, struct buffer *out)
 
     (void)sink_record_lease(r, &lease);
     if (lease.retry_after_ms > 0) {
-        buffer_printf(
-            out, ",\"retry_after_ms\":%" PRIu64, lease.retry_after_ms);
+        json_edit_number(out, "retry_after_ms", lease.retry_after_ms);
     }
     if (lease.failure[0] != '\0') {
-        buffer_printf(out, ",\"next_try_ms\":%" PRIu64, lease.next_try_ms);
+        json_edit_number(out, "next_try_ms", lease.next_try_ms);
     }
-    buffer_printf(
-        out, ",\"blocked\":%" PRIu64 ",\"blocking\":[", lease.blocked_count);
+    json_edit_number(out, "blocked", lease.blocked_count);
+    buffer_text(out, ",\"blocking\":[");
     for (size_t i = 0; i < lease.blocker_count; i++) {
         const struct sink_blocker *b = &lease.blockers[i];
 
-        buffer_text(out, i > 0 ? ",{\"identifier\":" : "{\"identifier\":");
-        json_value_quote(bytes_text(b->id), out);
-        buffer_text(out, ",\"channel\":");
-        json_value_quote(bytes_text(b->channel), out);
-        buffer_printf(out,
-                      ",\"status\":%u,\"failures\":%" PRIu64 "}",
-                      b->status,
-                      b->failures);
+        buffer_text(out, i > 0 ? ",{" : "{");
+        json_edit_text(out, "identifier", b->id);
+        json_edit_text(out, "channel", b->channel);
+        json_edit_number(out, "status", b->status);
+        json_edit_number(out, "failures", b->failures);
+        buffer_u8(out, '}');
     }
     buffer_u8(out, ']');
 }
@@ -79,13 +76,10 @@ static void print_one(const struct sink_record *r,
     if (detailed) {
         print_waits(r, out);
     }
-    buffer_printf(out,
-                  ",\"delivered\":%" PRIu64 ",\"gaps\":%" PRIu64
-                  ",\"parked\":%zu,\"from\":\"%s\"",
-                  cursor.delivered,
-                  cursor.gaps,
-                  sink_record_count(r, SINK_RECORD_PARKED),
-                  config->added ? "command" : "file");
+    json_edit_number(out, "delivered", cursor.delivered);
+    json_edit_number(out, "gaps", cursor.gaps);
+    json_edit_number(out, "parked", sink_record_count(r, SINK_RECORD_PARKED));
+    json_edit_text(out, "from", config->added ? "command" : "file");
     if (detailed && placed) {
         buffer_text(out, ",\"cursor\":\"");
         cursor_print(&cursor.at, out);
