@@ -135,15 +135,13 @@ libprogram_a_SOURCES = \
 	%D%/config/catalog/shape.c \
 	%D%/config/catalog/shape.h \
 	%D%/config/compile/compile_api.c \
-	%D%/config/compile/compile_api.h \
 	%D%/config/compile/compile_auth.c \
 	%D%/config/compile/compile_auth.h \
 	%D%/config/compile/compile_entry.c \
 	%D%/config/compile/compile_entry.h \
+	%D%/config/compile/compile_kinds.h \
 	%D%/config/compile/compile_namespace.c \
-	%D%/config/compile/compile_namespace.h \
 	%D%/config/compile/compile_sink.c \
-	%D%/config/compile/compile_sink.h \
 	%D%/config/compile/config_compile.c \
 	%D%/config/compile/config_compile.h \
 	%D%/config/control_plane/plane.c \

@@ -13,9 +13,10 @@
 #include <stdio.h>
 
 void catalog_changes_prefix(const struct resource *r,
-                       char ret[REGISTRY_KEY_BYTES_MAX])
+                            char ret[REGISTRY_KEY_BYTES_MAX])
 {
-    CLEANUP(buffer_done) struct buffer identity = {.cap = CATALOG_KEPT_BYTES_MAX};
+    CLEANUP(buffer_done)
+    struct buffer identity = {.cap = CATALOG_KEPT_BYTES_MAX};
     struct resource which = *r;
 
     which.api = resource_types[r->kind].place == RESOURCE_IN_API ? r->api : "";
@@ -58,7 +59,8 @@ static void put_format(struct buffer *out)
 {
     char key[REGISTRY_KEY_BYTES_MAX];
 
-    (void)snprintf(key, sizeof(key), CATALOG_FORMAT_PREFIX "%d", CATALOG_FORMAT);
+    (void)snprintf(
+        key, sizeof(key), CATALOG_FORMAT_PREFIX "%d", CATALOG_FORMAT);
     buffer_blob(out, bytes_text(key));
     buffer_blob(out, bytes_text("weir catalog")); /* no value is a removal */
 }

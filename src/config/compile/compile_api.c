@@ -2,7 +2,7 @@
 /* AWS's members are read first, then the settings and tags, which override
  * them. The default API also gets providers from files, so its authProviders
  * are not checked. */
-#include "src/config/compile/compile_api.h"
+#include "src/config/compile/compile_kinds.h"
 
 #include "base/cleanup.h"
 #include "base/text.h"

@@ -2,7 +2,7 @@
 /* AWS's members are read first, then the settings and tags, which override
  * them. What the code exports decides whether a hook's backend is the handler
  * itself or the data source of request() and response(). */
-#include "src/config/compile/compile_namespace.h"
+#include "src/config/compile/compile_kinds.h"
 
 #include "base/cleanup.h"
 #include "base/hash.h"
@@ -10,7 +10,6 @@
 #include "proto/json/json_value.h"
 #include "src/config/catalog/grounds.h"
 #include "src/config/settings/settings_json.h"
-#include "src/config/settings/settings_types.h"
 #include "src/config/settings/settings_value.h"
 
 static const struct {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* An added sink was validated by POST /sinks, and never counts as an error. */
-#include "src/config/compile/compile_sink.h"
+#include "src/config/compile/compile_kinds.h"
 
 #include "base/alloc.h"
 #include "base/cleanup.h"

@@ -9,9 +9,7 @@
 #include "base/splitmix.h"
 #include "proto/json/json_value.h"
 #include "src/config/catalog/grounds.h"
-#include "src/config/compile/compile_api.h"
-#include "src/config/compile/compile_namespace.h"
-#include "src/config/compile/compile_sink.h"
+#include "src/config/compile/compile_kinds.h"
 #include "src/node/config/config_sink.h"
 
 #include <stdlib.h>
