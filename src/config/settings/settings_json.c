@@ -51,17 +51,6 @@ static const struct settings_entry *find(const struct settings_table *table,
     return entry;
 }
 
-/* False: it is no text, number or truth. */
-static bool add_word(struct bytes value, struct texts *words)
-{
-    AUTO_FREE char *text = json_value_word(value);
-
-    if (text != NULL) {
-        texts_add(words, bytes_text(text));
-    }
-    return text != NULL;
-}
-
 static int assign(const struct settings_entry *entry,
                   struct bytes value,
                   void *target,
@@ -72,19 +61,20 @@ static int assign(const struct settings_entry *entry,
     struct json j;
     bool list = settings_table_is_list(entry) &&
                 json_value_open(&j, value, JSON_ARRAY_BEGIN);
-    bool good = list || add_word(value, &words);
+    bool more = !list || json_value_item(&j, &value);
 
-    while (list && good && words.count <= SETTINGS_LIST_MAX &&
-           json_value_item(&j, &value)) {
-        good = add_word(value, &words);
+    while (more && words.count <= SETTINGS_LIST_MAX) {
+        AUTO_FREE char *text = json_value_word(value);
+
+        if (text == NULL) {
+            return why_set(
+                why, RC_MALFORMED, "expected a string, a number or a boolean");
+        }
+        texts_add(&words, bytes_text(text));
+        values[words.count - 1] = bytes_text(words.items[words.count - 1]);
+        more = list && json_value_item(&j, &value);
     }
-    for (size_t i = 0; i < words.count; i++) {
-        values[i] = bytes_text(words.items[i]);
-    }
-    return good ? settings_value_assign(entry, target, values, words.count, why)
-                : why_set(why,
-                          RC_MALFORMED,
-                          "expected a string, a number or a boolean");
+    return settings_value_assign(entry, target, values, words.count, why);
 }
 
 static int assign_keys(const struct settings_entry *entry,

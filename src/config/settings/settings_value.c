@@ -326,12 +326,11 @@ static bool keep_list(struct texts *list, const struct texts *from)
     for (size_t i = 0; same && i < list->count; i++) {
         same = strcmp(list->items[i], from->items[i]) == 0;
     }
-    if (same) {
-        return false;
+    if (!same) {
+        texts_done(list);
+        *list = texts_copy(from);
     }
-    texts_done(list);
-    *list = texts_copy(from);
-    return true;
+    return !same;
 }
 
 bool settings_value_keep(const struct settings_entry *entry,

@@ -224,46 +224,37 @@ static void protect_texts(struct bytes json, struct buffer *out)
     buffer_append(out, bytes_from(json, copied));
 }
 
-static void print_template(const struct catalog *c,
-                           uint64_t now_s,
-                           bool with_secrets,
-                           struct buffer *out)
-{
-    struct export e = {.catalog = c,
-                       .with_secrets = with_secrets,
-                       .parameters.cap = out->cap,
-                       .out = out};
-
-    buffer_text(out,
-                "{\"Metadata\":{\"Weir\":{\"Import\":true}},\"Resources\":{");
-    for (size_t i = 0; i < c->all.count; i++) {
-        if (is_exported(c->all.items[i], now_s)) {
-            print_resource(&e, c->all.items[i]);
-        }
-    }
-    buffer_text(out, "},\"Parameters\":{");
-    buffer_append(out, buffer_view(&e.parameters));
-    buffer_text(out, "},\"Outputs\":{");
-    for (size_t i = 0; i < c->all.count; i++) {
-        const struct resource *r = c->all.items[i];
-
-        if (is_exported(r, now_s) && resource_types[r->kind].named == NULL) {
-            print_output(
-                r, r->kind == RESOURCE_KEY ? "ApiKey" : "Dns.Http", out);
-        }
-    }
-    buffer_text(out, "}}");
-    buffer_done(&e.parameters);
-}
-
 void export_template(const struct catalog *c,
                      uint64_t now_s,
                      bool with_secrets,
                      struct buffer *out)
 {
     CLEANUP(buffer_wipe) struct buffer plain = {.cap = out->cap};
+    struct export e = {.catalog = c,
+                       .with_secrets = with_secrets,
+                       .parameters.cap = out->cap,
+                       .out = &plain};
 
-    print_template(c, now_s, with_secrets, &plain);
+    buffer_text(&plain,
+                "{\"Metadata\":{\"Weir\":{\"Import\":true}},\"Resources\":{");
+    for (size_t i = 0; i < c->all.count; i++) {
+        if (is_exported(c->all.items[i], now_s)) {
+            print_resource(&e, c->all.items[i]);
+        }
+    }
+    buffer_text(&plain, "},\"Parameters\":{");
+    buffer_append(&plain, buffer_view(&e.parameters));
+    buffer_text(&plain, "},\"Outputs\":{");
+    for (size_t i = 0; i < c->all.count; i++) {
+        const struct resource *r = c->all.items[i];
+
+        if (is_exported(r, now_s) && resource_types[r->kind].named == NULL) {
+            print_output(
+                r, r->kind == RESOURCE_KEY ? "ApiKey" : "Dns.Http", &plain);
+        }
+    }
+    buffer_text(&plain, "}}");
+    buffer_done(&e.parameters);
     protect_texts(buffer_view(&plain), out);
     out->overflowed = out->overflowed || plain.overflowed;
 }

@@ -213,7 +213,11 @@ static void record(struct stack *s,
     CLEANUP(buffer_wipe) struct buffer spec = {.cap = LIST_BYTES_MAX};
     struct member_entry m;
 
-    stack_export_spec(s, exports, &spec);
+    buffer_u8(&spec, '{');
+    json_edit_value(&spec, "exports", exports);
+    json_edit_name(&spec, bytes_text("imports"));
+    json_edit_texts(&spec, &s->imports);
+    buffer_u8(&spec, '}');
     stack.spec = buffer_view(&spec);
     if (stack.made.len == 0 && exports.len <= 2) {
         catalog_remove(catalog, before != NULL ? before : &stack);

@@ -3,7 +3,6 @@
  * imported: with an API would go what other stacks have put into it. */
 #include "src/config/template/stack_export.h"
 
-#include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
 
 static void remember(struct texts *imports, const char *name)
@@ -81,15 +80,4 @@ bool stack_export_check(struct stack *s,
         }
     }
     return true;
-}
-
-void stack_export_spec(const struct stack *s,
-                       struct bytes exports,
-                       struct buffer *out)
-{
-    buffer_u8(out, '{');
-    json_edit_value(out, "exports", exports);
-    json_edit_name(out, bytes_text("imports"));
-    json_edit_texts(out, &s->imports);
-    buffer_u8(out, '}');
 }

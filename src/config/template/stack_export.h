@@ -15,8 +15,4 @@ bool stack_export_check(struct stack *s,
                         const struct resource *before,
                         struct bytes exports);
 
-void stack_export_spec(const struct stack *s,
-                       struct bytes exports,
-                       struct buffer *out);
-
 #endif

@@ -165,32 +165,29 @@ static bool read_section(struct template *t,
 {
     struct template_list *list = &t->sections[section];
     const char *title = section_names[section];
-    struct json_token name;
-    struct bytes body;
-    struct json j;
+    JSON_WALK(m, object);
 
-    if (list->items != NULL ||
-        !json_value_open(&j, object, JSON_OBJECT_BEGIN)) {
+    if (list->items != NULL || !m.is_object) {
         return template_fail(t, object, "%s: expected a single object", title);
     }
     list->items = alloc_raw(TEMPLATE_ENTRIES_MAX * sizeof(*list->items));
-    while (json_value_member(&j, &name, &body)) {
+    while (json_walk_next(&m)) {
         struct template_entry *e = &list->items[list->count];
 
         if (list->count == TEMPLATE_ENTRIES_MAX) {
             return template_fail(t,
-                                 body,
+                                 m.value,
                                  "%s: at most %d entries are allowed",
                                  title,
                                  TEMPLATE_ENTRIES_MAX);
         }
-        *e = (struct template_entry){.id = json_value_name(name), .body = body};
+        *e = (struct template_entry){.id = alloc_text(m.name), .body = m.value};
         list->count++;
         if (e->id[0] == '\0' || strlen(e->id) > ID_BYTES_MAX ||
             template_find(t, section, e->id) != NULL) {
             return template_fail(
                 t,
-                body,
+                m.value,
                 "%s: '%.100s' is a duplicate or an invalid logical ID",
                 title,
                 e->id);
