@@ -20,6 +20,7 @@ libcluster_a_SOURCES = \
 	%D%/link/inflight.h \
 	%D%/link/link.c \
 	%D%/link/link.h \
+	%D%/link/link_state.h \
 	%D%/link/peer_clock.c \
 	%D%/link/peer_clock.h \
 	%D%/link/sealed_stream.c \

@@ -5,7 +5,6 @@ libstorage_a_SOURCES = \
 	%D%/index/index.h \
 	%D%/index/index_channel.c \
 	%D%/index/index_channel.h \
-	%D%/index/index_check.c \
 	%D%/index/index_share.c \
 	%D%/index/duplicates.c \
 	%D%/index/duplicates.h \
@@ -41,7 +40,6 @@ libstorage_a_SOURCES = \
 	%D%/log/log_window.h \
 	%D%/log/record.c \
 	%D%/log/record.h \
-	%D%/upkeep/log_check.c \
 	%D%/upkeep/log_copy.c \
 	%D%/upkeep/log_copy.h \
 	%D%/upkeep/log_evict.c \

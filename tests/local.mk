@@ -4,6 +4,20 @@
 check_LIBRARIES += libtap.a libreplay.a
 libtap_a_SOURCES = \
 	%D%/lib/auth_world.h \
+	%D%/lib/hub_check.c \
+	%D%/lib/hub_check.h \
+	%D%/lib/index_check.c \
+	%D%/lib/index_check.h \
+	%D%/lib/issuer_set_check.c \
+	%D%/lib/issuer_set_check.h \
+	%D%/lib/link_check.c \
+	%D%/lib/link_check.h \
+	%D%/lib/log_check.c \
+	%D%/lib/log_check.h \
+	%D%/lib/membership_check.c \
+	%D%/lib/membership_check.h \
+	%D%/lib/replication_check.c \
+	%D%/lib/replication_check.h \
 	%D%/lib/tap.c \
 	%D%/lib/tap.h \
 	%D%/lib/log_fixture.h \

@@ -421,12 +421,3 @@ void hub_have(const struct hub *h, struct vector *ret)
 {
     h->options.replication.have(h->options.replication.context, ret);
 }
-
-void hub_check(const struct hub *h)
-{
-    membership_check(h->membership);
-    replication_check(h->replication);
-    hub_links_check(h);
-    hub_connect_check(h);
-    issuer_set_check(&h->issuers);
-}

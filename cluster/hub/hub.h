@@ -250,8 +250,4 @@ bool hub_clock_is_wrong(const struct hub *h);
 uint64_t hub_link_ends(const struct hub *h, enum link_end end);
 size_t hub_links_open_count(const struct hub *h);
 
-/* Ends the process unless the hub, its membership, its replication and its
- * links are whole: for tests, after each step and the pulls behind it. */
-void hub_check(const struct hub *h);
-
 #endif

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Whom to connect to: every member that lives and has a higher identity. */
-#include "base/check.h"
 #include "base/splitmix.h"
 #include "cluster/hub/hub_state.h"
 
@@ -114,16 +113,5 @@ void hub_connect_ended(struct hub *h,
         c->wait_ms = h->options.settings.connect_min_ms;
     } else {
         hub_connect_failed(h, now, node);
-    }
-}
-
-void hub_connect_check(const struct hub *h)
-{
-    check(h->connect_count <= MEMBERSHIP_MEMBERS_MAX);
-    for (size_t i = 0; i < h->connect_count; i++) {
-        const struct hub_connect *c = &h->connects[i];
-
-        check(c->node > h->options.identity);
-        check(c->wait_ms <= h->options.settings.connect_max_ms);
     }
 }

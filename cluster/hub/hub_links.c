@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Who is linked: what the files that make and end links ask alike. */
-#include "base/check.h"
 #include "cluster/hub/hub_state.h"
 
 struct hub_link *hub_links_find(const struct hub *h, uint64_t node)
@@ -75,19 +74,4 @@ size_t hub_links_open_count(const struct hub *h)
         count += list_entry(node, struct hub_link, node)->peer != NULL;
     }
     return count;
-}
-
-void hub_links_check(const struct hub *h)
-{
-    size_t count = 0;
-
-    list_each(node, &h->links)
-    {
-        const struct hub_link *l = list_entry(node, struct hub_link, node);
-
-        link_check(l->link);
-        check(l->peer == NULL || hub_links_find(h, l->member) == l);
-        count++;
-    }
-    check(count == h->link_count && count <= HUB_LINKS_MAX);
 }

@@ -144,7 +144,6 @@ void hub_connect_ended(struct hub *h,
                        struct moment now,
                        uint64_t node,
                        uint64_t lived_ms);
-void hub_connect_check(const struct hub *h);
 
 /* hub_links.c: who is linked. */
 
@@ -162,7 +161,6 @@ bool hub_links_with_all(const struct hub *h);
 /* Whether every member that answers has an open link: one that is suspected as
  * well as not linked is taken to be gone. */
 bool hub_links_with_unsuspected(const struct hub *h);
-void hub_links_check(const struct hub *h);
 
 /* hub_version.c: record whether the last handshake with `node` found a common
  * protocol version. */

@@ -242,17 +242,3 @@ void issuer_set_believed(const struct issuer_set *s, struct buffer *out)
         }
     }
 }
-
-void issuer_set_check(const struct issuer_set *s)
-{
-    size_t believed = 0;
-
-    for (size_t i = 0; i < s->count; i++) {
-        believed += is_believed(&s->entries[i]);
-        check(s->entries[i].changes > 0);
-        check(i == 0 ||
-              compare_keys(s->entries[i - 1].key, s->entries[i].key) < 0);
-    }
-    check(believed <= ISSUER_SET_BELIEVED_MAX);
-    check(s->count - believed <= ISSUER_SET_WITHDRAWN_MAX);
-}

@@ -65,7 +65,4 @@ int issuer_set_merge(struct issuer_set *s, struct bytes other);
 /* Append the keys of all that are believed, one behind the other. */
 void issuer_set_believed(const struct issuer_set *s, struct buffer *out);
 
-/* Ends the process unless the set is whole: for tests. */
-void issuer_set_check(const struct issuer_set *s);
-
 #endif

@@ -2,8 +2,6 @@
 /* There are so few marks that they are walked; those that stay close up. */
 #include "cluster/link/inflight.h"
 
-#include "base/check.h"
-
 /* The last so many marks are for origins that have none. */
 #define MARKS_KEPT VECTOR_ORIGINS_MAX
 
@@ -65,15 +63,4 @@ void inflight_forget(struct inflight *i, uint64_t origin)
     struct vector all = {.count = 1, .entries = {{origin, UINT64_MAX}}};
 
     inflight_had(i, &all);
-}
-
-void inflight_check(const struct inflight *i)
-{
-    size_t bytes = 0;
-
-    check(i->mark_count <= INFLIGHT_MARKS_MAX);
-    for (size_t n = 0; n < i->mark_count; n++) {
-        bytes += i->marks[n].bytes;
-    }
-    check(bytes == i->bytes);
 }

@@ -40,7 +40,4 @@ void inflight_had(struct inflight *i, const struct vector *have);
  * from elsewhere. */
 void inflight_forget(struct inflight *i, uint64_t origin);
 
-/* Ends the process unless `bytes` is what the marks hold together. */
-void inflight_check(const struct inflight *i);
-
 #endif

@@ -4,59 +4,15 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
-#include "cluster/link/sealed_stream.h"
+#include "cluster/link/link_state.h"
 
 #include <stdlib.h>
-
-struct link {
-    struct link_settings settings;
-    enum handshake_role role;
-    enum link_end end;
-    bool sealed; /* the handshake is done */
-    bool proven; /* a chunk of the peer has opened */
-
-    struct handshake handshake;
-    uint8_t message[HANDSHAKE_MESSAGE_BYTES]; /* the peer's */
-    size_t message_len;
-    struct sealed_stream stream;
-
-    struct buffer frames; /* to be sealed */
-    struct buffer output; /* as it leaves */
-    size_t output_sent;
-    struct buffer opened; /* its frames, the last perhaps incomplete */
-
-    struct peer_hello hello; /* ours; no views in it are used */
-    uint32_t version;        /* not 0: the peer's HELLO is here */
-    uint64_t peer_node;
-    struct inflight inflight;
-    uint64_t skipped_count;
-
-    uint64_t begun_ms;
-    uint64_t heard_ms;
-    uint64_t ping_due_ms;
-    uint64_t ping_sent_ms;
-    uint64_t ping_count;
-    uint64_t lag_ms;
-    struct peer_clock peer_clock;
-};
-
-const char *link_end_label(enum link_end end)
-{
-    switch (end) {
-#define X(name, label, text) \
-    case name:               \
-        return label;
-        LINK_END_MAP(X)
-#undef X
-    }
-    check_unreachable();
-}
 
 const char *link_end_text(enum link_end end)
 {
     switch (end) {
-#define X(name, label, text) \
-    case name:               \
+#define X(name, text) \
+    case name:        \
         return text;
         LINK_END_MAP(X)
 #undef X
@@ -466,11 +422,6 @@ uint64_t link_peer_node(const struct link *l)
     return l->peer_node;
 }
 
-uint32_t link_version(const struct link *l)
-{
-    return l->version;
-}
-
 uint64_t link_lag_ms(const struct link *l)
 {
     return l->lag_ms;
@@ -479,18 +430,4 @@ uint64_t link_lag_ms(const struct link *l)
 const struct peer_clock *link_peer_clock(const struct link *l)
 {
     return &l->peer_clock;
-}
-
-uint64_t link_skipped_count(const struct link *l)
-{
-    return l->skipped_count;
-}
-
-void link_check(const struct link *l)
-{
-    check(l->output_sent <= l->output.len);
-    check(!l->frames.overflowed && !l->output.overflowed);
-    check(!l->opened.overflowed);
-    check(l->sealed || (!l->proven && l->version == 0));
-    inflight_check(&l->inflight);
 }

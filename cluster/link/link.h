@@ -36,34 +36,28 @@ struct link_settings {
     size_t inflight_bytes_max;   /* events sent that the peer has not synced */
 };
 
-/* Why a link has ended; each is counted by its name. */
-#define LINK_END_MAP(X)                                                     \
-    X(LINK_OPEN, "open", "the link is open")                                \
-    X(LINK_END_FOREIGN, "foreign", "the peer uses a different protocol")    \
-    X(LINK_END_SECRET, "secret", "the peer has a different cluster secret") \
-    X(LINK_END_VERSION,                                                     \
-      "version",                                                            \
-      "the peer has no protocol version in common with this node")          \
-    X(LINK_END_TAMPERED, "tampered", "data was modified in transit")        \
-    X(LINK_END_MALFORMED, "malformed", "the peer sent a malformed frame")   \
-    X(LINK_END_HANDSHAKE,                                                   \
-      "handshake_timeout",                                                  \
-      "the peer did not complete the handshake")                            \
-    X(LINK_END_SILENT, "silent", "the peer timed out")                      \
-    X(LINK_END_CROWDED,                                                     \
-      "crowded",                                                            \
-      "closed to make room for newer connections")                          \
-    X(LINK_END_REFUSED, "refused", "this node refused the peer")            \
-    X(LINK_END_ERROR, "error", "the peer refused this node")                \
-    X(LINK_END_GOODBYE, "goodbye", "the peer closed the link")
+/* Why a link has ended. */
+#define LINK_END_MAP(X)                                              \
+    X(LINK_OPEN, "the link is open")                                 \
+    X(LINK_END_FOREIGN, "the peer uses a different protocol")        \
+    X(LINK_END_SECRET, "the peer has a different cluster secret")    \
+    X(LINK_END_VERSION,                                              \
+      "the peer has no protocol version in common with this node")   \
+    X(LINK_END_TAMPERED, "data was modified in transit")             \
+    X(LINK_END_MALFORMED, "the peer sent a malformed frame")         \
+    X(LINK_END_HANDSHAKE, "the peer did not complete the handshake") \
+    X(LINK_END_SILENT, "the peer timed out")                         \
+    X(LINK_END_CROWDED, "closed to make room for newer connections") \
+    X(LINK_END_REFUSED, "this node refused the peer")                \
+    X(LINK_END_ERROR, "the peer refused this node")                  \
+    X(LINK_END_GOODBYE, "the peer closed the link")
 
 enum link_end {
-#define X(name, label, text) name,
+#define X(name, text) name,
     LINK_END_MAP(X)
 #undef X
 };
 
-const char *link_end_label(enum link_end end);
 const char *link_end_text(enum link_end end);
 
 /* `psk` and `ephemeral` as for handshake_init(). `hello` is the first frame
@@ -141,17 +135,11 @@ void link_tick(struct link *l, struct moment now);
 bool link_is_open(const struct link *l);
 enum link_end link_end(const struct link *l);
 uint64_t link_peer_node(const struct link *l); /* 0 before its HELLO */
-uint32_t link_version(const struct link *l);   /* 0 before it is open */
 
-/* Round trip of the last ping; 0 before the first. Skipped: frames of kinds
- * that this weir does not know. */
+/* Round trip of the last ping; 0 before the first. */
 uint64_t link_lag_ms(const struct link *l);
-uint64_t link_skipped_count(const struct link *l);
 
 /* What HELLO and each answer to a ping tell of it. */
 const struct peer_clock *link_peer_clock(const struct link *l);
-
-/* Ends the process unless the link is whole: for tests. */
-void link_check(const struct link *l);
 
 #endif

@@ -12,7 +12,7 @@
 /* A suspect counts as alive here, so that suspicions that come and go do not
  * make tables differ. Who has left or is forgotten is nobody: not all remember
  * the same of those. */
-static uint64_t digest_of(const struct gossip_member *record)
+uint64_t belief_digest(const struct gossip_member *record)
 {
     bool suspect = record->state == GOSSIP_SUSPECT;
     uint64_t state = suspect ? GOSSIP_ALIVE : record->state;
@@ -47,7 +47,7 @@ static void set(struct membership *m,
     member->moved = member->moved || differs(&member->record, record);
     member->record = *record;
     m->digest ^= member->digest;
-    member->digest = digest_of(record);
+    member->digest = belief_digest(record);
     m->digest ^= member->digest;
 
     list_remove(&member->suspects);
@@ -245,7 +245,6 @@ static void hear_of_stranger(struct membership *m,
     }
     member = member_list_add(&m->members, heard->id, &m->random);
     if (member != NULL) {
-        m->counters.suspicions += heard->state == GOSSIP_SUSPECT;
         set(m, member, heard);
     }
 }
@@ -271,7 +270,6 @@ void belief_hear(struct membership *m,
     }
     order = gossip_member_compare(&member->record, heard);
     if (order < 0) {
-        m->counters.suspicions += heard->state == GOSSIP_SUSPECT;
         set(m, member, heard);
     } else if (order == 0 && heard->state == GOSSIP_SUSPECT &&
                suspicion_accuse(
@@ -387,31 +385,4 @@ uint64_t belief_deadline_ms(const struct membership *m)
             burial_ms(m, list_entry(node, struct member, suspects)));
     }
     return deadline_ms;
-}
-
-void belief_check(const struct membership *m)
-{
-    size_t live_count = 0;
-    size_t suspect_count = 0;
-    uint64_t digest = 0;
-
-    check(m->live_count < m->options.settings.members_max);
-    for (size_t i = 0; i < m->members.count; i++) {
-        const struct member *member = m->members.by_id[i];
-        bool suspected = member->record.state == GOSSIP_SUSPECT;
-
-        check(member->digest == digest_of(&member->record));
-        check(list_empty(&member->suspects) == !suspected);
-        digest ^= member->digest;
-        live_count += membership_is_live(m, member);
-        suspect_count += suspected;
-    }
-    check(digest == m->digest);
-    check(live_count == m->live_count);
-    list_each(node, &m->suspects)
-    {
-        suspect_count--;
-    }
-    check(suspect_count == 0);
-    check(m->self->record.state == (m->leaving ? GOSSIP_LEFT : GOSSIP_ALIVE));
 }

@@ -47,8 +47,7 @@ void belief_tick(struct membership *m);
  * deadlines behind membership_step(). */
 uint64_t belief_deadline_ms(const struct membership *m);
 
-/* Ends the process unless what is derived from the records (the digest, who is
- * live, who is suspected) follows from them. */
-void belief_check(const struct membership *m);
+/* What a record contributes to membership_digest(). */
+uint64_t belief_digest(const struct gossip_member *record);
 
 #endif

@@ -110,17 +110,3 @@ unsigned dissemination_times(unsigned factor, size_t size)
     return factor * digits < DISSEMINATION_TIMES_MAX ? factor * digits
                                                      : DISSEMINATION_TIMES_MAX;
 }
-
-void dissemination_check(const struct dissemination *d)
-{
-    size_t count = 0;
-
-    for (unsigned times = 0; times < DISSEMINATION_TIMES_MAX; times++) {
-        list_each(node, &d->told[times])
-        {
-            check(list_entry(node, struct member, news)->times_told == times);
-            count++;
-        }
-    }
-    check(count == d->count);
-}

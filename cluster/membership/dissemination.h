@@ -34,7 +34,4 @@ size_t dissemination_fill(struct dissemination *d,
  * that all hear it but for a chance of about size^-(factor - 1). */
 unsigned dissemination_times(unsigned factor, size_t size);
 
-/* Ends the process unless each member stands in the list of its count. */
-void dissemination_check(const struct dissemination *d);
-
 #endif

@@ -218,19 +218,3 @@ size_t member_list_reachable(const struct member_list *list)
     }
     return reachable;
 }
-
-void member_list_check(const struct member_list *list)
-{
-    uint64_t ids = 0;
-
-    check(list->count <= list->max && list->round_next <= list->count);
-    for (size_t i = 0; i < list->count; i++) {
-        const struct member *turn = list->round[i];
-
-        check(i == 0 ||
-              list->by_id[i - 1]->record.id < list->by_id[i]->record.id);
-        check(member_list_find(list, turn->record.id) == turn);
-        ids += list->by_id[i]->record.id - turn->record.id;
-    }
-    check(ids == 0); /* each has its turn */
-}

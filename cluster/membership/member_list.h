@@ -78,8 +78,4 @@ size_t member_list_pick(const struct member_list *list,
 size_t member_list_size(const struct member_list *list);
 size_t member_list_reachable(const struct member_list *list);
 
-/* Ends the process unless ids are in order, and the round has each member once.
- */
-void member_list_check(const struct member_list *list);
-
 #endif

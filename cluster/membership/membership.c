@@ -413,25 +413,3 @@ bool membership_is_refused(const struct membership *m)
 {
     return membership_stays_out(m);
 }
-
-unsigned membership_health(const struct membership *m)
-{
-    return m->health;
-}
-
-const struct membership_counters *membership_counters(
-    const struct membership *m)
-{
-    return &m->counters;
-}
-
-void membership_check(const struct membership *m)
-{
-    member_list_check(&m->members);
-    check(member_list_find(&m->members, m->options.id) == m->self);
-    belief_check(m);
-    dissemination_check(&m->news);
-    check(m->health <= m->options.settings.health_max);
-    check(m->seed_count <= MEMBERSHIP_SEEDS_MAX);
-    check(m->outbox_count <= MEMBERSHIP_OUTBOX_MAX);
-}

@@ -178,9 +178,6 @@ bool membership_takes(const struct membership *m, uint64_t id);
  * member since it started is never refused, only cut off. */
 bool membership_is_refused(const struct membership *m);
 
-/* How well we keep up ourselves: 0, well, to health_max. */
-unsigned membership_health(const struct membership *m);
-
 /* All that is known, to be saved so that a restarted node knows that it has
  * peers, or to be sent over a link; and back. A table of the same cluster is
  * merged in any order, any number of times; what it says is not told to others
@@ -198,23 +195,13 @@ struct membership_counters {
     uint64_t datagrams_malformed;
     uint64_t datagrams_sent;
     uint64_t datagrams_dropped; /* too many waited to be sent */
-    uint64_t bytes_sent;        /* before they are sealed */
     uint64_t probes;
     uint64_t probes_indirect; /* those that went on through others */
     uint64_t probes_failed;
-    uint64_t suspicions;      /* raised or believed */
     uint64_t refutations;     /* of what was said about us */
     uint64_t deaths;          /* declared here: the suspicion ran out */
-    uint64_t syncs;           /* tables sent */
     uint64_t members_refused; /* members_max */
     uint64_t late_ms;         /* not counted: see above */
 };
-
-const struct membership_counters *membership_counters(
-    const struct membership *m);
-
-/* Ends the process unless the membership is whole: for tests, after each step.
- */
-void membership_check(const struct membership *m);
 
 #endif

@@ -41,7 +41,6 @@ void outbox_table(struct membership *m,
         m->counters.datagrams_dropped++;
         return;
     }
-    m->counters.syncs++;
     *table = (struct membership_table){
         .active = true,
         .wanted = wanted,
@@ -116,7 +115,6 @@ static void write(struct membership *m, struct buffer *out)
     gossip_write(&m->outgoing, out);
     check(!out->overflowed && out->len <= GOSSIP_BYTES_MAX);
     m->counters.datagrams_sent++;
-    m->counters.bytes_sent += out->len;
 }
 
 bool outbox_next(struct membership *m,

@@ -4,7 +4,6 @@
 #include "cluster/replication/replication_state.h"
 
 #include "base/alloc.h"
-#include "base/check.h"
 #include "base/larger.h"
 
 #include <stdlib.h>
@@ -326,17 +325,4 @@ bool replication_shut_out(const struct replication *r)
 const struct vector *replication_peer_have(const struct replication_peer *peer)
 {
     return &peer->have;
-}
-
-void replication_check(const struct replication *r)
-{
-    check(r->fetch_count <= REPLICATION_HOLES_MAX);
-    list_each(node, &r->peers)
-    {
-        const struct replication_peer *peer = replication_peer_of(node);
-
-        check(peer->gap_count <= REPLICATION_GAPS_MAX);
-        check(vector_covers(&r->have, &peer->told));
-    }
-    replication_want_check(r);
 }

@@ -174,13 +174,9 @@ void replication_lease_state(const struct replication *r,
  * not const, as is what follows. */
 const struct vector *replication_peer_have(const struct replication_peer *peer);
 
-/* Of each origin whose events need more than one copy, up to where as many
- * nodes have them on disk, as far as we or a peer have heard. Once safe, it
- * stays so, whoever ends. */
-const struct vector *replication_safe(const struct replication *r);
-
-/* The part of it that may be acknowledged: own events count once the peers that
- * hold a lease know of them. It may be less than at an earlier call. */
+/* The events that have enough copies and may be acknowledged: own events count
+ * once the peers that hold a lease know of them. It may be less than at an
+ * earlier call. */
 void replication_releasable(const struct replication *r, struct vector *ret);
 
 /* Whether we have all that the peers had when their links opened. */
@@ -194,9 +190,5 @@ size_t replication_takers(const struct replication *r);
 /* Whether there are peers and none of them takes events of ours, as all know so
  * many origins: whoever is not our own client would never see them. */
 bool replication_shut_out(const struct replication *r);
-
-/* Ends the process unless nobody is asked who is not linked, no origin is asked
- * of two, and no peer was told that we have what we have not. */
-void replication_check(const struct replication *r);
 
 #endif

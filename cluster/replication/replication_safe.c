@@ -87,8 +87,3 @@ void replication_safe_look(struct replication *r)
         }
     }
 }
-
-const struct vector *replication_safe(const struct replication *r)
-{
-    return &r->safe;
-}

@@ -99,7 +99,10 @@ struct replication_peer {
 struct replication {
     struct replication_options options;
     struct vector have; /* on our disk */
-    struct vector safe; /* see replication_safe() */
+    /* Of each origin whose events need more than one copy, up to where as many
+     * nodes have them on disk, as far as we or a peer have heard. Once safe, it
+     * stays so, whoever ends. */
+    struct vector safe;
     struct list peers;
     struct replication_want wants[VECTOR_ORIGINS_MAX]; /* by their origins */
     size_t want_count;
@@ -233,8 +236,6 @@ void replication_want_stop(const struct replication_want *want);
 /* The peer has gone: nobody is asked for what it was. */
 void replication_want_close(struct replication *r,
                             const struct replication_peer *peer);
-
-void replication_want_check(const struct replication *r);
 
 /* replication_source.c: who has what we lack. */
 

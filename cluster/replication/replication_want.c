@@ -3,7 +3,6 @@
  * come. */
 #include "cluster/replication/replication_state.h"
 
-#include "base/check.h"
 #include "base/event/rank.h"
 #include "base/larger.h"
 
@@ -366,19 +365,4 @@ void replication_want_tick(struct replication *r, uint64_t now_ms)
         }
     }
     replication_want_choose_all(r, now_ms);
-}
-
-void replication_want_check(const struct replication *r)
-{
-    check(r->want_count <= VECTOR_ORIGINS_MAX);
-    for (size_t i = 0; i < r->want_count; i++) {
-        bool linked = false;
-
-        list_each(node, &r->peers)
-        {
-            linked = linked || replication_peer_of(node) == r->wants[i].peer;
-        }
-        check(linked);
-        check(i == 0 || r->wants[i - 1].origin < r->wants[i].origin);
-    }
 }

@@ -196,9 +196,4 @@ void index_each(struct index *i,
                               void *context),
                 void *context);
 
-/* Ends the process unless places ascend in every channel, every window is
- * within its bounds, and all that is counted for the whole is the sum of its
- * channels. Looks at everything: for tests. */
-void index_check(struct index *i);
-
 #endif

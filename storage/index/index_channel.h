@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What the files of the index share; and what it knows of one channel: a ring
  * of its places, of which those at the head have expired. All of it is under
- * the index's lock. Only storage/index*.c include this. */
+ * the index's lock. Only storage/index and tests include this. */
 #ifndef STORAGE_INDEX_INDEX_CHANNEL_H
 #define STORAGE_INDEX_INDEX_CHANNEL_H
 

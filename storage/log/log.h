@@ -255,10 +255,4 @@ bool log_find_any_duplicate(struct log *log);
  * known. */
 uint64_t log_corrupt_next(struct log *log, uint64_t from, bool nameless);
 
-/* Ends the process unless what memory knows of the events is what is on disk:
- * every event is in the index and behind a mark of its origin, every chain of
- * predecessors is whole but where events are known to be gone or damaged, and
- * all counts are right. Reads everything: for tests. Only the log thread. */
-void log_check(struct log *log);
-
 #endif

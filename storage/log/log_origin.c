@@ -3,7 +3,6 @@
 #include "storage/log/log_origin.h"
 
 #include "base/alloc.h"
-#include "base/check.h"
 #include "base/event/rank.h"
 #include "base/larger.h"
 #include "storage/hold.h"
@@ -398,18 +397,4 @@ uint64_t log_origin_low(struct log *log, uint64_t origin)
     const struct log_origin *o = log_origin_find(log, origin);
 
     return o == NULL ? 0 : o->low;
-}
-
-void log_origin_check(const struct log_origin *o)
-{
-    check(o->mark_begin <= o->mark_end && o->mark_end <= o->mark_capacity);
-    for (size_t n = o->mark_begin + 1; n < o->mark_end; n++) {
-        check(o->marks[n - 1].sequence < o->marks[n].sequence);
-        check(o->marks[n - 1].place < o->marks[n].place);
-    }
-    if (o->mark_begin < o->mark_end) {
-        check(o->marks[o->mark_end - 1].place <= o->last.place);
-    }
-    check(o->last.sequence <= o->sequence);
-    check(o->nameless <= o->low);
 }

@@ -129,9 +129,6 @@ void log_origin_lose_unmet(struct log *log,
 /* The event at `place`, at the head, has left: its mark is needed no more. */
 void log_origin_forget(struct log *log, uint64_t origin, uint64_t place);
 
-/* Ends the process unless marks ascend and nothing is beyond the last event. */
-void log_origin_check(const struct log_origin *o);
-
 /* The origin's low-water mark; 0: nothing is gone, or it is not known. */
 uint64_t log_origin_low(struct log *log, uint64_t origin);
 

@@ -2,7 +2,6 @@
 /* What is remembered of origins that were forgotten. */
 #include "storage/log/log_pruned.h"
 
-#include "base/check.h"
 #include "base/larger.h"
 
 static void forget_oldest(struct log_pruned *pruned)
@@ -66,16 +65,4 @@ bool log_pruned_gone(const struct log_pruned *pruned,
         any |= vector_get(after, last->origin) < last->sequence;
     }
     return any;
-}
-
-void log_pruned_check(const struct log_pruned *pruned)
-{
-    check(pruned->count <= LOG_PRUNED_LISTED_MAX);
-    check(pruned->unlisted <= pruned->floor);
-    for (size_t n = 0; n < pruned->count; n++) {
-        check(pruned->last[n].sequence <= pruned->floor);
-        for (size_t before = 0; before < n; before++) {
-            check(pruned->last[before].origin != pruned->last[n].origin);
-        }
-    }
 }

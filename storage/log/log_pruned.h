@@ -32,7 +32,4 @@ bool log_pruned_gone(const struct log_pruned *pruned,
 /* Have all of them in a vector: by its floor. */
 void log_pruned_floor(const struct log_pruned *pruned, struct vector *ret);
 
-/* Ends the process unless each is listed once and none is above the floor. */
-void log_pruned_check(const struct log_pruned *pruned);
-
 #endif

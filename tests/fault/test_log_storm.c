@@ -17,6 +17,7 @@
 #include "storage/log/record.h"
 #include "storage/upkeep/log_repair.h"
 #include "tests/lib/damage.h"
+#include "tests/lib/log_check.h"
 #include "tests/lib/log_fixture.h"
 #include "tests/lib/tap.h"
 

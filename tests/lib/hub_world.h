@@ -10,6 +10,7 @@
 #include "cluster/hub/hub.h"
 #include "cluster/shared/registry.h"
 #include "cluster/shared/roster.h"
+#include "tests/lib/hub_check.h"
 #include "tests/lib/no_log.h"
 
 #include <sodium.h>

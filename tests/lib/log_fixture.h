@@ -6,6 +6,7 @@
 
 #include "base/alloc.h"
 #include "storage/log/log.h"
+#include "tests/lib/log_check.h"
 #include "tests/lib/tap.h"
 
 #include <stdio.h>

@@ -8,6 +8,7 @@
 #include "base/moment.h"
 #include "base/rc.h"
 #include "cluster/membership/membership.h"
+#include "tests/lib/membership_check.h"
 #include "tests/lib/tap.h"
 
 #define BENCH_WALL_MS UINT64_C(1700000000000)

@@ -7,6 +7,7 @@
 #include "base/alloc.h"
 #include "base/event/event.h"
 #include "tests/lib/no_log.h"
+#include "tests/lib/replication_check.h"
 
 #include <stdlib.h>
 

@@ -14,6 +14,7 @@
 #include "cluster/shared/roster.h"
 #include "proto/appsync/cursor.h"
 #include "src/io/log/peer_batch.h"
+#include "tests/lib/hub_check.h"
 #include "tests/sim/cluster_mend.h"
 #include "tests/sim/cluster_world.h"
 
@@ -453,7 +454,7 @@ static void take_events(struct world *w, struct world_node *n)
                      "%s %llx: %s",
                      event.kind == HUB_UNLINKED ? "unlinked from" : "stranger",
                      (unsigned long long)event.node,
-                     link_end_label(event.end));
+                     link_end_text(event.end));
             break;
         case HUB_DUPLICATE:
             snprintf(text, sizeof(text), "another node has our identity");

@@ -2,6 +2,7 @@
 /* Clusters that meet one thing each: quiet, loss, a death, a goodbye, a healed
  * partition, clusters that were started apart, a copied directory. */
 #include "base/rc.h"
+#include "cluster/membership/membership_state.h"
 #include "tests/lib/tap.h"
 #include "tests/sim/membership_world.h"
 
@@ -100,7 +101,7 @@ TAP_CASE(in_a_quiet_network_nobody_is_ever_suspected)
     uint64_t sent;
 
     started(&watch, 1, 20);
-    counters = membership_counters(watch.world.nodes[0].membership);
+    counters = &watch.world.nodes[0].membership->counters;
     sent = counters->datagrams_sent;
     world_run(&watch.world, 11 * MINUTE_MS);
     tap_check(all_know_all(&watch.world));
@@ -118,8 +119,7 @@ TAP_CASE(with_5_percent_loss_nobody_dies_of_it)
     watch.world.faults.loss_permille = 50;
     world_run(&watch.world, 61 * MINUTE_MS);
     for (size_t i = 0; i < 20; i++) {
-        tap_equal(membership_counters(watch.world.nodes[i].membership)->deaths,
-                  0);
+        tap_equal(watch.world.nodes[i].membership->counters.deaths, 0);
     }
     tap_check(watch.suspicions > 0);
     world_done(&watch.world);
@@ -134,8 +134,7 @@ TAP_CASE(a_slow_node_does_not_suspect_the_others)
         world_pause(&watch.world, 0, 3000);
         world_run(&watch.world, watch.world.now_ms + 3500);
     }
-    tap_equal(
-        membership_counters(watch.world.nodes[0].membership)->probes_failed, 0);
+    tap_equal(watch.world.nodes[0].membership->counters.probes_failed, 0);
     world_done(&watch.world);
 }
 
@@ -361,7 +360,7 @@ TAP_CASE(fresh_nodes_come_and_go_and_the_next_is_a_member_as_ever)
     world_run(w, w->now_ms + 5 * MINUTE_MS);
     tap_equal(membership_reachable(w->nodes[0].membership), 3);
     tap_check(membership_at(w->nodes[0].membership, 10) == NULL);
-    tap_equal(membership_counters(w->nodes[0].membership)->members_refused, 0);
+    tap_equal(w->nodes[0].membership->counters.members_refused, 0);
     world_done(w);
 }
 

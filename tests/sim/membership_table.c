@@ -2,6 +2,7 @@
 /* What membership costs and how fast it is, by the size of the cluster, in
  * simulated time: membership_table [NODES...]. */
 #include "base/check.h"
+#include "cluster/membership/membership_state.h"
 #include "tests/sim/membership_world.h"
 
 #include <inttypes.h>
@@ -103,7 +104,7 @@ static void count_doubts(const struct world *w,
     for (size_t i = 0; i < w->count; i++) {
         if (world_runs(w, i)) {
             const struct membership_counters *counters =
-                membership_counters(w->nodes[i].membership);
+                &w->nodes[i].membership->counters;
 
             *ret_failed += counters->probes_failed;
             *ret_deaths += counters->deaths;

@@ -8,6 +8,7 @@
 #include "base/hash.h"
 #include "base/moment.h"
 #include "base/splitmix.h"
+#include "tests/lib/membership_check.h"
 #include "tests/sim/sim_address.h"
 
 #include <stdlib.h>

@@ -8,6 +8,8 @@
 #include "cluster/replication/replication_state.h"
 #include "cluster/shared/roster.h"
 #include "tests/lib/child.h"
+#include "tests/lib/hub_check.h"
+#include "tests/lib/link_check.h"
 #include "tests/lib/no_log.h"
 
 #include <sodium.h>
@@ -128,7 +130,7 @@ static void double_a_turn(void)
 
 TAP_CASE(a_membership_follows_from_its_records)
 {
-    finds(change_a_record, "member->digest == digest_of");
+    finds(change_a_record, "member->digest == belief_digest");
     finds(miscount_the_living, "live_count == m->live_count");
     finds(miscount_the_news, "count == d->count");
     finds(double_a_turn, "ids == 0");
@@ -153,7 +155,7 @@ static void lose_bytes(void)
 
     tap_check(inflight_sent(&i, 1, 10, 100));
     i.bytes--;
-    inflight_check(&i);
+    link_check_inflight(&i);
 }
 
 TAP_CASE(what_is_in_flight_is_what_the_marks_hold)

@@ -4,6 +4,7 @@
 #include "storage/index/index.h"
 
 #include "base/alloc.h"
+#include "tests/lib/index_check.h"
 #include "tests/lib/tap.h"
 
 #include <malloc.h>

@@ -3,6 +3,7 @@
 #include "cluster/issuers/issuer_set.h"
 
 #include "base/splitmix.h"
+#include "tests/lib/issuer_set_check.h"
 #include "tests/lib/tap.h"
 
 #include <string.h>

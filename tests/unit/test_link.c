@@ -3,6 +3,8 @@
 #include "cluster/link/link.h"
 
 #include "base/splitmix.h"
+#include "cluster/link/link_state.h"
+#include "tests/lib/link_check.h"
 #include "tests/lib/tap.h"
 
 #define PIECE_WHOLE SIZE_MAX
@@ -191,8 +193,8 @@ static void talk_in_pieces(size_t piece)
     send_have(&w.a, 10);
     run(&w, piece);
     tap_check(link_is_open(w.a.link) && link_is_open(w.b.link));
-    tap_equal(link_version(w.a.link), PEER_VERSION);
-    tap_equal(link_version(w.b.link), PEER_VERSION);
+    tap_equal(w.a.link->version, PEER_VERSION);
+    tap_equal(w.b.link->version, PEER_VERSION);
     tap_equal_text(bytes_text(w.a.seen), "HE");
     tap_equal_text(bytes_text(w.b.seen), "HWV");
     tap_equal(w.a.record_count, 3);
@@ -419,8 +421,8 @@ TAP_CASE(a_newer_node_that_still_speaks_our_version_is_welcome)
     newer.version = PEER_VERSION + 1;
     world_init_with(&w, newer);
     run(&w, PIECE_WHOLE);
-    tap_equal(link_version(w.a.link), PEER_VERSION);
-    tap_equal(link_version(w.b.link), PEER_VERSION);
+    tap_equal(w.a.link->version, PEER_VERSION);
+    tap_equal(w.b.link->version, PEER_VERSION);
     world_done(&w);
 }
 
@@ -445,7 +447,7 @@ TAP_CASE(a_kind_that_is_not_known_is_counted_and_skipped)
     send_raw(&w.a, 200, "from the future");
     send_have(&w.a, 1);
     run(&w, PIECE_WHOLE);
-    tap_equal(link_skipped_count(w.b.link), 1);
+    tap_equal(w.b.link->skipped_count, 1);
     tap_equal_text(bytes_text(w.b.seen), "HV");
     world_done(&w);
 }
@@ -702,11 +704,9 @@ TAP_CASE(a_silent_peer_is_dead)
     world_done(&w);
 }
 
-TAP_CASE(each_end_has_a_label_and_a_sentence)
+TAP_CASE(each_end_has_a_sentence)
 {
     for (enum link_end end = LINK_OPEN; end <= LINK_END_GOODBYE; end++) {
-        tap_check(strlen(link_end_label(end)) > 0);
-        tap_check(strchr(link_end_label(end), ' ') == NULL);
         tap_check(strlen(link_end_text(end)) > 0);
     }
     link_free(NULL);

@@ -4,6 +4,7 @@
 #include "storage/index/index_channel.h"
 #include "storage/log/log_state.h"
 #include "tests/lib/child.h"
+#include "tests/lib/log_check.h"
 #include "tests/lib/log_fixture.h"
 
 static const char *dir;

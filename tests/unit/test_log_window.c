@@ -4,6 +4,8 @@
 #include "base/larger.h"
 #include "base/splitmix.h"
 #include "tests/lib/damage.h"
+#include "tests/lib/index_check.h"
+#include "tests/lib/log_check.h"
 #include "tests/lib/log_fixture.h"
 
 static uint64_t at_ms(uint64_t ms)

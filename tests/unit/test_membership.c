@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Probes, suspicions and denials: every rule of SWIM and Lifeguard that one
  * membership keeps. Whole clusters are in tests/sim. */
+#include "cluster/membership/membership_state.h"
 #include "tests/lib/membership_bench.h"
 
 TAP_CASE(membership_knows_itself_at_the_beginning)
@@ -14,7 +15,7 @@ TAP_CASE(membership_knows_itself_at_the_beginning)
     tap_equal_text(bytes_text(membership_at(b->m, 0)->urls),
                    "http://us.example");
     tap_check(membership_at(b->m, 1) == NULL);
-    tap_equal(membership_health(b->m), 0);
+    tap_equal(b->m->health, 0);
     membership_free(b->m);
 }
 
@@ -145,8 +146,8 @@ TAP_CASE(membership_probes_each_member_in_turn)
     tap_equal(pinged[1], 2);
     tap_equal(pinged[2], 2);
     tap_equal(pinged[3], 2);
-    tap_equal(membership_counters(b->m)->probes, 6);
-    tap_equal(membership_counters(b->m)->probes_failed, 0);
+    tap_equal(b->m->counters.probes, 6);
+    tap_equal(b->m->counters.probes_failed, 0);
     membership_free(b->m);
 }
 
@@ -191,7 +192,7 @@ TAP_CASE(membership_asks_others_to_probe_who_does_not_answer)
         }
         tap_equal(asked, 3);
     }
-    tap_equal(membership_counters(b->m)->probes_indirect, 1);
+    tap_equal(b->m->counters.probes_indirect, 1);
     membership_free(b->m);
 }
 
@@ -212,7 +213,7 @@ TAP_CASE(membership_takes_an_answer_by_way_of_another)
          });
     pass(b, 450);
     tap_equal(state_of(b, target), GOSSIP_ALIVE);
-    tap_equal(membership_health(b->m), 0);
+    tap_equal(b->m->health, 0);
     membership_free(b->m);
 }
 
@@ -244,7 +245,7 @@ TAP_CASE(membership_does_not_suspect_who_came_anew_while_it_was_probed)
     say_state(b, target, 6, GOSSIP_ALIVE);
     pass(b, 1010);
     tap_equal(state_of(b, target), GOSSIP_ALIVE);
-    tap_equal(membership_counters(b->m)->probes_failed, 0);
+    tap_equal(b->m->counters.probes_failed, 0);
     membership_free(b->m);
 }
 
@@ -261,7 +262,7 @@ TAP_CASE(membership_takes_no_answer_of_another_probe)
     wrong.target = wrong.target % 5 + 1;
     answer(b, &wrong);
     pass(b, 1000);
-    tap_equal(membership_counters(b->m)->probes_failed, 1);
+    tap_equal(b->m->counters.probes_failed, 1);
     membership_free(b->m);
 }
 
@@ -283,7 +284,7 @@ TAP_CASE(membership_doubts_itself_when_helpers_are_silent_too)
              .target = request.target,
          });
     pass(b, 450);
-    tap_equal(membership_health(b->m), 3); /* the probe, and two */
+    tap_equal(b->m->health, 3); /* the probe, and two */
     membership_free(b->m);
 }
 
@@ -300,14 +301,14 @@ TAP_CASE(membership_probes_more_slowly_the_worse_it_does)
     for (int i = 0; i < 20; i++) {
         say_state(b, BENCH_ID, UINT64_C(1) << 50, GOSSIP_ALIVE);
     }
-    tap_equal(membership_health(b->m), 0); /* Of another process. */
+    tap_equal(b->m->health, 0); /* Of another process. */
     for (int i = 0; i < 20; i++) {
         struct gossip_member about_us = *membership_find(b->m, BENCH_ID);
 
         about_us.state = GOSSIP_SUSPECT;
         say(b, &about_us);
     }
-    tap_equal(membership_health(b->m), 8);
+    tap_equal(b->m->health, 8);
     pass(b, 36000);
     for (size_t i = 0; i < b->sent_count; i++) {
         pings += b->sent[i].kind == GOSSIP_PING;
@@ -327,7 +328,7 @@ TAP_CASE(membership_recovers_with_each_probe_that_is_answered)
         about_us.state = GOSSIP_SUSPECT;
         say(b, &about_us);
     }
-    tap_equal(membership_health(b->m), 2);
+    tap_equal(b->m->health, 2);
     for (unsigned health = 2; health > 0; health--) {
         const struct gossip *ping = NULL;
 
@@ -336,7 +337,7 @@ TAP_CASE(membership_recovers_with_each_probe_that_is_answered)
             ping = sent(b, GOSSIP_PING, 0);
         }
         answer(b, ping);
-        tap_equal(membership_health(b->m), health - 1);
+        tap_equal(b->m->health, health - 1);
     }
     membership_free(b->m);
 }
@@ -394,7 +395,7 @@ TAP_CASE(membership_probes_for_others_up_to_a_bound)
     }
     give(b, &request_for_2);
     tap_check(sent(b, GOSSIP_PING, 2) == NULL);
-    tap_equal(membership_counters(b->m)->datagrams_dropped, 1);
+    tap_equal(b->m->counters.datagrams_dropped, 1);
     pass(b, 2000);
     give(b, &request_for_2);
     tap_check(sent(b, GOSSIP_PING, 2) != NULL);
@@ -420,8 +421,8 @@ TAP_CASE(membership_denies_what_is_said_about_it)
         tap_equal(about_us.incarnation, incarnation + 1);
         tap_equal(membership_find(b->m, BENCH_ID)->incarnation,
                   incarnation + 1);
-        tap_equal(membership_health(b->m), 1);
-        tap_equal(membership_counters(b->m)->refutations, 1);
+        tap_equal(b->m->health, 1);
+        tap_equal(b->m->counters.refutations, 1);
         membership_free(b->m);
     }
 }
@@ -435,7 +436,7 @@ TAP_CASE(membership_does_not_deny_what_it_has_denied)
     about_us.state = GOSSIP_DEAD;
     say(b, &about_us);
     say(b, &about_us);
-    tap_equal(membership_counters(b->m)->refutations, 1);
+    tap_equal(b->m->counters.refutations, 1);
     tap_check(sent(b, GOSSIP_NEWS, 1) == NULL);
     membership_free(b->m);
 }
@@ -486,7 +487,7 @@ TAP_CASE(membership_buries_a_suspect_after_the_time_for_its_size)
     tap_equal(carries(sent(b, GOSSIP_NEWS, 9), 9)->state, GOSSIP_DEAD);
     tap_equal(membership_size(b->m), 10);
     tap_equal(membership_reachable(b->m), 9);
-    tap_equal(membership_counters(b->m)->deaths, 1);
+    tap_equal(b->m->counters.deaths, 1);
     membership_free(b->m);
 }
 
@@ -621,7 +622,7 @@ TAP_CASE(membership_does_not_count_time_that_it_did_not_have)
     b->now_ms += 60000; /* Stopped, and continued. */
     step(b, &(struct membership_input){.kind = MEMBERSHIP_INPUT_TICK});
     tap_equal(state_of(b, target), GOSSIP_ALIVE);
-    tap_check(membership_counters(b->m)->late_ms > 59000);
+    tap_check(b->m->counters.late_ms > 59000);
     tap_check(membership_deadline_ms(b->m) > b->now_ms - MEMBERSHIP_LATE_MS);
     tap_check(membership_deadline_ms(b->m) <= b->now_ms + 1000);
     membership_free(b->m);

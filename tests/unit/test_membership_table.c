@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Who is in the table and who goes out of it: goodbyes, the forgotten,
  * restarts, rivals, limits, and the table as bytes. */
+#include "cluster/membership/membership_state.h"
 #include "tests/lib/membership_bench.h"
 
 TAP_CASE(membership_says_goodbye_and_is_gone_when_it_is_told)
@@ -141,7 +142,7 @@ TAP_CASE(membership_refuses_members_over_the_most_and_says_so)
     tap_check(!told_kind(b, MEMBERSHIP_FULL));
     say_state(b, 3, 5, GOSSIP_ALIVE);
     tap_check(membership_find(b->m, 3) == NULL);
-    tap_equal(membership_counters(b->m)->members_refused, 1);
+    tap_equal(b->m->counters.members_refused, 1);
     tap_check(told_kind(b, MEMBERSHIP_FULL));
     say_state(b, 2, 5, GOSSIP_LEFT); /* Who has gone does not count. */
     say_state(b, 3, 5, GOSSIP_ALIVE);
@@ -370,8 +371,8 @@ TAP_CASE(membership_counts_what_it_cannot_read)
     in.datagram.source = address_of(1);
     step(b, &in);
     tap_equal(b->sent_count, 0);
-    tap_equal(membership_counters(b->m)->datagrams_malformed, 1);
-    tap_equal(membership_counters(b->m)->datagrams_received, 1);
+    tap_equal(b->m->counters.datagrams_malformed, 1);
+    tap_equal(b->m->counters.datagrams_received, 1);
     membership_free(b->m);
 }
 
@@ -394,7 +395,7 @@ TAP_CASE(membership_keeps_no_more_to_be_sent_than_its_bound)
     b->sent_count = 0;
     collect(b);
     tap_equal(b->sent_count, 128);
-    tap_equal(membership_counters(b->m)->datagrams_dropped, 1000 - 128);
+    tap_equal(b->m->counters.datagrams_dropped, 1000 - 128);
     buffer_done(&bytes);
     membership_free(b->m);
 }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Who asks whom, and what of that arrives. */
+#include "cluster/replication/replication_state.h"
 #include "tests/lib/replication_world.h"
 
 /* What does not come is due to be asked for again. */
@@ -87,7 +88,7 @@ TAP_CASE(with_all_in_reach_each_event_comes_once)
 /* Of an origin's events, those that `node` knows to have their copies. */
 static uint64_t safe(const struct world *w, size_t node, uint64_t origin)
 {
-    return vector_get(replication_safe(w->nodes[node].replication), origin);
+    return vector_get(&w->nodes[node].replication->safe, origin);
 }
 
 TAP_CASE(safe_is_what_as_many_nodes_have_as_it_needs)

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Whether the index agrees with itself: every channel is looked at, and summed
  * up anew. */
+#include "tests/lib/index_check.h"
+
 #include "base/check.h"
 #include "storage/hold.h"
 #include "storage/index/index_channel.h"

@@ -1,12 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Whether the log agrees with itself: all that is on disk is read once more and
  * compared with what memory knows of it. */
+#include "tests/lib/log_check.h"
+
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/cleanup.h"
 #include "storage/hold.h"
 #include "storage/index/index.h"
 #include "storage/log/log_state.h"
+#include "tests/lib/index_check.h"
 
 struct checking {
     struct log *log;
@@ -92,6 +95,34 @@ static void check_counts(const struct checking *c)
     check(log->keys.count >= c->keys || log->read_only);
 }
 
+/* Ends the process unless marks ascend and nothing is beyond the last event. */
+static void check_marks(const struct log_origin *o)
+{
+    check(o->mark_begin <= o->mark_end && o->mark_end <= o->mark_capacity);
+    for (size_t n = o->mark_begin + 1; n < o->mark_end; n++) {
+        check(o->marks[n - 1].sequence < o->marks[n].sequence);
+        check(o->marks[n - 1].place < o->marks[n].place);
+    }
+    if (o->mark_begin < o->mark_end) {
+        check(o->marks[o->mark_end - 1].place <= o->last.place);
+    }
+    check(o->last.sequence <= o->sequence);
+    check(o->nameless <= o->low);
+}
+
+/* Ends the process unless each is listed once and none is above the floor. */
+static void check_pruned(const struct log_pruned *pruned)
+{
+    check(pruned->count <= LOG_PRUNED_LISTED_MAX);
+    check(pruned->unlisted <= pruned->floor);
+    for (size_t n = 0; n < pruned->count; n++) {
+        check(pruned->last[n].sequence <= pruned->floor);
+        for (size_t before = 0; before < n; before++) {
+            check(pruned->last[before].origin != pruned->last[n].origin);
+        }
+    }
+}
+
 static void check_known(const struct checking *c)
 {
     HOLD(&c->log->known_lock);
@@ -101,14 +132,14 @@ static void check_known(const struct checking *c)
         const struct log_origin *o = &log->origins[n];
         uint64_t place = c->last[n].place;
 
-        log_origin_check(o);
+        check_marks(o);
         check(place == 0 || place == o->last.place ||
               log_corrupt_between(log, place, o->last.place + 1));
     }
     for (size_t n = 0; n < log->thin_count; n++) {
         check(log->thin[n].nameless <= log->thin[n].sequence);
     }
-    log_pruned_check(&log->pruned);
+    check_pruned(&log->pruned);
     check(log->visible.place <= log->last_place);
 }
 

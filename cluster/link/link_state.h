@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The state of a link. Only link.c and tests include this. */
+#ifndef CLUSTER_LINK_LINK_STATE_H
+#define CLUSTER_LINK_LINK_STATE_H
+
+#include "cluster/link/link.h"
+#include "cluster/link/sealed_stream.h"
+
+struct link {
+    struct link_settings settings;
+    enum handshake_role role;
+    enum link_end end;
+    bool sealed; /* the handshake is done */
+    bool proven; /* a chunk of the peer has opened */
+
+    struct handshake handshake;
+    uint8_t message[HANDSHAKE_MESSAGE_BYTES]; /* the peer's */
+    size_t message_len;
+    struct sealed_stream stream;
+
+    struct buffer frames; /* to be sealed */
+    struct buffer output; /* as it leaves */
+    size_t output_sent;
+    struct buffer opened; /* its frames, the last perhaps incomplete */
+
+    struct peer_hello hello; /* ours; no views in it are used */
+    uint32_t version;        /* not 0: the peer's HELLO is here */
+    uint64_t peer_node;
+    struct inflight inflight;
+    uint64_t skipped_count; /* frames of unknown kinds */
+
+    uint64_t begun_ms;
+    uint64_t heard_ms;
+    uint64_t ping_due_ms;
+    uint64_t ping_sent_ms;
+    uint64_t ping_count;
+    uint64_t lag_ms;
+    struct peer_clock peer_clock;
+};
+
+#endif
