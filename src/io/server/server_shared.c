@@ -15,73 +15,46 @@
 
 #define AGAIN_MS 2000
 
-static void lock_registry(void *context)
+static void lock(void *context)
 {
-    pthread_mutex_lock(&((struct server_shared *)context)->registry_lock);
+    pthread_mutex_lock(&((struct server_lock *)context)->mutex);
 }
 
-static void announce(struct server_shared *s, bool changed)
+static void unlock(void *context, bool changed)
 {
-    if (changed && s->cluster != NULL) {
-        cluster_loop_wake(s->cluster);
+    (void)changed;
+    pthread_mutex_unlock(&((struct server_lock *)context)->mutex);
+}
+
+static void unlock_wake_cluster(void *context, bool changed)
+{
+    struct server_lock *l = context;
+
+    pthread_mutex_unlock(&l->mutex);
+    if (changed && l->shared->cluster != NULL) {
+        cluster_loop_wake(l->shared->cluster);
     }
+}
+
+static void unlock_wake_all(void *context, bool changed)
+{
+    struct server_shared *s = ((struct server_lock *)context)->shared;
+
+    unlock_wake_cluster(context, changed);
     if (changed && s->server != NULL && !atomic_exchange(&s->told, true)) {
         mailbox_post(s->server, &(struct mail){.kind = MAIL_SHARED}, 1);
     }
 }
 
-static void unlock_registry(void *context, bool changed)
+static struct guard new_guard(struct server_shared *s,
+                              void (*release)(void *context, bool changed))
 {
-    pthread_mutex_unlock(&((struct server_shared *)context)->registry_lock);
-    announce(context, changed);
-}
+    struct server_lock *l = &s->locks[s->lock_count];
 
-static void lock_resumes(void *context)
-{
-    pthread_mutex_lock(&((struct server_shared *)context)->resumes_lock);
-}
-
-static void unlock_resumes(void *context, bool changed)
-{
-    pthread_mutex_unlock(&((struct server_shared *)context)->resumes_lock);
-    announce(context, changed);
-}
-
-static void lock_roster(void *context)
-{
-    pthread_mutex_lock(&((struct server_shared *)context)->roster_lock);
-}
-
-static void unlock_roster(void *context, bool changed)
-{
-    struct server_shared *s = context;
-
-    pthread_mutex_unlock(&s->roster_lock);
-    if (changed && s->cluster != NULL) {
-        cluster_loop_wake(s->cluster);
-    }
-}
-
-static void lock_keys(void *context)
-{
-    pthread_mutex_lock(&((struct server_shared *)context)->keys_lock);
-}
-
-static void unlock_keys(void *context, bool changed)
-{
-    pthread_mutex_unlock(&((struct server_shared *)context)->keys_lock);
-    announce(context, changed);
-}
-
-static void lock_limiter(void *lock)
-{
-    pthread_mutex_lock(lock);
-}
-
-static void unlock_limiter(void *lock, bool changed)
-{
-    (void)changed;
-    pthread_mutex_unlock(lock);
+    check(s->lock_count++ < SERVER_SHARED_LOCKS);
+    check(pthread_mutex_init(&l->mutex, NULL) == 0);
+    l->shared = s;
+    return (struct guard){l, lock, release};
 }
 
 int server_shared_open(struct server_shared *s,
@@ -93,21 +66,12 @@ int server_shared_open(struct server_shared *s,
     int rc;
 
     randombytes_buf(random, sizeof(random));
-    check(pthread_mutex_init(&s->registry_lock, NULL) == 0 &&
-          pthread_mutex_init(&s->roster_lock, NULL) == 0 &&
-          pthread_mutex_init(&s->resumes_lock, NULL) == 0 &&
-          pthread_mutex_init(&s->keys_lock, NULL) == 0 &&
-          pthread_mutex_init(&s->limiter_lock, NULL) == 0);
-    s->registry =
-        registry_new(node, (struct guard){s, lock_registry, unlock_registry});
-    s->resumes =
-        registry_new(node, (struct guard){s, lock_resumes, unlock_resumes});
-    s->roster = roster_new(
-        random[0], random[1], (struct guard){s, lock_roster, unlock_roster});
-    s->limiter = limiter_new(
-        random[2],
-        (struct guard){&s->limiter_lock, lock_limiter, unlock_limiter});
-    s->keys = key_store_new((struct guard){s, lock_keys, unlock_keys});
+    s->registry = registry_new(node, new_guard(s, unlock_wake_all));
+    s->resumes = registry_new(node, new_guard(s, unlock_wake_all));
+    s->roster =
+        roster_new(random[0], random[1], new_guard(s, unlock_wake_cluster));
+    s->limiter = limiter_new(random[2], new_guard(s, unlock));
+    s->keys = key_store_new(new_guard(s, unlock_wake_all));
     rc = registry_file_open(
         &s->file, &registry_file_main, data_dir, s->registry, why);
     return rc != 0 ? rc
@@ -126,11 +90,9 @@ void server_shared_close(struct server_shared *s)
         roster_free(s->roster);
         limiter_free(s->limiter);
         key_store_free(s->keys);
-        pthread_mutex_destroy(&s->keys_lock);
-        pthread_mutex_destroy(&s->limiter_lock);
-        pthread_mutex_destroy(&s->registry_lock);
-        pthread_mutex_destroy(&s->roster_lock);
-        pthread_mutex_destroy(&s->resumes_lock);
+    }
+    for (size_t i = 0; i < s->lock_count; i++) {
+        pthread_mutex_destroy(&s->locks[i].mutex);
     }
 }
 

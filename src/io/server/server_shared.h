@@ -13,7 +13,12 @@
 #include <stdatomic.h>
 #include <uv.h>
 
-struct cluster_loop;
+#define SERVER_SHARED_LOCKS 5
+
+struct server_lock {
+    pthread_mutex_t mutex;
+    struct server_shared *shared;
+};
 
 struct server_shared {
     struct registry *registry;
@@ -21,11 +26,8 @@ struct server_shared {
     struct registry *resumes; /* src/node/resume/resume_record.h */
     struct limiter *limiter;
     struct key_store *keys;
-    pthread_mutex_t keys_lock;
-    pthread_mutex_t limiter_lock;
-    pthread_mutex_t registry_lock;
-    pthread_mutex_t roster_lock;
-    pthread_mutex_t resumes_lock;
+    struct server_lock locks[SERVER_SHARED_LOCKS];
+    size_t lock_count;
     struct registry_file file;
     struct registry_file resumes_file;
     uv_timer_t resumes_again;
