@@ -250,9 +250,9 @@ static void begin_loop(struct server *server)
     signals_watch(&server->signals, &server->uv, numbers, 3, on_signal, server);
     server->threads = (struct server_threads){.common = &server->common,
                                               .shards = &server->shards,
+                                              .ports = &server->ports,
                                               .server = &server->mailbox};
-    server_control_init(
-        &server->control, &server->uv, &server->threads, &server->ports);
+    server_control_init(&server->control, &server->uv, &server->threads);
     memory_watch(&server->memory,
                  &server->uv,
                  &server->common.connections,
@@ -304,7 +304,7 @@ static int prepare(struct server *server)
         server_ports_close(ports);
     }
     server->threads.log_thread = new_log_thread(&server->common);
-    return server_cluster_open(&server->threads, ports, server->why);
+    return server_cluster_open(&server->threads, server->why);
 }
 
 static void start(struct server *server)
@@ -330,7 +330,7 @@ static void start(struct server *server)
     }
     log_thread_start(threads->log_thread, server->shards.mailboxes);
     if (threads->cluster != NULL) {
-        server_cluster_start(threads);
+        cluster_loop_start(threads->cluster);
     } else {
         serve_clients(server);
     }

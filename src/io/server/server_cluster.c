@@ -18,10 +18,11 @@
 #define COPIES_TIMEOUT_MS_MAX 8000
 #define WARNING_BYTES_MAX 256
 
-/* Every shard gets a copy. */
-static void tell_issuers(const struct server_threads *threads,
-                         const struct issuer_set *issuers)
+/* Every shard gets a copy. In a cluster, the cluster's thread calls this. */
+static void tell_issuers(void *context, const struct issuer_set *issuers)
 {
+    const struct server_threads *threads = context;
+
     for (uint32_t i = 0; i < threads->shards->count; i++) {
         struct buffer *keys = alloc_zero(sizeof(*keys));
         const struct mail mail = {.kind = MAIL_ISSUERS, .content = keys};
@@ -30,12 +31,6 @@ static void tell_issuers(const struct server_threads *threads,
         issuer_set_believed(issuers, keys);
         mailbox_post(threads->shards->mailboxes[i], &mail, 1);
     }
-}
-
-/* From the cluster's thread. */
-static void on_issuers(void *context, const struct issuer_set *issuers)
-{
-    tell_issuers(context, issuers);
 }
 
 /* Every response to a change is a JSON object. AWS SDKs skip these members. */
@@ -77,67 +72,43 @@ static void on_copies(void *context, void *change, unsigned copies)
                  1);
 }
 
-static void add_url(const char *scheme, const struct address *at, char *urls)
+/* The URLs for clients, separated by spaces. A cluster node that listens on all
+ * addresses gives the host at which its peers reach it. */
+static void make_urls(const struct server_threads *threads, char *urls)
 {
-    char url[ADDRESS_URL_BYTES_MAX];
-    size_t len = strlen(urls);
+    const struct server_cluster *cluster = threads->common->options->cluster;
 
-    address_url(at, scheme, url);
-    (void)snprintf(urls + len,
-                   GOSSIP_URLS_BYTES_MAX + 1 - len,
-                   "%s%s",
-                   len > 0 ? " " : "",
-                   url);
+    for (enum server_port port = 0; port < SERVER_PORTS; port++) {
+        struct address at = threads->ports->at[port];
+        char url[ADDRESS_URL_BYTES_MAX];
+        size_t len = strlen(urls);
+
+        if (port == SERVER_ADMIN || at.host[0] == '\0') {
+            continue;
+        }
+        if (cluster != NULL &&
+            (strcmp(at.host, "0.0.0.0") == 0 || strcmp(at.host, "::") == 0)) {
+            at = cluster->advertise.host[0] != '\0' ? cluster->advertise
+                                                    : cluster->listen;
+            at.port = threads->ports->at[port].port;
+        }
+        address_url(&at, port == SERVER_TLS ? "https" : "http", url);
+        (void)snprintf(urls + len,
+                       GOSSIP_URLS_BYTES_MAX + 1 - len,
+                       "%s%s",
+                       len > 0 ? " " : "",
+                       url);
+    }
 }
 
-static void make_urls(const struct address *listen,
-                      const struct address *tls_listen,
-                      char *urls)
+static void write_alone(const struct server_threads *threads)
 {
-    if (listen->host[0] != '\0') {
-        add_url("http", listen, urls);
-    }
-    if (tls_listen != NULL) {
-        add_url("https", tls_listen, urls);
-    }
-}
-
-/* Who listens everywhere is reached by clients where its peers reach it. */
-static struct address reached(const struct address *listen,
-                              const struct server_cluster *cluster)
-{
-    struct address ret = *listen;
-
-    if (strcmp(ret.host, "0.0.0.0") == 0 || strcmp(ret.host, "::") == 0) {
-        ret = cluster->advertise.host[0] != '\0' ? cluster->advertise
-                                                 : cluster->listen;
-        ret.port = listen->port;
-    }
-    return ret;
-}
-
-static void make_reached_urls(const struct server_ports *ports,
-                              const struct server_cluster *cluster,
-                              char *urls)
-{
-    const struct address *tls_listen = server_ports_tls(ports);
-    struct address plain = reached(&ports->at[SERVER_PLAIN], cluster);
-    struct address tls = {.port = 0};
-
-    if (tls_listen != NULL) {
-        tls = reached(tls_listen, cluster);
-    }
-    make_urls(&plain, tls_listen != NULL ? &tls : NULL, urls);
-}
-
-static void write_alone(struct server_common *common,
-                        const struct server_ports *ports)
-{
+    struct server_common *common = threads->common;
     char urls[GOSSIP_URLS_BYTES_MAX + 1] = "";
     struct log_stat stat;
 
     log_stat(common->log, &stat);
-    make_urls(&ports->at[SERVER_PLAIN], server_ports_tls(ports), urls);
+    make_urls(threads, urls);
     cluster_status_write_alone(
         &common->status, stat.origin, urls, &common->issuers.set);
 }
@@ -175,16 +146,14 @@ struct shard_cluster server_cluster_view(struct server_threads *threads)
                                   .readiness = readiness};
 }
 
-int server_cluster_open(struct server_threads *threads,
-                        const struct server_ports *ports,
-                        struct why *why)
+int server_cluster_open(struct server_threads *threads, struct why *why)
 {
     struct server_common *common = threads->common;
     const struct server_cluster *cluster = common->options->cluster;
     char urls[GOSSIP_URLS_BYTES_MAX + 1] = "";
 
     if (cluster == NULL) {
-        write_alone(common, ports);
+        write_alone(threads);
         return 0;
     }
     struct cluster_options options = {
@@ -209,7 +178,7 @@ int server_cluster_open(struct server_threads *threads,
         .status = &common->status,
         .server = threads->server,
         .issuers = &common->issuers,
-        .on_issuers = on_issuers,
+        .on_issuers = tell_issuers,
         .on_copies = on_copies,
         .context = threads,
     };
@@ -218,19 +187,13 @@ int server_cluster_open(struct server_threads *threads,
     options.settings.copies_timeout_ms = smaller(
         common->options->log_thread.quorum_timeout_ms, COPIES_TIMEOUT_MS_MAX);
     if (options.urls == NULL) {
-        make_reached_urls(ports, cluster, urls);
+        make_urls(threads, urls);
         options.urls = urls;
     }
     return cluster_loop_open(&options, &threads->cluster, why);
 }
 
-void server_cluster_start(const struct server_threads *threads)
-{
-    cluster_loop_start(threads->cluster);
-}
-
-void server_cluster_name_issuers(const struct server_threads *threads,
-                                 const struct server_ports *ports,
+void server_cluster_name_issuers(struct server_threads *threads,
                                  struct bytes named)
 {
     struct server_common *common = threads->common;
@@ -245,7 +208,7 @@ void server_cluster_name_issuers(const struct server_threads *threads,
     cluster_issuers_name(&common->issuers, set, named);
     if (cluster_issuers_follow(&common->issuers, set)) {
         tell_issuers(threads, set);
-        write_alone(common, ports);
+        write_alone(threads);
     }
     free(set);
 }

@@ -11,6 +11,7 @@
 struct server_threads {
     struct server_common *common;
     struct server_shards *shards;
+    const struct server_ports *ports; /* where clients reach us */
     struct log_thread *log_thread;
     struct backend_loop *backends; /* NULL until the node has started */
     struct mailbox *server;
@@ -21,19 +22,13 @@ struct server_threads {
 struct shard_cluster server_cluster_view(struct server_threads *threads);
 
 /* Open the port and make everything ready to start: sets `threads->cluster`,
- * also when it fails as cluster_loop_open() does. `ports` say where clients
- * reach us. On a node on its own, only note what there is to say of it. */
-int server_cluster_open(struct server_threads *threads,
-                        const struct server_ports *ports,
-                        struct why *why);
+ * also when it fails as cluster_loop_open() does. On a node on its own, only
+ * note what there is to say of it. */
+int server_cluster_open(struct server_threads *threads, struct why *why);
 
 /* The configuration names these issuers now: tell the cluster or, on a node on
  * its own, the shards. */
-void server_cluster_name_issuers(const struct server_threads *threads,
-                                 const struct server_ports *ports,
+void server_cluster_name_issuers(struct server_threads *threads,
                                  struct bytes named);
-
-/* Start the thread. */
-void server_cluster_start(const struct server_threads *threads);
 
 #endif

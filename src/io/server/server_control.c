@@ -59,7 +59,7 @@ static bool reload(struct server_control *c,
     if (next != NULL) {
         common->in_force = next;
         server_control_follow(c);
-        server_cluster_name_issuers(c->threads, c->ports, next->issuers);
+        server_cluster_name_issuers(c->threads, next->issuers);
         watch(c, next);
         audit_log_note(&common->audit, "reload");
     }
@@ -90,10 +90,9 @@ static void on_change(void *context)
 
 void server_control_init(struct server_control *c,
                          uv_loop_t *loop,
-                         const struct server_threads *threads,
-                         const struct server_ports *ports)
+                         struct server_threads *threads)
 {
-    *c = (struct server_control){.threads = threads, .ports = ports};
+    *c = (struct server_control){.threads = threads};
     file_watch_init(&c->files, loop, on_change, c);
     watch(c, threads->common->options);
 }

@@ -10,8 +10,7 @@
 #include "src/node/common/call.h"
 
 struct server_control {
-    const struct server_threads *threads;
-    const struct server_ports *ports;
+    struct server_threads *threads;
     struct file_watch files;
     bool stopping; /* no file is read any more */
 };
@@ -19,8 +18,7 @@ struct server_control {
 /* Watch the files that the settings name, until file_watch_close(). */
 void server_control_init(struct server_control *c,
                          uv_loop_t *loop,
-                         const struct server_threads *threads,
-                         const struct server_ports *ports);
+                         struct server_threads *threads);
 
 /* Put in force what the catalog says, if that has changed. */
 void server_control_follow(const struct server_control *c);

@@ -23,11 +23,6 @@ void server_ports_init(struct server_ports *p,
     memset(p->fds, -1, sizeof(p->fds));
 }
 
-const struct address *server_ports_tls(const struct server_ports *p)
-{
-    return p->at[SERVER_TLS].host[0] != '\0' ? &p->at[SERVER_TLS] : NULL;
-}
-
 void server_ports_close(struct server_ports *p)
 {
     for (size_t port = 0; port < SERVER_PORTS; port++) {

@@ -18,9 +18,6 @@ void server_ports_init(struct server_ports *p,
                        const struct server_options *options,
                        unsigned count);
 
-/* Where TLS is spoken; NULL: nowhere. */
-const struct address *server_ports_tls(const struct server_ports *p);
-
 /* Open what is not open; on failure, listener_open()'s, close all. */
 int server_ports_open(struct server_ports *p, struct why *why);
 void server_ports_close(struct server_ports *p);
