@@ -142,8 +142,6 @@ libio_a_SOURCES = \
 	%D%/server/server_shared.h \
 	%D%/server/server_supervisor.c \
 	%D%/server/server_supervisor.h \
-	%D%/server/server_tls.c \
-	%D%/server/server_tls.h \
 	%D%/server/shard_loop.c \
 	%D%/server/shard_loop.h \
 	%D%/server/shard_mail.c \

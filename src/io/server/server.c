@@ -24,7 +24,6 @@
 #include "src/io/server/server_shards.h"
 #include "src/io/server/server_shared.h"
 #include "src/io/server/server_supervisor.h"
-#include "src/io/server/server_tls.h"
 #include "src/node/auth/revocation.h"
 #include "src/node/mode/key_store.h"
 
@@ -296,7 +295,7 @@ static int prepare(struct server *server)
 
     server_ports_init(ports, options, server->common.shard_count);
     rc = server_ports_open(ports, server->why);
-    server_tls_count(&server->common, server->tls_context);
+    server_control_note_expiry(&server->common, server->tls_context);
     if (rc != 0) {
         return rc;
     }

@@ -7,7 +7,8 @@
 #include "proto/appsync/answer.h"
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
-#include "src/io/server/server_tls.h"
+#include "src/io/os/logger.h"
+#include "src/io/tls/tls_context.h"
 #include "src/node/api/control_api.h"
 
 #include <stdio.h>
@@ -40,6 +41,67 @@ static void watch(struct server_control *c, const struct server_options *o)
     }
 }
 
+void server_control_note_expiry(const struct server_common *common,
+                                const struct tls_context *context)
+{
+    if (context != NULL) {
+        metrics_set(common->server_metrics,
+                    certificate_expiry_timestamp_seconds,
+                    tls_context_expiry_s(context));
+    }
+}
+
+/* Every shard gets it for new connections. An unusable one changes nothing. */
+static void reload_certificate(const struct server_common *common,
+                               const struct server_shards *shards)
+{
+    const struct server_tls *tls = common->options->tls;
+    struct tls_context *context;
+    struct why why;
+
+    if (tls == NULL) {
+        return;
+    }
+    if (tls_context_new_server(&tls->context, &context, &why) != 0) {
+        logger_line(
+            LOGGER_TLS_RELOAD,
+            "reason=\"%s\" action=\"the previous certificate stays in use\"",
+            why.text);
+        return;
+    }
+    for (unsigned i = 0; i < shards->count; i++) {
+        const struct mail mail = {.kind = MAIL_TLS,
+                                  .content = tls_context_ref(context)};
+
+        mailbox_post(shards->mailboxes[i], &mail, 1);
+    }
+    server_control_note_expiry(common, context);
+    tls_context_unref(context);
+    logger_line(
+        LOGGER_TLS_RELOADED, "file=\"%s\"", tls->context.certificate_file);
+}
+
+/* Make outbound requests read the CA certificates again, unless
+ * backends.ca_file is unusable. `backends` may be NULL. */
+static void reload_backend_ca(const struct server_common *common,
+                              struct backend_loop *backends)
+{
+    const char *ca_file = common->options->backends.http.ca_file;
+    struct tls_context *context = NULL;
+    struct why why;
+
+    if (ca_file != NULL &&
+        tls_context_new_client(ca_file, &context, &why) != 0) {
+        logger_line(LOGGER_TLS_RELOAD,
+                    "reason=\"backends.ca_file: %s\" action=\"the CA "
+                    "certificates that were already read stay in use\"",
+                    why.text);
+    } else if (backends != NULL) {
+        backend_loop_renew(backends);
+    }
+    tls_context_unref(context);
+}
+
 static bool reload(struct server_control *c,
                    enum server_reload cause,
                    struct buffer *restart,
@@ -63,8 +125,8 @@ static bool reload(struct server_control *c,
         watch(c, next);
         audit_log_note(&common->audit, "reload");
     }
-    server_tls_reload(common, c->threads->shards);
-    server_tls_reload_backends(common, c->threads->backends);
+    reload_certificate(common, c->threads->shards);
+    reload_backend_ca(common, c->threads->backends);
     return next != NULL;
 }
 

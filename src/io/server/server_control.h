@@ -27,6 +27,10 @@ void server_control_follow(const struct server_control *c);
  * limits and queue bounds are taken over, and nothing else. */
 void server_control_reload(struct server_control *c);
 
+/* Set the gauge of the certificate's expiry. `context` is NULL without TLS. */
+void server_control_note_expiry(const struct server_common *common,
+                                const struct tls_context *context);
+
 /* Answer a call for the control plane (control_api.h): behind the rules that
  * follow from it, and once what it has changed is on disk. The cluster's thread
  * waits for the other copies and then responds. */
