@@ -71,8 +71,6 @@ libprogram_a_SOURCES = \
 	%D%/cli/command/serve_cluster.h \
 	%D%/cli/command/serve_options.c \
 	%D%/cli/command/serve_options.h \
-	%D%/cli/command/serve_server.c \
-	%D%/cli/command/serve_server.h \
 	%D%/cli/command/status.c \
 	%D%/cli/command/sub.c \
 	%D%/cli/command/sub_begin.c \

@@ -2,11 +2,14 @@
 /* `weir serve`: the settings of a node handed to it, and its ready line. */
 #include "src/cli/command/serve.h"
 
+#include "base/alloc.h"
+#include "proto/peer/cluster_secret.h"
 #include "src/cli/args/commands.h"
 #include "src/cli/command/dev_rotation.h"
 #include "src/cli/command/serve_cluster.h"
-#include "src/cli/command/serve_server.h"
+#include "src/config/control_plane/plane.h"
 #include "src/config/load/settings_doubts.h"
+#include "src/config/load/settings_load.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/signals.h"
 
@@ -122,52 +125,205 @@ static void say_ready(void *context,
     }
 }
 
+/* Settings in the form that the server takes. */
+struct serve_server {
+    struct server_options options; /* points to what stands below */
+    struct catalog declared;       /* the resources of the file */
+    struct texts files;
+    struct buffer issuers;
+};
+
+struct serve_reloaded {
+    struct settings settings;
+    struct serve_server server;
+};
+
 /* A node that runs. */
 struct serve {
-    struct serve_options options;
+    struct serve_options options; /* that it was started with */
+    struct serve_cluster cluster; /* zeroed on a single node */
     const struct serve_herald *herald;
-    struct serve_reload reload;
+    struct plane plane;
+    struct serve_reloaded *last; /* in force; NULL: what it started with */
     struct dev_rotation rotation;
 };
+
+/* `config`, the file that the settings are from or NULL, and `s` are borrowed.
+ * Call server_done() also after an error. */
+static int make_server(const char *config,
+                       struct settings *s,
+                       struct serve_server *ret,
+                       struct why *why)
+{
+    struct server_options *options = &ret->options;
+    int rc;
+
+    *ret = (struct serve_server){.options = s->server};
+    rc = settings_load(s, &ret->declared, why);
+    ret->files = serve_options_files(config, s);
+    options->tls = s->tls.listen.host[0] != '\0' ? &s->tls : NULL;
+    options->files =
+        s->watch_files ? (const char *const *)ret->files.items : NULL;
+    buffer_init(&ret->issuers, SERVE_OPTIONS_ISSUERS_BYTES_MAX);
+    if (rc == 0) {
+        rc = serve_options_issuers(s, &ret->issuers, why);
+    }
+    options->issuers = buffer_view(&ret->issuers);
+    return rc;
+}
+
+static void server_done(struct serve_server *s)
+{
+    catalog_done(&s->declared);
+    texts_done(&s->files);
+    buffer_done(&s->issuers);
+}
 
 static void on_ready(const struct address at[SERVER_PORTS], void *context)
 {
     struct serve *s = context;
 
     dev_rotation_commit(&s->rotation);
-    plane_ready(&s->reload.plane, at);
+    plane_ready(&s->plane, at);
     s->herald->ready(s->herald->context, &s->options, at);
     (void)fflush(stdout);
 }
 
+static void free_reloaded(struct serve_reloaded *r)
+{
+    if (r != NULL) {
+        server_done(&r->server);
+        settings_done(&r->settings);
+        free(r);
+    }
+}
+
+/* A secret takes a restart of all nodes: note when there is another. */
+static int look_at_cluster(const struct serve *r,
+                           const struct settings *s,
+                           struct buffer *names,
+                           struct why *why)
+{
+    struct serve_cluster cluster;
+    int rc;
+
+    if (r->cluster.secret == NULL) {
+        return 0;
+    }
+    rc = serve_cluster_read(s, &cluster, why);
+    if (rc == 0 && sodium_memcmp(cluster.secret,
+                                 r->cluster.secret,
+                                 CLUSTER_SECRET_BYTES) != 0) {
+        buffer_text(names, "cluster.secret_file ");
+    }
+    serve_cluster_done(&cluster);
+    return rc;
+}
+
+static size_t issuer_count(const struct settings *s)
+{
+    return s->issuers.count + s->issuer_files.count;
+}
+
+/* A file that was cut short on a full disk, say, would withdraw all issuers for
+ * the whole cluster. */
+static int check_issuers(const struct serve *r,
+                         const struct settings *next,
+                         struct why *why)
+{
+    const struct settings *now =
+        r->last != NULL ? &r->last->settings : &r->options.settings;
+
+    return issuer_count(next) > 0 || issuer_count(now) == 0
+               ? 0
+               : why_set(why,
+                         RC_MALFORMED,
+                         "the configuration no longer lists any issuer; "
+                         "removing the last one requires a restart");
+}
+
+static int read_all(struct serve *r,
+                    const char *file,
+                    struct serve_reloaded *ret,
+                    struct buffer *names,
+                    struct why *why)
+{
+    int rc = serve_options_read_again(&r->options, &ret->settings, why);
+
+    if (rc == 0) {
+        rc = check_issuers(r, &ret->settings, why);
+    }
+    if (rc == 0) {
+        settings_keep(&ret->settings, &r->options.settings, names);
+        rc = look_at_cluster(r, &ret->settings, names, why);
+    }
+    if (rc == 0) {
+        rc = make_server(file, &ret->settings, &ret->server, why);
+    }
+    return rc;
+}
+
+static void log_doubt(const char *setting, const char *reason)
+{
+    logger_line(
+        LOGGER_CONFIG_DOUBTFUL, "setting=%s reason=\"%s\"", setting, reason);
+}
+
+/* The new configuration takes effect as a whole or not at all. */
 static const struct server_options *on_reload(void *context,
                                               enum server_reload cause,
                                               struct buffer *ret_restart,
                                               struct why *why)
 {
-    return serve_server_reload(
-        &((struct serve *)context)->reload, cause, ret_restart, why);
+    struct serve *r = context;
+    struct serve_reloaded *next = alloc_zero(sizeof(*next));
+    const char *file = options_value(r->options.command_line, "config");
+
+    if (read_all(r, file, next, ret_restart, why) != 0 ||
+        plane_take_file(
+            &r->plane,
+            (struct plane_source){&next->settings, &next->server.declared},
+            cause,
+            why) != 0) {
+        logger_line(LOGGER_CONFIG_REFUSED,
+                    "reason=\"%s\" action=\"the previous configuration stays "
+                    "in effect\"",
+                    why->text);
+        free_reloaded(next);
+        return NULL;
+    }
+    logger_init(STDERR_FILENO, next->settings.log_level);
+    logger_line(
+        LOGGER_CONFIG_RELOADED, "file=\"%s\"", file != NULL ? file : "");
+    if (ret_restart->len > 0) {
+        logger_line(LOGGER_CONFIG_RESTART,
+                    "settings=\"%.*s\"",
+                    (int)ret_restart->len - 1,
+                    (const char *)ret_restart->data);
+    }
+    settings_doubts_tell(&next->settings, r->options.is_dev, log_doubt);
+    free_reloaded(r->last);
+    r->last = next;
+    return &next->server.options;
 }
 
-static int serve(struct serve *s,
-                 const struct server_cluster *cluster,
-                 struct why *why)
+static int serve(struct serve *s, struct why *why)
 {
     struct serve_options *o = &s->options;
     struct serve_server server;
-    int rc = serve_server_make(
+    int rc = make_server(
         options_value(o->command_line, "config"), &o->settings, &server, why);
 
-    settings_doubts_tell(&o->settings, o->is_dev, serve_server_doubt);
-    s->reload = (struct serve_reload){.options = o, .cluster = cluster};
-    plane_init(&s->reload.plane,
+    settings_doubts_tell(&o->settings, o->is_dev, log_doubt);
+    plane_init(&s->plane,
                (struct plane_source){&o->settings, &server.declared});
     server.options.loop.shard.console = o->is_dev;
     server.options.loop.shard.shared_host =
         o->is_dev ? dev_shared_host(&o->dev, o->settings.tls.listen.host)
                   : NULL;
-    server.options.cluster = cluster;
-    server.options.plane = plane_view(&s->reload.plane);
+    server.options.cluster =
+        s->cluster.secret != NULL ? &s->cluster.server : NULL;
+    server.options.plane = plane_view(&s->plane);
     server.options.on_ready = on_ready;
     server.options.on_reload = on_reload;
     server.options.context = s;
@@ -178,24 +334,9 @@ static int serve(struct serve *s,
         rc = server_run(&server.options, why);
     }
     dev_rotation_end(&s->rotation);
-    serve_server_reload_done(&s->reload);
-    serve_server_done(&server);
-    return rc;
-}
-
-static int serve_clustered(struct serve *s, struct why *why)
-{
-    struct serve_cluster cluster;
-    int rc;
-
-    if (!serve_cluster_wanted(&s->options.settings)) {
-        return serve(s, NULL, why);
-    }
-    rc = serve_cluster_read(&s->options.settings, &cluster, why);
-    if (rc == 0) {
-        rc = serve(s, &cluster.server, why);
-    }
-    serve_cluster_done(&cluster);
+    plane_done(&s->plane);
+    free_reloaded(s->last);
+    server_done(&server);
     return rc;
 }
 
@@ -214,10 +355,13 @@ int serve_run(const struct options *o, const struct serve_herald *herald)
         return status;
     }
     logger_init(STDERR_FILENO, s.options.settings.log_level);
-    if (serve_clustered(&s, &why) != 0) {
+    if ((serve_cluster_wanted(&s.options.settings) &&
+         serve_cluster_read(&s.options.settings, &s.cluster, &why) != 0) ||
+        serve(&s, &why) != 0) {
         status = options_fail(o, &why);
     }
-    serve_options_done(&s.options);
+    serve_cluster_done(&s.cluster);
+    settings_done(&s.options.settings);
     return status;
 }
 

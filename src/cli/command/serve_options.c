@@ -382,7 +382,7 @@ bool serve_options_read(const struct options *o,
     if (*ret_status == 0) {
         say_verdict(options_value(o, "config"), &ret->settings);
     }
-    serve_options_done(ret);
+    settings_done(&ret->settings);
     return false;
 }
 
@@ -420,9 +420,4 @@ bool serve_options_url(const struct serve_options *o,
 
     address_url(&at[port], tls ? "https" : "http", ret);
     return at[port].host[0] != '\0';
-}
-
-void serve_options_done(struct serve_options *o)
-{
-    settings_done(&o->settings);
 }

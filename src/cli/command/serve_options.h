@@ -18,9 +18,9 @@ struct serve_options {
     struct dev dev; /* where its files are, when is_dev */
 };
 
-/* True: serve with `ret`, which serve_options_done() frees. False: end with
- * `ret_status`; what there is to say has been said (--check, --sample-config,
- * or a complaint on standard error). */
+/* True: serve with `ret`, then call settings_done() on its settings. False: end
+ * with `ret_status`; what there is to say has been said (--check,
+ * --sample-config, or a complaint on standard error). */
 bool serve_options_read(const struct options *o,
                         struct serve_options *ret,
                         int *ret_status);
@@ -36,9 +36,6 @@ bool serve_options_url(const struct serve_options *o,
                        const struct address at[SERVER_PORTS],
                        enum server_port port,
                        char ret[ADDRESS_URL_BYTES_MAX]);
-
-/* After the server has ended: it borrows from the settings. */
-void serve_options_done(struct serve_options *o);
 
 /* The files that a reload reads: `config`, unless it is NULL, and those that
  * the settings name. Handlers and providers must have been made. The caller
