@@ -111,7 +111,6 @@ libprogram_a_SOURCES = \
 	%D%/cli/sink/sink.c \
 	%D%/cli/sink/sink_print.c \
 	%D%/cli/sink/sink_print.h \
-	%D%/cli/sink/sink_test.c \
 	%D%/config/catalog/catalog.c \
 	%D%/config/catalog/catalog.h \
 	%D%/config/catalog/catalog_changes.c \

@@ -26,6 +26,7 @@ struct endpoint_arguments {
     const char *key_file;
     const char *ca_file;
     bool token; /* over HTTP, send the key in Authorization whatever its form */
+    uint64_t timeout_ms; /* for endpoint_ask_as(), if longer than usual */
 };
 
 /* The entries of a command's option table that say these; the URL is one of

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "base/cleanup.h"
+#include "base/larger.h"
 #include "base/why.h"
 #include "proto/appsync/answer.h"
 #include "proto/appsync/server_msg.h"
@@ -145,12 +146,11 @@ static int request(const char *who,
     return r.status;
 }
 
-static int ask(const struct command *command,
-               const struct endpoint_arguments *arguments,
-               const char *path,
-               struct bytes body,
-               uint64_t timeout_ms,
-               struct buffer *ret)
+int endpoint_ask_as(const struct command *command,
+                    const struct endpoint_arguments *arguments,
+                    const char *path,
+                    struct bytes body,
+                    struct buffer *ret)
 {
     struct endpoint endpoint;
     struct why why;
@@ -160,30 +160,14 @@ static int ask(const struct command *command,
         buffer_init(ret, HTTP_CLIENT_ANSWER_BYTES_MAX);
         return options_complain(command, "%s", why.text);
     }
-    status = request(command->name, &endpoint, path, body, timeout_ms, ret);
+    status = request(command->name,
+                     &endpoint,
+                     path,
+                     body,
+                     larger(arguments->timeout_ms, TIMEOUT_MS),
+                     ret);
     endpoint_done(&endpoint);
     return status;
-}
-
-int endpoint_ask_as(const struct command *command,
-                    const struct endpoint_arguments *arguments,
-                    const char *path,
-                    struct bytes body,
-                    struct buffer *ret)
-{
-    return ask(command, arguments, path, body, TIMEOUT_MS, ret);
-}
-
-int endpoint_ask_within(const struct options *o,
-                        const char *url,
-                        const char *path,
-                        struct bytes body,
-                        uint64_t timeout_ms,
-                        struct buffer *ret)
-{
-    struct endpoint_arguments arguments = endpoint_arguments(o, url);
-
-    return ask(o->command, &arguments, path, body, timeout_ms, ret);
 }
 
 int endpoint_ask(const struct options *o,
@@ -192,7 +176,9 @@ int endpoint_ask(const struct options *o,
                  struct bytes body,
                  struct buffer *ret)
 {
-    return endpoint_ask_within(o, url, path, body, TIMEOUT_MS, ret);
+    struct endpoint_arguments arguments = endpoint_arguments(o, url);
+
+    return endpoint_ask_as(o->command, &arguments, path, body, ret);
 }
 
 void endpoint_ask_can_path(enum right right,

@@ -19,15 +19,7 @@ int endpoint_ask(const struct options *o,
                  struct bytes body,
                  struct buffer *ret);
 
-/* The same for a request that may take longer than usual. */
-int endpoint_ask_within(const struct options *o,
-                        const char *url,
-                        const char *path,
-                        struct bytes body,
-                        uint64_t timeout_ms,
-                        struct buffer *ret);
-
-/* The same where the key is not that of the options. */
+/* The same with other arguments than those of the options. */
 int endpoint_ask_as(const struct command *command,
                     const struct endpoint_arguments *arguments,
                     const char *path,

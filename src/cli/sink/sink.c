@@ -218,6 +218,53 @@ static int run_mark(const struct options *o)
                                                    : "to be tried again");
 }
 
+static void print_result(const char *name, struct bytes result, bool delivered)
+{
+    AUTO_FREE char *reason =
+        json_value_string(json_value_find(result, "reason"));
+    uint64_t status = 0;
+    uint64_t time_ms = 0;
+
+    (void)text_decimal(json_value_find(result, "status"), &status);
+    (void)text_decimal(json_value_find(result, "time_ms"), &time_ms);
+    printf("%s: %s", name, delivered ? "delivered" : "failed");
+    if (delivered) {
+        printf(" with status %" PRIu64, status);
+    }
+    printf(" after %" PRIu64 " ms", time_ms);
+    if (!delivered && reason != NULL) {
+        printf(": ");
+        say_text(stdout, bytes_text(reason));
+    }
+}
+
+static int run_test(const struct options *o)
+{
+    struct endpoint_arguments node = endpoint_arguments(o, o->operands[0]);
+    CLEANUP(buffer_done) struct buffer request = begin(o);
+    CLEANUP(buffer_done) struct buffer result = {0};
+    bool delivered;
+    int status;
+
+    /* The node responds only when the sink's request has ended. */
+    node.timeout_ms = BACKEND_TIMEOUT_MS_MAX + 10000;
+    buffer_u8(&request, '}');
+    status = endpoint_ask_as(
+        o->command, &node, "/sinks", buffer_view(&request), &result);
+    if (status != 0) {
+        return status;
+    }
+    delivered = json_value_type(json_value_find(buffer_view(&result),
+                                                "delivered")) == JSON_TRUE;
+    if (options_has(o, "json")) {
+        say_json(stdout, buffer_view(&result));
+    } else {
+        print_result(o->operands[1], buffer_view(&result), delivered);
+    }
+    printf("\n");
+    return delivered ? 0 : 1;
+}
+
 static const struct options_entry plain_entries[] = {ENDPOINT_OPTIONS};
 
 static const struct options_entry show_entries[] = {
@@ -300,6 +347,13 @@ ACTION(add,
        run_add,
        "Add a sink to the cluster.",
        " It delivers events published from now on.");
+ACTION(test,
+       2,
+       show_entries,
+       run_test,
+       "Send a sample event to a sink's endpoint.",
+       " The node sends one request as the sink would, and the sink's position "
+       "does not change. The exit status is 1 unless the response is a 2xx.");
 ACTION(remove,
        2,
        plain_entries,
