@@ -172,10 +172,10 @@ const char *options_value(const struct options *o, const char *name)
     return options_value_at(o, name, 0);
 }
 
-static int add_given(struct options *o,
-                     const struct options_entry *entry,
-                     const char *value)
+int options_add(struct options *o, const char *name, const char *value)
 {
+    const struct options_entry *entry = find(o->command, bytes_text(name));
+
     if (!entry->repeats && options_has(o, entry->name)) {
         return options_complain(
             o->command, "option '--%s' is given more than once", entry->name);
@@ -226,7 +226,7 @@ static int take_option(struct options *o, int argc, char **argv, int *at)
     const char *value = equals == NULL ? NULL : equals + 1;
 
     if (strcmp(word, "-h") == 0) {
-        return add_given(o, &common[0], NULL);
+        return options_add(o, "help", NULL);
     }
     if (len > 2 && word[1] == '-') {
         entry = find(o->command, bytes_of(word + 2, len - 2));
@@ -247,7 +247,7 @@ static int take_option(struct options *o, int argc, char **argv, int *at)
         }
         value = argv[++*at];
     }
-    return add_given(o, entry, value);
+    return options_add(o, entry->name, value);
 }
 
 /* Take all words; operands move to the front of argv + 1. */

@@ -193,9 +193,7 @@ static void make_parents(char *path)
 static int run(const struct options *o)
 {
     struct command as_serve = serve_command;
-    CLEANUP(texts_done) struct texts words = {0};
-    char *argv[2 * OPTIONS_GIVEN_MAX + 6];
-    struct options serve;
+    struct options serve = {.command = &as_serve};
     struct dev_run r;
     struct why why;
     int status;
@@ -204,26 +202,18 @@ static int run(const struct options *o)
         return options_fail(o, &why);
     }
     make_parents(r.dir);
-    texts_add(&words, bytes_text("dev"));
-    texts_add(&words, bytes_text("--dev"));
-    texts_add(&words, bytes_text(r.dir));
-    if (!options_has(o, "admin-listen")) {
-        texts_add(&words, bytes_text("--admin-listen=" ADMIN_LISTEN));
+    as_serve.name = o->command->name;
+    status = options_add(&serve, "dev", r.dir);
+    if (status == 0 && !options_has(o, "admin-listen")) {
+        status = options_add(&serve, "admin-listen", ADMIN_LISTEN);
     }
-    for (size_t i = 0; i < o->given_count; i++) {
-        char word[32];
-
+    for (size_t i = 0; status == 0 && i < o->given_count; i++) {
         if (o->given[i].entry >= &entries[2]) {
-            (void)snprintf(word, sizeof(word), "--%s", o->given[i].entry->name);
-            texts_add(&words, bytes_text(word));
-            texts_add(&words, bytes_text(o->given[i].value));
+            status =
+                options_add(&serve, o->given[i].entry->name, o->given[i].value);
         }
     }
-    memcpy(argv, words.items, (words.count + 1) * sizeof(*argv));
-    as_serve.name = o->command->name;
-    return options_parse(&as_serve, (int)words.count, argv, &serve, &status)
-               ? serve_run(&serve, &(struct serve_herald){ready, &r})
-               : status;
+    return status != 0 ? status : serve_run(&serve, ready, &r);
 }
 
 static bool is_locked(const char *path)

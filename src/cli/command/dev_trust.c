@@ -18,7 +18,7 @@ static const struct options_entry entries[] = {
 };
 
 static int run_trust(const struct options *o);
-static int run_untrust(const struct options *o);
+static int run(const struct options *o);
 
 const struct command dev_trust_command = {
     .name = "weir dev trust",
@@ -43,7 +43,7 @@ const struct command dev_trust_undo_command = {
     .summary = "Remove the CA certificate that 'weir dev trust DIR' added.",
     .entries = entries,
     .entry_count = sizeof(entries) / sizeof(entries[0]),
-    .run = run_untrust,
+    .run = run,
 };
 
 /* The authority of the node in `dir`: its file and its name. */
@@ -74,7 +74,7 @@ static int find(const char *dir,
     return 0;
 }
 
-static int run(const struct options *o, bool (*change)(const struct trust *t))
+static int run(const struct options *o)
 {
     char file[FILE_PATH_BYTES_MAX];
     char home[FILE_PATH_BYTES_MAX];
@@ -82,6 +82,7 @@ static int run(const struct options *o, bool (*change)(const struct trust *t))
     struct trust t = {.who = o->command->name,
                       .name = name,
                       .file = file,
+                      .removes = o->command == &dev_trust_undo_command,
                       .browsers_only = options_has(o, "browsers")};
     struct why why;
 
@@ -90,18 +91,14 @@ static int run(const struct options *o, bool (*change)(const struct trust *t))
             0) {
         return options_fail(o, &why);
     }
-    return change(&t) ? 0 : 1;
+    trust_change(&t);
+    return t.failed ? 1 : 0;
 }
 
 static int run_trust(const struct options *o)
 {
-    int status = run(o, trust_add);
+    int status = run(o);
 
     printf("Restart running browsers to apply the change.\n");
     return status;
-}
-
-static int run_untrust(const struct options *o)
-{
-    return run(o, trust_remove);
 }

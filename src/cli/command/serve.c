@@ -142,7 +142,8 @@ struct serve_reloaded {
 struct serve {
     struct serve_options options; /* that it was started with */
     struct serve_cluster cluster; /* zeroed on a single node */
-    const struct serve_herald *herald;
+    serve_herald *herald;
+    void *context;
     struct plane plane;
     struct serve_reloaded *last; /* in force; NULL: what it started with */
     struct dev_rotation rotation;
@@ -185,7 +186,7 @@ static void on_ready(const struct address at[SERVER_PORTS], void *context)
 
     dev_rotation_commit(&s->rotation);
     plane_ready(&s->plane, at);
-    s->herald->ready(s->herald->context, &s->options, at);
+    s->herald(s->context, &s->options, at);
     (void)fflush(stdout);
 }
 
@@ -340,9 +341,9 @@ static int serve(struct serve *s, struct why *why)
     return rc;
 }
 
-int serve_run(const struct options *o, const struct serve_herald *herald)
+int serve_run(const struct options *o, serve_herald *herald, void *context)
 {
-    struct serve s = {.herald = herald};
+    struct serve s = {.herald = herald, .context = context};
     struct why why;
     int status;
 
@@ -367,5 +368,5 @@ int serve_run(const struct options *o, const struct serve_herald *herald)
 
 static int run(const struct options *o)
 {
-    return serve_run(o, &(struct serve_herald){say_ready, NULL});
+    return serve_run(o, say_ready, NULL);
 }

@@ -8,14 +8,11 @@
 #include "src/io/server/server.h"
 
 /* Says on standard output that the node is there. */
-struct serve_herald {
-    void (*ready)(void *context,
-                  const struct serve_options *o,
-                  const struct address at[SERVER_PORTS]);
-    void *context;
-};
+typedef void serve_herald(void *context,
+                          const struct serve_options *o,
+                          const struct address at[SERVER_PORTS]);
 
 /* `o` has the options of serve_command. Returns the status to exit with. */
-int serve_run(const struct options *o, const struct serve_herald *herald);
+int serve_run(const struct options *o, serve_herald *herald, void *context);
 
 #endif

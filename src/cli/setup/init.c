@@ -69,6 +69,7 @@ static int find(const char *given, char *ret, struct why *why)
 }
 
 static int make_key(const char *dir,
+                    const char *issuer,
                     const char *name,
                     bool admin,
                     struct why *why)
@@ -78,22 +79,10 @@ static int make_key(const char *dir,
         .expires_s = (uint64_t)time(NULL) + KEY_DAYS * DAY_S,
     };
     char path[FILE_PATH_BYTES_MAX];
-    char issuer[FILE_PATH_BYTES_MAX];
     int rc = file_join(dir, name, path, why);
 
     (void)snprintf(key.id, sizeof(key.id), "%s", name);
-    if (rc == 0) {
-        rc = file_join(dir, "issuer", issuer, why);
-    }
     return rc == 0 ? key_file_make(path, issuer, !admin, &key, why) : rc;
-}
-
-static int make_issuer(const char *dir, struct why *why)
-{
-    char path[FILE_PATH_BYTES_MAX];
-    int rc = file_join(dir, "issuer", path, why);
-
-    return rc == 0 ? issuer_create(path, why) : rc;
 }
 
 /* As a value in weir.conf, where ${ would begin a variable. */
@@ -139,17 +128,21 @@ static int make_config(const char *dir, struct why *why)
 static int run(const struct options *o)
 {
     char dir[FILE_PATH_BYTES_MAX];
+    char issuer[FILE_PATH_BYTES_MAX];
     struct why why;
     int rc = find(o->operands[0], dir, &why);
 
     if (rc == 0) {
-        rc = make_issuer(dir, &why);
+        rc = file_join(dir, "issuer", issuer, &why);
     }
     if (rc == 0) {
-        rc = make_key(dir, "admin-key", true, &why);
+        rc = issuer_create(issuer, &why);
     }
     if (rc == 0) {
-        rc = make_key(dir, "key", false, &why);
+        rc = make_key(dir, issuer, "admin-key", true, &why);
+    }
+    if (rc == 0) {
+        rc = make_key(dir, issuer, "key", false, &why);
     }
     if (rc == 0) {
         rc = make_config(dir, &why);

@@ -30,12 +30,6 @@ static const char *const firefox[] = {".mozilla/firefox",
                                       "snap/firefox/common/.mozilla/firefox",
                                       NULL};
 
-struct trust_change {
-    const struct trust *trust;
-    bool removes;
-    bool failed;
-};
-
 /* The status of a program that is asked nothing and that nobody hears. */
 static int run(const char *const *words)
 {
@@ -66,7 +60,7 @@ static int run(const char *const *words)
     return WIFEXITED(status) ? WEXITSTATUS(status) : 1;
 }
 
-static void tell(struct trust_change *c,
+static void tell(struct trust *c,
                  const char *who,
                  const char *where,
                  int rc,
@@ -74,7 +68,7 @@ static void tell(struct trust_change *c,
 {
     if (rc != 0) {
         c->failed = true;
-        say_line(c->trust->who, "%s", why->text);
+        say_line(c->who, "%s", why->text);
         return;
     }
     printf("%s %s the CA: ", who, c->removes ? "no longer trusts" : "trusts");
@@ -82,26 +76,25 @@ static void tell(struct trust_change *c,
     printf("\n");
 }
 
-static void change_database(struct trust_change *c,
+static void change_database(struct trust *c,
                             const char *browser,
                             const char *dir)
 {
-    const struct trust *t = c->trust;
     char database[DATABASE_BYTES_MAX];
     const char *const find[] = {
-        "certutil", "-L", "-d", database, "-n", t->name, NULL};
+        "certutil", "-L", "-d", database, "-n", c->name, NULL};
     const char *const remove[] = {
-        "certutil", "-D", "-d", database, "-n", t->name, NULL};
+        "certutil", "-D", "-d", database, "-n", c->name, NULL};
     const char *const add[] = {"certutil",
                                "-A",
                                "-d",
                                database,
                                "-n",
-                               t->name,
+                               c->name,
                                "-t",
                                "C,,",
                                "-i",
-                               t->file,
+                               c->file,
                                NULL};
 
     struct why why;
@@ -119,14 +112,14 @@ static void change_database(struct trust_change *c,
             "'%s' under Authorities in the certificate settings of %s",
             dir,
             c->removes ? "delete" : "import",
-            c->removes ? t->name : t->file,
+            c->removes ? c->name : c->file,
             browser);
     }
     tell(c, browser, dir, rc, &why);
 }
 
 /* Every database in a directory of `parent`; how many there are. */
-static size_t change_databases(struct trust_change *c,
+static size_t change_databases(struct trust *c,
                                const char *browser,
                                const char *parent)
 {
@@ -150,7 +143,7 @@ static size_t change_databases(struct trust_change *c,
     return ret;
 }
 
-static size_t change_browser(struct trust_change *c,
+static size_t change_browser(struct trust *c,
                              const char *browser,
                              const char *home,
                              const char *const *places)
@@ -195,7 +188,7 @@ static int make_database(const char *home, char *ret, struct why *why)
     return rc;
 }
 
-static void change_browsers(struct trust_change *c, const char *home)
+static void change_browsers(struct trust *c, const char *home)
 {
     static const char *const look[] = {"certutil", "-H", NULL};
     char path[FILE_PATH_BYTES_MAX];
@@ -224,9 +217,7 @@ static void change_browsers(struct trust_change *c, const char *home)
     }
 }
 
-static int change_file(const struct trust_change *c,
-                       const char *path,
-                       struct why *why)
+static int change_file(const struct trust *c, const char *path, struct why *why)
 {
     CLEANUP(buffer_done) struct buffer pem;
     int rc;
@@ -235,11 +226,11 @@ static int change_file(const struct trust_change *c,
     if (c->removes) {
         return unlink(path) == 0 ? 0 : file_failed(why, "remove", path);
     }
-    rc = file_read_text(c->trust->file, &pem, why);
+    rc = file_read_text(c->file, &pem, why);
     return rc == 0 ? file_write(path, 0644, buffer_view(&pem), why) : rc;
 }
 
-static void change_system(struct trust_change *c)
+static void change_system(struct trust *c)
 {
     /* Without --fresh, links to what is removed stay. */
     const char *const update[] = {
@@ -248,13 +239,13 @@ static void change_system(struct trust_change *c)
     struct why why;
     int rc;
 
-    (void)snprintf(path, sizeof(path), SYSTEM_DIR "/%s.crt", c->trust->name);
+    (void)snprintf(path, sizeof(path), SYSTEM_DIR "/%s.crt", c->name);
     if (c->removes && !file_exists(path)) {
         return;
     }
     if (geteuid() != 0) {
         c->failed = c->failed || c->removes;
-        say_line(c->trust->who,
+        say_line(c->who,
                  "the system trust store, which curl and Python use, was not "
                  "changed: run this command again with sudo");
         return;
@@ -267,24 +258,12 @@ static void change_system(struct trust_change *c)
     tell(c, "The system", path, rc, &why);
 }
 
-static bool change(const struct trust *trust, bool removes)
+void trust_change(struct trust *c)
 {
-    struct trust_change c = {.trust = trust, .removes = removes};
     const char *home = getenv("HOME");
 
-    change_browsers(&c, home != NULL ? home : "/");
-    if (!trust->browsers_only) {
-        change_system(&c);
+    change_browsers(c, home != NULL ? home : "/");
+    if (!c->browsers_only) {
+        change_system(c);
     }
-    return !c.failed;
-}
-
-bool trust_add(const struct trust *t)
-{
-    return change(t, false);
-}
-
-bool trust_remove(const struct trust *t)
-{
-    return change(t, true);
 }

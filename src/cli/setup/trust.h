@@ -3,9 +3,9 @@
  * database of its own that certutil changes (Debian's libnss3-tools), and the
  * system, in a directory that update-ca-certificates reads and root may write.
  *
- * The functions wait for these programs. They say on standard output which
- * stores they changed and, on standard error, as `who`, which they could not,
- * and what to do then; false: there was such a one. */
+ * trust_change() waits for these programs. It says on standard output which
+ * stores it changed and, on standard error, as `who`, which it could not, and
+ * what to do then. */
 #ifndef CLI_SETUP_TRUST_H
 #define CLI_SETUP_TRUST_H
 
@@ -17,13 +17,12 @@ struct trust {
                          digits and '-' */
     const char *file; /* PEM */
     bool browsers_only;
+    bool removes;
+    bool failed; /* the result: a store could not be changed */
 };
 
-/* Have it believed. Who is not root is told of the system's store: that it was
- * left alone is no failure. */
-bool trust_add(const struct trust *t);
-
-/* Have it believed no more, wherever it is. */
-bool trust_remove(const struct trust *t);
+/* Add or remove the authority. A user who is not root is told that the system's
+ * store was left alone, which is a failure only for a removal. */
+void trust_change(struct trust *c);
 
 #endif
