@@ -21,10 +21,9 @@ static void *walk(void *context)
     struct walker *walker = context;
     struct log_walk w;
 
-    log_walk_init(&w, walker->log, UINT64_MAX);
+    w = (struct log_walk){.log = walker->log, .left = UINT64_MAX};
     w.print = w.content = true;
     walker->rc = log_walk_events(&w, bytes_of(NULL, 0), NULL);
-    log_walk_done(&w);
     fflush(stdout);
     dup2(walker->out, STDOUT_FILENO);
     return NULL;

@@ -218,13 +218,9 @@ static int run(const struct options *o)
 
 static bool is_locked(const char *path)
 {
-    int fd = open(path, O_RDONLY | O_CLOEXEC);
-    bool locked = fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) != 0;
+    CLEANUP(file_close) int fd = open(path, O_RDONLY | O_CLOEXEC);
 
-    if (fd >= 0) {
-        close(fd);
-    }
-    return locked;
+    return fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) != 0;
 }
 
 static int run_env(const struct options *o)

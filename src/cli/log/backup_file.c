@@ -11,34 +11,19 @@
 
 #define PART_BYTES ((size_t)1 << 20)
 
-int backup_file_begin(struct backup_file *f, const char *path, struct why *why)
-{
-    f->path = path;
-    f->fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    crypto_hash_sha256_init(&f->sum);
-    return f->fd < 0 ? file_failed(why, "make", path) : 0;
-}
+struct backup_file {
+    const char *path; /* borrowed */
+    int fd;
+    crypto_hash_sha256_state sum;
+};
 
-int backup_file_take(void *file, struct bytes part, struct why *why)
+static int take(void *file, struct bytes part, struct why *why)
 {
     struct backup_file *f = file;
 
     crypto_hash_sha256_update(&f->sum, part.data, part.len);
     return file_write_fd(f->fd, part) != 0 ? file_failed(why, "write", f->path)
                                            : 0;
-}
-
-int backup_file_end(struct backup_file *f,
-                    int rc,
-                    uint8_t ret_sum[BACKUP_FILE_SUM_BYTES],
-                    struct why *why)
-{
-    if (rc == 0 && fsync(f->fd) != 0) {
-        rc = file_failed(why, "write", f->path);
-    }
-    close(f->fd);
-    crypto_hash_sha256_final(&f->sum, ret_sum);
-    return rc;
 }
 
 static int take_all(struct backup_file *f,
@@ -58,30 +43,38 @@ static int take_all(struct backup_file *f,
         if (n <= 0) {
             return n == 0 ? 0 : file_failed(why, "read", from);
         }
-        rc = backup_file_take(f, bytes_of(part, (size_t)n), why);
+        rc = take(f, bytes_of(part, (size_t)n), why);
         if (rc != 0) {
             return rc;
         }
     }
 }
 
-int backup_file_copy(const char *from,
+int backup_file_copy(struct log *log,
+                     const char *from,
                      const char *path,
                      uint8_t ret_sum[BACKUP_FILE_SUM_BYTES],
                      struct why *why)
 {
-    struct backup_file f;
-    int fd = open(from, O_RDONLY | O_CLOEXEC);
-    int rc = fd < 0 ? file_failed(why, "open", from) : 0;
+    CLEANUP(file_close)
+    int from_fd = log == NULL ? open(from, O_RDONLY | O_CLOEXEC) : -1;
+    struct backup_file f = {.path = path};
+    int rc;
 
-    if (rc == 0) {
-        rc = backup_file_begin(&f, path, why);
+    if (log == NULL && from_fd < 0) {
+        return file_failed(why, "open", from);
     }
-    if (rc == 0) {
-        rc = backup_file_end(&f, take_all(&f, fd, from, why), ret_sum, why);
+    f.fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    if (f.fd < 0) {
+        return file_failed(why, "make", path);
     }
-    if (fd >= 0) {
-        close(fd);
+    crypto_hash_sha256_init(&f.sum);
+    rc = log != NULL ? log_copy(log, take, &f, why)
+                     : take_all(&f, from_fd, from, why);
+    if (rc == 0 && fsync(f.fd) != 0) {
+        rc = file_failed(why, "write", path);
     }
+    close(f.fd);
+    crypto_hash_sha256_final(&f.sum, ret_sum);
     return rc;
 }

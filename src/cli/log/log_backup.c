@@ -4,7 +4,6 @@
 #include "src/cli/args/options.h"
 #include "src/cli/log/backup_dir.h"
 #include "src/cli/log/log_dir.h"
-#include "storage/upkeep/log_copy.h"
 
 #include <stdio.h>
 
@@ -25,22 +24,6 @@ const struct command log_backup_command = {
     .run = run,
 };
 
-static int copy_log(struct log *log,
-                    const char *path,
-                    uint8_t ret_sum[BACKUP_FILE_SUM_BYTES],
-                    struct why *why)
-{
-    struct backup_file file;
-    int rc = backup_file_begin(&file, path, why);
-
-    return rc != 0
-               ? rc
-               : backup_file_end(&file,
-                                 log_copy(log, backup_file_take, &file, why),
-                                 ret_sum,
-                                 why);
-}
-
 static int copy_files(const char *from,
                       const char *to,
                       struct log *log,
@@ -59,8 +42,8 @@ static int copy_files(const char *from,
         }
         sums->there[i] = rc == 0 && file_exists(source);
         if (sums->there[i]) {
-            rc = i == 0 ? copy_log(log, path, sums->sum[i], why)
-                        : backup_file_copy(source, path, sums->sum[i], why);
+            rc = backup_file_copy(
+                i == 0 ? log : NULL, source, path, sums->sum[i], why);
         }
     }
     return rc;

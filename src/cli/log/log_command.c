@@ -178,57 +178,35 @@ static int print_channels(struct log *log)
     return 0;
 }
 
-static int take_last(const struct options *o,
-                     uint64_t *ret_last,
-                     struct why *why)
-{
-    const char *text = options_value(o, "last");
-
-    *ret_last = LAST_MAX;
-    if (text != NULL && (!text_decimal(bytes_text(text), ret_last) ||
-                         *ret_last == 0 || *ret_last > LAST_MAX)) {
-        return why_set(why,
-                       RC_MALFORMED,
-                       "--last takes a number of at least 1, not '%s'",
-                       text);
-    }
-    return 0;
-}
-
 static int print_events(const struct options *o, struct log *log)
 {
-    struct bytes channel = {0};
-    struct log_walk walk;
+    const char *last = options_value(o, "last");
+    const char *channel = o->operand_count == 2 ? o->operands[1] : "";
+    struct log_walk walk = {.log = log,
+                            .print = true,
+                            .content = options_has(o, "content"),
+                            .left = LAST_MAX};
     struct why why;
-    uint64_t last;
-    int rc = take_last(o, &last, &why);
+    int rc;
 
-    if (rc != 0) {
-        return options_fail(o, &why);
+    if (last != NULL && (!text_decimal(bytes_text(last), &walk.left) ||
+                         walk.left == 0 || walk.left > LAST_MAX)) {
+        say_line(o->command->name,
+                 "--last takes a number of at least 1, not '%s'",
+                 last);
+        return 1;
     }
-    if (o->operand_count == 2) {
-        channel = bytes_text(o->operands[1]);
-    }
-    log_walk_init(&walk, log, last);
-    walk.print = true;
-    walk.content = options_has(o, "content");
-    rc = log_walk_events(&walk, channel, &why);
-    log_walk_done(&walk);
+    rc = log_walk_events(&walk, bytes_text(channel), &why);
     return rc == 0 || rc == RC_CLOSED ? 0 : options_fail(o, &why);
 }
 
 static int print_check(const struct options *o, struct log *log)
 {
-    struct bytes all = {0};
-    struct log_walk walk;
+    struct log_walk walk = {.log = log, .left = UINT64_MAX};
     struct log_stat stat;
     struct why why;
-    int rc;
 
-    log_walk_init(&walk, log, UINT64_MAX);
-    rc = log_walk_events(&walk, all, &why);
-    log_walk_done(&walk);
-    if (rc != 0) {
+    if (log_walk_events(&walk, bytes_of(NULL, 0), &why) != 0) {
         return options_fail(o, &why);
     }
     log_stat(log, &stat);

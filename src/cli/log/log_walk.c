@@ -20,17 +20,6 @@
 /* A page's lines: a record may be six times as long as JSON. */
 #define PAGE_BYTES_MAX (64 * 1024 * 1024)
 
-void log_walk_init(struct log_walk *w, struct log *log, uint64_t left)
-{
-    *w = (struct log_walk){.log = log, .left = left};
-    buffer_init(&w->page, PAGE_BYTES_MAX);
-}
-
-void log_walk_done(struct log_walk *w)
-{
-    buffer_done(&w->page);
-}
-
 static void add_line(struct log_walk *w, uint64_t place, const struct record *r)
 {
     char time[TIMESTAMP_TEXT_BYTES_MAX];
@@ -183,5 +172,10 @@ static int walk_channel(struct log_walk *w,
 
 int log_walk_events(struct log_walk *w, struct bytes channel, struct why *why)
 {
-    return channel.len > 0 ? walk_channel(w, channel, why) : walk_all(w, why);
+    int rc;
+
+    buffer_init(&w->page, PAGE_BYTES_MAX);
+    rc = channel.len > 0 ? walk_channel(w, channel, why) : walk_all(w, why);
+    buffer_done(&w->page);
+    return rc;
 }

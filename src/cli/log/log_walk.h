@@ -16,16 +16,12 @@ struct log_walk {
     uint64_t left;   /* stops after so many events */
     uint64_t count;  /* events visited */
 
-    /* Private. */
+    /* Private; zeroed at the start. */
     uint64_t first;     /* place of the page's first record; 0: none */
     uint64_t place;     /* of the last record */
     struct vector seen; /* the node moves events to the end as they are shown */
     struct buffer page;
 };
-
-/* Begin with nothing printed; set what else is wanted then. */
-void log_walk_init(struct log_walk *w, struct log *log, uint64_t left);
-void log_walk_done(struct log_walk *w);
 
 /* Visit all events, or those of `channel` when its len is not 0; of these the
  * last `left`. Says on standard error which places the node trimmed before they

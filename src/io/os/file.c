@@ -46,7 +46,7 @@ int file_failed(struct why *why, const char *what, const char *path)
         why, rc_of(error), "cannot %s '%s': %s", what, path, strerror(error));
 }
 
-static void close_cleanup(int *fd)
+void file_close(int *fd)
 {
     if (*fd >= 0) {
         close(*fd);
@@ -80,7 +80,7 @@ static int too_large(struct why *why, const char *name, size_t cap)
 
 int file_read(const char *path, struct buffer *ret, struct why *why)
 {
-    CLEANUP(close_cleanup) int fd = open(path, O_RDONLY | O_CLOEXEC);
+    CLEANUP(file_close) int fd = open(path, O_RDONLY | O_CLOEXEC);
     int rc =
         fd < 0 ? file_failed(why, "open", path) : read_all(fd, path, ret, why);
 
@@ -114,7 +114,7 @@ int file_read_text_fd(int fd,
 
 int file_read_text(const char *path, struct buffer *ret, struct why *why)
 {
-    CLEANUP(close_cleanup) int fd = open(path, O_RDONLY | O_CLOEXEC);
+    CLEANUP(file_close) int fd = open(path, O_RDONLY | O_CLOEXEC);
 
     return fd < 0 ? file_failed(why, "open", path)
                   : file_read_text_fd(fd, path, ret, why);
@@ -138,7 +138,7 @@ int file_write_fd(int fd, struct bytes content)
 
 int file_sync_directory(const char *path, struct why *why)
 {
-    CLEANUP(close_cleanup)
+    CLEANUP(file_close)
     int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 
     return fd < 0 || fsync(fd) != 0 ? file_failed(why, "sync", path) : 0;
@@ -168,7 +168,7 @@ static int write_temporary(const char *path,
                            struct why *why)
 {
     int len = snprintf(ret, FILE_PATH_BYTES_MAX, "%s.XXXXXX", path);
-    CLEANUP(close_cleanup) int fd = -1;
+    CLEANUP(file_close) int fd = -1;
 
     if (len >= FILE_PATH_BYTES_MAX) {
         return why_set(why, RC_TOO_LARGE, "the path '%s' is too long", path);

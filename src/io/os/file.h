@@ -68,6 +68,9 @@ bool file_names_newer_version(struct bytes content,
  * than this release reads. */
 int file_too_new(struct why *why, const char *path);
 
+/* For CLEANUP(): close `*fd` unless it is negative. */
+void file_close(int *fd);
+
 bool file_exists(const char *path);
 
 /* Whether it is there and any of these permission bits is set. */
