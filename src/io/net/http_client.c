@@ -12,7 +12,7 @@
 #include <stdlib.h>
 
 struct http_client {
-    struct outbound *outbound; /* NULL once it closed */
+    struct outbound *outbound; /* gone once `ended` */
     struct http_response *response;
     struct http_client_options options;
     const struct http_client_events *events;
@@ -67,22 +67,10 @@ void http_client_close(struct http_client *c)
 {
     check(!c->ended);
     c->ended = true;
-    if (c->outbound != NULL) {
-        outbound_close(c->outbound);
-    }
+    outbound_close(c->outbound);
     if (!c->in_event) {
         client_free(c);
     }
-}
-
-static void fail(struct http_client *c, int rc, const struct why *why)
-{
-    check(!c->ended);
-    c->ended = true;
-    if (c->outbound != NULL) {
-        outbound_close(c->outbound);
-    }
-    c->events->closed(c->context, rc, why);
 }
 
 static int send_requests(struct http_client *c)
@@ -118,7 +106,8 @@ static bool receive_one(struct http_client *c, struct bytes *rest)
     }
     if (rc != 0 || c->waiting == 0) {
         rc = why_set(&why, RC_MALFORMED, "the server's response is not HTTP");
-        fail(c, rc, &why);
+        http_client_close(c);
+        c->events->closed(c->context, rc, &why);
         return false;
     }
     c->waiting--;
@@ -148,8 +137,8 @@ static void on_closed(void *context, int rc, const struct why *why)
 {
     struct http_client *c = context;
 
-    c->outbound = NULL;
-    fail(c, rc, why);
+    c->ended = true;
+    c->events->closed(c->context, rc, why);
     client_free(c);
 }
 

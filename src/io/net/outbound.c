@@ -70,17 +70,12 @@ void outbound_close(struct outbound *o)
     }
 }
 
-/* End it, with the sentence for whoever opened it. */
+/* End it, with the sentence for whoever opened it. The timer holds `o`. */
 static void fail(struct outbound *o)
 {
-    const struct outbound_events *events = o->events;
-    struct why why = o->why;
-    void *context = o->context;
-    int rc = o->rc;
-
-    check(rc != 0);
+    check(o->rc != 0);
     outbound_close(o);
-    events->closed(context, rc, &why);
+    o->events->closed(o->context, o->rc, &o->why);
 }
 
 /* "cannot connect to example.org:443: no route to host" */

@@ -61,8 +61,6 @@ __attribute__((format(printf, 3, 4))) static void fail(struct ws_client *c,
                                                        const char *format,
                                                        ...)
 {
-    const struct ws_client_events *events = c->events;
-    void *context = c->context;
     va_list arguments;
     struct why why;
 
@@ -70,7 +68,7 @@ __attribute__((format(printf, 3, 4))) static void fail(struct ws_client *c,
     (void)vsnprintf(why.text, sizeof(why.text), format, arguments);
     va_end(arguments);
     end(c);
-    events->closed(context, rc, &why);
+    c->events->closed(c->context, rc, &why);
 }
 
 /* Send what a callback of the stream, or one of ours, put into `out`. */
