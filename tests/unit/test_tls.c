@@ -94,19 +94,32 @@ static void pump(struct pair *p, size_t step)
     struct buffer wire;
 
     buffer_init(&wire, 1 << 20);
-    while (tls_has_pending(p->client) || tls_has_pending(p->server)) {
+    for (bool moved = true; moved;) {
         int rc;
 
         buffer_clear(&wire);
         tls_pull(p->client, &wire);
+        moved = wire.len > 0;
         rc = deliver(p->server, buffer_view(&wire), step, &p->server_plain);
         p->server_rc = rc != 0 ? rc : p->server_rc;
         buffer_clear(&wire);
         tls_pull(p->server, &wire);
+        moved |= wire.len > 0;
         rc = deliver(p->client, buffer_view(&wire), step, &p->client_plain);
         p->client_rc = rc != 0 ? rc : p->client_rc;
     }
     buffer_done(&wire);
+}
+
+static bool sends_nothing(struct tls *t)
+{
+    struct buffer wire = {.cap = 1 << 20};
+    bool nothing;
+
+    tls_pull(t, &wire);
+    nothing = wire.len == 0;
+    buffer_done(&wire);
+    return nothing;
 }
 
 /* Send all of `text` from client to server in one go. */
@@ -144,8 +157,8 @@ TAP_CASE(tls_holds_no_bytes_when_idle)
 
     pair_init(&p, files.ca, "localhost");
     pump(&p, SIZE_MAX);
-    tap_check(!tls_has_pending(p.server));
-    tap_check(!tls_has_pending(p.client));
+    tap_check(sends_nothing(p.server));
+    tap_check(sends_nothing(p.client));
     pair_done(&p);
 }
 
@@ -455,7 +468,7 @@ TAP_CASE(tls_close_before_the_handshake_says_nothing)
 
     pair_init(&p, files.ca, "localhost");
     tls_close(p.server);
-    tap_check(!tls_has_pending(p.server));
+    tap_check(sends_nothing(p.server));
     pair_done(&p);
 }
 

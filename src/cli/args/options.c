@@ -115,7 +115,8 @@ static void print_environment(FILE *out)
     }
 }
 
-void options_print_help(const struct command *command, FILE *out)
+/* What --help says of a command: how it is used, what it does, its options. */
+static void print_help(const struct command *command, FILE *out)
 {
     fprintf(out,
             "Usage: %s [OPTION]...%s%s\n",
@@ -339,7 +340,7 @@ bool options_parse(const struct command *command,
         return false;
     }
     if (options_has(ret, "help")) {
-        options_print_help(command, stdout);
+        print_help(command, stdout);
         return false;
     }
     if (options_has(ret, "version")) {

@@ -59,9 +59,6 @@ const char *options_value_at(const struct options *o,
 /* Add an option, borrowing `value`. Returns 0, or as options_complain(). */
 int options_add(struct options *o, const char *name, const char *value);
 
-/* What --help says of a command: how it is used, what it does, its options. */
-void options_print_help(const struct command *command, FILE *out);
-
 /* "weir 1.2.3" */
 void options_print_version(FILE *out);
 

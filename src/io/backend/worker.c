@@ -66,13 +66,6 @@ bool worker_find(char ret[FILE_PATH_BYTES_MAX])
     return false;
 }
 
-bool worker_is_installed(void)
-{
-    char program[FILE_PATH_BYTES_MAX];
-
-    return worker_find(program);
-}
-
 /* Returns an errno. */
 static int spawn(const struct worker_options *options, int fd, pid_t *ret)
 {

@@ -31,9 +31,6 @@ struct worker {
     int fd;
 };
 
-/* Whether worker_start() would find a program that it may execute. */
-bool worker_is_installed(void);
-
 /* The same, with the path that it would try. */
 bool worker_find(char ret[FILE_PATH_BYTES_MAX]);
 

@@ -108,12 +108,13 @@ static int open_log(struct server_common *c, struct why *why)
 
 void server_common_check_javascript(struct server_common *c)
 {
+    char program[FILE_PATH_BYTES_MAX];
     bool missing = false;
 
     for (size_t i = 0; i < c->config->api_count; i++) {
         missing |= c->config->apis[i].namespaces->has_code;
     }
-    missing = missing && !worker_is_installed();
+    missing = missing && !worker_find(program);
     if (missing && c->server_metrics->javascript_missing == 0) {
         logger_line(LOGGER_HANDLER_UNAVAILABLE,
                     "program=%s action=\"the node is not ready\"",

@@ -285,11 +285,6 @@ void tls_pull(struct tls *t, struct buffer *cipher)
     }
 }
 
-bool tls_has_pending(const struct tls *t)
-{
-    return t->pending.len > 0;
-}
-
 bool tls_handshake_done(const struct tls *t)
 {
     return SSL_is_init_finished(t->ssl) == 1;

@@ -50,9 +50,6 @@ int tls_send(struct tls *t,
 /* Move what waits to be sent to the end of `cipher`, as far as it has room. */
 void tls_pull(struct tls *t, struct buffer *cipher);
 
-/* Whether tls_pull() has something to move. */
-bool tls_has_pending(const struct tls *t);
-
 bool tls_handshake_done(const struct tls *t);
 const char *tls_version(const struct tls *t); /* "TLSv1.3" */
 
