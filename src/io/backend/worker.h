@@ -31,7 +31,8 @@ struct worker {
     int fd;
 };
 
-/* The same, with the path that it would try. */
+/* Whether worker_start() would find a program that it may execute; `ret` is the
+ * path that it would try. */
 bool worker_find(char ret[FILE_PATH_BYTES_MAX]);
 
 /* RC_NOT_FOUND: the program is not installed; RC_IO. */
