@@ -9,6 +9,7 @@
 #include "src/io/os/file.h"
 #include "src/io/os/mailbox.h"
 #include "tests/lib/log_fixture.h"
+#include "tests/lib/peer.h"
 #include "tests/lib/tap.h"
 
 #include <errno.h>
@@ -154,11 +155,13 @@ static const char *table_path(void)
 /* As a node leaves it that has met PEER. */
 static void write_table(void)
 {
-    struct gossip_member peer = {.id = PEER,
-                                 .incarnation = 1,
-                                 .state = GOSSIP_ALIVE,
-                                 .address = {.ip = {1}, .port = 1},
-                                 .run = 1};
+    struct gossip_member peer = {
+        .id = PEER,
+        .incarnation = 1,
+        .state = GOSSIP_ALIVE,
+        .address = {.ip = {[10] = 0xff, 0xff, 127, 0, 0, 1},
+                    .port = peer_closed_port()},
+        .run = 1};
     struct buffer table;
     struct why why;
 
