@@ -4,7 +4,7 @@ AM_CPPFLAGS = -D_GNU_SOURCE -I$(top_srcdir) -I$(top_builddir) \
 	$(UV_CFLAGS) $(LMDB_CFLAGS) $(PROTOBUF_C_CFLAGS) $(SODIUM_CFLAGS) \
 	$(SSL_CFLAGS) $(CRYPTO_CFLAGS) $(ZLIB_CFLAGS) $(LLHTTP_CFLAGS) \
 	$(CURL_CFLAGS) $(PCRE2_CFLAGS) $(SECCOMP_CFLAGS) $(YAML_CFLAGS) \
-	$(JSC_CFLAGS)
+	$(JSC_CFLAGS) $(KAFKA_CFLAGS) $(NATS_CFLAGS) $(POSTGRES_CFLAGS)
 AM_CFLAGS = -std=c11 $(BUILD_CFLAGS) $(WARN_CFLAGS)
 AM_LDFLAGS = $(BUILD_LDFLAGS)
 
@@ -30,6 +30,7 @@ include cluster/local.mk
 include src/node/local.mk
 include src/io/local.mk
 include src/local.mk
+include src/engine/local.mk
 include tests/local.mk
 
 # What each floor links: its library and all below it.

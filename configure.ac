@@ -158,6 +158,21 @@ install libjavascriptcoregtk-4.1-dev node-acorn])])
 JSC_CFLAGS=$(echo " $JSC_CFLAGS" | $SED 's/ -I/ -isystem /g')
 AM_CONDITIONAL([JAVASCRIPT], [test $javascript = yes])
 
+dnl WEIR_ENGINE(name, NAME, module, package): the optional program weir-name.
+m4_define([WEIR_ENGINE], [
+    AC_ARG_WITH([$1], [AS_HELP_STRING([--without-$1],
+        [do not build weir-$1, although it could be])])
+    $1=no
+    AS_IF([test "x$with_$1" != xno], [PKG_CHECK_MODULES([$2], [$3], [$1=yes], [:])])
+    AS_IF([test "x$with_$1$$1" = xyesno],
+        [AC_MSG_ERROR([weir-$1 needs $3. On Debian: apt-get install $4])])
+    $2_CFLAGS=$(echo " $$2_CFLAGS" | $SED 's/ -I/ -isystem /g')
+    AM_CONDITIONAL([$2], [test $$1 = yes])
+])
+WEIR_ENGINE([kafka], [KAFKA], [rdkafka], [librdkafka-dev])
+WEIR_ENGINE([nats], [NATS], [libnats], [libnats-dev])
+WEIR_ENGINE([postgres], [POSTGRES], [libpq], [libpq-dev])
+
 dnl Warnings are for weir's own code; BUILD_CFLAGS for all that is compiled.
 AC_LANG_PUSH([C])
 m4_foreach_w([weir_flag],
@@ -215,4 +230,5 @@ AC_MSG_NOTICE([
     compiler    $CC $CFLAGS
     sanitizers  ${sanitizers:-none}
     weir-js     $javascript
+    engines     kafka $kafka, nats $nats, postgres $postgres
     llhttp      $with_llhttp])

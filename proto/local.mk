@@ -53,6 +53,14 @@ libproto_a_SOURCES = \
 	%D%/bridge/webhook.c \
 	%D%/bridge/webhook.h \
 	%D%/bridge/worker_frame.h \
+	%D%/engine/engine_frame.c \
+	%D%/engine/engine_frame.h \
+	%D%/engine/engine_record.c \
+	%D%/engine/engine_record.h \
+	%D%/engine/engine_settings.c \
+	%D%/engine/engine_settings.h \
+	%D%/engine/engine_write.c \
+	%D%/engine/engine_write.h \
 	%D%/http/http_body.c \
 	%D%/http/http_body.h \
 	%D%/http/http_coding.c \

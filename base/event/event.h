@@ -42,6 +42,7 @@ struct event {
     uint64_t sequence;
     uint64_t predecessor;
     uint64_t place;
+    uint64_t time_ms;     /* the engine's, in Unix time; 0 for a node's event */
     struct bytes channel; /* canonical: "/namespace/a/b" */
     struct bytes content; /* JSON text, as it was published */
     struct bytes key;     /* idempotency key; len 0: none */
@@ -95,6 +96,16 @@ bool event_gone_of(struct bytes gone, struct bytes channel);
 /* The wall-clock millisecond inside a sequence, in Unix time. It is ahead of
  * the clock where the clock was set back. */
 uint64_t event_sequence_ms(uint64_t sequence);
+
+/* An event that was read from an engine has no clock in its sequence: it is
+ * this bit plus the record's number in its partition, which is the origin. The
+ * bit keeps a vector's floor from covering such events. */
+#define EVENT_ENGINE_BIT (UINT64_C(1) << 63)
+
+static inline bool event_is_engine(uint64_t sequence)
+{
+    return sequence >= EVENT_ENGINE_BIT;
+}
 
 /* The next sequence after `last` at wall time `wall_ms`: the clock's when it is
  * ahead, else one more than the last. So it grows even when the clock is set

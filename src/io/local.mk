@@ -51,6 +51,8 @@ libio_a_SOURCES = \
 	%D%/cluster/cluster_table.h \
 	%D%/cluster/registry_file.c \
 	%D%/cluster/registry_file.h \
+	%D%/engine/engine_link.c \
+	%D%/engine/engine_link.h \
 	%D%/log/log_commit.c \
 	%D%/log/log_commit.h \
 	%D%/log/log_inbox.c \
@@ -108,6 +110,8 @@ libio_a_SOURCES = \
 	%D%/os/memory.h \
 	%D%/os/process.c \
 	%D%/os/process.h \
+	%D%/os/program.c \
+	%D%/os/program.h \
 	%D%/os/secret_file.c \
 	%D%/os/secret_file.h \
 	%D%/os/signals.c \

@@ -114,6 +114,8 @@ libnode_a_SOURCES = \
 	%D%/config/namespace.c \
 	%D%/config/namespace.h \
 	%D%/config/shard_options.h \
+	%D%/config/source_rules.c \
+	%D%/config/source_rules.h \
 	%D%/config/sink_options.c \
 	%D%/config/sink_options.h \
 	%D%/fanout/delivery.c \

@@ -1,94 +1,24 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* posix_spawn(), since uv_spawn() forks, which stops a large node for long. */
+/* The socket has timeouts for callers without a loop. */
 #include "src/io/backend/worker.h"
 
-#include "base/check.h"
 #include "base/cleanup.h"
 #include "base/input/meant.h"
 #include "base/rc.h"
 #include "base/texts.h"
 #include "proto/json/json_value.h"
 #include "src/io/os/file.h"
+#include "src/io/os/program.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <inttypes.h>
-#include <signal.h>
-#include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #define READ_BYTES 65536
-
-static bool find_beside(char ret[FILE_PATH_BYTES_MAX])
-{
-    char own[FILE_PATH_BYTES_MAX] = "";
-    char *slash = readlink("/proc/self/exe", own, sizeof(own) - 1) > 0
-                      ? strrchr(own, '/')
-                      : NULL;
-
-    if (slash == NULL) {
-        return false;
-    }
-    *slash = '\0';
-    return file_join(own, WORKER_FRAME_PROGRAM, ret, NULL) == 0 &&
-           file_exists(ret);
-}
-
-static bool is_executable(const char *path)
-{
-    return faccessat(AT_FDCWD, path, X_OK, AT_EACCESS) == 0;
-}
-
-bool worker_find(char ret[FILE_PATH_BYTES_MAX])
-{
-    const char *path = getenv("PATH");
-    struct bytes rest = bytes_text(path != NULL ? path : "/bin:/usr/bin");
-    struct bytes item;
-
-    if (find_beside(ret)) {
-        return is_executable(ret);
-    }
-    while (bytes_split(&rest, ':', &item)) {
-        AUTO_FREE char *directory =
-            texts_string(item.len > 0 ? item : bytes_text("."));
-
-        if (file_join(directory, WORKER_FRAME_PROGRAM, ret, NULL) == 0 &&
-            is_executable(ret)) {
-            return true;
-        }
-    }
-    memcpy(ret, WORKER_FRAME_PROGRAM, sizeof(WORKER_FRAME_PROGRAM));
-    return false;
-}
-
-/* Returns an errno. */
-static int spawn(const struct worker_options *options, int fd, pid_t *ret)
-{
-    posix_spawn_file_actions_t actions;
-    char program[FILE_PATH_BYTES_MAX];
-    char time[24];
-    char memory[24];
-    char *const words[] = {program, time, memory, NULL};
-    int error;
-
-    (void)worker_find(program);
-    (void)snprintf(time, sizeof(time), "%" PRIu64, options->time_ms_max);
-    (void)snprintf(
-        memory, sizeof(memory), "%" PRIu64, options->memory_bytes_max);
-    check(posix_spawn_file_actions_init(&actions) == 0 &&
-          posix_spawn_file_actions_adddup2(&actions, fd, STDIN_FILENO) == 0 &&
-          posix_spawn_file_actions_adddup2(&actions, fd, STDOUT_FILENO) == 0 &&
-          posix_spawn_file_actions_addclosefrom_np(&actions,
-                                                   STDERR_FILENO + 1) == 0);
-    error = posix_spawnp(ret, program, &actions, NULL, words, (char *[]){NULL});
-    posix_spawn_file_actions_destroy(&actions);
-    return error;
-}
 
 int worker_start(const struct worker_options *options,
                  struct worker *ret,
@@ -97,23 +27,24 @@ int worker_start(const struct worker_options *options,
     const struct timeval patience = {
         .tv_sec =
             (time_t)(options->time_ms_max + 3 * WORKER_SILENCE_MS) / 1000};
-    int fds[2];
+    char time[24];
+    char memory[24];
     int error;
 
-    if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds) != 0) {
-        return file_failed(why, "start", WORKER_FRAME_PROGRAM);
-    }
-    (void)setsockopt(
-        fds[0], SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience));
-    (void)setsockopt(
-        fds[0], SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof(patience));
-    error = spawn(options, fds[1], &ret->pid);
-    close(fds[1]);
-    ret->fd = fds[0];
+    (void)snprintf(time, sizeof(time), "%" PRIu64, options->time_ms_max);
+    (void)snprintf(
+        memory, sizeof(memory), "%" PRIu64, options->memory_bytes_max);
+    error = program_start(WORKER_FRAME_PROGRAM,
+                          (char *[]){time, memory, NULL},
+                          &ret->pid,
+                          &ret->fd);
     if (error == 0) {
+        (void)setsockopt(
+            ret->fd, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof(patience));
+        (void)setsockopt(
+            ret->fd, SOL_SOCKET, SO_SNDTIMEO, &patience, sizeof(patience));
         return 0;
     }
-    close(fds[0]);
     ret->pid = 0;
     errno = error;
     return error != ENOENT
@@ -130,9 +61,7 @@ void worker_end(struct worker *w)
     if (w->pid == 0) {
         return;
     }
-    (void)kill(w->pid, SIGKILL);
-    while (waitpid(w->pid, NULL, 0) < 0 && errno == EINTR) {
-    }
+    program_end(w->pid);
     if (w->fd >= 0) {
         close(w->fd);
     }

@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A worker for JavaScript: the program weir-js, as a child, with a socket for
- * its standard input and output (worker_frame.h) and nothing else of the
- * node's, neither descriptors nor environment. It is looked for beside weir,
- * then in PATH. */
+/* A worker for JavaScript: the program weir-js as a child (program.h), which
+ * speaks worker_frame.h. */
 #ifndef IO_BACKEND_WORKER_H
 #define IO_BACKEND_WORKER_H
 
@@ -30,10 +28,6 @@ struct worker {
     pid_t pid; /* 0: none */
     int fd;
 };
-
-/* Whether worker_start() would find a program that it may execute; `ret` is the
- * path that it would try. */
-bool worker_find(char ret[FILE_PATH_BYTES_MAX]);
 
 /* RC_NOT_FOUND: the program is not installed; RC_IO. */
 int worker_start(const struct worker_options *options,

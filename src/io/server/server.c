@@ -14,6 +14,7 @@
 #include "src/io/os/mailbox.h"
 #include "src/io/os/memory.h"
 #include "src/io/os/process.h"
+#include "src/io/os/program.h"
 #include "src/io/os/signals.h"
 #include "src/io/server/audit_log.h"
 #include "src/io/server/server_cluster.h"
@@ -378,7 +379,7 @@ static int confine(struct server *server, const struct server_options *o)
         .data_dir = o->log.dir,
         .audit_file = o->audit_file,
         .files = o->files,
-        .program = worker_find(worker) ? worker : NULL,
+        .program = program_find(WORKER_FRAME_PROGRAM, worker) ? worker : NULL,
         .ca_file = o->backends.http.ca_file,
         .low_ports = is_low(&o->listen) || is_low(&o->admin_listen) ||
                      (o->tls != NULL && is_low(&o->tls->listen)) ||

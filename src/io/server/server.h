@@ -6,6 +6,7 @@
 
 #include "base/texts.h"
 #include "base/why.h"
+#include "proto/engine/engine_settings.h"
 #include "src/io/backend/backend_loop.h"
 #include "src/io/log/log_thread.h"
 #include "src/io/net/listener.h"
@@ -78,6 +79,8 @@ struct server_options {
     size_t unfinished_bytes_max;
     const struct server_cluster *cluster; /* NULL: a node on its own */
     struct server_plane plane;
+    const struct engine_settings *engines;
+    size_t engine_count;
 
     /* Issuers of API keys that the configuration names: public keys, one behind
      * the other. What comes of it, cluster_issuers.h says. */

@@ -10,6 +10,7 @@
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/machine.h"
+#include "src/io/os/program.h"
 #include "storage/log/log.h"
 
 #include <assert.h>
@@ -114,7 +115,7 @@ void server_common_check_javascript(struct server_common *c)
     for (size_t i = 0; i < c->config->api_count; i++) {
         missing |= c->config->apis[i].namespaces->has_code;
     }
-    missing = missing && !worker_find(program);
+    missing = missing && !program_find(WORKER_FRAME_PROGRAM, program);
     if (missing && c->server_metrics->javascript_missing == 0) {
         logger_line(LOGGER_HANDLER_UNAVAILABLE,
                     "program=%s action=\"the node is not ready\"",

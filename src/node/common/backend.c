@@ -158,6 +158,10 @@ struct backend *backend_new(const char *owner,
     (void)snprintf(b->name, sizeof(b->name), "%s.%s", owner, role);
     b->options = *options;
     b->options.url = options->url != NULL ? alloc_text(options->url) : NULL;
+    b->options.engine =
+        options->engine != NULL ? alloc_text(options->engine) : NULL;
+    b->options.topic =
+        options->topic != NULL ? alloc_text(options->topic) : NULL;
     b->options.code = options->code != NULL ? alloc_text(options->code) : NULL;
     b->options.headers = texts_copy(&options->headers);
     b->options.secret_files = (struct texts){0};
@@ -179,6 +183,8 @@ void backend_options_done(struct backend_options *options)
 {
     free((void *)(uintptr_t)options->url);
     free((void *)(uintptr_t)options->code);
+    free((void *)(uintptr_t)options->engine);
+    free((void *)(uintptr_t)options->topic);
     texts_done(&options->headers);
     texts_done(&options->secret_files);
     for (size_t i = 0; i < options->secrets.count; i++) {

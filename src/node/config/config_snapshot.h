@@ -68,6 +68,8 @@ struct config_snapshot {
     uint64_t apis_hash;         /* equal if the APIs are; 0: not known */
     struct config_sink **sinks; /* see config_sink.h */
     size_t sink_count;
+    const struct namespace_rules **sources; /* of all APIs, with a source */
+    size_t source_count;
 
     const struct config_error **errors; /* see config_compile.h */
     size_t error_count;

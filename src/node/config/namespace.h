@@ -46,7 +46,8 @@ struct namespace_rules {
     bool presence_events; /* only NAMESPACE_SYSTEM has it */
     uint64_t presence_grace_ms;
     size_t presence_members_max;
-    struct handler *handler; /* NULL: none */
+    struct handler *handler;           /* NULL: none */
+    const struct source_rules *source; /* see source_rules.h; NULL: none */
     unsigned
         publish_modes; /* AUTH_BIT() of each; 0: the API's, as with the next */
     unsigned subscribe_modes;
