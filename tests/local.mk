@@ -80,6 +80,7 @@ UNIT_PROTO = \
 	%D%/unit/test_cluster_secret \
 	%D%/unit/test_credentials \
 	%D%/unit/test_cursor \
+	%D%/unit/test_engine_frame \
 	%D%/unit/test_gossip \
 	%D%/unit/test_http_body \
 	%D%/unit/test_http_date \
