@@ -125,6 +125,7 @@ UNIT_STORAGE = \
 	%D%/unit/test_log \
 	%D%/unit/test_log_check \
 	%D%/unit/test_log_copy \
+	%D%/unit/test_log_engine \
 	%D%/unit/test_log_find \
 	%D%/unit/test_log_seek \
 	%D%/unit/test_log_prune \

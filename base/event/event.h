@@ -107,6 +107,14 @@ static inline bool event_is_engine(uint64_t sequence)
     return sequence >= EVENT_ENGINE_BIT;
 }
 
+/* When an event happened, in Unix time: by its origin's clock, or by the
+ * engine's, which is `time_ms`. This is for display and for `since`. Age limits
+ * do not use an engine's time, because producers can set it. */
+static inline uint64_t event_time_ms(uint64_t sequence, uint64_t time_ms)
+{
+    return event_is_engine(sequence) ? time_ms : event_sequence_ms(sequence);
+}
+
 /* The next sequence after `last` at wall time `wall_ms`: the clock's when it is
  * ahead, else one more than the last. So it grows even when the clock is set
  * back, and when more than 65536 events come in one millisecond. */

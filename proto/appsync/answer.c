@@ -248,7 +248,7 @@ static void acceptance_members(struct buffer *out,
         return;
     }
     memcpy(at, form, sizeof(form));
-    text_time(event_sequence_ms(event->sequence), at + TIME);
+    text_time(event_time_ms(event->sequence, event->time_ms), at + TIME);
     event_uuid(event->origin, event->sequence, id);
     text_uuid(id, at + IDENTIFIER);
     buffer_advance(out, sizeof(form) - 1);

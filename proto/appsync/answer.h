@@ -77,6 +77,7 @@ struct answer_event {
     struct bytes channel;
     uint64_t origin;
     uint64_t sequence;
+    uint64_t time_ms;            /* see event_time_ms() */
     const struct vector *cursor; /* where they are once they have it */
 };
 

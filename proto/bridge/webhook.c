@@ -26,12 +26,12 @@ static void print_identifier(const struct event *event, struct buffer *out)
 void webhook_item(const struct event *event, struct buffer *out)
 {
     if (event->channel.len > 0) {
-        answer_event_object(
-            out,
-            &(struct answer_event){.content = event->content,
-                                   .channel = event->channel,
-                                   .origin = event->origin,
-                                   .sequence = event->sequence});
+        answer_event_object(out,
+                            &(struct answer_event){.content = event->content,
+                                                   .channel = event->channel,
+                                                   .origin = event->origin,
+                                                   .sequence = event->sequence,
+                                                   .time_ms = event->time_ms});
         return;
     }
     buffer_text(out, "{\"gap\":");
@@ -59,7 +59,7 @@ static void print_cloudevent(const struct event *event, struct buffer *out)
     } else {
         buffer_text(out, "\",\"type\":\"weir.gap");
     }
-    text_time(event_sequence_ms(event->sequence), time);
+    text_time(event_time_ms(event->sequence, event->time_ms), time);
     buffer_text(out, "\",\"time\":\"");
     buffer_append(out, bytes_of(time, sizeof(time)));
     buffer_text(out, "\",\"datacontenttype\":\"application/json\",\"data\":");

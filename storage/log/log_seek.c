@@ -91,6 +91,42 @@ uint64_t log_seek_last(struct log *log, uint64_t origin)
     return o == NULL ? log->pruned.floor : o->sequence;
 }
 
+static uint64_t last_place_of(struct log *log, uint64_t origin)
+{
+    HOLD(&log->known_lock);
+    const struct log_origin *o = log_origin_find(log, origin);
+
+    return o == NULL ? 0 : o->last.place;
+}
+
+static bool copy_event(uint64_t place,
+                       const struct record *record,
+                       void *context)
+{
+    struct event **event = context;
+
+    *event = record_event_new(record);
+    (*event)->place = place;
+    return false;
+}
+
+int log_seek_last_event(struct log *log,
+                        uint64_t origin,
+                        struct event **ret,
+                        struct why *why)
+{
+    uint64_t place = last_place_of(log, origin);
+    struct event *event = NULL;
+    int rc = log_read_places(log, &place, 1, copy_event, &event, why);
+
+    if (rc != 0 || event == NULL || event->gone || event->origin != origin) {
+        event_unref(event);
+        return rc != 0 ? rc : RC_NOT_FOUND;
+    }
+    *ret = event;
+    return 0;
+}
+
 void log_seek_vector(struct log *log, struct vector *ret)
 {
     HOLD(&log->known_lock);

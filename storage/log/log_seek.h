@@ -13,6 +13,7 @@
 #include "base/event/vector.h"
 #include "base/why.h"
 
+struct event;
 struct log;
 
 /* log_seek() leads to less than so many places before the first event that is
@@ -37,6 +38,14 @@ void log_seek_vector(struct log *log, struct vector *ret);
 /* The same of one origin; 0: the log never had an event of it. Of one that is
  * not known, the floor. */
 uint64_t log_seek_last(struct log *log, uint64_t origin);
+
+/* A copy of the origin's last event in the log, with one reference. Its
+ * sequence is below log_seek_last() if a skip followed it. RC_NOT_FOUND: there
+ * is none, or it was trimmed, evicted or damaged. RC_IO. */
+int log_seek_last_event(struct log *log,
+                        uint64_t origin,
+                        struct event **ret,
+                        struct why *why);
 
 /* Of each origin, up to where its events may have left the log: all of them, or
  * those of the namespace of `channel`, unless that has len 0. Ask after a read

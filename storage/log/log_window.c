@@ -165,8 +165,11 @@ uint64_t log_window_since(const struct log *log,
                           uint64_t place,
                           uint64_t sequence)
 {
-    return smaller(event_sequence_ms(sequence),
-                   log_taken_ms(&log->taken, place));
+    uint64_t taken_ms = log_taken_ms(&log->taken, place);
+
+    return event_is_engine(sequence)
+               ? taken_ms
+               : smaller(event_sequence_ms(sequence), taken_ms);
 }
 
 struct aging {

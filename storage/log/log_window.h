@@ -16,7 +16,8 @@ struct log;
  * when this node took it, by its own, whichever is earlier: a clock that was
  * ahead makes nothing young, and a copy that came late is as old as the others.
  * What was taken is known to a second, and of what is older, to a sixteenth of
- * its age. */
+ * its age. An engine's event counts only from when this node took it, so a
+ * producer's wrong clock neither expires it nor keeps it. */
 
 /* Say what time it is: before each append, so that its events are taken then.
  * Only the log thread, or before it runs. */

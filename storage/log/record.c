@@ -12,6 +12,8 @@
 #define RECORD_CHECKSUM_BYTES 8
 #define RECORD_FLAG_KEY 1
 #define RECORD_FLAG_GONE 2
+#define RECORD_FLAG_TIME 4
+#define RECORD_FLAGS (RECORD_FLAG_KEY | RECORD_FLAG_GONE | RECORD_FLAG_TIME)
 
 _Static_assert(RECORD_HEAD_BYTES + RECORD_CHECKSUM_BYTES ==
                    RECORD_OVERHEAD_BYTES,
@@ -19,20 +21,23 @@ _Static_assert(RECORD_HEAD_BYTES + RECORD_CHECKSUM_BYTES ==
 
 static size_t len_of(struct bytes channel,
                      struct bytes content,
-                     struct bytes key)
+                     struct bytes key,
+                     uint64_t time_ms)
 {
     return RECORD_OVERHEAD_BYTES + channel.len + content.len +
-           (key.len > 0 ? 1 + key.len : 0);
+           (key.len > 0 ? 1 + key.len : 0) +
+           (time_ms > 0 ? sizeof(time_ms) : 0);
 }
 
 size_t record_len(const struct event *event)
 {
-    return len_of(event->channel, event->content, event->key);
+    return len_of(event->channel, event->content, event->key, event->time_ms);
 }
 
 size_t record_len_decoded(const struct record *record)
 {
-    return len_of(record->channel, record->content, record->key);
+    return len_of(
+        record->channel, record->content, record->key, record->time_ms);
 }
 
 static uint8_t *put(uint8_t *out, const void *from, size_t len)
@@ -55,10 +60,24 @@ struct record record_of(const struct event *event)
     return (struct record){.origin = event->origin,
                            .sequence = event->sequence,
                            .predecessor = event->predecessor,
+                           .time_ms = event->time_ms,
                            .channel = event->channel,
                            .content = event->content,
                            .key = event->key,
                            .gone = event->gone};
+}
+
+struct event *record_event_new(const struct record *record)
+{
+    struct event *event =
+        event_new_keyed(record->channel, record->content, record->key);
+
+    event->origin = record->origin;
+    event->sequence = record->sequence;
+    event->predecessor = record->predecessor;
+    event->time_ms = record->time_ms;
+    event->gone = record->gone;
+    return event;
 }
 
 void record_encode(const struct event *event, uint8_t *out)
@@ -66,7 +85,8 @@ void record_encode(const struct event *event, uint8_t *out)
     uint8_t *start = out;
     uint16_t flags =
         htole16((uint16_t)((event->key.len > 0 ? RECORD_FLAG_KEY : 0) |
-                           (event->gone ? RECORD_FLAG_GONE : 0)));
+                           (event->gone ? RECORD_FLAG_GONE : 0) |
+                           (event->time_ms > 0 ? RECORD_FLAG_TIME : 0)));
     uint32_t content_len = htole32((uint32_t)event->content.len);
 
     check(event->channel.len >= 1 && event->channel.len <= UINT8_MAX);
@@ -86,6 +106,10 @@ void record_encode(const struct event *event, uint8_t *out)
     if (event->key.len > 0) {
         *out++ = (uint8_t)event->key.len;
         out = put(out, event->key.data, event->key.len);
+    }
+    if (event->time_ms > 0) {
+        check(event_is_engine(event->sequence));
+        out = put_u64(out, event->time_ms);
     }
 
     out = put_u64(out, hash_checksum(bytes_of(start, (size_t)(out - start))));
@@ -117,6 +141,14 @@ static bool take_key(struct bytes *body, uint16_t flags, struct bytes *ret)
            (bytes_take_u8(body, &len) && len > 0 && bytes_take(body, len, ret));
 }
 
+static bool take_time(struct bytes *body, uint16_t flags, struct record *record)
+{
+    record->time_ms = 0;
+    return (flags & RECORD_FLAG_TIME) == 0 ||
+           (bytes_take_u64(body, &record->time_ms) && record->time_ms > 0 &&
+            event_is_engine(record->sequence));
+}
+
 int record_decode(struct bytes bytes, struct record *ret)
 {
     struct bytes body;
@@ -135,7 +167,7 @@ int record_decode(struct bytes bytes, struct record *ret)
     if (!bytes_take_u8(&body, &channel_len) || !bytes_take_u16(&body, &flags)) {
         return RC_CORRUPT;
     }
-    if ((flags & ~(RECORD_FLAG_KEY | RECORD_FLAG_GONE)) != 0) {
+    if ((flags & ~RECORD_FLAGS) != 0) {
         return RC_UNSUPPORTED;
     }
     if (!bytes_take_u32(&body, &content_len) ||
@@ -144,7 +176,8 @@ int record_decode(struct bytes bytes, struct record *ret)
         !bytes_take_u64(&body, &record.predecessor) ||
         !bytes_take(&body, channel_len, &record.channel) ||
         !bytes_take(&body, content_len, &record.content) ||
-        !take_key(&body, flags, &record.key) || body.len != 0) {
+        !take_key(&body, flags, &record.key) ||
+        !take_time(&body, flags, &record) || body.len != 0) {
         return RC_CORRUPT;
     }
     record.gone = (flags & RECORD_FLAG_GONE) != 0;

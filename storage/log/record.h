@@ -3,11 +3,13 @@
  *
  *     u8   version (1)
  *     u8   channel_len
- *     u16  flags: 1, there is a key; 2, events were here that are gone
+ *     u16  flags: 1, there is a key; 2, events were here that are gone;
+ *                 4, there is an engine's time
  *     u32  content_len
  *     u64  origin, u64 sequence, u64 predecessor
  *     channel, content
  *     u8   key_len, key: with that flag only
+ *     u64  time_ms: with that flag only
  *     u64  checksum of everything before it (base/hash)
  *
  * Integers are little-endian. doc/log-format.md says the same for people. */
@@ -27,6 +29,7 @@ struct record {
     uint64_t origin;
     uint64_t sequence;
     uint64_t predecessor;
+    uint64_t time_ms; /* see event_time_ms() */
     struct bytes channel;
     struct bytes content;
     struct bytes key;   /* len 0: none */
@@ -39,6 +42,9 @@ size_t record_len(const struct event *event);
 
 /* What record_decode() would tell of the event's record; `whole` is empty. */
 struct record record_of(const struct event *event);
+
+/* The reverse: a new event with one reference, and without a place. */
+struct event *record_event_new(const struct record *record);
 
 /* How long the record is, also of an event. */
 size_t record_len_decoded(const struct record *record);

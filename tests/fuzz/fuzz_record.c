@@ -14,14 +14,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
 
 static void encode_again(struct bytes bytes, const struct record *record)
 {
-    struct event *event =
-        event_new_keyed(record->channel, record->content, record->key);
+    struct event *event = record_event_new(record);
     uint8_t *again = alloc_raw(bytes.len);
 
-    event->origin = record->origin;
-    event->sequence = record->sequence;
-    event->predecessor = record->predecessor;
-    event->gone = record->gone;
     check(record_len(event) == bytes.len);
     check(record_len_decoded(record) == bytes.len);
     record_encode(event, again);

@@ -451,6 +451,7 @@ static bool take(const struct event *event, struct log_page_reading *reading)
         .origin = event->origin,
         .sequence = event->sequence,
         .predecessor = event->predecessor,
+        .time_ms = event->time_ms,
         .state = event->gone ? EVENT_GONE : EVENT_RETAINED,
         .channel = event->channel,
         .content = event->content};

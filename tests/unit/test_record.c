@@ -215,7 +215,7 @@ TAP_CASE(record_decode_does_not_guess_at_unknown_flags)
     struct encoded e = small();
     struct record r;
 
-    e.data[2] = 4;
+    e.data[2] = 8;
     seal(&e);
     tap_equal(decode(&e, &r), RC_UNSUPPORTED);
 }
@@ -369,6 +369,24 @@ TAP_CASE(a_flipped_record_may_have_been_itself_alone_and_a_wiped_one_any)
     tap_check(record_may_have_been(damaged, bytes_of(other, sizeof(own))));
     tap_check(!record_may_have_been(bytes_from(damaged, 1),
                                     bytes_of(own, sizeof(own))));
+}
+
+TAP_CASE(record_has_a_time_only_with_an_engines_sequence)
+{
+    struct event *in = event(bytes_text("/default/a"), bytes_text("\"one\""));
+    struct encoded e;
+    struct record r;
+
+    in->sequence |= EVENT_ENGINE_BIT;
+    in->time_ms = 1790000000123;
+    e = encoded(in);
+    tap_equal(e.len, small().len + sizeof(r.time_ms));
+    tap_equal(decode(&e, &r), 0);
+    tap_equal(r.time_ms, 1790000000123);
+    tap_equal(record_len_decoded(&r), e.len);
+    e.data[RECORD_NAME_OFFSET + RECORD_NAME_BYTES - 1] &= 0x7f;
+    seal(&e);
+    tap_equal(decode(&e, &r), RC_CORRUPT);
 }
 
 TAP_MAIN()

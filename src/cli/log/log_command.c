@@ -60,7 +60,7 @@ static bool note_time(uint64_t place, const struct record *r, void *context)
     uint64_t *time_ms = context;
 
     (void)place;
-    *time_ms = event_sequence_ms(r->sequence);
+    *time_ms = event_time_ms(r->sequence, r->time_ms);
     return false;
 }
 

@@ -28,7 +28,7 @@ static void add_line(struct log_walk *w, uint64_t place, const struct record *r)
 
     event_uuid(r->origin, r->sequence, id);
     text_uuid(id, id_text);
-    timestamp_print_ms(event_sequence_ms(r->sequence), time);
+    timestamp_print_ms(event_time_ms(r->sequence, r->time_ms), time);
     buffer_printf(&w->page,
                   "{\"place\":%" PRIu64 ",\"id\":\"%.*s\",\"time\":\"%s\","
                   "\"channel\":",

@@ -138,7 +138,8 @@ static void write_text(struct buffer *out, const struct line *l)
 }
 
 /* How much older the newest that `have` has is than ours, at most. False: of
- * some origin it has nothing, and so there is no time to tell. */
+ * some origin it has nothing, and so there is no time to tell. An engine's
+ * sequences have no time, and are left out. */
 static bool find_behind(const struct vector *ours,
                         const struct vector *have,
                         uint64_t *ret_ms)
@@ -149,7 +150,8 @@ static bool find_behind(const struct vector *ours,
         uint64_t theirs = vector_get(have, e->origin);
         uint64_t apart;
 
-        if (e->origin == VECTOR_FLOOR || theirs >= e->sequence) {
+        if (e->origin == VECTOR_FLOOR || event_is_engine(e->sequence) ||
+            theirs >= e->sequence) {
             continue;
         }
         if (theirs == 0) {

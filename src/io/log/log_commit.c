@@ -111,12 +111,8 @@ static bool defer(uint64_t place, const struct record *record, void *context)
             h->visible, place, record->origin, record->sequence)) {
         return true;
     }
-    event = event_new_keyed(record->channel, record->content, record->key);
-    event->origin = record->origin;
-    event->sequence = record->sequence;
-    event->predecessor = record->predecessor;
+    event = record_event_new(record);
     event->place = place;
-    event->gone = record->gone;
     batch = batch_new(h->options->intake, h->options->shard_count);
     batch->origin = record->origin;
     batch_add_event(batch, event);

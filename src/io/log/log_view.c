@@ -194,6 +194,7 @@ static bool visit(uint64_t place, const struct record *record, void *context)
                                     .origin = record->origin,
                                     .sequence = record->sequence,
                                     .predecessor = record->predecessor,
+                                    .time_ms = record->time_ms,
                                     .channel = record->channel,
                                     .content = record->content};
 

@@ -7,17 +7,11 @@
 static struct event *event_of(struct bytes bytes, uint64_t origin)
 {
     struct record record;
-    struct event *event;
 
     if (record_decode(bytes, &record) != 0 || record.origin != origin) {
         return NULL;
     }
-    event = event_new_keyed(record.channel, record.content, record.key);
-    event->origin = record.origin;
-    event->sequence = record.sequence;
-    event->predecessor = record.predecessor;
-    event->gone = record.gone;
-    return event;
+    return record_event_new(&record);
 }
 
 struct batch *peer_batch_new(struct intake *intake,

@@ -10,6 +10,7 @@
 
 /* What an event takes in the log besides its texts, at most. */
 #define RECORD_EXTRA_BYTES 48
+#define RECORD_TIME_BYTES 8
 
 struct batch *batch_new(struct intake *intake, uint32_t shard_count)
 {
@@ -133,7 +134,7 @@ bool batch_full(const struct batch *batch)
 static size_t record_bytes_of(const struct event *event)
 {
     return RECORD_EXTRA_BYTES + event->channel.len + event->content.len +
-           event->key.len;
+           event->key.len + (event->time_ms > 0 ? RECORD_TIME_BYTES : 0);
 }
 
 void batch_add_event(struct batch *batch, struct event *event)

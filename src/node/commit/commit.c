@@ -401,8 +401,13 @@ struct batch *commit_take(struct commit *c)
 {
     const struct commit_log *log = &c->options.log;
     struct batch *batch = visibility_take(&c->visibility);
-    size_t count = batch == NULL || c->options.alone ? 0 : batch->event_count;
+    size_t count = batch == NULL ? 0 : batch->event_count;
 
+    /* A single node names no key twice, but an engine may have stored both. */
+    if (c->options.alone && count > 0 &&
+        !event_is_engine(batch->events[0]->sequence)) {
+        return batch;
+    }
     for (size_t i = 0; i < count; i++) {
         struct event *event = batch->events[i];
 

@@ -80,6 +80,7 @@ static uint32_t tail_of(struct fanout *f,
                                                    .channel = event->channel,
                                                    .origin = event->origin,
                                                    .sequence = event->sequence,
+                                                   .time_ms = event->time_ms,
                                                    .cursor = &f->vector});
         walked->suffix_count++;
     }

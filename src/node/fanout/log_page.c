@@ -108,6 +108,7 @@ static void add(struct log_page_reading *r,
                                       .origin = record->origin,
                                       .sequence = record->sequence,
                                       .predecessor = record->predecessor,
+                                      .time_ms = record->time_ms,
                                       .state = state};
     if (r->channel.len > 0) {
         added->after_corrupt = pass_corrupt(r, record->place);

@@ -36,6 +36,7 @@ struct log_page_record {
     uint64_t origin;
     uint64_t sequence;
     uint64_t predecessor;
+    uint64_t time_ms; /* see event_time_ms() */
     enum event_state state;
     bool after_corrupt;   /* between it and the one before it */
     struct bytes channel; /* of what is retained */

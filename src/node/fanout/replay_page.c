@@ -196,6 +196,7 @@ static bool add_record(struct shard *shard,
                                    .channel = record->channel,
                                    .origin = record->origin,
                                    .sequence = record->sequence,
+                                   .time_ms = record->time_ms,
                                    .cursor = &page->at});
         page->count++;
     }

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* u64 origin, u64 sequence, blob channel, blob content. */
+/* u64 origin, u64 sequence, blob channel, blob content, and for an engine's
+ * event u64 time_ms. */
 #include "src/node/sink/sink_event.h"
 
 #include "base/cleanup.h"
@@ -13,27 +14,33 @@ void sink_event_print(struct buffer *out, const struct answer_event *event)
     buffer_u64(out, event->sequence);
     buffer_blob(out, event->channel);
     buffer_blob(out, event->content);
+    if (event_is_engine(event->sequence)) {
+        buffer_u64(out, event->time_ms);
+    }
 }
 
 struct event *sink_event_parse(struct bytes text)
 {
-    struct answer_event read;
+    struct answer_event read = {0};
     struct event *event;
 
     if (!bytes_take_u64(&text, &read.origin) ||
         !bytes_take_u64(&text, &read.sequence) ||
         !bytes_take_blob(&text, &read.channel) ||
         !bytes_take_blob(&text, &read.content) ||
+        (event_is_engine(read.sequence) &&
+         !bytes_take_u64(&text, &read.time_ms)) ||
         read.origin > EVENT_ORIGIN_MAX) {
         return NULL;
     }
     event = event_new(read.channel, read.content);
     event->origin = read.origin;
     event->sequence = read.sequence;
+    event->time_ms = read.time_ms;
     return event;
 }
 
-struct event *sink_event_of_gap(const struct answer_gap *gap)
+struct event *sink_event_of_gap(const struct answer_gap *gap, uint64_t now_ms)
 {
     CLEANUP(buffer_done) struct buffer text;
     struct event *event;
@@ -45,5 +52,6 @@ struct event *sink_event_of_gap(const struct answer_gap *gap)
     for (size_t i = 0; i < gap->to.count; i++) {
         event->sequence = larger(event->sequence, gap->to.entries[i].sequence);
     }
+    event->time_ms = event_is_engine(event->sequence) ? now_ms : 0;
     return event;
 }

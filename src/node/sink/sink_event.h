@@ -12,7 +12,8 @@
 void sink_event_print(struct buffer *out, const struct answer_event *event);
 struct event *sink_event_parse(struct bytes text);
 
-/* Its name follows from what it says, and has the time of its end. */
-struct event *sink_event_of_gap(const struct answer_gap *gap);
+/* Its name follows from what it says, and has the time of its end. An
+ * engine's sequence has no time, so such a gap has `now_ms`. */
+struct event *sink_event_of_gap(const struct answer_gap *gap, uint64_t now_ms);
 
 #endif

@@ -267,7 +267,8 @@ void sink_record_put_parked(const struct sink_record *r,
                      &(struct answer_event){.content = event->content,
                                             .channel = event->channel,
                                             .origin = event->origin,
-                                            .sequence = event->sequence});
+                                            .sequence = event->sequence,
+                                            .time_ms = event->time_ms});
     check(!value.overflowed);
     sink_record_id(event, id);
     sink_record_put(r, SINK_RECORD_PARKED, id, buffer_view(&value));

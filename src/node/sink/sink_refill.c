@@ -44,10 +44,9 @@ static bool gap(struct subscription *s,
     const struct sink_refill *r = s->client->socket;
     struct shard *shard = s->client->shard;
 
-    (void)now;
     shard_count(shard, sink_gaps, 1);
     shard_tell(shard, SHARD_SINK_GAP, r->sender->record->name, gap->reason);
-    enqueue(s->client, sink_event_of_gap(gap));
+    enqueue(s->client, sink_event_of_gap(gap, now.wall_ms));
     return true;
 }
 

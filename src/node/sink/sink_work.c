@@ -116,6 +116,7 @@ static bool take(struct client *client, const struct event *event)
     copy = event_new(event->channel, event->content);
     copy->origin = event->origin;
     copy->sequence = event->sequence;
+    copy->time_ms = event->time_ms;
     enqueue(client, copy, NULL);
     w->sender.due_ms = client->shard->now.mono_ms;
     return true;
@@ -127,11 +128,10 @@ static bool gap(struct subscription *s,
 {
     struct sink_work *w = s->client->socket;
 
-    (void)now;
     shard_count(s->client->shard, sink_gaps, 1);
     shard_tell(
         s->client->shard, SHARD_SINK_GAP, w->config->options.name, gap->reason);
-    enqueue(s->client, sink_event_of_gap(gap), &gap->to);
+    enqueue(s->client, sink_event_of_gap(gap, now.wall_ms), &gap->to);
     return true;
 }
 
@@ -418,7 +418,8 @@ void sink_work_report(const struct sink_work *w, struct sink_lease *ret)
     struct moment now = w->client->shard->now;
 
     if (oldest != NULL) {
-        uint64_t made_ms = event_sequence_ms(oldest->event->sequence);
+        uint64_t made_ms =
+            event_time_ms(oldest->event->sequence, oldest->event->time_ms);
 
         ret->lag_ms = larger(now.wall_ms - smaller(made_ms, now.wall_ms),
                              now.mono_ms - oldest->read_ms);
