@@ -139,6 +139,8 @@ libprogram_a_SOURCES = \
 	%D%/config/compile/compile_kinds.h \
 	%D%/config/compile/compile_namespace.c \
 	%D%/config/compile/compile_sink.c \
+	%D%/config/compile/compile_sources.c \
+	%D%/config/compile/compile_sources.h \
 	%D%/config/compile/config_compile.c \
 	%D%/config/compile/config_compile.h \
 	%D%/config/control_plane/plane.c \
@@ -155,6 +157,8 @@ libprogram_a_SOURCES = \
 	%D%/config/load/load_auth.h \
 	%D%/config/load/load_catalog.c \
 	%D%/config/load/load_catalog.h \
+	%D%/config/load/load_engines.c \
+	%D%/config/load/load_engines.h \
 	%D%/config/load/settings_doubts.c \
 	%D%/config/load/settings_doubts.h \
 	%D%/config/load/settings_file.c \
@@ -169,6 +173,8 @@ libprogram_a_SOURCES = \
 	%D%/config/settings/settings.h \
 	%D%/config/settings/settings_auth.c \
 	%D%/config/settings/settings_auth.h \
+	%D%/config/settings/settings_engine.c \
+	%D%/config/settings/settings_engine.h \
 	%D%/config/settings/settings_find.c \
 	%D%/config/settings/settings_find.h \
 	%D%/config/settings/settings_json.c \
@@ -176,6 +182,8 @@ libprogram_a_SOURCES = \
 	%D%/config/settings/settings_print.c \
 	%D%/config/settings/settings_print.h \
 	%D%/config/settings/settings_rows.h \
+	%D%/config/settings/settings_source.c \
+	%D%/config/settings/settings_source.h \
 	%D%/config/settings/settings_table.c \
 	%D%/config/settings/settings_table.h \
 	%D%/config/settings/settings_titled.c \

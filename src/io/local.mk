@@ -126,6 +126,8 @@ libio_a_SOURCES = \
 	%D%/sandbox/sandbox_calls.h \
 	%D%/sandbox/sandbox_files.c \
 	%D%/sandbox/sandbox_files.h \
+	%D%/sandbox/sandbox_programs.c \
+	%D%/sandbox/sandbox_programs.h \
 	%D%/server/audit_log.c \
 	%D%/server/audit_log.h \
 	%D%/server/server.c \

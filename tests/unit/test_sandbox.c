@@ -112,7 +112,9 @@ static void cover_etc(const char *dir)
 
 static void confine(const char *program)
 {
-    const struct sandbox_needs needs = {.data_dir = "data", .program = program};
+    char *programs[] = {(char *)(uintptr_t)program, NULL};
+    const struct sandbox_needs needs = {
+        .data_dir = "data", .programs = {programs, program != NULL}};
     struct texts nothing = {0};
 
     texts_give(&nothing);

@@ -170,6 +170,7 @@ static int read_settings(const char *path,
     int rc;
 
     settings_init(&s);
+    s.shared_only = true;
     ret->is_settings = true;
     rc = sodium_init() < 0
              ? why_set(why, RC_IO, "cannot get random numbers from the system")

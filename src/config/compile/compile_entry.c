@@ -8,11 +8,13 @@
 #include "base/splitmix.h"
 #include "proto/json/json_value.h"
 #include "src/config/catalog/grounds.h"
+#include "src/config/settings/settings_engine.h"
 #include "src/config/settings/settings_json.h"
 
 #include <stdio.h>
 
 #define REFERENCE_MODES RESOURCE_KINDS
+#define REFERENCE_ENGINE (RESOURCE_KINDS + 1)
 
 static uint64_t hash_reference(const struct compile_context *c,
                                const char *reference)
@@ -22,6 +24,12 @@ static uint64_t hash_reference(const struct compile_context *c,
 
     if (kind == REFERENCE_MODES || kind == RESOURCE_FUNCTION) {
         return kind == REFERENCE_MODES ? c->modes : c->functions_hash;
+    }
+    if (kind == REFERENCE_ENGINE) {
+        const struct engine_settings *engine = settings_engine_find(
+            c->node->engines, c->node->engine_count, reference + 1, NULL);
+
+        return engine != NULL ? 1 + (uint64_t)engine->kind : 0;
     }
     found = catalog_find(c->catalog, kind, c->resource->api, reference + 1);
     return found == NULL ? 0 : kind == RESOURCE_SOURCE ? found->hash : 1;
@@ -170,4 +178,20 @@ int compile_entry_backend(struct compile_context *c,
         set_error(c, true);
     }
     return rc;
+}
+
+void compile_entry_engine(struct compile_context *c,
+                          const char *section,
+                          const char *engine,
+                          const char *topic)
+{
+    record(c, REFERENCE_ENGINE, engine);
+    if (settings_engine_check_use(c->node->engines,
+                                  c->node->engine_count,
+                                  section,
+                                  engine,
+                                  topic,
+                                  &c->why) != 0) {
+        set_error(c, true);
+    }
 }

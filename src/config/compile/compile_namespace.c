@@ -10,6 +10,7 @@
 #include "proto/json/json_value.h"
 #include "src/config/catalog/grounds.h"
 #include "src/config/settings/settings_json.h"
+#include "src/config/settings/settings_source.h"
 #include "src/config/settings/settings_value.h"
 
 static const struct {
@@ -230,6 +231,22 @@ static void make_code(struct settings_namespace *n, struct handler *h)
     h->code = backend_new(h->name, "code", &o);
 }
 
+static int make_source(struct compile_context *c, struct settings_namespace *n)
+{
+    struct source_rules *source;
+
+    if (!settings_source_is_set(&n->source)) {
+        return 0;
+    }
+    if (settings_source_compile(n, &source, &c->why) != 0) {
+        return RC_MALFORMED;
+    }
+    n->rules.source = source;
+    n->rules.copies = 1; /* the engine holds the others */
+    compile_entry_engine(c, "source.", n->source.engine, n->source.topic);
+    return 0;
+}
+
 static int compile_namespace(struct compile_context *c, void *value)
 {
     const struct resource *r = c->resource;
@@ -238,7 +255,7 @@ static int compile_namespace(struct compile_context *c, void *value)
 
     if (settings_types_namespace_init(
             n, scope_of(r), bytes_text(r->name), &c->why) != 0 ||
-        read_namespace(c, n) != 0) {
+        read_namespace(c, n) != 0 || make_source(c, n) != 0) {
         return RC_MALFORMED;
     }
     if (rules->copies > 1 && c->node->copies == 0) {

@@ -10,6 +10,7 @@
 #include "proto/json/json_value.h"
 #include "src/config/catalog/grounds.h"
 #include "src/config/compile/compile_kinds.h"
+#include "src/config/compile/compile_sources.h"
 #include "src/node/config/config_sink.h"
 
 #include <stdlib.h>
@@ -48,6 +49,7 @@ struct compile_result {
     struct config_snapshot snapshot;
     struct compile_group **groups; /* the other resources, then APIs by ID */
     size_t group_count;
+    struct compile_sources_errors source_errors;
     struct settings_api deleted; /* for the clients of a deleted API */
 };
 
@@ -391,6 +393,8 @@ static void destroy(struct config_snapshot *s)
     free(result->groups);
     free(s->apis);
     free(s->sinks);
+    free(s->sources);
+    compile_sources_errors_done(&result->source_errors);
     free(s->errors);
     free(result);
 }
@@ -437,6 +441,7 @@ struct config_snapshot *config_compile(const struct catalog *catalog,
         }
     }
     finish(result, node);
+    compile_sources_list(&result->snapshot, catalog, &result->source_errors);
     return &result->snapshot;
 }
 

@@ -10,14 +10,17 @@
 #define CONFIG_COMPILE_CONFIG_COMPILE_H
 
 #include "base/why.h"
+#include "proto/engine/engine_settings.h"
 #include "src/config/catalog/catalog.h"
 #include "src/node/config/config_snapshot.h"
 
 /* The node's own settings, as far as the compiler needs them. */
 struct config_node {
-    /* All APIs inherit these two. `revision` must change when they do. */
+    /* All APIs inherit the first two. `revision` must change with all four. */
     struct shard_limits limits;
     struct auth_rules *auth;
+    const struct engine_settings *engines;
+    size_t engine_count;
     uint64_t revision;
 
     /* These must be as they were for the previous snapshot. */
@@ -34,8 +37,9 @@ struct config_node {
 struct config_error {
     struct resource *resource; /* a copy */
     struct why why;
-    /* The resource is served all the same, since earlier releases accepted it.
-     * Only a request that introduces the error is refused. */
+    /* The resource is served all the same, since earlier releases or other
+     * nodes accepted it. Only a request that introduces the error is refused.
+     */
     bool tolerated;
 };
 

@@ -10,9 +10,11 @@
 #include "base/why.h"
 #include "proto/appsync/url.h"
 #include "src/config/load/config_variable.h"
+#include "src/config/load/load_engines.h"
 #include "src/config/load/settings_path.h"
 #include "src/config/settings/config_text.h"
 #include "src/config/settings/settings_auth.h"
+#include "src/config/settings/settings_engine.h"
 #include "src/config/settings/settings_find.h"
 #include "src/config/settings/settings_table.h"
 #include "src/config/settings/settings_value.h"
@@ -42,6 +44,7 @@ struct load {
     unsigned lines[ENTRIES_MAX]; /* where each entry was set; 0: nowhere */
     unsigned titled_lines[ENTRIES_MAX];
     unsigned role_lines[ENTRIES_MAX];
+    struct load_engines_lines engine_lines;
     unsigned copies_line; /* that wants some of a namespace; 0: none does */
     unsigned line;        /* that a complaint is about */
     const char *name;     /* of the file */
@@ -115,6 +118,10 @@ static int take_setting(struct load *l,
             why, RC_EXISTS, "%s: already set on line %u", name, *line);
     }
     *line = item->line;
+    load_engines_note(&l->engine_lines, l->settings, table, name, item->line);
+    if (table == &settings_titled_engine && l->settings->shared_only) {
+        return 0;
+    }
     if (item->is_list && !settings_table_is_list(entry)) {
         return why_set(
             why, RC_MALFORMED, "%s: expected one value, not a list", name);
@@ -149,7 +156,8 @@ static int open_titled(struct load *l,
     if (!item->has_title) {
         return why_set(why,
                        RC_MALFORMED,
-                       "a %s needs a name: %s \"default\" { }",
+                       "%s %s needs a name: %s \"default\" { }",
+                       table == &settings_titled_engine ? "an" : "a",
                        table->of,
                        table->of);
     }
@@ -157,6 +165,8 @@ static int open_titled(struct load *l,
         rc = settings_add_sink(l->settings, item->title, target, why);
     } else if (table == &settings_titled_function) {
         rc = settings_add_function(l->settings, item->title, target, why);
+    } else if (table == &settings_titled_engine) {
+        rc = settings_engine_add(l->settings, item->title, target, why);
     } else if (table == &settings_titled_namespace) {
         rc = settings_add_namespace(l->settings, item->title, &name_space, why);
         *target = name_space;
@@ -167,6 +177,7 @@ static int open_titled(struct load *l,
             l->settings->api.rules, table, item->title, target, why);
     }
     memset(lines_of(l, table), 0, sizeof(l->titled_lines));
+    load_engines_note(&l->engine_lines, l->settings, table, "", item->line);
     l->at.table = table;
     l->at.section[0] = '\0';
     return rc;
@@ -194,6 +205,8 @@ static int open_section(struct load *l,
         strcmp(name, settings_titled_role.of) == 0) {
         return open_titled(l, &settings_titled_role, item, why);
     }
+    load_engines_note(
+        &l->engine_lines, l->settings, l->at.table, name, item->line);
     (void)snprintf(l->at.section, sizeof(l->at.section), "%.100s.", name);
     return settings_find_section(l->at.table,
                                  bytes_text(name),
@@ -364,6 +377,19 @@ static unsigned line_of_bad_byte(struct bytes text)
     return number;
 }
 
+static int take_set(struct load *l, const char *text, struct why *why)
+{
+    const struct settings_entry *entry;
+    int rc =
+        settings_find_set(&settings_table_node, l->settings, text, &entry, why);
+
+    l->line = LINE_OF_SET;
+    if (rc == 0) {
+        l->lines[entry - settings_table_node.entries] = LINE_OF_SET;
+    }
+    return rc;
+}
+
 int settings_file_parse(struct settings *s,
                         const char *name,
                         struct bytes text,
@@ -377,8 +403,8 @@ int settings_file_parse(struct settings *s,
     struct why fault;
     int rc;
 
-    check(settings_table_node.count <= ENTRIES_MAX);
-    check(settings_titled_namespace.count <= ENTRIES_MAX);
+    check(settings_table_node.count <= ENTRIES_MAX &&
+          settings_titled_namespace.count <= ENTRIES_MAX);
     if (!text_utf8_valid(text)) {
         load.line = line_of_bad_byte(text);
         rc = why_set(&fault, RC_MALFORMED, "not UTF-8 text");
@@ -386,18 +412,15 @@ int settings_file_parse(struct settings *s,
         rc = take_items(&load, text, &fault);
     }
     for (size_t i = 0; rc == 0 && sets != NULL && i < sets->count; i++) {
-        const struct settings_entry *entry;
-
-        load.line = LINE_OF_SET;
-        rc = settings_find_set(
-            &settings_table_node, s, sets->texts[i], &entry, &fault);
-        if (rc == 0) {
-            load.lines[entry - settings_table_node.entries] = LINE_OF_SET;
-        }
+        rc = take_set(&load, sets->texts[i], &fault);
     }
     if (rc == 0 && load.rc == 0) {
         rc = check_together(&load, &fault);
     }
+    if (rc == 0 && load.rc == 0) {
+        rc = load_engines_check(s, &load.engine_lines, &load.line, &fault);
+    }
+    load_engines_lines_done(&load.engine_lines);
     if (rc != 0 && load.line == LINE_OF_SET) {
         sets->wrong = true;
         return why_set(why, rc, "%s", fault.text);

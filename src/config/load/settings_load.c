@@ -271,6 +271,8 @@ struct config_node settings_load_node(const struct settings *s)
         .log_bytes_max = s->server.log.bytes_max,
         .log_age_max_ms = s->server.log_thread.age_max_ms,
         .copies = s->cluster.listen.host[0] != '\0' ? s->cluster.copies : 0,
+        .engines = s->engines,
+        .engine_count = s->engine_count,
         .any_namespace = s->any_namespace,
         .check_identity = tls_identity_check};
     size_t descriptors;

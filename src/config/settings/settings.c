@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/rc.h"
+#include "src/config/settings/settings_engine.h"
 #include "src/config/settings/settings_value.h"
 
 #include <stdlib.h>
@@ -29,6 +30,7 @@ void settings_done(struct settings *s)
     for (size_t i = 0; i < s->sink_count; i++) {
         sink_options_done(&s->sinks[i]);
     }
+    settings_engine_free_all(s);
     auth_rules_unref(s->api.rules);
     texts_done(&s->from_working_directory);
     free(s->functions);
@@ -136,5 +138,8 @@ void settings_keep(struct settings *next,
             buffer_text(ret_names, entry->name);
             buffer_text(ret_names, " ");
         }
+    }
+    if (settings_engine_keep(next, now)) {
+        buffer_text(ret_names, "engine ");
     }
 }

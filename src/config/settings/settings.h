@@ -45,6 +45,9 @@ struct settings {
     size_t function_count;
     struct sink_options *sinks;
     size_t sink_count;
+    struct engine_settings *engines;
+    size_t engine_count;
+    bool shared_only; /* the file is applied to a node that has the engines */
     struct texts from_working_directory; /* settings: see settings_path.h */
 };
 

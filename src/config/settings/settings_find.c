@@ -30,7 +30,9 @@ const struct settings_entry *settings_find(const struct settings_table *table,
                   RC_NOT_FOUND,
                   "unknown setting '%s'%s%s%s",
                   name,
-                  table->of[0] != '\0' ? " of a " : "",
+                  table->of[0] == '\0'               ? ""
+                  : table == &settings_titled_engine ? " of an "
+                                                     : " of a ",
                   table->of,
                   question);
     return NULL;
@@ -76,7 +78,9 @@ int settings_find_section(const struct settings_table *table,
                    "unknown section '%.*s'%s%s%s",
                    (int)name.len,
                    (const char *)name.data,
-                   of[0] != '\0' ? " in a " : elsewhere,
+                   of[0] == '\0'                      ? elsewhere
+                   : table == &settings_titled_engine ? " in an "
+                                                      : " in a ",
                    of,
                    question);
 }

@@ -54,6 +54,11 @@ static const char *placeholder(const struct settings_entry *entry)
                                            {"since", "TIME"},
                                            {"claim", "NAME"},
                                            {"user", "NAME"},
+                                           {"engine", "NAME"},
+                                           {"topic", "NAME"},
+                                           {"kind", "KIND"},
+                                           {"database", "NAME"},
+                                           {"password", "${NAME}"},
                                            {"suites", "NAMES"},
                                            {"token", "REGEX"},
                                            {"client_id", "REGEX"}};
@@ -100,7 +105,8 @@ static void print_entry(const struct settings_entry *entry,
                   list ? "]" : "");
 }
 
-/* Each line begins with `outer`, or in a section with four spaces more. */
+/* Each line begins with `outer`, or in a section with four spaces more. The
+ * section `source` is last, and a comment because it cannot be empty. */
 static void print_table(const struct settings_table *table,
                         const char *outer,
                         struct buffer *out)
@@ -117,6 +123,10 @@ static void print_table(const struct settings_table *table,
         if (!bytes_equal(here, section)) {
             if (section.len > 0) {
                 buffer_printf(out, "%s}\n", outer);
+            }
+            if (bytes_equal_text(here, "source")) {
+                outer = "#    ";
+                (void)snprintf(inner, sizeof(inner), "%s    ", outer);
             }
             buffer_printf(out,
                           "\n%s%.*s {\n",
@@ -173,6 +183,12 @@ void settings_print_sample(struct buffer *out)
                 "# One section per name in client certificates.\n"
                 "#auth.certificate \"NAME\" {\n");
     print_table(&settings_titled_certificate, "#    ", out);
+    buffer_text(out,
+                "#}\n\n"
+                "# One section per Kafka, NATS or PostgreSQL service that "
+                "sources and sinks use.\n"
+                "#engine \"NAME\" {\n");
+    print_table(&settings_titled_engine, "#    ", out);
     buffer_text(out, "#}\n");
     check(!out->overflowed);
 }

@@ -96,6 +96,7 @@ extern const struct settings_table settings_titled_namespace;
 extern const struct settings_table settings_titled_sink; /* sink_options */
 extern const struct settings_table
     settings_titled_function; /* struct settings_function */
+extern const struct settings_table settings_titled_engine; /* engine_settings */
 
 /* struct auth_provider twice, and struct auth_account. */
 extern const struct settings_table settings_titled_oidc;

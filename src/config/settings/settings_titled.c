@@ -4,6 +4,7 @@
 #include "proto/auth/jwt_secret.h"
 #include "proto/bridge/webhook.h"
 #include "src/config/settings/settings_rows.h"
+#include "src/config/settings/settings_source.h"
 #include "src/config/settings/settings_table.h"
 #include "src/node/config/auth_rules.h"
 #include "src/node/config/namespace.h"
@@ -124,6 +125,63 @@ static const struct settings_entry namespace_entries[] = {
          "Further requests are refused as busy.", AGAIN),
     HOOK("on_publish.", hooks[HANDLER_PUBLISH]),
     HOOK("on_subscribe.", hooks[HANDLER_SUBSCRIBE]),
+    TEXT("source.engine", source.engine, "",
+         "Name of the engine that holds the namespace's events. Every node's "
+         "file must define it.", AGAIN),
+    TEXT("source.topic", source.topic, "",
+         "Kafka topic, JetStream stream or PostgreSQL topic to read.", AGAIN),
+    TEXT("source.channel", source.channel, "",
+         "Channel of a record, as a pattern with {key}, {subject}, "
+         "{header:NAME} or {json:/pointer}. If not set, the header "
+         "weir-channel names the channel.", AGAIN),
+    BOOL("source.publish", source.publish, "false",
+         "Let clients publish, through the engine. It needs partitions and "
+         "excludes channel.", AGAIN),
+    NUMBER("source.partitions", source.partitions, "0", 0,
+           SOURCE_RULES_PARTITIONS_MAX,
+           "Number of partitions of the topic; 0 asks the engine. With "
+           "publish, a change needs a new generation.", AGAIN),
+    NUMBER("source.segments", source.segments, "5", 1, SETTINGS_SOURCE_SEGMENTS,
+           "With publish, the number of leading segments of a channel that "
+           "choose its partition. A change needs a new generation.", AGAIN),
+    LIST("source.take", source.take, "", SETTINGS_LIST_MAX,
+         "With publish, the partitions that this cluster reads, as numbers "
+         "and ranges such as 0-3. If not set, it reads all.", AGAIN, OPTIONAL),
+    CHOICE("source.begin", source.begin, "window", "window now",
+           "Where a cluster that has read nothing yet begins: with the "
+           "records of the retention window, or with new records.", AGAIN),
+    NUMBER("source.generation", source.generation, "0", 0, UINT32_MAX,
+           "Raise it after the engine has lost or replaced records. Events "
+           "get new identifiers, and earlier cursors are refused.", AGAIN),
+    DURATION("source.retention", source.retention_ms, "24h", 1 * SECOND,
+             3650 * DAY,
+             "Retention time of the streams and tables that weir creates.",
+             AGAIN),
+};
+#undef OWNER
+
+#define OWNER struct engine_settings
+static const struct settings_entry engine_entries[] = {
+    CHOICE("kind", kind, "", "kafka nats postgres",
+           "Type of the engine; required. It needs the program weir-kafka, "
+           "weir-nats or weir-postgres."),
+    LIST("servers", servers, "", SETTINGS_LIST_MAX,
+         "HOST:PORT of some of the engine's servers; required."),
+    BOOL("tls", tls, "false",
+         "Connect with TLS, and verify the server's certificate."),
+    PATH("ca_file", ca_file, "",
+         "PEM file with the CAs to trust for the engine, instead of the "
+         "system's."),
+    TEXT("user", user, "", "User name to log in with."),
+    TEXT("password", password, "",
+         "Password, preferably as a ${NAME} environment variable."),
+    TEXT("database", database, "", "Name of the PostgreSQL database."),
+    LIST("options", options, "", SETTINGS_LIST_MAX,
+         "Options of the engine's client library, each as a quoted "
+         "NAME=VALUE. Options that weir's guarantees depend on are refused."),
+    DURATION("timeout", timeout_ms, "5s", 10, 1 * MINUTE,
+             "How long a publish waits for the engine before its outcome is "
+             "reported as unknown."),
 };
 #undef OWNER
 
@@ -283,6 +341,8 @@ const struct settings_table settings_titled_sink =
     TABLE("sink", sink_entries, sink_options);
 const struct settings_table settings_titled_function =
     TABLE("function", function_entries, settings_function);
+const struct settings_table settings_titled_engine =
+    TABLE("engine", engine_entries, engine_settings);
 const struct settings_table settings_titled_oidc =
     TABLE("auth.oidc", provider_entries, auth_provider);
 const struct settings_table settings_titled_user_pool =
@@ -299,4 +359,5 @@ const struct settings_table *const settings_titled_all[] = {
     &settings_titled_oidc,
     &settings_titled_user_pool,
     &settings_titled_certificate,
+    &settings_titled_engine,
     NULL};

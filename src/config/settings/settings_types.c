@@ -50,6 +50,7 @@ void settings_types_namespace_done(struct settings_namespace *n)
 {
     settings_value_free(&settings_titled_namespace, n);
     handler_unref(n->rules.handler);
+    source_rules_free((struct source_rules *)(uintptr_t)n->rules.source);
     free(n->code);
     free((void *)(uintptr_t)n->rules.window.name_space.data);
 }

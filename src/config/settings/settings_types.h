@@ -6,6 +6,7 @@
 #define CONFIG_SETTINGS_SETTINGS_TYPES_H
 
 #include "src/node/config/config_snapshot.h"
+#include "src/node/config/source_rules.h"
 
 struct settings_api {
     struct shard_limits limits;
@@ -32,6 +33,7 @@ struct settings_namespace {
     bool any_syntax;
     size_t handler_queue_bytes_max;
     struct settings_hook hooks[HANDLER_OPERATIONS];
+    struct source_options source; /* compiled into rules.source */
 };
 
 /* The backend that stands in for a Lambda function. */

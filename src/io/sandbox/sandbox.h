@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a node gives up before it reads a stranger's byte (doc/security.md).
- * None of it can be taken back, and weir-js inherits it. */
+ * None of it can be taken back, and the programs that it starts inherit it. */
 #ifndef IO_SANDBOX_SANDBOX_H
 #define IO_SANDBOX_SANDBOX_H
 
@@ -19,8 +19,9 @@ struct sandbox_needs {
     const char *data_dir;     /* made, if it is not there */
     const char *audit_file;   /* may be NULL */
     const char *const *files; /* to be read again, up to a NULL; may be NULL */
-    const char *program;      /* that the node starts; may be NULL */
-    const char *ca_file;      /* read at the first request; may be NULL */
+    struct texts programs;    /* that the node starts */
+    struct texts program_files; /* that these read; need not exist */
+    const char *ca_file;        /* read at the first request; may be NULL */
     bool low_ports;
 };
 

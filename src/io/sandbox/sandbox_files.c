@@ -196,8 +196,11 @@ static int allow_reading(int rules,
                          struct why *why)
 {
     allow_system(rules);
-    if (needs->program != NULL) {
-        allow_program(rules, needs->program);
+    for (size_t i = 0; i < needs->programs.count; i++) {
+        allow_program(rules, needs->programs.items[i]);
+    }
+    for (size_t i = 0; i < needs->program_files.count; i++) {
+        (void)allow(rules, needs->program_files.items[i], FS(READ_FILE));
     }
     if (needs->ca_file != NULL) {
         (void)allow(rules, needs->ca_file, FS(READ_FILE));

@@ -5,17 +5,17 @@
 
 #include "base/address.h"
 #include "base/check.h"
+#include "base/cleanup.h"
 #include "cluster/shared/registry.h"
 #include "config.h"
-#include "src/io/backend/worker.h"
 #include "src/io/cluster/cluster_loop.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/machine.h"
 #include "src/io/os/mailbox.h"
 #include "src/io/os/memory.h"
 #include "src/io/os/process.h"
-#include "src/io/os/program.h"
 #include "src/io/os/signals.h"
+#include "src/io/sandbox/sandbox_programs.h"
 #include "src/io/server/audit_log.h"
 #include "src/io/server/server_cluster.h"
 #include "src/io/server/server_common.h"
@@ -374,12 +374,15 @@ static bool is_low(const struct address *address)
 /* The certificate's key may be for root alone to read. */
 static int confine(struct server *server, const struct server_options *o)
 {
-    char worker[FILE_PATH_BYTES_MAX];
+    CLEANUP(texts_done) struct texts programs = sandbox_programs_find();
+    CLEANUP(texts_done)
+    struct texts files = sandbox_programs_files(o->engines, o->engine_count);
     const struct sandbox_needs needs = {
         .data_dir = o->log.dir,
         .audit_file = o->audit_file,
         .files = o->files,
-        .program = program_find(WORKER_FRAME_PROGRAM, worker) ? worker : NULL,
+        .programs = programs,
+        .program_files = files,
         .ca_file = o->backends.http.ca_file,
         .low_ports = is_low(&o->listen) || is_low(&o->admin_listen) ||
                      (o->tls != NULL && is_low(&o->tls->listen)) ||

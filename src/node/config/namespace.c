@@ -59,6 +59,7 @@ void namespace_table_add_all(struct namespace_table *t,
     t->any = true;
     t->others = *rules;
     t->others.handler = NULL;
+    t->others.source = NULL;
     t->others.name = 0;
 }
 

@@ -81,7 +81,8 @@ void namespace_table_done(struct namespace_table *t);
 void namespace_table_add(struct namespace_table *t,
                          const struct namespace_rules *rules);
 
-/* Accept every name that was not added, with these rules but no handler. */
+/* Accept every name that was not added, with these rules but no handler and
+ * no source. */
 void namespace_table_add_all(struct namespace_table *t,
                              const struct namespace_rules *rules);
 

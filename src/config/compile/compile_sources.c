@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The catalog's order decides, so all nodes leave out the same sources. */
+#include "src/config/compile/compile_sources.h"
+
+#include "base/alloc.h"
+#include "base/cleanup.h"
+#include "src/config/settings/settings_source.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+static const struct resource *resource_of(const struct catalog *catalog,
+                                          const struct source_rules *source)
+{
+    const char *scoped = source->name_space;
+    const char *dot = strrchr(scoped, '.');
+    AUTO_FREE char *api =
+        texts_string(dot != NULL ? bytes_of(scoped, (size_t)(dot - scoped))
+                                 : bytes_text(API_ID_DEFAULT));
+
+    return catalog_find(
+        catalog, RESOURCE_NAMESPACE, api, dot != NULL ? dot + 1 : scoped);
+}
+
+static void add_error(struct config_snapshot *s,
+                      struct compile_sources_errors *errors,
+                      const struct resource *r,
+                      const struct why *why)
+{
+    struct config_error *e = alloc_raw(sizeof(*e));
+
+    *e = (struct config_error){.resource = resource_new(r), .why = *why};
+    errors->items =
+        alloc_resize(errors->items, (errors->count + 1) * sizeof(void *));
+    errors->items[errors->count++] = e;
+    s->errors = alloc_resize(s->errors, (s->error_count + 1) * sizeof(void *));
+    s->errors[s->error_count++] = e;
+    s->unusable_count++;
+}
+
+void compile_sources_list(struct config_snapshot *s,
+                          const struct catalog *catalog,
+                          struct compile_sources_errors *errors)
+{
+    struct settings_source_all all = {0};
+    struct why why;
+
+    for (size_t i = 0; i < s->api_count; i++) {
+        const struct namespace_table *t = s->apis[i].namespaces;
+
+        for (size_t k = 0; k < t->count; k++) {
+            const struct source_rules *source = t->items[k]->source;
+
+            if (source == NULL) {
+                continue;
+            }
+            if (settings_source_add(&all, source, &why) != 0) {
+                add_error(s, errors, resource_of(catalog, source), &why);
+                continue;
+            }
+            s->sources = alloc_resize(s->sources, all.count * sizeof(void *));
+            s->sources[s->source_count++] = t->items[k];
+        }
+    }
+}
+
+void compile_sources_errors_done(struct compile_sources_errors *errors)
+{
+    for (size_t i = 0; i < errors->count; i++) {
+        free(errors->items[i]->resource);
+        free(errors->items[i]);
+    }
+    free(errors->items);
+}

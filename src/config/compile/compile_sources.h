@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The sources of all APIs, which share limits and so cannot be checked one by
+ * one. Private to this folder. */
+#ifndef CONFIG_COMPILE_COMPILE_SOURCES_H
+#define CONFIG_COMPILE_COMPILE_SOURCES_H
+
+#include "src/config/compile/config_compile.h"
+
+/* Owns the errors that were added to a snapshot. Zeroed, it is empty. */
+struct compile_sources_errors {
+    struct config_error **items;
+    size_t count;
+};
+
+/* Fill `s->sources` from the snapshot's APIs. A source that conflicts with
+ * earlier ones is an error of the snapshot and is not listed, so it is not
+ * read. Its namespace still serves the events that it has. */
+void compile_sources_list(struct config_snapshot *s,
+                          const struct catalog *catalog,
+                          struct compile_sources_errors *errors);
+
+void compile_sources_errors_done(struct compile_sources_errors *errors);
+
+#endif

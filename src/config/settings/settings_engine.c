@@ -1,0 +1,157 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What differs between the kinds of engine is in one table. */
+#include "src/config/settings/settings_engine.h"
+
+#include "base/address.h"
+#include "base/alloc.h"
+#include "base/input/meant.h"
+#include "src/config/settings/settings.h"
+#include "src/config/settings/settings_value.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define NAME_CHARACTERS \
+    "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-"
+
+int settings_engine_add(struct settings *s,
+                        struct bytes name,
+                        void **ret,
+                        struct why *why)
+{
+    struct engine_settings e = {0};
+
+    if (name.len < sizeof(e.name)) {
+        memcpy(e.name, name.data, name.len);
+    }
+    if (name.len == 0 || strspn(e.name, NAME_CHARACTERS) != name.len) {
+        return why_set(why,
+                       RC_MALFORMED,
+                       "the name of an engine must be 1 to %d letters, digits, "
+                       "'_' and '-'",
+                       ENGINE_SETTINGS_NAME_BYTES_MAX);
+    }
+    if (settings_engine_find(s->engines, s->engine_count, e.name, NULL) !=
+        NULL) {
+        return why_set(why, RC_EXISTS, "engine '%s' is defined twice", e.name);
+    }
+    if (s->engine_count == ENGINE_SETTINGS_COUNT_MAX) {
+        return why_set(why,
+                       RC_TOO_LARGE,
+                       "more than %d engines",
+                       ENGINE_SETTINGS_COUNT_MAX);
+    }
+    settings_value_begin(&settings_titled_engine, &e);
+    s->engines = alloc_resize(s->engines, (s->engine_count + 1) * sizeof(e));
+    s->engines[s->engine_count] = e;
+    *ret = &s->engines[s->engine_count++];
+    return 0;
+}
+
+void settings_engine_free_all(struct settings *s)
+{
+    for (size_t i = 0; i < s->engine_count; i++) {
+        engine_settings_done(&s->engines[i]);
+    }
+    free(s->engines);
+    s->engines = NULL;
+    s->engine_count = 0;
+}
+
+bool settings_engine_keep(struct settings *next, const struct settings *now)
+{
+    bool same = next->engine_count == now->engine_count;
+
+    for (size_t i = 0; same && i < now->engine_count; i++) {
+        same = engine_settings_equal(&next->engines[i], &now->engines[i]);
+    }
+    settings_engine_free_all(next);
+    next->engines = alloc_raw(now->engine_count * sizeof(*now->engines));
+    for (size_t i = 0; i < now->engine_count; i++) {
+        next->engines[next->engine_count++] =
+            engine_settings_copy(&now->engines[i]);
+    }
+    return !same;
+}
+
+const struct engine_settings *settings_engine_find(
+    const struct engine_settings *engines,
+    size_t count,
+    const char *name,
+    struct why *why)
+{
+    char question[MEANT_QUESTION_BYTES_MAX];
+    struct meant m;
+
+    meant_begin(&m, bytes_text(name));
+    for (size_t i = 0; i < count; i++) {
+        if (strcmp(engines[i].name, name) == 0) {
+            return &engines[i];
+        }
+        meant_offer(&m, bytes_text(engines[i].name));
+    }
+    meant_question(&m, "", question);
+    (void)why_set(why,
+                  RC_NOT_FOUND,
+                  "the node's configuration file defines no engine '%.100s'%s",
+                  name,
+                  question);
+    return NULL;
+}
+
+static int check_servers(const struct engine_settings *e, struct why *why)
+{
+    struct address address;
+
+    if (e->servers.count == 0) {
+        return why_set(why,
+                       RC_MALFORMED,
+                       "servers: required; list the HOST:PORT of at least one "
+                       "server");
+    }
+    for (size_t i = 0; i < e->servers.count; i++) {
+        const char *text = e->servers.items[i];
+
+        if (address_parse(bytes_text(text), &address, NULL) != 0 ||
+            address.port == 0) {
+            return why_set(why,
+                           RC_MALFORMED,
+                           "servers: item %zu is not HOST:PORT%s",
+                           i + 1,
+                           strpbrk(text, "/@") != NULL
+                               ? "; instead of a URL, use the settings tls, "
+                                 "user, password and database"
+                               : "");
+        }
+    }
+    return 0;
+}
+
+int settings_engine_check(const struct engine_settings *e, struct why *why)
+{
+    if (e->database != NULL && e->kind != ENGINE_POSTGRES) {
+        return why_set(
+            why, RC_MALFORMED, "database: allowed only with kind = postgres");
+    }
+    if (e->ca_file != NULL && !e->tls) {
+        return why_set(why, RC_MALFORMED, "ca_file: needs tls = true");
+    }
+    return check_servers(e, why);
+}
+
+int settings_engine_check_use(const struct engine_settings *engines,
+                              size_t count,
+                              const char *section,
+                              const char *name,
+                              const char *topic,
+                              struct why *why)
+{
+    const struct engine_settings *e =
+        settings_engine_find(engines, count, name, why);
+
+    (void)topic;
+    if (e == NULL) {
+        return why_wrap(why, RC_MALFORMED, "%sengine", section);
+    }
+    return 0;
+}
