@@ -190,6 +190,11 @@ static const struct problem_row table[PROBLEM_COUNT] = {
               "ServiceUnavailable",
               "This node's clock differs from the other nodes: nothing was "
               "published, correct the clock or publish to another node"),
+    [PROBLEM_READ_ONLY] =
+        ALIKE(400,
+              "BadRequestException",
+              "This namespace only reads its events from an engine: write to "
+              "the engine's topic, or set source.publish = true"),
     [PROBLEM_EVENTS_BEYOND] =
         ALIKE(400,
               "BadRequestException",

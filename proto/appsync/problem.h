@@ -69,6 +69,7 @@ enum problem {
     PROBLEM_CLOUDEVENT_UTF8,
     PROBLEM_CLOUDEVENT_HEADER,
     PROBLEM_CLOUDEVENT_DATA,
+    PROBLEM_READ_ONLY,       /* a source without source.publish */
     PROBLEM_HANDLER_FAILED,  /* no answer, or none that is understood */
     PROBLEM_HANDLER_REFUSED, /* with a reason of its own */
     PROBLEM_HANDLER_DENIED,  /* "util.unauthorized" of a subscription */

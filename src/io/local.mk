@@ -53,6 +53,8 @@ libio_a_SOURCES = \
 	%D%/cluster/registry_file.h \
 	%D%/engine/engine_link.c \
 	%D%/engine/engine_link.h \
+	%D%/engine/engine_writer.c \
+	%D%/engine/engine_writer.h \
 	%D%/log/log_commit.c \
 	%D%/log/log_commit.h \
 	%D%/log/log_inbox.c \

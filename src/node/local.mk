@@ -79,6 +79,8 @@ libnode_a_SOURCES = \
 	%D%/commit/publish.h \
 	%D%/commit/publish_accept.c \
 	%D%/commit/publish_accept.h \
+	%D%/commit/publish_engine.c \
+	%D%/commit/publish_engine.h \
 	%D%/commit/repeats.c \
 	%D%/commit/repeats.h \
 	%D%/commit/sequencer.c \
@@ -91,6 +93,8 @@ libnode_a_SOURCES = \
 	%D%/common/backend_auth.h \
 	%D%/common/call.c \
 	%D%/common/call.h \
+	%D%/common/engine_call.c \
+	%D%/common/engine_call.h \
 	%D%/common/intake.c \
 	%D%/common/intake.h \
 	%D%/common/limiter.c \

@@ -28,6 +28,7 @@ void log_close(struct log *log)
     buffer_done(&log->shared_hashes);
     duplicates_done(&log->duplicates);
     pthread_rwlock_destroy(&log->map_lock);
+    pthread_mutex_destroy(&log->keys_lock);
     pthread_mutex_destroy(&log->known_lock);
     log_window_done(log);
     log_thin_done(log);

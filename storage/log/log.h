@@ -233,8 +233,8 @@ int log_read_places(struct log *log,
 
 /* Find the event of `channel` that has the idempotency key `key` and is in the
  * log; the oldest, should there be several. RC_NOT_FOUND also when its record
- * is corrupt: it is lost, and may be published again. RC_IO: not known. Only
- * the log thread. */
+ * is corrupt: it is lost, and may be published again. RC_IO: not known. Any
+ * thread. */
 int log_find_key(struct log *log,
                  struct bytes channel,
                  struct bytes key,

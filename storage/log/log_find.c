@@ -50,8 +50,16 @@ void log_find_add(struct log *log,
         if (key_table_find(&log->keys, hash, &other, 1) > 0) {
             buffer_u64(&log->shared_hashes, hash);
         }
+        HOLD(&log->keys_lock);
         key_table_add(&log->keys, hash, place);
     }
+}
+
+static void remove_key(struct log *log, uint64_t hash, uint64_t place)
+{
+    HOLD(&log->keys_lock);
+
+    key_table_remove(&log->keys, hash, place);
 }
 
 void log_find_forget(struct log *log,
@@ -60,7 +68,7 @@ void log_find_forget(struct log *log,
                      uint64_t place)
 {
     if (key.len > 0) {
-        key_table_remove(&log->keys, hash_of(log, channel, key), place);
+        remove_key(log, hash_of(log, channel, key), place);
         HOLD(&log->known_lock);
         duplicates_leave(&log->duplicates, place);
     }
@@ -179,6 +187,13 @@ static bool compare(uint64_t place, const struct record *record, void *context)
     return true;
 }
 
+static size_t find_places(struct log *log, uint64_t hash, uint64_t *ret)
+{
+    HOLD(&log->keys_lock);
+
+    return key_table_find(&log->keys, hash, ret, PLACES_MAX);
+}
+
 int log_find_key(struct log *log,
                  struct bytes channel,
                  struct bytes key,
@@ -188,8 +203,7 @@ int log_find_key(struct log *log,
 {
     struct key_search search = {.channel = channel, .key = key};
     uint64_t places[PLACES_MAX];
-    size_t count = key_table_find(
-        &log->keys, hash_of(log, channel, key), places, PLACES_MAX);
+    size_t count = find_places(log, hash_of(log, channel, key), places);
     int rc;
 
     check(!log->read_only);

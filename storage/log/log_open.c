@@ -345,6 +345,7 @@ static struct log *new_log(const struct log_options *options)
     log->key_seed = options->index_seed;
     buffer_init(&log->shared_hashes, SIZE_MAX / 4);
     log_window_init(log, options);
+    pthread_mutex_init(&log->keys_lock, NULL);
     pthread_mutex_init(&log->known_lock, NULL);
 
     /* Readers follow one another without a pause; a writer must not starve. */

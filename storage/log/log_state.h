@@ -69,6 +69,9 @@ struct log {
     /* Changing LMDB's map size excludes every transaction. */
     pthread_rwlock_t map_lock;
 
+    /* For changes of `keys`, and for other threads that read it. */
+    pthread_mutex_t keys_lock;
+
     pthread_mutex_t known_lock; /* over the rest */
     uint64_t origin;
     uint64_t last_place;

@@ -9,6 +9,7 @@
 #include "src/io/backend/backend_oauth.h"
 #include "src/io/backend/backend_share.h"
 #include "src/io/backend/worker_pool.h"
+#include "src/io/engine/engine_writer.h"
 #include "src/io/os/machine.h"
 #include "src/node/common/call.h"
 
@@ -29,6 +30,7 @@ struct backend_loop {
     struct backend_http *http;   /* NULL until it is needed */
     struct backend_oauth *oauth; /* likewise */
     struct worker_pool *workers;
+    struct engine_writers *engines;
 };
 
 /* Those of the first one's shard, or some of them. */
@@ -63,6 +65,16 @@ void backend_loop_call(struct backend_loop *loop, struct list *calls)
 void backend_loop_renew(struct backend_loop *loop)
 {
     mailbox_post(&loop->mailbox, &(struct mail){.kind = MAIL_TLS}, 1);
+}
+
+void backend_loop_engines(struct backend_loop *loop,
+                          const struct engine_settings *engines,
+                          size_t count)
+{
+    const struct mail mail = {
+        .kind = MAIL_RULES, .content = engine_writer_list_new(engines, count)};
+
+    mailbox_post(&loop->mailbox, &mail, 1);
 }
 
 static bool uses_oauth(const struct call *call)
@@ -138,6 +150,7 @@ static void on_turn_end(uv_prepare_t *handle)
     do {
         serve_all(loop);
     } while (backend_oauth_turn(loop->oauth));
+    engine_writer_turn(loop->engines);
     metrics_set(
         loop->options.metrics, backend_requests_open, loop->lines.open_count);
     list_each_safe(node, &loop->lines.ended)
@@ -159,7 +172,9 @@ static void take_call(struct backend_loop *loop, struct call *call)
 {
     const struct backend_options *o = &call->backend->options;
 
-    if (o->url == NULL && o->code == NULL) {
+    if (o->engine != NULL) {
+        engine_writer_add(loop->engines, call);
+    } else if (o->url == NULL && o->code == NULL) {
         call_fail(call, "no URL is configured for the Lambda function");
         list_push_back(&loop->answered, &call->node);
     } else if (!backend_share_take(
@@ -183,10 +198,15 @@ static void on_mail(void *context)
             backend_http_renew(loop->http);
             continue;
         }
+        if (mail[i].kind == MAIL_RULES) {
+            engine_writer_configure(loop->engines, mail[i].content);
+            continue;
+        }
         check(mail[i].kind == MAIL_LEAVE);
         backend_http_close(loop->http);
         backend_oauth_close(loop->oauth);
         worker_pool_close(loop->workers);
+        engine_writer_close(loop->engines);
         uv_close((uv_handle_t *)&loop->turn_end, NULL);
         mailbox_close(&loop->mailbox);
     }
@@ -216,6 +236,8 @@ struct backend_loop *backend_loop_start(
     list_init(&loop->answered);
     loop->workers =
         worker_pool_new(&loop->uv, &loop->options.workers, options->metrics);
+    loop->engines =
+        engine_writer_open(&loop->uv, options->metrics, &loop->answered);
     machine_start_thread(&loop->thread, "weir backends", run, loop);
     return loop;
 }

@@ -154,6 +154,15 @@ static uint64_t holds(void *context,
     return index_share_held(log_index(context), channel, ret_channels);
 }
 
+static bool find_key(void *context,
+                     struct bytes channel,
+                     struct bytes key,
+                     struct vector_entry *ret)
+{
+    return log_find_key(
+               context, channel, key, &ret->origin, &ret->sequence, NULL) == 0;
+}
+
 struct shard_lookup log_view_lookup(struct log *log)
 {
     return (struct shard_lookup){
@@ -168,6 +177,7 @@ struct shard_lookup log_view_lookup(struct log *log)
         .retained_from = retained_from,
         .gone = gone,
         .holds = holds,
+        .find_key = find_key,
     };
 }
 

@@ -316,6 +316,9 @@ static void start(struct server *server)
     backends.metrics = server->common.backend_metrics;
     backends.shards = server->shards.mailboxes;
     options.backends = threads->backends = backend_loop_start(&backends);
+    backend_loop_engines(threads->backends,
+                         server->common.options->engines,
+                         server->common.options->engine_count);
     server->common.shared.cluster = threads->cluster;
     options.shard.cluster = server_cluster_view(threads);
     options.log_inbox = log_thread_inbox(threads->log_thread);

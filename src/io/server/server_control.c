@@ -120,6 +120,10 @@ static bool reload(struct server_control *c,
         common->options->context, cause, restart, why);
     if (next != NULL) {
         common->in_force = next;
+        if (c->threads->backends != NULL) {
+            backend_loop_engines(
+                c->threads->backends, next->engines, next->engine_count);
+        }
         server_control_follow(c);
         server_cluster_name_issuers(c->threads, next->issuers);
         watch(c, next);

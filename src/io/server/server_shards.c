@@ -54,6 +54,9 @@ static void tell_news(enum shard_news news,
     case SHARD_CONNECTION_LOST:
         logger_flood(LOGGER_FLOOD_UNTOLD, 1, NEWS);
         break;
+    case SHARD_ENGINE_REUSED:
+        logger_flood(LOGGER_FLOOD_REUSED, 1, NEWS);
+        break;
     case SHARD_PRESENCE_DELAYED:
         logger_flood(LOGGER_FLOOD_PRESENCE, 1, NEWS);
         break;

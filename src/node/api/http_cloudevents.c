@@ -19,6 +19,7 @@
 #include "src/node/client/limit.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/commit/publish.h"
+#include "src/node/commit/publish_engine.h"
 #include "src/node/handler/handler_publish.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/http/http_query.h"
@@ -197,6 +198,9 @@ static enum problem take(struct client *c,
     client_msg_clear(&msg);
     msg.events[msg.event_count++] = json;
     problem = admit(c, ask, &name, &auth);
+    if (problem == PROBLEM_NONE) {
+        problem = publish_engine_permits(auth.rules);
+    }
     if (problem == PROBLEM_NONE) {
         problem = limit_publish(
             c, &auth, &name, &msg, index == NULL ? LIMITER_LOOK : LIMITER_OWE);

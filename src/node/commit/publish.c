@@ -29,6 +29,7 @@ struct publish *publish_new(uint32_t shard,
     p->copies = 1;
     p->reach = 0;
     p->early = false;
+    p->to_engine = false;
     p->count = 0;
     p->id_len = id.len;
     if (id.len > 0) {
@@ -106,6 +107,16 @@ size_t publish_event_count(const struct publish *p)
         count += p->items[i].event != NULL;
     }
     return count;
+}
+
+struct bytes publish_channel(const struct publish *p)
+{
+    for (size_t i = 0; i < p->count; i++) {
+        if (p->items[i].event != NULL) {
+            return p->items[i].event->channel;
+        }
+    }
+    return bytes_of(NULL, 0);
 }
 
 const struct problem_words *publish_words(const struct publish *p,

@@ -36,6 +36,7 @@ struct publish {
     unsigned copies;      /* that its events need (base/event/event.h) */
     unsigned reach;       /* how many nodes there were for them */
     bool early;           /* answered before its events are on disk */
+    bool to_engine;       /* and not to the log (publish_engine.h) */
     enum problem problem; /* of the whole request; PROBLEM_NONE: see items */
     struct problem_words *words; /* of that; owned, as those of items */
     publish_done *done;          /* of the node's own, in place of a client */
@@ -87,6 +88,9 @@ void publish_change(struct publish *p, size_t index, struct bytes content);
 
 /* How many of its events are to be stored. */
 size_t publish_event_count(const struct publish *p);
+
+/* The channel of its events; len 0: it has none to be stored. */
+struct bytes publish_channel(const struct publish *p);
 
 /* What there is to say of its problem; returns `ret`. */
 const struct problem_words *publish_words(const struct publish *p,

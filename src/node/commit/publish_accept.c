@@ -19,12 +19,14 @@ struct publish_accept *publish_accept_new(const struct shard_options *options)
     accept->options = options;
     accept->random = options->random_seed;
     list_init(&accept->publishes);
+    publish_engine_init(&accept->engine, options);
     return accept;
 }
 
 void publish_accept_free(struct publish_accept *accept)
 {
     publish_free_all(&accept->publishes, accept->options->intake);
+    publish_engine_done(&accept->engine);
     free(accept);
 }
 
@@ -44,6 +46,11 @@ enum problem publish_accept_make(struct publish_accept *accept,
     p->taken_ms = now.mono_ms;
     p->copies = namespace_copies(rules);
     p->early = rules->durability == NAMESPACE_MEMORY;
+    p->to_engine = rules->source != NULL;
+    if (p->to_engine && publish_engine_permits(rules) != PROBLEM_NONE) {
+        publish_free(p);
+        return PROBLEM_READ_ONLY;
+    }
     for (size_t i = 0; i < msg->event_count; i++) {
         enum problem problem = client_msg_event_problem(msg->events[i]);
         struct bytes key = i < msg->idempotency.count ? msg->idempotency.keys[i]
@@ -75,6 +82,9 @@ enum problem publish_accept_queue(struct publish_accept *accept,
 {
     if (publish->bytes > PUBLISH_BYTES_MAX) {
         return PROBLEM_BODY_TOO_LARGE;
+    }
+    if (publish->to_engine && publish_event_count(publish) > 0) {
+        return publish_engine_queue(&accept->engine, publish);
     }
     if (!intake_charge(accept->options->intake, publish->bytes)) {
         return PROBLEM_BUSY;

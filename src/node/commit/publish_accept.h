@@ -12,6 +12,7 @@
 #include "proto/appsync/client_msg.h"
 #include "proto/appsync/problem.h"
 #include "src/node/commit/publish.h"
+#include "src/node/commit/publish_engine.h"
 #include "src/node/config/namespace.h"
 
 struct shard_options;
@@ -20,6 +21,7 @@ struct publish_accept {
     const struct shard_options *options;
     uint64_t random;
     struct list publishes;
+    struct publish_engine engine; /* has those of namespaces with a source */
 };
 
 /* `options` are borrowed until it is freed. */

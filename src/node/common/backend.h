@@ -17,11 +17,13 @@
 #define BACKEND_HEADERS_MAX 16
 
 struct backend_options {
-    const char *url;     /* or NULL, and */
-    const char *code;    /* the text of a WORKER_FRAME_USE; without any of
-                            the three, all calls fail */
-    const char *engine;  /* or the name of an engine, whose timeout applies */
-    const char *topic;   /* in that engine */
+    const char *url;    /* or NULL, and */
+    const char *code;   /* the text of a WORKER_FRAME_USE; without any of
+                           the three, all calls fail */
+    const char *engine; /* or the name of an engine, whose timeout applies */
+    const char *topic;  /* in that engine */
+    uint32_t partition_count; /* see struct engine_write, as with the next */
+    uint64_t retention_ms;
     uint64_t timeout_ms; /* of a call, its wait for a turn included */
     uint64_t concurrency_max;
     struct texts headers;      /* "name: value" */

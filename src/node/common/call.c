@@ -89,7 +89,8 @@ void call_end(struct call *call)
 
 bool call_succeeded(const struct call *call, char ret[CALL_FAILURE_BYTES_MAX])
 {
-    if (call->status == 0) {
+    if (call->status == 0 || (call->status != 200 && call->backend != NULL &&
+                              call->backend->options.engine != NULL)) {
         memcpy(ret, call->failure, CALL_FAILURE_BYTES_MAX);
     } else if (call->status / 100 != 2) {
         (void)snprintf(

@@ -32,6 +32,7 @@ struct call {
     char *path;           /* owned; stands behind the URL; may be NULL */
     struct buffer fields; /* "name: value\n" each */
     struct buffer body;
+    uint32_t record_count; /* in the body, for an engine (engine_call.h) */
 
     /* See call_share(). */
     bool shared;
@@ -55,6 +56,7 @@ struct call {
     /* The world's own. */
     struct list node;
     uint64_t deadline_ms;
+    uint32_t write_serial; /* of its frame to an engine program */
     bool again;            /* this is its second try */
     uint64_t token_serial; /* of the OAuth token that it was sent with */
     bool token_rejected;   /* it is being repeated after a 401 */

@@ -181,6 +181,7 @@
     X(backend_breaks,                                                          \
       "counter",                                                               \
       "Calls not attempted because the backend appeared to be down")           \
+    X(engine_write_failures, "counter", "Failed writes to engines")            \
     X(workers_ended,                                                           \
       "counter",                                                               \
       "JavaScript workers that exited or were killed")                         \

@@ -72,6 +72,12 @@ struct shard_lookup {
     uint64_t (*holds)(void *context,
                       struct bytes channel,
                       uint64_t *ret_channels);
+
+    /* Finds the event that has this idempotency key. May be NULL. */
+    bool (*find_key)(void *context,
+                     struct bytes channel,
+                     struct bytes key,
+                     struct vector_entry *ret);
 };
 
 /* The node's cluster, be it the node alone; asked in the shard's thread. */
@@ -114,6 +120,7 @@ enum shard_news {
     SHARD_AUTH_FAILED,
     SHARD_HANDLER_FAILED,
     SHARD_CONNECTION_LOST,
+    SHARD_ENGINE_REUSED,
     SHARD_PRESENCE_DELAYED,
     SHARD_RESUME_LOST,
     SHARD_RESUME_REFUSED,

@@ -93,10 +93,12 @@ int source_rules_new(struct bytes name_space,
         s->backend =
             backend_new(s->name_space,
                         "source",
-                        &(struct backend_options){.engine = options->engine,
-                                                  .topic = options->topic,
-                                                  .concurrency_max =
-                                                      BACKEND_CONCURRENCY_MAX});
+                        &(struct backend_options){
+                            .engine = options->engine,
+                            .topic = options->topic,
+                            .partition_count = (uint32_t)count,
+                            .retention_ms = options->retention_ms,
+                            .concurrency_max = BACKEND_CONCURRENCY_MAX});
     }
     *ret = s;
     return 0;

@@ -75,12 +75,19 @@ static void take_verdict(struct shard *shard,
     }
 }
 
-/* To the log or, with nothing for that, straight back to its client. */
+/* To the log or the engine or, with nothing for them, straight back to its
+ * client. The namespace may have gained or lost its source meanwhile. */
 static void pass_on(struct shard *shard, struct publish *p)
 {
     struct client *client = client_table_find(&shard->clients, p->client_id);
 
     if (p->problem == PROBLEM_NONE && publish_event_count(p) > 0) {
+        const struct namespace_rules *rules = apis_namespace(
+            shard->options.config, event_namespace(publish_channel(p)));
+
+        if (rules != NULL) {
+            p->to_engine = rules->source != NULL;
+        }
         p->problem = publish_accept_queue(shard->publishes, p);
         if (p->problem == PROBLEM_NONE) {
             return;

@@ -248,6 +248,7 @@ void shard_step(struct shard *shard, struct moment now, struct shard_input *in)
         break;
     case SHARD_INPUT_CALL:
         call_end(in->call);
+        walk_answer(shard, now, &shard->publishes->engine.ended);
         authorize_wake(shard, false);
         break;
     case SHARD_INPUT_SINKS:
@@ -428,11 +429,17 @@ size_t shard_client_count(const struct shard *shard)
 
 void shard_take_calls(struct shard *shard, struct list *out)
 {
+    struct publish_engine *engine = &shard->publishes->engine;
+
+    if (!list_empty(&engine->ready)) {
+        publish_engine_write(engine, &shard->calls, &shard->fanout->vector);
+    }
     list_splice_back(out, &shard->calls.fresh);
 }
 
 bool shard_idle(const struct shard *shard)
 {
     return shard_client_count(shard) == 0 &&
+           shard->publishes->engine.lanes.count == 0 &&
            list_empty(&shard->handlers->runs) && sink_table_idle(shard);
 }

@@ -58,12 +58,11 @@ static void count_time(struct shard *shard,
     }
 }
 
-static void answer(struct shard *shard, struct moment now, struct batch *batch)
+void walk_answer(struct shard *shard, struct moment now, struct list *publishes)
 {
-    struct list *mine = &batch->answers[shard->options.index];
     struct list *node;
 
-    while ((node = list_pop_front(mine)) != NULL) {
+    while ((node = list_pop_front(publishes)) != NULL) {
         struct publish *publish = list_entry(node, struct publish, node);
         struct client *c =
             publish->done != NULL
@@ -92,7 +91,7 @@ static void end_batch(struct shard *shard,
     if (batch->have != NULL) {
         vector_prune(&shard->fanout->vector, batch->have);
     }
-    answer(shard, now, batch);
+    walk_answer(shard, now, &batch->answers[shard->options.index]);
     batch_unref(batch);
 }
 

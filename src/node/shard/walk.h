@@ -14,6 +14,7 @@
 #include <stddef.h>
 
 struct batch;
+struct list;
 struct shard;
 struct walk;
 
@@ -27,5 +28,10 @@ void walk_add(struct walk *walk, struct batch *const *list, size_t count);
 /* Walk on until a chunk is full (delivery.h) or all is walked. False: there was
  * nothing left. The chunk before must have been sent and cleared. */
 bool walk_chunk(struct shard *shard, struct moment now);
+
+/* Answer and free a list of publishes whose outcome is known. */
+void walk_answer(struct shard *shard,
+                 struct moment now,
+                 struct list *publishes);
 
 #endif
