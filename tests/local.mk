@@ -244,6 +244,7 @@ UNIT_NODE = \
 	%D%/unit/test_presence_ledger \
 	%D%/unit/test_publish \
 	%D%/unit/test_publish_accept \
+	%D%/unit/test_publish_engine \
 	%D%/unit/test_refusals \
 	%D%/unit/test_repeats \
 	%D%/unit/test_replay \
@@ -256,6 +257,7 @@ UNIT_NODE = \
 	%D%/unit/test_shard \
 	%D%/unit/test_shard_leftovers \
 	%D%/unit/test_shard_model \
+	%D%/unit/test_sink_call \
 	%D%/unit/test_sink_options \
 	%D%/unit/test_sink_queue \
 	%D%/unit/test_sink_sender \

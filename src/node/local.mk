@@ -117,6 +117,8 @@ libnode_a_SOURCES = \
 	%D%/config/handler.h \
 	%D%/config/namespace.c \
 	%D%/config/namespace.h \
+	%D%/config/sink_loop.c \
+	%D%/config/sink_loop.h \
 	%D%/config/shard_options.h \
 	%D%/config/source_rules.c \
 	%D%/config/source_rules.h \
@@ -234,6 +236,8 @@ libnode_a_SOURCES = \
 	%D%/sink/sink_batch.h \
 	%D%/sink/sink_blame.c \
 	%D%/sink/sink_blame.h \
+	%D%/sink/sink_call.c \
+	%D%/sink/sink_call.h \
 	%D%/sink/sink_check.c \
 	%D%/sink/sink_check.h \
 	%D%/sink/sink_event.c \

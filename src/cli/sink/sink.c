@@ -114,12 +114,21 @@ static int read_sink(const struct options *o,
     if (options_has(o, "to")) {
         sink->backend.url = alloc_text(options_value(o, "to"));
     }
+    if (options_has(o, "engine")) {
+        sink->backend.engine = alloc_text(options_value(o, "engine"));
+    }
+    if (options_has(o, "topic")) {
+        sink->backend.topic = alloc_text(options_value(o, "topic"));
+    }
     for (size_t i = 0;
          rc == 0 && (text = options_value_at(o, "set", i)) != NULL;
          i++) {
         rc = settings_find_set(&settings_titled_sink, sink, text, NULL, why);
     }
-    if (rc == 0 && (sink->channels.count == 0 || sink->backend.url == NULL)) {
+    if (rc == 0 &&
+        (sink->channels.count == 0 ||
+         (sink->backend.url == NULL && sink->backend.engine == NULL &&
+          sink->backend.topic == NULL))) {
         rc =
             why_set(why, RC_MALFORMED, "missing --channel PATTERN or --to URL");
     }
@@ -279,6 +288,8 @@ static const struct options_entry add_entries[] = {
      "Channel or pattern to deliver. May be repeated.",
      true},
     {"to", "URL", "URL to deliver events to.", false},
+    {"engine", "NAME", "Engine to write events to, instead of a URL.", false},
+    {"topic", "NAME", "Topic, stream or table of that engine.", false},
     {"set",
      "NAME=VALUE",
      "Set a sink setting; see weir.conf(5). May be repeated.",
@@ -315,7 +326,8 @@ static const struct options_entry skip_entries[] = {
 const struct command sink_command = {
     .name = "weir sink",
     .brief = "Manage sinks (webhooks).",
-    .summary = "A sink delivers the events of selected channels to a URL, in "
+    .summary = "A sink delivers the events of selected channels to a URL or an "
+               "engine, in "
                "order and at least once. These commands work at any node and "
                "require an admin key.",
     .details = "Examples:\n"

@@ -53,6 +53,9 @@ static int compile_declared(struct compile_context *c, void *value)
     if (check_namespaces(c, &sink) != 0) {
         return RC_MALFORMED;
     }
+    if (sink.backend.engine != NULL) {
+        compile_entry_engine(c, "", sink.backend.engine, sink.backend.topic);
+    }
     *(struct config_sink **)value = config_sink_new(&sink);
     return 0;
 }

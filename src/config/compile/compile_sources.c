@@ -5,6 +5,8 @@
 #include "base/alloc.h"
 #include "base/cleanup.h"
 #include "src/config/settings/settings_source.h"
+#include "src/node/config/config_sink.h"
+#include "src/node/config/sink_loop.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -38,6 +40,25 @@ static void add_error(struct config_snapshot *s,
     s->unusable_count++;
 }
 
+/* An added sink never counts as an error, but it does not run in a loop. */
+static void find_loops(struct config_snapshot *s,
+                       const struct catalog *catalog,
+                       struct compile_sources_errors *errors)
+{
+    struct why why;
+
+    for (size_t i = 0; i < s->sink_count && !s->sinks[i]->added; i++) {
+        const struct sink_options *o = &s->sinks[i]->options;
+
+        if (sink_loop_check(s, o, &why) != 0) {
+            add_error(s,
+                      errors,
+                      catalog_find(catalog, RESOURCE_SINK, "", o->name),
+                      &why);
+        }
+    }
+}
+
 void compile_sources_list(struct config_snapshot *s,
                           const struct catalog *catalog,
                           struct compile_sources_errors *errors)
@@ -62,6 +83,7 @@ void compile_sources_list(struct config_snapshot *s,
             s->sources[s->source_count++] = t->items[k];
         }
     }
+    find_loops(s, catalog, errors);
 }
 
 void compile_sources_errors_done(struct compile_sources_errors *errors)

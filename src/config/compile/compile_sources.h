@@ -14,7 +14,8 @@ struct compile_sources_errors {
 
 /* Fill `s->sources` from the snapshot's APIs. A source that conflicts with
  * earlier ones is an error of the snapshot and is not listed, so it is not
- * read. Its namespace still serves the events that it has. */
+ * read. Its namespace still serves the events that it has. A sink that feeds
+ * its own source is an error too. */
 void compile_sources_list(struct config_snapshot *s,
                           const struct catalog *catalog,
                           struct compile_sources_errors *errors);

@@ -374,6 +374,9 @@ static void finish(struct compile_result *result,
             }
         }
     }
+    for (size_t i = 0; i < node->engine_count; i++) {
+        texts_add(&s->engines, bytes_text(node->engines[i].name));
+    }
     compile_api_defaults(node, &result->deleted);
     s->apis[s->api_count] = rules_of(&result->deleted, &no_namespaces);
     s->apis[s->api_count].origins = (struct texts){0};
@@ -394,6 +397,7 @@ static void destroy(struct config_snapshot *s)
     free(s->apis);
     free(s->sinks);
     free(s->sources);
+    texts_done(&s->engines);
     compile_sources_errors_done(&result->source_errors);
     free(s->errors);
     free(result);

@@ -195,6 +195,11 @@ static const struct settings_entry sink_entries[] = {
          INSTEAD("ApiId")),
     BACKEND_FROM(SINK_TIMEOUT_MS_MIN, "", backend, "8", AGAIN,
                  .text_bytes_max = SINK_DEFINITION_BYTES_MAX),
+    TEXT("engine", backend.engine, "",
+         "Name of the engine that receives the events, instead of a url.",
+         AGAIN),
+    TEXT("topic", backend.topic, "",
+         "Topic, stream or table of that engine.", AGAIN),
     CHOICE("format", format, "json", WEBHOOK_FORMATS,
            "Request body format. With cloudevents and cloudevents_binary, each "
            "request has one event.", AGAIN),

@@ -437,6 +437,11 @@
       INFO,                                                                    \
       "sink.recovered",                                                        \
       "A sink's endpoint accepts requests again.")                             \
+    X(SINK_REPEATED,                                                           \
+      INFO,                                                                    \
+      "sink.repeated",                                                         \
+      "An engine did not store a sink's events again, as is normal after a "   \
+      "takeover. To write them again, use weir sink rewind.")                  \
     X(SINK_YIELDED,                                                            \
       WARN,                                                                    \
       "sink.yielded",                                                          \

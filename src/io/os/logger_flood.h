@@ -29,6 +29,7 @@ enum logger_flood_kind {
     LOGGER_FLOOD_PRESENCE,    /* presence events that are not stored */
     LOGGER_FLOOD_SINK_GAPS,   /* events that sinks came too late for */
     LOGGER_FLOOD_PARKED,      /* events that backends refuse */
+    LOGGER_FLOOD_REPEATED,    /* events of sinks that an engine has */
     LOGGER_FLOOD_REUSED,      /* publishes that get a used number */
     LOGGER_FLOOD_REGISTRY,    /* writes of its file that fail */
     LOGGER_FLOOD_AUTH,        /* providers and authorizers that fail */

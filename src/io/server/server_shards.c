@@ -72,6 +72,9 @@ static void tell_news(enum shard_news news,
     case SHARD_SINK_PARKED:
         logger_flood(LOGGER_FLOOD_PARKED, 1, NEWS);
         break;
+    case SHARD_SINK_REPEATED:
+        logger_flood(LOGGER_FLOOD_REPEATED, 1, NEWS);
+        break;
     case SHARD_SINK_BEGUN:
         logger_line(LOGGER_SINK_BEGUN, NEWS);
         break;

@@ -6,7 +6,6 @@
 #include "base/cleanup.h"
 #include "base/event/event.h"
 #include "base/hash.h"
-#include "proto/bridge/webhook.h"
 #include "proto/json/json_value.h"
 #include "src/node/api/control_api.h"
 #include "src/node/client/client.h"
@@ -15,6 +14,7 @@
 #include "src/node/common/call.h"
 #include "src/node/config/sink_options.h"
 #include "src/node/http/http_answer.h"
+#include "src/node/sink/sink_call.h"
 #include "src/node/sink/sink_record.h"
 
 #include <inttypes.h>
@@ -91,7 +91,9 @@ static struct event *new_sample(const struct shard *shard,
 }
 
 /* The backend has its own name, so the sample waits behind no delivery. */
-static void send_sample(struct client *client, const struct sink_options *o)
+static void send_sample(struct client *client,
+                        const struct sink_record *record,
+                        const struct sink_options *o)
 {
     struct shard *shard = client->shard;
     struct backend *backend = backend_new(o->name, "test", &o->backend);
@@ -102,9 +104,7 @@ static void send_sample(struct client *client, const struct sink_options *o)
     shard->control_calls++;
     e->started_ms = shard->now.mono_ms;
     e->call = call_new(&shard->calls, backend, on_result, client);
-    webhook_id(events, 1, e->call->id);
-    webhook_print(
-        o->format, o->name, events, 1, &e->call->fields, &e->call->body);
+    sink_call_fill(record, o->format, events, 1, e->call);
     event_unref(sample);
     backend_unref(backend);
     http_answer_later(client);
@@ -130,6 +130,6 @@ enum problem sink_test_api(struct client *client, const char *name)
     if (client->shard->control_calls >= CALLS_MAX || client->shard->draining) {
         return PROBLEM_BUSY;
     }
-    send_sample(client, &config->options);
+    send_sample(client, &record, &config->options);
     return PROBLEM_NONE;
 }

@@ -70,6 +70,7 @@ struct config_snapshot {
     size_t sink_count;
     const struct namespace_rules **sources; /* of all APIs, with a source */
     size_t source_count;
+    struct texts engines; /* the names in this node's file */
 
     const struct config_error **errors; /* see config_compile.h */
     size_t error_count;

@@ -8,6 +8,7 @@
 #include "base/rc.h"
 #include "base/text.h"
 #include "proto/bridge/signature.h"
+#include "proto/engine/engine_settings.h"
 #include "proto/json/json.h"
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
@@ -17,8 +18,11 @@
 #include <string.h>
 
 /* Older releases ignore members that they do not know, and would send events
- * without credentials. Without "url" they leave the sink to a newer node. */
+ * without credentials. Without "url" they leave the sink to a newer node, as
+ * they do with a sink that has an engine. */
 #define GUARDED_URL "authenticated_url"
+
+#define TOPIC_BYTES_MAX 249 /* as in Kafka */
 
 #define AT(field) offsetof(struct sink_options, field)
 
@@ -28,25 +32,35 @@ static const struct sink_member {
     size_t offset;
     enum { LIST, SECRET_LIST, TEXT, NUMBER, SIZE, DURATION } type;
     uint64_t least;
-    uint64_t most; /* of a list: its items */
+    uint64_t most;  /* of a list: its items */
+    bool http_only; /* the definition of a sink with an engine may lack it */
 } members[] = {
-    {"channels", AT(channels), LIST, 0, SUBSCRIPTION_PATTERNS_MAX},
-    {"headers", AT(backend.headers), SECRET_LIST, 0, BACKEND_HEADERS_MAX},
-    {"secrets", AT(backend.secrets), SECRET_LIST, 0, SIGNATURE_SECRETS_MAX},
-    {"api", AT(api), TEXT, 0, 0},
-    {"since", AT(since), TEXT, 0, 0},
+    {"channels", AT(channels), LIST, 0, SUBSCRIPTION_PATTERNS_MAX, false},
+    {"headers", AT(backend.headers), SECRET_LIST, 0, BACKEND_HEADERS_MAX, true},
+    {"secrets",
+     AT(backend.secrets),
+     SECRET_LIST,
+     0,
+     SIGNATURE_SECRETS_MAX,
+     true},
+    {"engine", AT(backend.engine), TEXT, 0, 0, false},
+    {"topic", AT(backend.topic), TEXT, 0, 0, false},
+    {"api", AT(api), TEXT, 0, 0, false},
+    {"since", AT(since), TEXT, 0, 0, false},
     {"timeout_ms",
      AT(backend.timeout_ms),
      DURATION,
      SINK_TIMEOUT_MS_MIN,
-     BACKEND_TIMEOUT_MS_MAX},
+     BACKEND_TIMEOUT_MS_MAX,
+     true},
     {"concurrency_max",
      AT(backend.concurrency_max),
      NUMBER,
      1,
-     BACKEND_CONCURRENCY_MAX},
+     BACKEND_CONCURRENCY_MAX,
+     false},
 #define X(type, setting, field, initial, least, most, help) \
-    {#field, AT(field), type, least, most},
+    {#field, AT(field), type, least, most, false},
     SINK_SETTING_MAP(X)
 #undef X
         {0},
@@ -125,6 +139,68 @@ bool sink_options_since(const struct sink_options *o, uint64_t *ret_ms)
     return o->since != NULL && text_time_parse(bytes_text(o->since), ret_ms);
 }
 
+/* The first setting that only a webhook can use, or NULL. */
+static const char *webhook_setting(const struct sink_options *o)
+{
+    const struct backend_options *b = &o->backend;
+
+    if (b->url != NULL) {
+        return "url";
+    }
+    if (b->headers.count > 0) {
+        return "headers";
+    }
+    if (b->secrets.count > 0 || b->secret_files.count > 0) {
+        return "secrets";
+    }
+    if (backend_auth_used(&b->auth)) {
+        return "oauth or a client certificate";
+    }
+    if (b->timeout_ms != SINK_TIMEOUT_MS_DEFAULT) {
+        return "timeout";
+    }
+    return o->format != WEBHOOK_JSON ? "format" : NULL;
+}
+
+/* An engine may be stricter about its topics. */
+static bool is_name(const char *text, size_t len_max)
+{
+    size_t len = strspn(text,
+                        "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+                        "0123456789_-.");
+
+    return len > 0 && len <= len_max && text[len] == '\0';
+}
+
+static int check_target(const struct sink_options *o, struct why *why)
+{
+    const struct backend_options *b = &o->backend;
+    const char *unusable = webhook_setting(o);
+
+    if (b->engine == NULL && b->topic == NULL) {
+        return backend_check(b, why);
+    }
+    if (b->engine == NULL || b->topic == NULL) {
+        return why_set(why, RC_MALFORMED, "engine and topic must both be set");
+    }
+    if (!is_name(b->engine, ENGINE_SETTINGS_NAME_BYTES_MAX) ||
+        !is_name(b->topic, TOPIC_BYTES_MAX)) {
+        return why_set(why,
+                       RC_MALFORMED,
+                       "engine and topic must be up to %d and %d letters, "
+                       "digits, '_', '-' and '.'",
+                       ENGINE_SETTINGS_NAME_BYTES_MAX,
+                       TOPIC_BYTES_MAX);
+    }
+    return unusable == NULL
+               ? 0
+               : why_set(why,
+                         RC_MALFORMED,
+                         "a sink with an engine cannot have %s: that is a "
+                         "setting of webhooks",
+                         unusable);
+}
+
 int sink_options_check(const struct sink_options *o, struct why *why)
 {
     struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
@@ -136,7 +212,7 @@ int sink_options_check(const struct sink_options *o, struct why *why)
                      RC_MALFORMED,
                      "since: expected a time such as 2026-01-31T12:00:00Z");
     }
-    return rc != 0 ? rc : backend_check(&o->backend, why);
+    return rc != 0 ? rc : check_target(o, why);
 }
 
 /* len 0: there is none of that number. */
@@ -181,17 +257,20 @@ void sink_options_print(const struct sink_options *o,
                         struct buffer *out)
 {
     bool guarded = !shown && backend_auth_used(&o->backend.auth);
+    bool webhook = o->backend.engine == NULL;
 
-    buffer_printf(out,
-                  "{\"name\":\"%s\",\"%s\":",
-                  o->name,
-                  guarded ? GUARDED_URL : "url");
-    backend_auth_print_url(o->backend.url, shown, out);
-    backend_auth_print(&o->backend.auth, shown, out);
-    buffer_text(out, ",\"format\":");
-    json_value_quote(format_name(o->format), out);
+    buffer_printf(out, "{\"name\":\"%s\"", o->name);
+    if (webhook) {
+        buffer_printf(out, ",\"%s\":", guarded ? GUARDED_URL : "url");
+        backend_auth_print_url(o->backend.url, shown, out);
+        backend_auth_print(&o->backend.auth, shown, out);
+        buffer_text(out, ",\"format\":");
+        json_value_quote(format_name(o->format), out);
+    }
     for (const struct sink_member *m = members; m->name != NULL; m++) {
-        print_member(m, (const char *)o + m->offset, shown, out);
+        if (webhook || !m->http_only) {
+            print_member(m, (const char *)o + m->offset, shown, out);
+        }
     }
     buffer_u8(out, '}');
 }
@@ -225,10 +304,12 @@ static bool parse_number(const struct sink_member *m,
                                 *ret <= m->most;
 }
 
-static bool parse_format(struct bytes definition, enum webhook_format *ret)
+static bool parse_format(struct bytes definition,
+                         bool optional,
+                         enum webhook_format *ret)
 {
-    AUTO_FREE char *name =
-        json_value_string(json_value_find(definition, "format"));
+    struct bytes value = json_value_find(definition, "format");
+    AUTO_FREE char *name = json_value_string(value);
 
     for (unsigned i = 0; name != NULL && format_name(i).len > 0; i++) {
         if (bytes_equal_text(format_name(i), name)) {
@@ -236,7 +317,7 @@ static bool parse_format(struct bytes definition, enum webhook_format *ret)
             return true;
         }
     }
-    return false;
+    return optional && value.len == 0;
 }
 
 static int parse_target(struct bytes definition,
@@ -267,14 +348,20 @@ int sink_options_parse(struct bytes definition,
 {
     AUTO_FREE char *name =
         json_value_string(json_value_find(definition, "name"));
+    bool engine = json_value_given(json_value_find(definition, "engine"));
     bool listed = true;
     int rc;
 
-    *ret = (struct sink_options){.backend.status_only = true};
+    *ret = (struct sink_options){
+        .backend = {.status_only = true,
+                    .timeout_ms = SINK_TIMEOUT_MS_DEFAULT}};
     for (const struct sink_member *m = members; m->name != NULL; m++) {
         struct bytes value = json_value_find(definition, m->name);
         void *field = (char *)ret + m->offset;
 
+        if (engine && m->http_only && value.len == 0) {
+            continue;
+        }
         if (m->type == TEXT) {
             *(const char **)field = json_value_string(value);
         } else if (m->type < TEXT) {
@@ -288,7 +375,7 @@ int sink_options_parse(struct bytes definition,
                            m->most);
         }
     }
-    if (!listed || !parse_format(definition, &ret->format)) {
+    if (!listed || !parse_format(definition, engine, &ret->format)) {
         return why_set(why,
                        RC_MALFORMED,
                        "format, channels, headers or secrets is invalid");
@@ -301,10 +388,13 @@ int sink_options_parse(struct bytes definition,
 void sink_options_done(struct sink_options *o)
 {
     texts_done(&o->channels);
-    backend_options_done(&o->backend);
     for (const struct sink_member *m = members; m->name != NULL; m++) {
         if (m->type == TEXT) {
-            free(*(void **)(void *)((char *)o + m->offset));
+            void **text = (void *)((char *)o + m->offset);
+
+            free(*text);
+            *text = NULL;
         }
     }
+    backend_options_done(&o->backend);
 }

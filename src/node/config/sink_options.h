@@ -16,6 +16,7 @@
 #define SINK_DEFINITION_BYTES_MAX ((size_t)128 << 10)
 #define SINK_WAIT_MS_MAX 3600000
 #define SINK_TIMEOUT_MS_MIN 1
+#define SINK_TIMEOUT_MS_DEFAULT 10000
 
 /* X(type, setting, field, default, least, most, help): the sink's own settings,
  * for files, templates, the command line and definitions alike. A definition

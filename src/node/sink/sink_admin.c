@@ -14,9 +14,11 @@
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/config/sink_loop.h"
 #include "src/node/config/sink_options.h"
 #include "src/node/fanout/replay_find.h"
 #include "src/node/fanout/subscription.h"
+#include "src/node/sink/sink_call.h"
 #include "src/node/sink/sink_record.h"
 #include "src/node/sink/sink_status.h"
 
@@ -72,6 +74,25 @@ static enum problem find(const struct sink_request *r,
         &shard->options, shard->now, patterns, o->channels.count, from, ret);
 }
 
+static int check_engine(const struct config_snapshot *config,
+                        const struct sink_options *o,
+                        struct why *why)
+{
+    const char *engine = o->backend.engine;
+
+    for (size_t i = 0; engine != NULL && i < config->engines.count; i++) {
+        if (strcmp(config->engines.items[i], engine) == 0) {
+            return sink_loop_check(config, o, why);
+        }
+    }
+    return engine == NULL ? 0
+                          : why_set(why,
+                                    RC_MALFORMED,
+                                    "engine: the node's configuration file "
+                                    "defines no engine '%s'",
+                                    engine);
+}
+
 /* Asks the registry about added sinks: the rules may lack the latest. */
 static enum problem admit(const struct sink_request *r,
                           const struct sink_options *o)
@@ -123,7 +144,8 @@ static enum problem add(const struct sink_request *r)
     struct why why;
 
     if (sink_options_parse(definition, &o, &why) != 0 ||
-        backend_check_reserved(&o.backend, &why) != 0) {
+        backend_check_reserved(&o.backend, &why) != 0 ||
+        check_engine(r->record.shard->options.config, &o, &why) != 0) {
         return say(r, PROBLEM_SINK_MALFORMED, why.text);
     }
     if (sink_options_since(&o, &from.count)) {
@@ -155,6 +177,7 @@ static enum problem remove_all(const struct sink_request *r)
                                         SINK_RECORD_RESUME,
                                         SINK_RECORD_SKIP,
                                         SINK_RECORD_RETRY,
+                                        SINK_RECORD_REWOUND,
                                         SINK_RECORD_PARKED};
 
     if (in_catalog(r)) {
@@ -210,6 +233,9 @@ static enum problem rewind_sink(const struct sink_request *r)
     }
     problem = find(r, &r->config->options, &from, &start);
     if (problem == PROBLEM_NONE) {
+        if (r->config->options.backend.engine != NULL) {
+            sink_call_rewind(&r->record);
+        }
         vector_limit(&cursor.at, &start.at);
         sink_record_put_begin(&r->record, &cursor.at);
     }

@@ -5,6 +5,7 @@
  *     begin/NAME/       a cursor: where an operator has told it to begin
  *     cursor/NAME/      how far it has come from there
  *     paused/NAME/      why it is
+ *     rewound/NAME/     a cursor: the log at the last rewind (sink_call.h)
  *     parked/NAME/ID    an event that its backend would not take
  *     retry/NAME/ID     that is to be tried again
  *     ~lease/NAME/      who works it, and how that goes
@@ -33,6 +34,7 @@ struct shard;
 #define SINK_RECORD_PAUSED "paused"
 #define SINK_RECORD_PARKED "parked"
 #define SINK_RECORD_RETRY "retry"
+#define SINK_RECORD_REWOUND "rewound"
 #define SINK_RECORD_LEASE "~lease"
 #define SINK_RECORD_RESUME "~resume"
 #define SINK_RECORD_SKIP "~skip"

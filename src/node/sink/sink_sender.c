@@ -3,16 +3,15 @@
 #include "src/node/sink/sink_sender.h"
 
 #include "base/alloc.h"
-#include "base/check.h"
 #include "base/cleanup.h"
 #include "base/event/event.h"
 #include "base/hash.h"
 #include "base/larger.h"
 #include "base/text.h"
-#include "proto/bridge/webhook.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/shard_options.h"
 #include "src/node/sink/sink_blame.h"
+#include "src/node/sink/sink_call.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -245,6 +244,9 @@ static void on_answer(void *owner, const struct call *call)
     if (b->request == s->pace.reserved) {
         s->pace.reserved = 0;
     }
+    if (s->backend->options.engine != NULL && b->past.failures == 0) {
+        sink_call_report(s->record, call);
+    }
     if (call_invoked(call, s->failure)) {
         take_success(s, b);
     } else {
@@ -292,20 +294,12 @@ static void send_events(struct sink_sender *s,
                         const struct event *const *events,
                         size_t count)
 {
-    if (count > 0) {
-        webhook_id(events, count, call->id);
-    } else {
+    if (count == 0) {
         event_uuid(event_origin_new(s->pace.random),
                    event_sequence_next(0, s->record->shard->now.wall_ms),
                    call->id);
     }
-    webhook_print(s->options->format,
-                  s->record->name,
-                  events,
-                  count,
-                  &call->fields,
-                  &call->body);
-    check(!call->fields.overflowed && !call->body.overflowed);
+    sink_call_fill(s->record, s->options->format, events, count, call);
     s->call_count++;
     s->requests++;
     s->retry_next = kind == SINK_PACE_FIRST;

@@ -6,21 +6,33 @@
 #include "proto/appsync/cursor.h"
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
+#include "src/node/client/shard_state.h"
 #include "src/node/common/call.h"
 #include "src/node/common/metrics.h"
+#include "src/node/config/sink_loop.h"
 #include "src/node/sink/sink_record.h"
 
 #include <inttypes.h>
+#include <stdio.h>
 #include <string.h>
 
-static void print_state(const struct sink_record *r, struct buffer *out)
+static void print_state(const struct sink_record *r,
+                        const struct config_sink *config,
+                        struct buffer *out)
 {
     CLEANUP(buffer_done) struct buffer paused;
     struct sink_lease lease;
+    struct why why;
 
     buffer_init(&paused, CALL_FAILURE_BYTES_MAX);
     (void)sink_record_get(r, SINK_RECORD_PAUSED, "", &paused);
     (void)sink_record_lease(r, &lease);
+    if (config->error == NULL &&
+        sink_loop_check(r->shard->options.config, &config->options, &why) !=
+            0) {
+        (void)snprintf(
+            lease.failure, sizeof(lease.failure), "%.255s", why.text);
+    }
     buffer_printf(out,
                   ",\"state\":\"%s\",\"reason\":",
                   paused.len > 0             ? "paused"
@@ -72,7 +84,7 @@ static void print_one(const struct sink_record *r,
 
     json_edit_next(out);
     buffer_printf(out, "{\"name\":\"%s\"", r->name);
-    print_state(r, out);
+    print_state(r, config, out);
     if (detailed) {
         print_waits(r, out);
     }

@@ -11,6 +11,7 @@
 #include "base/why.h"
 #include "cluster/shared/registry.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/config/sink_loop.h"
 #include "src/node/sink/sink_record.h"
 #include "src/node/sink/sink_work.h"
 #include "src/node/sink/sink_yield.h"
@@ -267,6 +268,24 @@ static void watch_disk(struct shard *shard)
         shard->sinks->disk_full_ms = shard->now.mono_ms + DISK_FULL_MS;
     }
     shard->sinks->log_failures = failures;
+}
+
+/* A new source or another sink can put a running sink into a loop. */
+void sink_table_review(struct shard *shard)
+{
+    if (shard->sinks == NULL) {
+        return;
+    }
+    list_each(entry, &shard->sinks->all)
+    {
+        struct sink *s = sink_at(entry);
+
+        if (s->work != NULL &&
+            sink_loop_check(shard->options.config, &s->config->options, NULL) !=
+                0) {
+            sink_work_stop(s->work, false);
+        }
+    }
 }
 
 void sink_table_tick(struct shard *shard)

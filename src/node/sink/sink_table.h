@@ -32,4 +32,7 @@ bool sink_table_names_presence(const struct shard *shard);
 /* Whether it has no lease: a node that drains hands them back. */
 bool sink_table_idle(const struct shard *shard);
 
+/* After the rules have changed: stop the sinks that sink_loop.h refuses. */
+void sink_table_review(struct shard *shard);
+
 #endif

@@ -14,6 +14,7 @@
 #include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/shard_options.h"
+#include "src/node/config/sink_loop.h"
 #include "src/node/config/sink_options.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/format.h"
@@ -213,6 +214,9 @@ struct sink_work *sink_work_new(const struct sink_record *record,
 
     if (config->error != NULL) {
         (void)why_set(why, RC_MALFORMED, "%s", config->error);
+        return NULL;
+    }
+    if (sink_loop_check(shard->options.config, options, why) != 0) {
         return NULL;
     }
     sink_options_patterns(options, patterns);

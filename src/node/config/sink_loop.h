@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A sink that writes to the source of its own channels would copy each event
+ * for ever, directly or by way of other sinks and sources. */
+#ifndef NODE_CONFIG_SINK_LOOP_H
+#define NODE_CONFIG_SINK_LOOP_H
+
+#include "src/node/config/config_snapshot.h"
+#include "src/node/config/sink_options.h"
+
+/* RC_MALFORMED if the checked sink closes such a loop in `config`, where it
+ * replaces the sink of its name. Engines and topics are compared by name. */
+int sink_loop_check(const struct config_snapshot *config,
+                    const struct sink_options *sink,
+                    struct why *why);
+
+#endif
