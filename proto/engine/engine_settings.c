@@ -87,8 +87,8 @@ bool engine_settings_equal(const struct engine_settings *a,
     CLEANUP(buffer_done) struct buffer first;
     CLEANUP(buffer_done) struct buffer second;
 
-    buffer_init(&first, SIZE_MAX / 2);
-    buffer_init(&second, SIZE_MAX / 2);
+    buffer_init(&first, UINT32_MAX);
+    buffer_init(&second, UINT32_MAX);
     put_settings(&first, a);
     put_settings(&second, b);
     return bytes_equal(buffer_view(&first), buffer_view(&second));
