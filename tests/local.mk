@@ -447,6 +447,7 @@ E2E_TESTS = \
 	%D%/e2e/dev.test \
 	%D%/e2e/disk.test \
 	%D%/e2e/documents.test \
+	%D%/e2e/engine_postgres.test \
 	%D%/e2e/event_source.test \
 	%D%/e2e/expiry.test \
 	%D%/e2e/handlers.test \

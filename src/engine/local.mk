@@ -11,3 +11,40 @@ EXTRA_DIST += %D%/README
 # weir-nats
 
 # weir-postgres
+EXTRA_DIST += %D%/postgres/outbox.sql
+if POSTGRES
+bin_PROGRAMS += weir-postgres
+weir_postgres_SOURCES = \
+	%D%/postgres/main.c \
+	%D%/postgres/postgres_fetch.c \
+	%D%/postgres/postgres_fetch.h \
+	%D%/postgres/postgres_job.c \
+	%D%/postgres/postgres_job.h \
+	%D%/postgres/postgres_link.c \
+	%D%/postgres/postgres_link.h \
+	%D%/postgres/postgres_log.c \
+	%D%/postgres/postgres_log.h \
+	%D%/postgres/postgres_options.c \
+	%D%/postgres/postgres_options.h \
+	%D%/postgres/postgres_outbox.c \
+	%D%/postgres/postgres_outbox.h \
+	%D%/postgres/postgres_queue.c \
+	%D%/postgres/postgres_queue.h \
+	%D%/postgres/postgres_reader.c \
+	%D%/postgres/postgres_reader.h \
+	%D%/postgres/postgres_topic.c \
+	%D%/postgres/postgres_topic.h \
+	%D%/postgres/postgres_values.c \
+	%D%/postgres/postgres_values.h \
+	%D%/postgres/postgres_writer.c \
+	%D%/postgres/postgres_writer.h
+weir_postgres_LDADD = $(ENGINE_LIBS) $(POSTGRES_LIBS)
+weir_postgres_DEPENDENCIES = libengine.a libproto.a libbase.a
+CLEANFILES += %D%/postgres/outbox.inc
+$(weir_postgres_OBJECTS): %D%/postgres/outbox.inc
+endif
+
+%D%/postgres/outbox.inc: %D%/postgres/outbox.sql
+	$(AM_V_GEN)$(MKDIR_P) $(@D) && \
+	  sed 1d $(srcdir)/%D%/postgres/outbox.sql | od -An -v -tu1 | \
+	    sed 's/  *\([0-9][0-9]*\)/\1,/g' >$@.tmp && mv $@.tmp $@

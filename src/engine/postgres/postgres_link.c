@@ -1,0 +1,340 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A thread connects, because libpq resolves names by blocking calls and tries
+ * the next server after a timeout only in its blocking mode. All else uses the
+ * non-blocking pipeline mode. */
+#include "src/engine/postgres/postgres_link.h"
+
+#include "base/check.h"
+#include "base/cleanup.h"
+#include "base/larger.h"
+#include "src/engine/common/engine_program.h"
+#include "src/engine/postgres/postgres_options.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <pthread.h>
+#include <sys/eventfd.h>
+#include <unistd.h>
+
+#define STEP_MS_MIN 5000
+#define GRACE_MS 1000 /* for the server to report its own timeout */
+#define WAIT_MS_MAX 60000
+
+/* The timeouts end a transaction whose client is frozen or unreachable. The
+ * planner gets no choice, since a queue's statistics are always out of date.
+ * Without row_security = off, a policy could hide rows silently. */
+static const char setup_sql[] =
+    "SELECT set_config('statement_timeout', $1::int8::text, true),"
+    " set_config('lock_timeout', $2::int8::text, true),"
+    " set_config('enable_nestloop', $3::int8::text, true),"
+    " set_config('idle_in_transaction_session_timeout', '2s', true),"
+    " set_config('tcp_user_timeout', '5s', true),"
+    " set_config('synchronous_commit',"
+    "  CASE current_setting('synchronous_commit')"
+    "  WHEN 'remote_apply' THEN 'remote_apply' ELSE 'on' END, true),"
+    " set_config('enable_seqscan', 'off', true),"
+    " set_config('enable_bitmapscan', 'off', true),"
+    " set_config('jit', 'off', true),"
+    " set_config('work_mem', '32MB', true),"
+    " set_config('row_security', 'off', true)";
+
+/* The results of a step, in their order. */
+enum { BEGUN, SET_UP, EXECUTED, SYNCED, COMMITTED, FINISHED, RESULTS };
+
+struct postgres_login {
+    struct postgres_options options;
+    PGconn *connection;
+    int done_fd;
+};
+
+/* Whether `fd` became ready before the deadline. */
+static bool wait_for(struct postgres_link *link,
+                     int fd,
+                     short events,
+                     uint64_t deadline_ms)
+{
+    for (;;) {
+        uint64_t wait_ms =
+            link->on_wait != NULL ? link->on_wait(link->context) : WAIT_MS_MAX;
+        uint64_t now_ms = engine_program_now_ms();
+        struct pollfd fds[] = {
+            {.fd = fd, .events = events},
+            {.fd = ENGINE_PROGRAM_FD,
+             .events = link->on_wait != NULL ? POLLIN : 0},
+        };
+
+        engine_program_flush();
+        wait_ms = smaller(wait_ms, larger(deadline_ms, now_ms) - now_ms);
+        (void)poll(fds, 2, (int)smaller(wait_ms, WAIT_MS_MAX));
+        if ((fds[1].revents & (POLLHUP | POLLERR)) != 0) {
+            _exit(0); /* the node is gone */
+        }
+        if (fds[0].revents != 0 || now_ms >= deadline_ms) {
+            return fds[0].revents != 0;
+        }
+    }
+}
+
+void postgres_link_idle(uint64_t wait_ms)
+{
+    struct pollfd node = {.fd = ENGINE_PROGRAM_FD, .events = POLLIN};
+
+    engine_program_flush();
+    (void)poll(&node, 1, (int)smaller(wait_ms, WAIT_MS_MAX));
+}
+
+static void disconnect(struct postgres_link *link)
+{
+    PQfinish(link->connection);
+    link->connection = NULL;
+}
+
+static void drop(struct postgres_link *link, const char *what)
+{
+    postgres_options_explain(
+        link->settings, PQerrorMessage(link->connection), &link->why);
+    (void)why_wrap(&link->why, RC_IO, "%s", what);
+    disconnect(link);
+}
+
+static void ignore_notice(void *context, const PGresult *notice)
+{
+    (void)context;
+    (void)notice;
+}
+
+/* libpq prints a notice that arrives during the login, such as one about a
+ * collation version, before a receiver can be set. So standard error rejects
+ * writes meanwhile. */
+static void *connect_quietly(void *context)
+{
+    struct postgres_login *a = context;
+    int errors = fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
+    int nowhere = open("/dev/null", O_RDONLY | O_CLOEXEC);
+
+    if (errors >= 0 && nowhere >= 0) {
+        (void)dup2(nowhere, STDERR_FILENO);
+    }
+    a->connection =
+        PQconnectdbParams((const char *const *)a->options.names.items,
+                          (const char *const *)a->options.values.items,
+                          0);
+    if (errors >= 0) {
+        (void)dup2(errors, STDERR_FILENO);
+        close(errors);
+    }
+    if (nowhere >= 0) {
+        close(nowhere);
+    }
+    check(a->connection != NULL && eventfd_write(a->done_fd, 1) == 0);
+    return NULL;
+}
+
+enum postgres_outcome postgres_link_connect(struct postgres_link *link)
+{
+    struct postgres_login a = {0};
+    pthread_t thread;
+    bool denied;
+
+    if (postgres_link_is_up(link)) {
+        return POSTGRES_DONE;
+    }
+    if (postgres_options_make(link->settings, &a.options, &link->why) != 0) {
+        postgres_options_done(&a.options);
+        return POSTGRES_FAILED;
+    }
+    a.done_fd = eventfd(0, EFD_CLOEXEC);
+    check(a.done_fd >= 0 &&
+          pthread_create(&thread, NULL, connect_quietly, &a) == 0);
+    (void)wait_for(link, a.done_fd, POLLIN, UINT64_MAX);
+    check(pthread_join(thread, NULL) == 0);
+    close(a.done_fd);
+    postgres_options_done(&a.options);
+    link->connection = a.connection;
+    if (PQstatus(a.connection) != CONNECTION_OK) {
+        denied = link->settings->servers.count == 1 &&
+                 PQconnectionUsedPassword(a.connection);
+        drop(link, "cannot connect to PostgreSQL");
+        return denied ? POSTGRES_FAILED : POSTGRES_BUSY;
+    }
+    (void)PQsetNoticeReceiver(a.connection, ignore_notice, NULL);
+    (void)PQsetErrorVerbosity(a.connection, PQERRORS_SQLSTATE);
+    check(PQsetnonblocking(a.connection, 1) == 0 &&
+          PQenterPipelineMode(a.connection) == 1);
+    return POSTGRES_DONE;
+}
+
+bool postgres_link_is_up(struct postgres_link *link)
+{
+    /* The first read may only get the server's last message. */
+    for (int i = 0; i < 2 && link->connection != NULL; i++) {
+        if (PQconsumeInput(link->connection) == 0) {
+            drop(link, "the connection to PostgreSQL was lost");
+        }
+    }
+    return link->connection != NULL;
+}
+
+const char *postgres_link_encoding(const struct postgres_link *link)
+{
+    const char *own = PQparameterStatus(link->connection, "server_encoding");
+
+    return own != NULL && strcmp(own, "SQL_ASCII") == 0 ? "SQL_ASCII" : "UTF8";
+}
+
+static bool send_sql(PGconn *c,
+                     const char *sql,
+                     const struct postgres_values *values)
+{
+    const char *data[POSTGRES_VALUES_MAX];
+    int lengths[POSTGRES_VALUES_MAX];
+    int formats[POSTGRES_VALUES_MAX];
+
+    for (int i = 0; i < values->count; i++) {
+        check(!values->items[i].overflowed);
+        data[i] = (const char *)values->items[i].data;
+        lengths[i] = (int)values->items[i].len;
+        formats[i] = 1;
+    }
+    return PQsendQueryParams(
+               c, sql, values->count, NULL, data, lengths, formats, 1) == 1;
+}
+
+/* After an error the server skips to the first Sync, and COMMIT rolls back.
+ * That Sync also starts the idle timeout, in case COMMIT never arrives. */
+static bool send_step(PGconn *c, const struct postgres_step *step, uint64_t ms)
+{
+    CLEANUP(postgres_values_done) struct postgres_values setup = {0};
+    const struct postgres_values none = {0};
+
+    postgres_values_number(&setup, ms);
+    postgres_values_number(&setup, step->lock_ms);
+    postgres_values_number(&setup, !step->hash_joins);
+    return send_sql(c, "BEGIN ISOLATION LEVEL READ COMMITTED", &none) &&
+           send_sql(c, setup_sql, &setup) &&
+           send_sql(c, step->sql, &step->values) && PQpipelineSync(c) == 1 &&
+           send_sql(c, "COMMIT", &none) && PQpipelineSync(c) == 1;
+}
+
+/* NULL: the connection is closed. */
+static PGresult *next_result(struct postgres_link *link, uint64_t deadline_ms)
+{
+    PGconn *c = link->connection;
+
+    for (int ends = 0; ends < 2 && PQstatus(c) == CONNECTION_OK;) {
+        int unsent = PQflush(c);
+        PGresult *result;
+
+        if (unsent >= 0 && !PQisBusy(c)) {
+            if ((result = PQgetResult(c)) != NULL) {
+                return result;
+            }
+            ends++; /* NULL follows each statement's result */
+        } else if (unsent >= 0 && !wait_for(link,
+                                            PQsocket(c),
+                                            unsent ? POLLIN | POLLOUT : POLLIN,
+                                            deadline_ms)) {
+            (void)why_set(&link->why, RC_IO, "PostgreSQL does not respond");
+            disconnect(link);
+            return NULL;
+        } else if (unsent < 0 || PQconsumeInput(c) == 0) {
+            break;
+        }
+    }
+    drop(link, "the connection to PostgreSQL was lost");
+    return NULL;
+}
+
+/* Whether a SQLSTATE begins with one of the words of `list`. */
+static bool is_among(const char *state, const char *list)
+{
+    struct bytes rest = bytes_text(list);
+    struct bytes prefix;
+
+    while (bytes_split(&rest, ' ', &prefix)) {
+        if (bytes_starts_with(bytes_text(state), prefix)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Data exceptions and the messages of triggers may quote a payload. */
+static enum postgres_outcome explain(struct postgres_link *link,
+                                     const PGresult *error)
+{
+    const char *state = PQresultErrorField(error, PG_DIAG_SQLSTATE);
+    const char *text = PQresultErrorField(error, PG_DIAG_MESSAGE_PRIMARY);
+    const char *origin = PQresultErrorField(error, PG_DIAG_SOURCE_FUNCTION);
+    bool raised = origin != NULL && strcmp(origin, "exec_stmt_raise") == 0;
+
+    if (state == NULL || text == NULL) {
+        (void)why_set(&link->why, RC_IO, "the connection to PostgreSQL failed");
+        return POSTGRES_LOST;
+    }
+    if (raised || !is_among(state, "08 0A 23 25 28 3 4 5 XX")) {
+        (void)why_set(
+            &link->why, RC_IO, "PostgreSQL reports SQLSTATE %s", state);
+        return POSTGRES_REJECTED;
+    }
+    postgres_options_explain(link->settings, text, &link->why);
+    if (is_among(state, "08 25 57P")) {
+        return POSTGRES_LOST; /* it shuts down, or is no longer writable */
+    }
+    if (is_among(state, "23505 42P07 42710")) {
+        return POSTGRES_CONFLICT;
+    }
+    if (is_among(state, "23 54")) {
+        return POSTGRES_REJECTED;
+    }
+    return is_among(state, "40 55P03 57014") ? POSTGRES_BUSY : POSTGRES_FAILED;
+}
+
+enum postgres_outcome postgres_link_run(struct postgres_link *link,
+                                        struct postgres_step *step)
+{
+    uint64_t limit_ms =
+        larger(link->settings->timeout_ms, STEP_MS_MIN) + step->extra_ms;
+    uint64_t deadline_ms = engine_program_now_ms() + limit_ms + GRACE_MS;
+    enum postgres_outcome outcome = POSTGRES_DONE;
+
+    if (link->connection == NULL) {
+        return POSTGRES_LOST;
+    }
+    if (!send_step(link->connection, step, limit_ms)) {
+        drop(link, "the connection to PostgreSQL was lost");
+        return POSTGRES_LOST;
+    }
+    for (int i = 0; i < RESULTS && outcome != POSTGRES_LOST; i++) {
+        PGresult *result = next_result(link, deadline_ms);
+
+        if (result == NULL) {
+            return i > COMMITTED ? outcome : POSTGRES_LOST;
+        }
+        if (outcome == POSTGRES_DONE &&
+            PQresultStatus(result) == PGRES_FATAL_ERROR) {
+            outcome = explain(link, result);
+
+            /* A server that fails during COMMIT may have written it. */
+            if (i >= COMMITTED && outcome == POSTGRES_FAILED) {
+                outcome = POSTGRES_LOST;
+            }
+        }
+        if (i == EXECUTED) {
+            step->rows = result;
+        } else {
+            PQclear(result);
+        }
+    }
+    if (outcome == POSTGRES_LOST) {
+        disconnect(link);
+    }
+    return outcome;
+}
+
+void postgres_link_step_done(struct postgres_step *step)
+{
+    free(step->sql);
+    postgres_values_done(&step->values);
+    PQclear(step->rows);
+}

@@ -1,0 +1,209 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Of two parameters with the same name libpq uses the last, so the defaults
+ * come before the user's options. */
+#include "src/engine/postgres/postgres_options.h"
+
+#include "base/address.h"
+#include "base/cleanup.h"
+#include "base/larger.h"
+
+#include <stdio.h>
+#include <unistd.h>
+
+/* Keeps libpq from looking for a file in a home directory. */
+#define NO_FILE "/dev/null/none"
+#define LIST_BYTES_MAX ((size_t)64 << 10)
+
+/* These have settings of their own, or could select a standby, weaken TLS or
+ * change the protocol. */
+static const char *const reserved[] = {"client_encoding",
+                                       "dbname",
+                                       "gssencmode",
+                                       "host",
+                                       "hostaddr",
+                                       "password",
+                                       "port",
+                                       "replication",
+                                       "requiressl",
+                                       "service",
+                                       "sslmode",
+                                       "sslrootcert",
+                                       "target_session_attrs",
+                                       "user",
+                                       NULL};
+
+static const char *const defaults[][2] = {
+    {"application_name", "weir"},
+    {"client_encoding", "UTF8"},
+    {"gssencmode", "disable"},
+    {"passfile", NO_FILE},
+    {"sslcert", NO_FILE},
+    {"sslpassword", "none"}, /* OpenSSL would prompt on the node's socket */
+    {"target_session_attrs", "read-write"},
+    {"keepalives_idle", "10"},
+    {"keepalives_interval", "5"},
+    {"keepalives_count", "3"},
+};
+
+/* libpq 15 cannot use the system's trust store by itself. */
+static const char *system_bundle(void)
+{
+    static const char *const bundles[] = {"/etc/ssl/certs/ca-certificates.crt",
+                                          "/etc/pki/tls/certs/ca-bundle.crt",
+                                          "/etc/ssl/ca-bundle.pem",
+                                          "/etc/ssl/cert.pem"};
+
+    for (size_t i = 0; i < sizeof(bundles) / sizeof(bundles[0]); i++) {
+        if (access(bundles[i], R_OK) == 0) {
+            return bundles[i];
+        }
+    }
+    return bundles[0];
+}
+
+static void add(struct postgres_options *o, const char *name, const char *value)
+{
+    if (value != NULL) {
+        texts_add(&o->names, bytes_text(name));
+        texts_add(&o->values, bytes_text(value));
+    }
+}
+
+static int add_servers(struct postgres_options *o,
+                       const struct texts *servers,
+                       struct why *why)
+{
+    CLEANUP(buffer_done) struct buffer hosts;
+    CLEANUP(buffer_done) struct buffer ports;
+
+    buffer_init(&hosts, LIST_BYTES_MAX);
+    buffer_init(&ports, LIST_BYTES_MAX);
+    if (servers->count == 0) {
+        return why_set(why, RC_MALFORMED, "engine.servers is empty");
+    }
+    for (size_t i = 0; i < servers->count; i++) {
+        struct address address;
+
+        if (address_parse(bytes_text(servers->items[i]), &address, why) != 0) {
+            return why_wrap(why, RC_MALFORMED, "engine.servers");
+        }
+        buffer_printf(&hosts, "%s%s", i > 0 ? "," : "", address.host);
+        buffer_printf(&ports, "%s%u", i > 0 ? "," : "", address.port);
+    }
+    texts_add(&o->names, bytes_text("host"));
+    texts_add(&o->values, buffer_view(&hosts));
+    texts_add(&o->names, bytes_text("port"));
+    texts_add(&o->values, buffer_view(&ports));
+    return 0;
+}
+
+static int add_options(struct postgres_options *o,
+                       const struct texts *options,
+                       struct why *why)
+{
+    bool revocations = false;
+
+    for (size_t i = 0; i < options->count; i++) {
+        const char *option = options->items[i];
+        const char *equals = strchr(option, '=');
+        AUTO_FREE char *name = NULL;
+
+        if (equals == NULL) {
+            return why_set(why, RC_MALFORMED, "an option is not NAME=VALUE");
+        }
+        name = texts_string(bytes_of(option, (size_t)(equals - option)));
+        for (const char *const *other = reserved; *other != NULL; other++) {
+            if (strcmp(name, *other) == 0) {
+                return why_set(why,
+                               RC_MALFORMED,
+                               "engine.options cannot set '%s', because weir "
+                               "sets it",
+                               name);
+            }
+        }
+        revocations |=
+            bytes_starts_with(bytes_text(name), bytes_text("sslcrl"));
+        add(o, name, equals + 1);
+    }
+    add(o, "sslcrl", revocations ? NULL : NO_FILE);
+    return 0;
+}
+
+int postgres_options_make(const struct engine_settings *settings,
+                          struct postgres_options *ret,
+                          struct why *why)
+{
+    char seconds[24];
+    int rc;
+
+    *ret = (struct postgres_options){0};
+    for (size_t i = 0; i < sizeof(defaults) / sizeof(defaults[0]); i++) {
+        add(ret, defaults[i][0], defaults[i][1]);
+    }
+
+    /* This is for each server, and leaves a write time for the next one. */
+    (void)snprintf(seconds,
+                   sizeof(seconds),
+                   "%u",
+                   (unsigned)larger(2, (settings->timeout_ms + 1999) / 2000));
+    add(ret, "connect_timeout", seconds);
+
+    /* The sandbox hides the user database, where libpq finds its default. */
+    add(ret, "user", settings->user != NULL ? settings->user : "weir");
+    add(ret, "password", settings->password);
+    add(ret, "dbname", settings->database);
+    add(ret, "sslmode", settings->tls ? "verify-full" : "disable");
+    if (settings->tls) {
+        add(ret,
+            "sslrootcert",
+            settings->ca_file != NULL ? settings->ca_file : system_bundle());
+    }
+    rc = add_servers(ret, &settings->servers, why);
+    return rc != 0 ? rc : add_options(ret, &settings->options, why);
+}
+
+void postgres_options_done(struct postgres_options *options)
+{
+    texts_done(&options->names);
+    texts_done(&options->values);
+}
+
+/* The length of the option's value that `text` begins with, up to a quote. */
+static size_t secret_length(const struct texts *options, const char *text)
+{
+    for (size_t i = 0; i < options->count; i++) {
+        const char *value = strchr(options->items[i], '=');
+        size_t len = value != NULL ? strlen(++value) : 0;
+
+        if (len > 0 && strncmp(text, value, len) == 0 && text[len] == '"') {
+            return len;
+        }
+    }
+    return 0;
+}
+
+void postgres_options_explain(const struct engine_settings *settings,
+                              const char *message,
+                              struct why *why)
+{
+    CLEANUP(buffer_done) struct buffer line;
+    struct bytes text;
+
+    buffer_init(&line, LIST_BYTES_MAX);
+    for (const char *at = message; *at != '\0'; at++) {
+        size_t secret =
+            *at == '"' ? secret_length(&settings->options, at + 1) : 0;
+
+        if (secret > 0) {
+            buffer_text(&line, "\"***");
+            at += secret;
+        } else if ((uint8_t)*at > ' ') {
+            buffer_u8(&line, (uint8_t)*at);
+        } else if ((uint8_t)at[1] > ' ') {
+            buffer_u8(&line, ' ');
+        }
+    }
+    buffer_u8(&line, '\0');
+    text = buffer_view(&line);
+    (void)why_set(why, RC_IO, "%.*s", (int)text.len, text.data);
+}

@@ -1,0 +1,365 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The node's frames are taken between rounds, so every response rests on a
+ * statement that began after its request. */
+#include "src/engine/postgres/postgres_reader.h"
+
+#include "base/alloc.h"
+#include "base/cleanup.h"
+#include "base/larger.h"
+#include "src/engine/common/engine_program.h"
+#include "src/engine/postgres/postgres_fetch.h"
+#include "src/engine/postgres/postgres_log.h"
+#include "src/engine/postgres/postgres_outbox.h"
+
+/* The pause between polls doubles while nothing happens. */
+#define POLL_MS_MIN 2
+#define POLL_MS_MAX 50
+#define RETRY_MS 500
+#define ASK_MOVING_MS 1000 /* a longer backlog is moved after the response */
+#define PARTITIONS_MAX POSTGRES_TOPIC_PARTITIONS_MAX
+
+struct postgres_reader {
+    const struct engine_open *open;
+    struct postgres_link link;
+    struct postgres_topic topic;
+    struct postgres_fetch fetch;
+    bool seen; /* the tables have existed */
+
+    bool asked;
+    uint32_t ask_serial;
+    struct buffer ask_body;
+
+    struct {
+        bool wanted;
+        uint32_t serial;
+        uint64_t time_ms;
+    } finds[PARTITIONS_MAX];
+
+    /* From the last poll. */
+    uint64_t firsts[PARTITIONS_MAX]; /* only during an ASK */
+    bool outbox_filled;
+    uint64_t oldest_id;
+    uint64_t oldest_bytes;
+
+    bool starved; /* the last move skipped the oldest row */
+    uint64_t move_at_ms;
+    uint64_t pause_ms;
+};
+
+enum { SAME_TABLES, OLDEST_ID, OLDEST_BYTES, PARTITION, LAST, FIRST };
+
+static const char poll_sql[] =
+    "SELECT t.same, o.id, o.bytes, h.partition, h.last,"
+    " CASE WHEN $7::int8 = 1 THEN coalesce((SELECT min(number) FROM @log l"
+    "  WHERE l.partition = h.partition), h.last + 1) END"
+    " FROM (SELECT to_regclass($1::text) = $2::int8::oid"
+    "  AND to_regclass($3::text) = $4::int8::oid"
+    "  AND (SELECT tableoid = $5::int8::oid AND partition + 1 = $6::int8"
+    "   FROM @head ORDER BY partition DESC LIMIT 1) OFFSET 0) t(same)"
+    " LEFT JOIN (SELECT id, octet_length(payload) FROM @outbox"
+    "  ORDER BY id LIMIT 1) o(id, bytes) ON true"
+    " LEFT JOIN @head h ON h.partition = ANY ($8::int8[])";
+
+static void report_missing(enum engine_frame_kind kind,
+                           uint32_t partition,
+                           uint32_t serial)
+{
+    engine_program_report(
+        kind, partition, serial, "the topic has no partition %u", partition);
+}
+
+static void take_frame(struct postgres_reader *r,
+                       const struct engine_frame *frame)
+{
+    uint32_t p = frame->partition;
+
+    if (frame->kind == ENGINE_FRAME_ASK) {
+        r->asked = true;
+        r->ask_serial = frame->serial;
+        buffer_clear(&r->ask_body);
+        buffer_append(&r->ask_body, frame->body);
+    } else if (p >= PARTITIONS_MAX) {
+        if (frame->kind == ENGINE_FRAME_READ) {
+            report_missing(ENGINE_FRAME_ENDED, p, frame->serial);
+        }
+    } else if (frame->kind == ENGINE_FRAME_FIND) {
+        r->finds[p].wanted = true;
+        r->finds[p].serial = frame->serial;
+        r->finds[p].time_ms = frame->number;
+    } else if (frame->kind == ENGINE_FRAME_READ) {
+        r->fetch.reads[p] = (struct postgres_read){
+            .active = true, .serial = frame->serial, .next = frame->number};
+    } else if (frame->kind == ENGINE_FRAME_STOP) {
+        r->fetch.reads[p].active = false;
+    }
+}
+
+static bool is_reading(const struct postgres_reader *r)
+{
+    for (uint32_t p = 0; p < PARTITIONS_MAX; p++) {
+        if (r->fetch.reads[p].active) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void take_head(struct postgres_reader *r, const PGresult *rows, int row)
+{
+    uint32_t p = (uint32_t)postgres_values_number_at(rows, row, PARTITION) %
+                 PARTITIONS_MAX;
+    uint64_t last = postgres_values_number_at(rows, row, LAST);
+    struct postgres_read *read = &r->fetch.reads[p];
+
+    if (last < read->last) {
+        postgres_fetch_end(&r->fetch, p, "the log table was set back");
+    } else if (read->next > last + 1) {
+        postgres_fetch_end(&r->fetch, p, "the position is beyond the end");
+    }
+    read->last = last;
+    r->firsts[p] = postgres_values_number_at(rows, row, FIRST);
+}
+
+static void put_poll(const struct postgres_reader *r,
+                     struct postgres_values *values)
+{
+    struct buffer *partitions;
+
+    for (size_t i = POSTGRES_OUTBOX; i <= POSTGRES_LOG; i++) {
+        postgres_values_text(values, r->topic.names[i]);
+        postgres_values_number(values, r->topic.oids[i]);
+    }
+    postgres_values_number(values, r->topic.oids[POSTGRES_HEAD]);
+    postgres_values_number(values, r->topic.partition_count);
+    postgres_values_number(values, r->asked);
+    partitions = postgres_values_array(values, POSTGRES_BIGINT);
+    for (uint32_t p = 0; p < r->topic.partition_count; p++) {
+        if (r->asked || r->fetch.reads[p].active) {
+            postgres_values_push_number(partitions, p);
+        }
+    }
+}
+
+static enum postgres_outcome poll_tables(struct postgres_reader *r)
+{
+    CLEANUP(postgres_link_step_done)
+    struct postgres_step step = {.sql =
+                                     postgres_topic_sql(&r->topic, poll_sql)};
+    enum postgres_outcome outcome;
+
+    put_poll(r, &step.values);
+    outcome = postgres_link_run(&r->link, &step);
+    if (outcome != POSTGRES_DONE) {
+        return outcome;
+    }
+    if (postgres_values_number_at(step.rows, 0, SAME_TABLES) == 0) {
+        (void)why_set(&r->link.why,
+                      RC_IO,
+                      "the tables of %s were replaced",
+                      r->topic.names[POSTGRES_OUTBOX]);
+        return POSTGRES_FAILED;
+    }
+    r->outbox_filled = !PQgetisnull(step.rows, 0, OLDEST_ID);
+    r->oldest_id = postgres_values_number_at(step.rows, 0, OLDEST_ID);
+    r->oldest_bytes = postgres_values_number_at(step.rows, 0, OLDEST_BYTES);
+    for (int i = 0; i < PQntuples(step.rows); i++) {
+        if (!PQgetisnull(step.rows, i, PARTITION)) {
+            take_head(r, step.rows, i);
+        }
+    }
+    return POSTGRES_DONE;
+}
+
+/* A move that fails does not keep the log from being read. */
+static enum postgres_outcome move_once(struct postgres_reader *r,
+                                       bool *ret_moved)
+{
+    uint64_t oldest_id = r->oldest_id;
+    enum postgres_outcome outcome =
+        postgres_outbox_move(&r->topic, &r->link, r->starved, r->oldest_bytes);
+
+    if (outcome == POSTGRES_LOST) {
+        return outcome;
+    }
+    if (outcome != POSTGRES_DONE && (outcome != POSTGRES_BUSY || !r->starved)) {
+        engine_program_report(ENGINE_FRAME_TROUBLE,
+                              ENGINE_FRAME_NO_PARTITION,
+                              0,
+                              "weir cannot move rows from the outbox %s: %s",
+                              r->topic.names[POSTGRES_OUTBOX],
+                              r->link.why.text);
+        r->move_at_ms = engine_program_now_ms() + RETRY_MS;
+    }
+    outcome = poll_tables(r);
+    *ret_moved = !r->outbox_filled || r->oldest_id != oldest_id;
+    r->starved = !*ret_moved && !r->starved;
+    return outcome;
+}
+
+static enum postgres_outcome poll_and_move(struct postgres_reader *r,
+                                           bool *ret_moved)
+{
+    uint64_t end_ms = engine_program_now_ms() + ASK_MOVING_MS;
+    enum postgres_outcome outcome = poll_tables(r);
+
+    while (outcome == POSTGRES_DONE && r->outbox_filled &&
+           engine_program_now_ms() >= r->move_at_ms) {
+        outcome = move_once(r, ret_moved);
+        if (!r->asked || !(*ret_moved || r->starved) ||
+            engine_program_now_ms() >= end_ms) {
+            break;
+        }
+    }
+    return outcome;
+}
+
+static void send_bounds(const struct postgres_reader *r, uint32_t p)
+{
+    if (p >= r->topic.partition_count) {
+        report_missing(ENGINE_FRAME_TROUBLE, p, r->ask_serial);
+        return;
+    }
+    engine_program_send(&(struct engine_frame){.kind = ENGINE_FRAME_BOUNDS,
+                                               .partition = p,
+                                               .serial = r->ask_serial,
+                                               .number = r->firsts[p],
+                                               .last = r->fetch.reads[p].last});
+}
+
+static void respond_to_ask(struct postgres_reader *r)
+{
+    struct bytes listed = buffer_view(&r->ask_body);
+    uint32_t p;
+
+    r->asked = false;
+    engine_program_send(
+        &(struct engine_frame){.kind = ENGINE_FRAME_PARTITIONS,
+                               .serial = r->ask_serial,
+                               .number = r->topic.partition_count});
+    for (p = 0; listed.len == 0 && p < r->topic.partition_count; p++) {
+        send_bounds(r, p);
+    }
+    while (bytes_take_u32(&listed, &p)) {
+        send_bounds(r, p);
+    }
+}
+
+static enum postgres_outcome respond_to_finds(struct postgres_reader *r)
+{
+    enum postgres_outcome outcome = POSTGRES_DONE;
+
+    for (uint32_t p = 0; p < PARTITIONS_MAX && outcome == POSTGRES_DONE; p++) {
+        struct engine_frame found = {.kind = ENGINE_FRAME_FOUND,
+                                     .partition = p,
+                                     .serial = r->finds[p].serial};
+
+        if (!r->finds[p].wanted) {
+            continue;
+        }
+        r->finds[p].wanted = false;
+        outcome = postgres_log_find(
+            &r->topic, &r->link, p, r->finds[p].time_ms, &found.number);
+        if (found.number > 0) {
+            engine_program_send(&found);
+        } else if (outcome == POSTGRES_DONE) {
+            report_missing(ENGINE_FRAME_TROUBLE, p, found.serial);
+        }
+    }
+    return outcome;
+}
+
+/* Tables that have vanished may be in the middle of a restore, which new ones
+ * would break. So they are created again only if the node says `create`. */
+static enum postgres_outcome open_topic(struct postgres_reader *r)
+{
+    const struct postgres_shape shape = {r->open->partition_count,
+                                         r->open->retention_ms};
+    enum postgres_outcome outcome;
+
+    if (r->topic.partition_count > 0) {
+        return postgres_link_is_up(&r->link) ? POSTGRES_DONE : POSTGRES_LOST;
+    }
+    postgres_topic_done(&r->topic);
+    if (postgres_topic_init(
+            &r->topic, bytes_text(r->open->topic), &r->link.why) != 0) {
+        return POSTGRES_FAILED;
+    }
+    outcome = postgres_link_connect(&r->link);
+    if (outcome == POSTGRES_DONE) {
+        outcome = postgres_topic_open(
+            &r->topic, &r->link, r->open->create || !r->seen ? &shape : NULL);
+    }
+    r->seen |= outcome == POSTGRES_DONE;
+    return outcome;
+}
+
+/* Sets the pause before the next round. */
+static enum postgres_outcome run_round(struct postgres_reader *r)
+{
+    enum postgres_outcome outcome = open_topic(r);
+    bool moved = false;
+    bool behind = false;
+
+    if (outcome != POSTGRES_DONE) {
+        return outcome;
+    }
+    for (uint32_t p = r->topic.partition_count; p < PARTITIONS_MAX; p++) {
+        postgres_fetch_end(&r->fetch, p, "the topic has no such partition");
+    }
+    if (r->asked || is_reading(r)) {
+        outcome = poll_and_move(r, &moved);
+    }
+    if (outcome == POSTGRES_DONE && r->asked) {
+        respond_to_ask(r);
+    }
+    if (outcome == POSTGRES_DONE) {
+        outcome = respond_to_finds(r);
+    }
+    if (outcome == POSTGRES_DONE) {
+        outcome = postgres_fetch_run(&r->fetch, &r->topic, &r->link, &behind);
+    }
+    if (outcome == POSTGRES_DONE) {
+        postgres_log_trim(&r->topic, &r->link);
+    }
+    r->pause_ms =
+        moved || behind
+            ? 0
+            : smaller(larger(2 * r->pause_ms, POLL_MS_MIN), POLL_MS_MAX);
+    return outcome;
+}
+
+/* An ASK stays open, and gets its response once the tables can be read. */
+static void fail(struct postgres_reader *r)
+{
+    r->topic.partition_count = 0;
+    r->pause_ms = RETRY_MS;
+    engine_program_report(ENGINE_FRAME_TROUBLE,
+                          ENGINE_FRAME_NO_PARTITION,
+                          r->asked ? r->ask_serial : 0,
+                          "%s",
+                          r->link.why.text);
+    for (uint32_t p = 0; p < PARTITIONS_MAX; p++) {
+        postgres_fetch_end(&r->fetch, p, r->link.why.text);
+    }
+}
+
+_Noreturn void postgres_reader_run(const struct engine_open *open)
+{
+    struct postgres_reader *r = alloc_zero(sizeof(*r));
+
+    r->open = open;
+    r->link.settings = &open->settings;
+    buffer_init(&r->ask_body, ENGINE_FRAME_BODY_BYTES_MAX);
+    for (;;) {
+        struct engine_frame frame;
+        int wait_ms = (int)r->pause_ms;
+
+        engine_program_flush();
+        for (; engine_program_receive(wait_ms, &frame); wait_ms = 0) {
+            take_frame(r, &frame);
+        }
+        if (run_round(r) != POSTGRES_DONE) {
+            fail(r);
+        }
+    }
+}

@@ -1,0 +1,280 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The tables are created in one transaction. Of several nodes that race, one
+ * succeeds, and the others get a conflict and look again. */
+#include "src/engine/postgres/postgres_topic.h"
+
+#include "base/alloc.h"
+#include "base/check.h"
+#include "base/cleanup.h"
+#include "base/larger.h"
+#include "base/text.h"
+
+#include <inttypes.h>
+
+#define IDENTIFIER_BYTES_MAX 63 /* PostgreSQL cuts longer ones silently */
+#define TABLE_BYTES_MAX (IDENTIFIER_BYTES_MAX - 5)
+#define SQL_BYTES_MAX ((size_t)64 << 10)
+#define OPEN_ATTEMPTS 3
+#define CREATE_LOCK_MS 1000
+
+static const uint8_t script[] = {
+#include "src/engine/postgres/outbox.inc"
+    0};
+
+static const struct {
+    const char *mark;
+    const char *suffix;
+    const char *columns; /* as inspect_sql lists them */
+} tables[POSTGRES_TABLES] = {
+    {"@outbox",
+     "",
+     "channel text, headers jsonb, id bigint, key text, partition integer, "
+     "payload text"},
+    {"@log",
+     "_log",
+     "channel text, headers bytea[], key bytea, number bigint, "
+     "partition integer, payload bytea, time timestamp with time zone, "
+     "unique_key text"},
+    {"@head", "_head", "last bigint, partition integer, retention interval"},
+};
+
+/* An unlogged table is emptied by a crash, so it counts as another shape. */
+static const char inspect_sql[] =
+    "SELECT c.oid, (SELECT string_agg("
+    "   attname || ' ' || format_type(atttypid, NULL), ', ' ORDER BY attname)"
+    "  FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0"
+    "  AND NOT attisdropped AND c.relkind = 'r' AND c.relpersistence = 'p')"
+    " FROM unnest($1::text[]) WITH ORDINALITY t(name, place)"
+    " LEFT JOIN pg_class c ON c.oid = to_regclass(t.name) ORDER BY place";
+
+static const char count_sql[] =
+    "SELECT count(*), min(partition) = 0 AND max(partition) = count(*) - 1"
+    " FROM @head";
+
+static bool is_identifier(struct bytes name, size_t bytes_max)
+{
+    for (size_t i = 0; i < name.len; i++) {
+        if (name.data[i] < ' ' || name.data[i] == '.') {
+            return false;
+        }
+    }
+    return name.len > 0 && name.len <= bytes_max && text_utf8_valid(name);
+}
+
+static void put_quoted(struct buffer *out, struct bytes name, const char *more)
+{
+    buffer_u8(out, '"');
+    for (size_t i = 0; i < name.len; i++) {
+        if (name.data[i] == '"') {
+            buffer_u8(out, '"');
+        }
+        buffer_u8(out, name.data[i]);
+    }
+    buffer_printf(out, "%s\"", more);
+}
+
+int postgres_topic_init(struct postgres_topic *topic,
+                        struct bytes name,
+                        struct why *why)
+{
+    bool qualified = bytes_contain_text(name, ".");
+    struct bytes schema = {0};
+
+    *topic = (struct postgres_topic){0};
+    if ((qualified && !(bytes_split(&name, '.', &schema) &&
+                        is_identifier(schema, IDENTIFIER_BYTES_MAX))) ||
+        !is_identifier(name, TABLE_BYTES_MAX)) {
+        return why_set(why, RC_MALFORMED, POSTGRES_TOPIC_RULE);
+    }
+    for (size_t i = 0; i < POSTGRES_TABLES; i++) {
+        CLEANUP(buffer_done) struct buffer text;
+
+        buffer_init(&text, SQL_BYTES_MAX);
+        if (qualified) {
+            put_quoted(&text, schema, "");
+            buffer_u8(&text, '.');
+        }
+        put_quoted(&text, name, tables[i].suffix);
+        topic->names[i] = texts_string(buffer_view(&text));
+    }
+    return 0;
+}
+
+void postgres_topic_done(struct postgres_topic *topic)
+{
+    for (size_t i = 0; i < POSTGRES_TABLES; i++) {
+        free(topic->names[i]);
+    }
+}
+
+static bool take_mark(struct bytes *rest, const char *mark)
+{
+    struct bytes taken;
+
+    return bytes_starts_with(*rest, bytes_text(mark)) &&
+           bytes_take(rest, strlen(mark), &taken);
+}
+
+/* One pass, because a name may itself contain a mark. */
+static char *expand(const struct postgres_topic *topic,
+                    const struct postgres_shape *shape,
+                    const char *sql)
+{
+    CLEANUP(buffer_done) struct buffer out;
+    struct bytes rest = bytes_text(sql);
+    struct bytes plain;
+
+    buffer_init(&out, SQL_BYTES_MAX);
+    while (bytes_take(&rest, strcspn((const char *)rest.data, "@"), &plain)) {
+        size_t i = 0;
+
+        buffer_append(&out, plain);
+        while (i < POSTGRES_TABLES && !take_mark(&rest, tables[i].mark)) {
+            i++;
+        }
+        if (i < POSTGRES_TABLES) {
+            buffer_text(&out, topic->names[i]);
+        } else if (take_mark(&rest, "@partitions")) {
+            buffer_decimal(&out, larger(shape->partition_count, 1));
+        } else if (!take_mark(&rest, "@retention")) {
+            break;
+        } else if (shape->retention_ms == 0) {
+            buffer_text(&out, "NULL");
+        } else {
+            buffer_printf(
+                &out, "interval '%" PRIu64 " ms'", shape->retention_ms);
+        }
+    }
+    check(rest.len == 0 && !out.overflowed);
+    return texts_string(buffer_view(&out));
+}
+
+char *postgres_topic_sql(const struct postgres_topic *topic, const char *sql)
+{
+    return expand(topic, &(struct postgres_shape){0}, sql);
+}
+
+char *postgres_topic_script(const struct postgres_topic *topic,
+                            const struct postgres_shape *shape)
+{
+    return expand(topic, shape, (const char *)script);
+}
+
+static enum postgres_outcome create_tables(const struct postgres_topic *topic,
+                                           struct postgres_link *link,
+                                           const struct postgres_shape *shape)
+{
+    CLEANUP(postgres_link_step_done)
+    struct postgres_step step = {.lock_ms = CREATE_LOCK_MS};
+    AUTO_FREE char *statements = postgres_topic_script(topic, shape);
+    CLEANUP(buffer_done) struct buffer sql;
+    enum postgres_outcome outcome;
+
+    buffer_init(&sql, 2 * SQL_BYTES_MAX);
+    buffer_text(&sql, "DO E'BEGIN\n");
+    for (const char *at = statements; *at != '\0'; at++) {
+        if (*at == '\'' || *at == '\\') {
+            buffer_u8(&sql, (uint8_t)*at);
+        }
+        buffer_u8(&sql, (uint8_t)*at);
+    }
+    buffer_text(&sql, "END'");
+    step.sql = texts_string(buffer_view(&sql));
+    outcome = postgres_link_run(link, &step);
+    if (outcome != POSTGRES_DONE) {
+        (void)why_wrap(&link->why,
+                       RC_IO,
+                       "weir cannot create the missing table %s (weir-postgres "
+                       "--sql prints the statements)",
+                       topic->names[POSTGRES_OUTBOX]);
+    }
+    return outcome;
+}
+
+/* POSTGRES_CONFLICT: not all tables are weir's. */
+static enum postgres_outcome inspect(struct postgres_topic *topic,
+                                     struct postgres_link *link,
+                                     bool *ret_absent)
+{
+    CLEANUP(postgres_link_step_done)
+    struct postgres_step step = {.sql = alloc_text(inspect_sql)};
+    struct buffer *names = postgres_values_array(&step.values, POSTGRES_TEXT);
+    enum postgres_outcome outcome;
+
+    for (size_t i = 0; i < POSTGRES_TABLES; i++) {
+        postgres_values_push_bytes(names, bytes_text(topic->names[i]));
+    }
+    outcome = postgres_link_run(link, &step);
+    *ret_absent = outcome == POSTGRES_DONE;
+    if (outcome != POSTGRES_DONE) {
+        return outcome;
+    }
+    for (int i = 0; i < POSTGRES_TABLES; i++) {
+        topic->oids[i] = postgres_values_number_at(step.rows, i, 0);
+        *ret_absent &= topic->oids[i] == 0;
+    }
+    for (int i = 0; i < POSTGRES_TABLES; i++) {
+        if (!bytes_equal_text(postgres_values_bytes_at(step.rows, i, 1),
+                              tables[i].columns)) {
+            (void)why_set(
+                &link->why,
+                RC_IO,
+                topic->oids[i] == 0
+                    ? "the table %s is missing"
+                    : "the table %s exists but is not weir's, so weir "
+                      "leaves it alone; choose another topic, or "
+                      "compare it with weir-postgres --sql",
+                topic->names[i]);
+            return POSTGRES_CONFLICT;
+        }
+    }
+    return POSTGRES_DONE;
+}
+
+static enum postgres_outcome count_partitions(struct postgres_topic *topic,
+                                              struct postgres_link *link)
+{
+    CLEANUP(postgres_link_step_done)
+    struct postgres_step step = {.sql = postgres_topic_sql(topic, count_sql)};
+    enum postgres_outcome outcome = postgres_link_run(link, &step);
+    uint64_t count;
+
+    if (outcome != POSTGRES_DONE) {
+        return outcome;
+    }
+    count = postgres_values_number_at(step.rows, 0, 0);
+    if (count > POSTGRES_TOPIC_PARTITIONS_MAX ||
+        postgres_values_number_at(step.rows, 0, 1) == 0) {
+        (void)why_set(&link->why,
+                      RC_IO,
+                      "the table %s must have 1 to %d rows, with partitions "
+                      "that count from 0",
+                      topic->names[POSTGRES_HEAD],
+                      POSTGRES_TOPIC_PARTITIONS_MAX);
+        return POSTGRES_FAILED;
+    }
+    topic->partition_count = (uint32_t)count;
+    return POSTGRES_DONE;
+}
+
+enum postgres_outcome postgres_topic_open(struct postgres_topic *topic,
+                                          struct postgres_link *link,
+                                          const struct postgres_shape *create)
+{
+    topic->partition_count = 0;
+    for (int i = 0; i < OPEN_ATTEMPTS; i++) {
+        bool absent;
+        enum postgres_outcome outcome = inspect(topic, link, &absent);
+
+        if (outcome == POSTGRES_DONE) {
+            return count_partitions(topic, link);
+        }
+        if (absent && create != NULL) {
+            outcome = create_tables(topic, link, create);
+        }
+        if (outcome != POSTGRES_DONE && outcome != POSTGRES_CONFLICT) {
+            return outcome == POSTGRES_REJECTED ? POSTGRES_FAILED : outcome;
+        }
+    }
+    return POSTGRES_FAILED;
+}

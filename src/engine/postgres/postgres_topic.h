@@ -1,0 +1,56 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The three tables of a topic (outbox.sql): their names, their creation, and
+ * the proof that they are weir's. */
+#ifndef ENGINE_POSTGRES_POSTGRES_TOPIC_H
+#define ENGINE_POSTGRES_POSTGRES_TOPIC_H
+
+#include "src/engine/postgres/postgres_link.h"
+
+#define POSTGRES_TOPIC_PARTITIONS_MAX 4096
+#define POSTGRES_TOPIC_RULE                                                 \
+    "a PostgreSQL topic must be TABLE or SCHEMA.TABLE, with 1 to 58 bytes " \
+    "in TABLE and no control characters"
+
+enum postgres_table {
+    POSTGRES_OUTBOX,
+    POSTGRES_LOG,
+    POSTGRES_HEAD,
+    POSTGRES_TABLES,
+};
+
+struct postgres_topic {
+    char *names[POSTGRES_TABLES]; /* quoted */
+
+    /* From postgres_topic_open(). A statement that changes a table compares its
+     * OID, so that it leaves another table of the same name alone. */
+    uint64_t oids[POSTGRES_TABLES];
+    uint32_t partition_count; /* 0: not open */
+
+    uint64_t trim_at_ms; /* see postgres_log_trim() */
+};
+
+/* What a new topic gets. */
+struct postgres_shape {
+    uint32_t partition_count; /* 0: one */
+    uint64_t retention_ms;    /* 0: for ever */
+};
+
+/* `name` is TABLE or SCHEMA.TABLE, exactly as spelled. RC_MALFORMED. */
+int postgres_topic_init(struct postgres_topic *topic,
+                        struct bytes name,
+                        struct why *why);
+void postgres_topic_done(struct postgres_topic *topic);
+
+/* `sql` with the names in place of @outbox, @log and @head, for free(). */
+char *postgres_topic_sql(const struct postgres_topic *topic, const char *sql);
+
+/* The statements that create the tables, for free(). */
+char *postgres_topic_script(const struct postgres_topic *topic,
+                            const struct postgres_shape *shape);
+
+/* Checks the tables. If none exists and `create` is not NULL, creates them. */
+enum postgres_outcome postgres_topic_open(struct postgres_topic *topic,
+                                          struct postgres_link *link,
+                                          const struct postgres_shape *create);
+
+#endif
