@@ -262,6 +262,7 @@ UNIT_NODE = \
 	%D%/unit/test_sink_queue \
 	%D%/unit/test_sink_sender \
 	%D%/unit/test_sink_yield \
+	%D%/unit/test_source_channel \
 	%D%/unit/test_subscription \
 	%D%/unit/test_token \
 	%D%/unit/test_unfinished \

@@ -120,6 +120,8 @@ libnode_a_SOURCES = \
 	%D%/config/sink_loop.c \
 	%D%/config/sink_loop.h \
 	%D%/config/shard_options.h \
+	%D%/config/source_channel.c \
+	%D%/config/source_channel.h \
 	%D%/config/source_rules.c \
 	%D%/config/source_rules.h \
 	%D%/config/sink_options.c \

@@ -106,6 +106,10 @@ struct shard_cluster {
     /* Ask that a member be forgotten; or PROBLEM_MEMBER_UNKNOWN or _LIVES. */
     enum problem (*forget)(void *context, uint64_t node);
     enum shard_readiness (*readiness)(void *context);
+
+    /* Whether this node has stopped reading the partition with this origin,
+     * because the engine has replaced its records. May be NULL. */
+    bool (*stopped)(void *context, uint64_t origin);
 };
 
 /* A request that its key did not open. */

@@ -10,6 +10,7 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "proto/engine/engine_record.h"
+#include "src/node/config/source_channel.h"
 
 #include <stdlib.h>
 
@@ -69,7 +70,7 @@ int source_rules_new(struct bytes name_space,
         options->partitions > 0 ? options->partitions : SOURCE_RULES_TAKEN_MAX;
     struct source_rules *s =
         alloc_zero(sizeof(*s) + count * sizeof(s->partitions[0]));
-    int rc = 0;
+    int rc = source_channel_check(options->channel, name_space, why);
 
     s->options = *options;
     s->options.engine = copy_text(options->engine);
