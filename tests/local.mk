@@ -331,6 +331,7 @@ UNIT_PROGRAM = \
 	%D%/unit/test_yaml_json \
 	%D%/unit/test_settings \
 	%D%/unit/test_settings_doubts \
+	%D%/unit/test_settings_engine \
 	%D%/unit/test_settings_file \
 	%D%/unit/test_settings_json \
 	%D%/unit/test_settings_print \
@@ -448,6 +449,7 @@ E2E_TESTS = \
 	%D%/e2e/dev.test \
 	%D%/e2e/disk.test \
 	%D%/e2e/documents.test \
+	%D%/e2e/engine_config.test \
 	%D%/e2e/engine_postgres.test \
 	%D%/e2e/event_source.test \
 	%D%/e2e/expiry.test \

@@ -38,6 +38,7 @@ struct engine_settings engine_settings_copy(const struct engine_settings *s)
     copy.ca_file = copy_text(s->ca_file);
     copy.user = copy_text(s->user);
     copy.password = copy_text(s->password);
+    copy.password_file = NULL;
     copy.database = copy_text(s->database);
     copy.options = texts_copy(&s->options);
     return copy;
@@ -49,6 +50,7 @@ void engine_settings_done(struct engine_settings *s)
     free_text(s->ca_file);
     free_text(s->user);
     free_text(s->password);
+    free_text(s->password_file);
     free_text(s->database);
     texts_done(&s->options);
     *s = (struct engine_settings){0};

@@ -26,6 +26,7 @@ struct engine_settings {
     const char *ca_file;
     const char *user;
     const char *password;
+    const char *password_file; /* read into `password`; not copied or sent */
     const char *database;
     struct texts options; /* NAME=VALUE; a value may be secret */
     uint64_t timeout_ms;

@@ -7,6 +7,7 @@
 #include "base/cleanup.h"
 #include "src/cli/args/say.h"
 #include "src/cli/command/serve_cluster.h"
+#include "src/config/load/load_engines.h"
 #include "src/config/load/settings_doubts.h"
 #include "src/config/load/settings_file.h"
 #include "src/config/load/settings_load.h"
@@ -350,7 +351,8 @@ static int read_config(const struct options *o, struct settings *s)
     if (status != 0 || !options_has(o, "check")) {
         return status;
     }
-    if (check_files(s, &why) != 0 || settings_load(s, &said, &why) != 0) {
+    if (check_files(s, &why) != 0 || settings_load(s, &said, &why) != 0 ||
+        load_engines_find_programs(s, &why) != 0) {
         return options_fail(o, &why);
     }
     settings_doubts_tell(s, false, say_doubt);

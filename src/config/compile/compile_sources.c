@@ -94,3 +94,45 @@ void compile_sources_errors_done(struct compile_sources_errors *errors)
     }
     free(errors->items);
 }
+
+/* The setting that moves channels; NULL: none does. An origin covers the
+ * namespace, the topic, `publish` and the generation. */
+static const char *moving_setting(const struct source_rules *now,
+                                  const struct source_rules *old)
+{
+    if (!now->options.publish ||
+        now->partitions[0].origin != old->partitions[0].origin) {
+        return NULL;
+    }
+    return now->options.partitions != old->options.partitions ? "partitions"
+           : now->options.segments != old->options.segments   ? "segments"
+                                                              : NULL;
+}
+
+const struct resource *compile_sources_find_moved(
+    const struct config_snapshot *next,
+    const struct config_snapshot *before,
+    const struct catalog *catalog,
+    struct why *why)
+{
+    for (size_t i = 0; i < next->source_count; i++) {
+        const struct source_rules *now = next->sources[i]->source;
+
+        for (size_t k = 0; k < before->source_count; k++) {
+            const char *setting =
+                moving_setting(now, before->sources[k]->source);
+
+            if (setting != NULL) {
+                (void)why_set(why,
+                              RC_MALFORMED,
+                              "source.%s: a change moves channels to other "
+                              "partitions and breaks their order; also use a "
+                              "new source.topic or raise source.generation, in "
+                              "every cluster",
+                              setting);
+                return resource_of(catalog, now);
+            }
+        }
+    }
+    return NULL;
+}

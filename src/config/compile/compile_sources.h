@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The sources of all APIs, which share limits and so cannot be checked one by
- * one. Private to this folder. */
+ * one. */
 #ifndef CONFIG_COMPILE_COMPILE_SOURCES_H
 #define CONFIG_COMPILE_COMPILE_SOURCES_H
 
@@ -21,5 +21,14 @@ void compile_sources_list(struct config_snapshot *s,
                           struct compile_sources_errors *errors);
 
 void compile_sources_errors_done(struct compile_sources_errors *errors);
+
+/* The namespace whose channels `next` moves to other partitions while their
+ * events keep their names; NULL: there is none. Such a change would reorder
+ * events and mislead cursors. `catalog` is that of `next`. */
+const struct resource *compile_sources_find_moved(
+    const struct config_snapshot *next,
+    const struct config_snapshot *before,
+    const struct catalog *catalog,
+    struct why *why);
 
 #endif

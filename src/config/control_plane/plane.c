@@ -7,6 +7,7 @@
 #include "base/hash.h"
 #include "proto/proxy/ip.h"
 #include "src/config/catalog/operation.h"
+#include "src/config/compile/compile_sources.h"
 #include "src/config/control_plane/plane_file.h"
 #include "src/config/control_plane/plane_sinks.h"
 #include "src/config/load/settings_load.h"
@@ -69,7 +70,7 @@ static const struct resource *validate(void *context,
     w->validated = config_compile(c, &w->node, before);
     error = config_compile_new_error(w->validated, before, !w->from_file);
     if (error == NULL) {
-        return NULL;
+        return compile_sources_find_moved(w->validated, before, c, why);
     }
     *why = error->why;
     return catalog_same(c, error->resource);

@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "src/config/settings/settings_engine.h"
 #include "src/config/settings/settings_source.h"
+#include "src/io/os/program.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -164,4 +165,25 @@ int load_engines_check(const struct settings *s,
         }
     }
     return check_sources(s, lines, ret_line, why);
+}
+
+int load_engines_find_programs(const struct settings *s, struct why *why)
+{
+    char path[FILE_PATH_BYTES_MAX];
+
+    for (size_t i = 0; i < s->engine_count; i++) {
+        const char *program = engine_settings_program(s->engines[i].kind);
+
+        if (!program_find(program, path)) {
+            return why_set(why,
+                           RC_NOT_FOUND,
+                           "engine \"%s\": the program %s is missing: install "
+                           "the %s package, or rebuild after contrib/setup "
+                           "--engines",
+                           s->engines[i].name,
+                           program,
+                           program);
+        }
+    }
+    return 0;
 }

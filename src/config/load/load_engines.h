@@ -27,4 +27,7 @@ int load_engines_check(const struct settings *s,
                        unsigned *ret_line,
                        struct why *why);
 
+/* RC_NOT_FOUND: the program of an engine is not installed. */
+int load_engines_find_programs(const struct settings *s, struct why *why);
+
 #endif

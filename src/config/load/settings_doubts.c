@@ -9,6 +9,7 @@
 #include "base/text.h"
 #include "base/texts.h"
 #include "proto/bridge/signature.h"
+#include "src/config/load/load_engines.h"
 #include "src/io/os/file.h"
 #include "src/io/os/machine.h"
 #include "src/node/config/auth_rules.h"
@@ -205,6 +206,46 @@ static void doubt_backends(const struct settings *s, doubt_teller *tell)
     }
 }
 
+/* The first setting that limits or handles only what clients publish. */
+static const char *publish_setting(const struct settings_namespace *n)
+{
+    const struct namespace_rules *r = &n->rules;
+
+    return n->code_kinds[HANDLER_PUBLISH] != HANDLER_NONE  ? "code"
+           : n->hooks[HANDLER_PUBLISH].backend.url != NULL ? "on_publish.url"
+           : r->rates.events_per_s > 0                     ? "events_per_second"
+           : r->rates.bytes_per_s > 0                      ? "bytes_per_second"
+           : r->log_bytes_max > 0                          ? "log_bytes_max"
+           : r->channels_max > 0                           ? "channels_max"
+                                                           : NULL;
+}
+
+/* A node without an engine's program still serves what it has. */
+static void doubt_engines(const struct settings *s, doubt_teller *tell)
+{
+    char reason[REASON_BYTES_MAX];
+    struct why why;
+
+    if (load_engines_find_programs(s, &why) != 0) {
+        tell("engine", why.text);
+    }
+    for (size_t i = 0; i < s->namespace_count; i++) {
+        const struct settings_namespace *n = &s->namespaces[i];
+        const char *setting = publish_setting(n);
+
+        if (n->source.engine != NULL && !n->source.publish && setting != NULL) {
+            (void)snprintf(reason,
+                           sizeof(reason),
+                           "the records of a source are not limited and pass "
+                           "no publish handler, and clients cannot publish to "
+                           "namespace \"%.*s\"",
+                           (int)n->rules.window.name_space.len,
+                           (const char *)n->rules.window.name_space.data);
+            tell(setting, reason);
+        }
+    }
+}
+
 static void doubt_dns(const char *dns, doubt_teller *tell)
 {
     if (dns != NULL && dns[0] == '*' && strchr(dns + 2, '.') == NULL) {
@@ -236,6 +277,7 @@ void settings_doubts_tell(const struct settings *s,
     doubt_modes(s, is_dev, tell);
     doubt_dns(s->dns, tell);
     doubt_backends(s, tell);
+    doubt_engines(s, tell);
     for (size_t i = 0; i < s->from_working_directory.count; i++) {
         tell(s->from_working_directory.items[i],
              "its relative path is resolved against the working directory, "

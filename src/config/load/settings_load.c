@@ -304,10 +304,32 @@ int settings_load_shared(struct settings *s,
     return rc != 0 ? rc : load_catalog_check(ret, &node, why);
 }
 
+static int load_engine(struct engine_settings *e, struct why *why)
+{
+    int rc = read_credential("password",
+                             e->password_file,
+                             SETTINGS_VALUE_TEXT_BYTES_MAX,
+                             &e->password,
+                             why);
+
+    if (rc == 0 && e->ca_file != NULL && !file_exists(e->ca_file)) {
+        rc =
+            why_set(why, RC_NOT_FOUND, "ca_file: cannot find '%s'", e->ca_file);
+    }
+    if (rc == 0 && e->ca_file != NULL &&
+        pem_file_check_encoding(e->ca_file, why) != 0) {
+        rc = why_wrap(why, RC_MALFORMED, "ca_file");
+    }
+    return rc == 0 ? 0 : why_wrap(why, rc, "engine \"%s\"", e->name);
+}
+
 int settings_load(struct settings *s, struct catalog *ret, struct why *why)
 {
     int rc = settings_load_shared(s, ret, why);
 
+    for (size_t i = 0; rc == 0 && i < s->engine_count; i++) {
+        rc = load_engine(&s->engines[i], why);
+    }
     return rc != 0 ? rc : load_auth_node(s, why);
 }
 
@@ -356,5 +378,15 @@ void settings_load_files(const struct settings *s, struct texts *files)
     }
     for (size_t i = 0; i < s->function_count; i++) {
         add_files(&s->functions[i].backend, files);
+    }
+    for (size_t i = 0; i < s->engine_count; i++) {
+        const struct engine_settings *e = &s->engines[i];
+
+        if (e->password_file != NULL) {
+            texts_add(files, bytes_text(e->password_file));
+        }
+        if (e->ca_file != NULL) {
+            texts_add(files, bytes_text(e->ca_file));
+        }
     }
 }

@@ -12,8 +12,8 @@
  * which is empty before. An error names the section. */
 int settings_load(struct settings *s, struct catalog *ret, struct why *why);
 
-/* The same without the node's own authentication, whose files may be on another
- * machine. */
+/* The same without the node's own authentication and engines, whose files may
+ * be on another machine. */
 int settings_load_shared(struct settings *s,
                          struct catalog *ret,
                          struct why *why);

@@ -139,7 +139,4 @@ void settings_keep(struct settings *next,
             buffer_text(ret_names, " ");
         }
     }
-    if (settings_engine_keep(next, now)) {
-        buffer_text(ret_names, "engine ");
-    }
 }

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What differs between the kinds of engine is in one table. */
+/* A valid topic needs no quoting or escaping in its engine's protocol. */
 #include "src/config/settings/settings_engine.h"
 
 #include "base/address.h"
 #include "base/alloc.h"
 #include "base/input/meant.h"
 #include "src/config/settings/settings.h"
+#include "src/config/settings/settings_engine_options.h"
 #include "src/config/settings/settings_value.h"
 
 #include <stdlib.h>
@@ -54,24 +55,6 @@ void settings_engine_free_all(struct settings *s)
         engine_settings_done(&s->engines[i]);
     }
     free(s->engines);
-    s->engines = NULL;
-    s->engine_count = 0;
-}
-
-bool settings_engine_keep(struct settings *next, const struct settings *now)
-{
-    bool same = next->engine_count == now->engine_count;
-
-    for (size_t i = 0; same && i < now->engine_count; i++) {
-        same = engine_settings_equal(&next->engines[i], &now->engines[i]);
-    }
-    settings_engine_free_all(next);
-    next->engines = alloc_raw(now->engine_count * sizeof(*now->engines));
-    for (size_t i = 0; i < now->engine_count; i++) {
-        next->engines[next->engine_count++] =
-            engine_settings_copy(&now->engines[i]);
-    }
-    return !same;
 }
 
 const struct engine_settings *settings_engine_find(
@@ -136,7 +119,30 @@ int settings_engine_check(const struct engine_settings *e, struct why *why)
     if (e->ca_file != NULL && !e->tls) {
         return why_set(why, RC_MALFORMED, "ca_file: needs tls = true");
     }
-    return check_servers(e, why);
+    if (e->password != NULL && e->password_file != NULL) {
+        return why_set(why,
+                       RC_MALFORMED,
+                       "password_file: set either password or password_file");
+    }
+    return check_servers(e, why) != 0 ? RC_MALFORMED
+                                      : settings_engine_options_check(e, why);
+}
+
+/* NULL: the name is valid. A stream's name may get "-4095" appended. */
+static const char *topic_rule(enum engine_kind kind, const char *topic)
+{
+    size_t len = strlen(topic);
+    bool plain = len <= 249 && strspn(topic, NAME_CHARACTERS ".") == len;
+
+    if (kind == ENGINE_NATS) {
+        return plain && strchr(topic, '.') == NULL
+                   ? NULL
+                   : "the name of a JetStream stream, not a subject: 1 to 249 "
+                     "letters, digits, '_' and '-'";
+    }
+    return plain && strcmp(topic, ".") != 0 && strcmp(topic, "..") != 0
+               ? NULL
+               : "1 to 249 letters, digits, '.', '_' and '-'";
 }
 
 int settings_engine_check_use(const struct engine_settings *engines,
@@ -148,10 +154,19 @@ int settings_engine_check_use(const struct engine_settings *engines,
 {
     const struct engine_settings *e =
         settings_engine_find(engines, count, name, why);
+    const char *rule;
 
-    (void)topic;
     if (e == NULL) {
         return why_wrap(why, RC_MALFORMED, "%sengine", section);
     }
-    return 0;
+    rule = topic_rule(e->kind, topic);
+    return rule == NULL ? 0
+                        : why_set(why,
+                                  RC_MALFORMED,
+                                  "%stopic: '%.100s' is not valid for engine "
+                                  "'%s'; expected %s",
+                                  section,
+                                  topic,
+                                  name,
+                                  rule);
 }

@@ -18,9 +18,6 @@ int settings_engine_add(struct settings *s,
                         struct why *why);
 void settings_engine_free_all(struct settings *s);
 
-/* Give `next` the engines of `now`. Returns whether it had others. */
-bool settings_engine_keep(struct settings *next, const struct settings *now);
-
 /* NULL: there is none of that name, and the error suggests one. */
 const struct engine_settings *settings_engine_find(
     const struct engine_settings *engines,

@@ -164,24 +164,28 @@ static const struct settings_entry namespace_entries[] = {
 static const struct settings_entry engine_entries[] = {
     CHOICE("kind", kind, "", "kafka nats postgres",
            "Type of the engine; required. It needs the program weir-kafka, "
-           "weir-nats or weir-postgres."),
+           "weir-nats or weir-postgres.", AGAIN),
     LIST("servers", servers, "", SETTINGS_LIST_MAX,
-         "HOST:PORT of some of the engine's servers; required."),
+         "HOST:PORT of some of the engine's servers; required.", AGAIN),
     BOOL("tls", tls, "false",
-         "Connect with TLS, and verify the server's certificate."),
+         "Connect with TLS, and verify the server's certificate.", AGAIN),
     PATH("ca_file", ca_file, "",
          "PEM file with the CAs to trust for the engine, instead of the "
-         "system's."),
-    TEXT("user", user, "", "User name to log in with."),
+         "system's.", AGAIN),
+    TEXT("user", user, "", "User name to log in with.", AGAIN),
     TEXT("password", password, "",
-         "Password, preferably as a ${NAME} environment variable."),
-    TEXT("database", database, "", "Name of the PostgreSQL database."),
+         "Password, preferably as a ${NAME} environment variable.", AGAIN),
+    PATH("password_file", password_file, "",
+         "File that contains the password. Unlike a variable, it can change "
+         "while the node runs.", AGAIN),
+    TEXT("database", database, "", "Name of the PostgreSQL database.", AGAIN),
     LIST("options", options, "", SETTINGS_LIST_MAX,
          "Options of the engine's client library, each as a quoted "
-         "NAME=VALUE. Options that weir's guarantees depend on are refused."),
+         "NAME=VALUE. Options that weir's guarantees depend on are refused.",
+         AGAIN),
     DURATION("timeout", timeout_ms, "5s", 10, 1 * MINUTE,
              "How long a publish waits for the engine before its outcome is "
-             "reported as unknown."),
+             "reported as unknown.", AGAIN),
 };
 #undef OWNER
 
