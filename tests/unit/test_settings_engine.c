@@ -252,6 +252,15 @@ TAP_CASE(a_topic_must_be_valid_for_its_engine)
     expect_refused(TOPIC("postgres", "\"a b\""), error);
 }
 
+TAP_CASE(the_engine_and_topic_of_a_sink_are_checked_with_their_lines)
+{
+    expect_refused("sink s {\n engine = mian\n topic = t }\n" KAFKA,
+                   "f:2: sink \"s\": engine: the node's configuration file "
+                   "defines no engine 'mian'; did you mean 'main'?");
+    expect_refused("sink s {\n engine = main\n topic = a/b }\n" KAFKA,
+                   "f:3: sink \"s\": topic: 'a/b' is not valid");
+}
+
 #define SECOND(more) "namespace b { source { engine = main\n" more " } }\n"
 
 TAP_CASE(the_sources_of_a_file_share_256_partitions)

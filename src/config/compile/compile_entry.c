@@ -193,5 +193,6 @@ void compile_entry_engine(struct compile_context *c,
                                   topic,
                                   &c->why) != 0) {
         set_error(c, true);
+        c->entry->error->of_engine = true;
     }
 }

@@ -472,7 +472,8 @@ const struct config_error *config_compile_new_error(
     for (size_t i = 0; i < next->error_count; i++) {
         const struct config_error *e = next->errors[i];
 
-        if ((strict || !e->tolerated) && !has_error(before, e)) {
+        if ((strict || !e->tolerated || e->of_engine) &&
+            !has_error(before, e)) {
             return e;
         }
     }

@@ -41,6 +41,7 @@ struct config_error {
      * nodes accepted it. Only a request that introduces the error is refused.
      */
     bool tolerated;
+    bool of_engine; /* tolerated, but a reload must not introduce it either */
 };
 
 /* `catalog` has its implied resources. `previous` may be NULL. The result has
@@ -51,7 +52,7 @@ struct config_snapshot *config_compile(const struct catalog *catalog,
 
 /* The first error that `next` has and `before` has not; NULL: there is none.
  * So an error that a merge caused blocks no other change. Tolerated errors
- * count only if `strict`. `before` may be NULL. */
+ * count only if `strict` or `of_engine`. `before` may be NULL. */
 const struct config_error *config_compile_new_error(
     const struct config_snapshot *next,
     const struct config_snapshot *before,

@@ -356,7 +356,7 @@ static void tell_changed(const struct plane *p, const struct catalog *c)
     for (size_t i = 0; i < p->config->error_count; i++) {
         const struct config_error *e = p->config->errors[i];
 
-        if (!e->tolerated) {
+        if (!e->tolerated || e->of_engine) {
             tell_of(LOGGER_CATALOG_FAULT, e->resource, e->why.text);
         }
     }

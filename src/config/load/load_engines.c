@@ -32,6 +32,7 @@ void load_engines_note(struct load_engines_lines *lines,
 {
     size_t sections = table == &settings_titled_engine      ? s->engine_count
                       : table == &settings_titled_namespace ? s->namespace_count
+                      : table == &settings_titled_sink      ? s->sink_count
                                                             : 0;
     size_t at = lines->count;
 
@@ -148,6 +149,29 @@ static int check_sources(const struct settings *s,
     return rc;
 }
 
+/* sink_options_check() reports a missing topic. */
+static int check_sinks(const struct settings *s,
+                       const struct load_engines_lines *lines,
+                       unsigned *ret_line,
+                       struct why *why)
+{
+    struct load_engines_section at = {lines, &settings_titled_sink, 0};
+
+    for (; !s->shared_only && at.index < s->sink_count; at.index++) {
+        const struct sink_options *sink = &s->sinks[at.index];
+        const struct backend_options *o = &sink->backend;
+
+        if (o->engine != NULL && o->topic != NULL &&
+            settings_engine_check_use(
+                s->engines, s->engine_count, "", o->engine, o->topic, why) !=
+                0) {
+            *ret_line = line_of_error(&at, why);
+            return why_wrap(why, RC_MALFORMED, "sink \"%s\"", sink->name);
+        }
+    }
+    return 0;
+}
+
 int load_engines_check(const struct settings *s,
                        const struct load_engines_lines *lines,
                        unsigned *ret_line,
@@ -164,7 +188,9 @@ int load_engines_check(const struct settings *s,
             return why_wrap(why, rc, "engine \"%s\"", e->name);
         }
     }
-    return check_sources(s, lines, ret_line, why);
+    return check_sources(s, lines, ret_line, why) != 0
+               ? RC_MALFORMED
+               : check_sinks(s, lines, ret_line, why);
 }
 
 int load_engines_find_programs(const struct settings *s, struct why *why)

@@ -2,7 +2,6 @@
 /* This file checks only what does not reach the catalog: the named files and
  * the node's own settings. The compiler checks the rest. */
 #include "src/config/load/settings_load.h"
-#include "src/config/settings/settings_engine.h"
 
 #include "base/cleanup.h"
 #include "base/input/plain_text.h"
@@ -197,14 +196,6 @@ static int load_sink(struct settings *s,
     struct settings_namespace *added;
     int rc = settings_load_sink(sink, &definition, why);
 
-    if (rc == 0 && sink->backend.engine != NULL && !s->shared_only) {
-        rc = settings_engine_check_use(s->engines,
-                                       s->engine_count,
-                                       "",
-                                       sink->backend.engine,
-                                       sink->backend.topic,
-                                       why);
-    }
     if (rc == 0) {
         sink_options_patterns(sink, patterns);
     }

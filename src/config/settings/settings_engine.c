@@ -101,7 +101,7 @@ static int check_servers(const struct engine_settings *e, struct why *why)
                            RC_MALFORMED,
                            "servers: item %zu is not HOST:PORT%s",
                            i + 1,
-                           strpbrk(text, "/@") != NULL
+                           text[strcspn(text, "/@")] != '\0'
                                ? "; instead of a URL, use the settings tls, "
                                  "user, password and database"
                                : "");

@@ -4,7 +4,6 @@
 
 #include "base/cleanup.h"
 
-#include <ctype.h>
 #include <string.h>
 
 #define NAME_CHARACTERS \
@@ -85,13 +84,14 @@ static int check_session(const char *option, struct why *why)
     size_t len = 0;
 
     for (const char *c = option; *c != '\0'; c++) {
-        if (*c != '\\') {
-            text[len++] = (char)(*c == '-' ? '_' : tolower((unsigned char)*c));
+        if (*c >= 'A' && *c <= 'Z') {
+            text[len++] = (char)(*c - 'A' + 'a');
+        } else if (*c != '\\') {
+            text[len++] = (char)(*c == '-' ? '_' : *c);
         }
     }
-    text[len] = '\0';
     for (size_t i = 0; session_parameters[i] != NULL; i++) {
-        if (strstr(text, session_parameters[i]) != NULL) {
+        if (bytes_contain_text(bytes_of(text, len), session_parameters[i])) {
             return why_set(why,
                            RC_MALFORMED,
                            "options: setting %s is not allowed: " GUARANTEES,
