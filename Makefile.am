@@ -118,7 +118,7 @@ deb: dist
 # The program with all its libraries, for any Linux of this architecture.
 BUNDLE = $(distdir)-linux-$$(uname -m)
 .PHONY: bundle
-bundle: weir
+bundle: $(bin_PROGRAMS)
 	rm -rf bundle && $(MKDIR_P) bundle
 	CC='$(CC)' $(srcdir)/contrib/bundle/make weir bundle/$(BUNDLE)
 	tar -C bundle --sort=name --owner=0 --group=0 --numeric-owner \
@@ -126,7 +126,7 @@ bundle: weir
 	  -cJf bundle/$(BUNDLE).tar.xz $(BUNDLE)
 	rm -rf bundle/$(BUNDLE)
 
-# All that a release is made of, in release/: the source, the Debian package, the
+# All that a release is made of, in release/: the source, the Debian packages, the
 # bundle, the client for JavaScript, and their sums. One after the other: `dist`
 # is a make of its own, which would make the same files at the same time.
 .PHONY: release
@@ -136,7 +136,10 @@ release:
 	@grep -q '^$(VERSION) 20' $(srcdir)/ChangeLog || \
 	  { echo 'ChangeLog does not begin with $(VERSION) and its date'; false; }
 	rm -rf release && $(MKDIR_P) release
-	cp $(distdir).tar.xz deb/weir_*.deb deb/weir-js_*.deb bundle/*.tar.xz release
+	cp $(distdir).tar.xz deb/weir_*.deb bundle/*.tar.xz release
+	for program in js kafka nats postgres; do \
+	  cp deb/weir-$${program}_*.deb release || exit; \
+	done
 	npm pack --silent --pack-destination release $(abs_srcdir)/contrib/js
 	cd release && sha256sum * >SHA256SUMS && cat SHA256SUMS
 

@@ -248,3 +248,12 @@ man_MANS = doc/weir.1 doc/weir.conf.5
 if JAVASCRIPT
 man_MANS += doc/weir-js.1
 endif
+if KAFKA
+man_MANS += doc/weir-kafka.1
+endif
+if NATS
+man_MANS += doc/weir-nats.1
+endif
+if POSTGRES
+man_MANS += doc/weir-postgres.1
+endif

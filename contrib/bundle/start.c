@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The command of a bundle: runs the program in lib/ beside it with the C
  * library and all others from there, whatever the machine has. It is linked
- * statically, and needs neither a shell nor /proc. Compiled with WORKER, it is
- * lib/weir-js, where a node looks for that program. */
+ * statically, and needs neither a shell nor /proc. Compiled with WORKER, the
+ * name of an optional program, it is lib/WORKER, where a node looks for that.
+ */
 #include <libgen.h>
 #include <limits.h>
 #include <stdio.h>
@@ -12,7 +13,7 @@
 
 #ifdef WORKER
 #define LIBRARIES "."
-#define PROGRAM "worker"
+#define PROGRAM WORKER ".program"
 #else
 #define LIBRARIES "lib"
 #define PROGRAM "program"

@@ -9,19 +9,23 @@
 #
 # A weir.conf in /etc/weir is taken instead of the one that `start` makes, and
 # that directory may be read-only. With --build-arg JS=yes the image runs
-# handlers in JavaScript, too.
+# handlers in JavaScript, too, and with --build-arg ENGINES=yes it connects to
+# Kafka, NATS and PostgreSQL.
 FROM debian:bookworm-slim AS build
 ARG JS
+ARG ENGINES
 COPY . /source
 WORKDIR /source
-RUN contrib/setup ${JS:+--js} && ./autogen.sh
+RUN contrib/setup ${JS:+--js} ${ENGINES:+--engines} && ./autogen.sh
 RUN mkdir /build && cd /build && /source/configure -q && \
-    make -s -j "$(nproc)" weir && strip weir*
+    make -s -j "$(nproc)" && strip weir*
 
 FROM debian:bookworm-slim
 ARG JS
+ARG ENGINES
 RUN apt-get update -qq && apt-get install -y -qq --no-install-recommends \
         ca-certificates libcurl4 ${JS:+libjavascriptcoregtk-4.1-0} \
+        ${ENGINES:+libnats3.4 libpq5 librdkafka1} \
         libpcre2-8-0 libseccomp2 libyaml-0-2 \
         liblmdb0 libprotobuf-c1 libsodium23 libssl3 libuv1 libwslay1 zlib1g && \
     rm -rf /var/lib/apt/lists/*
