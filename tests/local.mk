@@ -249,6 +249,7 @@ UNIT_NODE = \
 	%D%/unit/test_repeats \
 	%D%/unit/test_replay \
 	%D%/unit/test_replay_gap \
+	%D%/unit/test_scope \
 	%D%/unit/test_resume \
 	%D%/unit/test_resume_record \
 	%D%/unit/test_revocation \

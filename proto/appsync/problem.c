@@ -128,6 +128,20 @@ static const struct problem_row table[PROBLEM_COUNT] = {
               "UnknownCursorError",
               "The cursor is from another cluster, or from before this cluster "
               "lost its data: start again without it"),
+    [PROBLEM_CURSOR_SOURCE] =
+        ALIKE(400,
+              "UnknownCursorError",
+              "The cursor is for other channels, or from before the source of "
+              "their namespace changed: start again without it"),
+    [PROBLEM_WRONG_CELL] =
+        ALIKE(421,
+              "WrongCellError",
+              "source.take of this cell no longer lists a partition of the "
+              "channel: connect to a cell that takes it"),
+    [PROBLEM_SOURCE_CHANGED] =
+        ALIKE(503,
+              "ServiceUnavailable",
+              "The source of the namespace has changed: subscribe again"),
     [PROBLEM_QUERY_MALFORMED] =
         ALIKE(400,
               "BadRequestException",

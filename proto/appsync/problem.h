@@ -48,6 +48,9 @@ enum problem {
     PROBLEM_REPLAY_MALFORMED, /* not one of the ways to ask for it */
     PROBLEM_CURSOR_MALFORMED,
     PROBLEM_CURSOR_UNKNOWN, /* foreign, or from the future */
+    PROBLEM_CURSOR_SOURCE,  /* made for other partitions */
+    PROBLEM_WRONG_CELL,     /* source.take lacks a partition of the channel */
+    PROBLEM_SOURCE_CHANGED, /* while a subscription was open */
     PROBLEM_QUERY_MALFORMED,
     PROBLEM_TOKEN_MALFORMED, /* what a token is asked for with */
     PROBLEM_SUBPROTOCOL,     /* aws-appsync-event-ws was not offered */

@@ -148,6 +148,8 @@ libnode_a_SOURCES = \
 	%D%/fanout/replay_page.h \
 	%D%/fanout/replay_queue.c \
 	%D%/fanout/replay_queue.h \
+	%D%/fanout/scope.c \
+	%D%/fanout/scope.h \
 	%D%/fanout/subscriber.c \
 	%D%/fanout/subscriber.h \
 	%D%/fanout/subscription.c \

@@ -55,6 +55,7 @@ static uint64_t lookup_vector(void *context, struct vector *ret)
 
     *ret = w->low;
     (void)vector_raise(ret, w->sequencer.origin, w->sequencer.last_stored);
+    vector_merge(ret, &w->engines);
     return w->log_count;
 }
 
@@ -734,6 +735,38 @@ struct batch *shard_world_store(struct shard_world *w)
         sequencer_stored(&w->sequencer, batch);
     }
     return batch;
+}
+
+struct batch *shard_world_record(struct shard_world *w,
+                                 uint64_t origin,
+                                 uint64_t number,
+                                 const char *channel,
+                                 const char *content)
+{
+    struct batch *batch = batch_new(&w->intake, 2);
+    struct event *event = event_new(bytes_text(channel), bytes_text(content));
+
+    event->origin = batch->origin = origin;
+    event->sequence = EVENT_ENGINE_BIT | number;
+    event->predecessor = vector_get(&w->engines, origin);
+    event->time_ms = w->now.wall_ms;
+    tap_check(vector_set(&w->engines, origin, event->sequence));
+    append(w, event);
+    batch_add_event(batch, event);
+    return batch;
+}
+
+struct batch *shard_world_skip(struct shard_world *w,
+                               uint64_t origin,
+                               uint64_t sequence)
+{
+    uint64_t from = vector_get(&w->low, origin);
+
+    tap_check(vector_raise(&w->low, origin, sequence));
+    if (event_is_engine(sequence)) {
+        tap_check(vector_raise(&w->engines, origin, sequence));
+    }
+    return batch_new_skip(&w->intake, 2, origin, from, sequence);
 }
 
 void shard_world_give(struct shard_world *w, struct batch *batch)

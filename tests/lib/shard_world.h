@@ -89,6 +89,7 @@ struct shard_world {
     size_t log_capacity;
     uint64_t first_place;
     struct vector low;      /* what was trimmed */
+    struct vector engines;  /* the last sequence of each partition */
     uint64_t taken_before;  /* the place up to which all was taken long ago */
     const uint8_t *states;  /* enum event_state by place - 1; NULL: all are
                                retained */
@@ -171,6 +172,19 @@ void shard_world_read(struct shard_world *w,
 void shard_world_publish(struct shard_world *w,
                          const char *channel,
                          const char *content);
+
+/* Store record `number` of a partition, and return its batch for
+ * shard_world_give(). */
+struct batch *shard_world_record(struct shard_world *w,
+                                 uint64_t origin,
+                                 uint64_t number,
+                                 const char *channel,
+                                 const char *content);
+
+/* The same for a skip of an origin's events up to `sequence`. */
+struct batch *shard_world_skip(struct shard_world *w,
+                               uint64_t origin,
+                               uint64_t sequence);
 
 /* The log lets go of all before `first_place`. */
 void shard_world_trim(struct shard_world *w, uint64_t first_place);

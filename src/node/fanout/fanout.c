@@ -14,6 +14,17 @@
 /* More than there are. */
 #define FORMATS_MAX 8
 
+/* Leaves room in the arena for the largest event in each format. */
+#define SCOPED_BYTES_MAX ((size_t)2 << 20)
+
+void fanout_narrow(struct fanout *fanout)
+{
+    if (!fanout->narrows) {
+        fanout->narrows = true;
+        scope_narrow(NULL, &fanout->vector, &fanout->vector, &fanout->nodes);
+    }
+}
+
 struct fanout *fanout_new(const struct shard_options *options)
 {
     struct fanout *f = alloc_zero(sizeof(*f));
@@ -21,11 +32,17 @@ struct fanout *fanout_new(const struct shard_options *options)
     subscription_table_init(&f->subscriptions, options->seed);
     delivery_arena_init(&f->deliveries, options->rules.limits->send_buffer_max);
     replay_queue_init(&f->queue, options->seed);
+    map_init(&f->scopes, options->seed);
     list_init(&f->ended_subscriptions);
     list_init(&f->ended_replays);
     f->place = options->last_place;
     if (options->lookup.vector != NULL) {
         (void)options->lookup.vector(options->lookup.context, &f->vector);
+    }
+    for (size_t i = 0; i < f->vector.count; i++) {
+        if (event_is_engine(f->vector.entries[i].sequence)) {
+            fanout_narrow(f);
+        }
     }
     return f;
 }
@@ -46,6 +63,8 @@ void fanout_free(struct fanout *fanout)
 {
     fanout_free_ended(fanout);
     subscription_table_done(&fanout->subscriptions);
+    check(fanout->scopes.count == 0);
+    map_done(&fanout->scopes);
     replay_queue_done(&fanout->queue);
     delivery_arena_done(&fanout->deliveries);
     free(fanout);
@@ -60,31 +79,72 @@ struct walked {
     uint32_t suffixes[FORMATS_MAX];
 };
 
-static uint32_t tail_of(struct fanout *f,
-                        struct walked *walked,
-                        const struct format *format)
+static uint32_t render(struct fanout *f,
+                       const struct event *event,
+                       const struct format *format,
+                       const struct vector *cursor)
 {
-    const struct event *event = walked->event;
+    return delivery_suffix(&f->deliveries,
+                           format,
+                           &(struct answer_event){.content = event->content,
+                                                  .channel = event->channel,
+                                                  .origin = event->origin,
+                                                  .sequence = event->sequence,
+                                                  .time_ms = event->time_ms,
+                                                  .cursor = cursor});
+}
+
+/* One suffix serves all subscriptions with the same format and scope. False:
+ * the event has been rendered for so many scopes that the chunk has no room. */
+static bool scoped_suffix(struct fanout *f,
+                          const struct event *event,
+                          const struct subscription *s,
+                          uint32_t *ret)
+{
+    struct scope_suffix *last =
+        (s->scope != NULL ? s->scope->suffixes : f->suffixes) +
+        s->format->framed;
+    struct vector cursor;
+
+    if (last->place != event->place || last->format != s->format) {
+        if (f->deliveries.text.len > SCOPED_BYTES_MAX) {
+            return false;
+        }
+        if (s->scope != NULL) {
+            scope_narrow(s->scope, &f->vector, &f->vector, &cursor);
+        }
+        *last = (struct scope_suffix){
+            .place = event->place,
+            .format = s->format,
+            .index = render(
+                f, event, s->format, s->scope != NULL ? &cursor : &f->nodes)};
+    }
+    *ret = last->index;
+    return true;
+}
+
+static bool suffix_of(struct fanout *f,
+                      struct walked *walked,
+                      const struct subscription *s,
+                      uint32_t *ret)
+{
+    const struct format *format = s->format;
     size_t i = 0;
 
     while (i < walked->suffix_count && walked->formats[i] != format) {
         i++;
     }
     if (i == walked->suffix_count) {
+        if (f->narrows && format->cursors) {
+            return scoped_suffix(f, walked->event, s, ret);
+        }
         check(i < FORMATS_MAX);
         walked->formats[i] = format;
-        walked->suffixes[i] =
-            delivery_suffix(&f->deliveries,
-                            format,
-                            &(struct answer_event){.content = event->content,
-                                                   .channel = event->channel,
-                                                   .origin = event->origin,
-                                                   .sequence = event->sequence,
-                                                   .time_ms = event->time_ms,
-                                                   .cursor = &f->vector});
+        walked->suffixes[i] = render(f, walked->event, format, &f->vector);
         walked->suffix_count++;
     }
-    return walked->suffixes[i];
+    *ret = walked->suffixes[i];
+    return true;
 }
 
 /* Whether it gets events live: above its send buffer a client is only a place
@@ -107,6 +167,7 @@ static void fall_behind(struct shard *shard,
 
     (void)vector_set(&start.at, event->origin, walked->sequence_before);
     if (s->format->live && s->format->cursors &&
+        !is_live(s, shard->options.rules.limits->send_buffer_max) &&
         !replay_find_retained(&shard->options, s)) {
         start.since_place = REPLAY_SLOW;
     }
@@ -125,13 +186,14 @@ static void walk_topic(struct shard *shard,
 
     for (uint32_t i = topic->live_count; i-- > 0;) {
         struct subscription *s = topic->links[i]->subscription;
+        uint32_t suffix;
 
         if (walked->event->place <= s->after_place ||
             !client_subscribes(s->client)) {
             continue;
         }
-        if (is_live(s, send_buffer_max)) {
-            delivery_note(&f->deliveries, s, tail_of(f, walked, s->format));
+        if (is_live(s, send_buffer_max) && suffix_of(f, walked, s, &suffix)) {
+            delivery_note(&f->deliveries, s, suffix);
             s->after_place = walked->event->place;
             client_send(s->client);
         } else if (s->format->take != NULL &&
@@ -143,48 +205,58 @@ static void walk_topic(struct shard *shard,
     }
 }
 
+/* Events of one origin that cannot be had. */
+struct loss {
+    struct shard *shard;
+    uint64_t origin;
+    uint64_t sequence;
+    struct bytes channels; /* see event_gone_of() */
+};
+
 /* Who began where the shard has yet to walk to began behind what is skipped
  * now, too. */
 static void replay_topic(struct map_node *node, void *context)
 {
     struct topic *topic = map_entry(node, struct topic, node);
-    struct shard *shard = context;
-    const struct fanout *f = shard->fanout;
-    const struct replay_start start = {.place = f->place + 1, .at = f->vector};
+    const struct loss *loss = context;
+    const struct fanout *f = loss->shard->fanout;
+    struct replay_start start;
 
+    if (!event_gone_of(loss->channels, node->key)) {
+        return;
+    }
     for (uint32_t i = topic->live_count; i-- > 0;) {
         struct subscription *s = topic->links[i]->subscription;
 
+        if (!scope_meets(s->scope, loss->origin, loss->sequence)) {
+            continue;
+        }
         if (client_subscribes(s->client) && s->after_place <= f->place) {
+            start = (struct replay_start){.place = f->place + 1};
+            vector_copy(&start.at, &f->vector);
             replay_begin(s, &start);
         }
     }
 }
 
-struct gone {
-    struct shard *shard;
-    struct bytes channels; /* see event_gone_of() */
-};
-
-static void replay_gone(struct map_node *node, void *context)
+static void advance(struct fanout *f, uint64_t origin, uint64_t sequence)
 {
-    const struct gone *gone = context;
-
-    if (event_gone_of(gone->channels, node->key)) {
-        replay_topic(node, gone->shard);
+    (void)vector_raise(&f->vector, origin, sequence);
+    if (event_is_engine(sequence)) {
+        fanout_narrow(f);
+    } else if (f->narrows) {
+        (void)vector_raise(&f->nodes, origin, sequence);
     }
 }
 
-/* What stands for events that are gone: whoever may have had one is told. */
-static void walk_gone(struct shard *shard, const struct event *event)
+/* Whoever may have been due one of the events replays, and so is told. */
+static void walk_loss(struct loss loss)
 {
-    struct fanout *f = shard->fanout;
-    struct gone gone = {.shard = shard, .channels = event->channel};
+    struct fanout *f = loss.shard->fanout;
 
-    map_each(&f->subscriptions.exact, replay_gone, &gone);
-    map_each(&f->subscriptions.wildcard, replay_gone, &gone);
-    (void)vector_raise(&f->vector, event->origin, event->sequence);
-    f->place = event->place;
+    map_each(&f->subscriptions.exact, replay_topic, &loss);
+    map_each(&f->subscriptions.wildcard, replay_topic, &loss);
+    advance(f, loss.origin, loss.sequence);
 }
 
 void fanout_walk(struct shard *shard, const struct event *event)
@@ -196,13 +268,15 @@ void fanout_walk(struct shard *shard, const struct event *event)
 
     check(event->place > f->place);
     if (event->gone) {
-        walk_gone(shard, event);
+        walk_loss((struct loss){
+            shard, event->origin, event->sequence, event->channel});
+        f->place = event->place;
         return;
     }
     walked.event = event;
     walked.sequence_before = vector_get(&f->vector, event->origin);
     walked.suffix_count = 0;
-    (void)vector_raise(&f->vector, event->origin, event->sequence);
+    advance(f, event->origin, event->sequence);
     count =
         event->duplicate
             ? 0
@@ -215,9 +289,12 @@ void fanout_walk(struct shard *shard, const struct event *event)
 
 void fanout_skip(struct shard *shard, uint64_t origin, uint64_t sequence)
 {
-    struct fanout *f = shard->fanout;
+    walk_loss(
+        (struct loss){shard, origin, sequence, bytes_text(EVENT_GONE_ANY)});
+}
 
-    map_each(&f->subscriptions.exact, replay_topic, shard);
-    map_each(&f->subscriptions.wildcard, replay_topic, shard);
-    (void)vector_raise(&f->vector, origin, sequence);
+void fanout_prune(struct fanout *fanout, const struct vector *have)
+{
+    vector_prune(&fanout->vector, have);
+    scope_narrow(NULL, &fanout->vector, &fanout->vector, &fanout->nodes);
 }

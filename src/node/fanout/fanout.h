@@ -13,6 +13,7 @@
 struct fanout;
 struct shard;
 struct shard_options;
+struct vector;
 
 /* It begins behind the log's last place. `options` are not kept. */
 struct fanout *fanout_new(const struct shard_options *options);
@@ -28,8 +29,14 @@ void fanout_free_ended(struct fanout *fanout);
 void fanout_walk(struct shard *shard, const struct event *event);
 
 /* Events of `origin` up to `sequence` are not to be had from anyone, which the
- * log's low-water mark says already: every live subscription replays from here
- * on, and so is told. */
+ * log's low-water mark says already: every live subscription that can meet
+ * the origin replays from here on, and so is told. */
 void fanout_skip(struct shard *shard, uint64_t origin, uint64_t sequence);
+
+/* The log has forgotten the origins that `have` does not list. */
+void fanout_prune(struct fanout *fanout, const struct vector *have);
+
+/* A subscription can meet a partition: cursors now differ by scope. */
+void fanout_narrow(struct fanout *fanout);
 
 #endif

@@ -7,6 +7,7 @@
 #include "src/node/fanout/delivery.h"
 #include "src/node/fanout/replay_page.h"
 #include "src/node/fanout/replay_queue.h"
+#include "src/node/fanout/scope.h"
 #include "src/node/fanout/subscription.h"
 
 struct fanout {
@@ -17,6 +18,13 @@ struct fanout {
 
     uint64_t place;       /* of the last event walked */
     struct vector vector; /* what the events up to there come to */
+
+    /* Until a shard meets its first partition, `vector` is everyone's cursor.
+     * From then on it `narrows` it to each scope. */
+    struct map scopes;
+    bool narrows;
+    struct vector nodes;             /* the cursor of the scope NULL */
+    struct scope_suffix suffixes[2]; /* and its suffixes */
 
     /* What ended in this step: whoever called may still be looking at it. */
     struct list ended_subscriptions; /* by client_node */

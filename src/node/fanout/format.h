@@ -27,6 +27,8 @@ struct format {
                      the log */
     bool cursors; /* they come with them: it is told what it misses, and goes on
                      behind that */
+    bool unscoped; /* it keeps its own position of all origins, and so also gets
+                      what its channels had before their source changed */
 
     /* Offer an event as it comes to a format that is not `live`. False, or
      * NULL: the subscription reads it from the log. */

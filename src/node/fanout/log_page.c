@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "src/node/fanout/scope.h"
 #include "src/node/fanout/subscription.h"
 
 #include <stdlib.h>
@@ -53,7 +54,9 @@ static enum event_state state_of(const struct log_page_reading *r,
     enum event_state state;
 
     if (record->state == EVENT_OTHER ||
-        (!q->back && vector_get(q->at, record->origin) >= record->sequence)) {
+        (q->back ? !scope_meets(
+                       q->subscription->scope, record->origin, record->sequence)
+                 : vector_get(q->at, record->origin) >= record->sequence)) {
         return EVENT_OTHER;
     }
     if (record->state == EVENT_GONE) {

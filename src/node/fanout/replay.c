@@ -5,13 +5,24 @@
 #include "base/alloc.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/fanout_state.h"
+#include "src/node/fanout/format.h"
 
 #include <stdlib.h>
+
+void replay_narrow(const struct replay *replay, struct vector *at)
+{
+    const struct subscription *s = replay->subscription;
+
+    if (!s->format->unscoped) {
+        scope_narrow(s->scope, &s->client->shard->fanout->vector, at, at);
+    }
+}
 
 void replay_begin(struct subscription *subscription,
                   const struct replay_start *start)
 {
     struct replay *replay = alloc_zero(sizeof(*replay));
+    struct vector at;
 
     list_init(&replay->node);
     list_init(&replay->wait_node);
@@ -21,7 +32,9 @@ void replay_begin(struct subscription *subscription,
     replay->since_place = start->since_place;
     replay->only_retained = start->only_retained;
     replay->resumed = start->resumed;
-    replay->at = vector_compact(&start->at);
+    vector_copy(&at, &start->at);
+    replay_narrow(replay, &at);
+    replay->at = vector_compact(&at);
     replay->last = start->last;
     replay->first_place = start->place + 1;
     subscription_replay(subscription, replay);

@@ -38,6 +38,9 @@ struct replay {
 void replay_begin(struct subscription *subscription,
                   const struct replay_start *start);
 
+/* Make a position fit to be the replay's `at`, which is its client's cursor. */
+void replay_narrow(const struct replay *replay, struct vector *at);
+
 /* It is given nothing any more, and is freed when the step ends. Its
  * subscription is live by then, or ends as well. */
 void replay_end(struct replay *replay);

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/fanout_state.h"
+#include "src/node/fanout/replay.h"
 
 bool replay_back_take(struct shard *shard,
                       struct replay_page *page,
@@ -23,6 +24,10 @@ bool replay_back_take(struct shard *shard,
     }
     page->last = 0;
     page->next_place = page->first_place;
-    return lookup->vector_at(
-               lookup->context, page->first_place - 1, &page->at) == 0;
+    if (lookup->vector_at(lookup->context, page->first_place - 1, &page->at) !=
+        0) {
+        return false;
+    }
+    replay_narrow(page->representative, &page->at);
+    return true;
 }

@@ -3,8 +3,11 @@
 #include "src/node/fanout/replay_find.h"
 
 #include "base/event/event.h"
+#include "src/node/client/shard_state.h"
 #include "src/node/config/apis.h"
 #include "src/node/config/shard_options.h"
+#include "src/node/fanout/fanout_state.h"
+#include "src/node/fanout/scope.h"
 #include "src/node/fanout/subscription.h"
 
 /* By how much the clocks of two nodes may differ: an hour, as when one of them
@@ -22,7 +25,8 @@ static bool may_come(const struct shard_options *options,
     uint64_t latest_ms = now.wall_ms;
 
     for (size_t i = 0; i < have->count; i++) {
-        uint64_t ms = event_sequence_ms(have->entries[i].sequence);
+        uint64_t had = have->entries[i].sequence;
+        uint64_t ms = event_is_engine(had) ? 0 : event_sequence_ms(had);
 
         latest_ms = latest_ms > ms ? latest_ms : ms;
     }
@@ -37,24 +41,43 @@ struct present {
     struct vector at;
 };
 
-static enum problem place_after(const struct shard_options *options,
-                                struct moment now,
-                                const struct present *present,
-                                const struct vector *after,
-                                uint64_t *ret_place)
+/* The origins outside the scope must not draw the place back. */
+static uint64_t seek(const struct shard_lookup *lookup,
+                     const struct scope *scope,
+                     const struct vector *have,
+                     const struct vector *after)
 {
+    struct vector wide;
+
+    vector_copy(&wide, after);
+    scope_widen(scope, have, &wide);
+    return lookup->seek(lookup->context, &wide);
+}
+
+/* A partition's sequence can be any distance ahead, as its cell may lag. */
+static enum problem place_after(const struct shard *shard,
+                                const struct scope *scope,
+                                const struct vector *have,
+                                struct replay_start *start)
+{
+    const struct shard_options *options = &shard->options;
     const struct shard_lookup *lookup = &options->lookup;
 
-    for (size_t i = 0; i < after->count; i++) {
-        const struct vector_entry *e = &after->entries[i];
+    if (!scope_accepts(scope, options->config, &start->at)) {
+        return PROBLEM_CURSOR_SOURCE;
+    }
+    for (size_t i = 0; i < start->at.count; i++) {
+        const struct vector_entry *e = &start->at.entries[i];
 
-        if (!lookup->knows(lookup->context, e->origin) ||
-            (e->sequence > vector_get(&present->at, e->origin) &&
-             !may_come(options, now, &present->at, e->sequence))) {
+        if (!event_is_engine(e->sequence) &&
+            scope_meets(scope, e->origin, e->sequence) &&
+            (!lookup->knows(lookup->context, e->origin) ||
+             (e->sequence > vector_get(have, e->origin) &&
+              !may_come(options, shard->now, have, e->sequence)))) {
             return PROBLEM_CURSOR_UNKNOWN;
         }
     }
-    *ret_place = lookup->seek(lookup->context, after);
+    start->place = seek(lookup, scope, have, &start->at);
     return PROBLEM_NONE;
 }
 
@@ -161,8 +184,7 @@ enum problem replay_find(const struct shard_options *options,
         return place_now(&present, ret);
     case REPLAY_AFTER:
         ret->at = request->after;
-        return place_after(
-            options, now, &present, &request->after, &ret->place);
+        return PROBLEM_NONE;
     case REPLAY_LAST:
         if (request->count == 0 || present.place == 0) {
             return place_now(&present, ret);
@@ -200,12 +222,38 @@ enum problem replay_find(const struct shard_options *options,
                      options, &present, patterns, pattern_count, ret);
 }
 
-void replay_find_resumed(const struct shard_options *options,
-                         struct moment now,
+enum problem replay_find_scoped(struct shard *shard,
+                                const struct channel_name *patterns,
+                                size_t pattern_count,
+                                const struct replay_request *request,
+                                struct replay_start *ret)
+{
+    const struct shard_options *options = &shard->options;
+    enum problem problem =
+        replay_find(options, shard->now, patterns, pattern_count, request, ret);
+    struct scope *scope = scope_get(
+        &shard->fanout->scopes, options->config, patterns, pattern_count);
+    struct vector have;
+
+    (void)options->lookup.vector(options->lookup.context, &have);
+    if (request->kind == REPLAY_AFTER) {
+        problem = place_after(shard, scope, &have, ret);
+    }
+    scope_narrow(scope, &have, &ret->at, &ret->at);
+    scope_unref(scope);
+    return problem;
+}
+
+bool replay_find_resumed(struct shard *shard,
+                         const struct channel_name *pattern,
                          const struct vector *after,
                          struct replay_start *ret)
 {
+    const struct shard_options *options = &shard->options;
     const struct shard_lookup *lookup = &options->lookup;
+    struct scope *scope =
+        scope_get(&shard->fanout->scopes, options->config, pattern, 1);
+    bool accepted = scope_accepts(scope, options->config, after);
     struct vector have;
 
     (void)lookup->vector(lookup->context, &have);
@@ -214,14 +262,19 @@ void replay_find_resumed(const struct shard_options *options,
         const struct vector_entry *e = &after->entries[i];
         uint64_t had = vector_get(&have, e->origin);
 
-        if (lookup->knows(lookup->context, e->origin)) {
+        if (event_is_engine(e->sequence)) {
+            (void)vector_set(&ret->at, e->origin, e->sequence);
+        } else if (lookup->knows(lookup->context, e->origin)) {
             bool possible = e->sequence <= had ||
-                            may_come(options, now, &have, e->sequence);
+                            may_come(options, shard->now, &have, e->sequence);
 
             (void)vector_set(&ret->at, e->origin, possible ? e->sequence : had);
         }
     }
-    ret->place = lookup->seek(lookup->context, &ret->at);
+    scope_narrow(scope, &have, &ret->at, &ret->at);
+    ret->place = seek(lookup, scope, &have, &ret->at);
+    scope_unref(scope);
+    return accepted;
 }
 
 bool replay_find_retained(const struct shard_options *options,

@@ -9,6 +9,7 @@
 #include "proto/appsync/channel_name.h"
 #include "proto/appsync/replay_request.h"
 
+struct shard;
 struct shard_options;
 struct subscription;
 
@@ -27,9 +28,8 @@ struct replay_start {
  * behind, and is told that it was slow rather than given what it missed. */
 #define REPLAY_SLOW UINT64_MAX
 
-/* Where a subscription to these patterns that asks for `request` begins:
- *     PROBLEM_CURSOR_UNKNOWN  the cursor is of another cluster, or of events
- *                             that this one cannot have had yet
+/* Where one of the node's own readers of these patterns begins, with a position
+ * of all origins. It does not look up the place of REPLAY_AFTER.
  *     PROBLEM_STORAGE_READ    the log cannot be read */
 enum problem replay_find(const struct shard_options *options,
                          struct moment now,
@@ -38,11 +38,22 @@ enum problem replay_find(const struct shard_options *options,
                          const struct replay_request *request,
                          struct replay_start *ret);
 
+/* The same for a client, whose cursor lists only its scope (scope.h):
+ *     PROBLEM_CURSOR_UNKNOWN  the cursor is of another cluster, or of events
+ *                             that this one cannot have had yet
+ *     PROBLEM_CURSOR_SOURCE   see scope_accepts() */
+enum problem replay_find_scoped(struct shard *shard,
+                                const struct channel_name *patterns,
+                                size_t pattern_count,
+                                const struct replay_request *request,
+                                struct replay_start *ret);
+
 /* Where a subscription continues that has confirmed `after`. Its client cannot
  * choose another start, so this never fails: the parts of `after` that this
- * node cannot have are ignored, at the risk of duplicates. */
-void replay_find_resumed(const struct shard_options *options,
-                         struct moment now,
+ * node cannot have are ignored, at the risk of duplicates. False: the source of
+ * its namespace has changed, so it misses what came before the change. */
+bool replay_find_resumed(struct shard *shard,
+                         const struct channel_name *pattern,
                          const struct vector *after,
                          struct replay_start *ret);
 

@@ -5,16 +5,26 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/replay.h"
+#include "src/node/fanout/subscriber.h"
 #include "src/node/fanout/subscription.h"
+
+void replay_gap_pass(struct replay_page *page, const struct vector *to)
+{
+    vector_merge(&page->at, to);
+    replay_narrow(page->representative, &page->at);
+}
 
 void replay_gap_add(struct replay_page *page,
                     const struct vector *to,
                     const char *reason)
 {
+    const struct subscription *s = page->representative->subscription;
+
     page->gapped = true;
-    page->gap = (struct answer_gap){.reason = reason, .from = page->at};
-    vector_merge(&page->at, to);
-    page->gap.to = page->at;
+    page->gap = (struct answer_gap){.reason = reason};
+    subscriber_cursor(s, &page->at, &page->gap.from);
+    replay_gap_pass(page, to);
+    subscriber_cursor(s, &page->at, &page->gap.to);
 }
 
 bool replay_gap_fits(const struct replay_page *page)
@@ -50,11 +60,11 @@ void replay_gap_corrupt(struct shard *shard,
  * page of its own, which reads the last place again. */
 void replay_gap_present(const struct shard *shard, struct replay_page *page)
 {
-    bool scan =
-        subscription_channel(page->representative->subscription).len == 0;
+    const struct subscription *s = page->representative->subscription;
+    bool scan = subscription_channel(s).len == 0;
 
     if (!scan || page->ended || page->next_place <= shard->fanout->place ||
-        vector_covers(&page->at, &shard->fanout->vector)) {
+        scope_covers(s->scope, &page->at, &shard->fanout->vector)) {
         return;
     }
     if (replay_gap_fits(page)) {
@@ -64,16 +74,32 @@ void replay_gap_present(const struct shard *shard, struct replay_page *page)
     }
 }
 
+/* What has gone of origins outside the scope is no gap. The log can have
+ * partitions that the shard has yet to walk to, and gain more between two
+ * questions. */
 static bool gone(const struct shard *shard,
                  const struct replay_page *page,
                  const struct vector *after)
 {
     const struct shard_lookup *lookup = &shard->options.lookup;
+    const struct subscription *s = page->representative->subscription;
+    struct bytes channel = subscription_channel(s);
+    struct vector wide;
+    struct vector low;
 
-    return lookup->gone(
-        lookup->context,
-        subscription_channel(page->representative->subscription),
-        after);
+    vector_copy(&wide, after);
+    scope_widen(s->scope, &shard->fanout->vector, &wide);
+    while (lookup->gone(lookup->context, channel, &wide)) {
+        struct vector asked;
+
+        vector_copy(&asked, &wide);
+        lookup->low_water(lookup->context, channel, &low);
+        scope_widen(s->scope, &low, &wide);
+        if (vector_covers(&asked, &wide)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static void add_gone(const struct shard *shard, struct replay_page *page)

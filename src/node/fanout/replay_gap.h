@@ -12,6 +12,9 @@
 struct replay_page;
 struct shard;
 
+/* Their cursor covers `to` from now on, and they are not told. */
+void replay_gap_pass(struct replay_page *page, const struct vector *to);
+
 /* Its members are told, before they get its events, that what they had not seen
  * up to `to` is lost; their cursor covers that then. `reason` is as the
  * protocol names it, and not copied. A gap that the page had is replaced. */

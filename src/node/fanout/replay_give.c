@@ -108,7 +108,9 @@ static size_t give(struct shard *shard,
                    struct moment now)
 {
     bool live = page->next_place > shard->fanout->place &&
-                vector_covers(&shard->fanout->vector, &page->at);
+                scope_covers(page->representative->subscription->scope,
+                             &shard->fanout->vector,
+                             &page->at);
     size_t given = 0;
 
     do {

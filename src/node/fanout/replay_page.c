@@ -8,6 +8,7 @@
 #include "src/node/fanout/format.h"
 #include "src/node/fanout/replay.h"
 #include "src/node/fanout/replay_gap.h"
+#include "src/node/fanout/subscriber.h"
 
 /* So often a page is read again when the log is trimmed meanwhile. */
 #define AGAIN_MAX 4
@@ -17,6 +18,7 @@ static void begin(struct shard *shard,
                   struct replay_group *group)
 {
     const struct replay *representative = replay_queue_member(group);
+    const struct subscription *s = representative->subscription;
 
     page->group = group;
     page->representative = representative;
@@ -36,6 +38,9 @@ static void begin(struct shard *shard,
         replay_gap_begin(shard, page);
     }
     vector_copy(&page->begin, &page->at);
+    if (!s->format->unscoped) {
+        scope_widen(s->scope, &shard->fanout->vector, &page->begin);
+    }
 }
 
 bool replay_page_next(struct shard *shard, struct log_page_request *ret)
@@ -92,7 +97,7 @@ static void add_window_gap(const struct shard *shard,
         return;
     }
     if (is_past(replay, missed->place)) {
-        vector_merge(&page->at, &missed->to);
+        replay_gap_pass(page, &missed->to);
     } else {
         replay_gap_add(page, &missed->to, reason_of(replay));
         page->gap.counted = missed->exact;
@@ -165,7 +170,8 @@ static bool add_missed(struct replay_page *page,
     page->gap.counted = page->gap.counted && record->state != EVENT_GONE;
     page->gap.missed++;
     (void)vector_raise(&page->at, record->origin, record->sequence);
-    vector_copy(&page->gap.to, &page->at);
+    subscriber_cursor(
+        page->representative->subscription, &page->at, &page->gap.to);
     return true;
 }
 
@@ -176,12 +182,14 @@ static bool add_record(struct shard *shard,
 {
     struct subscription *s = page->representative->subscription;
     bool scan = subscription_channel(s).len == 0;
+    bool meets = scope_meets(s->scope, record->origin, record->sequence);
 
     page->corrupt |= record->after_corrupt;
-    if (vector_get(&page->at, record->origin) >= record->sequence) {
+    if ((!meets && !s->format->unscoped) ||
+        vector_get(&page->at, record->origin) >= record->sequence) {
         return true;
     }
-    if (hole_ends_page(page, record, scan)) {
+    if (hole_ends_page(page, record, scan && meets)) {
         return false;
     }
     if (is_missed(page->representative, record)) {

@@ -22,7 +22,7 @@ struct replay_page {
     const struct replay
         *representative;       /* like every other member of the group */
     uint64_t next_place;       /* where the page after it begins */
-    struct vector begin;       /* the members' cursor, behind what had gone */
+    struct vector begin;       /* their cursor behind what had gone, widened */
     struct vector at;          /* theirs behind it */
     struct delivery_mark mark; /* its events are the suffixes behind it */
     size_t bytes;              /* of frames, about */

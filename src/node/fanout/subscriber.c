@@ -4,6 +4,7 @@
 
 #include "src/node/auth/lease.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/fanout/fanout.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/replay.h"
 
@@ -20,6 +21,13 @@ struct subscription *subscriber_add(struct client *client,
                                               params.after_place);
 
     s->format = params.format;
+    s->scope = scope_get(&shard->fanout->scopes,
+                         shard->options.config,
+                         params.patterns,
+                         params.pattern_count);
+    if (s->scope != NULL) {
+        fanout_narrow(shard->fanout);
+    }
     if (grant != NULL) {
         lease_hold(&shard->leases, &s->lease, LEASE_SUBSCRIPTION, grant);
     }
@@ -28,6 +36,40 @@ struct subscription *subscriber_add(struct client *client,
     shard_count(shard, subscriptions_open, 1);
     shard_count_api(s->client, api_subscriptions_open, 1);
     return s;
+}
+
+void subscriber_cursor(const struct subscription *subscription,
+                       const struct vector *at,
+                       struct vector *ret)
+{
+    const struct fanout *f = subscription->client->shard->fanout;
+
+    scope_narrow(subscription->scope, &f->vector, at, ret);
+}
+
+enum problem subscriber_review(const struct subscription *subscription)
+{
+    struct shard *shard = subscription->client->shard;
+    const struct config_snapshot *config = shard->options.config;
+    struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
+    struct problem_words words;
+    struct scope *scope;
+    size_t count;
+    bool same;
+
+    if (subscription->scope == NULL && config->source_count == 0) {
+        return PROBLEM_NONE;
+    }
+    count = subscription_patterns(subscription, patterns);
+    scope = scope_get(&shard->fanout->scopes, config, patterns, count);
+    same = scope == subscription->scope;
+    scope_unref(scope);
+    if (same) {
+        return PROBLEM_NONE;
+    }
+    return scope_wrong_cell(config, patterns, count, &words)
+               ? PROBLEM_WRONG_CELL
+               : PROBLEM_SOURCE_CHANGED;
 }
 
 void subscriber_drop(struct subscription *subscription)
@@ -42,6 +84,8 @@ void subscriber_drop(struct subscription *subscription)
         replay_end(subscription->replay);
     }
     lease_release(&shard->leases, &subscription->lease);
+    scope_unref(subscription->scope);
+    subscription->scope = NULL;
     subscription_end(&shard->fanout->subscriptions, subscription);
     list_push_back(&shard->fanout->ended_subscriptions,
                    &subscription->client_node);

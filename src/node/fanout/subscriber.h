@@ -25,6 +25,15 @@ struct subscription *subscriber_add(struct client *client,
                                     const struct grant *grant,
                                     struct subscriber_params params);
 
+/* The cursor that it is given for the position `at`; `ret` may be `at`. */
+void subscriber_cursor(const struct subscription *subscription,
+                       const struct vector *at,
+                       struct vector *ret);
+
+/* After a change of the configuration: PROBLEM_NONE if its scope is the same.
+ * Otherwise it must end, with PROBLEM_WRONG_CELL or PROBLEM_SOURCE_CHANGED. */
+enum problem subscriber_review(const struct subscription *subscription);
+
 /* It is given nothing any more; its memory is there until the step ends. What
  * was noted for the client is rendered before (delivery.h), unless that goes as
  * well. */

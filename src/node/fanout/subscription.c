@@ -195,6 +195,15 @@ void subscription_pattern(const struct subscription *s,
     channel_name_of(s->links[0].topic->node.key, ret);
 }
 
+size_t subscription_patterns(const struct subscription *s,
+                             struct channel_name ret[SUBSCRIPTION_PATTERNS_MAX])
+{
+    for (size_t i = 0; i < s->link_count; i++) {
+        channel_name_of(s->links[i].topic->node.key, &ret[i]);
+    }
+    return s->link_count;
+}
+
 struct bytes subscription_channel(const struct subscription *s)
 {
     return s->link_count > 1 || is_wildcard(s->links[0].topic)

@@ -17,6 +17,7 @@ struct client;
 struct format;
 struct presence;
 struct replay;
+struct scope;
 
 /* All subscriptions to one name or pattern, the live ones first: an event walks
  * only them, so those that are not cost it nothing. */
@@ -43,6 +44,7 @@ struct subscription {
     struct lease_holder lease; /* of the key that allowed it */
     struct replay *replay;     /* NULL: live, see subscription_replay() */
     struct presence *presence; /* its seats; may be NULL */
+    struct scope *scope;       /* see scope.h; NULL is a scope too */
     uint64_t after_place;      /* has seen, or need not see, all up to here */
     char *begin; /* what its data frames begin with, the id inside it */
     uint8_t link_count;
@@ -90,6 +92,11 @@ struct bytes subscription_begin(const struct subscription *s);
 /* What it was made with, of one that has one pattern. */
 void subscription_pattern(const struct subscription *s,
                           struct channel_name *ret);
+
+/* The same of any subscription. Returns how many it has. */
+size_t subscription_patterns(
+    const struct subscription *s,
+    struct channel_name ret[SUBSCRIPTION_PATTERNS_MAX]);
 
 /* The one channel it is for; len 0 when there are several, or wildcards. */
 struct bytes subscription_channel(const struct subscription *s);

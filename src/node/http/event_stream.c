@@ -211,12 +211,13 @@ static bool gap(struct subscription *s,
     return true;
 }
 
-/* A log that cannot be read is no reason not to come back. */
+/* A log that cannot be read is no reason not to come back, nor is a changed
+ * source: the cursor may still be valid. */
 static void end(struct subscription *s, struct moment now, enum problem problem)
 {
     struct client *c = s->client;
 
-    if (problem != PROBLEM_STORAGE_READ) {
+    if (problem != PROBLEM_STORAGE_READ && problem != PROBLEM_SOURCE_CHANGED) {
         answer_stream_end(delivery_output(c), problem);
     }
     connection_event_goodbye(
@@ -407,21 +408,23 @@ enum problem event_stream_open(struct client *client, struct moment now)
         client_leave(client, now);
         return PROBLEM_NONE;
     }
-    if (problem == PROBLEM_NONE && !handler_gate(client,
-                                                 request.patterns,
-                                                 request.grants,
-                                                 request.pattern_count,
-                                                 NULL,
-                                                 &problem)) {
+    if (problem == PROBLEM_NONE &&
+        (http_query_wrong_cell(
+             client, request.patterns, request.pattern_count) ||
+         !handler_gate(client,
+                       request.patterns,
+                       request.grants,
+                       request.pattern_count,
+                       NULL,
+                       &problem))) {
         return problem;
     }
     if (problem == PROBLEM_NONE) {
-        problem = replay_find(&shard->options,
-                              now,
-                              request.patterns,
-                              request.pattern_count,
-                              &request.begin,
-                              &start);
+        problem = replay_find_scoped(shard,
+                                     request.patterns,
+                                     request.pattern_count,
+                                     &request.begin,
+                                     &start);
     }
     if (problem != PROBLEM_NONE) {
         return problem;

@@ -182,8 +182,10 @@ static void answer(struct client *client,
                    const struct vector *at)
 {
     struct history *h = client->history;
+    struct vector next;
 
-    answer_history_end(&h->body, at, h->gapped ? &h->gap : NULL);
+    subscriber_cursor(h->subscription, at, &next);
+    answer_history_end(&h->body, &next, h->gapped ? &h->gap : NULL);
     check(!h->body.overflowed);
     leave(client, now, PROBLEM_NONE, buffer_view(&h->body));
 }
@@ -284,13 +286,14 @@ enum problem history_open(struct client *client, struct moment now)
         problem = authorize(client, RIGHT_HISTORY, &request.pattern, &auth);
     }
     if (problem == PROBLEM_NONE &&
-        !handler_gate(
-            client, &request.pattern, &auth.grant, 1, NULL, &problem)) {
+        (http_query_wrong_cell(client, &request.pattern, 1) ||
+         !handler_gate(
+             client, &request.pattern, &auth.grant, 1, NULL, &problem))) {
         return problem;
     }
     if (problem == PROBLEM_NONE) {
-        problem = replay_find(
-            &shard->options, now, &request.pattern, 1, &request.begin, &start);
+        problem = replay_find_scoped(
+            shard, &request.pattern, 1, &request.begin, &start);
     }
     if (problem != PROBLEM_NONE) {
         return problem;

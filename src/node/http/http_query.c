@@ -6,6 +6,8 @@
 #include "proto/appsync/query.h"
 #include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/fanout/scope.h"
+#include "src/node/http/http_answer.h"
 
 enum problem http_query_read(struct client *client,
                              struct replay_request *begin,
@@ -64,4 +66,19 @@ enum problem http_query_channel(struct client *client, struct channel_name *ret)
     *ret = (struct channel_name){0};
     return http_query_read(
         client, &unused, take_channel, &(struct http_query_one){client, ret});
+}
+
+bool http_query_wrong_cell(struct client *client,
+                           const struct channel_name *patterns,
+                           size_t pattern_count)
+{
+    const struct shard *shard = client->shard;
+    struct problem_words words;
+
+    if (!scope_wrong_cell(
+            shard->options.config, patterns, pattern_count, &words)) {
+        return false;
+    }
+    http_answer_problem(client, shard->now, PROBLEM_WRONG_CELL, &words, NULL);
+    return true;
 }

@@ -9,6 +9,7 @@
 #include "proto/appsync/problem.h"
 #include "proto/appsync/replay_request.h"
 
+struct channel_name;
 struct client;
 
 /* Read the query of the client's request: what says where to begin goes into
@@ -26,5 +27,11 @@ enum problem http_query_read(struct client *client,
  * matters; len 0: there is none. */
 enum problem http_query_channel(struct client *client,
                                 struct channel_name *ret);
+
+/* Respond with WrongCellError if a pattern can meet a partition that this cell
+ * does not take. Returns whether it has. */
+bool http_query_wrong_cell(struct client *client,
+                           const struct channel_name *patterns,
+                           size_t pattern_count);
 
 #endif

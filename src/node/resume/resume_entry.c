@@ -5,7 +5,9 @@
 
 #include "base/alloc.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/replay.h"
+#include "src/node/fanout/scope.h"
 #include "src/node/fanout/subscription.h"
 
 #include <stdlib.h>
@@ -43,6 +45,7 @@ struct resume_entry *resume_entry_new(struct subscription *s,
     list_init(&e->node);
     e->client = s->client;
     e->subscription = s;
+    e->scope = scope_ref(s->scope);
     e->confirmed = resume_entry_position(at);
     e->probed_place = s->replay == NULL ? s->after_place : NOT_LIVE;
     return e;
@@ -54,6 +57,7 @@ void resume_entry_free(struct resume_entry *e)
         resume_entry_unref(e->probes[i]);
     }
     resume_entry_unref(e->confirmed);
+    scope_unref(e->scope);
     list_remove(&e->node);
     free(e);
 }
@@ -61,7 +65,7 @@ void resume_entry_free(struct resume_entry *e)
 bool resume_entry_covers(const struct resume_entry *e,
                          const struct resume_position *p)
 {
-    return e->confirmed == p || vector_covers(e->confirmed->at, p->at);
+    return e->confirmed == p || scope_covers(e->scope, e->confirmed->at, p->at);
 }
 
 /* A subscription can start ahead of its shard, and must not move back. */
@@ -73,8 +77,8 @@ static void confirm(struct resume_entry *e, struct resume_position *p)
     if (old == p) {
         return;
     }
-    e->moved |= !vector_covers(old->at, p->at);
-    if (vector_covers(p->at, old->at)) {
+    e->moved |= !scope_covers(e->scope, old->at, p->at);
+    if (scope_covers(e->scope, p->at, old->at)) {
         e->confirmed = resume_entry_ref(p);
     } else {
         vector_copy(&both, old->at);
@@ -99,7 +103,8 @@ bool resume_entry_probe(struct resume_entry *e,
         }
         return false;
     }
-    if (replay != NULL && vector_covers(e->confirmed->at, replay->at)) {
+    if (replay != NULL &&
+        scope_covers(e->scope, e->confirmed->at, replay->at)) {
         return false;
     }
     if (e->probe_count == RESUME_ENTRY_PROBES_MAX) {
@@ -169,11 +174,12 @@ const char *resume_entry_limit(const struct shard *shard, uint64_t principal)
 void resume_entry_write(struct resume_entry *e, enum resume_record_state state)
 {
     const struct shard *shard = e->client->shard;
+    struct vector at;
 
+    scope_narrow(e->scope, &shard->fanout->vector, e->confirmed->at, &at);
     e->record.state = state;
     e->record.written_ms = shard->now.wall_ms;
     e->moved = false;
-    resume_record_put(
-        shard->options.resumes, &e->name, &e->record, e->confirmed->at);
+    resume_record_put(shard->options.resumes, &e->name, &e->record, &at);
     shard_count(shard, resume_writes, 1);
 }

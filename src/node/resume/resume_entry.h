@@ -9,6 +9,7 @@
 #include "src/node/resume/resume_record.h"
 
 struct client;
+struct scope;
 struct shard;
 struct subscription;
 
@@ -25,6 +26,7 @@ struct resume_entry {
     struct list node; /* in its session */
     struct client *client;
     struct subscription *subscription; /* NULL: it has ended */
+    struct scope *scope; /* only its origins count in a position */
     struct resume_record_name name;
     struct resume_record record; /* as last written */
     struct resume_position *confirmed;

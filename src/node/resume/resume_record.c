@@ -4,6 +4,7 @@
 #include "src/node/resume/resume_record.h"
 
 #include "base/cleanup.h"
+#include "base/event/event.h"
 #include "base/larger.h"
 #include "base/text.h"
 #include "src/node/config/namespace.h"
@@ -163,6 +164,25 @@ static enum resume_record_age age_of(const struct resume_record *record,
                : RESUME_RECORD_OBSOLETE;
 }
 
+/* A mark lists all origins, but a record lists either nodes or partitions
+ * (scope.h), and its client has confirmed nothing of the other kind. */
+static void follow_mark(struct vector *at, struct vector *mark)
+{
+    bool partitions = false;
+    size_t kept = 0;
+
+    for (size_t i = 0; i < at->count; i++) {
+        partitions |= event_is_engine(at->entries[i].sequence);
+    }
+    for (size_t i = 0; i < mark->count; i++) {
+        if (event_is_engine(mark->entries[i].sequence) == partitions) {
+            mark->entries[kept++] = mark->entries[i];
+        }
+    }
+    mark->count = kept;
+    vector_merge(at, mark);
+}
+
 enum resume_record_age resume_record_get(struct registry *r,
                                          uint64_t wall_ms,
                                          const struct resume_record_name *name,
@@ -183,7 +203,7 @@ enum resume_record_age resume_record_get(struct registry *r,
         return RESUME_RECORD_MISSING;
     }
     if (marked && ret->state == RESUME_RECORD_FOLLOWS) {
-        vector_merge(ret_at, &mark);
+        follow_mark(ret_at, &mark);
     }
     return age_of(ret, marked_ms, wall_ms);
 }

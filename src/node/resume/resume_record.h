@@ -8,6 +8,7 @@
  *         u64 time written, position
  *
  * A position is a version vector: u64 origin and u64 sequence for each entry.
+ * That of a record lists only its subscription's scope (scope.h).
  * Times are Unix milliseconds. An owner is one run of one shard.
  *
  * Only its owner writes a value to a key, so a late write for an old connection

@@ -14,6 +14,7 @@
 #include "src/node/config/auth_rules.h"
 #include "src/node/config/namespace.h"
 #include "src/node/fanout/format.h"
+#include "src/node/fanout/subscriber.h"
 #include "src/node/fanout/subscription.h"
 #include "src/node/mode/modes.h"
 #include "src/node/presence/presence.h"
@@ -97,7 +98,7 @@ static enum problem review_subscription(const struct subscription *s)
         }
         problem = objection(s->client, &s->lease, rules);
     }
-    return problem;
+    return problem != PROBLEM_NONE ? problem : subscriber_review(s);
 }
 
 static void review(struct client *c)

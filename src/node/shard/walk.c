@@ -89,7 +89,7 @@ static void end_batch(struct shard *shard,
         fanout_skip(shard, batch->origin, batch->skip_to);
     }
     if (batch->have != NULL) {
-        vector_prune(&shard->fanout->vector, batch->have);
+        fanout_prune(shard->fanout, batch->have);
     }
     walk_answer(shard, now, &batch->answers[shard->options.index]);
     batch_unref(batch);

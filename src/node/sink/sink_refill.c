@@ -81,6 +81,7 @@ static void end(struct subscription *s, struct moment now, enum problem problem)
 static const struct format format = {
     .print = sink_event_print,
     .cursors = true,
+    .unscoped = true,
     .add = add,
     .gap = gap,
     .page_end = page_end,

@@ -10,6 +10,7 @@
 #include "src/node/common/call.h"
 #include "src/node/common/metrics.h"
 #include "src/node/config/sink_loop.h"
+#include "src/node/fanout/fanout_state.h"
 #include "src/node/sink/sink_record.h"
 
 #include <inttypes.h>
@@ -74,6 +75,27 @@ static void print_waits(const struct sink_record *r, struct buffer *out)
     buffer_u8(out, ']');
 }
 
+/* As a client of the sink's channels would get it. */
+static void print_cursor(const struct shard *shard,
+                         const struct config_sink *config,
+                         struct vector *at,
+                         struct buffer *out)
+{
+    struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
+    struct scope *scope = NULL;
+
+    if (config->error == NULL) {
+        sink_options_patterns(&config->options, patterns);
+        scope = scope_get(&shard->fanout->scopes,
+                          shard->options.config,
+                          patterns,
+                          config->options.channels.count);
+    }
+    scope_narrow(scope, &shard->fanout->vector, at, at);
+    scope_unref(scope);
+    cursor_print(at, out);
+}
+
 static void print_one(const struct sink_record *r,
                       const struct config_sink *config,
                       bool detailed,
@@ -94,7 +116,7 @@ static void print_one(const struct sink_record *r,
     json_edit_text(out, "from", config->added ? "command" : "file");
     if (detailed && placed) {
         buffer_text(out, ",\"cursor\":\"");
-        cursor_print(&cursor.at, out);
+        print_cursor(r->shard, config, &cursor.at, out);
         buffer_u8(out, '"');
     }
     if (detailed && config->error == NULL) {

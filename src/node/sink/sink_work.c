@@ -160,6 +160,7 @@ static void end(struct subscription *s, struct moment now, enum problem problem)
 static const struct format format = {
     .print = sink_event_print,
     .cursors = true,
+    .unscoped = true,
     .take = take,
     .add = add,
     .gap = gap,
@@ -327,7 +328,9 @@ bool sink_work_tend(struct sink_work *w, bool keeps_cursor)
 {
     struct sink_sender *s = &w->sender;
 
-    if (w->refill.failed) {
+    if (w->refill.failed ||
+        (w->subscription != NULL &&
+         subscriber_review(w->subscription) != PROBLEM_NONE)) {
         sink_work_stop(w, true);
     }
     if (w->subscription != NULL && w->subscription->replay == NULL) {

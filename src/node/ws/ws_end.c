@@ -56,7 +56,8 @@ void ws_end_subscription(struct subscription *s,
 {
     struct client *c = s->client;
 
-    if ((problem == PROBLEM_TOKEN_ENDED || problem == PROBLEM_AUTHORIZER) &&
+    if ((problem == PROBLEM_TOKEN_ENDED || problem == PROBLEM_AUTHORIZER ||
+         problem == PROBLEM_SOURCE_CHANGED) &&
         !s->format->cursors && !c->ignores_close) {
         ws_end_connection(c, now, problem);
         return;

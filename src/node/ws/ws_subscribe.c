@@ -15,6 +15,7 @@
 #include "src/node/fanout/format.h"
 #include "src/node/fanout/replay.h"
 #include "src/node/fanout/replay_find.h"
+#include "src/node/fanout/scope.h"
 #include "src/node/fanout/subscriber.h"
 #include "src/node/fanout/subscription.h"
 #include "src/node/handler/handler_gate.h"
@@ -76,13 +77,13 @@ static enum problem begin(struct client *c,
     struct subscription *s;
     struct resume_claim claim = {0};
     struct vector confirmed;
+    bool complete = true;
     enum problem problem = PROBLEM_NONE;
 
     if (plain && resume_find(c, auth, msg->id, pattern, &claim, &confirmed)) {
-        replay_find_resumed(&shard->options, shard->now, &confirmed, &start);
+        complete = replay_find_resumed(shard, pattern, &confirmed, &start);
     } else {
-        problem = replay_find(
-            &shard->options, shard->now, pattern, 1, &request, &start);
+        problem = replay_find_scoped(shard, pattern, 1, &request, &start);
     }
     /* What was noted for this client is older than the subscription. */
     delivery_render(c);
@@ -113,6 +114,9 @@ static enum problem begin(struct client *c,
         replay_begin(s, &start);
     }
     resume_begin(s, &claim, &start.at);
+    if (!complete) {
+        resume_lost(s, "the source of the namespace has changed");
+    }
     return PROBLEM_NONE;
 }
 
@@ -149,6 +153,7 @@ enum problem ws_subscribe(struct client *c, const struct client_msg *msg)
     struct channel_name pattern;
     struct mode_ask ask = {
         .right = RIGHT_SUBSCRIBE, .channel = &pattern, .msg = msg};
+    struct problem_words words;
     enum problem problem;
 
     if (s != NULL && !is_for(s, msg->channel)) {
@@ -163,6 +168,11 @@ enum problem ws_subscribe(struct client *c, const struct client_msg *msg)
     problem = authorize_ask(c, &ask, &auth);
     if (problem != PROBLEM_NONE) {
         return problem;
+    }
+    if (scope_wrong_cell(c->shard->options.config, &pattern, 1, &words)) {
+        ws_output_error(
+            c, "subscribe_error", msg->id, PROBLEM_WRONG_CELL, &words);
+        return PROBLEM_NONE;
     }
     if (s == NULL &&
         c->subscription_count >= shard_api_of(c)->limits->subscriptions_max) {
@@ -198,7 +208,10 @@ void ws_subscribe_end(struct client *c, const struct client_msg *msg)
     delivery_render(c);
     if (s->replay != NULL && s->replay->last > 0) {
         /* Its beginning is still looked for: it is here, with no event. */
-        s->format->begun(s, &c->shard->fanout->vector);
+        struct vector at;
+
+        subscriber_cursor(s, &c->shard->fanout->vector, &at);
+        s->format->begun(s, &at);
     }
     resume_session_cancel(s);
     subscriber_drop(s);
