@@ -521,6 +521,11 @@ EXTRA_DIST += %D%/bench/figures %D%/bench/ratios %D%/bench/slow_subscribers \
 $(BENCH_TARGETS): FLOOR = $(LINK_PROGRAM)
 $(BENCH_TARGETS): $(PROGRAM_LIBS)
 
+if POSTGRES
+BENCH_TARGETS += %D%/bench/engine_floor_postgres
+%C%_bench_engine_floor_postgres_LDADD = $(LINK_BASE) $(POSTGRES_LIBS)
+endif
+
 .PHONY: bench
 bench: weir $(BENCH_TARGETS)
 
