@@ -6,11 +6,13 @@
 
 #include "base/check.h"
 #include "base/cleanup.h"
+#include "base/hash.h"
 #include "base/larger.h"
 #include "src/engine/common/engine_program.h"
 #include "src/engine/postgres/postgres_options.h"
 
 #include <fcntl.h>
+#include <inttypes.h>
 #include <poll.h>
 #include <pthread.h>
 #include <sys/eventfd.h>
@@ -34,12 +36,18 @@ static const char setup_sql[] =
     "  WHEN 'remote_apply' THEN 'remote_apply' ELSE 'on' END, true),"
     " set_config('enable_seqscan', 'off', true),"
     " set_config('enable_bitmapscan', 'off', true),"
+    " set_config('plan_cache_mode', 'force_generic_plan', true),"
     " set_config('jit', 'off', true),"
     " set_config('work_mem', '32MB', true),"
     " set_config('row_security', 'off', true)";
 
-/* The results of a step, in their order. */
-enum { BEGUN, SET_UP, EXECUTED, SYNCED, COMMITTED, FINISHED, RESULTS };
+/* The results that a step will get, by their places. */
+struct postgres_pipeline {
+    int count;
+    int executed;
+    int committed;
+    uint64_t prepares[8]; /* the hash of the statement, or 0 */
+};
 
 struct postgres_login {
     struct postgres_options options;
@@ -87,6 +95,7 @@ static void disconnect(struct postgres_link *link)
 {
     PQfinish(link->connection);
     link->connection = NULL;
+    link->prepared_count = 0;
 }
 
 static void drop(struct postgres_link *link, const char *what)
@@ -182,13 +191,29 @@ const char *postgres_link_encoding(const struct postgres_link *link)
     return own != NULL && strcmp(own, "SQL_ASCII") == 0 ? "SQL_ASCII" : "UTF8";
 }
 
-static bool send_sql(PGconn *c,
+static bool is_prepared(const struct postgres_link *link, uint64_t hash)
+{
+    for (size_t i = 0; i < link->prepared_count; i++) {
+        if (link->prepared[i] == hash) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Planning would cost most of an idle poll. A statement is named by its text,
+ * so the name means the same on any connection that a pooler may choose. */
+static bool send_sql(const struct postgres_link *link,
+                     struct postgres_pipeline *pipeline,
                      const char *sql,
                      const struct postgres_values *values)
 {
+    PGconn *c = link->connection;
+    uint64_t hash = hash_name(bytes_text(sql));
     const char *data[POSTGRES_VALUES_MAX];
     int lengths[POSTGRES_VALUES_MAX];
     int formats[POSTGRES_VALUES_MAX];
+    char name[32];
 
     for (int i = 0; i < values->count; i++) {
         check(!values->items[i].overflowed);
@@ -196,24 +221,48 @@ static bool send_sql(PGconn *c,
         lengths[i] = (int)values->items[i].len;
         formats[i] = 1;
     }
-    return PQsendQueryParams(
-               c, sql, values->count, NULL, data, lengths, formats, 1) == 1;
+    pipeline->count++;
+    if (values->count == 0 || link->unprepared ||
+        (!is_prepared(link, hash) &&
+         link->prepared_count + 2 > POSTGRES_LINK_PREPARED_MAX)) {
+        return PQsendQueryParams(
+            c, sql, values->count, NULL, data, lengths, formats, 1);
+    }
+    (void)snprintf(name, sizeof(name), "weir_%" PRIx64, hash);
+    if (!is_prepared(link, hash)) {
+        pipeline->prepares[pipeline->count++ - 1] = hash;
+        if (!PQsendPrepare(c, name, sql, 0, NULL)) {
+            return false;
+        }
+    }
+    return PQsendQueryPrepared(
+        c, name, values->count, data, lengths, formats, 1);
 }
 
 /* After an error the server skips to the first Sync, and COMMIT rolls back.
  * That Sync also starts the idle timeout, in case COMMIT never arrives. */
-static bool send_step(PGconn *c, const struct postgres_step *step, uint64_t ms)
+static bool send_step(const struct postgres_link *link,
+                      struct postgres_pipeline *p,
+                      const struct postgres_step *step,
+                      uint64_t limit_ms)
 {
     CLEANUP(postgres_values_done) struct postgres_values setup = {0};
     const struct postgres_values none = {0};
 
-    postgres_values_number(&setup, ms);
+    postgres_values_number(&setup, limit_ms);
     postgres_values_number(&setup, step->lock_ms);
     postgres_values_number(&setup, !step->hash_joins);
-    return send_sql(c, "BEGIN ISOLATION LEVEL READ COMMITTED", &none) &&
-           send_sql(c, setup_sql, &setup) &&
-           send_sql(c, step->sql, &step->values) && PQpipelineSync(c) == 1 &&
-           send_sql(c, "COMMIT", &none) && PQpipelineSync(c) == 1;
+    if (!send_sql(link, p, "BEGIN ISOLATION LEVEL READ COMMITTED", &none) ||
+        !send_sql(link, p, setup_sql, &setup) ||
+        !send_sql(link, p, step->sql, &step->values)) {
+        return false;
+    }
+    p->executed = p->count - 1;
+    p->committed = p->count + 1;
+    p->count += 2;
+    return PQpipelineSync(link->connection) &&
+           send_sql(link, p, "COMMIT", &none) &&
+           PQpipelineSync(link->connection);
 }
 
 /* NULL: the connection is closed. */
@@ -272,6 +321,10 @@ static enum postgres_outcome explain(struct postgres_link *link,
         (void)why_set(&link->why, RC_IO, "the connection to PostgreSQL failed");
         return POSTGRES_LOST;
     }
+    if (!link->unprepared && is_among(state, "26000 42P05")) {
+        link->unprepared = true;
+        return POSTGRES_BUSY;
+    }
     if (raised || !is_among(state, "08 0A 23 25 28 3 4 5 XX")) {
         (void)why_set(
             &link->why, RC_IO, "PostgreSQL reports SQLSTATE %s", state);
@@ -290,9 +343,10 @@ static enum postgres_outcome explain(struct postgres_link *link,
     return is_among(state, "40 55P03 57014") ? POSTGRES_BUSY : POSTGRES_FAILED;
 }
 
-enum postgres_outcome postgres_link_run(struct postgres_link *link,
-                                        struct postgres_step *step)
+static enum postgres_outcome run_once(struct postgres_link *link,
+                                      struct postgres_step *step)
 {
+    struct postgres_pipeline pipeline = {0};
     uint64_t limit_ms =
         larger(link->settings->timeout_ms, STEP_MS_MIN) + step->extra_ms;
     uint64_t deadline_ms = engine_program_now_ms() + limit_ms + GRACE_MS;
@@ -301,26 +355,30 @@ enum postgres_outcome postgres_link_run(struct postgres_link *link,
     if (link->connection == NULL) {
         return POSTGRES_LOST;
     }
-    if (!send_step(link->connection, step, limit_ms)) {
+    if (!send_step(link, &pipeline, step, limit_ms)) {
         drop(link, "the connection to PostgreSQL was lost");
         return POSTGRES_LOST;
     }
-    for (int i = 0; i < RESULTS && outcome != POSTGRES_LOST; i++) {
+    for (int i = 0; i < pipeline.count && outcome != POSTGRES_LOST; i++) {
         PGresult *result = next_result(link, deadline_ms);
 
         if (result == NULL) {
-            return i > COMMITTED ? outcome : POSTGRES_LOST;
+            return i > pipeline.committed ? outcome : POSTGRES_LOST;
         }
         if (outcome == POSTGRES_DONE &&
             PQresultStatus(result) == PGRES_FATAL_ERROR) {
             outcome = explain(link, result);
 
             /* A server that fails during COMMIT may have written it. */
-            if (i >= COMMITTED && outcome == POSTGRES_FAILED) {
+            if (i >= pipeline.committed && outcome == POSTGRES_FAILED) {
                 outcome = POSTGRES_LOST;
             }
         }
-        if (i == EXECUTED) {
+        if (outcome == POSTGRES_DONE && pipeline.prepares[i] != 0) {
+            link->prepared[link->prepared_count++] = pipeline.prepares[i];
+        }
+        if (i == pipeline.executed) {
+            PQclear(step->rows);
             step->rows = result;
         } else {
             PQclear(result);
@@ -330,6 +388,17 @@ enum postgres_outcome postgres_link_run(struct postgres_link *link,
         disconnect(link);
     }
     return outcome;
+}
+
+enum postgres_outcome postgres_link_run(struct postgres_link *link,
+                                        struct postgres_step *step)
+{
+    bool unprepared = link->unprepared;
+    enum postgres_outcome outcome = run_once(link, step);
+
+    return outcome == POSTGRES_BUSY && link->unprepared != unprepared
+               ? run_once(link, step)
+               : outcome;
 }
 
 void postgres_link_step_done(struct postgres_step *step)

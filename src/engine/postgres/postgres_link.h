@@ -12,6 +12,8 @@
 #include "proto/engine/engine_settings.h"
 #include "src/engine/postgres/postgres_values.h"
 
+#define POSTGRES_LINK_PREPARED_MAX 256
+
 enum postgres_outcome {
     POSTGRES_DONE,     /* committed and durable */
     POSTGRES_BUSY,     /* rolled back; another attempt may succeed */
@@ -31,6 +33,10 @@ struct postgres_link {
 
     PGconn *connection; /* NULL: not connected */
     struct why why;     /* of the last failure; it quotes no data */
+
+    uint64_t prepared[POSTGRES_LINK_PREPARED_MAX]; /* hashes of statements */
+    size_t prepared_count;
+    bool unprepared; /* a pooler does not keep prepared statements */
 };
 
 struct postgres_step {

@@ -15,6 +15,7 @@
 #define POLL_MS_MIN 2
 #define POLL_MS_MAX 50
 #define RETRY_MS 500
+#define BUSY_MOVES_MAX 4   /* more are reported */
 #define ASK_MOVING_MS 1000 /* a longer backlog is moved after the response */
 #define PARTITIONS_MAX POSTGRES_TOPIC_PARTITIONS_MAX
 
@@ -41,7 +42,8 @@ struct postgres_reader {
     uint64_t oldest_id;
     uint64_t oldest_bytes;
 
-    bool starved; /* the last move skipped the oldest row */
+    bool starved;        /* the last move skipped the oldest row */
+    uint64_t busy_moves; /* that timed out on the oldest row */
     uint64_t move_at_ms;
     uint64_t pause_ms;
 };
@@ -181,7 +183,9 @@ static enum postgres_outcome move_once(struct postgres_reader *r,
     if (outcome == POSTGRES_LOST) {
         return outcome;
     }
-    if (outcome != POSTGRES_DONE && (outcome != POSTGRES_BUSY || !r->starved)) {
+    r->busy_moves += outcome == POSTGRES_BUSY;
+    if (outcome != POSTGRES_DONE &&
+        (outcome != POSTGRES_BUSY || r->busy_moves > BUSY_MOVES_MAX)) {
         engine_program_report(ENGINE_FRAME_TROUBLE,
                               ENGINE_FRAME_NO_PARTITION,
                               0,
@@ -192,6 +196,7 @@ static enum postgres_outcome move_once(struct postgres_reader *r,
     }
     outcome = poll_tables(r);
     *ret_moved = !r->outbox_filled || r->oldest_id != oldest_id;
+    r->busy_moves = *ret_moved ? 0 : r->busy_moves;
     r->starved = !*ret_moved && !r->starved;
     return outcome;
 }
