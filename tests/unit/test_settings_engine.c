@@ -170,6 +170,8 @@ TAP_CASE(options_that_the_guarantees_depend_on_are_refused)
         {"kafka", "acks =1", "item 1 is not NAME=VALUE"},
         {"nats", SECRET, "item 1 is not NAME=VALUE"},
         {"kafka", "a=" SECRET "\", \"a=2", "items 1 and 2 set the same"},
+        {"kafka", "security.protocol=plaintext", "security.protocol is not"},
+        {"postgres", "sslmode=disable", "sslmode is not allowed: set tls"},
         {"postgres", "host=h", "host is not allowed: set servers"},
         {"postgres",
          "options=-c synchronous_commit=off",
@@ -249,7 +251,9 @@ TAP_CASE(a_topic_must_be_valid_for_its_engine)
     expect_refused(TOPIC("kafka", "^orders.*"), error);
     expect_refused(TOPIC("kafka", ".."), error);
     expect_refused(TOPIC("nats", "shop.orders"), error);
-    expect_refused(TOPIC("postgres", "\"a b\""), error);
+    expect_good(TOPIC("postgres", "\"shop.Order Events\""));
+    expect_refused(TOPIC("postgres", "db.shop.orders"), error);
+    expect_refused(TOPIC("postgres", "shop."), error);
 }
 
 TAP_CASE(the_engine_and_topic_of_a_sink_are_checked_with_their_lines)

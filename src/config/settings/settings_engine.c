@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A valid topic needs no quoting or escaping in its engine's protocol. */
+/* The programs check topics too, but only once the node runs. */
 #include "src/config/settings/settings_engine.h"
 
 #include "base/address.h"
@@ -128,12 +128,28 @@ int settings_engine_check(const struct engine_settings *e, struct why *why)
                                       : settings_engine_options_check(e, why);
 }
 
+/* PostgreSQL's names have 63 bytes, and weir appends "_head" to a table's. */
+static bool is_table(const char *topic)
+{
+    const char *dot = strchr(topic, '.');
+    const char *table = dot != NULL ? dot + 1 : topic;
+
+    return (dot == NULL || (dot > topic && dot - topic <= 63)) &&
+           table[0] != '\0' && strlen(table) <= 58 &&
+           strchr(table, '.') == NULL;
+}
+
 /* NULL: the name is valid. A stream's name may get "-4095" appended. */
 static const char *topic_rule(enum engine_kind kind, const char *topic)
 {
     size_t len = strlen(topic);
     bool plain = len <= 249 && strspn(topic, NAME_CHARACTERS ".") == len;
 
+    if (kind == ENGINE_POSTGRES) {
+        return is_table(topic) ? NULL
+                               : "TABLE or SCHEMA.TABLE, with at most 58 bytes "
+                                 "in the table's name and 63 in the schema's";
+    }
     if (kind == ENGINE_NATS) {
         return plain && strchr(topic, '.') == NULL
                    ? NULL

@@ -21,7 +21,8 @@ static const struct {
      "max.in.flight.requests.per.connection queuing.strategy partitioner "
      "delivery.report.only.error transactional.id isolation.level "
      "auto.offset.reset enable.partition.eof allow.auto.create.topics "
-     "test.mock.num.brokers",
+     "test.mock.num.brokers api.version.request enabled_events log.queue "
+     "statistics.interval.ms queued.max.messages.kbytes queued.min.messages",
      GUARANTEES},
     {ENGINE_KAFKA,
      "group.id group.instance.id enable.auto.commit auto.commit.enable "
@@ -30,12 +31,17 @@ static const struct {
     {ENGINE_KAFKA, "plugin.library.paths", "a plugin could change any record"},
     {ENGINE_KAFKA, "bootstrap.servers metadata.broker.list", "set servers"},
     {ENGINE_KAFKA, "message.timeout.ms delivery.timeout.ms", "set timeout"},
+    {ENGINE_KAFKA,
+     "security.protocol",
+     "set tls, and for SASL set user or the option sasl.mechanism"},
     {ENGINE_KAFKA, "sasl.username", "set user"},
     {ENGINE_KAFKA, "sasl.password", "set password"},
     {ENGINE_POSTGRES,
      "target_session_attrs replication client_encoding",
      GUARANTEES},
     {ENGINE_POSTGRES, "host hostaddr port service", "set servers"},
+    {ENGINE_POSTGRES, "sslmode requiressl gssencmode", "set tls"},
+    {ENGINE_POSTGRES, "sslrootcert", "set ca_file"},
     {ENGINE_POSTGRES, "user", "set user"},
     {ENGINE_POSTGRES, "password", "set password"},
     {ENGINE_POSTGRES, "dbname", "set database"},
