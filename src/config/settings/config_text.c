@@ -163,7 +163,9 @@ static int take_list(struct config_text *t,
         if (peek(t) == ',') {
             step(t);
         } else if (peek(t) != ']') {
-            return expected(why, "',' or ']' in a list");
+            return expected(why,
+                            "',' or ']' in a list (quote a value that contains "
+                            "spaces or punctuation)");
         }
     }
 }

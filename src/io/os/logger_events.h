@@ -49,8 +49,9 @@
       ERROR,                                                                   \
       "catalog.fault",                                                         \
       "A resource is stored but inactive on this node: it depends on a "       \
-      "resource that was deleted during a partition, or a newer release "      \
-      "created it. Update or delete it.")                                      \
+      "resource that was deleted during a partition or on an engine that "     \
+      "this node's file lacks, or a newer release created it. Define the "     \
+      "engine, or update or delete the resource.")                             \
     X(CLUSTER_ACCEPTS,                                                         \
       INFO,                                                                    \
       "cluster.accepts",                                                       \
