@@ -167,6 +167,55 @@ groups:
           description: >-
             List them with `weir sink parked`, then `retry` or `drop` them.
 
+      - alert: WeirSourceDown
+        expr: weir_source_up == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            {{ $labels.instance }} cannot read the source of
+            {{ $labels.namespace }}
+          description: >-
+            See source.failed in the node's log for the engine and the reason.
+
+      - alert: WeirSourceBehind
+        expr: weir_source_lag_seconds > 30
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            {{ $labels.instance }} is behind the source of
+            {{ $labels.namespace }}
+          description: >-
+            Subscribers get events late. Check the engine and the node's disk
+            before the topic's retention ends.
+
+      - alert: WeirSourceStopped
+        expr: weir_source_partitions_stopped > 0
+        labels: {severity: critical}
+        annotations:
+          summary: 'A partition of {{ $labels.namespace }} is stopped'
+          description: >-
+            The engine has lost or replaced records; see source.stopped in the
+            node's log. Restore the topic, or raise source.generation.
+
+      - alert: WeirSourceMissedRecords
+        expr: increase(weir_source_skipped_records_total[10m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: 'The source of {{ $labels.namespace }} has missed records'
+          description: >-
+            The engine deleted them before they were read, and subscribers were
+            told of the gap. See source.gap in the node's log.
+
+      - alert: WeirSourceHasBadRecords
+        expr: increase(weir_source_bad_records_total[10m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: 'The topic of {{ $labels.namespace }} has invalid records'
+          description: >-
+            See source.bad_record in the node's log for offsets and reasons.
+
       - alert: WeirHandlerFails
         expr: rate(weir_handler_failures_total[5m]) > 0
         for: 10m

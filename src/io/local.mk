@@ -55,6 +55,14 @@ libio_a_SOURCES = \
 	%D%/engine/engine_link.h \
 	%D%/engine/engine_writer.c \
 	%D%/engine/engine_writer.h \
+	%D%/engine/source_board.c \
+	%D%/engine/source_board.h \
+	%D%/engine/source_feed.c \
+	%D%/engine/source_feed.h \
+	%D%/engine/source_lines.c \
+	%D%/engine/source_lines.h \
+	%D%/engine/source_loop.c \
+	%D%/engine/source_loop.h \
 	%D%/log/log_commit.c \
 	%D%/log/log_commit.h \
 	%D%/log/log_inbox.c \

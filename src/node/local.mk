@@ -264,6 +264,17 @@ libnode_a_SOURCES = \
 	%D%/sink/sink_work.h \
 	%D%/sink/sink_yield.c \
 	%D%/sink/sink_yield.h \
+	%D%/source/source_part.c \
+	%D%/source/source_part.h \
+	%D%/source/source_rank.c \
+	%D%/source/source_rank.h \
+	%D%/source/source_read.c \
+	%D%/source/source_read.h \
+	%D%/source/source_reader.c \
+	%D%/source/source_reader.h \
+	%D%/source/source_record.c \
+	%D%/source/source_record.h \
+	%D%/source/source_state.h \
 	%D%/ws/ws_budget.c \
 	%D%/ws/ws_budget.h \
 	%D%/ws/ws_end.c \

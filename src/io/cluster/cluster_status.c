@@ -185,6 +185,7 @@ static void begin(struct cluster_status *s)
     for (size_t i = 0; i < SHARD_CLUSTER_FORMS; i++) {
         buffer_clear(&s->forms[i]);
     }
+    s->members.peer_count = 0;
     buffer_text(&s->forms[SHARD_CLUSTER_TEXT],
                 "node              state          for  link       lag  "
                 "    behind         clock  address  urls\n");
@@ -240,6 +241,11 @@ static void add(struct cluster_status *s,
     write_behind(&s->forms[SHARD_CLUSTER_METRICS], l);
     if (l->reachable) {
         *any_url = write_urls(&s->forms[SHARD_CLUSTER_URLS], l->urls, *any_url);
+    }
+    if (l->self) {
+        s->members.self = l->node;
+    } else if (l->open && s->members.peer_count < SOURCE_RANK_PEERS_MAX) {
+        s->members.peers[s->members.peer_count++] = l->node;
     }
 }
 
@@ -342,4 +348,13 @@ void cluster_status_copy(struct cluster_status *s,
     pthread_mutex_lock(&s->lock);
     buffer_append(out, buffer_view(&s->forms[form]));
     pthread_mutex_unlock(&s->lock);
+}
+
+void cluster_status_members(struct cluster_status *s,
+                            struct source_members *ret)
+{
+    pthread_mutex_lock(&s->lock);
+    *ret = s->members;
+    pthread_mutex_unlock(&s->lock);
+    ret->joined = atomic_load(&s->readiness) != SHARD_ALONE;
 }

@@ -6,6 +6,7 @@
 #define IO_CLUSTER_CLUSTER_STATUS_H
 
 #include "src/node/shard/shard.h"
+#include "src/node/source/source_rank.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
@@ -15,6 +16,7 @@
 struct cluster_status {
     pthread_mutex_t lock;
     struct buffer forms[SHARD_CLUSTER_FORMS];
+    struct source_members members;
     _Atomic enum shard_readiness readiness;
 };
 
@@ -47,5 +49,9 @@ void cluster_status_write_alone(struct cluster_status *s,
 void cluster_status_copy(struct cluster_status *s,
                          enum shard_cluster_form form,
                          struct buffer *out);
+
+/* Who is alive, for the readers of sources. Any thread. */
+void cluster_status_members(struct cluster_status *s,
+                            struct source_members *ret);
 
 #endif

@@ -151,6 +151,18 @@ static void serve_clients(struct server *server)
     server_supervisor_ready(&server->supervisor);
 }
 
+/* The node has what its peers have. Clients wait for its sources as well. */
+static void read_sources(struct server *server)
+{
+    server_control_follow(&server->control);
+    server_control_tell_sources(&server->control);
+    if (source_loop_start(server->threads.sources)) {
+        server_ports_close(&server->ports);
+    } else {
+        serve_clients(server);
+    }
+}
+
 static void stop_duplicate(struct server *server)
 {
     server->rc = why_set(
@@ -171,6 +183,7 @@ static void take_stopped(struct server *server, const void *who)
     if (who != cluster && --server->shards_running > 0) {
         return;
     }
+    source_loop_stop(server->threads.sources);
     if (who != cluster && cluster != NULL) {
         cluster_loop_post(
             cluster,
@@ -203,6 +216,10 @@ static void on_mail(void *context)
 
     for (size_t i = 0; i < count; i++) {
         if (mail[i].kind == MAIL_READY) {
+            if (!server->control.stopping) {
+                read_sources(server);
+            }
+        } else if (mail[i].kind == MAIL_CAUGHT_UP) {
             if (!server->control.stopping) {
                 serve_clients(server);
             }
@@ -304,6 +321,7 @@ static int prepare(struct server *server)
         server_ports_close(ports);
     }
     server->threads.log_thread = new_log_thread(&server->common);
+    server_cluster_open_sources(&server->threads);
     return server_cluster_open(&server->threads, server->why);
 }
 
@@ -335,7 +353,7 @@ static void start(struct server *server)
     if (threads->cluster != NULL) {
         cluster_loop_start(threads->cluster);
     } else {
-        serve_clients(server);
+        read_sources(server);
     }
 }
 
@@ -350,6 +368,7 @@ static void take_apart(struct server *server)
     server->common.shared.cluster = NULL;
     server_ports_close(&server->ports);
     server_shards_free(&server->shards);
+    source_loop_free(server->threads.sources);
 }
 
 static int run(struct server *server)

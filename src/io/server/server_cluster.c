@@ -120,6 +120,7 @@ static void show(void *context,
     const struct server_threads *threads = context;
 
     cluster_status_copy(&threads->common->status, form, out);
+    source_board_show(source_loop_board(threads->sources), form, out);
 }
 
 static enum problem forget(void *context, uint64_t node)
@@ -138,12 +139,39 @@ static enum shard_readiness readiness(void *context)
     return atomic_load(&threads->common->status.readiness);
 }
 
+static bool stopped(void *context, uint64_t origin)
+{
+    const struct server_threads *threads = context;
+
+    return source_board_stopped(source_loop_board(threads->sources), origin);
+}
+
 struct shard_cluster server_cluster_view(struct server_threads *threads)
 {
     return (struct shard_cluster){.context = threads,
                                   .show = show,
                                   .forget = forget,
-                                  .readiness = readiness};
+                                  .readiness = readiness,
+                                  .stopped = stopped};
+}
+
+static void members(void *context, struct source_members *ret)
+{
+    cluster_status_members(context, ret);
+}
+
+void server_cluster_open_sources(struct server_threads *threads)
+{
+    struct server_common *common = threads->common;
+
+    threads->sources = source_loop_new(&(struct source_loop_options){
+        .log = common->log,
+        .inbox = log_thread_inbox(threads->log_thread),
+        .registry = common->shared.registry,
+        .shard_count = common->shard_count,
+        .server = threads->server,
+        .members = members,
+        .context = &common->status});
 }
 
 int server_cluster_open(struct server_threads *threads, struct why *why)

@@ -16,6 +16,16 @@
 
 #define NAMES_BYTES_MAX 2048
 
+void server_control_tell_sources(const struct server_control *c)
+{
+    const struct server_common *common = c->threads->common;
+
+    source_loop_configure(c->threads->sources,
+                          common->config,
+                          common->in_force->engines,
+                          common->in_force->engine_count);
+}
+
 void server_control_follow(const struct server_control *c)
 {
     const struct server_threads *threads = c->threads;
@@ -23,6 +33,7 @@ void server_control_follow(const struct server_control *c)
     if (!server_common_follow(threads->common)) {
         return;
     }
+    server_control_tell_sources(c);
     log_inbox_config(log_thread_inbox(threads->log_thread),
                      threads->common->config);
     for (unsigned i = 0; i < threads->shards->count; i++) {
@@ -125,6 +136,7 @@ static bool reload(struct server_control *c,
                 c->threads->backends, next->engines, next->engine_count);
         }
         server_control_follow(c);
+        server_control_tell_sources(c);
         server_cluster_name_issuers(c->threads, next->issuers);
         watch(c, next);
         audit_log_note(&common->audit, "reload");

@@ -36,4 +36,7 @@ void server_control_note_expiry(const struct server_common *common,
  * waits for the other copies and then responds. */
 void server_control_answer(struct server_control *c, struct call *call);
 
+/* Give the sources the snapshot and the engines that are in force. */
+void server_control_tell_sources(const struct server_control *c);
+
 #endif

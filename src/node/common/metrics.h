@@ -266,6 +266,29 @@
     X(sink_lag_ms, "gauge", "Age of a sink's oldest undelivered event")        \
     X(sink_parked, "gauge", "Parked (dead-letter) events of a sink")           \
     X(sink_paused, "gauge", "1 if the sink is paused, otherwise 0")            \
+    X(source_records, "counter", "Records that this node read from a source")  \
+    X(source_bad_records,                                                      \
+      "counter",                                                               \
+      "Records of a source that are not valid events")                         \
+    X(source_skipped_records,                                                  \
+      "counter",                                                               \
+      "Records that the engine deleted before they were read")                 \
+    X(source_lag_records, "gauge", "Records of a source that this node lacks") \
+    X(source_lag_ms,                                                           \
+      "gauge",                                                                 \
+      "How long this node has lacked records of a source")                     \
+    X(source_partitions,                                                       \
+      "gauge",                                                                 \
+      "Partitions of a source that this cluster takes")                        \
+    X(source_partitions_reading,                                               \
+      "gauge",                                                                 \
+      "Partitions of a source that this node reads")                           \
+    X(source_partitions_stopped,                                               \
+      "gauge",                                                                 \
+      "Partitions stopped because the engine lost or replaced records")        \
+    X(source_up,                                                               \
+      "gauge",                                                                 \
+      "1 if this node can read a source's topic, otherwise 0")                 \
     X(presence_bytes, "gauge", "Memory used by this node's presence entries")  \
     X(presence_bytes_max, "gauge", "Value of limits.presence_bytes_max")       \
     X(resume_bytes, "gauge", "Memory of the cluster's resume state")           \

@@ -1,0 +1,239 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The events of one read of the socket form one batch for each partition. */
+#include "src/io/engine/source_feed.h"
+
+#include "base/alloc.h"
+#include "base/check.h"
+#include "base/larger.h"
+#include "src/io/engine/source_lines.h"
+#include "src/io/os/clock.h"
+#include "src/io/os/logger_flood.h"
+
+#include <stdlib.h>
+
+#define PAUSE_MS_MIN 100
+#define PAUSE_MS_MAX 10000
+#define HOLD_MS 2 /* between two looks at a full intake */
+#define UNSENT_BYTES_MAX ((size_t)1 << 20)
+
+struct source_feed {
+    struct source_feed_shared *shared;
+    struct source_reader *reader;
+    struct source_lines lines;
+    struct engine_settings settings;
+    bool has_engine;
+    struct engine_link *link; /* NULL: no program runs */
+    uv_timer_t hold;          /* active while the link is held */
+    uint64_t start_ms;        /* of the program, or of the next one */
+    uint64_t pause_ms;
+};
+
+static uint64_t last(void *context, uint64_t origin)
+{
+    const struct source_feed *f = context;
+
+    return log_seek_last(f->shared->log, origin);
+}
+
+static struct event *last_event(void *context, uint64_t origin)
+{
+    const struct source_feed *f = context;
+    struct event *event;
+    struct why why;
+    int rc = log_seek_last_event(f->shared->log, origin, &event, &why);
+
+    if (rc != 0 && rc != RC_NOT_FOUND) {
+        logger_flood(LOGGER_FLOOD_LOG_READ, 1, "reason=\"%s\"", why.text);
+    }
+    return rc == 0 ? event : NULL;
+}
+
+static void store(void *context, struct batch *batch)
+{
+    const struct source_feed *f = context;
+
+    log_inbox_store(f->shared->inbox, batch);
+}
+
+static void send_frame(void *context, const struct engine_frame *frame)
+{
+    const struct source_feed *f = context;
+
+    engine_link_send(f->link, frame);
+}
+
+static void tell(void *context, const struct source_news *news)
+{
+    struct source_feed *f = context;
+
+    source_lines_tell(&f->lines, news, uv_now(&f->shared->uv));
+}
+
+static void end_program(struct source_feed *f, const char *reason)
+{
+    uint64_t now_ms = clock_now().mono_ms;
+    bool has_lasted = f->link != NULL && now_ms - f->start_ms >= PAUSE_MS_MAX;
+
+    source_reader_unlinked(f->reader, reason);
+    engine_link_close(f->link);
+    f->link = NULL;
+    (void)uv_timer_stop(&f->hold);
+    f->pause_ms = has_lasted ? 0 : f->pause_ms;
+    f->pause_ms = smaller(larger(2 * f->pause_ms, PAUSE_MS_MIN), PAUSE_MS_MAX);
+    f->start_ms = now_ms + f->pause_ms;
+}
+
+static void on_frame(void *context, const struct engine_frame *frame)
+{
+    struct source_feed *f = context;
+
+    source_reader_frame(f->reader, frame);
+}
+
+static void on_hold(uv_timer_t *timer)
+{
+    struct source_feed *f = timer->data;
+
+    if (!intake_over(&f->shared->intake, 1)) {
+        (void)uv_timer_stop(timer);
+        engine_link_hold(f->link, false);
+    }
+}
+
+static void on_pause(void *context)
+{
+    struct source_feed *f = context;
+
+    source_reader_flush(f->reader);
+    engine_link_flush(f->link);
+    if (intake_over(&f->shared->intake, 1)) {
+        engine_link_hold(f->link, true);
+        check(uv_timer_start(&f->hold, on_hold, HOLD_MS, HOLD_MS) == 0);
+    }
+}
+
+static void on_lost(void *context, const char *reason)
+{
+    end_program(context, reason);
+}
+
+static void start_program(struct source_feed *f)
+{
+    const struct source_options *o = &f->lines.source->options;
+    const struct engine_open open = {.settings = f->settings,
+                                     .topic = o->topic,
+                                     .partition_count = (uint32_t)o->partitions,
+                                     .create = o->publish,
+                                     .retention_ms = o->retention_ms};
+    const struct engine_link_owner owner = {.context = f,
+                                            .on_frame = on_frame,
+                                            .on_pause = on_pause,
+                                            .on_lost = on_lost};
+    struct why why;
+
+    if (!f->has_engine) {
+        end_program(f, "this node's configuration file has no such engine");
+    } else if (engine_link_start(
+                   &f->shared->uv, &open, &owner, &f->link, &why) != 0) {
+        end_program(f, why.text);
+    } else {
+        f->start_ms = clock_now().mono_ms;
+        source_reader_linked(f->reader);
+    }
+}
+
+struct source_feed *source_feed_new(struct source_feed_shared *shared,
+                                    const struct namespace_rules *rules)
+{
+    struct source_feed *f = alloc_zero(sizeof(*f));
+    const struct source_reader_options options = {
+        .host = {.context = f,
+                 .last = last,
+                 .last_event = last_event,
+                 .store = store,
+                 .send = send_frame,
+                 .tell = tell},
+        .rules = rules,
+        .members = &shared->members,
+        .registry = shared->registry,
+        .intake = &shared->intake,
+        .shard_count = shared->shard_count,
+        .taken = &shared->taken,
+    };
+
+    f->shared = shared;
+    f->lines.source = rules->source;
+    f->reader = source_reader_new(&options, clock_now());
+    check(uv_timer_init(&shared->uv, &f->hold) == 0);
+    f->hold.data = f;
+    return f;
+}
+
+static void on_closed(uv_handle_t *hold)
+{
+    free(hold->data);
+}
+
+void source_feed_free(struct source_feed *f)
+{
+    end_program(f, NULL);
+    source_lines_tick(&f->lines, MOMENT_NEVER);
+    source_reader_free(f->reader);
+    engine_settings_done(&f->settings);
+    uv_close((uv_handle_t *)&f->hold, on_closed);
+}
+
+bool source_feed_follow(struct source_feed *f,
+                        const struct namespace_rules *rules)
+{
+    if (!source_reader_follow(f->reader, rules)) {
+        return false;
+    }
+    f->lines.source = rules->source;
+    return true;
+}
+
+void source_feed_engine(struct source_feed *f,
+                        const struct engine_settings *settings)
+{
+    if (settings == NULL
+            ? !f->has_engine
+            : f->has_engine && engine_settings_equal(&f->settings, settings)) {
+        return;
+    }
+    end_program(f, NULL);
+    f->start_ms = f->pause_ms = 0;
+    f->has_engine = settings != NULL;
+    if (settings != NULL) {
+        engine_settings_done(&f->settings);
+        f->settings = engine_settings_copy(settings);
+        f->lines.counts_from_zero = settings->kind == ENGINE_KAFKA;
+    }
+}
+
+void source_feed_tick(struct source_feed *f, struct moment now)
+{
+    source_reader_tick(
+        f->reader, now, uv_is_active((uv_handle_t *)&f->hold) != 0);
+    source_lines_tick(&f->lines, now.mono_ms);
+    if (f->link != NULL && (source_reader_hung(f->reader) ||
+                            engine_link_unsent(f->link) > UNSENT_BYTES_MAX)) {
+        end_program(f, "the engine program does not respond and is restarted");
+    }
+    if (f->link == NULL && now.mono_ms >= f->start_ms) {
+        start_program(f);
+    }
+    if (f->link != NULL) {
+        engine_link_flush(f->link);
+    }
+}
+
+struct source_reader *source_feed_reader(const struct source_feed *f)
+{
+    return f->reader;
+}
+
+const struct source_rules *source_feed_rules(const struct source_feed *f)
+{
+    return f->lines.source;
+}

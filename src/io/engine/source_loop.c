@@ -1,0 +1,271 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The thread looks for a new configuration and for its end at each tick. */
+#include "src/io/engine/source_loop.h"
+
+#include "base/alloc.h"
+#include "base/check.h"
+#include "src/io/engine/source_feed.h"
+#include "src/io/os/clock.h"
+#include "src/io/os/logger.h"
+#include "src/io/os/machine.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+/* A few transactions of the log, so that it never waits for the sources. */
+#define INTAKE_BYTES_MAX (4 * BATCH_FOREIGN_BYTES_MAX)
+
+struct plan {
+    struct config_snapshot *config;
+    size_t engine_count;
+    struct engine_settings engines[];
+};
+
+struct source_loop {
+    struct source_loop_options options;
+    struct source_board board;
+    struct plan *_Atomic next; /* that the thread has yet to take; or NULL */
+    atomic_bool stopping;
+
+    /* The server's. */
+    bool wanted; /* the last configuration has a source */
+    bool started;
+    bool running;
+    pthread_t thread;
+
+    /* The thread's. */
+    struct source_feed_shared shared;
+    uv_timer_t timer;
+    struct plan *plan;
+    struct source_feed **feeds; /* one for each source of the plan */
+    size_t feed_count;
+    bool awaited; /* by the server */
+};
+
+static void free_plan(struct plan *plan)
+{
+    if (plan == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < plan->engine_count; i++) {
+        engine_settings_done(&plan->engines[i]);
+    }
+    config_snapshot_unref(plan->config);
+    free(plan);
+}
+
+static const struct engine_settings *find_engine(const struct plan *plan,
+                                                 const char *name)
+{
+    for (size_t i = 0; i < plan->engine_count; i++) {
+        if (strcmp(plan->engines[i].name, name) == 0) {
+            return &plan->engines[i];
+        }
+    }
+    return NULL;
+}
+
+/* Moves the feed to its place among those of `config`, or ends it. */
+static void carry_over(struct source_feed *feed,
+                       const struct config_snapshot *config,
+                       struct source_feed **feeds)
+{
+    uint64_t origin = source_feed_rules(feed)->partitions[0].origin;
+    size_t i = 0;
+
+    while (i < config->source_count &&
+           config->sources[i]->source->partitions[0].origin != origin) {
+        i++;
+    }
+    if (i == config->source_count) {
+        source_reader_retire(source_feed_reader(feed), clock_now());
+    } else if (source_feed_follow(feed, config->sources[i])) {
+        feeds[i] = feed;
+        return;
+    }
+    source_feed_free(feed);
+}
+
+static void follow(struct source_loop *loop, struct plan *plan)
+{
+    const struct config_snapshot *config = plan->config;
+    struct source_feed **feeds =
+        alloc_zero((config->source_count + 1) * sizeof(struct source_feed *));
+
+    for (size_t i = 0; i < loop->feed_count; i++) {
+        carry_over(loop->feeds[i], config, feeds);
+    }
+    for (size_t i = 0; i < config->source_count; i++) {
+        const struct namespace_rules *rules = config->sources[i];
+
+        if (feeds[i] == NULL) {
+            feeds[i] = source_feed_new(&loop->shared, rules);
+        }
+        source_feed_engine(feeds[i],
+                           find_engine(plan, rules->source->options.engine));
+    }
+    free(loop->feeds);
+    free_plan(loop->plan);
+    loop->feeds = feeds;
+    loop->feed_count = config->source_count;
+    loop->plan = plan;
+}
+
+static void write_board(struct source_loop *loop)
+{
+    struct source_board_row *rows =
+        alloc_zero((loop->feed_count + 1) * sizeof(*rows));
+    uint64_t stopped[SOURCE_RULES_TAKEN_MAX];
+    size_t count = 0;
+
+    for (size_t i = 0; i < loop->feed_count; i++) {
+        const struct source_reader *reader = source_feed_reader(loop->feeds[i]);
+
+        (void)snprintf(rows[i].name_space,
+                       sizeof(rows[i].name_space),
+                       "%s",
+                       source_feed_rules(loop->feeds[i])->name_space);
+        source_reader_stat(reader, &rows[i].stat);
+        source_reader_stopped(reader, stopped + count);
+        count += rows[i].stat.stopped;
+    }
+    source_board_write(&loop->board, rows, loop->feed_count, stopped);
+}
+
+static void on_tick(uv_timer_t *timer)
+{
+    struct source_loop *loop = timer->data;
+    struct plan *plan = atomic_exchange(&loop->next, NULL);
+    bool ready = true;
+
+    if (plan != NULL) {
+        follow(loop, plan);
+    }
+    if (loop->stopping) {
+        for (size_t i = 0; i < loop->feed_count; i++) {
+            source_feed_free(loop->feeds[i]);
+        }
+        uv_close((uv_handle_t *)timer, NULL);
+        return;
+    }
+    loop->options.members(loop->options.context, &loop->shared.members);
+    for (size_t i = 0; i < loop->feed_count; i++) {
+        source_feed_tick(loop->feeds[i], clock_now());
+        ready &= source_reader_ready(source_feed_reader(loop->feeds[i]));
+    }
+    write_board(loop);
+    if (ready && loop->awaited) {
+        loop->awaited = false;
+        mailbox_post(
+            loop->options.server, &(struct mail){.kind = MAIL_CAUGHT_UP}, 1);
+    }
+}
+
+/* The first source may be added while the node has no descriptor to spare. */
+static bool open_loop(struct source_loop *loop)
+{
+    for (bool told = false; !loop->stopping; told = true) {
+        int error = uv_loop_init(&loop->shared.uv);
+
+        if (error == 0) {
+            return true;
+        }
+        if (!told) {
+            logger_line(LOGGER_SOURCE_FAILED,
+                        "reason=\"no source can be started: %s\"",
+                        uv_strerror(error));
+        }
+        uv_sleep(SOURCE_READER_TICK_MS);
+    }
+    return false;
+}
+
+static void *run(void *argument)
+{
+    struct source_loop *loop = argument;
+
+    if (open_loop(loop)) {
+        check(uv_timer_init(&loop->shared.uv, &loop->timer) == 0);
+        loop->timer.data = loop;
+        check(uv_timer_start(&loop->timer, on_tick, 0, SOURCE_READER_TICK_MS) ==
+              0);
+        uv_run(&loop->shared.uv, UV_RUN_DEFAULT);
+        check(uv_loop_close(&loop->shared.uv) == 0);
+    }
+    return NULL;
+}
+
+static void run_if_needed(struct source_loop *loop)
+{
+    if (loop->started && loop->wanted && !loop->running && !loop->stopping) {
+        loop->running = true;
+        machine_start_thread(&loop->thread, "weir sources", run, loop);
+    }
+}
+
+struct source_loop *source_loop_new(const struct source_loop_options *options)
+{
+    struct source_loop *loop = alloc_zero(sizeof(*loop));
+
+    loop->options = *options;
+    loop->shared.log = options->log;
+    loop->shared.inbox = options->inbox;
+    loop->shared.registry = options->registry;
+    loop->shared.shard_count = options->shard_count;
+    loop->shared.intake.bytes_max = INTAKE_BYTES_MAX;
+    source_board_init(&loop->board);
+    return loop;
+}
+
+void source_loop_free(struct source_loop *loop)
+{
+    if (loop == NULL) {
+        return;
+    }
+    check(!loop->running);
+    free_plan(loop->next);
+    free_plan(loop->plan);
+    free(loop->feeds);
+    source_board_done(&loop->board);
+    free(loop);
+}
+
+void source_loop_configure(struct source_loop *loop,
+                           struct config_snapshot *config,
+                           const struct engine_settings *engines,
+                           size_t engine_count)
+{
+    struct plan *plan =
+        alloc_zero(sizeof(*plan) + engine_count * sizeof(*engines));
+
+    plan->config = config_snapshot_ref(config);
+    plan->engine_count = engine_count;
+    for (size_t i = 0; i < engine_count; i++) {
+        plan->engines[i] = engine_settings_copy(&engines[i]);
+    }
+    free_plan(atomic_exchange(&loop->next, plan));
+    loop->wanted = config->source_count > 0;
+    run_if_needed(loop);
+}
+
+bool source_loop_start(struct source_loop *loop)
+{
+    loop->started = true;
+    loop->awaited = loop->wanted;
+    run_if_needed(loop);
+    return loop->running;
+}
+
+void source_loop_stop(struct source_loop *loop)
+{
+    loop->stopping = true;
+    if (loop->running) {
+        check(pthread_join(loop->thread, NULL) == 0);
+        loop->running = false;
+    }
+}
+
+struct source_board *source_loop_board(struct source_loop *loop)
+{
+    return &loop->board;
+}

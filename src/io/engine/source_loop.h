@@ -1,0 +1,50 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The sources' thread, which has a feed for each source of the configuration.
+ * It exists only once there is a source. The functions are for the server's
+ * thread. */
+#ifndef IO_ENGINE_SOURCE_LOOP_H
+#define IO_ENGINE_SOURCE_LOOP_H
+
+#include "proto/engine/engine_settings.h"
+#include "src/io/engine/source_board.h"
+#include "src/io/log/log_inbox.h"
+
+struct log;
+struct source_loop;
+
+struct source_loop_options {
+    struct log *log;
+    struct log_inbox *inbox;
+    struct registry *registry;
+    uint32_t shard_count;
+    struct mailbox *server;
+
+    /* Called in the sources' thread. */
+    void (*members)(void *context, struct source_members *ret);
+    void *context;
+};
+
+struct source_loop *source_loop_new(const struct source_loop_options *options);
+
+/* Only after all of its batches are freed. Accepts NULL. */
+void source_loop_free(struct source_loop *loop);
+
+/* The configuration from now on. It takes a reference and copies the engines.
+ */
+void source_loop_configure(struct source_loop *loop,
+                           struct config_snapshot *config,
+                           const struct engine_settings *engines,
+                           size_t engine_count);
+
+/* Reading may begin, since the node has what its peers have. False: there is no
+ * source. Otherwise the server gets MAIL_CAUGHT_UP once all sources are ready.
+ */
+bool source_loop_start(struct source_loop *loop);
+
+/* Ends the thread and its programs for good. */
+void source_loop_stop(struct source_loop *loop);
+
+/* For any thread, until source_loop_free(). */
+struct source_board *source_loop_board(struct source_loop *loop);
+
+#endif

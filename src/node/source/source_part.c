@@ -1,0 +1,215 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Nobody reports a dropped batch or a failed reader: both show as a log that
+ * stands still. */
+#include "src/node/source/source_part.h"
+
+#include "base/larger.h"
+#include "src/node/source/source_read.h"
+
+#define DROPPED_MS 2000      /* a batch that is not stored by then is lost */
+#define READ_SILENT_MS 10000 /* a READ that is behind and yields nothing */
+#define FIND_AGAIN_MS 2000
+#define RANK_MS 1000
+#define RANKS_MAX 3
+#define SUBSTITUTE_MS 180000
+
+bool source_part_awaited(const struct source_part *p)
+{
+    return !p->stopped && (!p->known || source_state_position(p) < p->target);
+}
+
+void source_part_sample(struct source_reader *r, struct source_part *p)
+{
+    const struct source_host *host = &r->options.host;
+    uint64_t sequence = host->last(host->context, p->origin);
+    uint64_t stored =
+        event_is_engine(sequence) ? sequence & ~EVENT_ENGINE_BIT : 0;
+
+    source_read_flush(r, p);
+    if (stored == p->stored) {
+        return;
+    }
+    if (p->known && source_part_awaited(p)) {
+        r->progress_ms = r->clock_ms;
+    }
+    p->stored = stored;
+    p->stored_ms = p->moved_ms = r->clock_ms;
+    if (stored > p->sent) {
+        /* Another node supplies the records, and is ahead of this one. */
+        p->sent = stored;
+        p->failures = 0;
+        p->passed = larger(p->passed, stored);
+        if (p->serial != 0 && !p->stopped &&
+            source_rank(r->options.members, p->origin) > 0) {
+            source_read_end(r, p);
+        }
+    }
+}
+
+/* Where `begin` leads if the bounds alone tell; otherwise 0. */
+static uint64_t known_begin(const struct source_reader *r,
+                            const struct source_part *p)
+{
+    if (p->last == 0) {
+        return 1;
+    }
+    if (r->source->options.begin == SOURCE_BEGIN_WINDOW) {
+        return r->options.rules->window.age_max_ms >= r->now.wall_ms ? p->first
+                                                                     : 0;
+    }
+    if (r->begun) {
+        return 1;
+    }
+    /* After an outage, "now" is still the moment at which the source began. */
+    return r->ever_failed ? 0 : p->last + 1;
+}
+
+static void find_begin(struct source_reader *r, struct source_part *p)
+{
+    uint64_t age_ms = r->options.rules->window.age_max_ms;
+
+    if (r->clock_ms < p->retry_ms) {
+        return;
+    }
+    p->retry_ms = r->clock_ms + FIND_AGAIN_MS;
+    source_state_send(
+        r,
+        (struct engine_frame){
+            .kind = ENGINE_FRAME_FIND,
+            .partition = p->index,
+            .number = r->source->options.begin == SOURCE_BEGIN_NOW
+                          ? r->started_wall_ms
+                          : r->now.wall_ms - smaller(age_ms, r->now.wall_ms)});
+}
+
+static void consider_start(struct source_reader *r, struct source_part *p)
+{
+    uint64_t rank;
+
+    if (!r->linked || p->serial != 0 || !p->fresh || p->stored < p->sent) {
+        return;
+    }
+    if (p->stopped) {
+        if (r->clock_ms >= p->retry_ms) {
+            source_read_recheck(r, p);
+        }
+        return;
+    }
+    rank = source_rank(r->options.members, p->origin);
+    if (!r->options.members->joined ||
+        r->clock_ms - p->moved_ms < smaller(rank, RANKS_MAX) * RANK_MS) {
+        return;
+    }
+    if (p->stored == 0 && p->begin == 0) {
+        find_begin(r, p);
+    } else {
+        source_read_start(r, p);
+    }
+}
+
+/* A substitute that found only holes was never needed. */
+static void consider_end(struct source_reader *r, struct source_part *p)
+{
+    bool behind = p->passed < p->last;
+
+    if (!behind && p->check == 0) {
+        p->heard_ms = r->clock_ms;
+    }
+    if (source_rank(r->options.members, p->origin) == 0) {
+        p->own_ms = r->clock_ms;
+    } else if (!behind && p->check == 0 &&
+               (!p->supplied || r->clock_ms - p->own_ms >= SUBSTITUTE_MS)) {
+        source_read_end(r, p);
+    }
+}
+
+void source_part_bounds(struct source_reader *r,
+                        struct source_part *p,
+                        uint64_t first,
+                        uint64_t last)
+{
+    source_part_sample(r, p);
+    if (source_state_position(p) >= p->last) {
+        p->moved_ms = r->clock_ms;
+    }
+    p->first = larger(first, 1);
+    p->last = last;
+    p->fresh = p->answered = true;
+    if (!p->known) {
+        p->known = true;
+        p->target = last;
+        r->progress_ms = r->clock_ms;
+    }
+    if (last < p->asked) {
+        source_read_lost(r, p);
+        return;
+    }
+    if (p->serial == 0) {
+        p->passed = larger(p->sent, smaller(p->passed, last));
+    }
+    if (p->begin == 0 && r->options.members->joined) {
+        p->begin = known_begin(r, p);
+    }
+    consider_start(r, p);
+}
+
+void source_part_found(struct source_reader *r,
+                       struct source_part *p,
+                       uint64_t number)
+{
+    if (p->begin == 0) {
+        p->begin = larger(number, 1);
+        r->progress_ms = r->clock_ms;
+        source_part_sample(r, p);
+        consider_start(r, p);
+    }
+}
+
+/* The engine's clock has no part in this: producers can set it. */
+static void measure_lag(const struct source_reader *r, struct source_part *p)
+{
+    uint64_t position = source_state_position(p);
+    struct source_lag *lag = &p->lag;
+
+    if (position >= p->last) {
+        *lag = (struct source_lag){0};
+    } else if (position >= lag->number) {
+        lag->took_ms = lag->number > 0 ? r->now.mono_ms - lag->since_ms : 0;
+        lag->number = p->last;
+        lag->since_ms = r->now.mono_ms;
+    }
+}
+
+bool source_part_tick(struct source_reader *r, struct source_part *p)
+{
+    uint64_t before = p->stored;
+
+    source_part_sample(r, p);
+    if (p->stored == before) {
+        source_read_remember(r, p);
+    }
+    if (p->stored >= p->sent) {
+        p->stored_ms = r->clock_ms;
+    } else if (r->clock_ms - p->stored_ms >= DROPPED_MS) {
+        source_read_end(r, p);
+        p->sent = p->passed = p->stored;
+        p->missed = 0;
+    }
+    if (source_state_position(p) >= p->last) {
+        p->moved_ms = r->clock_ms;
+        if (p->failures > 0 &&
+            r->clock_ms - p->read_ms >= SOURCE_READ_LASTED_MS) {
+            p->failures = 0;
+        }
+    }
+    measure_lag(r, p);
+    if (p->serial != 0) {
+        consider_end(r, p);
+    }
+    if (p->serial != 0 && r->clock_ms - p->heard_ms >= READ_SILENT_MS) {
+        source_read_end(r, p);
+        return false;
+    }
+    consider_start(r, p);
+    return true;
+}

@@ -1,0 +1,275 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* An event's predecessor is the last event or skip, so holes need nothing. */
+#include "src/node/source/source_read.h"
+
+#include "base/larger.h"
+#include "src/node/source/source_record.h"
+
+#define RECHECK_MS 5000
+#define BATCH_BYTES ((size_t)1 << 20)
+
+static uint64_t sequence_of(uint64_t number)
+{
+    return number > 0 ? EVENT_ENGINE_BIT | number : 0;
+}
+
+static void store(struct source_reader *r, struct batch *batch)
+{
+    batch->bytes += sizeof(*batch);
+    intake_add(r->options.intake, batch->bytes);
+    r->options.host.store(r->options.host.context, batch);
+}
+
+void source_read_flush(struct source_reader *r, struct source_part *p)
+{
+    if (p->batch != NULL) {
+        store(r, p->batch);
+        p->batch = NULL;
+    }
+}
+
+void source_read_remember(struct source_reader *r, struct source_part *p)
+{
+    const struct source_host *host = &r->options.host;
+    struct event *event;
+
+    if (p->digest_tried == p->stored || p->stopped || p->check != 0) {
+        return;
+    }
+    p->digest_tried = p->stored;
+    event = host->last_event(host->context, p->origin);
+    if (event != NULL) {
+        p->digest = source_record_digest(event);
+        p->digest_of = event->sequence & ~EVENT_ENGINE_BIT;
+        event_unref(event);
+
+        /* The log may have grown since it was sampled. */
+        p->stored = larger(p->stored, p->digest_of);
+        p->sent = larger(p->sent, p->stored);
+        p->passed = larger(p->passed, p->stored);
+    }
+}
+
+void source_read_end(struct source_reader *r, struct source_part *p)
+{
+    if (p->serial != 0 && r->linked) {
+        source_state_send(r,
+                          (struct engine_frame){.kind = ENGINE_FRAME_STOP,
+                                                .partition = p->index});
+    }
+    p->serial = 0;
+    p->check = 0;
+    p->fresh = false;
+}
+
+static void stop(struct source_reader *r,
+                 struct source_part *p,
+                 uint64_t number,
+                 const char *reason)
+{
+    source_read_end(r, p);
+    p->retry_ms = r->clock_ms + RECHECK_MS;
+    p->failures = 0;
+    if (!p->stopped) {
+        p->stopped = true;
+        source_state_tell(r,
+                          (struct source_news){.kind = SOURCE_NEWS_STOPPED,
+                                               .partition = p->index,
+                                               .number = number,
+                                               .reason = bytes_text(reason)});
+    }
+}
+
+void source_read_lost(struct source_reader *r, struct source_part *p)
+{
+    source_read_end(r, p);
+    source_read_remember(r, p);
+    if (!p->stopped && p->digest_of < p->stored) {
+        p->digest_of = 0; /* an earlier record proves nothing about this one */
+    }
+    stop(r, p, p->stored, "the partition ends before a record that weir has");
+}
+
+static void read_from(struct source_reader *r,
+                      struct source_part *p,
+                      uint64_t number)
+{
+    p->serial = source_state_serial(r);
+    p->supplied = false;
+    p->heard_ms = p->read_ms = p->own_ms = r->clock_ms;
+    source_state_send(r,
+                      (struct engine_frame){.kind = ENGINE_FRAME_READ,
+                                            .partition = p->index,
+                                            .serial = p->serial,
+                                            .number = number});
+}
+
+static void skip_to(struct source_reader *r, struct source_part *p, uint64_t to)
+{
+    store(r,
+          batch_new_skip(r->options.intake,
+                         r->options.shard_count,
+                         p->origin,
+                         sequence_of(p->sent),
+                         sequence_of(to)));
+    p->sent = p->passed = to;
+}
+
+/* An engine that trims all the time may overtake each READ before it starts. So
+ * after two misses the next one aims ahead, by a growing share of that
+ * movement. */
+static uint64_t lead(const struct source_reader *r, const struct source_part *p)
+{
+    if (p->failures < 2 || p->missed == 0 || p->missed > p->first ||
+        r->clock_ms - p->read_ms >= SOURCE_READ_LASTED_MS) {
+        return 0;
+    }
+    return ((p->first - p->missed) << smaller(p->failures, 8)) / 32;
+}
+
+static void skip_trimmed(struct source_reader *r, struct source_part *p)
+{
+    uint64_t to =
+        larger(p->first - 1, smaller(p->first - 1 + lead(r, p), p->last));
+    uint64_t from = larger(p->passed, p->counted);
+
+    if (to > from) {
+        r->stat.skipped += to - from;
+        p->counted = to;
+        source_state_tell(r,
+                          (struct source_news){.kind = SOURCE_NEWS_GAP,
+                                               .partition = p->index,
+                                               .number = from + 1,
+                                               .count = to - from});
+    }
+    p->missed = p->first;
+    skip_to(r, p, to);
+}
+
+void source_read_start(struct source_reader *r, struct source_part *p)
+{
+    source_read_remember(r, p);
+    if (p->stored == 0 && p->begin > p->passed + 1) {
+        /* Cursors of other clusters must learn what this one never had. */
+        p->missed = p->first;
+        skip_to(r, p, larger(p->begin, p->first) - 1);
+    } else if (p->first > p->passed + 1) {
+        skip_trimmed(r, p);
+    }
+    if (p->digest_of >= larger(p->sent, p->first)) {
+        p->check = p->digest_of;
+    }
+    read_from(r, p, p->check > 0 ? p->check : larger(p->sent + 1, p->first));
+}
+
+void source_read_recheck(struct source_reader *r, struct source_part *p)
+{
+    p->retry_ms = r->clock_ms + RECHECK_MS;
+    if (p->digest_of >= p->first && p->last >= p->stored) {
+        p->check = p->digest_of;
+        read_from(r, p, p->check);
+    }
+}
+
+static void compare(struct source_reader *r,
+                    struct source_part *p,
+                    struct bytes body)
+{
+    const char *reason;
+    struct event *event = source_record_event(r->source, body, &reason);
+    bool same = event != NULL && source_record_digest(event) == p->digest;
+
+    event_unref(event);
+    p->check = 0;
+    if (!same) {
+        stop(r,
+             p,
+             p->digest_of,
+             "the record differs from the one that weir has");
+    } else if (p->stopped) {
+        p->stopped = false;
+        source_state_tell(r,
+                          (struct source_news){.kind = SOURCE_NEWS_RESUMED,
+                                               .partition = p->index,
+                                               .number = p->digest_of});
+    }
+}
+
+static void add_event(struct source_reader *r,
+                      struct source_part *p,
+                      struct event *event,
+                      uint64_t number)
+{
+    event->origin = p->origin;
+    event->sequence = sequence_of(number);
+    event->predecessor = sequence_of(p->sent);
+    if (p->batch == NULL) {
+        p->batch = batch_new(r->options.intake, r->options.shard_count);
+        p->batch->origin = p->origin;
+    }
+    batch_add_event(p->batch, event);
+    p->batch->bytes += sizeof(*event) + event->channel.len +
+                       event->content.len + event->key.len;
+    p->sent = number;
+    p->supplied = true;
+    if (p->batch->bytes >= BATCH_BYTES) {
+        source_read_flush(r, p);
+    }
+}
+
+static void take_record(struct source_reader *r,
+                        struct source_part *p,
+                        const struct engine_frame *frame)
+{
+    const char *reason;
+    struct event *event = source_record_event(r->source, frame->body, &reason);
+
+    if (event != NULL) {
+        add_event(r, p, event, frame->number);
+    }
+    if (frame->number <= p->counted) {
+        return;
+    }
+    p->counted = frame->number;
+    r->stat.records++;
+    if (event == NULL) {
+        r->stat.bad++;
+        source_state_tell(r,
+                          (struct source_news){.kind = SOURCE_NEWS_BAD,
+                                               .partition = p->index,
+                                               .number = frame->number,
+                                               .reason = bytes_text(reason)});
+    }
+}
+
+void source_read_frame(struct source_reader *r,
+                       struct source_part *p,
+                       const struct engine_frame *frame)
+{
+    bool is_record = frame->kind == ENGINE_FRAME_RECORD;
+
+    p->heard_ms = r->clock_ms;
+    if (frame->number < p->check) {
+        return;
+    }
+    if (is_record && frame->number == p->check) {
+        compare(r, p, frame->body);
+        return;
+    }
+    p->check = 0; /* if there was one, compaction has removed that record */
+    if (p->stopped) {
+        source_read_end(r, p);
+        return;
+    }
+    if (is_record && frame->number > p->sent) {
+        take_record(r, p, frame);
+    }
+    if (frame->number > p->passed) {
+        p->passed = frame->number;
+        p->failures = 0;
+        p->missed = 0;
+        if (p->stored < p->target && frame->number <= p->target) {
+            r->progress_ms = r->clock_ms;
+        }
+    }
+}

@@ -1,0 +1,77 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A record's value must pass the checks of a published event. */
+#include "src/node/source/source_record.h"
+
+#include "base/hash.h"
+#include "proto/appsync/client_msg.h"
+#include "src/node/config/source_channel.h"
+
+static const char *value_fault(const struct engine_record *record)
+{
+    enum problem problem = record->too_large
+                               ? PROBLEM_EVENT_TOO_LARGE
+                               : client_msg_event_problem(record->value);
+
+    if (problem == PROBLEM_NONE) {
+        return NULL;
+    }
+    if (problem == PROBLEM_EVENT_TOO_LARGE) {
+        return "the record is too large: an event has at most 240 KB";
+    }
+    if (problem == PROBLEM_EVENT_TOO_DEEP) {
+        return "the value is JSON that is nested too deeply";
+    }
+    return record->value.len == 0 ? "the record has no value (a tombstone)"
+                                  : "the value is not JSON";
+}
+
+/* A key that no publisher could have given is ignored; the event is good. */
+static struct bytes key_of(const struct engine_record *record)
+{
+    struct bytes key;
+
+    if (!engine_record_header(record, ENGINE_RECORD_IDEMPOTENCY, &key) ||
+        key.len > EVENT_KEY_BYTES_MAX) {
+        return bytes_of(NULL, 0);
+    }
+    for (size_t i = 0; i < key.len; i++) {
+        if (key.data[i] <= ' ' || key.data[i] > '~') {
+            return bytes_of(NULL, 0);
+        }
+    }
+    return key;
+}
+
+struct event *source_record_event(const struct source_rules *rules,
+                                  struct bytes body,
+                                  const char **ret_reason)
+{
+    struct engine_record record;
+    struct channel_name channel;
+    struct event *event;
+
+    *ret_reason = engine_record_take(&body, &record)
+                      ? value_fault(&record)
+                      : "the engine program sent a malformed record";
+    if (*ret_reason != NULL) {
+        return NULL;
+    }
+    *ret_reason = source_channel_expand(rules->options.channel,
+                                        bytes_text(rules->name_space),
+                                        &record,
+                                        &channel);
+    if (*ret_reason != NULL) {
+        return NULL;
+    }
+    event = event_new_keyed(
+        channel_name_view(&channel), record.value, key_of(&record));
+    event->time_ms = record.time_ms;
+    return event;
+}
+
+uint64_t source_record_digest(const struct event *event)
+{
+    uint64_t digest = hash_seeded(event->channel, event->time_ms);
+
+    return hash_seeded(event->content, hash_seeded(event->key, digest));
+}

@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* From an engine's record to an event. The result depends on the record and the
+ * source alone, never on a node's limits, so all clusters agree on it. */
+#ifndef NODE_SOURCE_SOURCE_RECORD_H
+#define NODE_SOURCE_SOURCE_RECORD_H
+
+#include "base/event/event.h"
+#include "src/node/config/source_rules.h"
+
+/* The event in the body of a RECORD frame, with one reference and without a
+ * name. NULL: the record is bad, and `ret_reason` is a constant sentence. */
+struct event *source_record_event(const struct source_rules *rules,
+                                  struct bytes body,
+                                  const char **ret_reason);
+
+/* A hash of all that an event takes from its record. */
+uint64_t source_record_digest(const struct event *event);
+
+#endif

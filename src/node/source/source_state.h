@@ -1,0 +1,114 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The state that the files of this folder share. Positions are record numbers,
+ * where 0 is before the first. Times are on the reader's `clock_ms` unless a
+ * comment says otherwise. */
+#ifndef NODE_SOURCE_SOURCE_STATE_H
+#define NODE_SOURCE_SOURCE_STATE_H
+
+#include "src/node/source/source_reader.h"
+
+struct source_lag {
+    uint64_t number;   /* the engine's last record, when it was first ahead */
+    uint64_t since_ms; /* that moment, on the monotonic clock */
+    uint64_t took_ms;  /* how long the previous such record took */
+};
+
+/* One partition that the node takes. */
+struct source_part {
+    uint32_t index;
+    uint64_t origin;
+
+    /* The engine's side. */
+    uint64_t first;
+    uint64_t last;
+    uint64_t target; /* `last` of the first BOUNDS, for readiness */
+    uint64_t asked;  /* `stored` at the current ASK */
+    bool known;      /* a BOUNDS has come */
+    bool fresh;      /* and one since the last READ ended */
+    bool answered;   /* the current ASK */
+
+    /* The log's side. */
+    uint64_t stored;  /* the log's last event or skip */
+    uint64_t sent;    /* the same, with the batches that are on their way */
+    uint64_t passed;  /* after `sent`, there are only holes up to here */
+    uint64_t counted; /* records up to here are in the stat */
+    uint64_t begin;   /* for an empty log; 0: not yet decided */
+    uint64_t digest;  /* of record `digest_of`, kept when the log trims it */
+    uint64_t digest_of;
+    uint64_t digest_tried; /* `stored` when the log was last asked for one */
+    struct batch *batch;   /* that is being filled; or NULL */
+
+    /* The current READ. */
+    uint32_t serial;   /* 0: there is none */
+    uint64_t check;    /* the record to compare first; 0: none */
+    bool supplied;     /* it has yielded an event */
+    unsigned failures; /* READs in a row that ended without a new record */
+    uint64_t missed;   /* `first` at the last skip, if nothing came since */
+    bool stopped;
+
+    uint64_t stored_ms; /* the log last advanced, or had nothing to store */
+    uint64_t moved_ms;  /* the position last advanced, or was not behind */
+    uint64_t heard_ms;  /* the READ last advanced, or was not behind */
+    uint64_t read_ms;   /* the READ began */
+    uint64_t own_ms;    /* the READ began, or this node last had rank 0 */
+    uint64_t retry_ms;  /* no FIND or recheck before this */
+    struct source_lag lag;
+};
+
+struct source_reader {
+    struct source_reader_options options;
+    const struct source_rules *source;
+    struct source_stat stat;
+    struct moment now;
+    uint64_t clock_ms; /* stands still while the program is held */
+    uint64_t started_wall_ms;
+    uint32_t serial; /* the last one that was used */
+
+    bool linked;
+    uint64_t heard_ms;    /* any frame */
+    uint64_t progress_ms; /* towards readiness */
+    bool begun;           /* the cluster has applied `begin = now` */
+
+    uint32_t ask_serial;
+    bool asking;
+    uint64_t asked_ms;
+    uint64_t ask_due_ms; /* on the monotonic clock */
+    bool counted;        /* PARTITIONS has come for it */
+
+    bool failing;
+    bool ever_failed;
+    uint64_t failed_ms; /* the last failure */
+    uint64_t told_ms;   /* the last one that was reported, and its reason */
+    uint64_t told_hash;
+
+    size_t count;
+    struct source_part parts[SOURCE_RULES_TAKEN_MAX]; /* by index */
+    uint16_t slots[SOURCE_RULES_PARTITIONS_MAX]; /* in `parts`, from 1; or 0 */
+};
+
+/* Up to where the log has every event of the partition. */
+static inline uint64_t source_state_position(const struct source_part *p)
+{
+    return p->stored >= p->sent ? p->passed : p->stored;
+}
+
+static inline void source_state_send(const struct source_reader *r,
+                                     struct engine_frame frame)
+{
+    r->options.host.send(r->options.host.context, &frame);
+}
+
+static inline void source_state_tell(const struct source_reader *r,
+                                     struct source_news news)
+{
+    r->options.host.tell(r->options.host.context, &news);
+}
+
+/* Never 0, also after it wraps. */
+static inline uint32_t source_state_serial(struct source_reader *r)
+{
+    r->serial += r->serial == UINT32_MAX ? 2 : 1;
+    return r->serial;
+}
+
+#endif
