@@ -129,7 +129,8 @@ static const struct settings_entry namespace_entries[] = {
          "Name of the engine that holds the namespace's events. Every node's "
          "file must define it.", AGAIN),
     TEXT("source.topic", source.topic, "",
-         "Kafka topic, JetStream stream or PostgreSQL outbox table to read.", AGAIN),
+         "Kafka topic, JetStream stream or PostgreSQL outbox table to read.",
+         AGAIN),
     TEXT("source.channel", source.channel, "",
          "Channel of a record, as a pattern with {key}, {subject}, "
          "{header:NAME} or {json:/pointer}. If not set, the header "
