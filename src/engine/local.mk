@@ -12,6 +12,8 @@ EXTRA_DIST += %D%/README
 
 # weir-postgres
 EXTRA_DIST += %D%/postgres/outbox.sql
+BUILT_SOURCES += %D%/postgres/outbox.inc
+CLEANFILES += %D%/postgres/outbox.inc
 if POSTGRES
 bin_PROGRAMS += weir-postgres
 weir_postgres_SOURCES = \
@@ -40,7 +42,6 @@ weir_postgres_SOURCES = \
 	%D%/postgres/postgres_writer.h
 weir_postgres_LDADD = $(ENGINE_LIBS) $(POSTGRES_LIBS)
 weir_postgres_DEPENDENCIES = libengine.a libproto.a libbase.a
-CLEANFILES += %D%/postgres/outbox.inc
 $(weir_postgres_OBJECTS): %D%/postgres/outbox.inc
 endif
 

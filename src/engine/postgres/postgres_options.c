@@ -5,9 +5,7 @@
 
 #include "base/address.h"
 #include "base/cleanup.h"
-#include "base/larger.h"
 
-#include <stdio.h>
 #include <unistd.h>
 
 /* Keeps libpq from looking for a file in a home directory. */
@@ -35,6 +33,7 @@ static const char *const reserved[] = {"client_encoding",
 static const char *const defaults[][2] = {
     {"application_name", "weir"},
     {"client_encoding", "UTF8"},
+    {"connect_timeout", "3"}, /* for each server; then it tries the next */
     {"gssencmode", "disable"},
     {"passfile", NO_FILE},
     {"sslcert", NO_FILE},
@@ -133,20 +132,12 @@ int postgres_options_make(const struct engine_settings *settings,
                           struct postgres_options *ret,
                           struct why *why)
 {
-    char seconds[24];
     int rc;
 
     *ret = (struct postgres_options){0};
     for (size_t i = 0; i < sizeof(defaults) / sizeof(defaults[0]); i++) {
         add(ret, defaults[i][0], defaults[i][1]);
     }
-
-    /* This is for each server, and leaves a write time for the next one. */
-    (void)snprintf(seconds,
-                   sizeof(seconds),
-                   "%u",
-                   (unsigned)larger(2, (settings->timeout_ms + 1999) / 2000));
-    add(ret, "connect_timeout", seconds);
 
     /* The sandbox hides the user database, where libpq finds its default. */
     add(ret, "user", settings->user != NULL ? settings->user : "weir");

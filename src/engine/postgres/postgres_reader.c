@@ -38,6 +38,7 @@ struct postgres_reader {
 
     /* From the last poll. */
     uint64_t firsts[PARTITIONS_MAX]; /* only during an ASK */
+    uint64_t newest_id;              /* likewise */
     bool outbox_filled;
     uint64_t oldest_id;
     uint64_t oldest_bytes;
@@ -48,11 +49,21 @@ struct postgres_reader {
     uint64_t pause_ms;
 };
 
-enum { SAME_TABLES, OLDEST_ID, OLDEST_BYTES, PARTITION, LAST, FIRST };
+enum {
+    SAME_TABLES,
+    OLDEST_ID,
+    OLDEST_BYTES,
+    NEWEST_ID,
+    PARTITION,
+    LAST,
+    FIRST
+};
 
 static const char poll_sql[] =
-    "SELECT t.same, o.id, o.bytes, h.partition, h.last,"
-    " CASE WHEN $7::int8 = 1 THEN coalesce((SELECT min(number) FROM @log l"
+    "SELECT t.same, o.id, o.bytes,"
+    " CASE WHEN $7::int8 = 1 THEN (SELECT max(id) FROM @outbox) END,"
+    " h.partition, h.last,"
+    " CASE WHEN $7 = 1 THEN coalesce((SELECT min(number) FROM @log l"
     "  WHERE l.partition = h.partition), h.last + 1) END"
     " FROM (SELECT to_regclass($1::text) = $2::int8::oid"
     "  AND to_regclass($3::text) = $4::int8::oid"
@@ -163,6 +174,7 @@ static enum postgres_outcome poll_tables(struct postgres_reader *r)
     }
     r->outbox_filled = !PQgetisnull(step.rows, 0, OLDEST_ID);
     r->oldest_id = postgres_values_number_at(step.rows, 0, OLDEST_ID);
+    r->newest_id = postgres_values_number_at(step.rows, 0, NEWEST_ID);
     r->oldest_bytes = postgres_values_number_at(step.rows, 0, OLDEST_BYTES);
     for (int i = 0; i < PQntuples(step.rows); i++) {
         if (!PQgetisnull(step.rows, i, PARTITION)) {
@@ -201,17 +213,20 @@ static enum postgres_outcome move_once(struct postgres_reader *r,
     return outcome;
 }
 
+/* For an ASK it moves all rows that were there before, but no later ones, since
+ * a busy application may never leave the outbox empty. */
 static enum postgres_outcome poll_and_move(struct postgres_reader *r,
                                            bool *ret_moved)
 {
     uint64_t end_ms = engine_program_now_ms() + ASK_MOVING_MS;
     enum postgres_outcome outcome = poll_tables(r);
+    uint64_t newest_id = r->newest_id;
 
     while (outcome == POSTGRES_DONE && r->outbox_filled &&
            engine_program_now_ms() >= r->move_at_ms) {
         outcome = move_once(r, ret_moved);
-        if (!r->asked || !(*ret_moved || r->starved) ||
-            engine_program_now_ms() >= end_ms) {
+        if (!r->asked || r->oldest_id > newest_id ||
+            !(*ret_moved || r->starved) || engine_program_now_ms() >= end_ms) {
             break;
         }
     }
