@@ -9,6 +9,37 @@ EXTRA_DIST += %D%/README
 # weir-kafka
 
 # weir-nats
+if NATS
+bin_PROGRAMS += weir-nats
+weir_nats_SOURCES = \
+	%D%/nats/main.c \
+	%D%/nats/nats_call.c \
+	%D%/nats/nats_call.h \
+	%D%/nats/nats_consumer.c \
+	%D%/nats/nats_consumer.h \
+	%D%/nats/nats_link.c \
+	%D%/nats/nats_link.h \
+	%D%/nats/nats_message.c \
+	%D%/nats/nats_message.h \
+	%D%/nats/nats_options.c \
+	%D%/nats/nats_options.h \
+	%D%/nats/nats_publish.c \
+	%D%/nats/nats_publish.h \
+	%D%/nats/nats_pull.c \
+	%D%/nats/nats_pull.h \
+	%D%/nats/nats_read.c \
+	%D%/nats/nats_read.h \
+	%D%/nats/nats_reader.c \
+	%D%/nats/nats_reader.h \
+	%D%/nats/nats_stream.c \
+	%D%/nats/nats_stream.h \
+	%D%/nats/nats_topic.c \
+	%D%/nats/nats_topic.h \
+	%D%/nats/nats_writer.c \
+	%D%/nats/nats_writer.h
+weir_nats_LDADD = $(ENGINE_LIBS) $(NATS_LIBS)
+weir_nats_DEPENDENCIES = libengine.a libproto.a libbase.a
+endif
 
 # weir-postgres
 EXTRA_DIST += %D%/postgres/outbox.sql
