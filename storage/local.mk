@@ -47,6 +47,8 @@ libstorage_a_SOURCES = \
 	%D%/upkeep/log_hole.c \
 	%D%/upkeep/log_lost.c \
 	%D%/upkeep/log_move.c \
+	%D%/upkeep/log_partition.c \
+	%D%/upkeep/log_partition.h \
 	%D%/upkeep/log_prune.c \
 	%D%/upkeep/log_repair.c \
 	%D%/upkeep/log_repair.h \

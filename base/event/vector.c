@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/event/event.h"
 #include "base/event/rank.h"
 
 #include <string.h>
@@ -127,7 +128,27 @@ void vector_shed(struct vector *v, const struct vector *other)
 void vector_prune(struct vector *v, const struct vector *other)
 {
     vector_shed(v, other);
-    (void)vector_raise(v, VECTOR_FLOOR, floor_of(other));
+    for (size_t i = v->count; i-- > 0;) {
+        if (event_is_engine(v->entries[i].sequence) &&
+            !vector_knows(other, v->entries[i].origin)) {
+            vector_remove(v, v->entries[i].origin);
+        }
+    }
+    if (floor_of(other) > 0) {
+        (void)vector_raise(v, VECTOR_FLOOR, floor_of(other));
+    }
+}
+
+void vector_remove_partitions(struct vector *v)
+{
+    size_t kept = 0;
+
+    for (size_t i = 0; i < v->count; i++) {
+        if (!event_is_engine(v->entries[i].sequence)) {
+            v->entries[kept++] = v->entries[i];
+        }
+    }
+    v->count = kept;
 }
 
 void vector_limit(struct vector *v, const struct vector *other)
@@ -150,19 +171,32 @@ void vector_cap(struct vector *v, uint64_t sequence)
     }
 }
 
-bool vector_covers(const struct vector *a, const struct vector *b)
+/* Entries of `b` above `sequence_max` do not count. */
+static inline bool covers(const struct vector *a,
+                          const struct vector *b,
+                          uint64_t sequence_max)
 {
     size_t at = 0;
 
     for (size_t i = 0; i < b->count; i++) {
         const struct vector_entry *e = &b->entries[i];
 
-        if (e->origin != VECTOR_FLOOR &&
+        if (e->origin != VECTOR_FLOOR && e->sequence <= sequence_max &&
             vector_get_next(a, &at, e->origin) < e->sequence) {
             return false;
         }
     }
     return true;
+}
+
+bool vector_covers(const struct vector *a, const struct vector *b)
+{
+    return covers(a, b, UINT64_MAX);
+}
+
+bool vector_covers_nodes(const struct vector *a, const struct vector *b)
+{
+    return covers(a, b, EVENT_ENGINE_BIT - 1);
 }
 
 bool vector_equal(const struct vector *a, const struct vector *b)

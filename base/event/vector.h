@@ -60,7 +60,7 @@ void vector_merge(struct vector *v, const struct vector *other);
 void vector_shed(struct vector *v, const struct vector *other);
 
 /* As vector_shed(), and have the floor of `other`, so that what was taken out
- * is had still. */
+ * is had still. Partitions that `other` does not list are taken out too. */
 void vector_prune(struct vector *v, const struct vector *other);
 
 /* Lower what is listed to what `other` has of each origin, the floor too. */
@@ -72,6 +72,12 @@ void vector_cap(struct vector *v, uint64_t sequence);
 /* Whether `a` has all that `b` lists: what is below a floor alone, nobody gets
  * any more. */
 bool vector_covers(const struct vector *a, const struct vector *b);
+
+/* The same for the origins of nodes alone. */
+bool vector_covers_nodes(const struct vector *a, const struct vector *b);
+
+/* Take out the partitions: the origins with an engine's sequence (event.h). */
+void vector_remove_partitions(struct vector *v);
 
 /* Whether each covers the other. They may still differ in their floors. */
 bool vector_equal(const struct vector *a, const struct vector *b);

@@ -219,6 +219,7 @@ bool hub_met(const struct hub *h)
     return h->met;
 }
 
+/* The next reader gets from the engine what only this node had of it. */
 bool hub_handed_on(const struct hub *h)
 {
     const struct hub_options *o = &h->options;
@@ -233,7 +234,7 @@ bool hub_handed_on(const struct hub *h)
         const struct hub_link *l = list_entry(node, struct hub_link, node);
 
         if (l->peer != NULL &&
-            !vector_covers(replication_peer_have(l->peer), &have)) {
+            !vector_covers_nodes(replication_peer_have(l->peer), &have)) {
             return false;
         }
     }

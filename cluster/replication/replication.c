@@ -8,6 +8,22 @@
 
 #include <stdlib.h>
 
+static bool lists_partitions(const struct vector *v)
+{
+    uint64_t all = 0;
+
+    for (size_t i = 0; i < v->count; i++) {
+        all |= v->entries[i].sequence;
+    }
+    return event_is_engine(all);
+}
+
+static void read_have(struct replication *r)
+{
+    r->options.have(r->options.context, &r->have);
+    r->has_partitions = lists_partitions(&r->have);
+}
+
 struct replication *replication_new(const struct replication_options *options)
 {
     struct replication *r = alloc_zero(sizeof(*r));
@@ -15,7 +31,7 @@ struct replication *replication_new(const struct replication_options *options)
     r->options = *options;
     list_init(&r->peers);
     buffer_init(&r->scratch, PEER_FRAME_BYTES_MAX);
-    options->have(options->context, &r->have);
+    read_have(r);
     replication_safe_start(r);
     return r;
 }
@@ -45,6 +61,11 @@ struct replication_peer *replication_open(struct replication *r,
     peer->have = hello->have;
     peer->had = hello->have;
     peer->told = *told;
+    peer->engines = (hello->features & PEER_FEATURE_ENGINES) != 0;
+    if (!peer->engines) {
+        vector_remove_partitions(&peer->told); /* it skipped them in HELLO */
+    }
+    peer->told_partitions = lists_partitions(&peer->told);
     replication_lease_open(r, peer, hello);
     list_push_back(&r->peers, &peer->entry);
     replication_prune(r);
@@ -92,6 +113,7 @@ static bool tell(struct replication_peer *peer,
 
         if (e->origin != VECTOR_FLOOR &&
             event_origin_copies(e->origin) >= copies_min &&
+            (peer->engines || !event_is_engine(e->sequence)) &&
             e->sequence > vector_get_next(told, &at, e->origin)) {
             (void)vector_raise(&frame.vector, e->origin, e->sequence);
         }
@@ -103,6 +125,18 @@ static bool tell(struct replication_peer *peer,
     return true;
 }
 
+static void announce_partitions(struct replication *r,
+                                struct replication_peer *peer)
+{
+    if (peer->engines) {
+        peer->told_partitions = true;
+        replication_prune_withdraw(r, peer);
+    } else if (!peer->outdated && r->options.outdated != NULL) {
+        peer->outdated = true;
+        r->options.outdated(r->options.context, peer->node);
+    }
+}
+
 /* Who has one of two copies knows of both; those who have one of more need not
  * all be linked. SAFE goes first: an event must not be known to be safe later
  * than those that followed its acknowledgement. */
@@ -110,6 +144,9 @@ static void announce(struct replication *r, struct replication_peer *peer)
 {
     bool with_have = false;
 
+    if (r->has_partitions || peer->told_partitions) {
+        announce_partitions(r, peer);
+    }
     (void)tell(peer, PEER_SAFE, &r->safe, &peer->told_safe, 3);
     if (r->now_ms >= peer->lease.quiet_until_ms) {
         with_have = tell(peer, PEER_HAVE, &r->have, &peer->told, 1);
@@ -123,12 +160,26 @@ static void take_have(struct replication *r,
                       struct replication_peer *peer,
                       const struct vector *have)
 {
+    bool partitions = false;
+
     vector_merge(&peer->have, have);
     replication_lease_note(r, peer, have);
     replication_stream_had(peer, have);
     replication_safe_look(r);
     for (size_t i = 0; i < have->count; i++) {
-        replication_want_choose(r, now_ms, have->entries[i].origin);
+        const struct vector_entry *e = &have->entries[i];
+
+        if (event_is_engine(e->sequence)) {
+            partitions = true;
+        } else if (e->sequence == 0 &&
+                   event_is_engine(vector_get(&peer->have, e->origin))) {
+            replication_prune_withdrawn(r, peer, e->origin);
+        } else {
+            replication_want_choose(r, now_ms, e->origin);
+        }
+    }
+    if (partitions) {
+        replication_want_partitions(r, now_ms, peer, have);
     }
     replication_stream(r, peer);
 }
@@ -142,9 +193,12 @@ static void take_events(struct replication *r,
     if (!replication_want_came(r, peer, events.origin)) {
         return;
     }
-    replication_source_lacked(&peer->have, &r->have, events.origin, &expected);
-    events.expected = expected.count > 0 ? &expected : NULL;
-    events.exempt_to = replication_want_exempt(r, events.origin);
+    if (!event_is_engine(vector_get(&peer->have, events.origin))) {
+        replication_source_lacked(
+            &peer->have, &r->have, events.origin, &expected);
+        events.expected = expected.count > 0 ? &expected : NULL;
+        events.exempt_to = replication_want_exempt(r, events.origin);
+    }
     r->options.store(r->options.context, &events);
 }
 
@@ -206,7 +260,7 @@ void replication_committed(struct replication *r, uint64_t now_ms)
     uint64_t floor = vector_get(&r->have, VECTOR_FLOOR);
 
     r->now_ms = now_ms;
-    r->options.have(r->options.context, &r->have);
+    read_have(r);
     if (vector_get(&r->have, VECTOR_FLOOR) > floor) {
         replication_prune(r);
     }
@@ -232,6 +286,7 @@ void replication_tick(struct replication *r, uint64_t now_ms)
         replication_lease_tick(r, replication_peer_of(node));
         replication_pump(r, replication_peer_of(node));
     }
+    replication_prune_wants(r);
     replication_want_tick(r, now_ms);
     replication_repair(r, now_ms);
 }
@@ -262,8 +317,16 @@ bool replication_caught_up(const struct replication *r)
 {
     list_each(node, &r->peers)
     {
-        if (!vector_covers(&r->have, &replication_peer_of(node)->had)) {
-            return false;
+        const struct vector *had = &replication_peer_of(node)->had;
+
+        for (size_t i = 0; i < had->count; i++) {
+            const struct vector_entry *e = &had->entries[i];
+
+            if (e->sequence > vector_get(&r->have, e->origin) &&
+                (!event_is_engine(e->sequence) ||
+                 replication_takes_partition(r, e->origin))) {
+                return false;
+            }
         }
     }
     return true;

@@ -13,6 +13,9 @@
  * order across origins: each frame names the events that precede it in the
  * sender's log, and the receiver stores those first (base/event/order.h).
  *
+ * A partition of an engine is an origin without a node. It is asked of
+ * whichever peer announces more of it, and has no order with other origins.
+ *
  * The words for it, here and in the files behind this:
  *     choose    whom to ask for an origin
  *     ask       one peer for it (WANT): it streams what follows what we have
@@ -104,6 +107,14 @@ struct replication_options {
      * older copy of its log, and went on before anybody told it of them. */
     void (*forked)(void *context, uint64_t origin, uint64_t from, uint64_t to);
 
+    /* Whether this node wants a partition that it does not list yet. NULL: it
+     * wants all. */
+    bool (*wants_partition)(void *context, uint64_t origin);
+
+    /* Called once for a link: the node's release cannot store the engine events
+     * that this log has. May be NULL. */
+    void (*outdated)(void *context, uint64_t node);
+
     /* The holes that are known now and should be filled, up to `max`; asked
      * about twice a second, when those named before are filled or given up.
      * NULL: damage stays. */
@@ -179,7 +190,8 @@ const struct vector *replication_peer_have(const struct replication_peer *peer);
  * earlier call. */
 void replication_releasable(const struct replication *r, struct vector *ret);
 
-/* Whether we have all that the peers had when their links opened. */
+/* Whether we have all that the peers had when their links opened, except for
+ * partitions that we do not want. */
 bool replication_caught_up(const struct replication *r);
 
 /* How many peers can have our next event on disk: all whose link is open, but

@@ -178,7 +178,7 @@ void replication_lease_grant(struct replication *r,
     struct peer_frame frame;
 
     if (r->now_ms >= l->wanted_until_ms || !(l->wanted.urgent || with_have) ||
-        !vector_covers(&peer->told, &r->have)) {
+        !vector_covers_nodes(&peer->told, &r->have)) {
         return;
     }
     frame.kind = PEER_GRANT;
@@ -307,7 +307,7 @@ static uint64_t round_done(const struct replication *r, size_t members)
     }
     return heard > 1 && heard + 1 >= members && slowest != NULL &&
                    slowest->epoch == r->epoch &&
-                   vector_covers(&r->have, &slowest->had)
+                   vector_covers_nodes(&r->have, &slowest->had)
                ? second
                : lowest;
 }

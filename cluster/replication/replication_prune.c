@@ -46,3 +46,71 @@ void replication_prune(struct replication *r)
     }
     r->want_count = kept;
 }
+
+void replication_prune_withdraw(struct replication *r,
+                                struct replication_peer *peer)
+{
+    struct peer_frame frame;
+    size_t at = 0;
+
+    frame.kind = PEER_HAVE;
+    frame.message = NULL;
+    frame.vector.count = 0;
+    for (size_t i = 0; i < peer->told.count; i++) {
+        const struct vector_entry *e = &peer->told.entries[i];
+
+        if (event_is_engine(e->sequence) &&
+            e->sequence > vector_get_next(&r->have, &at, e->origin)) {
+            (void)vector_set(&frame.vector, e->origin, 0);
+        }
+    }
+    if (frame.vector.count == 0 || link_send(peer->link, &frame) != 0) {
+        return;
+    }
+    for (size_t i = 0; i < frame.vector.count; i++) {
+        uint64_t origin = frame.vector.entries[i].origin;
+
+        vector_remove(&peer->told, origin);
+        vector_remove(&peer->sent, origin);
+        link_inflight_forget(peer->link, origin);
+    }
+}
+
+static void drop_want(struct replication *r, size_t at)
+{
+    replication_want_stop(&r->wants[at]);
+    r->want_count--;
+    memmove(&r->wants[at],
+            &r->wants[at + 1],
+            (r->want_count - at) * sizeof(r->wants[0]));
+}
+
+void replication_prune_withdrawn(struct replication *r,
+                                 struct replication_peer *peer,
+                                 uint64_t origin)
+{
+    vector_remove(&peer->have, origin);
+    vector_remove(&peer->had, origin);
+    for (size_t i = peer->gap_count; i-- > 0;) {
+        if (peer->gaps[i].origin == origin) {
+            peer->gaps[i] = peer->gaps[--peer->gap_count];
+        }
+    }
+    for (size_t i = r->want_count; i-- > 0;) {
+        if (r->wants[i].origin == origin && r->wants[i].peer == peer) {
+            drop_want(r, i);
+        }
+    }
+}
+
+void replication_prune_wants(struct replication *r)
+{
+    for (size_t i = r->want_count; i-- > 0;) {
+        const struct replication_want *want = &r->wants[i];
+
+        if (event_is_engine(vector_get(&want->peer->have, want->origin)) &&
+            !replication_takes_partition(r, want->origin)) {
+            drop_want(r, i);
+        }
+    }
+}

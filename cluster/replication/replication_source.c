@@ -14,6 +14,7 @@ void replication_source_lacked(const struct vector *all,
         const struct vector_entry *e = &all->entries[i];
 
         if (e->origin != origin && event_origin_copies(e->origin) == copies &&
+            !event_is_engine(e->sequence) &&
             e->sequence > vector_get(have, e->origin) &&
             replication_takes(have, e->origin)) {
             ret->entries[ret->count++] = *e;

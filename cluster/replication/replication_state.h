@@ -10,7 +10,7 @@
 
 /* Of a peer, of all origins. One too many is heard of again when the peer is
  * asked again. */
-#define REPLICATION_GAPS_MAX 128
+#define REPLICATION_GAPS_MAX VECTOR_ORIGINS_MAX
 
 /* An origin that we want, of whom, and what we had when we asked. When events
  * came and were not taken, the peer is paused: it would send them again and
@@ -87,18 +87,23 @@ struct replication_peer {
     struct vector told_safe; /* and to be safe */
     struct replication_gap gaps[REPLICATION_GAPS_MAX]; /* not behind us */
     size_t gap_count;
+    bool engines;         /* it has PEER_FEATURE_ENGINES */
+    bool told_partitions; /* `told` may list some */
+    bool outdated;        /* that was reported */
 
     /* What it wants of us: of each origin, up to where it was sent. */
     struct vector sent;
     uint64_t next_place;  /* of our log, to be looked at for it */
     struct vector passed; /* the records before that place which it lacked */
+    uint64_t partitions_place; /* as `next_place`, for the walk of partitions */
 
     struct replication_lease lease;
 };
 
 struct replication {
     struct replication_options options;
-    struct vector have; /* on our disk */
+    struct vector have;  /* on our disk */
+    bool has_partitions; /* `have` lists some */
     /* Of each origin whose events need more than one copy, up to where as many
      * nodes have them on disk, as far as we or a peer have heard. Once safe, it
      * stays so, whoever ends. */
@@ -133,6 +138,19 @@ static inline struct replication_peer *replication_peer_of(struct list *entry)
 static inline bool replication_takes(const struct vector *have, uint64_t origin)
 {
     return have->count <= REPLICATION_ORIGINS_MAX || vector_knows(have, origin);
+}
+
+/* Whether we take events of a partition. One that is no longer configured is
+ * not taken again once the log has forgotten it. */
+static inline bool replication_takes_partition(const struct replication *r,
+                                               uint64_t origin)
+{
+    const struct replication_options *o = &r->options;
+
+    return vector_knows(&r->have, origin) ||
+           (replication_takes(&r->have, origin) &&
+            (o->wants_partition == NULL ||
+             o->wants_partition(o->context, origin)));
 }
 
 /* replication_lease.c: leases and rounds. */
@@ -173,6 +191,19 @@ uint64_t replication_lease_announced(const struct replication *r,
 /* replication_prune.c: list no origin that the log has pruned. */
 void replication_prune(struct replication *r);
 
+/* Withdraw the partitions that the peer was told of and the log has forgotten.
+ */
+void replication_prune_withdraw(struct replication *r,
+                                struct replication_peer *peer);
+
+/* The peer has withdrawn a partition. */
+void replication_prune_withdrawn(struct replication *r,
+                                 struct replication_peer *peer,
+                                 uint64_t origin);
+
+/* Stop asking for partitions that we no longer take. */
+void replication_prune_wants(struct replication *r);
+
 /* replication_safe.c: what enough nodes have. */
 
 /* Count what is already visible as safe. */
@@ -188,7 +219,14 @@ void replication_want_choose(struct replication *r,
                              uint64_t now_ms,
                              uint64_t origin);
 
-/* The same for all origins that a peer has, or may come to have. */
+/* Ask the peer, in one frame, for the partitions in `have` of which it has more
+ * than we do, unless the peer that is asked now still has some to send. */
+void replication_want_partitions(struct replication *r,
+                                 uint64_t now_ms,
+                                 struct replication_peer *peer,
+                                 const struct vector *have);
+
+/* Both for all origins that a peer has, or may come to have. */
 void replication_want_choose_all(struct replication *r, uint64_t now_ms);
 
 /* Events of the origin have come; whether they are taken, the log will say.
@@ -240,7 +278,7 @@ void replication_want_close(struct replication *r,
 /* replication_source.c: who has what we lack. */
 
 /* What `all` has and a node with `have` still has to get, of the other origins
- * that need as many copies as `origin`. */
+ * that need as many copies as `origin`. Partitions are left out. */
 void replication_source_lacked(const struct vector *all,
                                const struct vector *have,
                                uint64_t origin,

@@ -1,13 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The stream to one peer: one walk over the log's places for all the origins
- * that it wants. */
+ * that it wants. Partitions have a second walk and at most half of the link, so
+ * that a backlog from an engine does not delay the events of nodes. */
 #include "cluster/replication/replication_state.h"
+
+#include "base/larger.h"
 
 /* What a walk is doing: records of one origin that follow each other go into
  * one frame. */
 struct stream_walk {
     struct replication *replication;
     struct replication_peer *peer;
+    bool partitions;      /* it sends those, and nothing else */
+    uint64_t *next_place; /* the peer's, for this kind of walk */
     struct peer_events_writer writer;
     bool writing;
     uint64_t origin;      /* of the frame being written */
@@ -36,7 +41,7 @@ static bool flush(struct stream_walk *w)
         return true;
     }
     (void)vector_set(&peer->sent, w->origin, w->sent_before);
-    peer->next_place = w->first_place;
+    *w->next_place = w->first_place;
     w->stopped = true;
     return false;
 }
@@ -168,14 +173,15 @@ static bool is_here(const struct replication *r,
 
 /* The peer has an event that the record's origin would name as the one before,
  * had it known of it. What the peer has by its floor alone is no event; and
- * what is gone may have begun before what the peer has. */
+ * what is gone may have begun before what the peer has. Two readers of a
+ * partition may have seen different holes, which is no fork. */
 static void look_for_fork(const struct stream_walk *w,
                           const struct replication_record *record,
                           uint64_t sent)
 {
     const struct replication_options *o = &w->replication->options;
 
-    if (!record->gone && record->predecessor < sent &&
+    if (!record->gone && record->predecessor < sent && !w->partitions &&
         vector_knows(&w->peer->have, record->origin) &&
         vector_get(&w->peer->have, record->origin) == sent &&
         !is_here(w->replication, record->origin, sent)) {
@@ -189,7 +195,11 @@ static bool visit(void *context, const struct replication_record *record)
     struct vector *sent = &w->peer->sent;
 
     w->visited++;
-    w->peer->next_place = record->place;
+    if (event_is_engine(record->sequence) != w->partitions) {
+        *w->next_place = record->place + 1;
+        return true;
+    }
+    *w->next_place = record->place;
     /* It is there before we are told so. A peer that had it and said so by then
      * would seem to have an event that we lack. */
     if (record->sequence > vector_get(&w->replication->have, record->origin)) {
@@ -214,44 +224,79 @@ static bool visit(void *context, const struct replication_record *record)
     if (!pass(w, record)) {
         return false;
     }
-    w->peer->next_place = record->place + 1;
+    *w->next_place = record->place + 1;
     return true;
 }
 
 /* The walk has come to its end: what `have` knows beyond what was sent is not
  * here. */
-static void tell_missing(struct replication_peer *peer,
-                         const struct vector *have)
+static void tell_missing(const struct stream_walk *w, const struct vector *have)
 {
+    struct replication_peer *peer = w->peer;
+    size_t at = 0;
+
     for (size_t i = 0; i < peer->sent.count; i++) {
         const struct vector_entry *e = &peer->sent.entries[i];
-        uint64_t last = vector_get(have, e->origin);
+        uint64_t last = vector_get_next(have, &at, e->origin);
 
-        if (last > e->sequence && !send_gap(peer, e->origin, last)) {
+        if (last > e->sequence && event_is_engine(last) == w->partitions &&
+            !send_gap(peer, e->origin, last)) {
             return; /* the next walk does */
         }
     }
 }
 
-void replication_stream(struct replication *r, struct replication_peer *peer)
+/* A place before which the walk has nothing to do. That of the nodes has to
+ * pass all that the peer has not stored: also what it does not want of us, and
+ * what it was sent and may yet drop. */
+static uint64_t first_place(const struct replication *r,
+                            const struct replication_peer *peer,
+                            bool partitions)
+{
+    const struct vector *from = partitions ? &peer->sent : &peer->have;
+    struct vector after;
+    size_t at = 0;
+
+    vector_copy(&after, &r->have);
+    for (size_t i = 0; i < after.count; i++) {
+        struct vector_entry *e = &after.entries[i];
+
+        if (e->origin != VECTOR_FLOOR &&
+            (event_is_engine(e->sequence) != partitions ||
+             (partitions && !vector_knows(from, e->origin)))) {
+            e->sequence = UINT64_MAX;
+        } else {
+            e->sequence = vector_get_next(from, &at, e->origin);
+        }
+    }
+    return r->options.seek(r->options.context, &after);
+}
+
+static void walk(struct replication *r,
+                 struct replication_peer *peer,
+                 bool partitions)
 {
     const struct replication_options *o = &r->options;
-    struct stream_walk w = {.replication = r, .peer = peer};
+    struct stream_walk w = {.replication = r,
+                            .peer = peer,
+                            .partitions = partitions,
+                            .next_place = partitions ? &peer->partitions_place
+                                                     : &peer->next_place};
     struct vector have;
 
-    if (peer->sent.count == 0) {
-        return;
+    if (r->has_partitions) {
+        *w.next_place = larger(*w.next_place, first_place(r, peer, partitions));
     }
     do {
         size_t room = link_events_room(peer->link);
 
-        if (room == 0) {
+        if (room <= (partitions ? link_inflight_bytes(peer->link) : 0)) {
             return;
         }
         w.visited = 0;
         o->have(o->context, &have); /* the walk meets all of it */
         if (o->read(o->context,
-                    peer->next_place,
+                    *w.next_place,
                     room < REPLICATION_PAGE_BYTES ? room
                                                   : REPLICATION_PAGE_BYTES,
                     visit,
@@ -261,7 +306,18 @@ void replication_stream(struct replication *r, struct replication_peer *peer)
         (void)flush(&w);
     } while (!w.stopped && w.visited > 0);
     if (!w.stopped) {
-        tell_missing(peer, &have);
+        tell_missing(&w, &have);
+    }
+}
+
+void replication_stream(struct replication *r, struct replication_peer *peer)
+{
+    if (peer->sent.count == 0) {
+        return;
+    }
+    walk(r, peer, false);
+    if (r->has_partitions && peer->engines) {
+        walk(r, peer, true);
     }
 }
 
@@ -283,18 +339,23 @@ void replication_stream_begin(struct replication *r,
                               struct replication_peer *peer,
                               const struct vector *want)
 {
-    const struct replication_options *o = &r->options;
+    bool nodes = peer->next_place == 0;
 
     for (size_t i = 0; i < want->count; i++) {
+        if (event_is_engine(vector_get(&r->have, want->entries[i].origin))) {
+            peer->partitions_place = 0;
+        } else {
+            nodes = true;
+        }
         (void)vector_set(
             &peer->sent, want->entries[i].origin, want->entries[i].sequence);
         link_inflight_forget(peer->link, want->entries[i].origin);
     }
     replication_stream_had(peer, &peer->have);
-    /* The walk has to pass all that the peer has not stored: also what it does
-     * not want of us, and what it was sent and may yet drop. */
-    peer->next_place = o->seek(o->context, &peer->have);
-    peer->passed.count = 0;
+    if (nodes) {
+        peer->next_place = first_place(r, peer, false);
+        peer->passed.count = 0;
+    }
     replication_stream(r, peer);
 }
 

@@ -205,14 +205,66 @@ void replication_want_choose(struct replication *r,
     }
 }
 
+/* The node that reads a partition announces its events first, so the wants
+ * follow a new reader with its first HAVE. */
+static bool should_ask(struct replication *r,
+                       const struct replication_peer *peer,
+                       uint64_t origin)
+{
+    const struct replication_want *want = find(r, origin);
+    uint64_t have = vector_get(&r->have, origin);
+
+    if (want == NULL) {
+        return replication_takes_partition(r, origin);
+    }
+    return want->peer != peer && vector_get(&want->peer->have, origin) <= have;
+}
+
+void replication_want_partitions(struct replication *r,
+                                 uint64_t now_ms,
+                                 struct replication_peer *peer,
+                                 const struct vector *have)
+{
+    struct peer_frame frame;
+    size_t at = 0;
+
+    frame.kind = PEER_WANT;
+    frame.message = NULL;
+    frame.vector.count = 0;
+    for (size_t i = 0; i < have->count; i++) {
+        const struct vector_entry *e = &have->entries[i];
+        const struct replication_want *want;
+
+        if (event_is_engine(e->sequence) &&
+            e->sequence > vector_get_next(&r->have, &at, e->origin) &&
+            should_ask(r, peer, e->origin) &&
+            (want = assign(r, now_ms, e->origin, peer)) != NULL) {
+            (void)vector_set(&frame.vector, e->origin, want->have);
+        }
+    }
+    if (frame.vector.count > 0) {
+        (void)link_send(peer->link, &frame);
+    }
+}
+
 void replication_want_choose_all(struct replication *r, uint64_t now_ms)
 {
     list_each(node, &r->peers)
     {
-        const struct replication_peer *peer = replication_peer_of(node);
+        struct replication_peer *peer = replication_peer_of(node);
+        bool partitions = false;
 
         for (size_t i = 0; i < peer->have.count; i++) {
-            replication_want_choose(r, now_ms, peer->have.entries[i].origin);
+            const struct vector_entry *e = &peer->have.entries[i];
+
+            if (event_is_engine(e->sequence)) {
+                partitions = true;
+            } else {
+                replication_want_choose(r, now_ms, e->origin);
+            }
+        }
+        if (partitions) {
+            replication_want_partitions(r, now_ms, peer, &peer->have);
         }
     }
 }

@@ -30,6 +30,22 @@ static Weir__PeerPlace **places_of(const struct vector *v, struct places *out)
     return out->pointers;
 }
 
+/* The same for either the partitions of `v` or the rest. */
+static size_t part_of(const struct vector *v,
+                      bool partitions,
+                      struct places *out)
+{
+    size_t count = 0;
+
+    (void)places_of(v, out);
+    for (size_t i = 0; i < v->count; i++) {
+        if (event_is_engine(v->entries[i].sequence) == partitions) {
+            out->pointers[count++] = &out->places[i];
+        }
+    }
+    return count;
+}
+
 static ProtobufCBinaryData field_of(struct bytes bytes, size_t len_max)
 {
     check(bytes.len <= len_max);
@@ -55,6 +71,7 @@ static void pack_hello(const struct peer_frame *frame, struct buffer *out)
     ProtobufCBinaryData urls[PEER_URLS_MAX];
     struct places have;
     struct places low_water;
+    struct places partitions;
 
     check(hello->url_count <= PEER_URLS_MAX);
     for (size_t i = 0; i < hello->url_count; i++) {
@@ -69,10 +86,12 @@ static void pack_hello(const struct peer_frame *frame, struct buffer *out)
     message.name = field_of(hello->name, PEER_NAME_BYTES_MAX);
     message.n_urls = hello->url_count;
     message.urls = urls;
-    message.n_have = hello->have.count;
-    message.have = places_of(&hello->have, &have);
-    message.n_low_water = hello->low_water.count;
-    message.low_water = places_of(&hello->low_water, &low_water);
+    message.n_have = part_of(&hello->have, false, &have);
+    message.have = have.pointers;
+    message.n_low_water = part_of(&hello->low_water, false, &low_water);
+    message.low_water = low_water.pointers;
+    message.n_partitions = part_of(&hello->have, true, &partitions);
+    message.partitions = partitions.pointers;
     put(frame, &message.base, out);
 }
 
@@ -227,6 +246,7 @@ static bool unpack_hello(const void *from, struct peer_frame *ret)
 {
     const Weir__PeerHello *message = from;
     struct peer_hello *hello = &ret->hello;
+    struct vector partitions;
 
     if (message->version < message->version_least ||
         message->version_least == 0 || !is_origin(message->node) ||
@@ -245,8 +265,12 @@ static bool unpack_hello(const void *from, struct peer_frame *ret)
             return false;
         }
     }
+    if (!read_vector(message->have, message->n_have, &hello->have) ||
+        !read_vector(message->partitions, message->n_partitions, &partitions)) {
+        return false;
+    }
+    vector_merge(&hello->have, &partitions);
     return read_text(message->name, PEER_NAME_BYTES_MAX, &hello->name) &&
-           read_vector(message->have, message->n_have, &hello->have) &&
            read_vector(
                message->low_water, message->n_low_water, &hello->low_water);
 }

@@ -72,6 +72,10 @@ enum peer_kind {
 #define PEER_FEATURE_LEASES UINT64_C(1)
 #define PEER_FEATURE_SYNC UINT64_C(2)
 
+/* In HELLO: the sender can store an engine's events. Only such a peer is told
+ * of partitions. In a HAVE to it, the sequence 0 withdraws a partition. */
+#define PEER_FEATURE_ENGINES UINT64_C(4)
+
 /* Who the sender is. Both vectors are without a floor (VECTOR_FLOOR), which is
  * each node's own. */
 struct peer_hello {
@@ -85,7 +89,8 @@ struct peer_hello {
     size_t url_count;  /* where clients reach it */
     struct bytes urls[PEER_URLS_MAX];
     struct vector have;      /* on its disk */
-    struct vector low_water; /* up to where its window has dropped events */
+    struct vector low_water; /* up to where its window has dropped events;
+                                partitions are not sent */
 };
 
 /* Origins of which the peer wants nothing more, in any order. */

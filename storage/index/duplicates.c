@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/container/list.h"
+#include "base/event/event.h"
 
 #include <stdlib.h>
 
@@ -65,6 +66,11 @@ void duplicates_link(struct duplicates *d,
     struct duplicate *one = get(d, a);
     struct duplicate *other = get(d, b);
 
+    /* An engine may repeat a key without limit, but its events never move. */
+    if (event_is_engine(b->sequence) && list_empty(&other->ring)) {
+        list_push_back(&one->ring, &other->ring);
+        return;
+    }
     list_each(node, &one->ring)
     {
         if (node == &other->ring) {

@@ -46,6 +46,7 @@ void index_free(struct index *i)
     map_each(&i->spaces, free_space, NULL);
     map_done(&i->spaces);
     pthread_mutex_destroy(&i->lock);
+    free(i->engine_gone_sequences);
     free(i);
 }
 
@@ -145,9 +146,23 @@ static struct index_channel *find_channel(struct index *i, struct bytes name)
 }
 
 /* What a channel that is not there is known by. */
-static uint64_t *gone_slot(struct index *i, struct bytes channel)
+static size_t gone_slot(const struct index *i, struct bytes channel)
 {
-    return &i->gone_sequences[hash_seeded(channel, i->seed) % GONE_SLOTS];
+    return hash_seeded(channel, i->seed) % GONE_SLOTS;
+}
+
+static uint64_t gone_sequence(const struct index *i, struct bytes channel)
+{
+    size_t slot = gone_slot(i, channel);
+    struct map_node *node =
+        i->engine_gone_sequences == NULL
+            ? NULL
+            : map_find(&i->spaces, event_namespace(channel));
+
+    return node != NULL &&
+                   map_entry(node, struct index_space, node)->engine_gone
+               ? larger(i->gone_sequences[slot], i->engine_gone_sequences[slot])
+               : i->gone_sequences[slot];
 }
 
 static void count_gone(struct index *i,
@@ -168,7 +183,7 @@ static struct index_channel *add_channel(struct index *i,
     check(name.len > 0);
     c = index_channel_new(find_space(i, event_namespace(name)), name, place);
     if (i->any_gone) {
-        c->gone.sequence = *gone_slot(i, name);
+        c->gone.sequence = gone_sequence(i, name);
     }
     map_insert(&i->channels, &c->node, bytes_of(c->name, name.len));
     index_share_channel(i, c, true);
@@ -203,12 +218,19 @@ void index_add(struct index *i,
 
 static void drop_empty(struct index *i, struct index_channel *c)
 {
-    uint64_t *slot;
+    uint64_t *slot = i->gone_sequences;
 
     if (c->count > 0) {
         return;
     }
-    slot = gone_slot(i, c->node.key);
+    if (event_is_engine(c->gone.sequence)) {
+        if (i->engine_gone_sequences == NULL) {
+            i->engine_gone_sequences = alloc_zero(sizeof(i->gone_sequences));
+        }
+        slot = i->engine_gone_sequences;
+        c->space->engine_gone = true;
+    }
+    slot += gone_slot(i, c->node.key);
     *slot = larger(*slot, c->gone.sequence);
     i->any_gone = true;
     index_share_channel(i, c, false);
@@ -281,8 +303,9 @@ struct index_gone index_gone(struct index *i, struct bytes channel)
     HOLD(&i->lock);
     const struct index_channel *c = find_channel(i, channel);
 
-    return c != NULL ? c->gone
-                     : (struct index_gone){.sequence = *gone_slot(i, channel)};
+    return c != NULL
+               ? c->gone
+               : (struct index_gone){.sequence = gone_sequence(i, channel)};
 }
 
 static size_t copy_places(struct index_channel *c,

@@ -23,6 +23,7 @@ struct index_space {
     uint64_t channel_count;
     uint64_t from;     /* no event of it has a lower place */
     uint64_t revision; /* of the index when the window was set */
+    bool engine_gone;  /* a channel with an engine's events was dropped */
     char name[];
 };
 
@@ -49,7 +50,8 @@ struct index_channel {
 };
 
 /* Of channels that are no longer there only this is known, and a slot is shared
- * by those whose names hash alike. */
+ * by those whose names hash alike. An engine's sequences have their own slots:
+ * they exceed every time, and would cause gaps in other namespaces for ever. */
 #define GONE_SLOTS 65536
 
 struct index {
@@ -64,6 +66,7 @@ struct index {
     struct index_space *last_space; /* that was looked for; NULL: none yet */
     bool any_gone;
     uint64_t gone_sequences[GONE_SLOTS];
+    uint64_t *engine_gone_sequences; /* as many; NULL until one is needed */
 };
 
 /* Without places yet; `base` is the first that will come. */

@@ -37,6 +37,7 @@ void log_close(struct log *log)
         log_origin_free(&log->origins[n]);
     }
     free(log->origins);
+    free(log->configured);
     free(log->dir);
     free(log);
 }
@@ -84,7 +85,8 @@ void log_stat(struct log *log, struct log_stat *ret)
 {
     struct log_stat stat = {.event_count = index_count(log->index),
                             .record_bytes = index_bytes(log->index),
-                            .index_bytes = index_memory(log->index),
+                            .index_bytes = index_memory(log->index) +
+                                           log_origin_partition_bytes(log),
                             .opened_format = log->opened_format,
                             .bytes_max = log->bytes_max,
                             .index_bytes_max = log->index_bytes_max};

@@ -26,8 +26,11 @@
 #include "storage/log/log_window.h"
 #include "storage/log/record.h"
 
-/* The format that is written, and the oldest that log_open() migrates. */
+/* The format that is written, and the oldest that log_open() migrates. A log
+ * has LOG_FORMAT_ENGINE only while it lists a partition of an engine, so that a
+ * node without sources can go back to an earlier release. */
 #define LOG_FORMAT_VERSION 2
+#define LOG_FORMAT_ENGINE 3
 #define LOG_FORMAT_OLDEST 1
 
 #define LOG_PAGE_BYTES_MAX (256 * 1024)
@@ -161,10 +164,12 @@ struct log_nodes {
     size_t count;
 };
 
-/* Origins that are known before any is forgotten; and so many that room must be
- * made for others. */
+/* Origins of nodes that are known before any is forgotten; and so many that
+ * room must be made for others. Partitions (storage/upkeep/log_partition.h) are
+ * not counted here or below, but leave less room. */
 #define LOG_ORIGINS_KEPT 32
-#define LOG_ORIGINS_CROWDED (VECTOR_ORIGINS_MAX / 4 * 3)
+#define LOG_ORIGINS_CROWDED(partitions) \
+    ((VECTOR_ORIGINS_MAX - (partitions)) / 4 * 3)
 
 /* When the log knows more than `kept` origins: forget those that had their last
  * event before `before_ms` (Unix time), the oldest first, of which nothing is

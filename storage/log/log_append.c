@@ -59,6 +59,7 @@ static int put_events(struct log *log,
 {
     MDB_txn *txn;
     MDB_cursor *cursor;
+    bool engine = log->engine_format;
     int error = mdb_txn_begin(log->env, NULL, 0, &txn);
 
     if (error != 0) {
@@ -71,6 +72,10 @@ static int put_events(struct log *log,
     }
     for (size_t n = 0; error == 0 && n < count; n++) {
         error = put_event(cursor, log->last_place + 1 + n, events[n]);
+        engine |= event_is_engine(events[n]->sequence);
+    }
+    if (error == 0 && engine != log->engine_format) {
+        error = log_meta_save_format(log, txn, true);
     }
     if (error == 0) {
         error = log_meta_save_visible(log, txn);
@@ -81,7 +86,9 @@ static int put_events(struct log *log,
     if (error == 0 && !log->taken.saved) {
         error = log_meta_save_taken(log, txn);
     }
-    return log_txn_end(txn, error);
+    error = log_txn_end(txn, error);
+    log->engine_format |= error == 0 && engine;
+    return error;
 }
 
 /* Ask log_trim() for as much room as this batch needs, and some more; never for

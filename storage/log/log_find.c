@@ -9,8 +9,9 @@
 #include "storage/hold.h"
 #include "storage/log/log_state.h"
 
-/* Places that share a hash: at most one for each node, unless chance or a
- * damaged record has it. */
+/* Places that share a hash: at most one for each node, unless chance, a damaged
+ * record or an engine's producer has it. The table takes one less, which leaves
+ * room for the event that is being linked. */
 #define PLACES_MAX 48
 
 #define NAME_BYTES_MAX (1 + 2 * UINT8_MAX)
@@ -45,13 +46,18 @@ void log_find_add(struct log *log,
 {
     if (key.len > 0 && !log->read_only) {
         uint64_t hash = hash_of(log, channel, key);
-        uint64_t other;
+        uint64_t others[PLACES_MAX - 1];
+        size_t count = key_table_find(&log->keys, hash, others, PLACES_MAX - 1);
 
-        if (key_table_find(&log->keys, hash, &other, 1) > 0) {
+        if (count > 0) {
             buffer_u64(&log->shared_hashes, hash);
+            buffer_u64(&log->shared_hashes,
+                       count == PLACES_MAX - 1 ? place : 0);
         }
-        HOLD(&log->keys_lock);
-        key_table_add(&log->keys, hash, place);
+        if (count < PLACES_MAX - 1) {
+            HOLD(&log->keys_lock);
+            key_table_add(&log->keys, hash, place);
+        }
     }
 }
 
@@ -98,11 +104,12 @@ static bool collect(uint64_t place, const struct record *record, void *context)
     return true;
 }
 
-static void link_equal(struct log *log, const struct alike *alike)
+/* The records from index `first` on, which is at least 1. */
+static void link_equal(struct log *log, const struct alike *alike, size_t first)
 {
     HOLD(&log->known_lock);
 
-    for (size_t i = 1; i < alike->count; i++) {
+    for (size_t i = first; i < alike->count; i++) {
         for (size_t k = 0; k < i; k++) {
             const struct alike_record *a = &alike->records[k];
             const struct alike_record *b = &alike->records[i];
@@ -122,20 +129,24 @@ void log_find_link(struct log *log)
 {
     struct bytes rest = buffer_view(&log->shared_hashes);
     uint64_t hash;
+    uint64_t extra; /* a place that is not in the table; 0: none */
 
     if (rest.len == 0) {
         return;
     }
-    while (bytes_take_u64(&rest, &hash)) {
+    while (bytes_take_u64(&rest, &hash) && bytes_take_u64(&rest, &extra)) {
         uint64_t places[PLACES_MAX];
-        size_t count = key_table_find(&log->keys, hash, places, PLACES_MAX);
+        size_t count = key_table_find(&log->keys, hash, places, PLACES_MAX - 1);
         struct alike alike;
 
+        places[count] = extra;
+        count += extra > 0;
         alike.count = 0;
         if (log_read_places(log, places, count, collect, &alike, NULL) != 0) {
             return;
         }
-        link_equal(log, &alike);
+        link_equal(
+            log, &alike, extra > 0 && alike.count > 1 ? alike.count - 1 : 1);
     }
     buffer_clear(&log->shared_hashes);
 }

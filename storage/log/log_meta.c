@@ -240,7 +240,7 @@ int log_meta_load(struct log *log, MDB_txn *txn, struct why *why)
     if (!get_u64(log, txn, KEY_FORMAT, &format) || format < LOG_FORMAT_OLDEST) {
         return why_set(why, RC_CORRUPT, "'%s' is not a weir log", log->dir);
     }
-    if (format > LOG_FORMAT_VERSION) {
+    if (format > LOG_FORMAT_ENGINE) {
         return why_set(why,
                        RC_UNSUPPORTED,
                        "the log '%s' has format %llu, and this release reads "
@@ -248,9 +248,10 @@ int log_meta_load(struct log *log, MDB_txn *txn, struct why *why)
                        "changed",
                        log->dir,
                        (unsigned long long)format,
-                       LOG_FORMAT_VERSION);
+                       LOG_FORMAT_ENGINE);
     }
     log->opened_format = (unsigned)format;
+    log->engine_format = format == LOG_FORMAT_ENGINE;
     if (!load_identity(log, txn) ||
         !get_u64(log, txn, KEY_PLACE, &log->last_place) ||
         !load_vector(log, txn) || !load_pruned(log, txn) ||
@@ -265,6 +266,12 @@ int log_meta_load(struct log *log, MDB_txn *txn, struct why *why)
     /* Absent where nothing was ever answered before it was on disk. */
     (void)get_u64(log, txn, KEY_RESERVED, &log->reserved);
     return 0;
+}
+
+int log_meta_save_format(struct log *log, MDB_txn *txn, bool engine)
+{
+    return put_u64(
+        log, txn, KEY_FORMAT, engine ? LOG_FORMAT_ENGINE : LOG_FORMAT_VERSION);
 }
 
 int log_meta_reserve(struct log *log, MDB_txn *txn, uint64_t sequence)
@@ -312,8 +319,21 @@ int log_meta_save(struct log *log, MDB_txn *txn)
     return save(log, txn, NULL);
 }
 
+static bool lists_partition(struct log *log)
+{
+    HOLD(&log->known_lock);
+    bool any = false;
+
+    for (size_t n = 0; n < log->origin_count; n++) {
+        any |= event_is_engine(log->origins[n].sequence);
+    }
+    return any;
+}
+
 int log_meta_commit(struct log *log, const struct vector_entry *skip)
 {
+    bool engine = lists_partition(log) ||
+                  (skip != NULL && event_is_engine(skip->sequence));
     MDB_txn *txn;
     int error = mdb_txn_begin(log->env, NULL, 0, &txn);
 
@@ -323,18 +343,31 @@ int log_meta_commit(struct log *log, const struct vector_entry *skip)
     error = save(log, txn, skip);
     error = error == 0 ? save_pruned(log, txn) : error;
     error = error == 0 ? save_forked(log, txn) : error;
-    return log_txn_end(txn, error);
+    if (error == 0 && engine != log->engine_format) {
+        error = log_meta_save_format(log, txn, engine);
+    }
+    error = log_txn_end(txn, error);
+    if (error == 0) {
+        log->engine_format = engine;
+    }
+    return error;
 }
 
 int log_meta_save_visible(struct log *log, MDB_txn *txn)
 {
     const struct vector *visible = &log->visible.vector;
     MDB_val key = text_val(KEY_SHOWN);
+    struct vector nodes;
     int error;
 
     if (log->visible.all) {
         error = log->visible_saved ? mdb_del(txn, log->meta, &key, NULL) : 0;
         return error == MDB_NOTFOUND ? 0 : error;
+    }
+    if (log->engine_format) {
+        vector_copy(&nodes, visible);
+        vector_remove_partitions(&nodes);
+        visible = &nodes;
     }
     log->visible_saved = true;
     return put_entries(log, txn, KEY_SHOWN, visible->entries, visible->count);
@@ -347,7 +380,7 @@ int log_meta_create(struct log *log, MDB_txn *txn, uint64_t new_origin)
     check(new_origin != 0 && new_origin <= EVENT_ORIGIN_MAX);
     check(event_origin_node(new_origin) == new_origin);
     log->origin = new_origin;
-    error = put_u64(log, txn, KEY_FORMAT, LOG_FORMAT_VERSION);
+    error = log_meta_save_format(log, txn, false);
     if (error == 0) {
         error = put_u64(log, txn, KEY_ORIGIN, new_origin);
     }
@@ -400,7 +433,7 @@ int log_meta_migrate(struct log *log, struct why *why)
 {
     int error;
 
-    if (log->opened_format == LOG_FORMAT_VERSION) {
+    if (log->opened_format >= LOG_FORMAT_VERSION) {
         return 0;
     }
     log->visible.all = true;

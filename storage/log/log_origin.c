@@ -50,6 +50,35 @@ void log_origin_free(struct log_origin *o)
     free(o->marks);
 }
 
+void log_origin_remove(struct log *log, struct log_origin *o)
+{
+    struct log_origin *end = log->origins + --log->origin_count;
+
+    log_origin_free(o);
+    memmove(o, o + 1, (size_t)(end - o) * sizeof(*o));
+}
+
+bool log_origin_is_configured(const struct log *log, uint64_t origin)
+{
+    size_t at = rank_find(
+        log->configured, log->configured_count, sizeof(origin), 0, origin);
+
+    return at < log->configured_count && log->configured[at] == origin;
+}
+
+uint64_t log_origin_partition_bytes(struct log *log)
+{
+    HOLD(&log->known_lock);
+    uint64_t count = 0;
+
+    for (size_t n = 0; n < log->origin_count; n++) {
+        const struct log_origin *o = &log->origins[n];
+
+        count += log_origin_is_partition(o) ? o->mark_end - o->mark_begin : 0;
+    }
+    return count * sizeof(struct log_mark);
+}
+
 const struct log_mark *log_origin_mark(const struct log_origin *o,
                                        uint64_t limit,
                                        bool by_place)
@@ -99,6 +128,7 @@ static void make_room(struct log_origin *o)
 static void add_mark(struct log_origin *o, struct log_mark mark)
 {
     make_room(o);
+    mark.latest_ms = o->latest_ms & INT64_MAX;
     o->marks[o->mark_end++] = mark;
 }
 
@@ -112,16 +142,21 @@ static void mark_last(struct log_origin *o)
 
 static void mark(struct log_origin *o, struct log_mark event)
 {
+    bool marked = true;
+
     if (o->mark_begin < o->mark_end) {
         event.adjacent = event.predecessor > o->last.sequence;
         if (event.adjacent || event.place - o->last.place >= MARK_PLACES) {
             mark_last(o);
-        } else if (event.place - o->marks[o->mark_end - 1].place <
-                   MARK_PLACES) {
-            return;
+        } else {
+            marked =
+                event.place - o->marks[o->mark_end - 1].place >= MARK_PLACES;
         }
     }
-    add_mark(o, event);
+    o->latest_ms = larger(o->latest_ms, event.latest_ms);
+    if (marked) {
+        add_mark(o, event);
+    }
 }
 
 void log_origin_miss(struct log_origin *o, uint64_t sequence)
@@ -215,6 +250,8 @@ static void insert_mark(struct log_origin *o, struct log_mark event)
         at--;
     }
     event.adjacent = at < o->mark_end && o->marks[at].adjacent;
+    event.latest_ms =
+        (at < o->mark_end ? o->marks[at].latest_ms : o->latest_ms) & INT64_MAX;
     if (at == o->mark_end || o->marks[at].sequence != event.sequence) {
         memmove(o->marks + at + 1,
                 o->marks + at,
@@ -269,14 +306,16 @@ void log_origin_join(struct log *log,
     }
     if (end > begin) {
         size_t shift = end - begin - 1;
-        bool adjacent = o->marks[begin].adjacent;
+        struct log_mark mark = *joined;
+
+        mark.adjacent = o->marks[begin].adjacent;
+        mark.latest_ms = o->marks[end - 1].latest_ms;
 
         memmove(o->marks + o->mark_begin + shift,
                 o->marks + o->mark_begin,
                 (begin - o->mark_begin) * sizeof(o->marks[0]));
         o->mark_begin += shift;
-        o->marks[end - 1] = *joined;
-        o->marks[end - 1].adjacent = adjacent;
+        o->marks[end - 1] = mark;
     }
     if (o->last.sequence == joined->sequence) {
         o->last = *joined;

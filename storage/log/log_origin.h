@@ -25,14 +25,17 @@ struct log_mark {
     uint64_t sequence;
     uint64_t predecessor;
     uint64_t place;
-    bool adjacent; /* no event is known between the mark before and this */
+    uint64_t latest_ms : 63; /* no engine's time up to here is later */
+    bool adjacent : 1; /* no event is known between the mark before and this */
 };
 
 struct log_origin {
     uint64_t origin;
-    uint64_t sequence; /* the highest that the log ever held */
-    uint64_t low;      /* up to here its events may have gone */
-    uint64_t nameless; /* up to here it is not known whose they were */
+    uint64_t sequence;  /* the highest that the log ever held */
+    uint64_t low;       /* up to here its events may have gone */
+    uint64_t nameless;  /* up to here it is not known whose they were */
+    uint64_t latest_ms; /* of an engine's times; never goes back */
+    bool admitted;      /* by log_partition_admit() */
     bool low_known;
     bool set_back; /* an event came after one that was not its last */
     struct log_mark last;
@@ -49,6 +52,21 @@ struct log_origin *log_origin_find(const struct log *log, uint64_t origin);
 struct log_origin *log_origin_get(struct log *log, uint64_t origin);
 
 void log_origin_free(struct log_origin *o); /* what it points to */
+
+/* Drop the entry; others move then. */
+void log_origin_remove(struct log *log, struct log_origin *o);
+
+static inline bool log_origin_is_partition(const struct log_origin *o)
+{
+    return o->admitted || event_is_engine(o->sequence);
+}
+
+/* Whether log_partition_set() named it. */
+bool log_origin_is_configured(const struct log *log, uint64_t origin);
+
+/* The memory of the partitions' marks. Where many partitions take turns, each
+ * event has one. */
+uint64_t log_origin_partition_bytes(struct log *log);
 
 /* The last mark that is not beyond `limit`, by sequence or by place; NULL: all
  * are. An origin's first event has a mark, so none is before the first mark. */

@@ -83,6 +83,18 @@ static void raise_to_visible(struct log *log)
     }
 }
 
+/* They are not saved with what is visible. */
+static void show_partitions(struct log *log)
+{
+    for (size_t n = 0; n < log->origin_count; n++) {
+        const struct log_origin *o = &log->origins[n];
+
+        if (event_is_engine(o->sequence)) {
+            (void)vector_raise(&log->visible.vector, o->origin, o->sequence);
+        }
+    }
+}
+
 int log_scan(struct log *log,
              const struct log_options *options,
              struct why *why)
@@ -107,6 +119,7 @@ int log_scan(struct log *log,
         tell_progress(&scan);
     } while (scan.done > done_before);
     raise_to_visible(log);
+    show_partitions(log);
     log_origin_settle(log);
     log->visible.place = log->last_place;
     if (log->visible.all) {

@@ -167,6 +167,7 @@ bool log_seek_knows(struct log *log, uint64_t origin)
     HOLD(&log->known_lock);
 
     return knows_node(log, event_origin_node(origin)) ||
+           log_origin_is_configured(log, origin) ||
            log_pruned_knows(&log->pruned, origin);
 }
 
@@ -282,5 +283,95 @@ int log_seek_vector_at(struct log *log,
         from = r.next_place > from ? r.next_place : place + 1;
     } while (from <= place);
     *ret = vector;
+    return 0;
+}
+
+/* The search in one partition. */
+struct since {
+    uint64_t ms;
+    uint64_t origin;
+    uint64_t sequence; /* all events up to here are older */
+    uint64_t from;     /* the places in [from, until) are still to be read */
+    uint64_t until;
+};
+
+static void since_by_marks(struct log *log, struct since *s)
+{
+    HOLD(&log->known_lock);
+    const struct log_origin *o = log_origin_find(log, s->origin);
+    size_t low;
+    size_t high;
+
+    if (o == NULL || o->latest_ms < s->ms) {
+        s->sequence = UINT64_MAX;
+        return;
+    }
+    for (low = o->mark_begin, high = o->mark_end; low < high;) {
+        size_t middle = low + (high - low) / 2;
+
+        if (o->marks[middle].latest_ms < s->ms) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    s->sequence = o->low;
+    if (low > o->mark_begin) {
+        const struct log_mark *older = &o->marks[low - 1];
+
+        s->sequence = larger(s->sequence, older->sequence);
+        s->from = older->place + 1;
+        s->until = is_next(o, older + 1, older->sequence)
+                       ? 0
+                       : older->place + LOG_SEEK_SLACK;
+    }
+}
+
+static bool pass_older(uint64_t place,
+                       const struct record *record,
+                       void *context)
+{
+    struct since *s = context;
+
+    if (place >= s->until ||
+        (record->origin == s->origin && record->time_ms >= s->ms)) {
+        s->until = 0;
+        return false;
+    }
+    if (record->origin == s->origin) {
+        s->sequence = larger(s->sequence, record->sequence);
+    }
+    s->from = place + 1;
+    return true;
+}
+
+int log_seek_since(struct log *log,
+                   uint64_t ms,
+                   struct vector *at,
+                   struct why *why)
+{
+    for (size_t i = at->count; i-- > 0;) {
+        struct vector_entry *e = &at->entries[i];
+        struct since s = {.ms = ms, .origin = e->origin};
+        uint64_t from = 0;
+
+        if (!event_is_engine(e->sequence)) {
+            continue;
+        }
+        since_by_marks(log, &s);
+        while (s.from > from && s.from < s.until) {
+            int rc;
+
+            from = s.from;
+            rc = log_read(log, from, LOG_PAGE_BYTES_MAX, pass_older, &s, why);
+            if (rc != 0) {
+                return rc;
+            }
+        }
+        e->sequence = smaller(e->sequence, s.sequence);
+        if (!event_is_engine(e->sequence)) {
+            vector_remove(at, e->origin);
+        }
+    }
     return 0;
 }

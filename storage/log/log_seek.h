@@ -31,6 +31,14 @@ int log_seek_vector_at(struct log *log,
                        struct vector *ret,
                        struct why *why);
 
+/* Lower each partition in `at` to just before its first event whose time is
+ * `ms` or later. A partition of which that leaves nothing is taken out. RC_IO.
+ */
+int log_seek_since(struct log *log,
+                   uint64_t ms,
+                   struct vector *at,
+                   struct why *why);
+
 /* Of each origin the highest sequence that the log ever held, whether its event
  * is there or not. This node's own origin is always listed. */
 void log_seek_vector(struct log *log, struct vector *ret);
@@ -55,7 +63,7 @@ void log_seek_low_water(struct log *log,
                         struct vector *ret);
 
 /* Whether the node of `origin` is known, or the origin was until it was pruned.
- * VECTOR_FLOOR is. */
+ * VECTOR_FLOOR is, and so is a configured partition. */
 bool log_seek_knows(struct log *log, uint64_t origin);
 
 /* Know a node of which no event has come yet. */

@@ -45,6 +45,8 @@ struct log {
     uint64_t page_bytes;
     bool scanned;           /* what was there when it opened is known */
     unsigned opened_format; /* the format that log_open() found */
+    bool engine_format;     /* LOG_FORMAT_ENGINE is on disk; the log thread's */
+    uint64_t retire_place;  /* see log_partition.c; 0: no walk is under way */
 
     uint64_t reserved;     /* on disk; the log thread's, as is the next */
     uint64_t reserve_next; /* with the next append */
@@ -80,6 +82,8 @@ struct log {
     bool visible_ahead; /* of what meta has */
     struct log_origin *origins;
     size_t origin_count;
+    uint64_t *configured; /* partitions, ascending; NULL: not known yet */
+    size_t configured_count;
     struct log_thin *thin;
     size_t thin_count;
     uint64_t evicted_count;
@@ -172,10 +176,14 @@ int log_meta_save(struct log *log, MDB_txn *txn);
  * those that forked, and up to where one is to be skipped; NULL: none is. */
 int log_meta_commit(struct log *log, const struct vector_entry *skip);
 
+/* Write LOG_FORMAT_ENGINE, or else the plain format. */
+int log_meta_save_format(struct log *log, MDB_txn *txn, bool engine);
+
 /* Write what log_reserve() is about. */
 int log_meta_reserve(struct log *log, MDB_txn *txn, uint64_t sequence);
 
-/* Write the vector of what is visible, unless everything is. */
+/* Write the vector of what is visible, unless everything is. Partitions are
+ * left out: their events need no copies. */
 int log_meta_save_visible(struct log *log, MDB_txn *txn);
 
 /* Write when this node took what is in the log. */

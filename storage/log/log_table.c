@@ -1,14 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What is kept in memory of each event on disk: its place, by its channel, its
  * key and its origin. */
+#include "base/larger.h"
 #include "storage/log/log_state.h"
 
 void log_table_add(struct log *log, uint64_t place, const struct record *record)
 {
-    const struct log_mark event = {.sequence = record->sequence,
-                                   .predecessor = record->predecessor,
-                                   .place = place};
+    struct log_mark event = {.sequence = record->sequence,
+                             .predecessor = record->predecessor,
+                             .place = place};
 
+    if (record->time_ms > 0) { /* a producer's clock may be far ahead */
+        event.latest_ms =
+            smaller(record->time_ms, log_taken_ms(&log->taken, place)) &
+            INT64_MAX;
+    }
     if (record->gone) {
         log_thin_note(log, record->channel, record->origin, record->sequence);
     } else {

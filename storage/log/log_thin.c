@@ -110,6 +110,16 @@ struct log_thin log_thin_of(const struct log *log,
     return ret;
 }
 
+void log_thin_forget(struct log *log, uint64_t origin)
+{
+    for (size_t n = log->thin_count; n-- > 0;) {
+        if (log->thin[n].origin == origin) {
+            free((void *)(uintptr_t)log->thin[n].name_space.data);
+            log->thin[n] = log->thin[--log->thin_count];
+        }
+    }
+}
+
 void log_thin_done(struct log *log)
 {
     for (size_t n = 0; n < log->thin_count; n++) {

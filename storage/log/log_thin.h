@@ -33,6 +33,9 @@ void log_thin_evicted(struct log *log,
                       struct bytes name_space,
                       const struct vector *last);
 
+/* Drop what is noted of an origin. Under known_lock. */
+void log_thin_forget(struct log *log, uint64_t origin);
+
 /* What is noted of an origin for the namespace of `channel`; zeros for a
  * channel of len 0. Under known_lock. */
 struct log_thin log_thin_of(const struct log *log,

@@ -17,7 +17,7 @@
 #define LOOK_MAX 16384
 
 /* Records that are joined in one walk are of so many origins. */
-#define RUNS_MAX 64
+#define RUNS_MAX VECTOR_ORIGINS_MAX
 
 /* What stays is written anew where it is less than what goes: LMDB would leave
  * it on as many pages as it was on. So much at once; records that have pages of

@@ -16,6 +16,22 @@ struct pruning {
     uint64_t first_place;
 };
 
+static bool is_of_node(const struct log *log, const struct log_origin *o)
+{
+    return !log_origin_is_partition(o) &&
+           !log_origin_is_configured(log, o->origin);
+}
+
+static size_t count_of_nodes(const struct log *log)
+{
+    size_t count = 0;
+
+    for (size_t n = 0; n < log->origin_count; n++) {
+        count += is_of_node(log, &log->origins[n]);
+    }
+    return count;
+}
+
 static bool is_counted_on(const struct log *log,
                           const struct log_nodes *nodes,
                           uint64_t origin)
@@ -33,7 +49,7 @@ static bool is_counted_on(const struct log *log,
 static bool may_go(const struct pruning *p, const struct log_origin *o)
 {
     return o->last.place < p->first_place && o->sequence < p->before &&
-           !is_counted_on(p->log, p->nodes, o->origin);
+           is_of_node(p->log, o) && !is_counted_on(p->log, p->nodes, o->origin);
 }
 
 /* That had its last event before the others; NULL: all stay. */
@@ -54,23 +70,21 @@ static struct log_origin *find(const struct pruning *p)
 
 static void forget(struct log *log, struct log_origin *o)
 {
-    struct log_origin *end = log->origins + --log->origin_count;
-
     if (o->sequence > 0) {
         log_pruned_note(&log->pruned,
                         (struct vector_entry){o->origin, o->sequence});
     }
-    log_origin_free(o);
-    memmove(o, o + 1, (size_t)(end - o) * sizeof(*o));
+    log_origin_remove(log, o);
 }
 
 static int forget_all(const struct pruning *p)
 {
     HOLD(&p->log->known_lock);
     struct log_origin *o;
+    size_t left = count_of_nodes(p->log);
     int count = 0;
 
-    while (p->log->origin_count > p->kept && (o = find(p)) != NULL) {
+    for (; left > p->kept && (o = find(p)) != NULL; left--) {
         forget(p->log, o);
         count++;
     }
@@ -119,12 +133,14 @@ uint64_t log_prune_crowd_ms(struct log *log,
 {
     HOLD(&log->known_lock);
     uint64_t *last = alloc_raw((log->origin_count + 1) * sizeof(last[0]));
-    size_t over = log->origin_count > kept ? log->origin_count - kept : 0;
+    size_t all = count_of_nodes(log);
+    size_t over = all > kept ? all - kept : 0;
     size_t count = 0;
     uint64_t crowd_ms = 0;
 
     for (size_t n = 0; n < log->origin_count; n++) {
-        if (!is_counted_on(log, nodes, log->origins[n].origin)) {
+        if (is_of_node(log, &log->origins[n]) &&
+            !is_counted_on(log, nodes, log->origins[n].origin)) {
             last[count++] = log->origins[n].sequence;
         }
     }

@@ -253,7 +253,8 @@ static int delete_events(struct log *log, MDB_txn *txn, struct step *step)
 /* How many events are to go for the sake of memory, about. */
 static size_t memory_quota(struct log *log)
 {
-    uint64_t memory = index_memory(log->index);
+    uint64_t memory =
+        index_memory(log->index) + log_origin_partition_bytes(log);
     uint64_t low = log->index_bytes_max - log->index_bytes_max / 64;
     double part;
 

@@ -363,7 +363,7 @@ TAP_CASE(log_of_another_format_is_refused_and_not_changed)
 {
     const char *dir = fixture_of_ten();
     struct log_options options = fixture_options(dir);
-    uint64_t format = LOG_FORMAT_VERSION + 1;
+    uint64_t format = LOG_FORMAT_ENGINE + 1;
     struct stat before;
     struct stat after;
 

@@ -12,7 +12,9 @@
 #include <stdlib.h>
 
 #define NODES_MAX 4
+#ifndef RECORDS_MAX
 #define RECORDS_MAX 64
+#endif
 #define STEPS_MAX 64
 
 struct cable {
@@ -41,6 +43,12 @@ struct node {
     size_t got_count;
     unsigned fetches; /* it was asked */
     bool deaf;        /* it answers no FETCH, as an older node */
+
+    bool outdated;           /* it lacks PEER_FEATURE_ENGINES */
+    bool no_source;          /* it wants no new partition */
+    unsigned outdated_peers; /* that it has reported */
+    unsigned wants;          /* WANT frames that it got */
+    bool expected;           /* events came that wait for others */
 
     struct order_request request; /* of its committer */
     struct cable cables[NODES_MAX];
@@ -176,6 +184,7 @@ static inline void world_store(void *context, const struct peer_events *events)
     struct peer_events rest = *events;
     struct bytes bytes;
 
+    n->expected |= events->expected != NULL || events->after.len > 0;
     while (peer_events_next(&rest, &bytes)) {
         uint64_t last = vector_get(&n->have, events->origin);
         struct body body;
@@ -250,6 +259,18 @@ static inline void world_repair(void *context,
     }
 }
 
+static inline bool world_wants_partition(void *context, uint64_t origin)
+{
+    (void)origin;
+    return !((const struct node *)context)->no_source;
+}
+
+static inline void world_outdated(void *context, uint64_t node)
+{
+    (void)node;
+    ((struct node *)context)->outdated_peers++;
+}
+
 static inline struct replication_options world_options(struct world *w,
                                                        size_t i)
 {
@@ -263,6 +284,8 @@ static inline struct replication_options world_options(struct world *w,
     options.request = world_request;
     options.skip = world_skip;
     options.forked = world_forked;
+    options.wants_partition = world_wants_partition;
+    options.outdated = world_outdated;
     options.holes = world_holes;
     options.repair = world_repair;
     return options;
@@ -336,6 +359,7 @@ static inline struct link *new_link(struct world *w, size_t from, size_t to)
     uint8_t psk[HANDSHAKE_PSK_BYTES] = {1};
     uint8_t ephemeral[HANDSHAKE_EPHEMERAL_BYTES] = {(uint8_t)(1 + from)};
 
+    hello.features |= w->nodes[from].outdated ? 0 : PEER_FEATURE_ENGINES;
     vector_remove(&hello.have, VECTOR_FLOOR);
     w->nodes[from].cables[to].told = hello.have;
     return link_new(from < to ? HANDSHAKE_INITIATOR : HANDSHAKE_RESPONDER,
@@ -363,11 +387,22 @@ static inline int world_on_frame(void *context, const struct peer_frame *frame)
     struct feed *f = context;
 
     f->node->fetches += frame->kind == PEER_FETCH;
+    f->node->wants += frame->kind == PEER_WANT;
+    if (f->node->outdated && frame->kind == PEER_HAVE) {
+        for (size_t i = 0; i < frame->vector.count; i++) {
+            tap_check(!event_is_engine(frame->vector.entries[i].sequence));
+        }
+    }
     if (frame->kind == PEER_HELLO) {
+        struct peer_hello hello = frame->hello;
+
+        if (f->node->outdated) { /* it skips their field */
+            vector_remove_partitions(&hello.have);
+        }
         f->cable->peer = replication_open(f->node->replication,
                                           f->world->now_ms,
                                           f->cable->link,
-                                          &frame->hello,
+                                          &hello,
                                           &f->cable->told);
     } else if (frame->kind != PEER_FETCH || !f->node->deaf) {
         replication_frame(

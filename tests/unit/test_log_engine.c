@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The log with events of an engine, whose sequences are not times. */
+#include "storage/upkeep/log_partition.h"
 #include "tests/lib/log_fixture.h"
 
 #define PARTITION UINT64_C(0x7770)
@@ -80,6 +81,244 @@ TAP_CASE(an_age_limit_ignores_the_producers_clock)
     }
     tap_equal(log_seek_last_event(log, PARTITION, &event, NULL), RC_NOT_FOUND);
     tap_check(log_seek_last(log, PARTITION) == NUMBER(2));
+    fixture_close(log);
+}
+
+static unsigned format_of(const char *dir)
+{
+    struct log *log = fixture_open(dir);
+    struct log_stat stat;
+
+    log_stat(log, &stat);
+    fixture_close(log);
+    return stat.opened_format;
+}
+
+static size_t retire(struct log *log)
+{
+    struct log_retired retired;
+    size_t forgotten = 0;
+
+    do {
+        tap_equal(log_partition_retire(log, &retired, NULL), 0);
+        forgotten += retired.forgotten;
+    } while (retired.more);
+    return forgotten;
+}
+
+TAP_CASE(format_3_begins_with_the_first_engine_record_or_skip)
+{
+    for (int skips = 0; skips <= 1; skips++) {
+        const char *dir = fixture_of_ten();
+        const uint64_t origin = PARTITION;
+        struct log *log = fixture_open(dir);
+
+        log_partition_set(log, &origin, 1);
+        tap_check(log_partition_admit(log, PARTITION));
+        tap_equal(log_append_skip(log, FIXTURE_ORIGIN + 8, 5, NULL), 0);
+        fixture_close(log);
+        tap_equal(format_of(dir), LOG_FORMAT_VERSION);
+        log = fixture_open(dir);
+        if (skips) {
+            tap_equal(log_append_skip(log, PARTITION, NUMBER(9), NULL), 0);
+        } else {
+            put(log, 1, NOW_MS);
+        }
+        fixture_close(log);
+        tap_equal(format_of(dir), LOG_FORMAT_ENGINE);
+    }
+}
+
+TAP_CASE(a_partition_is_forgotten_once_it_is_retired_and_trimmed)
+{
+    const char *dir = fixture_dir();
+    const uint64_t origin = PARTITION;
+    struct log *log = fixture_open(dir);
+    struct vector have;
+
+    set_clock(log, NOW_MS);
+    put(log, 1, NOW_MS);
+    log_partition_set(log, NULL, 0);
+    tap_equal(retire(log), 0);
+    log_partition_set(log, &origin, 1);
+    tap_equal(log_trim(log, NOW_MS + HOUR_MS, 10, NULL), 1);
+    tap_equal(retire(log), 0);
+    tap_equal(log_prune(log, &(struct log_nodes){0}, 0, 2 * NOW_MS, NULL), 0);
+    log_partition_set(log, NULL, 0);
+    tap_equal(retire(log), 1);
+    fixture_close(log);
+    tap_equal(format_of(dir), LOG_FORMAT_VERSION);
+    log = fixture_open(dir);
+    log_seek_vector(log, &have);
+    tap_check(!vector_knows(&have, PARTITION));
+    tap_check(!vector_knows(&have, VECTOR_FLOOR));
+    fixture_close(log);
+}
+
+/* Record `number` of each of `count` partitions, in one append. */
+static void put_round(struct log *log,
+                      size_t count,
+                      uint64_t number,
+                      uint64_t time_ms)
+{
+    struct event *events[LOG_PARTITIONS_MAX] = {0};
+
+    for (size_t p = 0; p < count; p++) {
+        events[p] = engine_event(PARTITION + 8 * p, number, time_ms);
+    }
+    tap_equal(log_append(log, events, count, NULL), 0);
+    for (size_t p = 0; p < count; p++) {
+        event_unref(events[p]);
+    }
+}
+
+TAP_CASE(partitions_are_no_crowd)
+{
+    const struct log_nodes nodes = {0};
+    struct log *log = fixture_open(fixture_dir());
+
+    put_round(log, 256, 1, NOW_MS);
+    fixture_put_of(log, FIXTURE_ORIGIN + 8, 0, NOW_MS << 16, 10);
+    tap_equal(log_prune_crowd_ms(log, &nodes, 1), 0);
+    tap_equal(log_prune_crowd_ms(log, &nodes, 0), NOW_MS + 1);
+    fixture_close(log);
+}
+
+TAP_CASE(a_new_generation_gets_the_room_of_the_old_and_spares_other_events)
+{
+    enum { COUNT = 256, FREE = LOG_PARTITIONS_MAX - COUNT, ROUNDS = 20 };
+    const char *dir = fixture_dir();
+    struct log *log = fixture_open(dir);
+    uint64_t next[COUNT];
+    struct log_stat stat;
+
+    for (uint64_t n = 1; n <= ROUNDS; n++) {
+        fixture_append(log, 1000 + n, 1, 10);
+        put_round(log, COUNT, n, NOW_MS);
+    }
+    for (size_t p = 0; p < COUNT; p++) {
+        next[p] = PARTITION + 8 * (COUNT + p);
+    }
+    log_partition_set(log, next, COUNT);
+    tap_equal(retire(log), 0);
+    for (size_t p = 0; p < COUNT; p++) {
+        tap_equal(log_partition_admit(log, next[p]), p < FREE);
+    }
+    fixture_put(log, engine_event(next[0], 1, NOW_MS));
+    tap_equal(retire(log), COUNT);
+    for (size_t p = 0; p < COUNT; p++) {
+        tap_check(log_partition_admit(log, next[p]));
+    }
+    fixture_close(log);
+    log = fixture_open(dir);
+    log_stat(log, &stat);
+    tap_equal(stat.event_count, ROUNDS + 1);
+    tap_equal(log_partition_count(log), 1);
+    fixture_close(log);
+}
+
+/* The number of the partition's last record that `since` passes over. */
+static uint64_t since(struct log *log, uint64_t origin, uint64_t ms)
+{
+    struct vector at;
+
+    log_seek_vector(log, &at);
+    tap_equal(log_seek_since(log, ms, &at, NULL), 0);
+    return vector_get(&at, origin) & ~EVENT_ENGINE_BIT;
+}
+
+TAP_CASE(since_goes_by_the_engines_time_however_partitions_take_turns)
+{
+    static const size_t counts[] = {1, 3, 100};
+    const uint64_t begin_ms = NOW_MS - 5 * HOUR_MS;
+
+    for (size_t i = 0; i < sizeof(counts) / sizeof(counts[0]); i++) {
+        const char *dir = fixture_dir();
+        struct log *log = fixture_open(dir);
+
+        set_clock(log, NOW_MS);
+        for (uint64_t n = 1; n <= 150; n++) {
+            put_round(log, counts[i], n, begin_ms + 10 * n);
+        }
+        for (int restarts = 0; restarts < 2; restarts++) {
+            for (uint64_t n = 1; n <= 151; n++) {
+                tap_equal(since(log, PARTITION, begin_ms + 10 * n), n - 1);
+            }
+            fixture_close(log);
+            log = fixture_open(dir);
+        }
+        fixture_close(log);
+    }
+}
+
+TAP_CASE(since_skips_no_event_where_times_go_back_and_outlives_a_wrong_clock)
+{
+    struct log *log = fixture_open(fixture_dir());
+
+    set_clock(log, NOW_MS);
+    put(log, 1, NOW_MS - 3000);
+    put(log, 2, NOW_MS - 1000);
+    put(log, 3, NOW_MS - 5000);
+    put(log, 4, NOW_MS + 1000 * HOUR_MS);
+    tap_equal(since(log, PARTITION, NOW_MS - 2000), 1);
+    set_clock(log, NOW_MS + HOUR_MS);
+    for (uint64_t n = 5; n <= 100; n++) {
+        put(log, n, NOW_MS + 1000 * n);
+    }
+    tap_equal(since(log, PARTITION, NOW_MS + 1000 * 90), 89);
+    fixture_close(log);
+}
+
+TAP_CASE(a_key_that_an_engine_repeats_is_hidden_however_often)
+{
+    struct log *log = fixture_open(fixture_dir());
+
+    for (uint64_t n = 1; n <= 120; n++) {
+        struct event *event = event_new_keyed(
+            bytes_text("/orders/a"), bytes_text("1"), bytes_text("key"));
+
+        event->origin = PARTITION;
+        event->sequence = NUMBER(n);
+        event->predecessor = n == 1 ? 0 : NUMBER(n - 1);
+        tap_equal(log_append(log, &event, 1, NULL), 0);
+        tap_equal(log_find_is_duplicate(log, n, NULL), n > 1);
+        event_unref(event);
+    }
+    log_close(log);
+}
+
+TAP_CASE(trimmed_engine_channels_cause_no_gap_in_other_namespaces)
+{
+    enum { CHANNELS = 4000 };
+    struct index *index = index_new(1);
+    char name[32];
+
+    for (uint64_t n = 1; n <= CHANNELS; n++) {
+        snprintf(name, sizeof(name), "/orders/%u", (unsigned)n);
+        index_add(index, bytes_text(name), n, 50);
+        index_leave(index, bytes_text(name), PARTITION, NUMBER(n));
+        index_drop_first(index, bytes_text(name), n, 50);
+        tap_check(index_gone(index, bytes_text(name)).sequence == NUMBER(n));
+    }
+    for (unsigned n = 0; n < CHANNELS; n++) {
+        snprintf(name, sizeof(name), "/default/%u", n);
+        tap_equal(index_gone(index, bytes_text(name)).sequence, 0);
+    }
+    index_free(index);
+}
+
+TAP_CASE(many_partitions_over_the_budget_evict_no_other_namespace)
+{
+    struct log *log = fixture_open_small(fixture_dir());
+    uint64_t place;
+
+    fixture_append(log, 1001, 3, 10);
+    for (uint64_t n = 1; n <= 100; n++) {
+        put_round(log, 256, n, NOW_MS);
+        tap_check(log_trim(log, 0, 4096, NULL) >= 0);
+    }
+    tap_check(index_count(log_index(log)) < 100 * 256);
+    tap_equal(index_last(log_index(log), fixture_channel(1001), &place, 1), 1);
     fixture_close(log);
 }
 

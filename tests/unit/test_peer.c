@@ -87,7 +87,7 @@ static struct peer_frame hello(void)
                   .url_count = 2,
                   .urls = {bytes_text("https://one"), bytes_text("")},
                   .have = vector_of(VECTOR_ORIGINS_MAX),
-                  .low_water = vector_of(1)},
+                  .low_water = {1, {{EVENT_ORIGIN_MAX, EVENT_ENGINE_BIT - 1}}}},
     };
 }
 
@@ -109,6 +109,24 @@ TAP_CASE(a_hello_comes_back)
     tap_equal(got.hello.have.count, VECTOR_ORIGINS_MAX);
     tap_check(vector_equal(&got.hello.have, &sent.hello.have));
     tap_check(vector_equal(&got.hello.low_water, &sent.hello.low_water));
+    peer_frame_done(&got);
+}
+
+TAP_CASE(a_hello_has_partitions_only_in_a_field_that_older_nodes_skip)
+{
+    const struct vector mixed = {2, {{8, EVENT_ENGINE_BIT | 5}, {16, 7}}};
+    struct peer_frame sent = hello();
+    struct peer_frame got;
+    const Weir__PeerHello *message;
+
+    sent.hello.have = sent.hello.low_water = mixed;
+    got = back(&sent);
+    message = got.message;
+    tap_check(vector_equal(&got.hello.have, &mixed));
+    tap_equal(message->n_have, 1);
+    tap_equal(message->have[0]->origin, 16);
+    tap_equal(message->n_low_water, 1);
+    tap_equal(message->low_water[0]->origin, 16);
     peer_frame_done(&got);
 }
 

@@ -5,6 +5,7 @@
 #include "src/io/log/peer_batch.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/logger_flood.h"
+#include "storage/upkeep/log_partition.h"
 
 static void store(void *context, const struct peer_events *events)
 {
@@ -38,12 +39,16 @@ static void skip(void *context, uint64_t origin, uint64_t from, uint64_t to)
 {
     struct cluster_log *l = context;
 
-    logger_line(LOGGER_CLUSTER_GAP,
-                "origin=%016llx from=%016llx to=%016llx reason=\"no reachable "
-                "node still has these events\"",
-                (unsigned long long)origin,
-                (unsigned long long)from,
-                (unsigned long long)to);
+    /* A source begins a partition with a skip of what is before its window. */
+    if (event_is_engine(from) == event_is_engine(to)) {
+        logger_line(
+            LOGGER_CLUSTER_GAP,
+            "origin=%016llx from=%016llx to=%016llx reason=\"no reachable "
+            "node still has these events\"",
+            (unsigned long long)origin,
+            (unsigned long long)from,
+            (unsigned long long)to);
+    }
     log_inbox_store(
         l->inbox, batch_new_skip(l->intake, l->shard_count, origin, from, to));
 }
@@ -71,6 +76,23 @@ static void forked(void *context, uint64_t origin, uint64_t from, uint64_t to)
     log_seek_skip(l->log, origin, to);
     log_inbox_store(
         l->inbox, batch_new_fork(l->intake, l->shard_count, origin, from, to));
+}
+
+static bool wants_partition(void *context, uint64_t origin)
+{
+    const struct cluster_log *l = context;
+
+    return log_partition_is_configured(l->log, origin);
+}
+
+static void outdated(void *context, uint64_t node)
+{
+    (void)context;
+    logger_line(LOGGER_CLUSTER_OUTDATED,
+                "node=%016llx reason=\"its release cannot store events from "
+                "engines, so it gets only the others\" action=\"upgrade that "
+                "node\"",
+                (unsigned long long)node);
 }
 
 static void have(void *context, struct vector *ret)
@@ -182,6 +204,8 @@ struct replication_options cluster_log_functions(struct cluster_log *l)
                                         .request = request,
                                         .skip = skip,
                                         .forked = forked,
+                                        .wants_partition = wants_partition,
+                                        .outdated = outdated,
                                         .holes = holes,
                                         .repair = repair};
 }

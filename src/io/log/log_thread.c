@@ -6,9 +6,11 @@
 #include "base/check.h"
 #include "base/cleanup.h"
 #include "src/io/log/log_commit.h"
+#include "src/io/log/log_sources.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/machine.h"
+#include "storage/upkeep/log_partition.h"
 
 #include <stdlib.h>
 #include <unistd.h>
@@ -37,6 +39,7 @@ struct log_thread {
     /* The thread's own. */
     struct commit *commit;
     struct log_work work; /* mends wait here for their turns */
+    struct log_sources sources;
     uint64_t trimmed_ms;
     uint64_t crowd_ms; /* what is older goes, for the room of its origins */
     unsigned commits;  /* since the last trim */
@@ -49,8 +52,9 @@ struct log_thread {
  * there, wait a while. False: all is done, end. */
 static bool take(struct log_thread *t)
 {
-    uint64_t until_ms =
-        commit_waiting(t->commit) ? 0 : commit_deadline_ms(t->commit);
+    uint64_t until_ms = commit_waiting(t->commit) || t->sources.deleting
+                            ? 0
+                            : commit_deadline_ms(t->commit);
     struct log_cluster cluster;
     struct list *node;
     bool goes_on = log_inbox_take(
@@ -58,7 +62,14 @@ static bool take(struct log_thread *t)
 
     commit_publish(t->commit, &t->work.publishes);
     while ((node = list_pop_front(&t->work.batches)) != NULL) {
-        commit_store(t->commit, list_entry(node, struct batch, node));
+        struct batch *batch = list_entry(node, struct batch, node);
+
+        if (!batch_is_engine(batch) ||
+            log_sources_admit(&t->sources, t->options.log, batch->origin)) {
+            commit_store(t->commit, batch);
+        } else {
+            batch_unref(batch);
+        }
     }
     if (t->work.order_changed) {
         commit_order(t->commit, &t->work.order);
@@ -257,6 +268,14 @@ static void trim(struct log_thread *t)
     count_log(t);
 }
 
+/* Replication looks again at what the log has and wants. */
+static void wake_cluster(const struct log_thread *t)
+{
+    if (t->on_append != NULL) {
+        t->on_append(t->on_append_context);
+    }
+}
+
 static void change_windows(struct log_thread *t)
 {
     AUTO_FREE struct log_window *windows = NULL;
@@ -270,6 +289,10 @@ static void change_windows(struct log_thread *t)
     if (log_window_change(
             t->options.log, windows, count, clock_now().wall_ms, &why) != 0) {
         end_process(&why);
+    }
+    log_sources_configure(t->options.log, t->work.config);
+    if (t->work.config->source_count > 0) {
+        wake_cluster(t);
     }
     config_snapshot_unref(t->work.config);
     t->work.config = NULL;
@@ -321,11 +344,12 @@ static int prune_to(struct log_thread *t,
 
 /* The oldest events go before their time, but for those of the last hour, so
  * that the origins they are of can be forgotten. */
-static void make_room(struct log_thread *t, const struct log_nodes *nodes)
+static void make_room(struct log_thread *t,
+                      const struct log_nodes *nodes,
+                      size_t kept)
 {
     uint64_t wall_ms = clock_now().wall_ms;
-    uint64_t crowd_ms =
-        log_prune_crowd_ms(t->options.log, nodes, LOG_ORIGINS_CROWDED);
+    uint64_t crowd_ms = log_prune_crowd_ms(t->options.log, nodes, kept);
 
     if (crowd_ms + PRUNE_AGE_CROWDED_MS > wall_ms) {
         crowd_ms = wall_ms - PRUNE_AGE_CROWDED_MS;
@@ -339,25 +363,47 @@ static void make_room(struct log_thread *t, const struct log_nodes *nodes)
     t->crowd_ms = crowd_ms;
 }
 
+static void tell_pruned(struct log_thread *t, int count)
+{
+    struct vector have;
+
+    log_seek_vector(t->options.log, &have);
+    commit_prune(t->commit, &have);
+    logger_line(LOGGER_LOG_PRUNED, "origins=%d", count);
+}
+
+static void retire(struct log_thread *t)
+{
+    struct why why;
+    int count = log_sources_retire(&t->sources, t->options.log, &why);
+
+    if (count == RC_IO) {
+        end_process(&why);
+    }
+    if (count > 0) {
+        tell_pruned(t, count);
+        wake_cluster(t);
+    }
+}
+
 static void prune(struct log_thread *t)
 {
     const struct log_nodes nodes = {.list = t->work.nodes,
                                     .count = t->work.node_count};
-    struct vector have;
+    size_t crowded;
     int count;
 
     if (nodes.list == NULL) {
         return;
     }
     count = prune_to(t, &nodes, LOG_ORIGINS_KEPT, PRUNE_AGE_MS);
-    count += prune_to(t, &nodes, LOG_ORIGINS_CROWDED, PRUNE_AGE_CROWDED_MS);
-    make_room(t, &nodes);
+    crowded = LOG_ORIGINS_CROWDED(log_partition_count(t->options.log));
+    count += prune_to(t, &nodes, crowded, PRUNE_AGE_CROWDED_MS);
+    make_room(t, &nodes, crowded);
     free(t->work.nodes);
     t->work.nodes = NULL;
     if (count > 0) {
-        log_seek_vector(t->options.log, &have);
-        commit_prune(t->commit, &have);
-        logger_line(LOGGER_LOG_PRUNED, "origins=%d", count);
+        tell_pruned(t, count);
     }
 }
 
@@ -375,6 +421,9 @@ static void *run(void *argument)
         if (t->refusing || t->commits >= COMMITS_PER_TRIM ||
             clock_now().mono_ms - t->trimmed_ms >= LOG_INBOX_WAIT_MS_MAX) {
             trim(t);
+            retire(t);
+        } else if (t->sources.deleting) {
+            retire(t);
         }
     }
     save_visible(t);

@@ -29,6 +29,21 @@ static uint64_t taken_before(void *context, uint64_t ms)
     return log_window_taken_before(context, ms);
 }
 
+static int read_failed(int rc, const struct why *why)
+{
+    if (rc != 0) {
+        logger_flood(LOGGER_FLOOD_LOG_READ, 1, "reason=\"%s\"", why->text);
+    }
+    return rc;
+}
+
+static int seek_since(void *context, uint64_t ms, struct vector *at)
+{
+    struct why why;
+
+    return read_failed(log_seek_since(context, ms, at, &why), &why);
+}
+
 static bool knows(void *context, uint64_t origin)
 {
     return log_seek_knows(context, origin);
@@ -172,6 +187,7 @@ struct shard_lookup log_view_lookup(struct log *log)
         .low_water = low_water,
         .seek = seek,
         .taken_before = taken_before,
+        .since = seek_since,
         .last = last,
         .vector_at = vector_at,
         .retained_from = retained_from,
@@ -188,14 +204,6 @@ struct source {
     struct log_page_reading *reading;
     const struct vector *after; /* NULL: no event is a duplicate */
 };
-
-static int read_failed(int rc, const struct why *why)
-{
-    if (rc != 0) {
-        logger_flood(LOGGER_FLOOD_LOG_READ, 1, "reason=\"%s\"", why->text);
-    }
-    return rc;
-}
 
 static bool visit(uint64_t place, const struct record *record, void *context)
 {

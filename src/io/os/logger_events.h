@@ -128,6 +128,11 @@
       "Too many nodes joined and left within an hour, so events from further " \
       "new nodes are refused. Keep each node's data directory across "         \
       "restarts.")                                                             \
+    X(CLUSTER_OUTDATED,                                                        \
+      WARN,                                                                    \
+      "cluster.outdated",                                                      \
+      "A linked node runs a release before 0.6.0, so it gets no events from "  \
+      "engines. Other events are not affected. Upgrade that node.")            \
     X(CLUSTER_REFUSES,                                                         \
       WARN,                                                                    \
       "cluster.refuses",                                                       \
@@ -337,10 +342,17 @@
       "Too many nodes joined and left, so older events are deleted early to "  \
       "make room for new nodes. Keep each node's data directory across "       \
       "restarts.")                                                             \
+    X(LOG_PARTITIONS,                                                          \
+      WARN,                                                                    \
+      "log.partitions",                                                        \
+      "The log has no room for further partitions. It deletes the events of "  \
+      "removed sources and earlier generations early, and new partitions "     \
+      "wait until then.")                                                      \
     X(LOG_PRUNED,                                                              \
       INFO,                                                                    \
       "log.pruned",                                                            \
-      "The log dropped its records of permanently removed nodes.")             \
+      "The log dropped its records of permanently removed nodes or "           \
+      "sources.")                                                              \
     X(LOG_READ,                                                                \
       ERROR,                                                                   \
       "log.read",                                                              \

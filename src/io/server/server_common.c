@@ -7,6 +7,7 @@
 #include "base/cleanup.h"
 #include "base/larger.h"
 #include "src/io/backend/worker.h"
+#include "src/io/log/log_sources.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/machine.h"
@@ -174,6 +175,7 @@ static int open_catalog(struct server_common *c, struct why *why)
     }
     check(server_common_follow(c));
     windows = config_snapshot_windows(c->config, &count);
+    log_sources_configure(c->log, c->config);
     log_window_now(c->log, now);
     rc = log_window_change(c->log, windows, count, now.wall_ms, why);
     return rc != 0 ? rc : log_window_expire(c->log, now.wall_ms, why);

@@ -96,6 +96,13 @@ void batch_discharge(struct batch *batch);
 /* Charge it again, be it beyond the bound. Only after batch_discharge(). */
 void batch_charge(struct batch *batch);
 
+/* Whether it has events of an engine, or skips some. */
+static inline bool batch_is_engine(const struct batch *batch)
+{
+    return event_is_engine(batch->event_count > 0 ? batch->events[0]->sequence
+                                                  : batch->skip_to);
+}
+
 /* Whether the largest publish might not fit any more. */
 bool batch_full(const struct batch *batch);
 

@@ -143,7 +143,7 @@ struct order_request commit_request(const struct commit *c)
 
 bool commit_waiting(const struct commit *c)
 {
-    return c->foreign.may_go || commit_own_waiting(c);
+    return holdback_has_work(&c->foreign) || commit_own_waiting(c);
 }
 
 static uint64_t position(void *context, uint64_t origin)
@@ -404,8 +404,7 @@ struct batch *commit_take(struct commit *c)
     size_t count = batch == NULL ? 0 : batch->event_count;
 
     /* A single node names no key twice, but an engine may have stored both. */
-    if (c->options.alone && count > 0 &&
-        !event_is_engine(batch->events[0]->sequence)) {
+    if (c->options.alone && count > 0 && !batch_is_engine(batch)) {
         return batch;
     }
     for (size_t i = 0; i < count; i++) {

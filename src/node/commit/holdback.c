@@ -72,6 +72,7 @@ void holdback_init(struct holdback *h)
 {
     *h = (struct holdback){0};
     list_init(&h->queues);
+    list_init(&h->engine);
 }
 
 void holdback_clear(struct holdback *h)
@@ -81,6 +82,7 @@ void holdback_clear(struct holdback *h)
         empty_queue(h, queue_of(node));
     }
     free_empty_queues(h);
+    batch_unref_all(&h->engine);
     h->may_go = false;
 }
 
@@ -106,8 +108,14 @@ static void drop_from(struct holdback *h, struct queue *q, uint64_t sequence)
 
 void holdback_add(struct holdback *h, struct batch *batch)
 {
-    struct queue *q = find(h, batch->origin);
+    struct queue *q;
 
+    if (batch_is_engine(batch)) {
+        list_push_back(&h->engine, &batch->node);
+        return;
+    }
+    h->may_go = true;
+    q = find(h, batch->origin);
     if (q == NULL) {
         q = alloc_zero(sizeof(*q));
         q->origin = batch->origin;
@@ -118,7 +126,6 @@ void holdback_add(struct holdback *h, struct batch *batch)
         drop_from(h, q, batch->events[0]->sequence);
     }
     list_push_back(&q->batches, &batch->node);
-    h->may_go = true;
 }
 
 static struct batch *take_head(struct holdback *h, struct queue *q)
@@ -132,6 +139,9 @@ static struct batch *take_head(struct holdback *h, struct queue *q)
 
 struct batch *holdback_take_skip(struct holdback *h)
 {
+    if (!list_empty(&h->engine) && batch_of(h->engine.next)->skip_to > 0) {
+        return batch_of(list_pop_front(&h->engine));
+    }
     list_each(node, &h->queues)
     {
         if (batch_of(queue_of(node)->batches.next)->skip_to > 0) {
@@ -259,6 +269,22 @@ static void hold(struct holdback *h, uint64_t now_ms)
     free_empty_queues(h);
 }
 
+/* Several readers and peers may send the same records, in batches that overlap.
+ * A skip at the front is for the next turn. */
+static struct batch *take_engine(struct holdback *h,
+                                 const struct holdback_log *log)
+{
+    while (!list_empty(&h->engine) && batch_of(h->engine.next)->skip_to == 0) {
+        struct batch *b = batch_of(list_pop_front(&h->engine));
+
+        if (batch_begin_after(b, log->position(log->context, b->origin))) {
+            return b;
+        }
+        batch_unref(b);
+    }
+    return NULL;
+}
+
 struct batch *holdback_take(struct holdback *h,
                             const struct holdback_log *log,
                             uint64_t now_ms)
@@ -281,7 +307,7 @@ struct batch *holdback_take(struct holdback *h,
     }
     if (oldest == NULL) {
         hold(h, now_ms);
-        return NULL;
+        return take_engine(h, log);
     }
     h->may_go = true;
     batch = batch_of(oldest->batches.next);

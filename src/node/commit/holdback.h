@@ -8,6 +8,9 @@
  * (`expected`). A batch that is dropped here is not lost: replication asks for
  * it again.
  *
+ * An engine's batches have no order with other origins and never wait. They
+ * share one queue, and are taken as they came when nothing else is ready.
+ *
  * Pure. Belongs to the log thread. */
 #ifndef NODE_COMMIT_HOLDBACK_H
 #define NODE_COMMIT_HOLDBACK_H
@@ -27,9 +30,10 @@
 
 struct holdback {
     struct list queues; /* one for each origin that has batches here */
+    struct list engine; /* batches of all partitions */
     size_t held_bytes;  /* taken off the intake */
     uint64_t expects_from_ms;
-    bool may_go; /* something may be ready */
+    bool may_go; /* something in `queues` may be ready */
 };
 
 /* Up to where the log has an origin, with what the current turn has taken. */
@@ -59,9 +63,14 @@ struct batch *holdback_take(struct holdback *h,
 /* An origin that a batch has waited for since ORDER_PATIENCE_MS; 0: none. */
 uint64_t holdback_missing(const struct holdback *h, uint64_t now_ms);
 
+static inline bool holdback_has_work(const struct holdback *h)
+{
+    return h->may_go || !list_empty(&h->engine);
+}
+
 static inline bool holdback_empty(const struct holdback *h)
 {
-    return list_empty(&h->queues);
+    return list_empty(&h->queues) && list_empty(&h->engine);
 }
 
 #endif

@@ -48,6 +48,11 @@ struct shard_lookup {
      * whatever the events' origins say; 0: none is known. */
     uint64_t (*taken_before)(void *context, uint64_t ms);
 
+    /* Lower each partition in `at` to just before its first event of `ms` or
+     * later, by the engine's time; or take it out. Errors as vector_at(). NULL:
+     * only taken_before() limits partitions. */
+    int (*since)(void *context, uint64_t ms, struct vector *at);
+
     /* The oldest of the channel's last `count` that are visible; 0: none is. */
     uint64_t (*last)(void *context, struct bytes channel, uint64_t count);
 

@@ -3,6 +3,7 @@
 #include "src/node/fanout/replay_find.h"
 
 #include "base/event/event.h"
+#include "base/larger.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/apis.h"
 #include "src/node/config/shard_options.h"
@@ -37,6 +38,8 @@ static bool may_come(const struct shard_options *options,
 /* What is visible when a subscription begins: that its shard may have yet to
  * walk to some of it is nobody's business. */
 struct present {
+    const struct channel_name *patterns; /* of the subscription */
+    size_t pattern_count;
     uint64_t place;
     struct vector at;
 };
@@ -81,6 +84,39 @@ static enum problem place_after(const struct shard *shard,
     return PROBLEM_NONE;
 }
 
+/* A partition goes by its engine's times, which costs a read of the log. So
+ * those outside the scope stay at the present. */
+static int since_partitions(const struct shard_options *options,
+                            const struct present *present,
+                            uint64_t ms,
+                            struct vector *at)
+{
+    const struct shard_lookup *lookup = &options->lookup;
+    struct map scopes = {0};
+    struct scope *scope = scope_get(
+        &scopes, options->config, present->patterns, present->pattern_count);
+    struct vector met;
+    int rc = 0;
+
+    met.count = 0;
+    for (size_t i = 0; i < present->at.count; i++) {
+        struct vector_entry e = present->at.entries[i];
+
+        if (event_is_engine(e.sequence)) {
+            (void)vector_set(scope_has_partition(scope, e.origin) ? &met : at,
+                             e.origin,
+                             e.sequence);
+        }
+    }
+    scope_unref(scope);
+    map_done(&scopes);
+    if (met.count > 0 && lookup->since != NULL) {
+        rc = lookup->since(lookup->context, ms, &met);
+        vector_merge(at, &met);
+    }
+    return rc;
+}
+
 /* Sequences begin with the clock's milliseconds: everything below the one of
  * that moment counts as seen, and so does what was taken before it, as its
  * origin's clock may have been ahead. */
@@ -94,7 +130,11 @@ static enum problem place_since(const struct shard_options *options,
     struct vector seen;
 
     ret->at = present->at;
+    vector_remove_partitions(&ret->at);
     vector_cap(&ret->at, ms == 0 ? 0 : (ms << 16) - 1);
+    if (since_partitions(options, present, ms, &ret->at) != 0) {
+        return PROBLEM_STORAGE_READ;
+    }
     lookup->low_water(lookup->context, bytes_of(NULL, 0), &seen);
     vector_merge(&ret->at, &seen);
     if (taken > 0) {
@@ -172,8 +212,9 @@ enum problem replay_find(const struct shard_options *options,
     const struct shard_lookup *lookup = &options->lookup;
     enum problem problem = PROBLEM_NONE;
     struct present present;
-    uint64_t back_ms;
 
+    present.patterns = patterns;
+    present.pattern_count = pattern_count;
     present.place = lookup->vector(lookup->context, &present.at);
     *ret = (struct replay_start){.place = 1};
     if (!all_have_history(options, patterns, pattern_count)) {
@@ -204,10 +245,10 @@ enum problem replay_find(const struct shard_options *options,
         }
         break;
     case REPLAY_SECONDS:
-        back_ms = request->count * 1000;
         problem = place_since(options,
                               &present,
-                              back_ms < now.wall_ms ? now.wall_ms - back_ms : 0,
+                              now.wall_ms -
+                                  smaller(request->count * 1000, now.wall_ms),
                               ret);
         break;
     case REPLAY_SINCE:
