@@ -169,7 +169,7 @@ m4_define([WEIR_ENGINE], [
     $2_CFLAGS=$(echo " $$2_CFLAGS" | $SED 's/ -I/ -isystem /g')
     AM_CONDITIONAL([$2], [test $$1 = yes])
 ])
-WEIR_ENGINE([kafka], [KAFKA], [rdkafka], [librdkafka-dev])
+WEIR_ENGINE([kafka], [KAFKA], [rdkafka >= 2.0.2], [librdkafka-dev])
 WEIR_ENGINE([nats], [NATS], [libnats], [libnats-dev])
 WEIR_ENGINE([postgres], [POSTGRES], [libpq], [libpq-dev])
 

@@ -452,6 +452,7 @@ E2E_TESTS = \
 	%D%/e2e/disk.test \
 	%D%/e2e/documents.test \
 	%D%/e2e/engine_config.test \
+	%D%/e2e/engine_kafka.test \
 	%D%/e2e/engine_postgres.test \
 	%D%/e2e/event_source.test \
 	%D%/e2e/expiry.test \
@@ -525,6 +526,13 @@ $(BENCH_TARGETS): $(PROGRAM_LIBS)
 if POSTGRES
 BENCH_TARGETS += %D%/bench/engine_floor_postgres
 %C%_bench_engine_floor_postgres_LDADD = $(LINK_BASE) $(POSTGRES_LIBS)
+endif
+
+# librdkafka's mock cluster, and the library alone as a benchmark's floor.
+if KAFKA
+BENCH_TARGETS += %D%/bench/engine_floor_kafka %D%/lib/kafka_mock
+%C%_bench_engine_floor_kafka_LDADD = $(KAFKA_LIBS)
+%C%_lib_kafka_mock_LDADD = $(KAFKA_LIBS)
 endif
 
 .PHONY: bench

@@ -7,6 +7,31 @@ ENGINE_LIBS = libengine.a libproto.a libbase.a $(SODIUM_LIBS)
 EXTRA_DIST += %D%/README
 
 # weir-kafka
+if KAFKA
+bin_PROGRAMS += weir-kafka
+weir_kafka_SOURCES = \
+	%D%/kafka/kafka_client.c \
+	%D%/kafka/kafka_client.h \
+	%D%/kafka/kafka_fetch.c \
+	%D%/kafka/kafka_fetch.h \
+	%D%/kafka/kafka_gate.c \
+	%D%/kafka/kafka_gate.h \
+	%D%/kafka/kafka_loop.c \
+	%D%/kafka/kafka_loop.h \
+	%D%/kafka/kafka_offsets.c \
+	%D%/kafka/kafka_offsets.h \
+	%D%/kafka/kafka_reader.c \
+	%D%/kafka/kafka_reader.h \
+	%D%/kafka/kafka_topic.c \
+	%D%/kafka/kafka_topic.h \
+	%D%/kafka/kafka_write.c \
+	%D%/kafka/kafka_write.h \
+	%D%/kafka/kafka_writer.c \
+	%D%/kafka/kafka_writer.h \
+	%D%/kafka/main.c
+weir_kafka_LDADD = $(ENGINE_LIBS) $(KAFKA_LIBS)
+weir_kafka_DEPENDENCIES = libengine.a libproto.a libbase.a
+endif
 
 # weir-nats
 if NATS

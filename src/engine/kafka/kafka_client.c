@@ -1,0 +1,350 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The properties are described in librdkafka's CONFIGURATION.md. */
+#include "src/engine/kafka/kafka_client.h"
+
+#include "base/check.h"
+#include "base/cleanup.h"
+#include "config.h"
+#include "src/engine/common/engine_program.h"
+#include "src/engine/kafka/kafka_loop.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#define SOCKET_TIMEOUT_MS_MIN 2000
+#define MASKED_BYTES_MIN 3
+
+struct property {
+    const char *name;
+    const char *value; /* NULL: reserved, but not set from a table */
+};
+
+static const struct property common_defaults[] = {
+    {"client.id", "weir"},
+    {"client.software.name", "weir"},
+    {"client.software.version", PACKAGE_VERSION},
+    {"reconnect.backoff.max.ms", "1000"},
+    {"sasl.mechanism", "PLAIN"},
+    {"socket.keepalive.enable", "true"},
+    {"socket.nagle.disable", "true"},
+    {"topic.metadata.refresh.fast.interval.ms", "100"},
+    {NULL, NULL},
+};
+
+static const struct property consumer_defaults[] = {
+    /* A response is decompressed whole, so its size decides the memory. A
+     * broker still sends a larger batch, alone. */
+    {"fetch.max.bytes", "262144"},
+    {"max.partition.fetch.bytes", "262144"},
+    {"message.max.bytes", "1000"}, /* only a floor for fetch.max.bytes */
+    /* A new READ waits for the fetch that is under way. */
+    {"fetch.wait.max.ms", "50"},
+    {"fetch.error.backoff.ms", "100"},
+    {NULL, NULL},
+};
+
+static const struct property producer_defaults[] = {
+    {"linger.ms", "1"},
+    {"message.max.bytes", "1048576"}, /* ENGINE_RECORD_BYTES_MAX */
+    {"queue.buffering.max.kbytes", "262144"},
+    {"queue.buffering.max.messages", "1000000"},
+    {NULL, NULL},
+};
+
+static const struct property consumer_fixed[] = {
+    {"allow.auto.create.topics", "false"},
+    {"auto.offset.reset", "error"},
+    {"enable.auto.commit", "false"},
+    {"enable.auto.offset.store", "false"},
+    {"enable.partition.eof", "true"},
+    {"isolation.level", "read_committed"},
+    /* kafka_gate.h limits the queue instead. */
+    {"queued.max.messages.kbytes", "2097151"},
+    {"queued.min.messages", "10000000"},
+    {NULL, NULL},
+};
+
+static const struct property producer_fixed[] = {
+    {"acks", "all"},
+    {"allow.auto.create.topics", "false"},
+    /* Otherwise later records would overtake one that has failed. */
+    {"enable.gapless.guarantee", "true"},
+    {"enable.idempotence", "true"},
+    {NULL, NULL},
+};
+
+/* Aliases, what follows from other settings, and what would break weir. */
+static const struct property reserved[] = {
+    {"api.version.request", NULL},
+    {"auto.commit.enable", NULL},
+    {"bootstrap.servers", NULL},
+    {"debug", NULL},
+    {"delivery.report.only.error", NULL},
+    {"delivery.timeout.ms", NULL},
+    {"enabled_events", NULL},
+    {"group.id", NULL},
+    {"log.queue", NULL},
+    {"log_level", NULL},
+    {"message.timeout.ms", NULL},
+    {"metadata.broker.list", NULL},
+    {"offset.store.method", NULL},
+    {"partitioner", NULL},
+    {"plugin.library.paths", NULL},
+    {"queuing.strategy", NULL},
+    {"request.required.acks", NULL},
+    {"sasl.password", NULL},
+    {"sasl.username", NULL},
+    {"security.protocol", NULL},
+    {"statistics.interval.ms", NULL},
+    {"test.mock.num.brokers", NULL},
+    {"transactional.id", NULL},
+    {NULL, NULL},
+};
+
+static void set(rd_kafka_conf_t *conf, const char *name, const char *value)
+{
+    check(value == NULL ||
+          rd_kafka_conf_set(conf, name, value, NULL, 0) == RD_KAFKA_CONF_OK);
+}
+
+void kafka_client_set_number(rd_kafka_conf_t *conf,
+                             const char *name,
+                             uint64_t value)
+{
+    char text[24];
+
+    (void)snprintf(text, sizeof(text), "%" PRIu64, value);
+    set(conf, name, text);
+}
+
+static void set_all(rd_kafka_conf_t *conf, const struct property *table)
+{
+    for (; table->name != NULL; table++) {
+        set(conf, table->name, table->value);
+    }
+}
+
+static bool is_listed(const struct property *table, const char *name)
+{
+    /* The library accepts this prefix for the properties of a topic. */
+    const char *bare = strncmp(name, "topic.", 6) == 0 ? name + 6 : name;
+
+    for (; table->name != NULL; table++) {
+        if (strcmp(table->name, bare) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The library's own sentence would repeat the value. */
+static int set_option(rd_kafka_conf_t *conf,
+                      const char *option,
+                      struct why *why)
+{
+    const char *equals = strchr(option, '=');
+    AUTO_FREE char *name = NULL;
+    char ignored[WHY_BYTES_MAX];
+    rd_kafka_conf_res_t result;
+
+    if (equals == NULL) {
+        return why_set(why, RC_MALFORMED, "an option is not NAME=VALUE");
+    }
+    name = texts_string(bytes_of(option, (size_t)(equals - option)));
+    if (is_listed(reserved, name) || is_listed(consumer_fixed, name) ||
+        is_listed(producer_fixed, name)) {
+        return why_set(
+            why, RC_MALFORMED, "weir reserves the option '%s'", name);
+    }
+    result =
+        rd_kafka_conf_set(conf, name, equals + 1, ignored, sizeof(ignored));
+    if (result == RD_KAFKA_CONF_OK) {
+        return 0;
+    }
+    return why_set(why,
+                   RC_MALFORMED,
+                   "librdkafka %s the option '%s'",
+                   result == RD_KAFKA_CONF_UNKNOWN ? "does not know"
+                                                   : "rejects the value of",
+                   name);
+}
+
+bool kafka_client_has_option(const struct engine_settings *settings,
+                             const char *prefix)
+{
+    for (size_t i = 0; i < settings->options.count; i++) {
+        if (bytes_starts_with(bytes_text(settings->options.items[i]),
+                              bytes_text(prefix))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Mechanisms such as OAUTHBEARER need no user. */
+static bool uses_sasl(const struct engine_settings *settings)
+{
+    return settings->user != NULL || settings->password != NULL ||
+           kafka_client_has_option(settings, "sasl.mechanism");
+}
+
+static void set_connection(rd_kafka_conf_t *conf,
+                           const struct engine_settings *settings)
+{
+    static const char *const protocols[2][2] = {
+        {"plaintext", "ssl"},
+        {"sasl_plaintext", "sasl_ssl"},
+    };
+    CLEANUP(buffer_done) struct buffer servers;
+
+    buffer_init(&servers, ENGINE_FRAME_BODY_BYTES_MAX);
+    for (size_t i = 0; i < settings->servers.count; i++) {
+        buffer_printf(
+            &servers, "%s%s", i > 0 ? "," : "", settings->servers.items[i]);
+    }
+    buffer_u8(&servers, 0);
+    set(conf, "bootstrap.servers", (const char *)servers.data);
+    set(conf,
+        "security.protocol",
+        protocols[uses_sasl(settings)][settings->tls]);
+    set(conf, "ssl.ca.location", settings->ca_file);
+    set(conf, "sasl.username", settings->user);
+    set(conf, "sasl.password", settings->password);
+
+    /* After this time the library drops the connection to a silent broker. */
+    kafka_client_set_number(conf,
+                            "socket.timeout.ms",
+                            settings->timeout_ms > SOCKET_TIMEOUT_MS_MIN
+                                ? settings->timeout_ms
+                                : SOCKET_TIMEOUT_MS_MIN);
+}
+
+rd_kafka_conf_t *kafka_client_conf(const struct engine_settings *settings,
+                                   rd_kafka_type_t type,
+                                   struct why *why)
+{
+    bool producer = type == RD_KAFKA_PRODUCER;
+    rd_kafka_conf_t *conf = rd_kafka_conf_new();
+
+    rd_kafka_conf_set_log_cb(conf, NULL);
+    rd_kafka_conf_set_events(
+        conf, RD_KAFKA_EVENT_ERROR | (producer ? RD_KAFKA_EVENT_DR : 0));
+    set_all(conf, common_defaults);
+    set_all(conf, producer ? producer_defaults : consumer_defaults);
+    set_connection(conf, settings);
+    for (size_t i = 0; i < settings->options.count; i++) {
+        if (set_option(conf, settings->options.items[i], why) != 0) {
+            rd_kafka_conf_destroy(conf);
+            return NULL;
+        }
+    }
+    set_all(conf, producer ? producer_fixed : consumer_fixed);
+    return conf;
+}
+
+/* Masking a number or a flag would only garble addresses and durations. */
+static bool may_be_secret(const char *option, const char *value)
+{
+    return strlen(value) >= MASKED_BYTES_MIN && strcmp(value, "true") != 0 &&
+           strcmp(value, "false") != 0 &&
+           (value[strspn(value, "0123456789")] != '\0' ||
+            strstr(option, "password") != NULL ||
+            strstr(option, "secret") != NULL);
+}
+
+/* Some of the library's sentences quote an option's value. */
+static void quote(const struct engine_settings *settings,
+                  const char *text,
+                  struct why *ret)
+{
+    (void)why_set(ret, RC_IO, "%s", text);
+    for (size_t i = 0; i < settings->options.count; i++) {
+        const char *option = settings->options.items[i];
+        const char *value = strchr(option, '=') + 1;
+        size_t len = strlen(value);
+        char *at = ret->text;
+
+        while (may_be_secret(option, value) &&
+               (at = strstr(at, value)) != NULL) {
+            memset(at, '*', MASKED_BYTES_MIN);
+            memmove(at + MASKED_BYTES_MIN, at + len, strlen(at + len) + 1);
+            at += MASKED_BYTES_MIN;
+        }
+    }
+}
+
+static void on_event(rd_kafka_t *handle, void *context)
+{
+    (void)handle;
+    (void)context;
+    kafka_loop_wake();
+}
+
+bool kafka_client_start(struct kafka_client *client,
+                        rd_kafka_conf_t *conf,
+                        rd_kafka_type_t type,
+                        struct why *why)
+{
+    char error[WHY_BYTES_MAX];
+
+    if (conf == NULL) {
+        return false;
+    }
+    client->handle = rd_kafka_new(type, conf, error, sizeof(error));
+    if (client->handle == NULL) {
+        rd_kafka_conf_destroy(conf);
+        quote(client->settings, error, why);
+        (void)why_wrap(why, RC_MALFORMED, "librdkafka rejects the settings");
+        return false;
+    }
+    client->events = rd_kafka_queue_get_main(client->handle);
+    rd_kafka_queue_cb_event_enable(client->events, on_event, NULL);
+    kafka_loop_wake(); /* for an event that came before the callback */
+    return true;
+}
+
+static void report(struct kafka_client *client, rd_kafka_event_t *event)
+{
+    /* This one only repeats the failures of the single brokers. */
+    if (rd_kafka_event_error(event) == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN) {
+        return;
+    }
+    quote(client->settings,
+          rd_kafka_event_error_string(event),
+          &client->last_error);
+    engine_program_report(ENGINE_FRAME_TROUBLE,
+                          ENGINE_FRAME_NO_PARTITION,
+                          0,
+                          "%s",
+                          client->last_error.text);
+}
+
+rd_kafka_event_t *kafka_client_poll(struct kafka_client *client)
+{
+    rd_kafka_event_t *event;
+
+    while (client->handle != NULL &&
+           (event = rd_kafka_queue_poll(client->events, 0)) != NULL) {
+        if (rd_kafka_event_type(event) == RD_KAFKA_EVENT_DR) {
+            return event;
+        }
+        if (rd_kafka_event_type(event) == RD_KAFKA_EVENT_ERROR) {
+            report(client, event);
+        }
+        rd_kafka_event_destroy(event);
+    }
+    return NULL;
+}
+
+void kafka_client_explain(const struct kafka_client *client, struct why *why)
+{
+    struct why first = *why;
+
+    if (client->last_error.text[0] != '\0') {
+        (void)why_set(why,
+                      RC_IO,
+                      "%s; the last error was: %s",
+                      first.text,
+                      client->last_error.text);
+    }
+}

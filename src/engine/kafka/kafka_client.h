@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A librdkafka client from an engine's settings, and its errors as sentences.
+ * The library's log is discarded; its error events become TROUBLE. */
+#ifndef ENGINE_KAFKA_KAFKA_CLIENT_H
+#define ENGINE_KAFKA_KAFKA_CLIENT_H
+
+#include "base/why.h"
+#include "proto/engine/engine_settings.h"
+
+#include <librdkafka/rdkafka.h>
+
+struct kafka_client {
+    const struct engine_settings *settings;
+    rd_kafka_t *handle;       /* NULL: not started */
+    rd_kafka_queue_t *events; /* wakes kafka_loop_wait() */
+    struct why last_error;    /* explains why no broker responds */
+};
+
+/* The defaults, then `options`, then what weir's promises rest on. NULL: an
+ * option is invalid or reserved. */
+rd_kafka_conf_t *kafka_client_conf(const struct engine_settings *settings,
+                                   rd_kafka_type_t type,
+                                   struct why *why);
+
+bool kafka_client_has_option(const struct engine_settings *settings,
+                             const char *prefix);
+
+/* Sets a property that is known to be valid. */
+void kafka_client_set_number(rd_kafka_conf_t *conf,
+                             const char *name,
+                             uint64_t value);
+
+/* Takes `conf`, and returns false if that is NULL. */
+bool kafka_client_start(struct kafka_client *client,
+                        rd_kafka_conf_t *conf,
+                        rd_kafka_type_t type,
+                        struct why *why);
+
+/* Reports the waiting errors, and returns the next delivery report or NULL. */
+rd_kafka_event_t *kafka_client_poll(struct kafka_client *client);
+
+/* Adds the client's last error to a sentence about a missing response. */
+void kafka_client_explain(const struct kafka_client *client, struct why *why);
+
+#endif

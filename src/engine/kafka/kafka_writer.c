@@ -1,0 +1,335 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A topic's writes go to the library in the order of their arrival. */
+#include "src/engine/kafka/kafka_writer.h"
+
+#include "base/alloc.h"
+#include "base/check.h"
+#include "src/engine/common/engine_program.h"
+#include "src/engine/kafka/kafka_loop.h"
+#include "src/engine/kafka/kafka_topic.h"
+#include "src/engine/kafka/kafka_write.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+/* A partition count is refreshed after the first time, and no longer used
+ * after the second. */
+#define REFRESH_MS 1000
+#define STALE_MS 10000
+
+/* The library checks its timeouts once a second. Only its report can tell that
+ * a record was never sent, so that report should precede weir's deadline. */
+#define TIMEOUT_SCAN_MS 1200
+#define TIMEOUT_MS_MIN 1000
+
+#define PURGE_MS 50
+#define BATCH_BYTES ((size_t)256 << 10)
+
+struct producer {
+    struct kafka_client client;
+    rd_kafka_topic_t *topic;
+};
+
+struct lane {
+    struct kafka_topic_lookup lookup; /* first, as the job's context */
+    struct list link;
+    char *name;
+    struct producer *producer; /* NULL: none yet */
+    bool retiring;             /* the producer takes no more records */
+    size_t batch_bytes;
+    bool looking;
+    uint64_t looked_ms;       /* when the last lookup began */
+    uint32_t partition_count; /* 0: unknown */
+    uint64_t counted_ms;
+    struct list writes;
+};
+
+static const struct engine_settings *settings;
+static struct list lanes;
+
+static uint64_t library_timeout_ms(void)
+{
+    return settings->timeout_ms > TIMEOUT_MS_MIN + TIMEOUT_SCAN_MS
+               ? settings->timeout_ms - TIMEOUT_SCAN_MS
+               : TIMEOUT_MS_MIN;
+}
+
+static void refuse(struct kafka_write *write, const struct why *why)
+{
+    kafka_write_refuse(write, why->text);
+    engine_program_report(
+        ENGINE_FRAME_TROUBLE, ENGINE_FRAME_NO_PARTITION, 0, "%s", why->text);
+}
+
+/* Joins the library's threads, which may be resolving a name. */
+static void destroy_producer(void *context)
+{
+    struct producer *producer = context;
+
+    if (producer->topic != NULL) {
+        rd_kafka_topic_destroy(producer->topic);
+    }
+    rd_kafka_queue_destroy(producer->client.events);
+    rd_kafka_destroy(producer->client.handle);
+}
+
+static bool start_producer(struct lane *lane, struct why *why)
+{
+    rd_kafka_conf_t *conf = kafka_client_conf(settings, RD_KAFKA_PRODUCER, why);
+    struct producer *producer;
+
+    if (conf == NULL) {
+        return false;
+    }
+    kafka_client_set_number(conf, "message.timeout.ms", library_timeout_ms());
+    kafka_client_set_number(conf, "batch.size", lane->batch_bytes);
+    producer = alloc_zero(sizeof(*producer));
+    producer->client.settings = settings;
+    if (!kafka_client_start(&producer->client, conf, RD_KAFKA_PRODUCER, why)) {
+        free(producer);
+        return false;
+    }
+    producer->topic =
+        kafka_topic_open(producer->client.handle, lane->name, why);
+    if (producer->topic == NULL) {
+        kafka_loop_job(destroy_producer, free, producer);
+        return false;
+    }
+    lane->producer = producer;
+    return true;
+}
+
+static bool fits(const struct lane *lane, const struct kafka_write *write)
+{
+    return lane->partition_count > 0 &&
+           (write->request.partition_count == 0 ||
+            write->request.partition_count == lane->partition_count);
+}
+
+static void judge(struct lane *lane, struct kafka_write *write)
+{
+    struct why why = lane->lookup.why;
+
+    if (lane->partition_count > 0) {
+        (void)why_set(&why,
+                      RC_MALFORMED,
+                      "the topic '%s' has %" PRIu32
+                      " partitions, but weir is configured for %" PRIu32,
+                      lane->name,
+                      lane->partition_count,
+                      write->request.partition_count);
+    } else if (write->request.create && lane->lookup.create_count == 0) {
+        return; /* its own lookup follows */
+    }
+    refuse(write, &why);
+}
+
+static void on_lookup(void *context)
+{
+    struct lane *lane = context;
+
+    lane->looking = false;
+    free(lane->lookup.leaders);
+    if (lane->lookup.silent) {
+        kafka_client_explain(&lane->producer->client, &lane->lookup.why);
+    } else {
+        lane->producer->client.last_error.text[0] = '\0';
+    }
+    lane->partition_count = lane->lookup.count;
+    lane->counted_ms = engine_program_now_ms();
+    list_each(link, &lane->writes)
+    {
+        struct kafka_write *write = list_entry(link, struct kafka_write, link);
+
+        /* While no broker responds, a write waits until its deadline. */
+        if (write->waiting > 0 && !lane->lookup.silent && !fits(lane, write)) {
+            judge(lane, write);
+        }
+    }
+}
+
+static void look_up(struct lane *lane, const struct engine_write *request)
+{
+    lane->looked_ms = engine_program_now_ms();
+    lane->lookup = (struct kafka_topic_lookup){
+        .handle = lane->producer->client.handle,
+        .topic = lane->producer->topic,
+        .until_ms = lane->looked_ms + library_timeout_ms(),
+        .retention_ms = request->retention_ms};
+    if (request->create) {
+        lane->lookup.create_count =
+            request->partition_count > 0 ? request->partition_count : 1;
+    }
+    lane->looking = true;
+    kafka_loop_job(kafka_topic_look_up, on_lookup, &lane->lookup);
+}
+
+/* False: the write waits for a lookup, and later ones must not overtake it. */
+static bool advance(struct lane *lane,
+                    struct kafka_write *write,
+                    uint64_t now_ms)
+{
+    bool ready = fits(lane, write) && now_ms < lane->counted_ms + STALE_MS;
+    struct why why;
+
+    if (lane->producer == NULL && !start_producer(lane, &why)) {
+        refuse(write, &why);
+        return true;
+    }
+    if (!lane->looking && (!ready || now_ms >= lane->looked_ms + REFRESH_MS)) {
+        look_up(lane, &write->request);
+    }
+    if (ready) {
+        kafka_write_send(write,
+                         lane->producer->topic,
+                         lane->producer->client.handle,
+                         lane->partition_count,
+                         lane->batch_bytes);
+    }
+    return ready;
+}
+
+static void take_reports(struct lane *lane)
+{
+    struct kafka_client *client = &lane->producer->client;
+    rd_kafka_event_t *report;
+    bool split = false;
+
+    while ((report = kafka_client_poll(client)) != NULL) {
+        split = kafka_write_delivered(report) || split;
+        rd_kafka_event_destroy(report);
+    }
+
+    /* The topic's limit is below the batch size. Smaller batches store the
+     * other records, and single out one that is too large by itself. */
+    if (split) {
+        lane->batch_bytes = lane->batch_bytes / 16 + 1;
+    }
+    if (split || rd_kafka_fatal_error(client->handle, NULL, 0) != 0) {
+        lane->retiring = true;
+    }
+}
+
+static void retire_if_drained(struct lane *lane)
+{
+    list_each(link, &lane->writes)
+    {
+        if (list_entry(link, struct kafka_write, link)->sent > 0) {
+            /* Records that were in flight return to the queue, silently. */
+            (void)rd_kafka_purge(lane->producer->client.handle,
+                                 RD_KAFKA_PURGE_F_QUEUE |
+                                     RD_KAFKA_PURGE_F_NON_BLOCKING);
+            return;
+        }
+    }
+    if (!lane->looking) {
+        kafka_loop_job(destroy_producer, free, lane->producer);
+        lane->producer = NULL;
+        lane->retiring = false;
+        lane->partition_count = 0;
+    }
+}
+
+static void expire(const struct lane *lane, struct kafka_write *write)
+{
+    struct why why;
+
+    (void)why_set(&why, RC_IO, "no broker was ready for the write in time");
+    if (lane->producer != NULL) {
+        kafka_client_explain(&lane->producer->client, &why);
+    }
+    kafka_write_refuse(write, why.text);
+    kafka_write_respond(write);
+}
+
+/* Returns the next deadline. */
+static uint64_t serve(struct lane *lane)
+{
+    uint64_t now_ms = engine_program_now_ms();
+    uint64_t until_ms;
+    bool open;
+
+    if (lane->producer != NULL) {
+        take_reports(lane);
+    }
+    if (lane->retiring) {
+        retire_if_drained(lane);
+    }
+    open = !lane->retiring;
+    until_ms = open ? UINT64_MAX : now_ms + PURGE_MS;
+    list_each_safe(link, &lane->writes)
+    {
+        struct kafka_write *write = list_entry(link, struct kafka_write, link);
+
+        if (open && write->waiting > 0 && now_ms < write->until_ms) {
+            open = advance(lane, write, now_ms);
+        }
+        if (!write->responded && write->waiting + write->sent == 0) {
+            kafka_write_respond(write);
+        } else if (!write->responded && now_ms >= write->until_ms) {
+            expire(lane, write);
+        }
+        if (!write->responded) {
+            until_ms = write->until_ms < until_ms ? write->until_ms : until_ms;
+        } else if (write->sent == 0) {
+            list_remove(link);
+            kafka_write_free(write);
+        }
+    }
+    return until_ms;
+}
+
+static struct lane *lane_of(struct bytes name)
+{
+    struct lane *lane;
+
+    list_each(link, &lanes)
+    {
+        lane = list_entry(link, struct lane, link);
+        if (bytes_equal_text(name, lane->name)) {
+            return lane;
+        }
+    }
+    lane = alloc_zero(sizeof(*lane));
+    lane->name = texts_string(name);
+    lane->batch_bytes = BATCH_BYTES;
+    list_init(&lane->writes);
+    list_push_back(&lanes, &lane->link);
+    return lane;
+}
+
+static void take(const struct engine_frame *frame)
+{
+    struct kafka_write *write;
+
+    if (frame->kind == ENGINE_FRAME_WRITE) {
+        write = kafka_write_new(frame);
+        check(write != NULL);
+        list_push_back(&lane_of(write->request.topic)->writes, &write->link);
+    }
+}
+
+void kafka_writer_run(const struct engine_settings *engine)
+{
+    struct engine_frame frame;
+
+    settings = engine;
+    list_init(&lanes);
+    for (;;) {
+        uint64_t turn_ms = engine_program_now_ms();
+        uint64_t until_ms = UINT64_MAX;
+
+        /* A stream of writes must not delay the responses. */
+        while (until_ms != 0 && engine_program_receive(0, &frame)) {
+            take(&frame);
+            until_ms = engine_program_now_ms() > turn_ms ? 0 : until_ms;
+        }
+        list_each(link, &lanes)
+        {
+            uint64_t next_ms = serve(list_entry(link, struct lane, link));
+
+            until_ms = next_ms < until_ms ? next_ms : until_ms;
+        }
+        kafka_loop_wait(until_ms);
+    }
+}
