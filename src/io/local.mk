@@ -122,8 +122,6 @@ libio_a_SOURCES = \
 	%D%/os/memory.h \
 	%D%/os/process.c \
 	%D%/os/process.h \
-	%D%/os/program.c \
-	%D%/os/program.h \
 	%D%/os/secret_file.c \
 	%D%/os/secret_file.h \
 	%D%/os/signals.c \
@@ -132,6 +130,8 @@ libio_a_SOURCES = \
 	%D%/os/supervisor.h \
 	%D%/os/token_secret.c \
 	%D%/os/token_secret.h \
+	%D%/program/program.c \
+	%D%/program/program.h \
 	%D%/sandbox/sandbox.c \
 	%D%/sandbox/sandbox.h \
 	%D%/sandbox/sandbox_calls.c \

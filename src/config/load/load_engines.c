@@ -5,7 +5,7 @@
 #include "base/alloc.h"
 #include "src/config/settings/settings_engine.h"
 #include "src/config/settings/settings_source.h"
-#include "src/io/os/program.h"
+#include "src/io/program/program.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -8,7 +8,7 @@
 #include "base/texts.h"
 #include "proto/json/json_value.h"
 #include "src/io/os/file.h"
-#include "src/io/os/program.h"
+#include "src/io/program/program.h"
 
 #include <errno.h>
 #include <inttypes.h>

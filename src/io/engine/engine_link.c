@@ -5,7 +5,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/cleanup.h"
-#include "src/io/os/program.h"
+#include "src/io/program/program.h"
 
 #include <errno.h>
 #include <stdlib.h>

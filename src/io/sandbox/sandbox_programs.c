@@ -4,7 +4,7 @@
 #include "src/io/sandbox/sandbox_programs.h"
 
 #include "proto/bridge/worker_frame.h"
-#include "src/io/os/program.h"
+#include "src/io/program/program.h"
 
 #include <string.h>
 #include <sys/stat.h>

@@ -11,7 +11,7 @@
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/machine.h"
-#include "src/io/os/program.h"
+#include "src/io/program/program.h"
 #include "storage/log/log.h"
 
 #include <assert.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* posix_spawn(), since uv_spawn() forks, which stops a large node for long. */
-#include "src/io/os/program.h"
+#include "src/io/program/program.h"
 
 #include "base/check.h"
 #include "base/cleanup.h"

@@ -2,8 +2,8 @@
 /* The optional programs that a node starts as children. A child has a socket as
  * its standard input and output, and shares only standard error with the node:
  * no other descriptor, and no environment. */
-#ifndef IO_OS_PROGRAM_H
-#define IO_OS_PROGRAM_H
+#ifndef IO_PROGRAM_PROGRAM_H
+#define IO_PROGRAM_PROGRAM_H
 
 #include "src/io/os/file.h"
 
