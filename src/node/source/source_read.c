@@ -224,6 +224,12 @@ static void take_record(struct source_reader *r,
     const char *reason;
     struct event *event = source_record_event(r->source, frame->body, &reason);
 
+    if (event != NULL && source_record_misplaced(r->source, event, p->index)) {
+        event_unref(event);
+        event = NULL;
+        reason = "the channel belongs to another partition: check the "
+                 "producer, source.partitions and source.segments";
+    }
     if (event != NULL) {
         add_event(r, p, event, frame->number);
     }

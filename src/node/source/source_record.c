@@ -69,6 +69,22 @@ struct event *source_record_event(const struct source_rules *rules,
     return event;
 }
 
+bool source_record_misplaced(const struct source_rules *rules,
+                             const struct event *event,
+                             uint32_t partition)
+{
+    struct channel_name channel;
+    struct channel_name room;
+
+    if (!rules->options.publish) {
+        return false;
+    }
+    channel_name_of(event->channel, &channel);
+    return source_rules_partition(rules,
+                                  channel_name_view(channel_name_unscoped(
+                                      &channel, &room))) != partition;
+}
+
 uint64_t source_record_digest(const struct event *event)
 {
     uint64_t digest = hash_seeded(event->channel, event->time_ms);

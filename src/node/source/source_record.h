@@ -13,6 +13,12 @@ struct event *source_record_event(const struct source_rules *rules,
                                   struct bytes body,
                                   const char **ret_reason);
 
+/* With `publish`, a channel has one partition, and its cursors list no other.
+ * Whether the event was read from another one. */
+bool source_record_misplaced(const struct source_rules *rules,
+                             const struct event *event,
+                             uint32_t partition);
+
 /* A hash of all that an event takes from its record. */
 uint64_t source_record_digest(const struct event *event);
 
