@@ -643,4 +643,42 @@ TAP_CASE(random_receivers_get_every_event_in_order)
     }
 }
 
+/* A record of another namespace, from a partition that is not configured. */
+static void pass_record(struct model *m, uint64_t origin)
+{
+    shard_world_give(m->w,
+                     shard_world_record(m->w, origin, 1, "/other/a", "1"));
+}
+
+MODEL_CASE(a_skip_of_a_partition_is_no_gap_for_other_namespaces)
+{
+    publish_many(m, 3, 1);
+    shard_world_give(m->w, shard_world_skip(m->w, 800, EVENT_ENGINE_BIT | 9));
+    model_run(m, SECOND);
+    act(m, "\"action\":\"rewind\",\"seconds\":60");
+    model_run(m, 10 * SECOND);
+    tap_equal(m->events[3].taken, 2);
+    tap_equal(m->gaps, 0);
+}
+
+MODEL_CASE(the_cursor_sheds_partitions_that_the_log_has_forgotten)
+{
+    struct sink_cursor cursor;
+    struct vector have = {0};
+
+    publish_many(m, 1, 1);
+    pass_record(m, 800);
+    pass_record(m, 808);
+    model_run(m, 10 * SECOND);
+    tap_check(sink_record_cursor(&m->record, &cursor));
+    tap_equal(cursor.at.count, 3);
+    vector_remove(&m->w->engines, 800);
+    (void)m->w->shard->options.lookup.vector(m->w, &have);
+    shard_world_give(m->w, batch_new_prune(&m->w->intake, 2, &have));
+    pass_record(m, 816);
+    model_run(m, 10 * SECOND);
+    tap_check(sink_record_cursor(&m->record, &cursor));
+    tap_check(vector_knows(&cursor.at, 816) && !vector_knows(&cursor.at, 800));
+}
+
 TAP_MAIN()

@@ -12,9 +12,12 @@
 void replay_narrow(const struct replay *replay, struct vector *at)
 {
     const struct subscription *s = replay->subscription;
+    const struct shard *shard = s->client->shard;
 
-    if (!s->format->unscoped) {
-        scope_narrow(s->scope, &s->client->shard->fanout->vector, at, at);
+    if (s->format->unscoped) {
+        scope_shed(shard->options.config, &shard->fanout->vector, at);
+    } else {
+        scope_narrow(s->scope, &shard->fanout->vector, at, at);
     }
 }
 

@@ -344,3 +344,20 @@ bool scope_accepts(const struct scope *scope,
     }
     return true;
 }
+
+void scope_shed(const struct config_snapshot *config,
+                const struct vector *have,
+                struct vector *at)
+{
+    size_t kept = 0;
+
+    for (size_t i = 0; i < at->count; i++) {
+        struct vector_entry e = at->entries[i];
+
+        if (!event_is_engine(e.sequence) || vector_knows(have, e.origin) ||
+            is_configured(config, e.origin)) {
+            at->entries[kept++] = e;
+        }
+    }
+    at->count = kept;
+}

@@ -298,13 +298,18 @@ static void take_commands(struct sink_work *w)
 static void keep_cursor(struct sink_work *w)
 {
     struct sink_sender *s = &w->sender;
-    const struct vector *mine = sink_queue_cursor(&s->queue);
-    uint64_t now_ms = w->client->shard->now.mono_ms;
+    const struct shard *shard = w->client->shard;
+    uint64_t now_ms = shard->now.mono_ms;
+    const struct vector *mine;
     struct sink_cursor kept;
 
     if (!sink_record_cursor(s->record, &kept)) {
         kept.at.count = 0;
     }
+    scope_shed(shard->options.config, &shard->fanout->vector, &kept.at);
+    scope_shed(shard->options.config, &shard->fanout->vector, &s->queue.read);
+    scope_shed(shard->options.config, &shard->fanout->vector, &s->queue.cursor);
+    mine = sink_queue_cursor(&s->queue);
     if (kept.begin != w->begin || !vector_covers(mine, &kept.at)) {
         sink_work_stop(w, false);
     }
