@@ -152,7 +152,7 @@ static bool lags(const struct subscription *s)
 {
     const struct client *c = s->client;
 
-    return !vector_covers(&c->shard->fanout->vector, &c->history->had);
+    return !scope_covers(s->scope, &c->shard->fanout->vector, &c->history->had);
 }
 
 /* An ordinary connection again, but for the answer. */
