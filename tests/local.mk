@@ -490,6 +490,7 @@ E2E_TESTS = \
 	%D%/e2e/replay_protocol.test \
 	%D%/e2e/rfc_6455.test \
 	%D%/e2e/rfc_9110.test \
+	%D%/e2e/source_cursors.test \
 	%D%/e2e/rfc_9112.test \
 	%D%/e2e/sinks.test \
 	%D%/e2e/sinks_cluster.test \
