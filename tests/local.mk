@@ -453,6 +453,7 @@ E2E_TESTS = \
 	%D%/e2e/documents.test \
 	%D%/e2e/engine_config.test \
 	%D%/e2e/engine_kafka.test \
+	%D%/e2e/engine_log.test \
 	%D%/e2e/engine_postgres.test \
 	%D%/e2e/event_source.test \
 	%D%/e2e/expiry.test \

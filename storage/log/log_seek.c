@@ -332,9 +332,10 @@ static bool pass_older(uint64_t place,
                        void *context)
 {
     struct since *s = context;
+    bool older =
+        record->gone || (record->time_ms > 0 && record->time_ms < s->ms);
 
-    if (place >= s->until ||
-        (record->origin == s->origin && record->time_ms >= s->ms)) {
+    if (place >= s->until || (record->origin == s->origin && !older)) {
         s->until = 0;
         return false;
     }

@@ -32,7 +32,8 @@ int log_seek_vector_at(struct log *log,
                        struct why *why);
 
 /* Lower each partition in `at` to just before its first event whose time is
- * `ms` or later. A partition of which that leaves nothing is taken out. RC_IO.
+ * `ms` or later, or is unknown. A partition of which that leaves nothing is
+ * taken out. RC_IO.
  */
 int log_seek_since(struct log *log,
                    uint64_t ms,

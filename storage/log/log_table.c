@@ -10,10 +10,12 @@ void log_table_add(struct log *log, uint64_t place, const struct record *record)
                              .predecessor = record->predecessor,
                              .place = place};
 
-    if (record->time_ms > 0) { /* a producer's clock may be far ahead */
+    if (event_is_engine(record->sequence) && !record->gone) {
+        /* A producer may give no time, or one that is far ahead. */
+        uint64_t ms = record->time_ms > 0 ? record->time_ms : UINT64_MAX;
+
         event.latest_ms =
-            smaller(record->time_ms, log_taken_ms(&log->taken, place)) &
-            INT64_MAX;
+            smaller(ms, log_taken_ms(&log->taken, place)) & INT64_MAX;
     }
     if (record->gone) {
         log_thin_note(log, record->channel, record->origin, record->sequence);

@@ -39,6 +39,14 @@ FILE_SINK = f"""sink "from-file" {{ channels = ["/orders/*"]
     tries_max = 1; retry_min = 5ms; retry_max = 50ms }}
 """
 
+
+def source_config(engine):
+    """For the directory "source". `engine` is the section of a NATS engine."""
+    return (engine + 'namespace "default" {}\n'
+            'namespace "feed" { source { engine = main; topic = feed\n'
+            "partitions = 2 } }\n")
+
+
 _owned = set()
 
 

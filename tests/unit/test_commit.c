@@ -847,6 +847,40 @@ TAP_CASE(a_peers_event_waits_for_the_one_that_it_follows)
     end();
 }
 
+static void from_engine(const char *content, uint64_t number)
+{
+    uint64_t sequence = EVENT_ENGINE_BIT | number;
+
+    commit_store(w.commit,
+                 batch_of(0x400, bytes_text(content), sequence - 1, sequence));
+}
+
+static void skip_of_engine(uint64_t number)
+{
+    commit_store(
+        w.commit,
+        batch_new_skip(&w.intake, 1, 0x400, 0, EVENT_ENGINE_BIT | number));
+}
+
+TAP_CASE(what_two_readers_of_an_engine_send_is_stored_once)
+{
+    begin();
+    skip_of_engine(4);
+    from_engine("e", 5);
+    skip_of_engine(2);
+    from_engine("e", 5);
+    from_engine("f", 6);
+    skip_of_engine(8);
+    from_engine("g", 7);
+    from_engine("i", 9);
+    expect_after(0, "skip:4 e", "");
+    tap_check(commit_waiting(w.commit));
+    expect_after(0, "f", "");
+    expect_after(0, "skip:8 i", "");
+    tap_check(!commit_waiting(w.commit));
+    end();
+}
+
 TAP_CASE(unrelated_events_are_stored_by_time_if_they_come_soon_enough)
 {
     const uint64_t ms = 1 << 16;

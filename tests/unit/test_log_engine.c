@@ -269,6 +269,17 @@ TAP_CASE(since_skips_no_event_where_times_go_back_and_outlives_a_wrong_clock)
     fixture_close(log);
 }
 
+TAP_CASE(since_keeps_a_recent_record_that_has_no_time)
+{
+    struct log *log = fixture_open(fixture_dir());
+
+    set_clock(log, NOW_MS);
+    put(log, 1, NOW_MS - 3000);
+    put(log, 2, 0);
+    tap_equal(since(log, PARTITION, NOW_MS - 2000), 1);
+    fixture_close(log);
+}
+
 TAP_CASE(a_key_that_an_engine_repeats_is_hidden_however_often)
 {
     struct log *log = fixture_open(fixture_dir());

@@ -433,6 +433,7 @@ void sink_work_report(const struct sink_work *w, struct sink_lease *ret)
         uint64_t made_ms =
             event_time_ms(oldest->event->sequence, oldest->event->time_ms);
 
+        made_ms = made_ms > 0 ? made_ms : now.wall_ms; /* 0: it is unknown */
         ret->lag_ms = larger(now.wall_ms - smaller(made_ms, now.wall_ms),
                              now.mono_ms - oldest->read_ms);
     }
