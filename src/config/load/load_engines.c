@@ -85,7 +85,9 @@ static int check_engine(const struct load_engines_section *at,
                         const struct engine_settings *e,
                         struct why *why)
 {
-    if (line_of(at, bytes_text("kind")) == 0) {
+    /* A development node applies --set in a second pass, without lines. */
+    if (line_of(at, bytes_text("")) != 0 &&
+        line_of(at, bytes_text("kind")) == 0) {
         return why_set(why,
                        RC_MALFORMED,
                        "kind: required; set it to kafka, nats or postgres");
