@@ -403,6 +403,7 @@ clean-local:
 # Those that take longest come first, so that none is left alone at the end.
 E2E_TESTS = \
 	%D%/e2e/cluster.test \
+	%D%/e2e/cells.test \
 	%D%/e2e/weir_py.test \
 	%D%/e2e/windows.test \
 	%D%/e2e/cluster_netns.test \
@@ -520,7 +521,7 @@ BENCH_TARGETS = \
 	%D%/bench/floor \
 	%D%/bench/lmdb_floor
 EXTRA_DIST += %D%/bench/figures %D%/bench/ratios %D%/bench/slow_subscribers \
-	%D%/bench/order_ratios \
+	%D%/bench/order_ratios %D%/bench/engine_ratios \
 	%D%/bench/cluster_ratios %D%/bench/hostile %D%/bench/bridge_ratios
 $(BENCH_TARGETS): FLOOR = $(LINK_PROGRAM)
 $(BENCH_TARGETS): $(PROGRAM_LIBS)

@@ -24,7 +24,9 @@ def message(websocket):
 class Publisher(threading.Thread):
     """One publish at a time: those after a lost answer have new numbers, so
     what comes is in order whatever became of the lost one. Whoever gives its
-    node another identity gives it another name: order is a connection's."""
+    node another identity gives it another name: order is a connection's. With
+    `late_writes` it takes another name after each failure, because an engine
+    may store a write with an unknown outcome after later ones."""
 
     def __init__(self, node, ledger, channels, name, **habits):
         super().__init__(daemon=True)
@@ -39,6 +41,8 @@ class Publisher(threading.Thread):
         self.refusals = {503} | ({500} if habits.get("disk_fills") else set()) \
             | ({429} if habits.get("busy") else set()) \
             | set(node.unavailable)
+        self.late_writes = habits.get("late_writes", False)
+        self.failures = 0
         self.stopping = False
         self.refused = 0
         self.taken = 0
@@ -50,6 +54,7 @@ class Publisher(threading.Thread):
             try:
                 self.connected()
             except (Closed, OSError):
+                self.failures += 1
                 time.sleep(0.02)
             except Exception as why:
                 self.wrong = why
@@ -68,7 +73,7 @@ class Publisher(threading.Thread):
                 while message(connection)["type"] != "connection_ack":
                     pass
             while not self.stopping:
-                name = self.name
+                name = self.name + f"+{self.failures}" * self.late_writes
                 channel = self.random.choice(self.channels)
                 numbers = self.ledger.take(
                     channel, name, self.random.randint(1, 5))
@@ -78,6 +83,7 @@ class Publisher(threading.Thread):
                 self.ledger.acknowledge(
                     channel, name, [numbers[index] for index in taken])
                 self.taken += len(taken)
+                self.failures += len(taken) < len(events)
                 time.sleep(self.rest_s)
 
     def publish(self, connection, key, channel, events):
