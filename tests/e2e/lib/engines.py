@@ -1,0 +1,57 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Cases that run once for each kind of engine, on servers that they share."""
+import contextlib
+import json
+import uuid
+
+from lib import tap
+from lib.engine_kafka import Kafka
+from lib.engine_nats import Nats
+from lib.engine_postgres import Postgres
+
+MAKERS = {"nats": lambda: Nats(servers=1), "kafka": Kafka, "postgres": Postgres}
+_started = {}
+_stack = contextlib.ExitStack()
+
+
+def engine_of(kind):
+    if kind not in _started:
+        _started[kind] = _stack.enter_context(MAKERS[kind]())
+    return _started[kind]
+
+
+def case_on(*kinds):
+    """Registers function(engine) as a case for each of the kinds, or all."""
+    def register(function):
+        for kind in kinds or MAKERS:
+            def run(kind=kind):
+                function(engine_of(kind))
+            run.__name__ = f"{kind}:_{function.__name__}"
+            tap.case(run)
+        return function
+    return register
+
+
+def new_topic(engine, partitions=1):
+    """weir creates streams and tables, but Kafka's mock cannot."""
+    topic = f"t{uuid.uuid4().hex[:12]}"
+    if engine.kind == "kafka":
+        engine.create(topic, partitions)
+    return topic
+
+
+def section(engine, timeout="10s"):
+    return engine.section().rstrip().removesuffix("}") + (
+        f"\ntimeout = {timeout} }}\n")
+
+
+def header(record, name):
+    value = dict(record.headers).get(name.encode())
+    return value and value.decode()
+
+
+def values(engine, topic, partition=0):
+    return [json.loads(r.value) for _, r in engine.read(topic, partition)]
+
+
+tap.AT_END.append(_stack.close)
