@@ -456,6 +456,8 @@ E2E_TESTS = \
 	%D%/e2e/engine_kafka.test \
 	%D%/e2e/engine_log.test \
 	%D%/e2e/engine_postgres.test \
+	%D%/e2e/engine_publish.test \
+	%D%/e2e/engine_sinks.test \
 	%D%/e2e/event_source.test \
 	%D%/e2e/expiry.test \
 	%D%/e2e/handlers.test \

@@ -118,9 +118,9 @@ static void end_call(struct engine_writer *w, struct call *call)
         metrics_add(w->all->metrics, engine_write_failures, 1);
         (void)snprintf(reason,
                        sizeof(reason),
-                       "%s (topic %s)",
-                       call->failure,
-                       call->backend->options.topic);
+                       "topic %.249s%s",
+                       call->backend->options.topic,
+                       strchr(call->failure, ':')); /* behind the engine */
         log_failure(w, reason);
     } else if (w->logged) {
         w->logged = false;
