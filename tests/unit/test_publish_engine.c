@@ -181,7 +181,6 @@ CELL_CASE(a_publish_goes_only_to_the_engine_and_is_named_by_it)
     record = record_at(call, 0);
     tap_equal_text(record.key, "/chat/room");
     tap_equal_text(record.value, "7");
-    tap_equal(record.unique.len, 0);
     tap_check(engine_record_header(&record, ENGINE_RECORD_CHANNEL, &channel));
     tap_equal_text(channel, CHANNEL);
     engine_call_put_write(call, 10, &body);
@@ -214,7 +213,10 @@ CELL_CASE(publishes_behind_a_write_form_the_next_one)
     call = next_write(c);
     tap_equal_text(record_at(call, 0).value, "2");
     tap_equal_text(record_at(call, 1).value, "3");
-    respond(c, call, STORED(3), STORED(4));
+    tap_check(
+        !bytes_equal(record_at(call, 0).unique, record_at(call, 1).unique));
+    respond(c, call, REPEATED(3), STORED(4));
+    tap_equal(c->w->metrics.events_repeated, 0);
     tap_equal(times_heard(c->p, "publish_success"), 4);
 }
 
@@ -296,6 +298,27 @@ CELL_CASE(a_number_that_the_log_had_before_is_not_acknowledged)
     shard_peer_publish(c->p, "3", CHANNEL, "3");
     respond(c, next_write(c), STORED(0));
     heard_of(c->p, "may or may not");
+}
+
+static bool all_stopped(void *context, uint64_t origin)
+{
+    (void)context;
+    (void)origin;
+    return true;
+}
+
+CELL_CASE(a_partition_that_the_source_has_stopped_acknowledges_nothing)
+{
+    struct call *call;
+
+    shard_peer_publish(c->p, "1", CHANNEL, "1");
+    call = next_write(c);
+    c->w->shard->options.cluster.stopped = all_stopped;
+    respond(c, call, STORED(1));
+    heard_of(c->p, "must be raised: the event may or may not");
+    shard_peer_publish(c->p, "2", CHANNEL, "2");
+    end_write(c, next_write(c), NULL, 0);
+    heard_of(c->p, "must be raised: nothing was published");
 }
 
 CELL_CASE(a_repeat_is_acknowledged_with_the_first_identifier)

@@ -41,6 +41,7 @@ void publish_engine_init(struct publish_engine *e,
 {
     e->options = options;
     e->random = hash_seeded(bytes_text("engine"), options->random_seed);
+    e->unique_prefix = splitmix_next(&e->random) ^ options->node;
     map_init(&e->lanes, options->seed);
     list_init(&e->ready);
     list_init(&e->ended);
@@ -169,11 +170,10 @@ static void fail(const struct engine_lane *lane,
     drop_event(item);
 }
 
-static void refuse_all(const struct engine_lane *lane,
-                       struct list *publishes,
-                       const char *reason)
+static void refuse_all(struct engine_lane *lane, const char *reason)
 {
-    list_each(node, publishes)
+    list_splice_back(&lane->sent, &lane->waiting);
+    list_each(node, &lane->sent)
     {
         struct publish *p = publish_at(node);
 
@@ -238,16 +238,27 @@ static void end_write(struct engine_lane *lane)
     }
 }
 
+static bool is_stopped(const struct engine_lane *lane)
+{
+    const struct shard_cluster *cluster = &lane->engine->options->cluster;
+
+    return cluster->stopped != NULL &&
+           cluster->stopped(cluster->context, lane->origin);
+}
+
 /* The log drops a record whose number it has already, so such a record must not
  * be acknowledged. Returns NULL, or why it is not. */
 static const char *doubt(const struct engine_lane *lane,
-                         struct engine_write_result result)
+                         uint64_t number,
+                         bool repeated)
 {
-    if (result.number == 0 || result.number >= EVENT_ENGINE_BIT) {
+    if (number == 0 || number >= EVENT_ENGINE_BIT) {
         return REASON_NAMELESS;
     }
-    if (result.outcome == ENGINE_WRITE_STORED &&
-        (EVENT_ENGINE_BIT | result.number) <= lane->had) {
+    if (is_stopped(lane)) {
+        return REASON_REUSED;
+    }
+    if (!repeated && (EVENT_ENGINE_BIT | number) <= lane->had) {
         shard_options_tell(
             lane->engine->options,
             SHARD_ENGINE_REUSED,
@@ -264,6 +275,9 @@ static bool settle(const struct engine_lane *lane,
                    struct engine_write_result result,
                    struct bytes reason)
 {
+    /* Without a key, the program has repeated its own attempt. */
+    bool repeated =
+        result.outcome == ENGINE_WRITE_REPEATED && item->event->key.len > 0;
     const char *doubted;
 
     if (result.outcome == ENGINE_WRITE_TOO_LARGE) {
@@ -281,7 +295,7 @@ static bool settle(const struct engine_lane *lane,
              reason);
         return false;
     }
-    doubted = doubt(lane, result);
+    doubted = doubt(lane, result.number, repeated);
     if (doubted != NULL) {
         fail(lane, item, PROBLEM_QUORUM_TIMEOUT, bytes_text(doubted));
         return false;
@@ -290,8 +304,7 @@ static bool settle(const struct engine_lane *lane,
         lane,
         item,
         (struct vector_entry){lane->origin, EVENT_ENGINE_BIT | result.number},
-        item->event->duplicate || (result.outcome == ENGINE_WRITE_REPEATED &&
-                                   item->event->key.len > 0));
+        repeated || item->event->duplicate);
     return true;
 }
 
@@ -338,8 +351,7 @@ static void on_written(void *owner, const struct call *call)
         }
     }
     if (!good) {
-        list_splice_back(&lane->sent, &lane->waiting);
-        refuse_all(lane, &lane->sent, REASON_BEHIND);
+        refuse_all(lane, REASON_BEHIND);
     }
     end_write(lane);
 }
@@ -392,6 +404,11 @@ static void add_event(struct lane_write *w, struct event *event)
         buffer_append(&w->unique, w->channel);
         buffer_u8(&w->unique, ' '); /* which neither part contains */
         buffer_append(&w->unique, event->key);
+    } else {
+        /* It lets the program retry after a change of leader. */
+        buffer_decimal(&w->unique, w->lane->engine->unique_prefix);
+        buffer_u8(&w->unique, '-');
+        buffer_decimal(&w->unique, ++w->lane->engine->unique_count);
     }
     engine_call_add(w->call,
                     &(struct engine_record){.key = w->key,
@@ -441,8 +458,7 @@ static void begin_write(struct engine_lane *lane,
     }
     w.call = call_new(calls, lane->backend, on_written, lane);
     if (source == NULL) {
-        list_splice_back(&lane->sent, &lane->waiting);
-        refuse_all(lane, &lane->sent, REASON_CHANGED);
+        refuse_all(lane, REASON_CHANGED);
         return;
     }
     w.channel = channel_name_view(channel_name_unscoped(&lane->channel, &room));
@@ -450,7 +466,11 @@ static void begin_write(struct engine_lane *lane,
     lane->origin =
         source->partitions[source_rules_partition(source, w.channel)].origin;
     lane->had = vector_get(had, lane->origin);
-    fill(&w);
+    if (is_stopped(lane)) {
+        refuse_all(lane, REASON_REUSED);
+    } else {
+        fill(&w);
+    }
 }
 
 void publish_engine_write(struct publish_engine *e,

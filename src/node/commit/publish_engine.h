@@ -27,6 +27,8 @@ struct publish_engine {
     struct list ready; /* lanes that can begin a write */
     struct list ended; /* publishes for the shard to answer and free */
     uint64_t random;
+    uint64_t unique_prefix; /* random; with the count, it names records */
+    uint64_t unique_count;
 };
 
 void publish_engine_init(struct publish_engine *e,
