@@ -8,38 +8,45 @@
 #include "src/engine/common/engine_program.h"
 
 #define RECORDS_MAX 8192
+#define SMALL_BYTES_MAX 1024
 #define EPOCH_MS UINT64_C(946684800000) /* timestamps count from 2000 */
 
 /* What the log has before a READ's position. */
 enum { NOTHING_BEFORE, RECORD_BEFORE, OTHER_HISTORY };
 
-enum { PARTITION, BEFORE, NUMBER, TIME, CHANNEL, KEY, HEADERS, PAYLOAD };
+enum { PARTITION, BEFORE, NUMBER, TIME, BYTES, CHANNEL, KEY, HEADERS, PAYLOAD };
 
-/* Each partition yields at least one row, until 4 MB are reached. A record of
- * more than $8 bytes stays on the server, and has no payload here. */
-static const char fetch_sql[] =
-    "SELECT partition, before, number, time,"
-    " CASE WHEN fits THEN convert_to(channel, $7::text::name) END,"
-    " CASE WHEN fits THEN key END, CASE WHEN fits THEN headers END,"
-    " CASE WHEN fits THEN payload END"
-    " FROM (SELECT r.partition::int4, b.before, l.*, bytes <= $8::int8 AS fits,"
-    "  sum(CASE WHEN bytes <= $8 THEN bytes::int4 ELSE 0 END)"
-    "   OVER (ROWS UNBOUNDED PRECEDING) AS total"
-    " FROM unnest($1::int8[], $2::int8[], $3::int8[], $4::int8[],"
-    "  $5::timestamptz[]) r(partition, next, last, most, sent_time)"
-    " LEFT JOIN LATERAL (SELECT CASE WHEN h.last < r.last"
-    "   OR h.tableoid <> $6::int8::oid THEN 2 ELSE coalesce(("
-    "   SELECT CASE WHEN number = r.next - 1 AND time <> r.sent_time"
-    "   THEN 2 ELSE 1 END FROM @log WHERE partition = r.partition"
-    "   AND number < r.next ORDER BY number DESC LIMIT 1), 0) END::int2"
-    "  FROM @head h WHERE partition = r.partition LIMIT 1) b(before) ON true"
-    " LEFT JOIN LATERAL (SELECT number, time, channel, key, headers, payload,"
-    "   octet_length(payload)::int8 + coalesce(octet_length(key), 0)"
-    "   + coalesce(octet_length(channel), 0)"
-    "   + coalesce(octet_length(array_send(headers)) - 20, 0) AS bytes"
-    "  FROM @log WHERE partition = r.partition"
-    "  AND number BETWEEN r.next AND r.last"
-    "  ORDER BY number LIMIT r.most) l ON true) f WHERE total <= 4 << 20";
+/* Each partition yields at least one row. The fields of a record with more than
+ * $7 bytes stay on the server. */
+#define FETCH_SQL                                                              \
+    "SELECT r.partition::int4, before, number, time, bytes,"                   \
+    " CASE WHEN bytes <= $7::int8 THEN channel END,"                           \
+    " CASE WHEN bytes <= $7 THEN key END,"                                     \
+    " CASE WHEN bytes <= $7 THEN headers END,"                                 \
+    " CASE WHEN bytes <= $7 THEN payload END"                                  \
+    " FROM unnest($1::int8[], $2::int8[], $3::int8[], $4::int8[],"             \
+    "  $5::timestamptz[]) r(partition, next, last, most, sent_time)"           \
+    " LEFT JOIN LATERAL (SELECT CASE WHEN h.last < r.last"                     \
+    "   OR h.tableoid <> $6::int8::oid THEN 2 ELSE coalesce(("                 \
+    "   SELECT CASE WHEN number = r.next - 1 AND time <> r.sent_time"          \
+    "   THEN 2 ELSE 1 END FROM @log WHERE partition = r.partition"             \
+    "   AND number < r.next ORDER BY number DESC LIMIT 1), 0) END::int2"       \
+    "  FROM @head h WHERE partition = r.partition LIMIT 1) b(before) ON true"  \
+    " LEFT JOIN LATERAL (SELECT number, time, channel, key, headers, payload," \
+    "   octet_length(payload)::int8 + coalesce(octet_length(key), 0)"          \
+    "   + coalesce(octet_length(channel), 0)"                                  \
+    "   + coalesce(octet_length(array_send(headers)) - 20, 0) AS bytes"        \
+    "  FROM @log WHERE partition = r.partition"                                \
+    "  AND number BETWEEN r.next AND r.last"                                   \
+    "  ORDER BY number LIMIT r.most) l ON true"
+
+/* Small records are bounded by their count. Only large ones need the running
+ * sum, which costs the server half as much again. */
+static const char small_sql[] = FETCH_SQL;
+static const char large_sql[] =
+    "SELECT * FROM (SELECT *, sum(CASE WHEN bytes <= $7 THEN bytes::int4"
+    " ELSE 0 END) OVER (ROWS UNBOUNDED PRECEDING) AS total"
+    " FROM (" FETCH_SQL ") f) s WHERE total <= 4 << 20";
 
 void postgres_fetch_end(struct postgres_fetch *fetch,
                         uint32_t partition,
@@ -160,37 +167,55 @@ static void check_start(struct postgres_fetch *fetch,
     }
 }
 
+/* A fetch of small records is used up to its first large one. */
+static void send_rows(struct postgres_fetch *fetch,
+                      uint32_t partition_count,
+                      const PGresult *rows)
+{
+    CLEANUP(buffer_done) struct buffer headers;
+    bool small_only = !fetch->large;
+
+    buffer_init(&headers, ENGINE_FRAME_BODY_BYTES_MAX);
+    fetch->large = false;
+    for (int i = 0; i < PQntuples(rows); i++) {
+        uint32_t partition =
+            (uint32_t)postgres_values_number_at(rows, i, PARTITION) %
+            partition_count;
+
+        fetch->large |=
+            postgres_values_number_at(rows, i, BYTES) > SMALL_BYTES_MAX;
+        if (fetch->large && small_only) {
+            return;
+        }
+        if (i == 0 || partition + 1 != fetch->turn) {
+            check_start(fetch, partition, rows, i);
+        }
+        if (fetch->reads[partition].active) {
+            send_row(fetch, partition, rows, i, &headers);
+        }
+        fetch->turn = partition + 1;
+    }
+}
+
 enum postgres_outcome postgres_fetch_run(struct postgres_fetch *fetch,
                                          const struct postgres_topic *topic,
                                          struct postgres_link *link,
                                          bool *ret_behind)
 {
     CLEANUP(postgres_link_step_done) struct postgres_step step = {0};
-    CLEANUP(buffer_done) struct buffer headers;
     enum postgres_outcome outcome;
 
-    buffer_init(&headers, ENGINE_FRAME_BODY_BYTES_MAX);
     *ret_behind = put_ranges(fetch, topic->partition_count, &step.values);
     if (!*ret_behind) {
         return POSTGRES_DONE;
     }
-    step.sql = postgres_topic_sql(topic, fetch_sql);
+    step.sql = postgres_topic_sql(topic, fetch->large ? large_sql : small_sql);
     postgres_values_number(&step.values, topic->oids[POSTGRES_HEAD]);
-    postgres_values_text(&step.values, postgres_link_encoding(link));
-    postgres_values_number(&step.values, ENGINE_RECORD_BYTES_MAX);
+    postgres_values_number(
+        &step.values, fetch->large ? ENGINE_RECORD_BYTES_MAX : SMALL_BYTES_MAX);
     outcome = postgres_link_run(link, &step);
-    for (int i = 0; outcome == POSTGRES_DONE && i < PQntuples(step.rows); i++) {
-        uint32_t partition =
-            (uint32_t)postgres_values_number_at(step.rows, i, PARTITION) %
-            topic->partition_count;
-
-        if (i == 0 || partition + 1 != fetch->turn) {
-            check_start(fetch, partition, step.rows, i);
-        }
-        if (fetch->reads[partition].active) {
-            send_row(fetch, partition, step.rows, i, &headers);
-        }
-        fetch->turn = partition + 1;
+    if (outcome == POSTGRES_DONE) {
+        send_rows(fetch, topic->partition_count, step.rows);
     }
     return outcome;
 }

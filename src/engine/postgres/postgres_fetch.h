@@ -17,6 +17,7 @@ struct postgres_read {
 struct postgres_fetch {
     struct postgres_read reads[POSTGRES_TOPIC_PARTITIONS_MAX];
     uint32_t turn; /* the partition that the next fetch begins with */
+    bool large;    /* the last fetch had a record that is not small */
 };
 
 /* Sends ENDED if the partition is being read. */

@@ -24,7 +24,8 @@
 
 /* The timeouts end a transaction whose client is frozen or unreachable. The
  * planner gets no choice, since a queue's statistics are always out of date.
- * Without row_security = off, a policy could hide rows silently. */
+ * Without row_security = off, a policy could hide rows silently. A SQL_ASCII
+ * database may hold any bytes, which must not fail a conversion. */
 static const char setup_sql[] =
     "SELECT set_config('statement_timeout', $1::int8::text, true),"
     " set_config('lock_timeout', $2::int8::text, true),"
@@ -37,6 +38,8 @@ static const char setup_sql[] =
     " set_config('enable_seqscan', 'off', true),"
     " set_config('enable_bitmapscan', 'off', true),"
     " set_config('plan_cache_mode', 'force_generic_plan', true),"
+    " set_config('client_encoding', CASE getdatabaseencoding()"
+    "  WHEN 'SQL_ASCII' THEN 'SQL_ASCII' ELSE 'UTF8' END, true),"
     " set_config('jit', 'off', true),"
     " set_config('work_mem', '32MB', true),"
     " set_config('row_security', 'off', true)";
@@ -182,13 +185,6 @@ bool postgres_link_is_up(struct postgres_link *link)
         }
     }
     return link->connection != NULL;
-}
-
-const char *postgres_link_encoding(const struct postgres_link *link)
-{
-    const char *own = PQparameterStatus(link->connection, "server_encoding");
-
-    return own != NULL && strcmp(own, "SQL_ASCII") == 0 ? "SQL_ASCII" : "UTF8";
 }
 
 static bool is_prepared(const struct postgres_link *link, uint64_t hash)

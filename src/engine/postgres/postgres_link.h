@@ -66,8 +66,4 @@ enum postgres_outcome postgres_link_run(struct postgres_link *link,
                                         struct postgres_step *step);
 void postgres_link_step_done(struct postgres_step *step);
 
-/* The encoding to which text is converted. A SQL_ASCII database may hold any
- * bytes, which must not fail a step. */
-const char *postgres_link_encoding(const struct postgres_link *link);
-
 #endif

@@ -34,41 +34,41 @@
 
 /* The outbox is read only in the first part, where no other part's name can
  * hide it. */
-#define MOVE(locking)                                                         \
-    "WITH oldest AS MATERIALIZED ("                                           \
-    " SELECT id, partition, row_number() OVER w AS place,"                    \
-    "  sum(octet_length(payload)) OVER w AS bytes,"                           \
-    "  CASE WHEN $2::int8 > 1 THEN convert_to(left(coalesce(nullif(key, '')," \
-    "   channel, ''), 4096), $3::text::name) || int4send(0) END AS padded"    \
-    " FROM (SELECT * FROM @outbox WHERE tableoid = $1::int8::oid"             \
-    "  ORDER BY id LIMIT 4096) o WINDOW w AS (ORDER BY id)),"                 \
-    "routed AS MATERIALIZED ("                                                \
-    " SELECT id, CASE WHEN $2 = 1 THEN 0"                                     \
-    "  WHEN partition IS NOT NULL THEN (partition % $2 + $2) % $2"            \
-    "  ELSE " MURMUR2 " END::int4 AS partition"                               \
-    " FROM oldest WHERE place = 1 OR bytes <= 8 << 20),"                      \
-    "locked AS MATERIALIZED ("                                                \
-    " SELECT partition, last FROM @head"                                      \
-    " WHERE partition = ANY (ARRAY(SELECT partition FROM routed))"            \
-    " ORDER BY partition " locking "),"                                       \
-    "taken AS MATERIALIZED ("                                                 \
-    " SELECT * FROM routed JOIN locked USING (partition)),"                   \
-    "moved AS ("                                                              \
-    " DELETE FROM @outbox WHERE id = ANY (ARRAY(SELECT id FROM taken))"       \
-    " RETURNING id, channel, key, headers, payload),"                         \
-    "stored AS ("                                                             \
-    " INSERT INTO @log (partition, number, channel, key, headers, payload)"   \
-    " SELECT partition,"                                                      \
-    "  last + row_number() OVER (PARTITION BY partition ORDER BY id),"        \
-    "  channel, convert_to(key, $3::name),"                                   \
-    "  CASE WHEN jsonb_typeof(headers) = 'object' THEN ARRAY("                \
-    "   SELECT convert_to(unnest(ARRAY[h.key, h.value]), $3::name)"           \
-    "   FROM jsonb_each_text(headers) h WHERE h.value IS NOT NULL) END,"      \
-    "  convert_to(coalesce(payload, ''), $3::name)"                           \
-    " FROM moved JOIN taken USING (id) RETURNING partition, number)"          \
-    "UPDATE @head h SET last = s.last"                                        \
-    " FROM (SELECT partition, max(number) AS last FROM stored GROUP BY 1) s"  \
-    " WHERE h.partition = s.partition"                                        \
+#define MOVE(locking)                                                        \
+    "WITH oldest AS MATERIALIZED ("                                          \
+    " SELECT id, partition, row_number() OVER w AS place,"                   \
+    "  sum(octet_length(payload)) OVER w AS bytes,"                          \
+    "  CASE WHEN $2::int8 > 1 THEN textsend(left(coalesce(nullif(key, ''),"  \
+    "   channel, ''), 4096)) || int4send(0) END AS padded"                   \
+    " FROM (SELECT * FROM @outbox WHERE tableoid = $1::int8::oid"            \
+    "  ORDER BY id LIMIT 4096) o WINDOW w AS (ORDER BY id)),"                \
+    "routed AS MATERIALIZED ("                                               \
+    " SELECT id, CASE WHEN $2 = 1 THEN 0"                                    \
+    "  WHEN partition IS NOT NULL THEN (partition % $2 + $2) % $2"           \
+    "  ELSE " MURMUR2 " END::int4 AS partition"                              \
+    " FROM oldest WHERE place = 1 OR bytes <= 8 << 20),"                     \
+    "locked AS MATERIALIZED ("                                               \
+    " SELECT partition, last FROM @head"                                     \
+    " WHERE partition = ANY (ARRAY(SELECT partition FROM routed))"           \
+    " ORDER BY partition " locking "),"                                      \
+    "taken AS MATERIALIZED ("                                                \
+    " SELECT * FROM routed JOIN locked USING (partition)),"                  \
+    "moved AS ("                                                             \
+    " DELETE FROM @outbox WHERE id = ANY (ARRAY(SELECT id FROM taken))"      \
+    " RETURNING id, channel, key, headers, payload),"                        \
+    "stored AS ("                                                            \
+    " INSERT INTO @log (partition, number, channel, key, headers, payload)"  \
+    " SELECT partition,"                                                     \
+    "  last + row_number() OVER (PARTITION BY partition ORDER BY id),"       \
+    "  channel, textsend(key),"                                              \
+    "  CASE WHEN jsonb_typeof(headers) = 'object' THEN ARRAY("               \
+    "   SELECT textsend(unnest(ARRAY[h.key, h.value]))"                      \
+    "   FROM jsonb_each_text(headers) h WHERE h.value IS NOT NULL) END,"     \
+    "  textsend(coalesce(payload, ''))"                                      \
+    " FROM moved JOIN taken USING (id) RETURNING partition, number)"         \
+    "UPDATE @head h SET last = s.last"                                       \
+    " FROM (SELECT partition, max(number) AS last FROM stored GROUP BY 1) s" \
+    " WHERE h.partition = s.partition"                                       \
     " AND h.partition = ANY (ARRAY(SELECT partition FROM locked))"
 
 enum postgres_outcome postgres_outbox_move(const struct postgres_topic *topic,
@@ -86,6 +86,5 @@ enum postgres_outcome postgres_outbox_move(const struct postgres_topic *topic,
 
     postgres_values_number(&step.values, topic->oids[POSTGRES_OUTBOX]);
     postgres_values_number(&step.values, topic->partition_count);
-    postgres_values_text(&step.values, postgres_link_encoding(link));
     return postgres_link_run(link, &step);
 }
