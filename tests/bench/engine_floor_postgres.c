@@ -4,7 +4,7 @@
  *
  *     engine_floor_postgres write|read SERVER TOPIC COUNT BYTES
  *
- * It uses partition 0, and logs in as tests/e2e/lib/engine_postgres.py does
+ * It uses partition 0, and logs in to the server of the end-to-end tests
  * unless PGUSER, PGPASSWORD and PGDATABASE say otherwise. */
 #include "base/buffer.h"
 #include "base/cleanup.h"
