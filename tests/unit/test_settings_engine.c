@@ -168,6 +168,7 @@ TAP_CASE(options_that_the_guarantees_depend_on_are_refused)
          "sasl.password=" SECRET,
          "sasl.password is not allowed: set password"},
         {"kafka", "acks =1", "item 1 is not NAME=VALUE"},
+        {"nats", SECRET "==", "item 1 is unknown; NATS has token"},
         {"nats", SECRET, "item 1 is not NAME=VALUE"},
         {"kafka", "a=" SECRET "\", \"a=2", "items 1 and 2 set the same"},
         {"kafka", "security.protocol=plaintext", "security.protocol is not"},
@@ -196,6 +197,7 @@ TAP_CASE(options_that_the_guarantees_depend_on_are_refused)
         expect_refused(text, error);
     }
     expect_good(ENGINE("kafka", "options = [\"linger.ms=2\", \"client.id=\"]"));
+    expect_good(ENGINE("nats", "options = [\"replicas=3\"]"));
     expect_good(ENGINE("postgres", "options = [\"options=-c work_mem=8MB\"]"));
 }
 

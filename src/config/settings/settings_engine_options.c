@@ -28,6 +28,7 @@ static const struct {
      "group.id group.instance.id enable.auto.commit auto.commit.enable "
      "enable.auto.offset.store offset.store.method offset.store.path",
      "weir keeps its position in its own log, and joins no consumer group"},
+    {ENGINE_KAFKA, "debug log_level", "the library's log could show secrets"},
     {ENGINE_KAFKA, "plugin.library.paths", "a plugin could change any record"},
     {ENGINE_KAFKA, "bootstrap.servers metadata.broker.list", "set servers"},
     {ENGINE_KAFKA, "message.timeout.ms delivery.timeout.ms", "set timeout"},
@@ -54,6 +55,15 @@ static const char *const session_parameters[] = {"synchronous_commit",
                                                  "session_replication_role",
                                                  "client_encoding",
                                                  NULL};
+
+/* libnats has no options by name, so weir-nats defines these. */
+static const char *const nats_names[] = {"token",
+                                         "credentials_file",
+                                         "cert_file",
+                                         "key_file",
+                                         "domain",
+                                         "replicas",
+                                         NULL};
 
 /* librdkafka accepts a topic's options with and without this prefix. */
 static struct bytes name_of(const char *option)
@@ -107,6 +117,22 @@ static int check_session(const char *option, struct why *why)
     return 0;
 }
 
+static int check_nats(const char *option, size_t index, struct why *why)
+{
+    struct bytes name = bytes_of(option, strcspn(option, "="));
+
+    for (size_t i = 0; nats_names[i] != NULL; i++) {
+        if (bytes_equal_text(name, nats_names[i])) {
+            return 0;
+        }
+    }
+    return why_set(why,
+                   RC_MALFORMED,
+                   "options: item %zu is unknown; NATS has token, "
+                   "credentials_file, cert_file, key_file, domain and replicas",
+                   index + 1);
+}
+
 static int check_item(const struct engine_settings *e,
                       size_t index,
                       struct why *why)
@@ -130,6 +156,9 @@ static int check_item(const struct engine_settings *e,
                            i + 1,
                            index + 1);
         }
+    }
+    if (e->kind == ENGINE_NATS) {
+        return check_nats(option, index, why);
     }
     return e->kind == ENGINE_POSTGRES && bytes_equal_text(name, "options")
                ? check_session(option, why)

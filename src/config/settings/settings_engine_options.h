@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The options that an engine section may pass to a client library. Only the
- * library knows which exist, so its program reports unknown ones. */
+/* The options that an engine section may pass to a client library. Only
+ * librdkafka and libpq know which of theirs exist, so their programs report
+ * unknown ones. */
 #ifndef CONFIG_SETTINGS_SETTINGS_ENGINE_OPTIONS_H
 #define CONFIG_SETTINGS_SETTINGS_ENGINE_OPTIONS_H
 
