@@ -185,6 +185,9 @@ tests_sim_weir_sim_SOURCES = %D%/sim/weir_sim.c \
 	%D%/sim/cluster_check.c %D%/sim/cluster_check.h \
 	%D%/sim/cluster_client.c %D%/sim/cluster_client.h \
 	%D%/sim/cluster_disk.c %D%/sim/cluster_disk.h \
+	%D%/sim/cluster_engine.c %D%/sim/cluster_engine.h \
+	%D%/sim/cluster_source.c %D%/sim/cluster_source.h \
+	%D%/sim/cluster_source_client.c \
 	%D%/sim/cluster_faults.c %D%/sim/cluster_faults.h \
 	%D%/sim/cluster_http.c \
 	%D%/sim/cluster_issuers.c \
@@ -265,6 +268,7 @@ UNIT_NODE = \
 	%D%/unit/test_sink_sender \
 	%D%/unit/test_sink_yield \
 	%D%/unit/test_source_channel \
+	%D%/unit/test_source_reader \
 	%D%/unit/test_subscription \
 	%D%/unit/test_token \
 	%D%/unit/test_unfinished \
@@ -498,6 +502,7 @@ E2E_TESTS = \
 	%D%/e2e/rfc_9112.test \
 	%D%/e2e/sinks.test \
 	%D%/e2e/sinks_cluster.test \
+	%D%/e2e/sources.test \
 	%D%/e2e/bridge_storm.test \
 	%D%/e2e/claims.test \
 	%D%/e2e/jwt.test \

@@ -358,6 +358,9 @@ static bool meet_record(void *context, const struct replication_record *r)
     struct record record;
     struct check_event *e;
 
+    if (event_is_engine(r->sequence)) {
+        return true; /* nobody published it: see cluster_source.h */
+    }
     check(record_decode(r->bytes, &record) == 0);
     e = meet(c, check_number(record.content), r->origin, r->sequence);
     if (e == NULL) {
@@ -702,6 +705,7 @@ void check_damaged(struct check *c, size_t node)
     const struct world_node *n = &c->world->nodes[node];
     const struct disk *d = &n->disk;
 
+    c->damages++;
     for (size_t i = 0; i < c->event_count; i++) {
         struct check_event *e = &c->events[i];
         bool back = e->sequence > vector_get(&d->have, e->origin);

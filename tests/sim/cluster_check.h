@@ -97,6 +97,7 @@ struct check {
     struct check_view *views;     /* CHECK_VIEWS of them */
     bool trace;                   /* tell what the subscribers see */
     char wrong[CHECK_TEXT_BYTES]; /* empty: nothing */
+    size_t damages;               /* calls of check_damaged() */
     size_t acknowledged;
     size_t repeated; /* retries that were one event */
     size_t doubled;  /* and that were not, as they may */

@@ -311,6 +311,7 @@ const char *faults_name(size_t kind)
         [FAULTS_BRIDGE] = "bridge",
         [FAULTS_CATALOG] = "catalog",
         [FAULTS_RESUME] = "resume",
+        [FAULTS_SOURCE] = "source",
     };
 
     if (kind < KIND_COUNT) {

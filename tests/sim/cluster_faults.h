@@ -18,6 +18,7 @@ enum {
     FAULTS_BRIDGE,  /* a sink and presence, in a quarter of the seeds */
     FAULTS_CATALOG, /* stacks are applied, in a fifth of them */
     FAULTS_RESUME,  /* clients resume by their ids, in a third of them */
+    FAULTS_SOURCE,  /* a namespace is read from an engine, in a quarter */
     FAULTS_COUNT,
 };
 

@@ -139,6 +139,14 @@ static void put_namespace(const struct world *w,
                                          .spec = buffer_view(&spec)});
 }
 
+static const struct resource source = {
+    .kind = RESOURCE_NAMESPACE,
+    .api = API_ID_DEFAULT,
+    .name = "engine",
+    .spec = BYTES_LITERAL("{\"name\":\"engine\",\"settings\":{"
+                          "\"source.engine\":\"model\",\"source.topic\":\"t\","
+                          "\"source.channel\":\"/engine/{key}\"}}")};
+
 /* A real process has no snapshot of the previous one. Passing it here has the
  * checks of the cluster cover what the compiler reuses. */
 static void compile(struct world *w, struct world_node *n)
@@ -159,12 +167,27 @@ static void compile(struct world *w, struct world_node *n)
     for (size_t i = 0; i < WORLD_NAMESPACES; i++) {
         put_namespace(w, &n->namespaces[i], &catalog);
     }
+    if (w->config_node.engine_count > 0) {
+        (void)catalog_put(&catalog, &source);
+    }
     (void)catalog_put(&catalog, &api);
     n->compiled = config_compile(&catalog, &w->config_node, previous);
     config_snapshot_unref(previous);
     windows = config_snapshot_windows(n->compiled, &count);
-    check(n->compiled->error_count == 0 && count == WORLD_NAMESPACES);
-    memcpy(n->windows, windows, sizeof(n->windows));
+    check(n->compiled->error_count == 0 &&
+          count == WORLD_NAMESPACES + w->config_node.engine_count);
+    memcpy(n->windows, windows, count * sizeof(*windows));
+}
+
+void world_rules_add_source(struct world *w)
+{
+    static const struct engine_settings engine = {.name = "model"};
+
+    w->config_node.engines = &engine;
+    w->config_node.engine_count = 1;
+    for (size_t i = 0; i < w->count; i++) {
+        compile(w, &w->nodes[i]);
+    }
 }
 
 void world_rules_begin(struct world *w, struct world_node *n)

@@ -101,10 +101,13 @@ void world_shards_save(struct world_node *n)
 
 void world_shards_begin(struct world *w, struct world_node *n)
 {
-    n->config = (struct config_snapshot){.apis = n->compiled->apis,
-                                         .api_count = n->compiled->api_count,
-                                         .sinks = &w->sink,
-                                         .sink_count = w->sink != NULL};
+    n->config =
+        (struct config_snapshot){.apis = n->compiled->apis,
+                                 .api_count = n->compiled->api_count,
+                                 .sinks = &w->sink,
+                                 .sink_count = w->sink != NULL,
+                                 .sources = n->compiled->sources,
+                                 .source_count = n->compiled->source_count};
     load_resumes(n);
     for (size_t i = 0; i < WORLD_SHARDS; i++) {
         struct world_shard *s = &n->shards[i];

@@ -90,7 +90,7 @@ struct world_node {
     struct world_namespace namespaces[WORLD_NAMESPACES]; /* as configured */
     struct config_snapshot *compiled; /* from those; outlives the process */
     struct config_snapshot config;    /* borrows that, and adds the sink */
-    struct log_window windows[WORLD_NAMESPACES];
+    struct log_window windows[WORLD_NAMESPACES + 1]; /* and a source's */
     struct hub *hub;
     struct commit *commit;
     struct registry *registry;
@@ -262,6 +262,9 @@ bool world_issuers_agree(const struct world *w, char *ret, size_t ret_bytes);
 /* cluster_rules.c: whom all nodes believe, and what they have. */
 void world_rules_init(struct world *w);
 void world_rules_done(struct world *w);
+
+/* Before a node starts: all have the namespace "engine", with a source. */
+void world_rules_add_source(struct world *w);
 
 /* The namespaces of a process that starts, and what it was configured to
  * promise for a channel. That does not come from the compiler, so it can check

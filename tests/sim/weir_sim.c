@@ -20,6 +20,7 @@
 #include "tests/sim/cluster_copies.h"
 #include "tests/sim/cluster_faults.h"
 #include "tests/sim/cluster_resume.h"
+#include "tests/sim/cluster_source.h"
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -58,6 +59,7 @@ struct sim {
     struct sim_catalog catalog;
     struct sim_copies copies;
     struct sim_resume resume;
+    struct sim_source source;
     uint64_t publish_permille;     /* a step and node */
     char (*story)[SIM_LINE_BYTES]; /* a ring */
     size_t story_count;
@@ -175,6 +177,7 @@ static void step(struct sim *sim)
             clients_publish(&sim->clients, i);
         }
     }
+    sim_source_step(&sim->source);
     world_run(&sim->world, sim->world.now_ms + SIM_STEP_MS);
     clients_step(&sim->clients);
     sim_catalog_step(&sim->catalog);
@@ -233,7 +236,8 @@ static void settle(struct sim *sim)
         } else if (steps % 20 == 0 && check_settled(&sim->check, text) &&
                    bridge_settled(&sim->bridge, text) &&
                    sim_catalog_settled(&sim->catalog, text) &&
-                   sim_resume_settled(&sim->resume, text)) {
+                   sim_resume_settled(&sim->resume, text) &&
+                   sim_source_settled(&sim->source, text)) {
             tell(sim, "all is settled");
             return;
         }
@@ -305,6 +309,10 @@ static void leave_out(struct sim *sim, uint64_t kinds)
                     &sim->clients,
                     sim->seed,
                     sim->seed % 3 == 2 && (kinds >> FAULTS_RESUME & 1) == 0);
+    sim_source_init(&sim->source,
+                    &sim->clients,
+                    sim->seed,
+                    sim->seed % 4 == 0 && (kinds >> FAULTS_SOURCE & 1) == 0);
 }
 
 static struct sim *sim_run(uint64_t seed, const struct options *options)
@@ -362,6 +370,7 @@ static void sim_free(struct sim *sim)
     bridge_done(&sim->bridge);
     sim_catalog_done(&sim->catalog);
     sim_resume_done(&sim->resume);
+    sim_source_done(&sim->source);
     clients_done(&sim->clients);
     check_done(&sim->check);
     faults_done(&sim->faults);
@@ -431,6 +440,9 @@ static int run_one(uint64_t seed, const struct options *options)
     printf("# %zu resumes by id, %zu events again\n",
            sim->resume.resumed,
            sim->resume.repeated);
+    printf("# %zu records of the source seen, %zu gaps\n",
+           sim->source.seen,
+           sim->source.gaps);
     printf("# %s, trace %016" PRIx64 "\n",
            holds ? "all is well" : sim->check.wrong,
            sim->world.trace);

@@ -200,7 +200,7 @@ static int add_parts(struct source_reader *r, uint64_t count, struct why *why)
         return why_set(why,
                        RC_MALFORMED,
                        "source.partitions is %" PRIu64
-                       ", but the topic has %" PRIu64 " partitions",
+                       ", but the topic has %" PRIu64,
                        s->options.partitions,
                        count);
     }

@@ -1,0 +1,197 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* An event stream of the namespace "engine", checked against the model. */
+#include "base/splitmix.h"
+#include "tests/sim/cluster_source.h"
+
+#include <inttypes.h>
+
+#define LEAVE_ONE_IN 300 /* steps */
+#define DEAF_MS 20000
+
+static uint64_t below(struct sim_source_client *c, uint64_t bound)
+{
+    return splitmix_below(&c->all->random, bound);
+}
+
+static bool matches(const struct sim_source_client *c,
+                    size_t partition,
+                    uint64_t number)
+{
+    enum model_record kind = c->all->topic[partition].records[number];
+
+    return kind == MODEL_A || (kind == MODEL_B && !c->only_a);
+}
+
+/* The gap for a damaged record may have a cursor that is short of it. */
+uint64_t sim_source_client_lacks(const struct sim_source_client *c,
+                                 size_t partition,
+                                 uint64_t until)
+{
+    for (uint64_t n = c->at[partition] + 1; n <= until; n++) {
+        if (matches(c, partition, n) && !c->all->damaged[partition][n]) {
+            return n;
+        }
+    }
+    return 0;
+}
+
+/* Moves to a cursor. Unless that is `excused`, it must pass no record but the
+ * one with this value. */
+static void advance(struct sim_source_client *c,
+                    struct bytes cursor,
+                    bool excused,
+                    uint64_t value)
+{
+    struct vector to;
+
+    if (cursor_parse(cursor, &to) != 0) {
+        sim_client_wrong(&c->client, "not a cursor", cursor);
+        return;
+    }
+    for (size_t i = 0; i < MODEL_PARTITIONS; i++) {
+        uint64_t at = vector_get(&to, c->all->origins[i]) & ~EVENT_ENGINE_BIT;
+        bool is_event = at * MODEL_PARTITIONS + i == value && at > 0;
+        uint64_t missed = sim_source_client_lacks(c, i, at - is_event);
+
+        if (missed > 0 && !excused) {
+            check_wrong(c->client.all->check,
+                        "client %zu at node %zu missed record %zu/%" PRIu64,
+                        c->client.index,
+                        c->client.node,
+                        i,
+                        missed);
+        }
+        c->at[i] = at > c->at[i] ? at : c->at[i];
+    }
+    c->cursor_len = cursor.len;
+    memcpy(c->cursor, cursor.data, cursor.len);
+}
+
+static void take_event(struct sim_source_client *c,
+                       const struct message *m,
+                       struct bytes cursor)
+{
+    uint64_t value = check_number(m->event);
+    size_t partition = value % MODEL_PARTITIONS;
+    uint64_t number = value / MODEL_PARTITIONS;
+
+    if (number <= c->at[partition] || number > c->all->topic[partition].last ||
+        !matches(c, partition, number)) {
+        sim_client_wrong(&c->client, "repeated, late or not its", m->text);
+    }
+    advance(c, cursor, false, value);
+    if (c->at[partition] != number) {
+        sim_client_wrong(&c->client, "not the event's cursor", m->text);
+    }
+    c->all->seen++;
+}
+
+static void take_message(struct sim_source_client *c, struct bytes text)
+{
+    struct bytes rest = text;
+    struct bytes before;
+    struct bytes id;
+    struct message m;
+
+    if (!message_split(&rest, "id: ", &before) ||
+        !bytes_split(&rest, '\n', &id)) {
+        sim_client_wrong(&c->client, "what is that", text);
+        return;
+    }
+    message_read(rest, &m);
+    check_tell(c->client.all->check,
+               c->client.node,
+               "client %zu gets %.*s%.*s",
+               c->client.index,
+               (int)m.event.len,
+               m.event.len > 0 ? (const char *)m.event.data : "",
+               (int)m.gap.reason.len,
+               m.gap.reason.len > 0 ? (const char *)m.gap.reason.data : "");
+    if (m.event.len > 0) {
+        take_event(c, &m, id);
+    } else if (m.gap.reason.len > 0) {
+        advance(c, m.gap.from, false, 0);
+        advance(c, id, true, 0);
+        c->all->gaps++;
+    } else {
+        advance(c, id, c->cursor_len == 0, 0);
+    }
+}
+
+static bool take(struct sim_client *client, struct bytes *in)
+{
+    struct bytes text;
+
+    if (client->state == SIM_CLIENT_BEGINS) {
+        if (!message_split(in, "\r\n\r\n", &text)) {
+            return false;
+        }
+        client->state = SIM_CLIENT_LISTENS;
+        if (!bytes_starts_with(text, bytes_text("HTTP/1.1 200 "))) {
+            sim_client_wrong(client, "a stream is refused", *in);
+        }
+    } else if (!message_split(in, "\n\n", &text)) {
+        return false;
+    } else if (!bytes_equal_text(text, ":")) {
+        take_message((struct sim_source_client *)client, text);
+    }
+    return true;
+}
+
+static const struct sim_way way = {.name = "a source's stream", .take = take};
+
+void sim_source_client_init(struct sim_source_client *c,
+                            struct sim_source *s,
+                            size_t index)
+{
+    c->all = s;
+    c->only_a = index == 0;
+    c->client.all = s->clients;
+    c->client.index = 2 * CLIENT_COUNT + index;
+    c->client.way = &way;
+    c->client.next_ms = 1; /* after the first clients_step() */
+    buffer_init(&c->client.in, CLIENT_IN_BYTES_MAX);
+}
+
+static void connect(struct sim_source_client *c)
+{
+    struct sim_client *client = &c->client;
+    struct world *w = client->all->world;
+    struct buffer *out = &client->all->out;
+
+    client->node = below(c, w->count);
+    client->socket =
+        world_connect(w, client->node, below(c, WORLD_SHARDS), client);
+    if (client->socket == NULL) {
+        client->next_ms = w->now_ms + 1 + below(c, 500);
+        return;
+    }
+    client->state = SIM_CLIENT_BEGINS;
+    client->heard_ms = w->now_ms;
+    buffer_printf(out,
+                  "GET /event/stream?channel=/engine/%s&all=true HTTP/1.1\r\n"
+                  "Host: h\r\nx-api-key: %s\r\n",
+                  c->only_a ? "a" : "*",
+                  w->key);
+    if (c->cursor_len > 0) {
+        buffer_printf(
+            out, "Last-Event-ID: %.*s\r\n", (int)c->cursor_len, c->cursor);
+    }
+    buffer_text(out, "\r\n");
+    sim_client_write(client);
+}
+
+void sim_source_client_step(struct sim_source_client *c)
+{
+    struct sim_client *client = &c->client;
+    uint64_t now_ms = client->all->world->now_ms;
+
+    if (client->state == SIM_CLIENT_AWAY) {
+        if (now_ms >= client->next_ms) {
+            connect(c);
+        }
+    } else if (now_ms >= client->heard_ms + DEAF_MS ||
+               (!client->all->calm && below(c, LEAVE_ONE_IN) == 0)) {
+        sim_client_disconnect(client, below(c, 2) == 0);
+    }
+}
