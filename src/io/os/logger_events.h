@@ -489,6 +489,11 @@
       "The engine has lost or replaced records that weir already has, so the " \
       "partition is no longer read. Restore the topic, or raise "              \
       "source.generation in every cluster that reads it.")                     \
+    X(SOURCE_WAITING,                                                          \
+      INFO,                                                                    \
+      "source.waiting",                                                        \
+      "The starting node opens its ports once it has read what its sources "   \
+      "have now, or has made no progress for five seconds.")                   \
     X(TLS_RELOAD,                                                              \
       ERROR,                                                                   \
       "tls.reload",                                                            \

@@ -157,6 +157,9 @@ static void read_sources(struct server *server)
     server_control_follow(&server->control);
     server_control_tell_sources(&server->control);
     if (source_loop_start(server->threads.sources)) {
+        logger_line(LOGGER_SOURCE_WAITING,
+                    "sources=%zu",
+                    server->common.config->source_count);
         server_ports_close(&server->ports);
     } else {
         serve_clients(server);

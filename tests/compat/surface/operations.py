@@ -1,8 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
 """Probes for what operators read: status, revocations and metrics."""
 import re
+import signal
 
 from lib import tap
+from lib.node import Node
+from lib.ports import closed_port
 from lib.timeouts import SETTLE_S
 
 SAMPLE = re.compile(r"^(\w+)(?:{(.*)})? ", re.MULTILINE)
@@ -33,13 +36,31 @@ def credentials(r):
     r.http("GET", "/revocations")
 
 
+def record_metrics(r, node):
+    for name, labels in SAMPLE.findall(node.metrics()):
+        r.entries.add(f"metric {name}")
+        r.entries.update(f"metric {name}{{{label}}}" for label in
+                         re.findall(r'(\w+)="(?:[^"\\]|\\.)*"', labels))
+
+
+def sources(r):
+    """A reload adds the source, since a start would wait for its engine."""
+    node = Node("").start()
+    node.config = f"""
+        engine "e" {{ kind = nats; servers = [127.0.0.1:{closed_port()}] }}
+        namespace "s" {{ source {{ engine = e; topic = t }} }}"""
+    node.write_config()
+    node.signal(signal.SIGHUP)
+    tap.wait_until(lambda: "sources" in r.http("GET", "/cluster", node=node),
+                   "the source's state", SETTLE_S)
+    r.client("status --json", node=node)
+    record_metrics(r, node)
+
+
 def metrics(r):
     """Runs after the probes that create sinks and APIs and measure a peer."""
     for node in r.node, *r.cluster:
-        for name, labels in SAMPLE.findall(node.metrics()):
-            r.entries.add(f"metric {name}")
-            r.entries.update(f"metric {name}{{{label}}}" for label in
-                             re.findall(r'(\w+)="(?:[^"\\]|\\.)*"', labels))
+        record_metrics(r, node)
 
 
-PROBES = [status, health, credentials, metrics]
+PROBES = [status, health, credentials, sources, metrics]
