@@ -114,6 +114,7 @@ libio_a_SOURCES = \
 	%D%/os/logger_events.h \
 	%D%/os/logger_flood.c \
 	%D%/os/logger_flood.h \
+	%D%/os/logger_sources.h \
 	%D%/os/machine.c \
 	%D%/os/machine.h \
 	%D%/os/mailbox.c \
