@@ -6,7 +6,7 @@
  * It prints records per second. `write` gives the partitions of an existing
  * topic JSON values of BYTES in turn, each with the header weir-channel:
  * /TOPIC/cN, where N is the partition. `read` starts at the beginning of all
- * partitions. The time to connect is not counted. */
+ * partitions. The time until the first metadata is not counted. */
 #include <librdkafka/rdkafka.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -174,12 +174,11 @@ static double read_all(rd_kafka_t *client, rd_kafka_topic_t *topic, long count)
             queue,
             TIMEOUT_MS,
             messages,
-            handled == 0 ? 1 : (left < BATCH_COUNT ? left : BATCH_COUNT));
+            left < BATCH_COUNT ? left : BATCH_COUNT);
 
         if (n <= 0) {
             die("the topic has fewer records than COUNT");
         }
-        start_s = handled == 0 ? now_s() : start_s;
         for (ssize_t i = 0; i < n; i++) {
             must(messages[i]->err);
             rd_kafka_message_destroy(messages[i]);
