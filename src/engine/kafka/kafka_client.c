@@ -36,7 +36,6 @@ static const struct property consumer_defaults[] = {
      * broker still sends a larger batch, alone. */
     {"fetch.max.bytes", "262144"},
     {"max.partition.fetch.bytes", "262144"},
-    {"message.max.bytes", "1000"}, /* only a floor for fetch.max.bytes */
     /* A new READ waits for the fetch that is under way. */
     {"fetch.wait.max.ms", "50"},
     {"fetch.error.backoff.ms", "100"},
@@ -44,6 +43,7 @@ static const struct property consumer_defaults[] = {
 };
 
 static const struct property producer_defaults[] = {
+    {"batch.size", "262144"},
     {"linger.ms", "1"},
     {"message.max.bytes", "1048576"}, /* ENGINE_RECORD_BYTES_MAX */
     {"queue.buffering.max.kbytes", "262144"},
@@ -239,6 +239,9 @@ rd_kafka_conf_t *kafka_client_conf(const struct engine_settings *settings,
         }
     }
     set_all(conf, producer ? producer_fixed : consumer_fixed);
+
+    /* For a consumer this is only a floor for fetch.max.bytes. */
+    set(conf, "message.max.bytes", producer ? NULL : "1000");
     return conf;
 }
 

@@ -17,7 +17,8 @@ struct kafka_write {
     uint32_t waiting; /* records that the library does not have yet */
     uint32_t sent;    /* records that await a delivery report */
     bool responded;
-    struct why reason; /* of the first failure */
+    struct why reason;   /* of the first failure */
+    struct why obstacle; /* why a producer ended meanwhile; for the owner */
     uint8_t *body;
     struct kafka_write_item *items;
     struct engine_write_result *results;

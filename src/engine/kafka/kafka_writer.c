@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/larger.h"
 #include "src/engine/common/engine_program.h"
 #include "src/engine/kafka/kafka_loop.h"
 #include "src/engine/kafka/kafka_topic.h"
@@ -23,7 +24,7 @@
 #define TIMEOUT_MS_MIN 1000
 
 #define PURGE_MS 50
-#define BATCH_BYTES ((size_t)256 << 10)
+#define BATCH_DIVISOR 16
 
 struct producer {
     struct kafka_client client;
@@ -36,7 +37,8 @@ struct lane {
     char *name;
     struct producer *producer; /* NULL: none yet */
     bool retiring;             /* the producer takes no more records */
-    size_t batch_bytes;
+    bool batch_too_large;      /* for the broker, with this producer */
+    size_t batch_bytes;        /* 0: as configured */
     bool looking;
     uint64_t looked_ms;       /* when the last lookup began */
     uint32_t partition_count; /* 0: unknown */
@@ -49,9 +51,8 @@ static struct list lanes;
 
 static uint64_t library_timeout_ms(void)
 {
-    return settings->timeout_ms > TIMEOUT_MS_MIN + TIMEOUT_SCAN_MS
-               ? settings->timeout_ms - TIMEOUT_SCAN_MS
-               : TIMEOUT_MS_MIN;
+    return larger(settings->timeout_ms, TIMEOUT_MS_MIN + TIMEOUT_SCAN_MS) -
+           TIMEOUT_SCAN_MS;
 }
 
 static void refuse(struct kafka_write *write, const struct why *why)
@@ -73,6 +74,15 @@ static void destroy_producer(void *context)
     rd_kafka_destroy(producer->client.handle);
 }
 
+static size_t configured_batch_bytes(const rd_kafka_conf_t *conf)
+{
+    char text[24];
+    size_t size = sizeof(text);
+
+    check(rd_kafka_conf_get(conf, "batch.size", text, &size) == 0);
+    return strtoul(text, NULL, 10);
+}
+
 static bool start_producer(struct lane *lane, struct why *why)
 {
     rd_kafka_conf_t *conf = kafka_client_conf(settings, RD_KAFKA_PRODUCER, why);
@@ -80,6 +90,9 @@ static bool start_producer(struct lane *lane, struct why *why)
 
     if (conf == NULL) {
         return false;
+    }
+    if (lane->batch_bytes == 0) {
+        lane->batch_bytes = configured_batch_bytes(conf);
     }
     kafka_client_set_number(conf, "message.timeout.ms", library_timeout_ms());
     kafka_client_set_number(conf, "batch.size", lane->batch_bytes);
@@ -193,21 +206,33 @@ static void take_reports(struct lane *lane)
 {
     struct kafka_client *client = &lane->producer->client;
     rd_kafka_event_t *report;
-    bool split = false;
 
     while ((report = kafka_client_poll(client)) != NULL) {
-        split = kafka_write_delivered(report) || split;
+        lane->batch_too_large |= kafka_write_delivered(report);
         rd_kafka_event_destroy(report);
+    }
+    lane->retiring = lane->batch_too_large ||
+                     rd_kafka_fatal_error(client->handle, NULL, 0) != 0;
+}
+
+static void retire(struct lane *lane)
+{
+    list_each(link, &lane->writes)
+    {
+        list_entry(link, struct kafka_write, link)->obstacle =
+            lane->producer->client.last_error;
     }
 
     /* The topic's limit is below the batch size. Smaller batches store the
      * other records, and single out one that is too large by itself. */
-    if (split) {
-        lane->batch_bytes = lane->batch_bytes / 16 + 1;
+    if (lane->batch_too_large) {
+        lane->batch_bytes = lane->batch_bytes / BATCH_DIVISOR + 1;
     }
-    if (split || rd_kafka_fatal_error(client->handle, NULL, 0) != 0) {
-        lane->retiring = true;
-    }
+    kafka_loop_job(destroy_producer, free, lane->producer);
+    lane->producer = NULL;
+    lane->retiring = false;
+    lane->batch_too_large = false;
+    lane->partition_count = 0;
 }
 
 static void retire_if_drained(struct lane *lane)
@@ -223,10 +248,7 @@ static void retire_if_drained(struct lane *lane)
         }
     }
     if (!lane->looking) {
-        kafka_loop_job(destroy_producer, free, lane->producer);
-        lane->producer = NULL;
-        lane->retiring = false;
-        lane->partition_count = 0;
+        retire(lane);
     }
 }
 
@@ -235,7 +257,9 @@ static void expire(const struct lane *lane, struct kafka_write *write)
     struct why why;
 
     (void)why_set(&why, RC_IO, "no broker was ready for the write in time");
-    if (lane->producer != NULL) {
+    if (write->obstacle.text[0] != '\0') {
+        why = write->obstacle;
+    } else if (lane->producer != NULL) {
         kafka_client_explain(&lane->producer->client, &why);
     }
     kafka_write_refuse(write, why.text);
@@ -270,7 +294,7 @@ static uint64_t serve(struct lane *lane)
             expire(lane, write);
         }
         if (!write->responded) {
-            until_ms = write->until_ms < until_ms ? write->until_ms : until_ms;
+            until_ms = smaller(until_ms, write->until_ms);
         } else if (write->sent == 0) {
             list_remove(link);
             kafka_write_free(write);
@@ -292,7 +316,6 @@ static struct lane *lane_of(struct bytes name)
     }
     lane = alloc_zero(sizeof(*lane));
     lane->name = texts_string(name);
-    lane->batch_bytes = BATCH_BYTES;
     list_init(&lane->writes);
     list_push_back(&lanes, &lane->link);
     return lane;
@@ -328,7 +351,7 @@ void kafka_writer_run(const struct engine_settings *engine)
         {
             uint64_t next_ms = serve(list_entry(link, struct lane, link));
 
-            until_ms = next_ms < until_ms ? next_ms : until_ms;
+            until_ms = smaller(until_ms, next_ms);
         }
         kafka_loop_wait(until_ms);
     }
