@@ -315,6 +315,13 @@ static void report(struct kafka_client *client, rd_kafka_event_t *event)
     quote(client->settings,
           rd_kafka_event_error_string(event),
           &client->last_error);
+
+    /* Brokers restart and close connections routinely. If the loss has any
+     * consequence, the report of that includes this error. */
+    if (rd_kafka_event_error(event) == RD_KAFKA_RESP_ERR__TRANSPORT &&
+        strstr(rd_kafka_event_error_string(event), " in state UP") != NULL) {
+        return;
+    }
     engine_program_report(ENGINE_FRAME_TROUBLE,
                           ENGINE_FRAME_NO_PARTITION,
                           0,
