@@ -276,7 +276,7 @@ static uint64_t serve(struct lane *lane)
     if (lane->producer != NULL) {
         take_reports(lane);
     }
-    if (lane->retiring) {
+    if (lane->producer != NULL && lane->retiring) {
         retire_if_drained(lane);
     }
     open = !lane->retiring;
