@@ -459,6 +459,7 @@ E2E_TESTS = \
 	%D%/e2e/engine_config.test \
 	%D%/e2e/engine_kafka.test \
 	%D%/e2e/engine_log.test \
+	%D%/e2e/engine_nats.test \
 	%D%/e2e/engine_postgres.test \
 	%D%/e2e/engine_publish.test \
 	%D%/e2e/engine_sinks.test \
@@ -532,6 +533,11 @@ EXTRA_DIST += %D%/bench/figures %D%/bench/ratios %D%/bench/slow_subscribers \
 	%D%/bench/cluster_ratios %D%/bench/hostile %D%/bench/bridge_ratios
 $(BENCH_TARGETS): FLOOR = $(LINK_PROGRAM)
 $(BENCH_TARGETS): $(PROGRAM_LIBS)
+
+if NATS
+BENCH_TARGETS += %D%/bench/engine_floor_nats
+%C%_bench_engine_floor_nats_LDADD = $(LINK_BASE) $(NATS_LIBS)
+endif
 
 if POSTGRES
 BENCH_TARGETS += %D%/bench/engine_floor_postgres

@@ -102,13 +102,14 @@ def record_from(message):
 class Nats:
     """A cluster, or one server. `login` is a dict with "user" and "pass", or
     with "auth_token". `tls` has the paths of a CA, a certificate and its key;
-    with `verify`, clients need a certificate too."""
+    with `verify`, clients need a certificate too. `config` adds to each
+    server's configuration."""
     kind = "nats"
 
     def __init__(self, servers=3, login=None, tls=None, verify=False,
-                 domain=None):
+                 config=None):
         self.login, self.tls, self.verify = login or {}, tls, verify
-        self.domain = domain
+        self.config = config or {}
         self.ports = [free_port() for _ in range(servers)]
         self.routes = [free_port() for _ in range(servers)]
         self.processes = [None] * servers
@@ -145,11 +146,9 @@ class Nats:
             for setting, value in self.settings().items()) + "}\n"
 
     def configuration(self, index):
-        config = {"server_name": f"n{index}",
+        config = {"server_name": f"n{index}", "server_tags": [f"n{index}"],
                   "listen": f"127.0.0.1:{self.ports[index]}",
                   "jetstream": {"store_dir": str(self.directory / str(index))}}
-        if self.domain:
-            config["jetstream"]["domain"] = self.domain
         if len(self.ports) > 1:
             config["cluster"] = {
                 "name": "test", "listen": f"127.0.0.1:{self.routes[index]}",
@@ -161,7 +160,9 @@ class Nats:
             config["tls"] = dict(zip(("ca_file", "cert_file", "key_file"),
                                      map(str, self.tls)),
                                  verify=self.verify, timeout=RESPONSE_S)
-        return json.dumps(config, indent=1)
+        config["jetstream"] |= self.config.get("jetstream", {})
+        return json.dumps(config | self.config
+                          | {"jetstream": config["jetstream"]}, indent=1)
 
     def start(self):
         """Starts the servers that do not run, and waits for JetStream."""
