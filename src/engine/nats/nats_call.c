@@ -26,6 +26,7 @@ static struct list all = {&all, &all};
 static uint64_t last_token;
 static uint64_t now_ms = 1;
 static uint64_t real_ms;
+static uint64_t earliest_ms;        /* no call is due before */
 static uint64_t complaint_until_ms; /* the server's error explains silence */
 
 int nats_call_start(const struct nats_options *options)
@@ -63,6 +64,7 @@ void nats_call_end(struct nats_call *call)
 void nats_call_postpone(struct nats_call *call, uint64_t wait_ms)
 {
     call->due_ms = state.connection != 0 ? now_ms + wait_ms : 0;
+    earliest_ms = smaller(earliest_ms, call->due_ms);
 }
 
 void nats_call_begin(struct nats_call *call,
@@ -186,11 +188,16 @@ static void expire(uint64_t due_ms, const char *text)
     struct list due;
 
     list_init(&due);
+    earliest_ms = UINT64_MAX;
     list_each_safe(node, &all)
     {
-        if (list_entry(node, struct nats_call, link)->due_ms <= due_ms) {
+        uint64_t own_ms = list_entry(node, struct nats_call, link)->due_ms;
+
+        if (own_ms <= due_ms) {
             list_remove(node);
             list_push_back(&due, node);
+        } else {
+            earliest_ms = smaller(earliest_ms, own_ms);
         }
     }
     while (!list_empty(&due)) {
@@ -215,7 +222,9 @@ void nats_call_tick(void)
 
     real_ms = engine_program_now_ms();
     now_ms += smaller(real_ms - before_ms, CLOCK_STEP_MS_MAX);
-    expire(now_ms, nats_call_silence());
+    if (now_ms >= earliest_ms) {
+        expire(now_ms, nats_call_silence());
+    }
 }
 
 static void report_trouble(void)

@@ -12,7 +12,7 @@
 #include "src/engine/nats/nats_message.h"
 
 #define RESEND_MS 1000 /* doubles after each silence */
-#define DOUBLINGS_MAX 5
+#define DOUBLINGS_MAX 3
 #define FOREVER_MS UINT32_MAX
 #define PAUSE_MS 100
 #define FRESH_MS 5000
@@ -24,6 +24,9 @@ struct nats_publish_target {
     struct list runnable; /* in that list while it has records to send */
     struct nats_stream stream;
     struct list queue;
+    struct list sent;  /* repeatable records without a response, in order */
+    uint64_t moved_ms; /* when the first of them became the first */
+    unsigned silences;
     char *subject;
     uint64_t window_ms;
     bool ready;
@@ -88,13 +91,23 @@ static void on_failure(struct nats_publish *p,
         retry(p, &why);
     } else {
         p->doubt_ms = p->doubt_ms != 0 ? p->doubt_ms : p->sent_ms;
-        p->silences++;
         if (p->record.unique.len > 0) {
             retry(p, &why);
         } else {
             fail(p, ENGINE_WRITE_UNKNOWN, why.text);
         }
     }
+}
+
+static void end_attempt(struct nats_publish *p)
+{
+    struct nats_publish_target *t = p->target;
+
+    if (t->sent.next == &p->link) {
+        t->moved_ms = nats_call_now_ms();
+    }
+    list_remove(&p->link);
+    nats_call_end(&p->call);
 }
 
 static void on_response(struct nats_call *call,
@@ -107,7 +120,7 @@ static void on_response(struct nats_call *call,
     struct bytes m[MEMBERS];
 
     if (r->failed) {
-        nats_call_end(call);
+        end_attempt(p);
         on_failure(p, r);
         return;
     }
@@ -117,7 +130,8 @@ static void on_response(struct nats_call *call,
         !text_decimal(m[SEQ], &result.number)) {
         return;
     }
-    nats_call_end(call);
+    end_attempt(p);
+    p->target->silences = 0;
     if (!json_value_is(m[STREAM], p->target->stream.name)) {
         p->target->ready = false;
         fail(p, ENGINE_WRITE_UNKNOWN, "another stream has taken the subject");
@@ -132,8 +146,7 @@ static void on_response(struct nats_call *call,
 
 static void send_record(struct nats_publish *p)
 {
-    const struct nats_publish_target *t = p->target;
-    bool repeatable = p->record.unique.len > 0;
+    struct nats_publish_target *t = p->target;
     char reply[NATS_CALL_SUBJECT_BYTES];
     natsMsg *message;
     size_t bytes = 0;
@@ -145,15 +158,16 @@ static void send_record(struct nats_publish *p)
              "the stream did not respond within its duplicate window");
         return;
     }
-    nats_call_begin(&p->call,
-                    on_response,
-                    repeatable ? (uint64_t)RESEND_MS
-                                     << smaller(p->silences, DOUBLINGS_MAX)
-                               : FOREVER_MS);
+    nats_call_begin(&p->call, on_response, FOREVER_MS);
     nats_call_reply(&p->call, reply);
     message = nats_message_new(&p->record, t->subject, reply, &bytes);
     if (message != NULL && bytes <= nats_call_link()->payload_bytes_max) {
         nats_link_send(message, bytes + NATS_CALL_SUBJECT_BYTES);
+        if (p->record.unique.len > 0) {
+            t->moved_ms =
+                list_empty(&t->sent) ? nats_call_now_ms() : t->moved_ms;
+            list_push_back(&t->sent, &p->link);
+        }
         return;
     }
     nats_call_end(&p->call);
@@ -271,6 +285,7 @@ struct nats_publish_target *nats_publish_target(struct nats_topic *topic,
     t->stream.on_inspected = on_inspected;
     nats_stream_init(&t->stream);
     list_init(&t->queue);
+    list_init(&t->sent);
     list_init(&t->runnable);
     list_push_back(&targets, &t->link);
     return t;
@@ -312,6 +327,26 @@ enum engine_write_outcome nats_publish_cancel(struct nats_publish *publish,
     return doubtful ? ENGINE_WRITE_UNKNOWN : ENGINE_WRITE_REFUSED;
 }
 
+/* A stream responds in order. While the oldest record keeps changing, the
+ * stream is only busy, and repeats would make that worse. */
+static void notice_silence(struct nats_publish_target *t)
+{
+    const struct nats_call_response silence = {
+        .failed = true, .silent = true, .text = nats_call_silence()};
+    uint64_t wait_ms = (uint64_t)RESEND_MS
+                       << smaller(t->silences, DOUBLINGS_MAX);
+    struct list *node;
+
+    if (list_empty(&t->sent) || nats_call_now_ms() - t->moved_ms < wait_ms) {
+        return;
+    }
+    t->silences++;
+    while ((node = list_pop_front(&t->sent)) != NULL) {
+        on_response(&list_entry(node, struct nats_publish, link)->call,
+                    &silence);
+    }
+}
+
 void nats_publish_tick(void)
 {
     list_each(node, &targets)
@@ -320,6 +355,7 @@ void nats_publish_tick(void)
             list_entry(node, struct nats_publish_target, link);
 
         nats_stream_tick(&t->stream);
+        notice_silence(t);
         if (!list_empty(&t->queue)) {
             inspect_if_due(t);
         }

@@ -26,7 +26,6 @@ struct nats_publish {
     struct list link;
     uint64_t doubt_ms; /* when the first attempt without a result was sent */
     uint64_t sent_ms;
-    unsigned silences;
 };
 
 /* A target lives as long as the process. */

@@ -20,16 +20,16 @@
 #define AGE_MS_MAX ((uint64_t)INT64_MAX / 1000000)
 #define REPLICAS 3
 
-struct topic;
+struct topic_listing;
 
 struct creation {
     struct nats_call call;
-    struct topic *topic;
+    struct topic_listing *topic;
     uint32_t partition;
     uint64_t replicas;
 };
 
-struct topic {
+struct topic_listing {
     struct nats_topic public;
     char *name;
     uint32_t wanted;
@@ -54,9 +54,9 @@ struct topic {
     uint64_t unplaced_ms; /* since when three replicas have found no place */
 };
 
-static struct topic *topic_of(struct nats_topic *public)
+static struct topic_listing *topic_of(struct nats_topic *public)
 {
-    return list_entry(public, struct topic, public);
+    return list_entry(public, struct topic_listing, public);
 }
 
 struct nats_topic *nats_topic_new(struct bytes name,
@@ -65,7 +65,7 @@ struct nats_topic *nats_topic_new(struct bytes name,
                                   uint64_t retention_ms,
                                   uint64_t replicas)
 {
-    struct topic *t = alloc_zero(sizeof(*t));
+    struct topic_listing *t = alloc_zero(sizeof(*t));
 
     t->name = texts_string(name);
     t->wanted = partition_count;
@@ -78,7 +78,7 @@ struct nats_topic *nats_topic_new(struct bytes name,
     return &t->public;
 }
 
-static void name_stream(const struct topic *t,
+static void name_stream(const struct topic_listing *t,
                         uint32_t partition,
                         char ret[NATS_TOPIC_STREAM_BYTES])
 {
@@ -94,10 +94,10 @@ void nats_topic_stream(const struct nats_topic *topic,
                        uint32_t partition,
                        char ret[NATS_TOPIC_STREAM_BYTES])
 {
-    name_stream((const struct topic *)topic, partition, ret);
+    name_stream((const struct topic_listing *)topic, partition, ret);
 }
 
-static void finish(struct topic *t)
+static void finish(struct topic_listing *t)
 {
     struct list waiters;
     struct list *node;
@@ -125,7 +125,7 @@ static void on_created(struct nats_call *call,
 static void on_names(struct nats_call *call,
                      const struct nats_call_response *r);
 
-static void request_names(struct topic *t, uint64_t offset)
+static void request_names(struct topic_listing *t, uint64_t offset)
 {
     char body[48];
 
@@ -168,7 +168,7 @@ static void request_creation(struct creation *c, uint64_t replicas)
  * a third server for a while, since it may just be starting. */
 static bool try_fewer(struct creation *c, const struct nats_call_response *r)
 {
-    struct topic *t = c->topic;
+    struct topic_listing *t = c->topic;
 
     if (t->replicas != 0 || c->replicas != REPLICAS) {
         return false;
@@ -194,7 +194,7 @@ static void on_created(struct nats_call *call,
                        const struct nats_call_response *r)
 {
     struct creation *c = list_entry(call, struct creation, call);
-    struct topic *t = c->topic;
+    struct topic_listing *t = c->topic;
     char name[NATS_TOPIC_STREAM_BYTES];
 
     nats_call_end(call);
@@ -232,7 +232,7 @@ static void on_created(struct nats_call *call,
 }
 
 /* False: none of the first `count` streams is missing. */
-static bool create_missing(struct topic *t, uint32_t count)
+static bool create_missing(struct topic_listing *t, uint32_t count)
 {
     t->created = false;
     for (uint32_t p = count; p-- > 0 && t->creating < CREATIONS_MAX;) {
@@ -254,7 +254,7 @@ static bool create_missing(struct topic *t, uint32_t count)
 }
 
 /* A deleted stream in the middle does not change the count. */
-static uint32_t count_streams(const struct topic *t)
+static uint32_t count_streams(const struct topic_listing *t)
 {
     uint32_t expected = t->wanted != 0 ? t->wanted : t->public.found;
     uint32_t count = expected > 0 && t->has[expected - 1] ? expected : 0;
@@ -265,7 +265,7 @@ static uint32_t count_streams(const struct topic *t)
     return t->has_plain ? 1 : count;
 }
 
-static void conclude(struct topic *t)
+static void conclude(struct topic_listing *t)
 {
     struct nats_topic *public = &t->public;
     uint32_t found = count_streams(t);
@@ -301,7 +301,7 @@ static void conclude(struct topic *t)
     finish(t);
 }
 
-static void note_name(struct topic *t, struct bytes quoted)
+static void note_name(struct topic_listing *t, struct bytes quoted)
 {
     struct bytes rest = bytes_of(quoted.data + 1, quoted.len - 2);
     struct bytes start;
@@ -323,7 +323,7 @@ static void note_name(struct topic *t, struct bytes quoted)
 
 static void on_names(struct nats_call *call, const struct nats_call_response *r)
 {
-    struct topic *t = list_entry(call, struct topic, listing);
+    struct topic_listing *t = list_entry(call, struct topic_listing, listing);
     uint64_t offset = t->offset;
     struct bytes item;
     struct json j;
@@ -350,14 +350,14 @@ static void on_names(struct nats_call *call, const struct nats_call_response *r)
     }
 }
 
-static bool is_valid(const struct topic *t)
+static bool is_valid(const struct topic_listing *t)
 {
     return text_is_word(bytes_text(t->name), "-_") &&
            strlen(t->name) <= NAME_BYTES_MAX &&
            t->wanted <= NATS_TOPIC_PARTITIONS_MAX;
 }
 
-static void start(struct topic *t)
+static void start(struct topic_listing *t)
 {
     if (t->busy) {
         return;
@@ -389,7 +389,7 @@ void nats_topic_refresh(struct nats_topic *topic)
 void nats_topic_tick(struct nats_topic *topic)
 {
     const struct nats_link_state *link = nats_call_link();
-    struct topic *t = topic_of(topic);
+    struct topic_listing *t = topic_of(topic);
 
     /* The first connection attempt is not a failure while it lasts. */
     if (t->start_ms == 0 || t->start_ms > nats_call_now_ms() ||

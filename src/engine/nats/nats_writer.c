@@ -39,7 +39,7 @@ struct write {
     uint32_t serial;
     uint32_t partition_count; /* 0: the topic is not known yet */
     uint64_t deadline_ms;
-    uint64_t retry_ms; /* of the topic's listing; 0: none is planned */
+    uint64_t retry_ms; /* of the topic's listing, or UINT64_MAX */
     size_t bytes;
     uint8_t *copy;
     char *reason;
@@ -54,6 +54,7 @@ static uint64_t seed;
 static struct map destinations;
 static struct list writes = {&writes, &writes};
 static size_t held_bytes;
+static uint64_t earliest_ms; /* no deadline or retry is due before */
 
 static void note_failure(struct write *w, const char *reason)
 {
@@ -156,6 +157,7 @@ static void on_listed(struct nats_topic_waiter *waiter)
         finish(w);
     } else {
         w->retry_ms = engine_program_now_ms() + PAUSE_MS;
+        earliest_ms = smaller(earliest_ms, w->retry_ms);
     }
 }
 
@@ -195,6 +197,7 @@ static struct write *write_new(const struct engine_write *write)
     w->deadline_ms = engine_program_now_ms() + timeout_ms -
                      smaller(timeout_ms / 4, MARGIN_MS_MAX);
     w->bytes = size + write->records.len;
+    w->retry_ms = UINT64_MAX;
     w->count = write->count;
     w->results = alloc_zero(w->count * sizeof(*w->results));
     for (size_t i = 0; i < w->count; i++) {
@@ -218,6 +221,7 @@ void nats_writer_frame(const struct engine_frame *frame)
     w = write_new(&write);
     w->serial = frame->serial;
     held_bytes += w->bytes;
+    earliest_ms = smaller(earliest_ms, w->deadline_ms);
     list_push_back(&writes, &w->link);
     if (w->destination->topic->count > 0) {
         nats_topic_refresh(w->destination->topic);
@@ -250,20 +254,32 @@ static void tick_destination(struct map_node *node, void *context)
     nats_topic_tick(map_entry(node, struct destination, node)->topic);
 }
 
-void nats_writer_tick(void)
+static void tick_writes(uint64_t now_ms)
 {
-    uint64_t now_ms = engine_program_now_ms();
-
+    earliest_ms = UINT64_MAX;
     list_each_safe(node, &writes)
     {
         struct write *w = list_entry(node, struct write, link);
 
         if (now_ms >= w->deadline_ms) {
             expire(w);
-        } else if (w->retry_ms != 0 && now_ms >= w->retry_ms) {
-            w->retry_ms = 0;
+            continue;
+        }
+        if (now_ms >= w->retry_ms) {
+            w->retry_ms = UINT64_MAX;
             nats_topic_await(w->destination->topic, &w->waiter);
         }
+        earliest_ms =
+            smaller(earliest_ms, smaller(w->deadline_ms, w->retry_ms));
+    }
+}
+
+void nats_writer_tick(void)
+{
+    uint64_t now_ms = engine_program_now_ms();
+
+    if (now_ms >= earliest_ms) {
+        tick_writes(now_ms);
     }
     map_each(&destinations, tick_destination, NULL);
     nats_publish_tick();
