@@ -9,9 +9,7 @@
 #include "base/text.h"
 
 #include <nats/nats.h>
-#include <semaphore.h>
 #include <stdatomic.h>
-#include <time.h>
 
 #define BYTES_MAX ((size_t)1 << 20)
 #define CHANNELS 1000
@@ -20,7 +18,6 @@
 
 static _Atomic uint64_t received;
 static uint64_t count;
-static sem_t finished;
 
 static void require(natsStatus status, const char *what)
 {
@@ -77,15 +74,12 @@ static void on_message(natsConnection *connection,
     (void)subscription;
     (void)context;
     natsMsg_Destroy(message);
-    if (++received == count) {
-        (void)sem_post(&finished);
-    }
+    received++;
 }
 
 static natsSubscription *read_records(jsCtx *js, const jsStreamInfo *info)
 {
     natsSubscription *subscription = NULL;
-    struct timespec until;
     jsSubOptions options;
     uint64_t before = 0;
 
@@ -93,7 +87,6 @@ static natsSubscription *read_records(jsCtx *js, const jsStreamInfo *info)
                 ? NATS_OK
                 : NATS_NOT_FOUND,
             "find that many records");
-    (void)sem_init(&finished, 0, 0);
     (void)jsSubOptions_Init(&options);
     options.Stream = info->Config->Name;
     options.Ordered = true;
@@ -106,14 +99,12 @@ static natsSubscription *read_records(jsCtx *js, const jsStreamInfo *info)
                          &options,
                          NULL),
             "subscribe");
-    for (;; before = received) {
-        (void)clock_gettime(CLOCK_REALTIME, &until);
-        until.tv_sec += WAIT_MS / 1000;
-        if (sem_timedwait(&finished, &until) == 0) {
-            return subscription;
-        }
-        require(received > before ? NATS_OK : NATS_TIMEOUT, "read");
+    for (int still_ms = 0; received < count; before = received) {
+        nats_Sleep(1);
+        still_ms = received > before ? 0 : still_ms + 1;
+        require(still_ms < WAIT_MS ? NATS_OK : NATS_TIMEOUT, "read");
     }
+    return subscription;
 }
 
 int main(int argc, char **argv)
