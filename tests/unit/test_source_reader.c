@@ -632,6 +632,21 @@ TAP_CASE(a_node_is_ready_once_it_has_what_the_engine_had_at_first)
     tap_equal(stat_of(&g).lag_records + stat_of(&g).lag_ms, 0);
 }
 
+TAP_CASE(a_log_that_drops_everything_does_not_keep_a_node_from_starting)
+{
+    RIG(g, 0);
+
+    g.parts[0].last = 1;
+    g.drops = true;
+    pass(&g, 100);
+    found(&g, 1);
+    for (int i = 0; i < 60; i++) {
+        record(&g, 1, "1");
+        pass(&g, 100);
+    }
+    tap_check(source_reader_ready(g.reader));
+}
+
 TAP_CASE(silence_is_reported_and_then_ends_the_program)
 {
     RIG(g, 0);

@@ -236,7 +236,6 @@ static void take_record(struct source_reader *r,
     if (frame->number <= p->counted) {
         return;
     }
-    p->counted = frame->number;
     r->stat.records++;
     if (event == NULL) {
         r->stat.bad++;
@@ -274,7 +273,11 @@ void source_read_frame(struct source_reader *r,
         p->passed = frame->number;
         p->failures = 0;
         p->missed = 0;
-        if (p->stored < p->target && frame->number <= p->target) {
+    }
+    if (frame->number > p->counted) {
+        /* What is read again after a drop is no progress. */
+        p->counted = frame->number;
+        if (frame->number <= p->target) {
             r->progress_ms = r->clock_ms;
         }
     }
