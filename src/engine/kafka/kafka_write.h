@@ -17,8 +17,7 @@ struct kafka_write {
     uint32_t waiting; /* records that the library does not have yet */
     uint32_t sent;    /* records that await a delivery report */
     bool responded;
-    struct why reason;   /* of the first failure */
-    struct why obstacle; /* why a producer ended meanwhile; for the owner */
+    struct why reason; /* of the first failure */
     uint8_t *body;
     struct kafka_write_item *items;
     struct engine_write_result *results;

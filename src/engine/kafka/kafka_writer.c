@@ -29,6 +29,7 @@
 struct producer {
     struct kafka_client client;
     rd_kafka_topic_t *topic;
+    bool has_sent; /* a record, according to its reports */
 };
 
 struct lane {
@@ -208,6 +209,8 @@ static void take_reports(struct lane *lane)
     rd_kafka_event_t *report;
 
     while ((report = kafka_client_poll(client)) != NULL) {
+        lane->producer->has_sent |=
+            rd_kafka_event_error(report) != RD_KAFKA_RESP_ERR__PURGE_QUEUE;
         lane->batch_too_large |= kafka_write_delivered(report);
         rd_kafka_event_destroy(report);
     }
@@ -217,10 +220,18 @@ static void take_reports(struct lane *lane)
 
 static void retire(struct lane *lane)
 {
-    list_each(link, &lane->writes)
-    {
-        list_entry(link, struct kafka_write, link)->obstacle =
-            lane->producer->client.last_error;
+    struct why why;
+
+    /* If no record caused the failure, a permission may be missing, and the
+     * next producer would fail in the same way. */
+    if (!lane->producer->has_sent &&
+        rd_kafka_fatal_error(
+            lane->producer->client.handle, why.text, sizeof(why.text)) != 0) {
+        list_each(link, &lane->writes)
+        {
+            kafka_write_refuse(list_entry(link, struct kafka_write, link),
+                               why.text);
+        }
     }
 
     /* The topic's limit is below the batch size. Smaller batches store the
@@ -257,9 +268,7 @@ static void expire(const struct lane *lane, struct kafka_write *write)
     struct why why;
 
     (void)why_set(&why, RC_IO, "no broker was ready for the write in time");
-    if (write->obstacle.text[0] != '\0') {
-        why = write->obstacle;
-    } else if (lane->producer != NULL) {
+    if (lane->producer != NULL) {
         kafka_client_explain(&lane->producer->client, &why);
     }
     kafka_write_refuse(write, why.text);
