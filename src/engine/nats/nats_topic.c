@@ -31,27 +31,27 @@ struct creation {
 
 struct topic_listing {
     struct nats_topic public;
-    char *name;
     uint32_t wanted;
-    bool create;
+    char *name;
     uint64_t retention_ms;
     uint64_t replicas; /* 0: as the cluster allows */
-    bool plain;        /* the one stream has the topic's name */
+    bool create;
+    bool plain; /* the one stream has the topic's name */
 
-    struct list waiters;
     bool busy;
+    bool has_plain;
+    bool has[NATS_TOPIC_PARTITIONS_MAX + 1];
+    struct list waiters;
     uint64_t start_ms; /* when a delayed round starts; 0: none is delayed */
     uint64_t listed_ms;
     struct nats_call listing;
     uint64_t offset;
-    bool has_plain;
-    bool has[NATS_TOPIC_PARTITIONS_MAX + 1];
 
     struct creation creations[CREATIONS_MAX];
     size_t creating;
+    uint64_t unplaced_ms; /* since when three replicas have found no place */
     bool created;         /* this round has created a stream */
     bool gave_up;         /* `trouble` says why a creation failed */
-    uint64_t unplaced_ms; /* since when three replicas have found no place */
 };
 
 static struct topic_listing *topic_of(struct nats_topic *public)
