@@ -503,6 +503,7 @@ E2E_TESTS = \
 	%D%/e2e/rfc_9112.test \
 	%D%/e2e/sinks.test \
 	%D%/e2e/sinks_cluster.test \
+	%D%/e2e/source_faults.test \
 	%D%/e2e/sources.test \
 	%D%/e2e/bridge_storm.test \
 	%D%/e2e/claims.test \
