@@ -37,7 +37,7 @@ bool nats_message_head(natsMsg *message, struct bytes *ret)
         return false;
     }
     *ret = bytes_of(start, len - 1);
-    return true;
+    return bytes_starts_with(*ret, version);
 }
 
 /* The reply is $JS.ACK.stream.consumer.attempt.number.delivery.time.pending.
