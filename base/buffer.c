@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/text.h"
 
+#include <endian.h>
 #include <sodium.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -68,7 +69,7 @@ static void grow(struct buffer *b, size_t needed)
     b->capacity = capacity;
 }
 
-uint8_t *buffer_reserve(struct buffer *b, size_t n)
+static inline uint8_t *reserve(struct buffer *b, size_t n)
 {
     check(b->len <= b->cap);
     if (b->overflowed || n > b->cap - b->len) {
@@ -79,6 +80,11 @@ uint8_t *buffer_reserve(struct buffer *b, size_t n)
         grow(b, b->len + n);
     }
     return b->data + b->len;
+}
+
+uint8_t *buffer_reserve(struct buffer *b, size_t n)
+{
+    return reserve(b, n);
 }
 
 void buffer_advance(struct buffer *b, size_t n)
@@ -94,7 +100,7 @@ void buffer_append(struct buffer *b, struct bytes bytes)
     if (bytes.len == 0) {
         return;
     }
-    room = buffer_reserve(b, bytes.len);
+    room = reserve(b, bytes.len);
     if (room != NULL) {
         memcpy(room, bytes.data, bytes.len);
         b->len += bytes.len;
@@ -106,14 +112,13 @@ void buffer_text(struct buffer *b, const char *text)
     buffer_append(b, bytes_text(text));
 }
 
-static void append_number(struct buffer *b, uint64_t value, size_t size)
+static inline void append_number(struct buffer *b, uint64_t value, size_t size)
 {
-    uint8_t *room = buffer_reserve(b, size);
+    uint8_t *room = reserve(b, size);
 
     if (room != NULL) {
-        for (size_t i = 0; i < size; i++) {
-            room[i] = (uint8_t)(value >> (8 * i));
-        }
+        value = htole64(value);
+        memcpy(room, &value, size);
         b->len += size;
     }
 }

@@ -5,6 +5,8 @@
 
 #include "base/check.h"
 
+#include <endian.h>
+
 static uint8_t lower(uint8_t c)
 {
     return c >= 'A' && c <= 'Z' ? (uint8_t)(c + ('a' - 'A')) : c;
@@ -133,18 +135,16 @@ struct bytes bytes_chomp(struct bytes all)
 }
 
 /* The first `size` bytes as a little-endian number. */
-static bool take_number(struct bytes *rest, size_t size, uint64_t *ret)
+static inline bool take_number(struct bytes *rest, size_t size, uint64_t *ret)
 {
-    struct bytes head;
     uint64_t value = 0;
 
-    if (!bytes_take(rest, size, &head)) {
+    if (size > rest->len) {
         return false;
     }
-    for (size_t i = size; i > 0; i--) {
-        value = value << 8 | head.data[i - 1];
-    }
-    *ret = value;
+    memcpy(&value, rest->data, size);
+    *rest = bytes_of(rest->data + size, rest->len - size);
+    *ret = le64toh(value);
     return true;
 }
 
@@ -188,13 +188,14 @@ bool bytes_take_u64(struct bytes *rest, uint64_t *ret)
 
 bool bytes_take_blob(struct bytes *rest, struct bytes *ret)
 {
-    struct bytes all = *rest;
-    uint32_t len;
+    struct bytes all = bytes_of(rest->data, rest->len);
+    uint64_t len;
 
-    if (!bytes_take_u32(&all, &len) || !bytes_take(&all, len, ret)) {
+    if (!take_number(&all, sizeof(uint32_t), &len) || len > all.len) {
         return false;
     }
-    *rest = all;
+    *ret = bytes_of(all.data, len);
+    *rest = bytes_of(all.data + len, all.len - len);
     return true;
 }
 
