@@ -264,6 +264,8 @@ libnode_a_SOURCES = \
 	%D%/sink/sink_work.h \
 	%D%/sink/sink_yield.c \
 	%D%/sink/sink_yield.h \
+	%D%/source/source_digest.c \
+	%D%/source/source_digest.h \
 	%D%/source/source_part.c \
 	%D%/source/source_part.h \
 	%D%/source/source_rank.c \

@@ -500,6 +500,65 @@ TAP_CASE(a_record_is_compared_by_its_time_and_after_the_log_has_trimmed_it)
     tap_equal_text(said(&g), "read 0@2;end;stopped 2;");
 }
 
+/* A new process, after the log has trimmed the partition's last record. */
+static void start_trimmed(struct rig *g)
+{
+    event_unref(g->parts[0].event);
+    g->parts[0].event = NULL;
+    start(g);
+    pass(g, 100);
+}
+
+TAP_CASE(a_reused_offset_is_found_after_both_a_trim_and_a_restart)
+{
+    RIG(g, 0);
+
+    read_two(&g);
+    g.parts[0].last = 9;
+    start_trimmed(&g);
+    record(&g, 2, "22");
+    record(&g, 3, "3");
+    tap_equal_text(said(&g), "read 0@2;end;stopped 2;");
+    start_trimmed(&g);
+    record(&g, 2, "2");
+    record(&g, 3, "3");
+    tap_equal_text(said(&g), "read 0@2;3<2;");
+    source_reader_retire(g.reader, g.now);
+    tap_equal(registry_count(g.registry, "source-"), 0);
+}
+
+TAP_CASE(a_busy_partition_is_noted_rarely_and_compared_at_that_record)
+{
+    uint64_t edition;
+    RIG(g, 0);
+
+    read_two(&g);
+    edition = registry_edition(g.registry);
+    for (uint64_t number = 3; number <= 110; number++) {
+        record(&g, number, "1");
+        pass(&g, 100);
+    }
+    tap_equal(registry_edition(g.registry), edition + 1);
+    (void)said(&g);
+    start_trimmed(&g);
+    for (uint64_t number = 97; number <= 111; number++) {
+        record(&g, number, "1");
+    }
+    tap_equal_text(said(&g), "read 0@97;111<110;");
+}
+
+TAP_CASE(a_noted_record_that_the_log_never_had_is_not_passed_over)
+{
+    RIG(g, 0);
+
+    read_two(&g);
+    g.parts[0].stored = EVENT_ENGINE_BIT | 1;
+    start_trimmed(&g);
+    tap_equal_text(said(&g), "read 0@2;");
+    record(&g, 2, "2");
+    tap_equal_text(said(&g), "2<1;");
+}
+
 TAP_CASE(a_compacted_record_is_not_compared)
 {
     RIG(g, 0);
@@ -698,7 +757,10 @@ TAP_CASE(a_substitute_waits_for_its_rank_and_yields_to_another_reader)
     tap_equal_text(said(&g), "end;");
     set_rank(&g, 0);
     pass(&g, 100);
-    tap_equal_text(said(&g), "read 0@10;");
+    record(&g, 5, "5"); /* the last one that can be compared */
+    record(&g, 9, "9");
+    record(&g, 10, "10");
+    tap_equal_text(said(&g), "read 0@5;10<9;");
 }
 
 TAP_CASE(a_substitute_stops_after_minutes_or_if_it_finds_only_holes)

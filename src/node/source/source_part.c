@@ -4,6 +4,7 @@
 #include "src/node/source/source_part.h"
 
 #include "base/larger.h"
+#include "src/node/source/source_digest.h"
 #include "src/node/source/source_read.h"
 
 #define DROPPED_MS 2000      /* a batch that is not stored by then is lost */
@@ -185,9 +186,7 @@ bool source_part_tick(struct source_reader *r, struct source_part *p)
     uint64_t before = p->stored;
 
     source_part_sample(r, p);
-    if (p->stored == before) {
-        source_read_remember(r, p);
-    }
+    source_digest_tick(r, p, p->stored == before);
     if (p->stored >= p->sent) {
         p->stored_ms = r->clock_ms;
     } else if (r->clock_ms - p->stored_ms >= DROPPED_MS) {

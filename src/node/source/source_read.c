@@ -3,6 +3,7 @@
 #include "src/node/source/source_read.h"
 
 #include "base/larger.h"
+#include "src/node/source/source_digest.h"
 #include "src/node/source/source_record.h"
 
 #define RECHECK_MS 5000
@@ -25,28 +26,6 @@ void source_read_flush(struct source_reader *r, struct source_part *p)
     if (p->batch != NULL) {
         store(r, p->batch);
         p->batch = NULL;
-    }
-}
-
-void source_read_remember(struct source_reader *r, struct source_part *p)
-{
-    const struct source_host *host = &r->options.host;
-    struct event *event;
-
-    if (p->digest_tried == p->stored || p->stopped || p->check != 0) {
-        return;
-    }
-    p->digest_tried = p->stored;
-    event = host->last_event(host->context, p->origin);
-    if (event != NULL) {
-        p->digest = source_record_digest(event);
-        p->digest_of = event->sequence & ~EVENT_ENGINE_BIT;
-        event_unref(event);
-
-        /* The log may have grown since it was sampled. */
-        p->stored = larger(p->stored, p->digest_of);
-        p->sent = larger(p->sent, p->stored);
-        p->passed = larger(p->passed, p->stored);
     }
 }
 
@@ -83,7 +62,7 @@ static void stop(struct source_reader *r,
 void source_read_lost(struct source_reader *r, struct source_part *p)
 {
     source_read_end(r, p);
-    source_read_remember(r, p);
+    source_digest_find(r, p);
     if (!p->stopped && p->digest_of < p->stored) {
         p->digest_of = 0; /* an earlier record proves nothing about this one */
     }
@@ -148,7 +127,7 @@ static void skip_trimmed(struct source_reader *r, struct source_part *p)
 
 void source_read_start(struct source_reader *r, struct source_part *p)
 {
-    source_read_remember(r, p);
+    source_digest_find(r, p);
     if (p->stored == 0 && p->begin > p->passed + 1) {
         /* Cursors of other clusters must learn what this one never had. */
         p->missed = p->first;
@@ -156,7 +135,7 @@ void source_read_start(struct source_reader *r, struct source_part *p)
     } else if (p->first > p->passed + 1) {
         skip_trimmed(r, p);
     }
-    if (p->digest_of >= larger(p->sent, p->first)) {
+    if (p->digest_of >= p->first) {
         p->check = p->digest_of;
     }
     read_from(r, p, p->check > 0 ? p->check : larger(p->sent + 1, p->first));

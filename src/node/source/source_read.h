@@ -27,9 +27,6 @@ void source_read_frame(struct source_reader *r,
 /* Hands the events that have gathered to the log. */
 void source_read_flush(struct source_reader *r, struct source_part *p);
 
-/* Keeps a digest of the log's last record, for the next comparison. */
-void source_read_remember(struct source_reader *r, struct source_part *p);
-
 /* Stops the partition, because the engine ends before the log does. */
 void source_read_lost(struct source_reader *r, struct source_part *p);
 

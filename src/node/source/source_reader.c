@@ -7,6 +7,7 @@
 #include "base/hash.h"
 #include "base/larger.h"
 #include "cluster/shared/registry.h"
+#include "src/node/source/source_digest.h"
 #include "src/node/source/source_part.h"
 #include "src/node/source/source_read.h"
 
@@ -105,6 +106,7 @@ void source_reader_retire(struct source_reader *r, struct moment now)
     if (registry_get(r->options.registry, key, NULL) != 0) {
         registry_put(r->options.registry, now.wall_ms, key, bytes_of(NULL, 0));
     }
+    source_digest_retire(r, now.wall_ms);
 }
 
 static void fail(struct source_reader *r, uint32_t partition, struct bytes why)

@@ -3,7 +3,7 @@
  * program (proto/engine/engine_frame.h) and the time, and yields frames for
  * that program and batches for the log.
  *
- * The log is the position: nothing else about a partition is stored. Every node
+ * The log is the position: no offset is stored anywhere else. Every node
  * asks the engine twice a second where its partitions end. The first node by
  * source_rank() reads a partition, and the node of rank r steps in after its
  * log has been behind without progress for r seconds, at most three.
@@ -61,7 +61,7 @@ struct source_reader_options {
     struct source_host host;
     const struct namespace_rules *rules; /* until source_reader_follow() */
     const struct source_members *members;
-    struct registry *registry; /* remembers that `begin = now` was applied */
+    struct registry *registry; /* for digests, and for `begin = now` */
     struct intake *intake;
     uint32_t shard_count;
     size_t *taken; /* counts the partitions of all the node's readers */

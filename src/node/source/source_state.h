@@ -36,6 +36,7 @@ struct source_part {
     uint64_t digest;  /* of record `digest_of`, kept when the log trims it */
     uint64_t digest_of;
     uint64_t digest_tried; /* `stored` when the log was last asked for one */
+    uint64_t saved;        /* the last `digest_of` that the registry got */
     struct batch *batch;   /* that is being filled; or NULL */
 
     /* The current READ. */
@@ -52,6 +53,7 @@ struct source_part {
     uint64_t read_ms;   /* the READ began */
     uint64_t own_ms;    /* the READ began, or this node last had rank 0 */
     uint64_t retry_ms;  /* no FIND or recheck before this */
+    uint64_t save_ms;   /* no digest goes to the registry before this */
     struct source_lag lag;
 };
 

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The digest of a recent record of each partition. A READ compares it with the
+ * engine's record of that number, to find out whether offsets were reused.
+ *
+ * It is normally that of the log's last record. The log trims that record, and
+ * a new node may never get it, so the registry keeps a digest too. */
+#ifndef NODE_SOURCE_SOURCE_DIGEST_H
+#define NODE_SOURCE_SOURCE_DIGEST_H
+
+#include "src/node/source/source_state.h"
+
+/* Finds the latest digest of a record up to the log's position. */
+void source_digest_find(struct source_reader *r, struct source_part *p);
+
+/* Takes the log's digest while the partition is `idle`. The node that reads the
+ * partition also writes it to the registry, at most every ten seconds. */
+void source_digest_tick(struct source_reader *r,
+                        struct source_part *p,
+                        bool idle);
+
+/* Removes the registry's digests of the source. */
+void source_digest_retire(const struct source_reader *r, uint64_t wall_ms);
+
+#endif
