@@ -430,6 +430,52 @@ TAP_CASE(a_node_that_has_not_met_its_cluster_begins_nothing)
     tap_equal_text(said(&g), "read 0@5;");
 }
 
+static void peer_has(struct rig *g, uint64_t number)
+{
+    tap_check(vector_set(&g->members.partitions,
+                         g->source->partitions[0].origin,
+                         EVENT_ENGINE_BIT | number));
+}
+
+TAP_CASE(a_new_node_lets_its_peers_begin_a_partition_that_they_have)
+{
+    RIG(copies, .begin = SOURCE_BEGIN_NOW);
+    RIG(waits, .begin = SOURCE_BEGIN_NOW);
+
+    copies.parts[0].last = waits.parts[0].last = 9;
+    copies.parts[0].first = 4;
+    peer_has(&copies, 8);
+    for (uint64_t number = 1; number <= 4; number *= 2) {
+        pass(&copies, 2000);
+        copies.parts[0].stored = EVENT_ENGINE_BIT | number;
+    }
+    pass(&copies, 100);
+    tap_equal_text(said(&copies), "read 0@5;");
+    peer_has(&waits, 8);
+    pass(&waits, 3200);
+    tap_equal_text(said(&waits), "skip 0-9;read 0@10;");
+}
+
+TAP_CASE(without_its_engine_a_node_is_ready_once_it_has_what_its_peers_had)
+{
+    RIG(g, 0);
+
+    g.silent = true;
+    peer_has(&g, 3);
+    start(&g);
+    peer_has(&g, 99);
+    for (uint64_t number = 1; number <= 3; number++) {
+        pass(&g, 4000);
+        tap_check(!source_reader_ready(g.reader));
+        g.parts[0].stored = EVENT_ENGINE_BIT | number;
+    }
+    for (uint64_t number = 4; number <= 9; number++) {
+        pass(&g, 1000);
+        g.parts[0].stored = EVENT_ENGINE_BIT | number;
+    }
+    tap_check(source_reader_ready(g.reader));
+}
+
 TAP_CASE(now_is_applied_once_also_to_a_partition_that_was_empty)
 {
     RIG(g, .begin = SOURCE_BEGIN_NOW);

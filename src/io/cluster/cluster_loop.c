@@ -133,6 +133,8 @@ static void take_event(struct cluster_loop *c, const struct hub_event *event)
         post(c, MAIL_DUPLICATE);
         break;
     case HUB_READY: /* what it has caught up with may not be visible yet */
+        /* The sources start now, and must know the peers. */
+        cluster_status_write(c->options.status, c->inlet.hub, clock_now());
         log_inbox_flush(c->options.log_inbox, &c->mailbox);
         break;
     case HUB_HANDED_ON:

@@ -186,6 +186,7 @@ static void begin(struct cluster_status *s)
         buffer_clear(&s->forms[i]);
     }
     s->members.peer_count = 0;
+    s->members.partitions.count = 0;
     buffer_text(&s->forms[SHARD_CLUSTER_TEXT],
                 "node              state          for  link       lag  "
                 "    behind         clock  address  urls\n");
@@ -249,6 +250,17 @@ static void add(struct cluster_status *s,
     }
 }
 
+static void add_partitions(struct vector *all, const struct vector *have)
+{
+    for (size_t i = 0; i < have->count; i++) {
+        const struct vector_entry *e = &have->entries[i];
+
+        if (event_is_engine(e->sequence)) {
+            (void)vector_raise(all, e->origin, e->sequence);
+        }
+    }
+}
+
 void cluster_status_write(struct cluster_status *s,
                           const struct hub *hub,
                           struct moment now)
@@ -290,6 +302,9 @@ void cluster_status_write(struct cluster_status *s,
         line.clock_known = hub_clock(hub, now, m->id, &line.clock_ms);
         line.reachable = m->state == GOSSIP_ALIVE || m->state == GOSSIP_SUSPECT;
         states.counts[m->state]++;
+        if (stat.open) {
+            add_partitions(&s->members.partitions, &stat.have);
+        }
         add(s, &line, i == 0, &any_url);
     }
     if (hub_clock_is_wrong(hub)) {

@@ -138,6 +138,7 @@ static void on_tick(uv_timer_t *timer)
     struct plan *plan = atomic_exchange(&loop->next, NULL);
     bool ready = true;
 
+    loop->options.members(loop->options.context, &loop->shared.members);
     if (plan != NULL) {
         follow(loop, plan);
     }
@@ -148,7 +149,6 @@ static void on_tick(uv_timer_t *timer)
         uv_close((uv_handle_t *)timer, NULL);
         return;
     }
-    loop->options.members(loop->options.context, &loop->shared.members);
     for (size_t i = 0; i < loop->feed_count; i++) {
         source_feed_tick(loop->feeds[i], clock_now());
         ready &= source_reader_ready(source_feed_reader(loop->feeds[i]));

@@ -83,6 +83,15 @@ static void find_begin(struct source_reader *r, struct source_part *p)
                           : r->now.wall_ms - smaller(age_ms, r->now.wall_ms)});
 }
 
+/* A READ may begin with a skip, and peers can have more than the engine. */
+static bool may_skip_what_peers_have(const struct source_reader *r,
+                                     const struct source_part *p)
+{
+    return (p->stored == 0 || p->first > p->passed + 1) &&
+           vector_get(&r->options.members->partitions, p->origin) >
+               (EVENT_ENGINE_BIT | p->stored);
+}
+
 static void consider_start(struct source_reader *r, struct source_part *p)
 {
     uint64_t rank;
@@ -96,7 +105,9 @@ static void consider_start(struct source_reader *r, struct source_part *p)
         }
         return;
     }
-    rank = source_rank(r->options.members, p->origin);
+    rank = may_skip_what_peers_have(r, p)
+               ? RANKS_MAX
+               : source_rank(r->options.members, p->origin);
     if (!r->options.members->joined ||
         r->clock_ms - p->moved_ms < smaller(rank, RANKS_MAX) * RANK_MS) {
         return;

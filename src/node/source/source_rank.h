@@ -5,9 +5,7 @@
 #ifndef NODE_SOURCE_SOURCE_RANK_H
 #define NODE_SOURCE_SOURCE_RANK_H
 
-#include <stdbool.h>
-#include <stddef.h>
-#include <stdint.h>
+#include "base/event/vector.h"
 
 #define SOURCE_RANK_PEERS_MAX 32
 
@@ -16,6 +14,7 @@ struct source_members {
     bool joined; /* false while the node has yet to meet its cluster */
     size_t peer_count;
     uint64_t peers[SOURCE_RANK_PEERS_MAX]; /* the other live nodes */
+    struct vector partitions; /* the most that any of them has of each */
 };
 
 /* How many peers come before this node; 0: it is the partition's reader. */

@@ -56,6 +56,29 @@ static void follow_begun(struct source_reader *r)
     r->begun = true;
 }
 
+/* Copying from peers counts as progress even while the engine is silent. */
+static void follow_peers(struct source_reader *r)
+{
+    const struct source_host *host = &r->options.host;
+    uint64_t uncopied = 0;
+
+    for (size_t i = r->peers_had.count; i-- > 0;) {
+        struct vector_entry e = r->peers_had.entries[i];
+        uint64_t last =
+            larger(host->last(host->context, e.origin), EVENT_ENGINE_BIT);
+
+        if (last < e.sequence) {
+            uncopied += e.sequence - last;
+        } else {
+            vector_remove(&r->peers_had, e.origin);
+        }
+    }
+    if (uncopied != r->uncopied) {
+        r->uncopied = uncopied;
+        r->progress_ms = r->clock_ms;
+    }
+}
+
 struct source_reader *source_reader_new(
     const struct source_reader_options *options, struct moment now)
 {
@@ -65,6 +88,14 @@ struct source_reader *source_reader_new(
     r->source = options->rules->source;
     r->now = now;
     r->started_wall_ms = now.wall_ms;
+    for (size_t i = 0; i < r->source->count; i++) {
+        const struct source_partition *p = &r->source->partitions[i];
+        uint64_t had = vector_get(&options->members->partitions, p->origin);
+
+        if (p->taken && had > 0) {
+            (void)vector_set(&r->peers_had, p->origin, had);
+        }
+    }
     follow_begun(r);
     return r;
 }
@@ -376,6 +407,7 @@ void source_reader_tick(struct source_reader *r, struct moment now, bool held)
         }
     }
     follow_begun(r);
+    follow_peers(r);
     if (r->linked) {
         keep_asking(r);
     }

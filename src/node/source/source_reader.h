@@ -110,8 +110,8 @@ void source_reader_tick(struct source_reader *r, struct moment now, bool held);
  */
 bool source_reader_hung(const struct source_reader *r);
 
-/* Whether the log has all that the engine had at the start, or nothing has
- * brought it closer for five seconds. */
+/* Whether the log has all that the engine had at the start, or neither the
+ * engine nor a peer has brought it closer for five seconds. */
 bool source_reader_ready(const struct source_reader *r);
 
 void source_reader_stat(const struct source_reader *r, struct source_stat *ret);

@@ -67,9 +67,11 @@ struct source_reader {
     uint32_t serial; /* the last one that was used */
 
     bool linked;
-    uint64_t heard_ms;    /* any frame */
-    uint64_t progress_ms; /* towards readiness */
-    bool begun;           /* the cluster has applied `begin = now` */
+    uint64_t heard_ms;       /* any frame */
+    uint64_t progress_ms;    /* towards readiness */
+    struct vector peers_had; /* at the start, and the log still lacks */
+    uint64_t uncopied;       /* how many records that is */
+    bool begun;              /* the cluster has applied `begin = now` */
 
     uint32_t ask_serial;
     bool asking;
