@@ -83,6 +83,29 @@ void duplicates_link(struct duplicates *d,
     note_move(other);
 }
 
+/* A cursor that covers `m` also covers an earlier event of its origin. Without
+ * this, a key that an engine keeps repeating would grow its ring for ever. */
+static bool is_implied(const struct duplicate *m)
+{
+    for (struct list *node = m->ring.prev; node != &m->ring;
+         node = node->prev) {
+        const struct duplicate *other = member_of(node);
+
+        if (other->left && other->event.origin == m->event.origin &&
+            other->event.sequence < m->event.sequence) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void free_left(struct duplicates *d, struct duplicate *m)
+{
+    list_remove(&m->ring);
+    free(m);
+    d->left_count--;
+}
+
 void duplicates_leave(struct duplicates *d, uint64_t place)
 {
     struct duplicate *m = find(d, place);
@@ -92,17 +115,21 @@ void duplicates_leave(struct duplicates *d, uint64_t place)
     }
     map_remove(&d->by_place, &m->node);
     m->left = true;
+    d->left_count++;
     list_each(node, &m->ring)
     {
         if (!member_of(node)->left) {
+            if (event_is_engine(m->event.sequence) && is_implied(m)) {
+                free_left(d, m);
+            }
             return;
         }
     }
     list_each_safe(node, &m->ring)
     {
-        free(member_of(node));
+        free_left(d, member_of(node));
     }
-    free(m);
+    free_left(d, m);
 }
 
 static void leave_visited(struct map_node *node, void *context)
@@ -135,8 +162,9 @@ bool duplicates_hidden(const struct duplicates *d,
     if (m == NULL) {
         return false;
     }
-    for (struct list *node = m->ring.next; node != &m->ring;
-         node = node->next) {
+    /* Backward, because an earlier event usually decides at once. */
+    for (struct list *node = m->ring.prev; node != &m->ring;
+         node = node->prev) {
         const struct duplicate *other = member_of(node);
 
         if ((after != NULL && covers(after, other)) ||

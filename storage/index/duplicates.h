@@ -17,6 +17,7 @@
 /* A zeroed table is empty. */
 struct duplicates {
     struct map by_place;
+    size_t left_count; /* names of events that are no longer there */
 };
 
 struct duplicates_event {

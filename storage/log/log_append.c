@@ -60,6 +60,7 @@ static int put_events(struct log *log,
     MDB_txn *txn;
     MDB_cursor *cursor;
     bool engine = log->engine_format;
+    uint64_t node_place = 0;
     int error = mdb_txn_begin(log->env, NULL, 0, &txn);
 
     if (error != 0) {
@@ -72,10 +73,17 @@ static int put_events(struct log *log,
     }
     for (size_t n = 0; error == 0 && n < count; n++) {
         error = put_event(cursor, log->last_place + 1 + n, events[n]);
-        engine |= event_is_engine(events[n]->sequence);
+        if (event_is_engine(events[n]->sequence)) {
+            engine = true;
+        } else {
+            node_place = log->last_place + 1 + n;
+        }
     }
     if (error == 0 && engine != log->engine_format) {
         error = log_meta_save_format(log, txn, true);
+    }
+    if (error == 0 && engine && node_place > 0) {
+        error = log_meta_save_node_place(log, txn, node_place);
     }
     if (error == 0) {
         error = log_meta_save_visible(log, txn);

@@ -19,6 +19,7 @@
 #define KEY_PRUNED "pruned"
 #define KEY_FORKED "forked"
 #define KEY_TAKEN "taken"
+#define KEY_NODE_PLACE "node_place"
 
 #define VECTOR_ENTRY_BYTES (2 * sizeof(uint64_t))
 
@@ -265,13 +266,26 @@ int log_meta_load(struct log *log, MDB_txn *txn, struct why *why)
     }
     /* Absent where nothing was ever answered before it was on disk. */
     (void)get_u64(log, txn, KEY_RESERVED, &log->reserved);
+    if (!log->engine_format ||
+        !get_u64(log, txn, KEY_NODE_PLACE, &log->opened_node_place)) {
+        log->opened_node_place = UINT64_MAX;
+    }
     return 0;
+}
+
+int log_meta_save_node_place(struct log *log, MDB_txn *txn, uint64_t place)
+{
+    return put_u64(log, txn, KEY_NODE_PLACE, place);
 }
 
 int log_meta_save_format(struct log *log, MDB_txn *txn, bool engine)
 {
-    return put_u64(
+    int error = put_u64(
         log, txn, KEY_FORMAT, engine ? LOG_FORMAT_ENGINE : LOG_FORMAT_VERSION);
+
+    return error == 0 && engine
+               ? log_meta_save_node_place(log, txn, log->last_place)
+               : error;
 }
 
 int log_meta_reserve(struct log *log, MDB_txn *txn, uint64_t sequence)

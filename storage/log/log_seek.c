@@ -181,9 +181,9 @@ void log_seek_skip(struct log *log, uint64_t origin, uint64_t sequence)
 void log_seek_alone(struct log *log)
 {
     HOLD(&log->known_lock);
+    uint64_t place = smaller(log->opened_node_place, log->last_place);
 
-    if (log->last_place > 0 &&
-        log_corrupt_between(log, log->last_place - 1, UINT64_MAX)) {
+    if (place > 0 && log_corrupt_between(log, place - 1, place + 1)) {
         struct log_origin *o = log_origin_get(log, log->origin);
 
         o->sequence = larger(o->sequence, larger(o->last.sequence, o->low) + 1);

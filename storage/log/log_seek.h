@@ -76,7 +76,8 @@ void log_seek_skip(struct log *log, uint64_t origin, uint64_t sequence);
 
 /* No peer will send again what the last record was, should it be damaged: count
  * it as an own event with the least sequence that it can have had, so that
- * cursors say who has been told. Before the first append. */
+ * cursors say who has been told. Records of engines do not count, as their
+ * source reads them again. Before the first append. */
 void log_seek_alone(struct log *log);
 
 #endif

@@ -48,6 +48,10 @@ struct log {
     bool engine_format;     /* LOG_FORMAT_ENGINE is on disk; the log thread's */
     uint64_t retire_place;  /* see log_partition.c; 0: no walk is under way */
 
+    /* Of a node's last event when the log opened; UINT64_MAX: the last place.
+     */
+    uint64_t opened_node_place;
+
     uint64_t reserved;     /* on disk; the log thread's, as is the next */
     uint64_t reserve_next; /* with the next append */
 
@@ -178,6 +182,9 @@ int log_meta_commit(struct log *log, const struct vector_entry *skip);
 
 /* Write LOG_FORMAT_ENGINE, or else the plain format. */
 int log_meta_save_format(struct log *log, MDB_txn *txn, bool engine);
+
+/* In LOG_FORMAT_ENGINE: write where the last event of a node is. */
+int log_meta_save_node_place(struct log *log, MDB_txn *txn, uint64_t place);
 
 /* Write what log_reserve() is about. */
 int log_meta_reserve(struct log *log, MDB_txn *txn, uint64_t sequence);

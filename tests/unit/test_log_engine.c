@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The log with events of an engine, whose sequences are not times. */
+#include "storage/index/duplicates.h"
 #include "storage/upkeep/log_partition.h"
+#include "storage/upkeep/log_repair.h"
+#include "tests/lib/damage.h"
 #include "tests/lib/log_fixture.h"
 
 #define PARTITION UINT64_C(0x7770)
@@ -331,6 +334,102 @@ TAP_CASE(many_partitions_over_the_budget_evict_no_other_namespace)
     tap_check(index_count(log_index(log)) < 100 * 256);
     tap_equal(index_last(log_index(log), fixture_channel(1001), &place, 1), 1);
     fixture_close(log);
+}
+
+/* Record `number` has a content by which damage_flip() finds it. */
+static struct event *marked_event(uint64_t number)
+{
+    struct event *event = fixture_event(5000 + number, 100);
+
+    event->origin = PARTITION;
+    event->sequence = NUMBER(number);
+    event->predecessor = number == 1 ? 0 : NUMBER(number - 1);
+    event->time_ms = NOW_MS + number;
+    return event;
+}
+
+/* Own events 1001 to 1012, and three records on either side of the last two. */
+static const char *damaged_log(const char *needle)
+{
+    const char *dir = fixture_of_ten();
+    struct log *log = fixture_open(dir);
+
+    for (uint64_t n = 1; n <= 6; n++) {
+        if (n == 4) {
+            fixture_append(log, 1011, 2, 100);
+        }
+        fixture_put(log, marked_event(n));
+    }
+    fixture_close(log);
+    tap_check(damage_flip(dir, needle, 8) > 0);
+    return dir;
+}
+
+TAP_CASE(a_damaged_last_record_of_an_engine_is_read_again_and_is_no_own_event)
+{
+    struct log *log = fixture_open(damaged_log("\"5006:"));
+
+    log_seek_alone(log);
+    tap_equal(log_seek_last(log, FIXTURE_ORIGIN), 1012);
+    tap_check(log_seek_last(log, PARTITION) == NUMBER(5));
+    fixture_put(log, marked_event(6));
+    fixture_close(log);
+}
+
+TAP_CASE(a_damaged_last_own_event_is_not_hidden_by_records_behind_it)
+{
+    struct log *log = fixture_open(damaged_log("\"1012:"));
+    struct vector after = {0};
+
+    log_seek_alone(log);
+    tap_equal(log_seek_last(log, FIXTURE_ORIGIN), 1012);
+    (void)vector_set(&after, FIXTURE_ORIGIN, 1011);
+    (void)vector_set(&after, PARTITION, UINT64_MAX);
+    tap_equal(log_seek(log, &after), 15);
+    fixture_close(log);
+}
+
+TAP_CASE(a_damaged_record_of_an_engine_is_repaired_with_its_time)
+{
+    struct log *log = fixture_open(damaged_log("\"5002:"));
+    struct event *event = marked_event(2);
+    struct log_hole_walk walk = {0};
+    uint8_t bytes[256];
+    struct bytes record = bytes_of(bytes, record_len(event));
+    struct hole hole;
+    size_t count = 0;
+
+    while (count == 0 && log_hole_find(log, &walk, &hole, 1, &count, NULL)) {
+    }
+    tap_equal(count, 1);
+    tap_check(hole.origin == PARTITION);
+    record_encode(event, bytes);
+    tap_equal(log_repair(log, &hole, &record, 1, NULL), 1);
+    tap_equal(fixture_stat(log).corrupt_count, 0);
+    tap_equal(fixture_stat(log).event_count, 18);
+    tap_equal(since(log, PARTITION, NOW_MS + 2), 1);
+    event_unref(event);
+    fixture_close(log);
+}
+
+TAP_CASE(a_key_that_never_stops_repeating_keeps_one_name_of_what_has_left)
+{
+    struct duplicates d = {0};
+    struct vector none = {0};
+    struct vector first = {0};
+
+    (void)vector_set(&first, PARTITION, NUMBER(1));
+    for (uint64_t n = 1; n <= 1000; n++) {
+        const struct duplicates_event pair[] = {
+            {n, PARTITION, NUMBER(n)}, {n + 1, PARTITION, NUMBER(n + 1)}};
+
+        duplicates_link(&d, &pair[0], &pair[1]);
+        duplicates_leave(&d, n);
+    }
+    tap_equal(d.left_count, 1);
+    tap_check(duplicates_hidden(&d, 1001, &none, &first));
+    tap_check(!duplicates_hidden(&d, 1001, &none, &none));
+    duplicates_done(&d);
 }
 
 TAP_MAIN()
