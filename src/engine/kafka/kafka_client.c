@@ -308,6 +308,8 @@ bool kafka_client_start(struct kafka_client *client,
 
 static void report(struct kafka_client *client, rd_kafka_event_t *event)
 {
+    const char *advice;
+
     /* This one only repeats the failures of the single brokers. */
     if (rd_kafka_event_error(event) == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN) {
         return;
@@ -315,6 +317,20 @@ static void report(struct kafka_client *client, rd_kafka_event_t *event)
     quote(client->settings,
           rd_kafka_event_error_string(event),
           &client->last_error);
+
+    /* The library took the first bytes of another protocol for a length, and
+     * advises a higher limit. */
+    if ((advice = strstr(client->last_error.text, "Invalid response size")) !=
+            NULL &&
+        strstr(advice, " in state UP") == NULL) {
+        struct why first = client->last_error;
+
+        (void)why_set(&client->last_error,
+                      RC_IO,
+                      "%.*sthe server is not a Kafka broker, or needs TLS",
+                      (int)(advice - client->last_error.text),
+                      first.text);
+    }
 
     /* Brokers restart and close connections routinely. If the loss has any
      * consequence, the report of that includes this error. */
@@ -356,5 +372,11 @@ void kafka_client_explain(const struct kafka_client *client, struct why *why)
                       "%s; the last error was: %s",
                       first.text,
                       client->last_error.text);
+    } else if (client->settings->servers.count > 0) {
+        (void)why_set(why,
+                      RC_IO,
+                      "%s; the first of the servers is %s",
+                      first.text,
+                      client->settings->servers.items[0]);
     }
 }

@@ -39,7 +39,8 @@ bool kafka_client_start(struct kafka_client *client,
 /* Reports the waiting errors, and returns the next delivery report or NULL. */
 rd_kafka_event_t *kafka_client_poll(struct kafka_client *client);
 
-/* Adds the client's last error to a sentence about a missing response. */
+/* Adds the client's last error, or else a server, to a sentence about a missing
+ * response. */
 void kafka_client_explain(const struct kafka_client *client, struct why *why);
 
 #endif

@@ -164,6 +164,7 @@ static void set_connecting(uint64_t since_ms)
 static int explain(natsStatus status, const char *server, struct why *why)
 {
     const char *text = nats_options_error(status);
+    const char *advice = "";
     bool refused = status == NATS_CONNECTION_AUTH_FAILED ||
                    status == NATS_NOT_PERMITTED || status == NATS_SSL_ERROR ||
                    status == NATS_SECURE_CONNECTION_WANTED ||
@@ -173,12 +174,19 @@ static int explain(natsStatus status, const char *server, struct why *why)
         text = "no server accepts connections there";
     } else if (status == NATS_SECURE_CONNECTION_WANTED) {
         text = "the server does not offer TLS";
+    } else if (status == NATS_TIMEOUT) {
+        text = "no NATS server responds there";
+    }
+    if (status == NATS_CONNECTION_AUTH_FAILED) {
+        advice = "; check user and password, or the options token and "
+                 "credentials_file";
     }
     return why_set(why,
                    refused ? RC_MALFORMED : RC_IO,
-                   "cannot connect to %s: %s",
+                   "cannot connect to %s: %s%s",
                    server,
-                   text);
+                   text,
+                   advice);
 }
 
 /* RC_MALFORMED: another attempt with these settings will fail too. RC_IO. */
