@@ -79,6 +79,14 @@ TAP_CASE(a_record_without_a_channel_of_the_namespace_gets_a_reason)
     tap_check(bytes_contain_text(expand("/orders/{header:x}", ""), "header"));
     tap_check(bytes_contain_text(expand("{key}", "chat/a"), "another"));
     tap_check(bytes_contain_text(expand("/orders/{key}", "*"), "not a valid"));
+    tap_check(bytes_contain_text(expand("/orders/{key}", "order_7"),
+                                 "letters, digits and '-'"));
+    tap_check(bytes_contain_text(
+        bytes_text(source_channel_expand(NULL,
+                                         bytes_text("orders"),
+                                         &(struct engine_record){0},
+                                         &(struct channel_name){0})),
+        "source.channel is not set"));
     for (size_t i = 0; i < sizeof(pointers) / sizeof(pointers[0]); i++) {
         (void)snprintf(text, sizeof(text), "/orders/{json:%s}", pointers[i]);
         tap_check(bytes_contain_text(expand(text, ""), "no string or number"));

@@ -284,14 +284,19 @@ const char *source_channel_expand(const char *pattern,
         const char *lack = append_part(&draft, next_part(&rest), record);
 
         if (draft.len == before) {
-            return lack;
+            return pattern != NULL
+                       ? lack
+                       : "the record has no header " ENGINE_RECORD_CHANNEL
+                         " (in an outbox, no channel), and source.channel is "
+                         "not set";
         }
     }
     if (api.len > 0) {
         memcpy(id, api.data, API_ID_LEN);
     }
     if (!parse(&draft, ret) || !channel_name_scope(ret, id)) {
-        return "the record's channel is not a valid channel name";
+        return "the record's channel is not a valid channel name: it needs 1 "
+               "to 5 segments of up to 50 letters, digits and '-'";
     }
     return bytes_equal(channel_name_namespace(ret), name_space)
                ? NULL
