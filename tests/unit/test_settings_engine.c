@@ -121,6 +121,18 @@ TAP_CASE(the_defaults_of_the_table_are_no_source)
     tap_check(!settings_source_is_set(&s.namespaces[0].source));
 }
 
+TAP_CASE(only_jetstream_has_a_subject_for_the_channel)
+{
+#define BY_SUBJECT SOURCE("channel = \"/a/{subject}\"")
+    static const char refusal[] =
+        "f:9: namespace \"a\": source.channel: {subject} needs an engine with "
+        "kind = nats";
+
+    expect_good(ENGINE("nats", "") BY_SUBJECT);
+    expect_refused(KAFKA BY_SUBJECT, refusal);
+    expect_refused(ENGINE("postgres", "") BY_SUBJECT, refusal);
+}
+
 TAP_CASE(a_wrong_engine_is_refused_with_its_line)
 {
     static const char *const cases[][2] = {

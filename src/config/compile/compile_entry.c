@@ -183,7 +183,8 @@ int compile_entry_backend(struct compile_context *c,
 void compile_entry_engine(struct compile_context *c,
                           const char *section,
                           const char *engine,
-                          const char *topic)
+                          const char *topic,
+                          const char *channel)
 {
     record(c, REFERENCE_ENGINE, engine);
     if (settings_engine_check_use(c->node->engines,
@@ -191,7 +192,12 @@ void compile_entry_engine(struct compile_context *c,
                                   section,
                                   engine,
                                   topic,
-                                  &c->why) != 0) {
+                                  &c->why) != 0 ||
+        settings_engine_check_channel(
+            settings_engine_find(
+                c->node->engines, c->node->engine_count, engine, &c->why),
+            channel,
+            &c->why) != 0) {
         set_error(c, true);
         c->entry->error->of_engine = true;
     }

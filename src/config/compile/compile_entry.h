@@ -80,11 +80,13 @@ int compile_entry_backend(struct compile_context *c,
                           bool may_lack_url);
 
 /* Check the engine and topic that the settings `section`engine and
- * `section`topic name. A fault is a tolerated error: it depends on this node's
- * file, and other nodes may be able to use the engine. */
+ * `section`topic name, and a source's `channel` or NULL. A fault is a tolerated
+ * error: it depends on this node's file, and other nodes may be able to use the
+ * engine. */
 void compile_entry_engine(struct compile_context *c,
                           const char *section,
                           const char *engine,
-                          const char *topic);
+                          const char *topic,
+                          const char *channel);
 
 #endif

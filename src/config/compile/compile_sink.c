@@ -54,7 +54,8 @@ static int compile_declared(struct compile_context *c, void *value)
         return RC_MALFORMED;
     }
     if (sink.backend.engine != NULL) {
-        compile_entry_engine(c, "", sink.backend.engine, sink.backend.topic);
+        compile_entry_engine(
+            c, "", sink.backend.engine, sink.backend.topic, NULL);
     }
     *(struct config_sink **)value = config_sink_new(&sink);
     return 0;

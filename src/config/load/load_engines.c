@@ -112,6 +112,13 @@ static int check_source(const struct settings *s,
                                        n->source.topic,
                                        why);
     }
+    if (rc == 0 && !s->shared_only) {
+        rc = settings_engine_check_channel(
+            settings_engine_find(
+                s->engines, s->engine_count, n->source.engine, why),
+            n->source.channel,
+            why);
+    }
     rc = rc != 0 ? rc : settings_source_add(all, source, why);
     if (rc != 0) {
         source_rules_free(source);

@@ -186,3 +186,17 @@ int settings_engine_check_use(const struct engine_settings *engines,
                                   name,
                                   rule);
 }
+
+int settings_engine_check_channel(const struct engine_settings *e,
+                                  const char *pattern,
+                                  struct why *why)
+{
+    if (e->kind == ENGINE_NATS || pattern == NULL ||
+        !bytes_contain_text(bytes_text(pattern), "{subject}")) {
+        return 0;
+    }
+    return why_set(why,
+                   RC_MALFORMED,
+                   "source.channel: {subject} needs an engine with kind = "
+                   "nats; use {key}, {header:NAME} or {json:/pointer}");
+}

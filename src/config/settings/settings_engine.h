@@ -36,4 +36,10 @@ int settings_engine_check_use(const struct engine_settings *engines,
                               const char *topic,
                               struct why *why);
 
+/* Check that the engine's records have what the pattern source.channel uses.
+ * The pattern may be NULL. */
+int settings_engine_check_channel(const struct engine_settings *e,
+                                  const char *pattern,
+                                  struct why *why);
+
 #endif

@@ -132,9 +132,10 @@ static const struct settings_entry namespace_entries[] = {
          "Kafka topic, JetStream stream or PostgreSQL outbox table to read.",
          AGAIN),
     TEXT("source.channel", source.channel, "",
-         "Channel of a record, as a pattern with {key}, {subject}, "
-         "{header:NAME} or {json:/pointer}. If not set, the header "
-         "weir-channel names the channel.", AGAIN),
+         "Channel of a record, as a pattern with {key}, {header:NAME}, "
+         "{json:/pointer} or, on JetStream, {subject}, whose dots become "
+         "slashes. If not set, the header weir-channel names the channel. "
+         "After a change, the topic is read again as new events.", AGAIN),
     BOOL("source.publish", source.publish, "false",
          "Let clients publish, through the engine. It needs partitions and "
          "excludes channel.", AGAIN),
@@ -156,7 +157,8 @@ static const struct settings_entry namespace_entries[] = {
            "get new identifiers, and earlier cursors are refused.", AGAIN),
     DURATION("source.retention", source.retention_ms, "24h", 1 * SECOND,
              3650 * DAY,
-             "Retention time of the streams and tables that weir creates.",
+             "Retention time of the topics, streams and tables that weir "
+             "creates. A change does not affect those that exist.",
              AGAIN),
 };
 #undef OWNER
