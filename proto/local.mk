@@ -55,6 +55,8 @@ libproto_a_SOURCES = \
 	%D%/bridge/worker_frame.h \
 	%D%/engine/engine_frame.c \
 	%D%/engine/engine_frame.h \
+	%D%/engine/engine_options.c \
+	%D%/engine/engine_options.h \
 	%D%/engine/engine_record.c \
 	%D%/engine/engine_record.h \
 	%D%/engine/engine_settings.c \

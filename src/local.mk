@@ -175,8 +175,6 @@ libprogram_a_SOURCES = \
 	%D%/config/settings/settings_auth.h \
 	%D%/config/settings/settings_engine.c \
 	%D%/config/settings/settings_engine.h \
-	%D%/config/settings/settings_engine_options.c \
-	%D%/config/settings/settings_engine_options.h \
 	%D%/config/settings/settings_find.c \
 	%D%/config/settings/settings_find.h \
 	%D%/config/settings/settings_json.c \

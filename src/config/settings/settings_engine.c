@@ -5,8 +5,8 @@
 #include "base/address.h"
 #include "base/alloc.h"
 #include "base/input/meant.h"
+#include "proto/engine/engine_options.h"
 #include "src/config/settings/settings.h"
-#include "src/config/settings/settings_engine_options.h"
 #include "src/config/settings/settings_value.h"
 
 #include <stdlib.h>
@@ -125,7 +125,7 @@ int settings_engine_check(const struct engine_settings *e, struct why *why)
                        "password_file: set either password or password_file");
     }
     return check_servers(e, why) != 0 ? RC_MALFORMED
-                                      : settings_engine_options_check(e, why);
+                                      : engine_options_check(e, why);
 }
 
 /* PostgreSQL's names have 63 bytes, and weir appends "_head" to a table's. */

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/cleanup.h"
 #include "config.h"
+#include "proto/engine/engine_options.h"
 #include "src/engine/common/engine_program.h"
 #include "src/engine/kafka/kafka_loop.h"
 
@@ -16,7 +17,7 @@
 
 struct property {
     const char *name;
-    const char *value; /* NULL: reserved, but not set from a table */
+    const char *value;
 };
 
 static const struct property common_defaults[] = {
@@ -73,34 +74,6 @@ static const struct property producer_fixed[] = {
     {NULL, NULL},
 };
 
-/* Aliases, what follows from other settings, and what would break weir. */
-static const struct property reserved[] = {
-    {"api.version.request", NULL},
-    {"auto.commit.enable", NULL},
-    {"bootstrap.servers", NULL},
-    {"debug", NULL},
-    {"delivery.report.only.error", NULL},
-    {"delivery.timeout.ms", NULL},
-    {"enabled_events", NULL},
-    {"group.id", NULL},
-    {"log.queue", NULL},
-    {"log_level", NULL},
-    {"message.timeout.ms", NULL},
-    {"metadata.broker.list", NULL},
-    {"offset.store.method", NULL},
-    {"partitioner", NULL},
-    {"plugin.library.paths", NULL},
-    {"queuing.strategy", NULL},
-    {"request.required.acks", NULL},
-    {"sasl.password", NULL},
-    {"sasl.username", NULL},
-    {"security.protocol", NULL},
-    {"statistics.interval.ms", NULL},
-    {"test.mock.num.brokers", NULL},
-    {"transactional.id", NULL},
-    {NULL, NULL},
-};
-
 static void set(rd_kafka_conf_t *conf, const char *name, const char *value)
 {
     check(value == NULL ||
@@ -124,40 +97,18 @@ static void set_all(rd_kafka_conf_t *conf, const struct property *table)
     }
 }
 
-static bool is_listed(const struct property *table, const char *name)
-{
-    /* The library accepts this prefix for the properties of a topic. */
-    const char *bare = strncmp(name, "topic.", 6) == 0 ? name + 6 : name;
-
-    for (; table->name != NULL; table++) {
-        if (strcmp(table->name, bare) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
-
 /* The library's own sentence would repeat the value. */
 static int set_option(rd_kafka_conf_t *conf,
                       const char *option,
                       struct why *why)
 {
     const char *equals = strchr(option, '=');
-    AUTO_FREE char *name = NULL;
+    AUTO_FREE char *name =
+        texts_string(bytes_of(option, (size_t)(equals - option)));
     char ignored[WHY_BYTES_MAX];
-    rd_kafka_conf_res_t result;
-
-    if (equals == NULL) {
-        return why_set(why, RC_MALFORMED, "an option is not NAME=VALUE");
-    }
-    name = texts_string(bytes_of(option, (size_t)(equals - option)));
-    if (is_listed(reserved, name) || is_listed(consumer_fixed, name) ||
-        is_listed(producer_fixed, name)) {
-        return why_set(
-            why, RC_MALFORMED, "weir reserves the option '%s'", name);
-    }
-    result =
+    rd_kafka_conf_res_t result =
         rd_kafka_conf_set(conf, name, equals + 1, ignored, sizeof(ignored));
+
     if (result == RD_KAFKA_CONF_OK) {
         return 0;
     }
@@ -224,8 +175,12 @@ rd_kafka_conf_t *kafka_client_conf(const struct engine_settings *settings,
                                    struct why *why)
 {
     bool producer = type == RD_KAFKA_PRODUCER;
-    rd_kafka_conf_t *conf = rd_kafka_conf_new();
+    rd_kafka_conf_t *conf;
 
+    if (engine_options_check_names(settings, why) != 0) {
+        return NULL;
+    }
+    conf = rd_kafka_conf_new();
     rd_kafka_conf_set_log_cb(conf, NULL);
     rd_kafka_conf_set_events(
         conf, RD_KAFKA_EVENT_ERROR | (producer ? RD_KAFKA_EVENT_DR : 0));

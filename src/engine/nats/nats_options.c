@@ -6,6 +6,7 @@
 #include "base/cleanup.h"
 #include "base/text.h"
 #include "proto/engine/engine_frame.h"
+#include "proto/engine/engine_options.h"
 #include "proto/json/json.h"
 
 #include <errno.h>
@@ -25,27 +26,18 @@ static int parse_one(struct nats_options *o, const char *text, struct why *why)
                  {"key_file", &o->key_file},
                  {"domain", &o->domain}};
     const char *equals = strchr(text, '=');
-    struct bytes name;
+    struct bytes name = bytes_of(text, (size_t)(equals - text));
 
-    if (equals == NULL || equals[1] == '\0') {
+    if (equals[1] == '\0') {
         return why_set(why, RC_MALFORMED, "each option must be NAME=VALUE");
     }
-    name = bytes_of(text, (size_t)(equals - text));
     for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
         if (bytes_equal_text(name, texts[i].name)) {
             *texts[i].value = equals + 1;
             return 0;
         }
     }
-    if (!bytes_equal_text(name, "replicas")) {
-        return why_set(why,
-                       RC_MALFORMED,
-                       "the option '%.*s' is unknown; NATS has token, "
-                       "credentials_file, cert_file, key_file, domain and "
-                       "replicas",
-                       (int)name.len,
-                       text);
-    }
+    check(bytes_equal_text(name, "replicas"));
     if (!text_decimal(bytes_text(equals + 1), &o->replicas) ||
         o->replicas == 0 || o->replicas > REPLICAS_MAX) {
         return why_set(
@@ -74,6 +66,9 @@ void nats_options_parse(const struct engine_settings *settings,
                         struct nats_options *ret)
 {
     *ret = (struct nats_options){.settings = settings};
+    if (engine_options_check_names(settings, &ret->invalid) != 0) {
+        return;
+    }
     for (size_t i = 0; i < settings->options.count; i++) {
         if (parse_one(ret, settings->options.items[i], &ret->invalid) < 0) {
             return;

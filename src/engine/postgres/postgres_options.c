@@ -5,30 +5,13 @@
 
 #include "base/address.h"
 #include "base/cleanup.h"
+#include "proto/engine/engine_options.h"
 
 #include <unistd.h>
 
 /* Keeps libpq from looking for a file in a home directory. */
 #define NO_FILE "/dev/null/none"
 #define LIST_BYTES_MAX ((size_t)64 << 10)
-
-/* These have settings of their own, or could select a standby, weaken TLS or
- * change the protocol. */
-static const char *const reserved[] = {"client_encoding",
-                                       "dbname",
-                                       "gssencmode",
-                                       "host",
-                                       "hostaddr",
-                                       "password",
-                                       "port",
-                                       "replication",
-                                       "requiressl",
-                                       "service",
-                                       "sslmode",
-                                       "sslrootcert",
-                                       "target_session_attrs",
-                                       "user",
-                                       NULL};
 
 static const char *const defaults[][2] = {
     {"application_name", "weir"},
@@ -96,45 +79,31 @@ static int add_servers(struct postgres_options *o,
     return 0;
 }
 
-static int add_options(struct postgres_options *o,
-                       const struct texts *options,
-                       struct why *why)
+static void add_options(struct postgres_options *o, const struct texts *options)
 {
     bool revocations = false;
 
     for (size_t i = 0; i < options->count; i++) {
         const char *option = options->items[i];
         const char *equals = strchr(option, '=');
-        AUTO_FREE char *name = NULL;
+        AUTO_FREE char *name =
+            texts_string(bytes_of(option, (size_t)(equals - option)));
 
-        if (equals == NULL) {
-            return why_set(why, RC_MALFORMED, "an option is not NAME=VALUE");
-        }
-        name = texts_string(bytes_of(option, (size_t)(equals - option)));
-        for (const char *const *other = reserved; *other != NULL; other++) {
-            if (strcmp(name, *other) == 0) {
-                return why_set(why,
-                               RC_MALFORMED,
-                               "engine.options cannot set '%s', because weir "
-                               "sets it",
-                               name);
-            }
-        }
         revocations |=
             bytes_starts_with(bytes_text(name), bytes_text("sslcrl"));
         add(o, name, equals + 1);
     }
     add(o, "sslcrl", revocations ? NULL : NO_FILE);
-    return 0;
 }
 
 int postgres_options_make(const struct engine_settings *settings,
                           struct postgres_options *ret,
                           struct why *why)
 {
-    int rc;
-
     *ret = (struct postgres_options){0};
+    if (engine_options_check_names(settings, why) != 0) {
+        return RC_MALFORMED;
+    }
     for (size_t i = 0; i < sizeof(defaults) / sizeof(defaults[0]); i++) {
         add(ret, defaults[i][0], defaults[i][1]);
     }
@@ -149,8 +118,8 @@ int postgres_options_make(const struct engine_settings *settings,
             "sslrootcert",
             settings->ca_file != NULL ? settings->ca_file : system_bundle());
     }
-    rc = add_servers(ret, &settings->servers, why);
-    return rc != 0 ? rc : add_options(ret, &settings->options, why);
+    add_options(ret, &settings->options);
+    return add_servers(ret, &settings->servers, why);
 }
 
 void postgres_options_done(struct postgres_options *options)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The table has the libraries' aliases too. */
-#include "src/config/settings/settings_engine_options.h"
+#include "proto/engine/engine_options.h"
 
 #include "base/cleanup.h"
 
@@ -157,21 +157,31 @@ static int check_item(const struct engine_settings *e,
                            index + 1);
         }
     }
-    if (e->kind == ENGINE_NATS) {
-        return check_nats(option, index, why);
-    }
-    return e->kind == ENGINE_POSTGRES && bytes_equal_text(name, "options")
-               ? check_session(option, why)
-               : check_name(e->kind, name, why);
+    return e->kind == ENGINE_NATS ? check_nats(option, index, why)
+                                  : check_name(e->kind, name, why);
 }
 
-int settings_engine_options_check(const struct engine_settings *e,
-                                  struct why *why)
+int engine_options_check_names(const struct engine_settings *e, struct why *why)
 {
     int rc = 0;
 
     for (size_t i = 0; rc == 0 && i < e->options.count; i++) {
         rc = check_item(e, i, why);
+    }
+    return rc;
+}
+
+int engine_options_check(const struct engine_settings *e, struct why *why)
+{
+    int rc = engine_options_check_names(e, why);
+
+    for (size_t i = 0; rc == 0 && i < e->options.count; i++) {
+        const char *option = e->options.items[i];
+
+        if (e->kind == ENGINE_POSTGRES &&
+            bytes_equal_text(name_of(option), "options")) {
+            rc = check_session(option, why);
+        }
     }
     return rc;
 }
