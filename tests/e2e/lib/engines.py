@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Cases that run once for each kind of engine, on servers that they share."""
 import contextlib
+import itertools
 import json
 import uuid
 
@@ -8,6 +9,8 @@ from lib import tap
 from lib.engine_kafka import Kafka
 from lib.engine_nats import Nats
 from lib.engine_postgres import Postgres
+from lib.sse import EventStream
+from lib.timeouts import SETTLE_S
 
 MAKERS = {"nats": lambda: Nats(servers=1), "kafka": Kafka, "postgres": Postgres}
 _started = {}
@@ -52,6 +55,30 @@ def header(record, name):
 
 def values(engine, topic, partition=0):
     return [json.loads(r.value) for _, r in engine.read(topic, partition)]
+
+
+class Subscriber(EventStream):
+    def __init__(self, node, begin="all=true", channel="/orders/*"):
+        super().__init__(node, f"/event/stream?channel={channel}&{begin}",
+                         [("x-api-key", node.key())], timeout_s=SETTLE_S)
+        tap.equal(self.opening.status, 200, "the status of the stream")
+        self.cursor = None
+
+    def take_events(self, count):
+        """The next numbers, with "gap" for a gap."""
+        found = []
+        while len(found) < count:
+            message = self.event()
+            self.cursor = message.field("id") or self.cursor
+            if message.field("event") == "gap":
+                found.append("gap")
+            elif message.field("data") and not message.field("event"):
+                found.append(json.loads(message.field("data"))["event"])
+        return found
+
+    def expect(self, *runs):
+        wanted = list(itertools.chain(*runs))
+        tap.equal(self.take_events(len(wanted)), wanted, "what arrives")
 
 
 tap.AT_END.append(_stack.close)

@@ -172,6 +172,22 @@ class Node:
     def alive(self):
         return self.process is not None and self.process.poll() is None
 
+    def reload(self, config, says="config.reloaded"):
+        """Waits for the log to say this, and returns the new lines."""
+        self.config = config
+        self.write_config()
+        before = len(self.errors.text)
+        self.signal(signal.SIGHUP)
+        tap.wait_until(lambda: says in self.errors.text[before:], says,
+                       SETTLE_S)
+        return self.errors.text[before:]
+
+    def programs(self):
+        """The process IDs of its children."""
+        tasks = pathlib.Path(f"/proc/{self.process.pid}/task")
+        return {int(pid) for path in tasks.glob("*/children")
+                for pid in path.read_text().split()}
+
     def signal(self, number):
         """When it returns, one that was stopped does nothing more: its threads
         run on until the one that has the signal gets a core."""
