@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A whole sink against a model of its receiver. All times are simulated. */
+#include "src/node/sink/sink_table.h"
 #include "tests/lib/sink_model.h"
 
 #define SECOND UINT64_C(1000)
@@ -661,10 +662,77 @@ MODEL_CASE(a_skip_of_a_partition_is_no_gap_for_other_namespaces)
     tap_equal(m->gaps, 0);
 }
 
+static void forget_partition(struct model *m, uint64_t origin)
+{
+    struct vector have;
+
+    vector_remove(&m->w->engines, origin);
+    vector_remove(&m->w->low, origin);
+    (void)m->w->shard->options.lookup.vector(m->w, &have);
+    shard_world_give(m->w, batch_new_prune(&m->w->intake, 2, &have));
+    shard_world_settle(m->w);
+}
+
+/* The sink has read record 1 of a source that is no longer configured. The log
+ * then trims the records up to `last`, while the sink is not worked or cannot
+ * read. */
+static size_t gaps_after(bool worked, uint64_t last, bool forgets)
+{
+    struct model *m = model_new(8, 0);
+    size_t gaps;
+
+    pass_record(m, 800);
+    model_run(m, 10 * SECOND);
+    sink_table_free(m->w->shard);
+    m->w->shard->sinks = NULL;
+    m->w->pages_per_turn = 0;
+    if (last > 1) {
+        shard_world_give(m->w, shard_world_record(m->w, 800, 2, "/a/b", "1"));
+        shard_world_settle(m->w);
+    }
+    for (int step = 0; step < 2; step++) {
+        if (step == !worked) {
+            shard_world_step(m->w,
+                             &(struct shard_input){.kind = SHARD_INPUT_SINKS});
+            shard_world_wait(m->w, 10 * SECOND);
+        } else {
+            shard_world_trim(m->w, last + 1);
+            if (forgets) {
+                forget_partition(m, 800);
+            }
+        }
+    }
+    m->w->pages_per_turn = 16;
+    model_run(m, 10 * SECOND);
+    sink_table_free(m->w->shard);
+    shard_world_step(m->w, &(struct shard_input){.kind = SHARD_INPUT_SINKS});
+    model_run(m, 10 * SECOND);
+    gaps = m->gaps;
+    model_free(m);
+    return gaps;
+}
+
+TAP_CASE(a_sink_that_is_behind_on_a_removed_source_gets_one_gap)
+{
+    tap_equal(gaps_after(false, 2, false), 1);
+}
+
+TAP_CASE(a_sink_that_is_behind_on_a_forgotten_partition_gets_one_gap)
+{
+    tap_equal(gaps_after(false, 2, true), 1);
+    tap_equal(gaps_after(true, 2, true), 1);
+}
+
+TAP_CASE(a_sink_that_has_read_all_of_a_removed_source_gets_no_gap)
+{
+    for (int i = 0; i < 4; i++) {
+        tap_equal(gaps_after(i / 2, 1, i % 2), 0);
+    }
+}
+
 MODEL_CASE(the_cursor_sheds_partitions_that_the_log_has_forgotten)
 {
     struct sink_cursor cursor;
-    struct vector have = {0};
 
     publish_many(m, 1, 1);
     pass_record(m, 800);
@@ -672,9 +740,7 @@ MODEL_CASE(the_cursor_sheds_partitions_that_the_log_has_forgotten)
     model_run(m, 10 * SECOND);
     tap_check(sink_record_cursor(&m->record, &cursor));
     tap_equal(cursor.at.count, 3);
-    vector_remove(&m->w->engines, 800);
-    (void)m->w->shard->options.lookup.vector(m->w, &have);
-    shard_world_give(m->w, batch_new_prune(&m->w->intake, 2, &have));
+    forget_partition(m, 800);
     pass_record(m, 816);
     model_run(m, 10 * SECOND);
     tap_check(sink_record_cursor(&m->record, &cursor));

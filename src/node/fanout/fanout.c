@@ -293,8 +293,22 @@ void fanout_skip(struct shard *shard, uint64_t origin, uint64_t sequence)
         (struct loss){shard, origin, sequence, bytes_text(EVENT_GONE_ANY)});
 }
 
-void fanout_prune(struct fanout *fanout, const struct vector *have)
+void fanout_prune(struct fanout *fanout,
+                  const struct vector *have,
+                  struct vector *ret_forgotten)
 {
+    ret_forgotten->count = 0;
+    for (size_t i = 0; i < fanout->vector.count; i++) {
+        struct vector_entry e = fanout->vector.entries[i];
+
+        if (event_is_engine(e.sequence) && !vector_knows(have, e.origin)) {
+            ret_forgotten->entries[ret_forgotten->count++] = e;
+        }
+    }
+    if (fanout->forgotten.count + ret_forgotten->count >= VECTOR_ORIGINS_MAX) {
+        fanout->forgotten.count = 0;
+    }
+    vector_merge(&fanout->forgotten, ret_forgotten);
     vector_prune(&fanout->vector, have);
     scope_narrow(NULL, &fanout->vector, &fanout->vector, &fanout->nodes);
 }

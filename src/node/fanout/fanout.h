@@ -33,8 +33,11 @@ void fanout_walk(struct shard *shard, const struct event *event);
  * the origin replays from here on, and so is told. */
 void fanout_skip(struct shard *shard, uint64_t origin, uint64_t sequence);
 
-/* The log has forgotten the origins that `have` does not list. */
-void fanout_prune(struct fanout *fanout, const struct vector *have);
+/* The log has forgotten the origins that `have` does not list.
+ * `ret_forgotten` gets the last sequence of each partition among them. */
+void fanout_prune(struct fanout *fanout,
+                  const struct vector *have,
+                  struct vector *ret_forgotten);
 
 /* A subscription can meet a partition: cursors now differ by scope. */
 void fanout_narrow(struct fanout *fanout);

@@ -26,6 +26,8 @@ struct fanout {
     struct vector nodes;             /* the cursor of the scope NULL */
     struct scope_suffix suffixes[2]; /* and its suffixes */
 
+    struct vector forgotten; /* the ends of recently forgotten partitions */
+
     /* What ended in this step: whoever called may still be looking at it. */
     struct list ended_subscriptions; /* by client_node */
     struct list ended_replays;       /* by node */

@@ -21,6 +21,23 @@ void replay_narrow(const struct replay *replay, struct vector *at)
     }
 }
 
+bool replay_lacks_forgotten(const struct replay *replay,
+                            const struct vector *start)
+{
+    const struct fanout *f = replay->subscription->client->shard->fanout;
+
+    for (size_t i = 0; i < start->count; i++) {
+        struct vector_entry e = start->entries[i];
+        uint64_t end = vector_get(&f->forgotten, e.origin);
+
+        if (!vector_knows(replay->at, e.origin) &&
+            (end == 0 || e.sequence < end)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void replay_begin(struct subscription *subscription,
                   const struct replay_start *start)
 {

@@ -41,6 +41,11 @@ void replay_begin(struct subscription *subscription,
 /* Make a position fit to be the replay's `at`, which is its client's cursor. */
 void replay_narrow(const struct replay *replay, struct vector *at);
 
+/* For an unscoped replay that has just begun at `start`: whether it may lack
+ * events of a partition that neither the log nor the configuration has. */
+bool replay_lacks_forgotten(const struct replay *replay,
+                            const struct vector *start);
+
 /* It is given nothing any more, and is freed when the step ends. Its
  * subscription is live by then, or ends as well. */
 void replay_end(struct replay *replay);

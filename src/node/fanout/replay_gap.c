@@ -88,12 +88,17 @@ static bool gone(const struct shard *shard,
     struct vector low;
 
     vector_copy(&wide, after);
-    scope_widen(s->scope, &shard->fanout->vector, &wide);
+    low.count = 0;
+    scope_widen(
+        s->scope, s->format->unscoped ? &low : &shard->fanout->vector, &wide);
     while (lookup->gone(lookup->context, channel, &wide)) {
         struct vector asked;
 
         vector_copy(&asked, &wide);
         lookup->low_water(lookup->context, channel, &low);
+        if (s->format->unscoped) { /* a retired source may have been its own */
+            scope_remove_retired(shard->options.config, &low);
+        }
         scope_widen(s->scope, &low, &wide);
         if (vector_covers(&asked, &wide)) {
             return true;

@@ -361,3 +361,12 @@ void scope_shed(const struct config_snapshot *config,
     }
     at->count = kept;
 }
+
+void scope_remove_retired(const struct config_snapshot *config,
+                          struct vector *v)
+{
+    struct vector none;
+
+    none.count = 0;
+    scope_shed(config, &none, v);
+}

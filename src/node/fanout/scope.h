@@ -95,6 +95,10 @@ bool scope_accepts(const struct scope *scope,
                    const struct config_snapshot *config,
                    const struct vector *cursor);
 
+/* Remove the partitions that the configuration does not know. */
+void scope_remove_retired(const struct config_snapshot *config,
+                          struct vector *v);
+
 /* Remove the partitions that neither `have` nor the configuration knows any
  * more. A position of all origins would otherwise grow with each generation. */
 void scope_shed(const struct config_snapshot *config,

@@ -9,6 +9,7 @@
 #include "src/node/commit/batch.h"
 #include "src/node/fanout/fanout.h"
 #include "src/node/fanout/fanout_state.h"
+#include "src/node/sink/sink_table.h"
 
 #include <stdlib.h>
 
@@ -89,7 +90,10 @@ static void end_batch(struct shard *shard,
         fanout_skip(shard, batch->origin, batch->skip_to);
     }
     if (batch->have != NULL) {
-        fanout_prune(shard->fanout, batch->have);
+        struct vector forgotten;
+
+        fanout_prune(shard->fanout, batch->have, &forgotten);
+        sink_table_forgotten(shard, &forgotten);
     }
     walk_answer(shard, now, &batch->answers[shard->options.index]);
     batch_unref(batch);

@@ -377,6 +377,18 @@ const struct vector *sink_queue_cursor(struct sink_queue *q)
     return &q->cursor;
 }
 
+bool sink_queue_shed_covers(const struct sink_queue *q, const struct vector *v)
+{
+    list_each(node, &q->shed)
+    {
+        if (!vector_covers(list_entry(node, struct sink_lane, in_shed)->had,
+                           v)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* A shed lane counts against the queue's size, as it may have no item. */
 static size_t shed_bytes(const struct vector *had)
 {

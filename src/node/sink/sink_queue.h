@@ -129,6 +129,9 @@ void sink_queue_shed(struct sink_queue *q, struct sink_lane *lane);
 /* Count a taken item against neither limit on reading, if there is room. */
 void sink_queue_set_aside(struct sink_queue *q, struct sink_item *item);
 
+/* Whether no shed lane has yet to read any of the events up to `v`. */
+bool sink_queue_shed_covers(const struct sink_queue *q, const struct vector *v);
+
 /* A shed lane that needs a page now, or NULL. It stays valid until
  * sink_queue_refilled(). */
 struct sink_lane *sink_queue_drained(struct sink_queue *q);

@@ -363,3 +363,16 @@ bool sink_table_idle(const struct shard *shard)
     }
     return true;
 }
+
+void sink_table_forgotten(struct shard *shard, const struct vector *ends)
+{
+    if (shard->sinks == NULL) {
+        return;
+    }
+    list_each(entry, &shard->sinks->all)
+    {
+        if (sink_at(entry)->work != NULL) {
+            sink_work_forgotten(sink_at(entry)->work, ends);
+        }
+    }
+}

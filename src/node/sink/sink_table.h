@@ -14,6 +14,7 @@
 #include <stdint.h>
 
 struct shard;
+struct vector;
 
 #define SINK_TABLE_LEASE_MS 4000
 
@@ -34,5 +35,8 @@ bool sink_table_idle(const struct shard *shard);
 
 /* After the rules have changed: stop the sinks that sink_loop.h refuses. */
 void sink_table_review(struct shard *shard);
+
+/* The log has forgotten these partitions: a sink that was behind gets a gap. */
+void sink_table_forgotten(struct shard *shard, const struct vector *ends);
 
 #endif

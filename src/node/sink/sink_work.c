@@ -168,6 +168,28 @@ static const struct format format = {
     .end = end,
 };
 
+/* No cursor can name a forgotten partition, so this gap ends where it begins.
+ */
+static void tell_forgotten(struct sink_work *w)
+{
+    struct answer_gap lost = {.reason = "retention"};
+
+    subscriber_cursor(w->subscription, &w->sender.queue.read, &lost.from);
+    vector_copy(&lost.to, &lost.from);
+    (void)gap(w->subscription, w->client->shard->now, &lost);
+}
+
+void sink_work_forgotten(struct sink_work *w, const struct vector *ends)
+{
+    const struct subscription *s = w->subscription;
+
+    if (s != NULL &&
+        ((s->replay != NULL && !vector_covers(s->replay->at, ends)) ||
+         !sink_queue_shed_covers(&w->sender.queue, ends))) {
+        tell_forgotten(w);
+    }
+}
+
 /* Without a cursor it begins with what the windows hold: that is the same on
  * every node that may come to begin it, which "now" would not be. */
 static int find_start(const struct sink_record *record,
@@ -242,6 +264,9 @@ struct sink_work *sink_work_new(const struct sink_record *record,
                                    .pattern_count = options->channels.count,
                                    .after_place = shard->fanout->place});
     replay_begin(w->subscription, &start);
+    if (replay_lacks_forgotten(w->subscription->replay, &start.at)) {
+        tell_forgotten(w);
+    }
     return w;
 }
 
@@ -295,6 +320,22 @@ static void take_commands(struct sink_work *w)
     }
 }
 
+/* A forgotten partition stays in the cursor until its gap is delivered, so that
+ * the next node to work the sink finds it. True: `kept` has changed. */
+static bool shed_partitions(struct sink_work *w, struct vector *kept)
+{
+    const struct shard *shard = w->client->shard;
+    struct sink_queue *q = &w->sender.queue;
+    size_t count = kept->count;
+
+    if (q->gap == NULL && w->subscription != NULL) {
+        scope_shed(shard->options.config, &shard->fanout->vector, kept);
+        scope_shed(shard->options.config, &shard->fanout->vector, &q->read);
+        scope_shed(shard->options.config, &shard->fanout->vector, &q->cursor);
+    }
+    return kept->count < count;
+}
+
 static void keep_cursor(struct sink_work *w)
 {
     struct sink_sender *s = &w->sender;
@@ -302,19 +343,18 @@ static void keep_cursor(struct sink_work *w)
     uint64_t now_ms = shard->now.mono_ms;
     const struct vector *mine;
     struct sink_cursor kept;
+    bool shrunk;
 
     if (!sink_record_cursor(s->record, &kept)) {
         kept.at.count = 0;
     }
-    scope_shed(shard->options.config, &shard->fanout->vector, &kept.at);
-    scope_shed(shard->options.config, &shard->fanout->vector, &s->queue.read);
-    scope_shed(shard->options.config, &shard->fanout->vector, &s->queue.cursor);
+    shrunk = shed_partitions(w, &kept.at);
     mine = sink_queue_cursor(&s->queue);
     if (kept.begin != w->begin || !vector_covers(mine, &kept.at)) {
         sink_work_stop(w, false);
     }
     if (kept.begin != w->begin ||
-        (s->delivered <= kept.delivered && s->gaps <= kept.gaps &&
+        (!shrunk && s->delivered <= kept.delivered && s->gaps <= kept.gaps &&
          (vector_covers(&kept.at, mine) ||
           (now_ms < w->quiet_ms && w->subscription != NULL)))) {
         return;

@@ -25,6 +25,9 @@ void sink_work_stop(struct sink_work *w, bool gently);
  * when it is rewound, or another node has come further. False: it has ended. */
 bool sink_work_tend(struct sink_work *w, bool keeps_cursor);
 
+/* See sink_table_forgotten(). */
+void sink_work_forgotten(struct sink_work *w, const struct vector *ends);
+
 /* Send what is due, and when that is next. */
 void sink_work_pump(struct sink_work *w);
 uint64_t sink_work_due_ms(const struct sink_work *w);
