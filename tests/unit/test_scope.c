@@ -428,6 +428,37 @@ CELL_CASE(a_cursor_ahead_of_the_cell_waits_and_skips_what_it_covers)
     replay_page(history, 4, 5);
 }
 
+static uint64_t engine_asked_ms;
+
+static bool ends_before(void *context, struct vector_entry e, uint64_t ms)
+{
+    (void)context;
+    return e.sequence > NUMBER(5) && engine_asked_ms >= ms;
+}
+
+CELL_CASE(a_cursor_beyond_a_fresh_end_of_the_engine_gets_a_gap)
+{
+    uint64_t origin = chat_origin(c, "/chat/a");
+    struct shard_peer *beyond[2];
+    struct shard_peer *ahead;
+
+    w->shard->options.cluster.ends_before = ends_before;
+    engine_asked_ms = w->now.mono_ms;
+    chat(c, "/chat/a/x", 1);
+    beyond[0] = after(w, "/chat/a/x", only(origin, NUMBER(100)));
+    beyond[1] = after(w, "/chat/a/*", only(origin, NUMBER(100)));
+    ahead = after(w, "/chat/a/x", only(origin, NUMBER(2)));
+    shard_world_wait(w, 3000);
+    replay_is_told(beyond[0], "%s", "");
+    engine_asked_ms = w->now.mono_ms;
+    shard_world_wait(w, 1000);
+    chat(c, "/chat/a/x", 2);
+    chat(c, "/chat/a/x", 3);
+    replay_is_told(beyond[0], "retention 2-3");
+    replay_is_told(beyond[1], "retention 2-3");
+    replay_is_told(ahead, "3");
+}
+
 CELL_CASE(a_cursor_from_before_the_start_of_the_cell_gets_a_gap)
 {
     uint64_t origin = chat_origin(c, "/chat/a");

@@ -673,6 +673,12 @@ static void forget_partition(struct model *m, uint64_t origin)
     shard_world_settle(m->w);
 }
 
+static void begin_sinks(struct model *m)
+{
+    sink_table_begin(m->w->shard);
+    shard_world_step(m->w, &(struct shard_input){.kind = SHARD_INPUT_TICK});
+}
+
 /* The sink has read record 1 of a source that is no longer configured. The log
  * then trims the records up to `last`, while the sink is not worked or cannot
  * read. */
@@ -692,8 +698,7 @@ static size_t gaps_after(bool worked, uint64_t last, bool forgets)
     }
     for (int step = 0; step < 2; step++) {
         if (step == !worked) {
-            shard_world_step(m->w,
-                             &(struct shard_input){.kind = SHARD_INPUT_SINKS});
+            begin_sinks(m);
             shard_world_wait(m->w, 10 * SECOND);
         } else {
             shard_world_trim(m->w, last + 1);
@@ -705,7 +710,7 @@ static size_t gaps_after(bool worked, uint64_t last, bool forgets)
     m->w->pages_per_turn = 16;
     model_run(m, 10 * SECOND);
     sink_table_free(m->w->shard);
-    shard_world_step(m->w, &(struct shard_input){.kind = SHARD_INPUT_SINKS});
+    begin_sinks(m);
     model_run(m, 10 * SECOND);
     gaps = m->gaps;
     model_free(m);

@@ -508,7 +508,7 @@ TAP_CASE(now_is_the_start_of_the_source_if_the_engine_comes_later)
 
 TAP_CASE(a_record_that_differs_stops_the_partition_until_it_is_back)
 {
-    uint64_t origin = 0;
+    struct source_end end;
     RIG(g, 0);
 
     read_two(&g);
@@ -517,8 +517,9 @@ TAP_CASE(a_record_that_differs_stops_the_partition_until_it_is_back)
     record(&g, 2, "22");
     record(&g, 3, "3");
     tap_equal_text(said(&g), "read 0@2;end;stopped 2;");
-    source_reader_stopped(g.reader, &origin);
-    tap_equal(origin, g.source->partitions[0].origin);
+    source_reader_ends(g.reader, &end);
+    tap_check(end.stopped);
+    tap_equal(end.origin, g.source->partitions[0].origin);
     pass(&g, 5000);
     record(&g, 3, "3"); /* without record 2, nothing is proven */
     tap_equal_text(said(&g), "read 0@2;end;");

@@ -23,35 +23,53 @@ void source_board_done(struct source_board *b)
 void source_board_write(struct source_board *b,
                         struct source_board_row *rows,
                         size_t row_count,
-                        const uint64_t *stopped)
+                        const struct source_end *ends)
 {
     size_t count = 0;
+    size_t stopped = 0;
 
     for (size_t i = 0; i < row_count; i++) {
-        count += rows[i].stat.stopped;
+        count += rows[i].stat.partitions;
+        stopped += rows[i].stat.stopped;
     }
     pthread_mutex_lock(&b->lock);
     free(b->rows);
     b->rows = rows;
     b->row_count = row_count;
-    memcpy(b->stopped, stopped, count * sizeof(*stopped));
-    b->stopped_count = count;
+    memcpy(b->ends, ends, count * sizeof(*ends));
+    b->end_count = count;
+    b->stopped_count = stopped;
     pthread_mutex_unlock(&b->lock);
+}
+
+/* Zeros for a partition that the node does not take. */
+static struct source_end end_of(struct source_board *b, uint64_t origin)
+{
+    struct source_end end = {0};
+
+    pthread_mutex_lock(&b->lock);
+    for (size_t i = 0; i < b->end_count && end.origin == 0; i++) {
+        if (b->ends[i].origin == origin) {
+            end = b->ends[i];
+        }
+    }
+    pthread_mutex_unlock(&b->lock);
+    return end;
 }
 
 bool source_board_stopped(struct source_board *b, uint64_t origin)
 {
-    bool found = false;
+    return b->stopped_count > 0 && end_of(b, origin).stopped;
+}
 
-    if (b->stopped_count == 0) {
-        return false;
-    }
-    pthread_mutex_lock(&b->lock);
-    for (size_t i = 0; i < b->stopped_count; i++) {
-        found |= b->stopped[i] == origin;
-    }
-    pthread_mutex_unlock(&b->lock);
-    return found;
+bool source_board_ends_before(struct source_board *b,
+                              struct vector_entry record,
+                              uint64_t mono_ms)
+{
+    struct source_end end = end_of(b, record.origin);
+
+    return end.asked_ms >= mono_ms &&
+           (EVENT_ENGINE_BIT | end.last) < record.sequence;
 }
 
 static void show_metric(const struct source_board *b,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The state of a node's sources for other threads: metrics, `weir status`, and
- * the partitions that are stopped. The sources' thread writes it. */
+ * the state of each partition. The sources' thread writes it. */
 #ifndef IO_ENGINE_SOURCE_BOARD_H
 #define IO_ENGINE_SOURCE_BOARD_H
 
@@ -19,17 +19,18 @@ struct source_board {
     struct source_board_row *rows;
     size_t row_count;
     atomic_size_t stopped_count;
-    uint64_t stopped[SOURCE_RULES_TAKEN_MAX];
+    size_t end_count;
+    struct source_end ends[SOURCE_RULES_TAKEN_MAX];
 };
 
 void source_board_init(struct source_board *b);
 void source_board_done(struct source_board *b);
 
-/* Takes over `rows`. `stopped` has as many origins as their stats count. */
+/* Takes over `rows`. `ends` has as many partitions as their stats count. */
 void source_board_write(struct source_board *b,
                         struct source_board_row *rows,
                         size_t row_count,
-                        const uint64_t *stopped);
+                        const struct source_end *ends);
 
 /* Adds the sources, if there are any, to the cluster's form that ends `out`. */
 void source_board_show(struct source_board *b,
@@ -38,5 +39,10 @@ void source_board_show(struct source_board *b,
 
 /* It takes no lock while nothing is stopped. */
 bool source_board_stopped(struct source_board *b, uint64_t origin);
+
+/* See shard_cluster.ends_before. */
+bool source_board_ends_before(struct source_board *b,
+                              struct vector_entry record,
+                              uint64_t mono_ms);
 
 #endif

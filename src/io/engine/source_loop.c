@@ -115,7 +115,7 @@ static void write_board(struct source_loop *loop)
 {
     struct source_board_row *rows =
         alloc_zero((loop->feed_count + 1) * sizeof(*rows));
-    uint64_t stopped[SOURCE_RULES_TAKEN_MAX];
+    struct source_end ends[SOURCE_RULES_TAKEN_MAX];
     size_t count = 0;
 
     for (size_t i = 0; i < loop->feed_count; i++) {
@@ -126,10 +126,10 @@ static void write_board(struct source_loop *loop)
                        "%s",
                        source_feed_rules(loop->feeds[i])->name_space);
         source_reader_stat(reader, &rows[i].stat);
-        source_reader_stopped(reader, stopped + count);
-        count += rows[i].stat.stopped;
+        source_reader_ends(reader, ends + count);
+        count += rows[i].stat.partitions;
     }
-    source_board_write(&loop->board, rows, loop->feed_count, stopped);
+    source_board_write(&loop->board, rows, loop->feed_count, ends);
 }
 
 static void on_tick(uv_timer_t *timer)

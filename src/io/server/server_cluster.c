@@ -146,13 +146,22 @@ static bool stopped(void *context, uint64_t origin)
     return source_board_stopped(source_loop_board(threads->sources), origin);
 }
 
+static bool ends_before(void *context, struct vector_entry record, uint64_t ms)
+{
+    const struct server_threads *threads = context;
+
+    return source_board_ends_before(
+        source_loop_board(threads->sources), record, ms);
+}
+
 struct shard_cluster server_cluster_view(struct server_threads *threads)
 {
     return (struct shard_cluster){.context = threads,
                                   .show = show,
                                   .forget = forget,
                                   .readiness = readiness,
-                                  .stopped = stopped};
+                                  .stopped = stopped,
+                                  .ends_before = ends_before};
 }
 
 static void members(void *context, struct source_members *ret)

@@ -115,6 +115,12 @@ struct shard_cluster {
     /* Whether this node has stopped reading the partition with this origin,
      * because the engine has replaced its records. May be NULL. */
     bool (*stopped)(void *context, uint64_t origin);
+
+    /* Whether the engine, asked at `mono_ms` or later, said that the partition
+     * ends before this record. May be NULL. */
+    bool (*ends_before)(void *context,
+                        struct vector_entry record,
+                        uint64_t mono_ms);
 };
 
 /* A request that its key did not open. */

@@ -2,11 +2,16 @@
 /* A gap that does not fit is left to the next page, which begins with it. */
 #include "src/node/fanout/replay_gap.h"
 
+#include "base/larger.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/replay.h"
 #include "src/node/fanout/subscriber.h"
 #include "src/node/fanout/subscription.h"
+
+/* An engine's end refutes a cursor if it was asked this long after the cursor
+ * came: a shard's clock is read before its sockets are. */
+#define FRESH_MS 1000
 
 void replay_gap_pass(struct replay_page *page, const struct vector *to)
 {
@@ -71,6 +76,40 @@ void replay_gap_present(const struct shard *shard, struct replay_page *page)
         replay_gap_add(page, &shard->fanout->vector, "corrupt");
     } else {
         page->next_place = shard->fanout->place;
+    }
+}
+
+/* The engine has lost the records that such a cursor covers, and will use their
+ * numbers again. So the cursor moves back to the present. */
+void replay_gap_beyond(const struct shard *shard, struct replay_page *page)
+{
+    const struct shard_cluster *cluster = &shard->options.cluster;
+    const struct replay *replay = page->representative;
+    const struct subscription *s = replay->subscription;
+
+    if (s->scope == NULL || cluster->ends_before == NULL ||
+        s->format->unscoped || !s->format->cursors || !replay_gap_fits(page) ||
+        page->next_place <= shard->fanout->place) {
+        return;
+    }
+    for (size_t i = 0; i < page->at.count; i++) {
+        struct vector_entry *e = &page->at.entries[i];
+        uint64_t have = larger(vector_get(&shard->fanout->vector, e->origin),
+                               EVENT_ENGINE_BIT);
+
+        if (e->sequence > have &&
+            cluster->ends_before(
+                cluster->context, *e, replay->began_ms + FRESH_MS)) {
+            if (!page->gapped) {
+                page->gapped = true;
+                page->gap = (struct answer_gap){.reason = "retention"};
+                subscriber_cursor(s, &page->at, &page->gap.from);
+            }
+            e->sequence = have;
+        }
+    }
+    if (page->gapped) {
+        subscriber_cursor(s, &page->at, &page->gap.to);
     }
 }
 

@@ -35,6 +35,9 @@ void replay_gap_corrupt(struct shard *shard,
 /* It has met the present, and lacks the last events of an origin. */
 void replay_gap_present(const struct shard *shard, struct replay_page *page);
 
+/* It has met the present, and its cursor is beyond the end of a partition. */
+void replay_gap_beyond(const struct shard *shard, struct replay_page *page);
+
 /* Before it is read: what its members have yet to see and has left the log
  * already. */
 void replay_gap_begin(const struct shard *shard, struct replay_page *page);

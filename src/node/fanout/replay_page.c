@@ -259,5 +259,6 @@ bool replay_page_take(struct shard *shard,
         page->next_place = read->covered_place + 1;
     }
     replay_gap_present(shard, page);
+    replay_gap_beyond(shard, page);
     return true;
 }

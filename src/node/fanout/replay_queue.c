@@ -11,6 +11,8 @@
 
 #include <stdlib.h>
 
+#define RETRY_MS 1000
+
 /* A page is no longer than this, however large the send buffers may become. */
 #define PAGE_BYTES_MAX ((uint64_t)256 << 10)
 
@@ -183,6 +185,22 @@ void replay_queue_walked(struct shard *shard)
     list_splice_back(&waited, &shard->fanout->queue.walkless);
     while ((node = list_pop_front(&waited)) != NULL) {
         replay_queue_add(list_entry(node, struct replay, wait_node));
+    }
+}
+
+uint64_t replay_queue_due_ms(const struct shard *shard)
+{
+    const struct fanout *f = shard->fanout;
+
+    return f->narrows && !list_empty(&f->queue.walkless) ? f->queue.retry_ms
+                                                         : MOMENT_NEVER;
+}
+
+void replay_queue_tick(struct shard *shard)
+{
+    if (shard->now.mono_ms >= replay_queue_due_ms(shard)) {
+        shard->fanout->queue.retry_ms = shard->now.mono_ms + RETRY_MS;
+        replay_queue_walked(shard);
     }
 }
 

@@ -30,6 +30,7 @@ struct replay_queue {
     struct map groups;
     struct list groups_due; /* the next to read first */
     struct list walkless;   /* replays that wait for the shard to walk on */
+    uint64_t retry_ms;      /* see replay_queue_tick() */
     struct buffer key;      /* while a group is looked for */
 };
 
@@ -48,6 +49,11 @@ void replay_queue_wait(struct replay *replay);
 
 /* The shard has walked on: those that waited for it are added again. */
 void replay_queue_walked(struct shard *shard);
+
+/* A cursor that is ahead of a quiet partition may be beyond its end. So on a
+ * shard that has met a partition, waiting replays also retry once a second. */
+void replay_queue_tick(struct shard *shard);
+uint64_t replay_queue_due_ms(const struct shard *shard);
 
 /* A client whose output is out has its next replay wait for a page. */
 void replay_queue_offer(struct client *client);

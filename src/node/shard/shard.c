@@ -177,6 +177,7 @@ uint64_t shard_deadline_ms(const struct shard *shard)
     uint64_t due_ms = smaller(drain_next_ms(shard), deadline_next_ms(shard));
 
     due_ms = smaller(due_ms, receive_due_ms(shard));
+    due_ms = smaller(due_ms, replay_queue_due_ms(shard));
     due_ms = smaller(due_ms, presence_event_due_ms(shard));
     return smaller(smaller(due_ms, shard->resume_due_ms),
                    smaller(presence_due_ms(shard), sink_table_due_ms(shard)));
@@ -197,6 +198,7 @@ static void tick(struct shard *shard, struct moment now)
     deadline_expire(shard, now);
     presence_tick(shard);
     presence_event_tick(shard);
+    replay_queue_tick(shard);
     resume_table_tick(shard);
     tick_sinks(shard);
 }

@@ -146,6 +146,7 @@ void source_part_bounds(struct source_reader *r,
     }
     p->first = larger(first, 1);
     p->last = last;
+    p->last_ms = r->asked_mono_ms;
     p->fresh = p->answered = true;
     if (!p->known) {
         p->known = true;

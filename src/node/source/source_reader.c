@@ -184,7 +184,7 @@ static void ask(struct source_reader *r)
     r->asking = true;
     r->counted = false;
     r->asked_ms = r->clock_ms;
-    r->ask_due_ms = r->now.mono_ms + ASK_MS;
+    r->asked_mono_ms = r->now.mono_ms;
     source_state_send(r,
                       (struct engine_frame){.kind = ENGINE_FRAME_ASK,
                                             .serial = r->ask_serial,
@@ -387,7 +387,7 @@ static void keep_asking(struct source_reader *r)
         r->failed_ms = r->clock_ms;
         r->asking = false;
     }
-    if (!r->asking && r->now.mono_ms >= r->ask_due_ms) {
+    if (!r->asking && r->now.mono_ms >= r->asked_mono_ms + ASK_MS) {
         ask(r);
     }
 }
@@ -448,11 +448,14 @@ void source_reader_stat(const struct source_reader *r, struct source_stat *ret)
     }
 }
 
-void source_reader_stopped(const struct source_reader *r, uint64_t *ret)
+void source_reader_ends(const struct source_reader *r, struct source_end *ret)
 {
     for (size_t i = 0; i < r->count; i++) {
-        if (r->parts[i].stopped) {
-            *ret++ = r->parts[i].origin;
-        }
+        const struct source_part *p = &r->parts[i];
+
+        ret[i] = (struct source_end){.origin = p->origin,
+                                     .last = p->last,
+                                     .asked_ms = p->last_ms,
+                                     .stopped = p->stopped};
     }
 }

@@ -79,6 +79,14 @@ struct source_stat {
     uint64_t up; /* 1 if the engine responds and nothing fails, otherwise 0 */
 };
 
+/* Where a partition ends in the engine. */
+struct source_end {
+    uint64_t origin;
+    uint64_t last;     /* a record's number */
+    uint64_t asked_ms; /* on the monotonic clock; 0: `last` is not known */
+    bool stopped;
+};
+
 struct source_reader *source_reader_new(
     const struct source_reader_options *options, struct moment now);
 void source_reader_free(struct source_reader *r);
@@ -116,7 +124,7 @@ bool source_reader_ready(const struct source_reader *r);
 
 void source_reader_stat(const struct source_reader *r, struct source_stat *ret);
 
-/* Writes the origins of the stopped partitions; the stat has their count. */
-void source_reader_stopped(const struct source_reader *r, uint64_t *ret);
+/* Writes one for each partition; the stat has their count. */
+void source_reader_ends(const struct source_reader *r, struct source_end *ret);
 
 #endif

@@ -21,11 +21,12 @@ struct source_part {
     /* The engine's side. */
     uint64_t first;
     uint64_t last;
-    uint64_t target; /* `last` of the first BOUNDS, for readiness */
-    uint64_t asked;  /* `stored` at the current ASK */
-    bool known;      /* a BOUNDS has come */
-    bool fresh;      /* and one since the last READ ended */
-    bool answered;   /* the current ASK */
+    uint64_t target;  /* `last` of the first BOUNDS, for readiness */
+    uint64_t last_ms; /* `last` was asked for, on the monotonic clock */
+    uint64_t asked;   /* `stored` at the current ASK */
+    bool known;       /* a BOUNDS has come */
+    bool fresh;       /* and one since the last READ ended */
+    bool answered;    /* the current ASK */
 
     /* The log's side. */
     uint64_t stored;  /* the log's last event or skip */
@@ -76,8 +77,8 @@ struct source_reader {
     uint32_t ask_serial;
     bool asking;
     uint64_t asked_ms;
-    uint64_t ask_due_ms; /* on the monotonic clock */
-    bool counted;        /* PARTITIONS has come for it */
+    uint64_t asked_mono_ms;
+    bool counted; /* PARTITIONS has come for it */
 
     bool failing;
     bool ever_failed;
