@@ -606,6 +606,17 @@ TAP_CASE(a_noted_record_that_the_log_never_had_is_not_passed_over)
     tap_equal_text(said(&g), "2<1;");
 }
 
+TAP_CASE(a_record_far_before_a_skip_is_not_worth_reading_from)
+{
+    RIG(g, 0);
+
+    read_two(&g);
+    g.parts[0].last = 5000000;
+    g.parts[0].stored = EVENT_ENGINE_BIT | 5000000;
+    start_trimmed(&g);
+    tap_equal_text(said(&g), "read 0@5000001;");
+}
+
 TAP_CASE(a_compacted_record_is_not_compared)
 {
     RIG(g, 0);

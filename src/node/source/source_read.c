@@ -7,6 +7,7 @@
 #include "src/node/source/source_record.h"
 
 #define RECHECK_MS 5000
+#define REREAD_MAX 1000000 /* records, for the sake of one comparison */
 #define BATCH_BYTES ((size_t)1 << 20)
 
 static uint64_t sequence_of(uint64_t number)
@@ -135,7 +136,7 @@ void source_read_start(struct source_reader *r, struct source_part *p)
     } else if (p->first > p->passed + 1) {
         skip_trimmed(r, p);
     }
-    if (p->digest_of >= p->first) {
+    if (p->digest_of >= p->first && p->sent - p->digest_of <= REREAD_MAX) {
         p->check = p->digest_of;
     }
     read_from(r, p, p->check > 0 ? p->check : larger(p->sent + 1, p->first));
