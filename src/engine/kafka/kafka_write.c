@@ -25,6 +25,7 @@ struct kafka_write_item {
     struct kafka_write_item *first;    /* with the same key */
     struct engine_record record;
     enum state state;
+    bool doubted; /* an attempt may have stored it, whatever its report says */
 
     /* In the first item: the key's earliest failure, and its latest record that
      * may be stored. */
@@ -254,11 +255,20 @@ void kafka_write_send(struct kafka_write *write,
     }
 }
 
+void kafka_write_doubt(struct kafka_write *write)
+{
+    for (uint32_t i = 0; write->sent > 0 && i < write->request.count; i++) {
+        write->items[i].doubted |= write->items[i].state == SENT;
+    }
+}
+
 /* The library takes an unexplained server error for a refusal, but a broker
  * also gives it after it has appended the records. */
 static bool may_be_stored(const rd_kafka_message_t *message)
 {
-    return message->err == RD_KAFKA_RESP_ERR_UNKNOWN ||
+    const struct kafka_write_item *item = message->_private;
+
+    return item->doubted || message->err == RD_KAFKA_RESP_ERR_UNKNOWN ||
            rd_kafka_message_status(message) !=
                RD_KAFKA_MSG_STATUS_NOT_PERSISTED;
 }

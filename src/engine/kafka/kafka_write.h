@@ -36,6 +36,9 @@ void kafka_write_send(struct kafka_write *write,
                       uint32_t partition_count,
                       size_t batch_bytes);
 
+/* The records that are now sent can only end as stored or unknown. */
+void kafka_write_doubt(struct kafka_write *write);
+
 /* Applies a delivery report, which covers records of any writes. True: the
  * broker found a batch of several records too large, and they wait again. */
 bool kafka_write_delivered(rd_kafka_event_t *report);

@@ -11,6 +11,7 @@
 #include "src/engine/kafka/kafka_write.h"
 
 #include <inttypes.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 
 /* A partition count is refreshed after the first time, and no longer used
@@ -30,6 +31,8 @@ struct producer {
     struct kafka_client client;
     rd_kafka_topic_t *topic;
     bool has_sent; /* a record, according to its reports */
+    atomic_bool
+        doubt; /* on_log() has seen a failure, and no record knows yet */
 };
 
 struct lane {
@@ -84,6 +87,29 @@ static size_t configured_batch_bytes(const rd_kafka_conf_t *conf)
     return strtoul(text, NULL, 10);
 }
 
+/* A leader that loses its partition gives these errors even after it has
+ * appended the records, and the next leader may keep them. The library retries
+ * and counts the attempt as not stored. Only its log shows the error, without
+ * the partition. */
+static void on_log(const rd_kafka_t *handle,
+                   int level,
+                   const char *facility,
+                   const char *line)
+{
+    static const rd_kafka_resp_err_t errors[] = {
+        RD_KAFKA_RESP_ERR_NOT_LEADER_FOR_PARTITION,
+        RD_KAFKA_RESP_ERR_KAFKA_STORAGE_ERROR,
+        RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART};
+
+    (void)level, (void)facility;
+    line = strstr(line, "ProduceRequest failed: ");
+    for (size_t i = 0; i < sizeof(errors) / sizeof(errors[0]); i++) {
+        if (line != NULL && strstr(line, rd_kafka_err2str(errors[i])) != NULL) {
+            ((struct producer *)rd_kafka_opaque(handle))->doubt = true;
+        }
+    }
+}
+
 static bool start_producer(struct lane *lane, struct why *why)
 {
     rd_kafka_conf_t *conf = kafka_client_conf(settings, RD_KAFKA_PRODUCER, why);
@@ -99,6 +125,9 @@ static bool start_producer(struct lane *lane, struct why *why)
     kafka_client_set_number(conf, "batch.size", lane->batch_bytes);
     producer = alloc_zero(sizeof(*producer));
     producer->client.settings = settings;
+    check(rd_kafka_conf_set(conf, "debug", "broker", NULL, 0) == 0);
+    rd_kafka_conf_set_log_cb(conf, on_log);
+    rd_kafka_conf_set_opaque(conf, producer);
     if (!kafka_client_start(&producer->client, conf, RD_KAFKA_PRODUCER, why)) {
         free(producer);
         return false;
@@ -203,12 +232,26 @@ static bool advance(struct lane *lane,
     return ready;
 }
 
+/* The library logs a failure before it reports on the records. */
+static rd_kafka_event_t *next_report(struct lane *lane)
+{
+    rd_kafka_event_t *report = kafka_client_poll(&lane->producer->client);
+
+    if (atomic_exchange(&lane->producer->doubt, false)) {
+        list_each(link, &lane->writes)
+        {
+            kafka_write_doubt(list_entry(link, struct kafka_write, link));
+        }
+    }
+    return report;
+}
+
 static void take_reports(struct lane *lane)
 {
     struct kafka_client *client = &lane->producer->client;
     rd_kafka_event_t *report;
 
-    while ((report = kafka_client_poll(client)) != NULL) {
+    while ((report = next_report(lane)) != NULL) {
         lane->producer->has_sent |=
             rd_kafka_event_error(report) != RD_KAFKA_RESP_ERR__PURGE_QUEUE;
         lane->batch_too_large |= kafka_write_delivered(report);
