@@ -127,6 +127,9 @@ static void show_text(const struct source_board *b, struct buffer *out)
                       stat->stopped,
                       stat->lag_records,
                       stat->lag_ms);
+        if (b->rows[i].reason[0] != '\0') {
+            buffer_printf(out, "    reason: %s\n", b->rows[i].reason);
+        }
     }
 }
 
@@ -148,6 +151,9 @@ static void show_json(const struct source_board *b, struct buffer *out)
         json_edit_number(out, "stopped", stat->stopped);
         json_edit_number(out, "lag_records", stat->lag_records);
         json_edit_number(out, "lag_ms", stat->lag_ms);
+        if (b->rows[i].reason[0] != '\0') {
+            json_edit_text(out, "reason", b->rows[i].reason);
+        }
         buffer_text(out, "}");
     }
     buffer_text(out, "]}");

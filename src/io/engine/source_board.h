@@ -4,6 +4,7 @@
 #ifndef IO_ENGINE_SOURCE_BOARD_H
 #define IO_ENGINE_SOURCE_BOARD_H
 
+#include "src/node/common/call.h"
 #include "src/node/config/shard_options.h"
 #include "src/node/source/source_reader.h"
 
@@ -12,6 +13,7 @@
 struct source_board_row {
     char name_space[CHANNEL_NAME_NAMESPACE_BYTES_MAX + 1]; /* scoped */
     struct source_stat stat;
+    char reason[CALL_FAILURE_BYTES_MAX]; /* why it is not up, in ASCII */
 };
 
 struct source_board {

@@ -228,6 +228,19 @@ void source_feed_tick(struct source_feed *f, struct moment now)
     }
 }
 
+const char *source_feed_reason(const struct source_feed *f,
+                               const struct source_stat *stat)
+{
+    if (stat->stopped > 0) {
+        return f->lines.stopped;
+    }
+    if (stat->up > 0) {
+        return "";
+    }
+    return f->lines.failed[0] != '\0' ? f->lines.failed
+                                      : "the engine has not responded yet";
+}
+
 struct source_reader *source_feed_reader(const struct source_feed *f)
 {
     return f->reader;

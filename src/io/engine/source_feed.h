@@ -40,6 +40,10 @@ void source_feed_engine(struct source_feed *f,
 
 void source_feed_tick(struct source_feed *f, struct moment now);
 
+/* Why the source is stopped or down, as last logged. Empty if it is neither. */
+const char *source_feed_reason(const struct source_feed *f,
+                               const struct source_stat *stat);
+
 struct source_reader *source_feed_reader(const struct source_feed *f);
 const struct source_rules *source_feed_rules(const struct source_feed *f);
 

@@ -3,7 +3,6 @@
 #include "src/io/engine/source_lines.h"
 
 #include "base/larger.h"
-#include "base/why.h"
 #include "src/io/os/logger.h"
 
 #include <inttypes.h>
@@ -96,6 +95,13 @@ void source_lines_tell(struct source_lines *l,
     struct source_lines_rest *rest =
         news->kind == SOURCE_NEWS_BAD ? &l->bad : &l->gaps;
 
+    if (news->kind == SOURCE_NEWS_FAILED) {
+        print_reason(news->reason, l->failed);
+    } else if (news->kind == SOURCE_NEWS_RECOVERED) {
+        l->failed[0] = '\0';
+    } else if (news->kind == SOURCE_NEWS_STOPPED) {
+        print_reason(news->reason, l->stopped);
+    }
     if (news->kind != SOURCE_NEWS_BAD && news->kind != SOURCE_NEWS_GAP) {
         write_line(l, news, "");
         return;

@@ -4,12 +4,17 @@
 #ifndef IO_ENGINE_SOURCE_LINES_H
 #define IO_ENGINE_SOURCE_LINES_H
 
+#include "base/why.h"
 #include "src/node/source/source_reader.h"
 
 /* Zeroed at first; the owner keeps the first two fields current. */
 struct source_lines {
     const struct source_rules *source;
     bool counts_from_zero;
+
+    /* The reasons in the last of these lines. */
+    char failed[WHY_BYTES_MAX];
+    char stopped[WHY_BYTES_MAX];
 
     /* Bad records and gaps get lines of their own only up to a limit. */
     uint64_t minute_ms;

@@ -8,6 +8,7 @@
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/machine.h"
+#include "src/node/common/engine_call.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -126,6 +127,9 @@ static void write_board(struct source_loop *loop)
                        "%s",
                        source_feed_rules(loop->feeds[i])->name_space);
         source_reader_stat(reader, &rows[i].stat);
+        engine_call_clean(
+            bytes_text(source_feed_reason(loop->feeds[i], &rows[i].stat)),
+            rows[i].reason);
         source_reader_ends(reader, ends + count);
         count += rows[i].stat.partitions;
     }
