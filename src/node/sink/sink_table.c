@@ -276,6 +276,9 @@ void sink_table_review(struct shard *shard)
     if (shard->sinks == NULL) {
         return;
     }
+
+    /* A sink that has moved must not go on using an engine that is gone. */
+    shard->sinks->tend_ms = shard->now.mono_ms;
     list_each(entry, &shard->sinks->all)
     {
         struct sink *s = sink_at(entry);
