@@ -185,9 +185,10 @@ static rd_kafka_resp_err_t produce(struct kafka_write_item *item,
     const struct engine_record *record = &item->record;
     uint32_t partition = engine_record_partition(record->key, partition_count);
     rd_kafka_headers_t *headers = make_headers(record->headers);
-    const uint8_t *key = record->key.len > 0 ? record->key.data : NULL;
-    uint8_t *value =
-        item->write->body + (record->value.data - item->write->body);
+    uint8_t *body = item->write->body; /* the library takes no const */
+    uint8_t *key =
+        record->key.len > 0 ? body + (record->key.data - body) : NULL;
+    uint8_t *value = body + (record->value.data - body);
     rd_kafka_resp_err_t error =
         rd_kafka_producev(handle,
                           RD_KAFKA_V_RKT(topic),

@@ -94,7 +94,9 @@ void nats_topic_stream(const struct nats_topic *topic,
                        uint32_t partition,
                        char ret[NATS_TOPIC_STREAM_BYTES])
 {
-    name_stream((const struct topic_listing *)topic, partition, ret);
+    const void *listing = topic; /* `public` is its first member */
+
+    name_stream(listing, partition, ret);
 }
 
 static void finish(struct topic_listing *t)
