@@ -2,7 +2,9 @@
 """Plays a node's part towards weir-nats, weir-kafka or weir-postgres, with the
 frames of proto/engine/engine_frame.h."""
 import collections
+import concurrent.futures
 import pathlib
+import select
 import socket
 import struct
 import subprocess
@@ -61,6 +63,8 @@ class Program:
         self.socket, theirs = socket.socketpair()
         self.socket.settimeout(SETTLE_S)
         self.input = self.socket.makefile("rb")
+        self.sender = concurrent.futures.ThreadPoolExecutor(1)
+        self.queued = None
         path = pathlib.Path(PROGRAM).with_name(f"weir-{get('kind')}")
         with theirs:
             self.process = subprocess.Popen([path], stdin=theirs,
@@ -78,14 +82,23 @@ class Program:
         return self
 
     def __exit__(self, *_):
-        self.input.close()
-        self.socket.close()
         self.process.kill()
         self.process.wait()
+        self.sender.shutdown(cancel_futures=True)
+        self.input.close()
+        self.socket.close()
 
     def send(self, kind, partition=0, serial=0, number=0, body=b""):
-        self.socket.sendall(HEAD.pack(kind.encode(), partition, serial, number,
-                                      0, len(body)) + body)
+        """Like a node, it queues what does not fit, because the program may
+        be waiting for its own frames to be read."""
+        data = HEAD.pack(kind.encode(), partition, serial, number, 0,
+                         len(body)) + body
+        room = select.poll()
+        room.register(self.socket, select.POLLOUT)
+        if (self.queued is None or self.queued.done()) and room.poll(0):
+            data = data[self.socket.send(data):]
+        if data:
+            self.queued = self.sender.submit(self.socket.sendall, data)
 
     def receive(self, kinds=None):
         """The next frame, or the next of these kinds."""
