@@ -173,13 +173,17 @@ class Node:
         return self.process is not None and self.process.poll() is None
 
     def reload(self, config, says="config.reloaded"):
-        """Waits for the log to say this, and returns the new lines."""
+        """Waits for the log to say this, and returns the new lines. The node
+        logs before it hands a configuration to its threads, so only the line
+        of a second reload proves that it has done so."""
         self.config = config
         self.write_config()
         before = len(self.errors.text)
-        self.signal(signal.SIGHUP)
-        tap.wait_until(lambda: says in self.errors.text[before:], says,
-                       SETTLE_S)
+        for count in 1, 2:
+            self.signal(signal.SIGHUP)
+            tap.wait_until(
+                lambda: self.errors.text.count(says, before) >= count, says,
+                SETTLE_S)
         return self.errors.text[before:]
 
     def programs(self):
