@@ -38,20 +38,6 @@ void buffer_wipe(struct buffer *b)
     buffer_done(b);
 }
 
-void buffer_clear(struct buffer *b)
-{
-    b->len = 0;
-    b->overflowed = false;
-}
-
-void buffer_trim(struct buffer *b, size_t kept_max)
-{
-    buffer_clear(b);
-    if (b->capacity > kept_max) {
-        buffer_done(b);
-    }
-}
-
 static void grow(struct buffer *b, size_t needed)
 {
     size_t capacity = b->capacity * 2;
@@ -65,11 +51,12 @@ static void grow(struct buffer *b, size_t needed)
     if (capacity > b->cap) {
         capacity = b->cap;
     }
-    b->data = alloc_resize(b->data, capacity + 1);
+    b->data = b->data == NULL ? alloc_raw(capacity + 1)
+                              : alloc_resize(b->data, capacity + 1);
     b->capacity = capacity;
 }
 
-static inline uint8_t *reserve(struct buffer *b, size_t n)
+uint8_t *buffer_grow(struct buffer *b, size_t n)
 {
     check(b->len <= b->cap);
     if (b->overflowed || n > b->cap - b->len) {
@@ -82,39 +69,23 @@ static inline uint8_t *reserve(struct buffer *b, size_t n)
     return b->data + b->len;
 }
 
-uint8_t *buffer_reserve(struct buffer *b, size_t n)
-{
-    return reserve(b, n);
-}
-
-void buffer_advance(struct buffer *b, size_t n)
-{
-    check(n <= b->capacity - b->len);
-    b->len += n;
-}
-
-void buffer_append(struct buffer *b, struct bytes bytes)
+void buffer_append_growing(struct buffer *b, struct bytes bytes)
 {
     uint8_t *room;
 
     if (bytes.len == 0) {
         return;
     }
-    room = reserve(b, bytes.len);
+    room = buffer_grow(b, bytes.len);
     if (room != NULL) {
         memcpy(room, bytes.data, bytes.len);
         b->len += bytes.len;
     }
 }
 
-void buffer_text(struct buffer *b, const char *text)
-{
-    buffer_append(b, bytes_text(text));
-}
-
 static inline void append_number(struct buffer *b, uint64_t value, size_t size)
 {
-    uint8_t *room = reserve(b, size);
+    uint8_t *room = buffer_reserve(b, size);
 
     if (room != NULL) {
         value = htole64(value);
@@ -145,14 +116,21 @@ void buffer_u64(struct buffer *b, uint64_t value)
 
 void buffer_decimal(struct buffer *b, uint64_t value)
 {
-    char digits[20];
-    size_t first = sizeof(digits);
+    size_t len = 1;
+    uint8_t *room;
 
+    for (uint64_t tenth = value / 10, power = 1; power <= tenth; power *= 10) {
+        len++;
+    }
+    room = buffer_reserve(b, len);
+    if (room == NULL) {
+        return;
+    }
+    b->len += len;
     do {
-        digits[--first] = (char)('0' + value % 10);
+        room[--len] = (uint8_t)('0' + value % 10);
         value /= 10;
-    } while (value > 0);
-    buffer_append(b, bytes_of(digits + first, sizeof(digits) - first));
+    } while (len > 0);
 }
 
 void buffer_printf(struct buffer *b, const char *format, ...)
@@ -193,10 +171,12 @@ void buffer_blob(struct buffer *b, struct bytes bytes)
 
 void buffer_uuid(struct buffer *b, const uint8_t id[16])
 {
-    char text[TEXT_UUID_LEN];
+    char *room = (char *)buffer_reserve(b, TEXT_UUID_LEN);
 
-    text_uuid(id, text);
-    buffer_append(b, bytes_of(text, sizeof(text)));
+    if (room != NULL) {
+        text_uuid(id, room);
+        b->len += TEXT_UUID_LEN;
+    }
 }
 
 void buffer_base64(struct buffer *b, struct bytes bytes)

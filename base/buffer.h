@@ -30,11 +30,21 @@ void buffer_done(struct buffer *b);
 void buffer_wipe(struct buffer *b);
 
 /* Empty, not `overflowed`, and the memory kept for what comes next. */
-void buffer_clear(struct buffer *b);
+static inline void buffer_clear(struct buffer *b)
+{
+    b->len = 0;
+    b->overflowed = false;
+}
 
 /* As buffer_clear(), but memory of more than `kept_max` bytes is given back:
  * one large message does not cost its size for ever. */
-void buffer_trim(struct buffer *b, size_t kept_max);
+static inline void buffer_trim(struct buffer *b, size_t kept_max)
+{
+    buffer_clear(b);
+    if (b->capacity > kept_max) {
+        buffer_done(b);
+    }
+}
 
 /* What is in it, until it is changed. */
 static inline struct bytes buffer_view(const struct buffer *b)
@@ -42,16 +52,52 @@ static inline struct bytes buffer_view(const struct buffer *b)
     return bytes_of(b->data, b->len);
 }
 
+/* The slow paths of buffer_reserve() and buffer_append(), for those alone. */
+uint8_t *buffer_grow(struct buffer *b, size_t n);
+void buffer_append_growing(struct buffer *b, struct bytes bytes);
+
+/* Whether `n` is not 0, and that many bytes fit without an allocation. */
+static inline bool buffer_has_room(const struct buffer *b, size_t n)
+{
+    return n > 0 && n <= b->capacity - b->len && n <= b->cap - b->len &&
+           !b->overflowed;
+}
+
 /* Room for `n` bytes at the end, which are not counted yet, for somebody else's
  * function to write to. NULL, and `overflowed`: past the cap. Valid until the
  * next call. */
-uint8_t *buffer_reserve(struct buffer *b, size_t n);
+static inline uint8_t *buffer_reserve(struct buffer *b, size_t n)
+{
+    return buffer_has_room(b, n) ? b->data + b->len : buffer_grow(b, n);
+}
 
 /* Count `n` of the bytes that were reserved: as many as were written. */
-void buffer_advance(struct buffer *b, size_t n);
+static inline void buffer_advance(struct buffer *b, size_t n)
+{
+    if (n > b->capacity - b->len) {
+        bytes_overrun();
+    }
+    b->len += n;
+}
 
-void buffer_append(struct buffer *b, struct bytes bytes);
-void buffer_text(struct buffer *b, const char *text); /* without its NUL */
+/* Inline, so that appending a literal compiles to a few stores. */
+static inline void buffer_append(struct buffer *b, struct bytes bytes)
+{
+    if (buffer_has_room(b, bytes.len)) {
+        uint8_t *end = b->data + b->len;
+
+        b->len += bytes.len;
+        memcpy(end, bytes.data, bytes.len);
+    } else {
+        buffer_append_growing(b, bytes);
+    }
+}
+
+/* Without its NUL. */
+static inline void buffer_text(struct buffer *b, const char *text)
+{
+    buffer_append(b, bytes_text(text));
+}
 
 /* Little-endian, as bytes_take_u16() and the others read them. */
 void buffer_u8(struct buffer *b, uint8_t value);

@@ -12,14 +12,9 @@ static uint8_t lower(uint8_t c)
     return c >= 'A' && c <= 'Z' ? (uint8_t)(c + ('a' - 'A')) : c;
 }
 
-bool bytes_equal(struct bytes a, struct bytes b)
+_Noreturn void bytes_overrun(void)
 {
-    return a.len == b.len && (a.len == 0 || memcmp(a.data, b.data, a.len) == 0);
-}
-
-bool bytes_equal_text(struct bytes a, const char *text)
-{
-    return bytes_equal(a, bytes_text(text));
+    check_failed("an offset is within its bytes", __FILE__, __LINE__);
 }
 
 size_t bytes_apart(struct bytes a, struct bytes b)
@@ -33,28 +28,42 @@ size_t bytes_apart(struct bytes a, struct bytes b)
     return apart;
 }
 
+/* Eight bytes with A to Z as a to z. No sum carries into the next byte. */
+static uint64_t lower_word(const uint8_t *at)
+{
+    const uint64_t ones = UINT64_C(0x0101010101010101);
+    uint64_t word;
+    uint64_t low;
+    uint64_t is_upper;
+
+    memcpy(&word, at, sizeof(word));
+    low = word & ones * 0x7f;
+    is_upper = (low + ones * (0x80 - 'A')) & ~(low + ones * (0x7f - 'Z')) &
+               ~word & ones * 0x80;
+    return word | is_upper >> 2;
+}
+
 bool bytes_alike(struct bytes a, struct bytes b)
 {
     if (a.len != b.len) {
         return false;
     }
+    if (a.len >= sizeof(uint64_t)) {
+        size_t last = a.len - sizeof(uint64_t);
+
+        for (size_t i = 0; i < last; i += sizeof(uint64_t)) {
+            if (lower_word(a.data + i) != lower_word(b.data + i)) {
+                return false;
+            }
+        }
+        return lower_word(a.data + last) == lower_word(b.data + last);
+    }
     for (size_t i = 0; i < a.len; i++) {
-        if (lower(a.data[i]) != lower(b.data[i])) {
+        if (a.data[i] != b.data[i] && lower(a.data[i]) != lower(b.data[i])) {
             return false;
         }
     }
     return true;
-}
-
-bool bytes_equal_nocase(struct bytes a, const char *text)
-{
-    return bytes_alike(a, bytes_text(text));
-}
-
-bool bytes_starts_with(struct bytes a, struct bytes prefix)
-{
-    return a.len >= prefix.len &&
-           bytes_equal(bytes_of(a.data, prefix.len), prefix);
 }
 
 bool bytes_ends_with(struct bytes a, struct bytes end)
@@ -73,25 +82,6 @@ int bytes_compare(struct bytes a, struct bytes b)
     int order = len == 0 ? 0 : memcmp(a.data, b.data, len);
 
     return order != 0 ? order : (a.len > b.len) - (a.len < b.len);
-}
-
-struct bytes bytes_from(struct bytes all, size_t offset)
-{
-    check(offset <= all.len);
-    if (offset == 0) {
-        return all;
-    }
-    return bytes_of(all.data + offset, all.len - offset);
-}
-
-bool bytes_take(struct bytes *rest, size_t n, struct bytes *ret_head)
-{
-    if (n > rest->len) {
-        return false;
-    }
-    *ret_head = bytes_of(rest->data, n);
-    *rest = bytes_from(*rest, n);
-    return true;
 }
 
 bool bytes_split(struct bytes *rest, char separator, struct bytes *ret_head)

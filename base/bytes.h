@@ -3,7 +3,10 @@
  * outside this file does arithmetic on the pointers inside.
  *
  * A view owns nothing and holds as long as what it was made of. It has no NUL
- * at its end. Views that these functions return are parts of those given. */
+ * at its end. Views that these functions return are parts of those given.
+ *
+ * Small functions are inline, so that the compiler computes the length of a
+ * literal and compares it without a call. */
 #ifndef BASE_BYTES_H
 #define BASE_BYTES_H
 
@@ -36,17 +39,35 @@ static inline struct bytes bytes_text(const char *text)
     }
 
 /* Byte by byte, in a time that depends on them: not for secrets. */
-bool bytes_equal(struct bytes a, struct bytes b);
-bool bytes_equal_text(struct bytes a, const char *text);
+static inline bool bytes_equal(struct bytes a, struct bytes b)
+{
+    return a.len == b.len && (a.len == 0 || memcmp(a.data, b.data, a.len) == 0);
+}
+
+static inline bool bytes_equal_text(struct bytes a, const char *text)
+{
+    return bytes_equal(a, bytes_text(text));
+}
 
 /* In how many bytes two of one length differ. */
 size_t bytes_apart(struct bytes a, struct bytes b);
 
 /* ASCII letters compare alike in either case, as HTTP field names do. */
 bool bytes_alike(struct bytes a, struct bytes b);
-bool bytes_equal_nocase(struct bytes a, const char *text);
 
-bool bytes_starts_with(struct bytes a, struct bytes prefix);
+static inline bool bytes_equal_nocase(struct bytes a, const char *text)
+{
+    struct bytes b = bytes_text(text);
+
+    return a.len == b.len && bytes_alike(a, b);
+}
+
+static inline bool bytes_starts_with(struct bytes a, struct bytes prefix)
+{
+    return a.len >= prefix.len &&
+           bytes_equal(bytes_of(a.data, prefix.len), prefix);
+}
+
 bool bytes_ends_with(struct bytes a, struct bytes end);
 bool bytes_contain_text(struct bytes a, const char *text); /* anywhere */
 
@@ -54,13 +75,36 @@ bool bytes_contain_text(struct bytes a, const char *text); /* anywhere */
  * the shorter comes first. */
 int bytes_compare(struct bytes a, struct bytes b);
 
-/* Split off the first `n` bytes of `rest` into `ret_head`; false, changing
- * nothing, when fewer are left. */
-bool bytes_take(struct bytes *rest, size_t n, struct bytes *ret_head);
+/* Ends the process, like a failed check, for the inline functions of views and
+ * buffers. */
+_Noreturn void bytes_overrun(void);
 
 /* The view from `offset` on. An offset past the end is a bug in the caller, and
  * ends the process: what comes from outside is taken with bytes_take(). */
-struct bytes bytes_from(struct bytes all, size_t offset);
+static inline struct bytes bytes_from(struct bytes all, size_t offset)
+{
+    if (offset > all.len) {
+        bytes_overrun();
+    }
+    if (offset == 0) {
+        return all;
+    }
+    return bytes_of(all.data + offset, all.len - offset);
+}
+
+/* Split off the first `n` bytes of `rest` into `ret_head`; false, changing
+ * nothing, when fewer are left. */
+static inline bool bytes_take(struct bytes *rest,
+                              size_t n,
+                              struct bytes *ret_head)
+{
+    if (n > rest->len) {
+        return false;
+    }
+    *ret_head = bytes_of(rest->data, n);
+    *rest = bytes_from(*rest, n);
+    return true;
+}
 
 /* Split off what stands before the next `separator`, which is dropped. With no
  * separator left, takes all. False when `rest` is empty. */

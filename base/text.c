@@ -2,6 +2,8 @@
 /* Parsers read the whole text or fail; printers write a length known before. */
 #include "base/text.h"
 
+#include <endian.h>
+
 #define TEXT_HEX_U64_LEN_MAX 16
 #define TIME_SECONDS_MAX UINT64_C(253402300799) /* 9999-12-31T23:59:59Z */
 
@@ -15,10 +17,10 @@ bool text_decimal(struct bytes text, uint64_t *ret)
     for (size_t i = 0; i < text.len; i++) {
         unsigned digit = text.data[i] - (unsigned)'0';
 
-        if (digit > 9 || value > (UINT64_MAX - digit) / 10) {
+        if (digit > 9 || __builtin_mul_overflow(value, 10, &value) ||
+            __builtin_add_overflow(value, digit, &value)) {
             return false;
         }
-        value = value * 10 + digit;
     }
     *ret = value;
     return true;
@@ -252,17 +254,32 @@ bool text_utf8_valid(struct bytes text)
     return true;
 }
 
+/* Four bytes as eight hexadecimal digits, each computed in a byte of a word. */
+static inline void put_hex(const uint8_t bytes[4], char out[8])
+{
+    const uint64_t ones = UINT64_C(0x0101010101010101);
+    uint32_t four;
+    uint64_t word;
+
+    memcpy(&four, bytes, sizeof(four));
+    word = le32toh(four);
+    word = (word | word << 16) & UINT64_C(0x0000ffff0000ffff);
+    word = (word | word << 8) & UINT64_C(0x00ff00ff00ff00ff);
+    word = (word >> 4 | word << 8) & ones * 15;
+    word += ones * '0' + ((word + ones * 6) >> 4 & ones) * ('a' - '0' - 10);
+    word = htole64(word);
+    memcpy(out, &word, sizeof(word));
+}
+
 void text_uuid(const uint8_t id[16], char out[TEXT_UUID_LEN])
 {
-    static const char digits[] = "0123456789abcdef";
-
-    for (unsigned i = 0; i < 16; i++) {
-        if (i == 4 || i == 6 || i == 8 || i == 10) {
-            *out++ = '-';
-        }
-        *out++ = digits[id[i] >> 4];
-        *out++ = digits[id[i] & 15];
-    }
+    put_hex(id, out);
+    put_hex(id + 4, out + 10);
+    put_hex(id + 8, out + 20);
+    put_hex(id + 12, out + 28);
+    memmove(out + 9, out + 10, 4);
+    memmove(out + 19, out + 20, 4);
+    out[8] = out[13] = out[18] = out[23] = '-';
 }
 
 bool text_is_uuid(struct bytes text)

@@ -49,7 +49,7 @@ struct map_node *map_find(const struct map *m, struct bytes key)
     if (m->count == 0) {
         return NULL;
     }
-    return find_hashed(m, key, hash_seeded(key, m->seed));
+    return find_hashed(m, key, hash_table(key, m->seed));
 }
 
 static void push(struct map *m, struct map_node *node)
@@ -81,7 +81,7 @@ static void grow(struct map *m)
 void map_insert(struct map *m, struct map_node *node, struct bytes key)
 {
     node->key = key;
-    node->hash = hash_seeded(key, m->seed);
+    node->hash = hash_table(key, m->seed);
     check(find_hashed(m, key, node->hash) == NULL);
 
     if (m->count == m->slot_count) {

@@ -243,4 +243,21 @@ TAP_CASE(consuming_drops_the_front)
     buffer_done(&b);
 }
 
+TAP_CASE(a_decimal_is_right_around_every_power_of_ten)
+{
+    struct buffer ours = {.cap = 4096};
+    struct buffer printed = {.cap = 4096};
+    uint64_t power = 1;
+
+    for (int i = 0; i < 20; i++, power *= 10) {
+        for (uint64_t value = power - 2; value != power + 2; value++) {
+            buffer_decimal(&ours, value);
+            buffer_printf(&printed, "%llu", (unsigned long long)value);
+        }
+    }
+    tap_check(bytes_equal(buffer_view(&ours), buffer_view(&printed)));
+    buffer_done(&ours);
+    buffer_done(&printed);
+}
+
 TAP_MAIN()

@@ -215,4 +215,23 @@ TAP_CASE(a_literal_makes_a_static_view)
     tap_check(bytes_equal(literal, bytes_of("weir\0x", 6)));
 }
 
+TAP_CASE(only_letters_are_alike_in_another_case_at_any_length)
+{
+    static const size_t lengths[] = {1, 7, 8, 9, 16, 19};
+
+    for (unsigned n = 0; n < 6 * 256 * 256; n++) {
+        size_t len = lengths[n >> 16];
+        uint8_t a[] = "Content-Length: 100";
+        uint8_t b[] = "cONTENT-lENGTH: 100";
+        uint8_t x = (uint8_t)n;
+        uint8_t y = (uint8_t)(n >> 8);
+        bool is_letter = (x | 0x20) >= 'a' && (x | 0x20) <= 'z';
+
+        a[(x + y / 32) % len] = x;
+        b[(x + y / 32) % len] = y;
+        tap_equal(bytes_alike(bytes_of(a, len), bytes_of(b, len)),
+                  x == y || (is_letter && (x ^ y) == 0x20));
+    }
+}
+
 TAP_MAIN()
