@@ -183,6 +183,55 @@ struct buffer *client_output(struct client *c)
     return &c->out;
 }
 
+void client_block(struct client *c, struct moment now)
+{
+    c->blocked = true;
+    client_count_unsent(c, c->out.len);
+    c->write_deadline_ms =
+        now.mono_ms + c->shard->options.rules.limits->write_timeout_ms;
+    move_to(&c->shard->queues.blocked, &c->write_node);
+}
+
+void client_unblock(struct client *c)
+{
+    c->blocked = false;
+    client_count_unsent(c, 0);
+    list_remove(&c->write_node);
+    if (!c->aborted) {
+        client_send(c);
+    }
+}
+
+void client_count_unsent(struct client *c, size_t bytes)
+{
+    shard_count(c->shard, unsent_bytes, bytes - c->unsent_bytes);
+    c->unsent_bytes = (uint32_t)bytes;
+}
+
+void client_close_socket(struct client *c)
+{
+    move_to(&c->shard->queues.closing, &c->close_node);
+}
+
+struct client *client_take_closing(struct client_queues *q)
+{
+    struct list *node = list_pop_front(&q->closing);
+
+    return node == NULL ? NULL : list_entry(node, struct client, close_node);
+}
+
+struct client *client_take_reading(struct client_queues *q)
+{
+    struct list *node = list_pop_front(&q->reading);
+
+    return node == NULL ? NULL : list_entry(node, struct client, read_node);
+}
+
+void client_drop_input(struct client *c)
+{
+    buffer_done(&c->in);
+}
+
 void client_finish(struct client *c)
 {
     if (c->state == CLIENT_CLOSING) {
@@ -212,7 +261,7 @@ void client_abort(struct client *c)
     list_remove(&c->send_node);
     list_remove(&c->resume_node);
     client_resume(c);
-    move_to(&c->shard->queues.closing, &c->close_node);
+    client_close_socket(c);
 }
 
 void client_wait_start(struct client *c,
@@ -293,7 +342,7 @@ void client_read_past(struct client *c, struct bytes in)
         &c->ws, c->shard->ws_pool, in, &answer, drop_message, c);
     buffer_done(&answer);
     if (c->ws.closed && c->out.len == 0) {
-        move_to(&c->shard->queues.closing, &c->close_node);
+        client_close_socket(c);
     }
 }
 

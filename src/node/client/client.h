@@ -224,6 +224,25 @@ void client_hold(struct client *c, struct moment now);
  * here is waited for from then on. */
 void client_release(struct client *c, struct moment now);
 
+/* Its socket took less than it was given: count what waits, and start the write
+ * timeout anew. */
+void client_block(struct client *c, struct moment now);
+void client_unblock(struct client *c);
+
+/* Set how much of the gauge `unsent_bytes` is this client's. */
+void client_count_unsent(struct client *c, size_t bytes);
+
+/* Queue its socket to be closed. */
+void client_close_socket(struct client *c);
+
+/* Take the next client whose socket is to be closed, or to be read again; NULL
+ * if there is none. */
+struct client *client_take_closing(struct client_queues *q);
+struct client *client_take_reading(struct client_queues *q);
+
+/* Discard the input that waits. */
+void client_drop_input(struct client *c);
+
 /* Close once all output is out, a WebSocket also after the peer's goodbye. What
  * the peer still says is read past. */
 void client_finish(struct client *c);
