@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Watches the sockets of a libuv loop through one epoll instance, which the
+ * loop polls. A uv_poll_t for each socket would take 160 bytes, four system
+ * calls to start and two for each change; an entry here takes 32 bytes, and one
+ * call for either.
+ *
+ * A loop's poller exists while it has entries or is held. As with libuv's
+ * handles, only entries that wait for something keep the loop running. Use a
+ * poller and its entries on their loop's thread only. */
+#ifndef IO_NET_POLLER_H
+#define IO_NET_POLLER_H
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <uv.h>
+
+enum {
+    POLLER_READ = 1,
+    POLLER_WRITE = 2,
+    POLLER_ERROR = 4, /* reported alone, and never asked for */
+};
+
+struct poller;
+struct poller_entry;
+
+struct poller_calls {
+    /* Some of the events that it waits for have occurred. They are reported in
+     * every turn of the loop for as long as they hold. */
+    void (*ready)(struct poller_entry *e, unsigned events);
+
+    /* After poller_close(): the memory is the owner's again. */
+    void (*closed)(struct poller_entry *e);
+};
+
+struct poller_entry {
+    struct poller *poller;
+    struct poller_entry *next_closed;
+    const struct poller_calls *calls;
+    int fd;
+    uint8_t events;
+};
+
+/* The loop's poller, which is created if there is none. NULL, with errno: the
+ * system has no descriptor for it. */
+struct poller *poller_hold(uv_loop_t *loop);
+void poller_release(struct poller *p);
+
+/* Take over `fd`, which is non-blocking. The entry waits for nothing yet.
+ * False, with errno, as for poller_hold(); `fd` is then still the caller's. */
+bool poller_open(struct poller_entry *e,
+                 uv_loop_t *loop,
+                 int fd,
+                 const struct poller_calls *calls);
+
+/* Wait for these events instead of the previous ones. Returns 0, or the errno
+ * with which the system refused; the entry is then unchanged. */
+int poller_wait_for(struct poller_entry *e, unsigned events);
+
+/* Close the descriptor. Only `closed` follows, at the end of the loop's turn.
+ */
+void poller_close(struct poller_entry *e);
+
+uv_loop_t *poller_loop(const struct poller_entry *e);
+
+#endif
