@@ -7,11 +7,6 @@
 
 #include <endian.h>
 
-static uint8_t lower(uint8_t c)
-{
-    return c >= 'A' && c <= 'Z' ? (uint8_t)(c + ('a' - 'A')) : c;
-}
-
 _Noreturn void bytes_overrun(void)
 {
     check_failed("an offset is within its bytes", __FILE__, __LINE__);
@@ -28,42 +23,52 @@ size_t bytes_apart(struct bytes a, struct bytes b)
     return apart;
 }
 
-/* Eight bytes with A to Z as a to z. No sum carries into the next byte. */
-static uint64_t lower_word(const uint8_t *at)
+/* Whether the bytes of two words differ only in the case of letters. No sum
+ * carries into the next byte. */
+static inline bool words_alike(uint64_t a, uint64_t b)
 {
     const uint64_t ones = UINT64_C(0x0101010101010101);
-    uint64_t word;
-    uint64_t low;
-    uint64_t is_upper;
+    uint64_t low = (a | ones * 0x20) & ones * 0x7f;
+    uint64_t letters = (low + ones * (0x80 - 'a')) &
+                       ~(low + ones * (0x7f - 'z')) & ~a & ones * 0x80;
 
-    memcpy(&word, at, sizeof(word));
-    low = word & ones * 0x7f;
-    is_upper = (low + ones * (0x80 - 'A')) & ~(low + ones * (0x7f - 'Z')) &
-               ~word & ones * 0x80;
-    return word | is_upper >> 2;
+    return ((a ^ b) & ~(letters >> 2)) == 0;
+}
+
+static inline uint64_t word_at(const uint8_t *at, size_t size)
+{
+    uint64_t word = 0;
+
+    memcpy(&word, at, size);
+    return le64toh(word);
+}
+
+/* A word that has each of 1 to 7 bytes, some of them twice. */
+static inline uint64_t short_word(struct bytes s)
+{
+    return s.len >= 4
+               ? word_at(s.data, 4) | word_at(s.data + s.len - 4, 4) << 32
+               : word_at(s.data, 1) | word_at(s.data + s.len / 2, 1) << 8 |
+                     word_at(s.data + s.len - 1, 1) << 16;
 }
 
 bool bytes_alike(struct bytes a, struct bytes b)
 {
+    size_t last;
+
     if (a.len != b.len) {
         return false;
     }
-    if (a.len >= sizeof(uint64_t)) {
-        size_t last = a.len - sizeof(uint64_t);
-
-        for (size_t i = 0; i < last; i += sizeof(uint64_t)) {
-            if (lower_word(a.data + i) != lower_word(b.data + i)) {
-                return false;
-            }
-        }
-        return lower_word(a.data + last) == lower_word(b.data + last);
+    if (a.len < 8) {
+        return a.len == 0 || words_alike(short_word(a), short_word(b));
     }
-    for (size_t i = 0; i < a.len; i++) {
-        if (a.data[i] != b.data[i] && lower(a.data[i]) != lower(b.data[i])) {
+    last = a.len - 8;
+    for (size_t i = 0; i < last; i += 8) {
+        if (!words_alike(word_at(a.data + i, 8), word_at(b.data + i, 8))) {
             return false;
         }
     }
-    return true;
+    return words_alike(word_at(a.data + last, 8), word_at(b.data + last, 8));
 }
 
 bool bytes_ends_with(struct bytes a, struct bytes end)

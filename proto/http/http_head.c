@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/larger.h"
 
+#include <endian.h>
 #include <string.h>
 
 #define KEPT_BYTES_MAX 16384 /* between two messages */
@@ -26,11 +27,32 @@ void http_head_clear(struct http_head *h)
 {
     buffer_trim(&h->raw, KEPT_BYTES_MAX);
     h->feed = NULL;
+    h->absent = 0;
     h->field_count = 0;
     h->ended = false;
     h->crowded = false;
     h->naming = false;
     h->valuing = false;
+}
+
+static inline struct bytes head_slice(const struct http_head *h,
+                                      uint32_t start,
+                                      uint32_t end)
+{
+    check(start <= end);
+    check(end <= h->raw.len);
+    return bytes_of(h->raw.data + start, end - start);
+}
+
+static void index_names(struct http_head *h)
+{
+    uint64_t present = 0;
+
+    for (size_t i = 0; i < h->field_count; i++) {
+        present |= http_head_bit(
+            head_slice(h, h->fields[i].name, h->fields[i].name_end));
+    }
+    h->absent = ~present;
 }
 
 llhttp_errno_t http_head_execute(llhttp_t *parser, struct bytes *part)
@@ -55,6 +77,9 @@ llhttp_errno_t http_head_execute(llhttp_t *parser, struct bytes *part)
         buffer_append(&h->raw, *part);
         check(!h->raw.overflowed);
         h->feed = NULL;
+        if (h->ended) {
+            index_names(h);
+        }
     }
     return error;
 }
@@ -128,61 +153,43 @@ int http_head_on_end(llhttp_t *parser)
     return HPE_PAUSED;
 }
 
-static struct bytes head_slice(const struct http_head *h,
-                               uint32_t start,
-                               uint32_t end)
-{
-    check(start <= end);
-    check(end <= h->raw.len);
-    return bytes_of(h->raw.data + start, end - start);
-}
-
 struct bytes http_head_at(const struct http_head *h,
                           size_t index,
                           struct bytes *ret_name)
 {
     check(index < h->field_count);
     const struct http_head_field *field = &h->fields[index];
+    struct bytes value;
 
     *ret_name = head_slice(h, field->name, field->name_end);
-    return bytes_trim(head_slice(h, field->value, field->value_end));
+    value = head_slice(h, field->value, field->value_end);
+    return value.len > 0 && value.data[0] > ' ' &&
+                   value.data[value.len - 1] > ' '
+               ? value
+               : bytes_trim(value);
 }
 
-static bool field_is(const struct http_head *h, size_t index, struct bytes name)
+size_t http_head_search(const struct http_head *h,
+                        struct bytes name,
+                        size_t from)
 {
-    const struct http_head_field *field = &h->fields[index];
+    for (size_t i = from; i < h->field_count; i++) {
+        const struct http_head_field *field = &h->fields[i];
 
-    return field->name_end - field->name == name.len &&
-           bytes_alike(head_slice(h, field->name, field->name_end), name);
+        if (field->name_end - field->name == name.len &&
+            bytes_alike(head_slice(h, field->name, field->name_end), name)) {
+            return i;
+        }
+    }
+    return h->field_count;
 }
 
-struct bytes http_head_find(const struct http_head *h, const char *name)
+struct bytes http_head_value(const struct http_head *h, struct bytes name)
 {
-    struct bytes wanted = bytes_text(name);
     size_t whole = h->field_count - (h->naming || h->valuing ? 1 : 0);
-    struct bytes found;
+    size_t found = http_head_search(h, name, 0);
 
-    for (size_t i = 0; i < whole; i++) {
-        if (field_is(h, i, wanted)) {
-            return http_head_at(h, i, &found);
-        }
-    }
-    return bytes_of(NULL, 0);
-}
-
-bool http_head_next(const struct http_head *h,
-                    struct bytes name,
-                    size_t *index,
-                    struct bytes *ret)
-{
-    for (size_t i = *index; i < h->field_count; i++) {
-        if (field_is(h, i, name)) {
-            *ret = http_head_at(h, i, &name);
-            *index = i + 1;
-            return true;
-        }
-    }
-    return false;
+    return found < whole ? http_head_at(h, found, &name) : bytes_of(NULL, 0);
 }
 
 size_t http_head_count(const struct http_head *h, const char *name)
@@ -190,8 +197,9 @@ size_t http_head_count(const struct http_head *h, const char *name)
     struct bytes wanted = bytes_text(name);
     size_t count = 0;
 
-    for (size_t i = 0; i < h->field_count; i++) {
-        count += field_is(h, i, wanted);
+    for (size_t i = http_head_search(h, wanted, 0); i < h->field_count;
+         i = http_head_search(h, wanted, i + 1)) {
+        count++;
     }
     return count;
 }
@@ -213,15 +221,77 @@ bool http_head_has_token(const struct http_head *h,
     return false;
 }
 
-/* Whether eight bytes are visible ASCII or space, all at once: the high bit of
- * each stays clear when 0x20 is taken away and when 1 is added. */
-static inline bool eight_plain(const uint8_t *data)
+/* Eight bytes at once: the high bit of one that is visible ASCII or a space
+ * stays clear when 0x20 is taken away and when 1 is added. A borrow or a carry
+ * only reaches the bytes after the first one that is not. */
+static inline size_t plain_len(const uint8_t *data, size_t len)
 {
     const uint64_t ones = UINT64_C(0x0101010101010101);
-    uint64_t word;
+    size_t at = 0;
 
-    memcpy(&word, data, sizeof(word));
-    return ((word | (word - 0x20 * ones) | (word + ones)) & 0x80 * ones) == 0;
+    for (; len - at >= sizeof(uint64_t); at += sizeof(uint64_t)) {
+        uint64_t word;
+
+        memcpy(&word, data + at, sizeof(word));
+        word = le64toh(word);
+        word = ((word - 0x20 * ones) | (word + ones)) & 0x80 * ones;
+        if (word != 0) {
+            return at + (size_t)__builtin_ctzll(word) / 8;
+        }
+    }
+    while (at < len && data[at] >= ' ' && data[at] < 0x7f) {
+        at++;
+    }
+    return at;
+}
+
+size_t http_head_plain_len(struct bytes text)
+{
+    return plain_len(text.data, text.len);
+}
+
+static inline bool name_byte(uint8_t byte)
+{
+    return (uint8_t)((byte | 0x20) - 'a') < 26 || byte == '-' ||
+           (uint8_t)(byte - '0') < 10 || byte == '_';
+}
+
+bool http_head_scan(struct http_head *h, struct bytes in, size_t offset)
+{
+    size_t len = smaller(in.len, h->raw.cap);
+    uint32_t count = 0;
+    size_t at = offset;
+
+    check(h->raw.len == 0);
+    while (at < len) {
+        size_t end = at + plain_len(in.data + at, len - at);
+        size_t colon = at;
+
+        if (len - end < 2 || memcmp(in.data + end, "\r\n", 2) != 0) {
+            return false;
+        }
+        if (end == at) {
+            buffer_append(&h->raw, bytes_of(in.data, end + 2));
+            h->field_count = count;
+            h->ended = true;
+            index_names(h);
+            return true;
+        }
+        while (name_byte(in.data[colon])) { /* the CR stops it */
+            colon++;
+        }
+        if (colon == at || in.data[colon] != ':' ||
+            count == HTTP_HEAD_FIELDS_MAX) {
+            return false;
+        }
+        h->fields[count++] = (struct http_head_field){
+            (uint32_t)at,
+            (uint32_t)colon,
+            (uint32_t)colon + 1 + (in.data[colon + 1] == ' '),
+            (uint32_t)end};
+        at = end + 2;
+    }
+    return false;
 }
 
 /* Bytes that are unremarkable after any byte but CR and LF. */
@@ -256,18 +326,15 @@ const char *http_head_lines(uint8_t *last, struct bytes part)
     for (size_t i = 0; i < part.len; i++) {
         uint8_t byte = part.data[i];
 
-        if (byte_plain(before) && part.len - i > 8 &&
-            eight_plain(part.data + i)) {
-            i += 7;
+        if (byte_plain(byte) && before != '\r') {
+            i += plain_len(part.data + i, part.len - i) - 1;
             before = part.data[i];
             continue;
         }
-        if (!byte_plain(byte) || before == '\r') {
-            const char *reason = pair_reason(before, byte);
+        const char *reason = pair_reason(before, byte);
 
-            if (reason != NULL) {
-                return reason;
-            }
+        if (reason != NULL) {
+            return reason;
         }
         before = byte;
     }

@@ -24,6 +24,7 @@ struct http_head_field {
 struct http_head {
     struct buffer raw;   /* what has been kept so far */
     const uint8_t *feed; /* what llhttp is reading; it stands after `raw` */
+    uint64_t absent;     /* http_head_bit() of names that no field has */
     uint32_t field_count;
     bool naming;  /* the last field's name may go on */
     bool valuing; /* the last field's value may go on */
@@ -42,6 +43,13 @@ void http_head_clear(struct http_head *h); /* for the next message */
  */
 llhttp_errno_t http_head_execute(llhttp_t *parser, struct bytes *part);
 
+/* Read a whole head at once, without llhttp, into one that is empty. Its fields
+ * begin at `offset` of `in`. Only the plainest spelling is read: names of
+ * letters, digits, '-' and '_', values of visible ASCII and spaces, and CR LF.
+ * False: the head is incomplete, too long or spelled otherwise, and `h` is
+ * still empty. */
+bool http_head_scan(struct http_head *h, struct bytes in, size_t offset);
+
 /* Where a byte that llhttp points at will stand once it is kept. */
 uint32_t http_head_offset(const struct http_head *h, const char *at);
 
@@ -58,16 +66,57 @@ struct bytes http_head_at(const struct http_head *h,
                           size_t index,
                           struct bytes *ret_name);
 
-/* The first field of that name (any case) that has wholly come; data is NULL
- * when there is none. */
-struct bytes http_head_find(const struct http_head *h, const char *name);
+/* One of 64 bits for a name, in any case. Most names that are looked up are
+ * absent, and the bit of a literal is a constant. */
+static inline uint64_t http_head_bit(struct bytes name)
+{
+    size_t sum = name.len;
+
+    if (name.len > 0) {
+        sum += name.data[0] | 0x20U;
+        sum += (size_t)3 * (name.data[name.len - 1] | 0x20U);
+    }
+    return UINT64_C(1) << sum % 64;
+}
+
+/* The number of the first field of that name from number `from` on, or
+ * `field_count`. */
+size_t http_head_search(const struct http_head *h,
+                        struct bytes name,
+                        size_t from);
 
 /* The value of the next field of that name (any case), from number `*index` on.
  * `*index` moves behind it. False: there is none. */
-bool http_head_next(const struct http_head *h,
-                    struct bytes name,
-                    size_t *index,
-                    struct bytes *ret);
+static inline bool http_head_next(const struct http_head *h,
+                                  struct bytes name,
+                                  size_t *index,
+                                  struct bytes *ret)
+{
+    size_t found;
+
+    if ((h->absent & http_head_bit(name)) != 0) {
+        return false;
+    }
+    found = http_head_search(h, name, *index);
+    if (found == h->field_count) {
+        return false;
+    }
+    *ret = http_head_at(h, found, &name);
+    *index = found + 1;
+    return true;
+}
+
+/* The first field of that name (any case) that has wholly come; data is NULL
+ * when there is none. */
+struct bytes http_head_value(const struct http_head *h, struct bytes name);
+
+static inline struct bytes http_head_find(const struct http_head *h,
+                                          const char *name)
+{
+    return (h->absent & http_head_bit(bytes_text(name))) != 0
+               ? bytes_of(NULL, 0)
+               : http_head_value(h, bytes_text(name));
+}
 
 /* How many fields have that name, in any case. */
 size_t http_head_count(const struct http_head *h, const char *name);
@@ -85,6 +134,9 @@ bool http_head_has_token(const struct http_head *h,
  * `last` is the byte before `part`, 0 at the start, and moves with it. Returns
  * NULL or the reason to refuse. */
 const char *http_head_lines(uint8_t *last, struct bytes part);
+
+/* How many bytes at the front are visible ASCII or spaces. */
+size_t http_head_plain_len(struct bytes text);
 
 /* The value of a Content-Type without its parameters (RFC 9110, 8.3.1). */
 struct bytes http_head_media_type(struct bytes content_type);

@@ -3,6 +3,7 @@
 #include "proto/http/http_reply.h"
 
 #include "base/check.h"
+#include "proto/http/http_head.h"
 
 const char *http_reply_phrase(int status)
 {
@@ -53,6 +54,10 @@ void http_reply_begin(struct buffer *out, int status)
 {
     check(status >= 100);
     check(status <= 999);
+    if (status == 200) {
+        buffer_text(out, "HTTP/1.1 200 OK\r\n");
+        return;
+    }
     buffer_text(out, "HTTP/1.1 ");
     buffer_decimal(out, (uint64_t)status);
     buffer_text(out, " ");
@@ -67,7 +72,7 @@ void http_reply_field(struct buffer *out, const char *name, struct bytes value)
     uint8_t *at;
 
     /* A line end in a value would begin a field, or a body, of its own. */
-    if (value.len > 0) {
+    if (http_head_plain_len(value) < value.len) {
         check(memchr(value.data, '\r', value.len) == NULL);
         check(memchr(value.data, '\n', value.len) == NULL);
         check(memchr(value.data, '\0', value.len) == NULL);
@@ -90,8 +95,7 @@ void http_reply_body(struct buffer *out, struct bytes body, bool head_only)
 {
     buffer_text(out, "Content-Length: ");
     buffer_decimal(out, body.len);
-    buffer_text(out, "\r\n");
-    http_reply_end(out);
+    buffer_text(out, "\r\n\r\n");
     if (!head_only) {
         buffer_append(out, body);
     }

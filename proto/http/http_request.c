@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* llhttp reads heads and chunked framing; a body of known length is only
- * copied. What llhttp leaves open is decided once, when the head is whole. */
+/* llhttp reads chunked framing and every head but the plainest (http_rules.h);
+ * a body of known length is only copied. What llhttp leaves open is decided
+ * once, when the head is whole. */
 #include "proto/http/http_request.h"
 
 #include "base/alloc.h"
@@ -216,7 +217,23 @@ static enum http_request_event body_begin(struct http_request *r)
     return HTTP_REQUEST_BODY;
 }
 
-static enum http_request_event head_complete(struct http_request *r)
+static enum http_request_event head_complete(struct http_request *r,
+                                             const struct http_rules_line *line,
+                                             bool keep_alive)
+{
+    http_rules_apply(&r->head, line, &r->rules);
+    if (r->rules.status != 0) {
+        refuse(r, r->rules.status, r->rules.reason);
+        return request_fail(r);
+    }
+    r->keep_alive = keep_alive;
+    r->upgrade = r->parser.method == HTTP_GET && line->version_minor == 1 &&
+                 http_head_has_token(&r->head, "connection", "upgrade") &&
+                 http_head_has_token(&r->head, "upgrade", "websocket");
+    return body_begin(r);
+}
+
+static enum http_request_event llhttp_complete(struct http_request *r)
 {
     struct http_rules_line line = {
         .target = r->target,
@@ -230,25 +247,36 @@ static enum http_request_event head_complete(struct http_request *r)
     if (on_version_complete(&r->parser) != 0) {
         return request_fail(r);
     }
-    http_rules_apply(&r->head, &line, &r->rules);
-    if (r->rules.status != 0) {
-        refuse(r, r->rules.status, r->rules.reason);
-        return request_fail(r);
-    }
-    r->keep_alive = llhttp_should_keep_alive(&r->parser) &&
-                    (r->parser.flags & F_CONNECTION_CLOSE) == 0;
-    r->upgrade = r->parser.method == HTTP_GET && line.version_minor == 1 &&
-                 http_head_has_token(&r->head, "connection", "upgrade") &&
-                 http_head_has_token(&r->head, "upgrade", "websocket");
-    return body_begin(r);
+    return head_complete(r,
+                         &line,
+                         llhttp_should_keep_alive(&r->parser) &&
+                             (r->parser.flags & F_CONNECTION_CLOSE) == 0);
+}
+
+/* The parser does not run for this request, and only holds the results. */
+static enum http_request_event plain_complete(
+    struct http_request *r, const struct http_rules_plain *plain)
+{
+    r->parser.method = plain->post ? HTTP_POST : HTTP_GET;
+    r->parser.http_minor = 1;
+    r->parser.content_length = plain->content_length;
+    return head_complete(r, &plain->line, !plain->close);
 }
 
 static enum http_request_event receive_head(struct http_request *r,
                                             struct bytes in,
                                             size_t *ret_consumed)
 {
-    llhttp_errno_t error = http_head_execute(&r->parser, &in);
+    struct http_rules_plain plain;
+    llhttp_errno_t error;
 
+    if (r->head.raw.len == 0 &&
+        http_rules_read_plain(
+            &r->head, in, r->limits.target_bytes_max, &plain)) {
+        *ret_consumed += r->head.raw.len;
+        return plain_complete(r, &plain);
+    }
+    error = http_head_execute(&r->parser, &in);
     if (error != HPE_OK && error != HPE_PAUSED) {
         return llhttp_fail(r, error);
     }
@@ -260,7 +288,7 @@ static enum http_request_event receive_head(struct http_request *r,
         return request_fail(r);
     }
     if (error == HPE_PAUSED) {
-        return head_complete(r);
+        return llhttp_complete(r);
     }
     if (r->head.raw.len == r->limits.head_bytes_max) {
         refuse(r, 431, "the request headers are too large");
@@ -403,9 +431,9 @@ bool http_request_upgrade(const struct http_request *r)
     return r->upgrade;
 }
 
-struct bytes http_request_field(const struct http_request *r, const char *name)
+const struct http_head *http_request_so_far(const struct http_request *r)
 {
-    return http_head_find(&r->head, name);
+    return &r->head;
 }
 
 const struct http_head *http_request_head(const struct http_request *r)

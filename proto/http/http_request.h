@@ -94,11 +94,18 @@ enum http_request_method http_request_method(const struct http_request *r);
 
 const char *http_request_method_name(const struct http_request *r); /* "GET" */
 
+/* The fields that have come so far, for http_request_field(). */
+const struct http_head *http_request_so_far(const struct http_request *r);
+
 /* A field's value by its name (any case), trimmed; empty data NULL when there
  * is none. Of a repeated field, the first. While a request is read, and after
  * FAILED, of the fields that have wholly come; a byte of theirs may be what it
  * failed for. */
-struct bytes http_request_field(const struct http_request *r, const char *name);
+static inline struct bytes http_request_field(const struct http_request *r,
+                                              const char *name)
+{
+    return http_head_find(http_request_so_far(r), name);
+}
 
 /* After BODY and READY; the body is whole after READY only. */
 struct bytes http_request_path(const struct http_request *r);  /* no query */

@@ -3,6 +3,7 @@
 #include "proto/http/http_rules.h"
 
 #include "base/check.h"
+#include "base/text.h"
 
 static void refuse(struct http_rules *rules, int status, const char *reason)
 {
@@ -19,8 +20,10 @@ static bool host_byte(uint8_t byte, bool bracketed)
     uint8_t letter = byte | 0x20;
 
     return (letter >= 'a' && letter <= 'z') || (byte >= '0' && byte <= '9') ||
-           (bracketed && byte == ':') ||
-           (byte != 0 && strchr("-._~%!$&'()*+,;=", byte) != NULL);
+           byte == '.' ||
+           (byte == ':'
+                ? bracketed
+                : byte != 0 && strchr("-._~%!$&'()*+,;=", byte) != NULL);
 }
 
 /* RFC 9110, 7.2: a host, which may be empty, and perhaps a port. */
@@ -82,7 +85,8 @@ static void read_target(struct http_rules *rules,
                         struct bytes target,
                         bool options)
 {
-    bool absolute = skip_origin(rules, &target);
+    bool absolute = !bytes_starts_with(target, bytes_text("/")) &&
+                    skip_origin(rules, &target);
     bool star = options && bytes_equal_text(target, "*");
     size_t path_len = 0;
 
@@ -208,11 +212,15 @@ static void check_host(struct http_rules *rules,
                        const struct http_head *head,
                        unsigned version_minor)
 {
-    size_t hosts = http_head_count(head, "host");
+    struct bytes name = bytes_text("host");
+    struct bytes host = {0};
+    size_t i = 0;
 
-    if (hosts > 1 || (hosts == 0 && version_minor > 0)) {
+    if (http_head_next(head, name, &i, &host)
+            ? http_head_search(head, name, i) < head->field_count
+            : version_minor > 0) {
         refuse(rules, 400, "there must be exactly one Host header");
-    } else if (!host_valid(http_head_find(head, "host"))) {
+    } else if (!host_valid(host)) {
         refuse(rules, 400, "the Host header is invalid");
     }
 }
@@ -242,8 +250,10 @@ void http_rules_apply(const struct http_head *head,
     check(line->target <= line->target_end);
     check(line->target_end <= head->raw.len);
     check(line->version_minor <= 1);
-    check_lines(&rules, head, line);
-    check_framing(&rules, head, line->version_minor);
+    if (!line->plain) {
+        check_lines(&rules, head, line);
+        check_framing(&rules, head, line->version_minor);
+    }
     check_host(&rules, head, line->version_minor);
     read_target(&rules,
                 bytes_of(head->raw.data + line->target,
@@ -251,6 +261,81 @@ void http_rules_apply(const struct http_head *head,
                 line->options);
     read_expect(&rules, head, line->version_minor);
     *ret = rules;
+}
+
+/* The offset after the request line, or 0. */
+static size_t read_plain_line(struct bytes in,
+                              size_t target_bytes_max,
+                              struct http_rules_plain *ret)
+{
+    static const struct bytes version = BYTES_LITERAL(" HTTP/1.1\r\n");
+    bool post = bytes_starts_with(in, bytes_text("POST /"));
+    size_t target = post ? strlen("POST ") : strlen("GET ");
+    size_t end = target;
+
+    if (!post && !bytes_starts_with(in, bytes_text("GET /"))) {
+        return 0;
+    }
+    while (end < in.len && in.data[end] > ' ' && in.data[end] < 0x7f &&
+           in.data[end] != '#') {
+        end++;
+    }
+    if (end - target > target_bytes_max ||
+        !bytes_starts_with(bytes_from(in, end), version)) {
+        return 0;
+    }
+    *ret = (struct http_rules_plain){.line = {.target = (uint32_t)target,
+                                              .target_end = (uint32_t)end,
+                                              .version_minor = 1,
+                                              .plain = true},
+                                     .post = post};
+    return end + version.len;
+}
+
+/* The fields to which llhttp gives a meaning, but for Upgrade, which is weir's
+ * to decide. */
+static bool read_plain_framing(const struct http_head *head,
+                               struct http_rules_plain *plain)
+{
+    struct bytes length = bytes_text("content-length");
+    struct bytes value;
+    size_t i = 0;
+
+    if (http_head_next(head, length, &i, &value) &&
+        (!text_decimal(value, &plain->content_length) ||
+         value.data + value.len !=
+             head->raw.data + head->fields[i - 1].value_end ||
+         http_head_search(head, length, i) < head->field_count)) {
+        return false;
+    }
+    for (i = 0; http_head_next(head, bytes_text("connection"), &i, &value);) {
+        if (bytes_equal_nocase(value, "close")) {
+            plain->close = true;
+        } else if (!bytes_equal_nocase(value, "keep-alive") &&
+                   !bytes_equal_nocase(value, "upgrade") &&
+                   !bytes_equal_nocase(value, "keep-alive, upgrade")) {
+            return false;
+        }
+    }
+    return http_head_find(head, "transfer-encoding").data == NULL &&
+           http_head_find(head, "proxy-connection").data == NULL;
+}
+
+bool http_rules_read_plain(struct http_head *head,
+                           struct bytes in,
+                           size_t target_bytes_max,
+                           struct http_rules_plain *ret)
+{
+    size_t fields = read_plain_line(in, target_bytes_max, ret);
+
+    if (fields == 0 || !http_head_scan(head, in, fields)) {
+        return false;
+    }
+    if (!read_plain_framing(head, ret)) {
+        http_head_clear(head);
+        return false;
+    }
+    return true;
 }
 
 int http_rules_status(llhttp_errno_t error, struct bytes raw)

@@ -16,7 +16,8 @@ struct http_rules_line {
     uint32_t target; /* offsets into the head */
     uint32_t target_end;
     unsigned version_minor; /* 0 or 1 */
-    bool options;           /* the method, which may have the target "*" */
+    bool plain;   /* http_rules_read_plain() has checked lines and framing */
+    bool options; /* the method, which may have the target "*" */
 };
 
 struct http_rules {
@@ -27,6 +28,24 @@ struct http_rules {
     struct bytes authority; /* of an absolute-form target; else len 0 */
     struct bytes query;     /* without '?' */
 };
+
+/* What http_rules_read_plain() found beside the fields. */
+struct http_rules_plain {
+    struct http_rules_line line;
+    uint64_t content_length;
+    bool post; /* else GET */
+    bool close;
+};
+
+/* Read the head of an ordinary request without llhttp: a GET or POST of a path
+ * in HTTP/1.1 that has come whole, with fields that http_head_scan() reads, and
+ * with no other framing than one Content-Length. llhttp would read it the same,
+ * as fuzz_http_request checks. This refuses nothing. False: `head` is still
+ * empty, and llhttp has to read the request. */
+bool http_rules_read_plain(struct http_head *head,
+                           struct bytes in,
+                           size_t target_bytes_max,
+                           struct http_rules_plain *ret);
 
 /* The status for what llhttp itself refused: 505 for a version, 501 for a
  * method that it does not know and that may be one (RFC 9110, 9.1), 400.

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Any bytes as a client's, in one piece and in pieces: both must be read as the
- * same requests. */
+ * same requests. Pieces are always read by llhttp, so this also compares
+ * http_rules_read_plain() with it. */
 #include "proto/http/http_request.h"
 
 #include "base/check.h"

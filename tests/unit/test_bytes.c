@@ -217,9 +217,9 @@ TAP_CASE(a_literal_makes_a_static_view)
 
 TAP_CASE(only_letters_are_alike_in_another_case_at_any_length)
 {
-    static const size_t lengths[] = {1, 7, 8, 9, 16, 19};
+    static const size_t lengths[] = {1, 3, 4, 7, 8, 9, 16, 19};
 
-    for (unsigned n = 0; n < 6 * 256 * 256; n++) {
+    for (unsigned n = 0; n < 8 * 256 * 256; n++) {
         size_t len = lengths[n >> 16];
         uint8_t a[] = "Content-Length: 100";
         uint8_t b[] = "cONTENT-lENGTH: 100";

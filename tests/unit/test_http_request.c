@@ -2,6 +2,7 @@
 /* Requests of every shape, and what is read from them. */
 #include "proto/http/http_request.h"
 
+#include "proto/http/http_rules.h"
 #include "tests/lib/http_bench.h"
 #include "tests/lib/tap.h"
 
@@ -82,8 +83,11 @@ static const char *field_of(struct http_request *r, const char *name)
     static char text[100];
     struct bytes value = http_request_field(r, name);
 
-    snprintf(
-        text, sizeof(text), "%.*s", (int)value.len, (const char *)value.data);
+    snprintf(text,
+             sizeof(text),
+             "%.*s",
+             (int)value.len,
+             value.len > 0 ? (const char *)value.data : "");
     return value.data == NULL ? "none" : text;
 }
 
@@ -434,6 +438,128 @@ TAP_CASE(other_versions_are_refused_and_the_http_2_preface_clearly)
     tap_equal(refusal("GET / HTTP/0.9\r\n" HOST "\r\n"), 505);
     tap_equal(refusal("GET / HTTP/3.0\r\n" HOST "\r\n"), 505);
     tap_equal(refusal("\x16\x03\x01\x02"), 400);
+}
+
+static const char *const plain_requests[] = {
+    POST "Content-Length: 2\r\nx_1:a b\r\nConnection: close\r\n\r\nabc",
+    POST "Expect: 100-continue\r\ncontent-length:01\r\nE:\r\n\r\nab",
+    "GET /a?b=c HTTP/1.1\r\n" HOST
+    "Connection: keep-alive, Upgrade\r\nUpgrade: websocket\r\n\r\nab",
+    "GET /234567890123456789012345678901 HTTP/1.1\r\n" HOST
+    "Connection: Upgrade\r\nUpgrade: h2c\r\nContent-Length: 1\r\n\r\nab",
+    /* One byte away from the names that llhttp acts on. */
+    POST "Transfer-Encodin: chunked\r\nProxy-Connectio: close\r\n"
+         "Content-Lengt: 1\r\nContent-Length: 0\r\n\r\n0\r\n\r\n",
+    POST "Transfer-Encodin: chunked\r\nConnection: close\r\n"
+         "Connectio: keep-alive\r\n\r\n0\r\n\r\n",
+};
+
+/* Everything that a caller can learn of a request that is cut there. */
+static void describe(struct bytes text, size_t cut, struct buffer *out)
+{
+    struct http_request *r;
+    struct outcome outcome = feed_new(&r, text, cut);
+
+    buffer_u8(out, (uint8_t)outcome.event);
+    if (outcome.event == HTTP_REQUEST_FAILED) {
+        buffer_decimal(out, (uint64_t)http_request_status(r));
+        buffer_text(out, http_request_reason(r));
+    } else if (outcome.event == HTTP_REQUEST_READY) {
+        const struct http_head *head = http_request_head(r);
+        struct bytes name;
+
+        buffer_printf(out,
+                      "%s %zu %d %d %d %d",
+                      http_request_method_name(r),
+                      outcome.consumed,
+                      outcome.continues,
+                      http_request_keep_alive(r),
+                      http_request_upgrade(r),
+                      http_request_1_0(r));
+        buffer_blob(out, http_request_path(r));
+        buffer_blob(out, http_request_query(r));
+        buffer_blob(out, http_request_body(r));
+        for (size_t i = 0; i < head->field_count; i++) {
+            buffer_blob(out, http_head_at(head, i, &name));
+            buffer_blob(out, name);
+        }
+    }
+    http_request_free(r);
+}
+
+/* A head that comes in two pieces is always read by llhttp. */
+static void check_same_as_llhttp(struct bytes text)
+{
+    struct buffer whole = {.cap = 4096};
+    struct buffer cut = {.cap = 4096};
+
+    describe(text, 0, &whole);
+    describe(text, 1, &cut);
+    tap_check(bytes_equal(buffer_view(&whole), buffer_view(&cut)));
+    buffer_done(&whole);
+    buffer_done(&cut);
+}
+
+TAP_CASE(an_ordinary_head_is_read_without_llhttp)
+{
+    for (size_t i = 0; i < sizeof(plain_requests) / sizeof(char *); i++) {
+        struct http_rules_plain plain;
+        struct http_head head;
+
+        http_head_init(&head, HEAD_MAX);
+        tap_check(http_rules_read_plain(
+            &head, bytes_text(plain_requests[i]), TARGET_MAX, &plain));
+        http_head_done(&head);
+    }
+}
+
+TAP_CASE(any_byte_put_anywhere_is_read_as_llhttp_reads_it)
+{
+    struct buffer text = {.cap = HEAD_MAX};
+
+    for (size_t i = 0; i < sizeof(plain_requests) / sizeof(char *); i++) {
+        struct bytes seed = bytes_text(plain_requests[i]);
+
+        for (size_t n = 0; n < seed.len * 512; n++) {
+            size_t at = n / 512;
+            bool replaces = n % 512 >= 256;
+
+            if (at == 0 && (uint8_t)n == '\n') {
+                continue; /* the first piece is refused before the method */
+            }
+            buffer_clear(&text);
+            buffer_append(&text, bytes_of(seed.data, at));
+            buffer_u8(&text, (uint8_t)n);
+            buffer_append(&text, bytes_from(seed, at + replaces));
+            check_same_as_llhttp(buffer_view(&text));
+        }
+    }
+    buffer_done(&text);
+}
+
+TAP_CASE(a_plain_head_has_the_limits_of_any_other)
+{
+    struct buffer text = {.cap = 4096};
+
+    for (int n = 1; n < HEAD_MAX; n++) {
+        buffer_clear(&text);
+        buffer_printf(&text, POST "A: %0*d\r\n\r\n", n, 0);
+        check_same_as_llhttp(buffer_view(&text));
+        buffer_clear(&text);
+        buffer_printf(&text, "GET /%0*d HTTP/1.1\r\n" HOST "\r\n", n, 0);
+        check_same_as_llhttp(buffer_view(&text));
+        buffer_clear(&text);
+        buffer_printf(&text, POST "Content-Length: 2%0*d\r\n\r\n", n, 0);
+        check_same_as_llhttp(buffer_view(&text));
+        buffer_clear(&text);
+        buffer_text(&text, POST);
+        for (int i = 0; i < n; i++) {
+            buffer_text(&text, "a:\r\n");
+        }
+        buffer_text(&text, "\r\n");
+        check_same_as_llhttp(buffer_view(&text));
+    }
+    buffer_done(&text);
 }
 
 TAP_MAIN()

@@ -33,7 +33,7 @@ struct grant_cache_key grant_cache_key(const struct grant_cache *c,
                                        struct bytes text)
 {
     return (struct grant_cache_key){
-        hash_seeded(text, c->lru.map.seed) + kind, kind, text};
+        hash_table(text, c->lru.map.seed) + kind, kind, text};
 }
 
 struct grant_cache_key grant_cache_key_signed(const struct grant_cache *c,

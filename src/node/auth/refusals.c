@@ -27,8 +27,12 @@ void refusals_done(struct refusals *r)
 static struct refusals_entry *find(const struct refusals *r,
                                    const struct ip *address)
 {
-    struct ip site = ip_site(address);
+    struct ip site;
 
+    if (r->addresses.map.count == 0) {
+        return NULL;
+    }
+    site = ip_site(address);
     return lru_peek(&r->addresses, bytes_of(&site, sizeof(site)));
 }
 

@@ -3,6 +3,7 @@
 #include "src/node/http/http_answer.h"
 
 #include "base/check.h"
+#include "base/larger.h"
 #include "proto/appsync/answer.h"
 #include "proto/http/http_body.h"
 #include "proto/http/http_reply.h"
@@ -14,6 +15,9 @@
 #include "src/node/http/http_parser.h"
 
 #include <inttypes.h>
+
+/* Most responses fit, so their buffer is allocated once. */
+#define USUAL_BYTES ((size_t)512)
 
 /* Headers that clients send; a browser asks before it sends them. */
 #define ALLOW_HEADERS                                                   \
@@ -30,12 +34,7 @@
  * from 0x80 on, and one of a request that failed whatever it failed for. */
 static bool plain(struct bytes text)
 {
-    for (size_t i = 0; i < text.len; i++) {
-        if (text.data[i] < 0x20 || text.data[i] >= 0x7f) {
-            return false;
-        }
-    }
-    return text.len > 0;
+    return text.len > 0 && http_head_plain_len(text) == text.len;
 }
 
 /* Fetch standard, "HTTP extensions": a page may read the answer when its own
@@ -44,15 +43,17 @@ static bool plain(struct bytes text)
 static void origin_fields(struct client *c, struct buffer *out)
 {
     const struct shard_rules *rules = shard_api_of(c);
-    struct bytes origin = http_request_field(c->request, "origin");
-    enum arrival_origin welcome =
-        plain(origin)
-            ? arrival_origin(c, arrival_origin_name(c->shard, origin), NULL)
-            : ARRIVAL_FOREIGN;
+    enum arrival_origin welcome;
+    struct bytes origin;
 
     if (rules->origins.count + rules->namespaces->origins.count == 0) {
         return;
     }
+    origin = http_request_field(c->request, "origin");
+    welcome =
+        plain(origin)
+            ? arrival_origin(c, arrival_origin_name(c->shard, origin), NULL)
+            : ARRIVAL_FOREIGN;
     /* Also of an answer without: another page's differs from it (RFC 9110,
      * 12.5.5). */
     http_reply_field(out, "vary", bytes_text("origin"));
@@ -102,9 +103,15 @@ struct buffer *http_answer_begin(struct client *client,
     uint64_t hsts_ms = client->shard->options.rules.auth->options.hsts_ms;
     struct buffer *out = client_output(client);
 
+    if (out->capacity == 0) {
+        (void)buffer_reserve(out, smaller(USUAL_BYTES, out->cap));
+    }
     http_reply_begin(out, status);
-    http_reply_field(out, "date", date(client->shard, now));
-    http_reply_field(out, "cache-control", bytes_text(cache));
+    buffer_text(out, "date: ");
+    buffer_append(out, date(client->shard, now));
+    buffer_text(out, "\r\ncache-control: ");
+    buffer_text(out, cache);
+    buffer_text(out, "\r\n");
     connection_field(client, out);
     origin_fields(client, out);
     if (hsts_ms > 0 && (client->secure || client->forwarded)) { /* RFC 6797 */
@@ -145,13 +152,15 @@ void http_answer_end(struct client *client,
  * never matches, "*" always does, and dates are no condition. */
 bool http_answer_condition(struct client *client, struct moment now)
 {
-    struct bytes match = http_request_field(client->request, "if-match");
-    struct bytes none = http_request_field(client->request, "if-none-match");
     enum http_request_method method = http_request_method(client->request);
+    struct bytes match;
+    struct bytes none;
 
     if (method != HTTP_REQUEST_GET && method != HTTP_REQUEST_HEAD) {
         return false;
     }
+    match = http_request_field(client->request, "if-match");
+    none = http_request_field(client->request, "if-none-match");
     if (match.data != NULL && !bytes_equal_text(match, "*")) {
         http_answer_problem(client, now, PROBLEM_CONDITION, NULL, NULL);
         return true;
