@@ -524,61 +524,10 @@ E2E_TESTS = \
 
 UNIT_TESTS = $(UNIT_BASE) $(UNIT_PROTO) $(UNIT_STORAGE) $(UNIT_CLUSTER) \
 	$(UNIT_NODE) $(SIM_CLUSTER) $(UNIT_IO) $(UNIT_PROGRAM)
-# What `make bench` builds for %D%/bench/ratios to measure weir against.
-BENCH_TARGETS = \
-	%D%/bench/bench_auth \
-	%D%/bench/floor \
-	%D%/bench/lmdb_floor
-EXTRA_DIST += %D%/bench/figures %D%/bench/ratios %D%/bench/slow_subscribers \
-	%D%/bench/order_ratios %D%/bench/engine_ratios \
-	%D%/bench/cluster_ratios %D%/bench/hostile %D%/bench/bridge_ratios
-$(BENCH_TARGETS): FLOOR = $(LINK_PROGRAM)
-$(BENCH_TARGETS): $(PROGRAM_LIBS)
-
-if NATS
-BENCH_TARGETS += %D%/bench/engine_floor_nats
-%C%_bench_engine_floor_nats_LDADD = $(LINK_BASE) $(NATS_LIBS)
-endif
-
-if POSTGRES
-BENCH_TARGETS += %D%/bench/engine_floor_postgres
-%C%_bench_engine_floor_postgres_LDADD = $(LINK_BASE) $(POSTGRES_LIBS)
-endif
-
-# librdkafka's mock cluster, and the library alone as a benchmark's floor.
-if KAFKA
-BENCH_TARGETS += %D%/bench/engine_floor_kafka %D%/lib/kafka_mock
-%C%_bench_engine_floor_kafka_LDADD = $(KAFKA_LIBS)
-%C%_lib_kafka_mock_LDADD = $(KAFKA_LIBS)
-endif
-
-.PHONY: bench
-bench: weir $(BENCH_TARGETS)
+include %D%/bench/local.mk
 
 check_PROGRAMS += $(UNIT_TESTS) $(FUZZ_TARGETS) $(BENCH_TARGETS) \
 	$(SIM_TABLES)
-
-# Built when asked for: make tests/bench/bench_log. bench_json needs the Debian
-# package libjson-c-dev.
-BENCH_LOG = %D%/bench/bench_log
-BENCH_JSON = %D%/bench/bench_json
-BENCH_LINK = %D%/bench/bench_link
-BENCH_PAGE = %D%/bench/bench_page
-BENCH_SHARD = %D%/bench/bench_shard
-BENCH_WINDOW = %D%/bench/bench_window
-EXTRA_PROGRAMS = $(BENCH_LOG) $(BENCH_JSON) $(BENCH_LINK) $(BENCH_PAGE) \
-	$(BENCH_SHARD) $(BENCH_WINDOW)
-CLEANFILES += $(EXTRA_PROGRAMS)
-$(BENCH_LOG) $(BENCH_WINDOW): FLOOR = $(LINK_STORAGE)
-$(BENCH_LOG): libtap.a $(STORAGE_LIBS)
-$(BENCH_JSON): FLOOR = $(LINK_PROTO) -ljson-c
-$(BENCH_JSON): libtap.a $(PROTO_LIBS)
-$(BENCH_LINK): FLOOR = $(LINK_CLUSTER)
-$(BENCH_LINK): libtap.a $(CLUSTER_LIBS)
-$(BENCH_SHARD): FLOOR = $(LINK_NODE)
-$(BENCH_SHARD): libtap.a $(NODE_LIBS)
-$(BENCH_PAGE): FLOOR = $(LINK_IO)
-$(BENCH_PAGE): libtap.a $(IO_LIBS)
 
 # A test links its own floor and those below, so that an arrow upwards does not
 # link. FLOOR is what the program being made may link.
