@@ -10,8 +10,21 @@
 #include "base/larger.h"
 #include "storage/hold.h"
 #include "storage/index/index_channel.h"
+#include "storage/index/index_prefix.h"
 
 #include <stdlib.h>
+
+static struct index_space *new_space(struct bytes name)
+{
+    struct index_space *s = alloc_zero(sizeof(*s) + name.len);
+
+    s->window = (struct index_window){.events_max = INDEX_UNLIMITED,
+                                      .bytes_max = INDEX_UNLIMITED};
+    if (name.len > 0) {
+        memcpy(s->name, name.data, name.len);
+    }
+    return s;
+}
 
 struct index *index_new(uint64_t seed)
 {
@@ -19,6 +32,8 @@ struct index *index_new(uint64_t seed)
 
     map_init(&i->channels, seed);
     map_init(&i->spaces, seed);
+    map_init(&i->prefixes, seed);
+    i->block_space = new_space(bytes_of(NULL, 0));
     i->seed = seed;
     pthread_mutex_init(&i->lock, NULL);
     return i;
@@ -26,8 +41,10 @@ struct index *index_new(uint64_t seed)
 
 static void free_channel(struct map_node *node, void *context)
 {
-    (void)context;
-    index_channel_free(map_entry(node, struct index_channel, node));
+    struct index_channel *c = map_entry(node, struct index_channel, node);
+
+    index_prefix_leave(context, c);
+    index_channel_free(c);
 }
 
 static void free_space(struct map_node *node, void *context)
@@ -41,8 +58,11 @@ void index_free(struct index *i)
     if (i == NULL) {
         return;
     }
-    map_each(&i->channels, free_channel, NULL);
+    map_each(&i->channels, free_channel, i);
     map_done(&i->channels);
+    map_done(&i->prefixes);
+    key_table_done(&i->groups);
+    free(i->block_space);
     map_each(&i->spaces, free_space, NULL);
     map_done(&i->spaces);
     pthread_mutex_destroy(&i->lock);
@@ -64,20 +84,9 @@ static struct index_space *find_space(struct index *i, struct bytes name)
         i->last_space = map_entry(node, struct index_space, node);
         return i->last_space;
     }
-    s = alloc_raw(sizeof(*s) + name.len);
-    memset(s, 0, sizeof(*s));
-    s->window = (struct index_window){.events_max = INDEX_UNLIMITED,
-                                      .bytes_max = INDEX_UNLIMITED};
-    if (name.len > 0) {
-        memcpy(s->name, name.data, name.len);
-    }
+    s = new_space(name);
     map_insert(&i->spaces, &s->node, bytes_of(s->name, name.len));
     return s;
-}
-
-static bool keeps_none(const struct index_space *s)
-{
-    return s->window.events_max == 0 || s->window.bytes_max == 0;
 }
 
 static void follow_window(struct map_node *node, void *context)
@@ -128,7 +137,8 @@ uint64_t index_expired_before(struct index *i, struct bytes name_space)
     HOLD(&i->lock);
     const struct index_space *s = find_space(i, name_space);
 
-    return keeps_none(s) ? INDEX_UNLIMITED : larger(s->expired_before, s->from);
+    return index_channel_keeps_none(s) ? INDEX_UNLIMITED
+                                       : larger(s->expired_before, s->from);
 }
 
 /* The channel with its window as it is now; NULL: unknown. */
@@ -187,6 +197,7 @@ static struct index_channel *add_channel(struct index *i,
     }
     map_insert(&i->channels, &c->node, bytes_of(c->name, name.len));
     index_share_channel(i, c, true);
+    index_prefix_join(i, c);
     return c;
 }
 
@@ -197,6 +208,7 @@ void index_add(struct index *i,
 {
     HOLD(&i->lock);
     struct index_channel *c = find_channel(i, channel);
+    struct index_channel_gone gone;
     uint32_t capacity;
 
     if (c == NULL) {
@@ -206,7 +218,15 @@ void index_add(struct index *i,
         c->space->from = place;
     }
     capacity = c->capacity;
-    count_gone(i, c->space, index_channel_add(c, place, record_bytes));
+    gone = index_channel_add(c, place, record_bytes);
+    if (gone.count > 0) { /* they are still on disk */
+        count_gone(i, c->space, gone);
+        c->space->unknown_before =
+            larger(c->space->unknown_before, index_channel_place(c, 0));
+    }
+    if (c->prefix != NULL) {
+        index_prefix_add(i, c, place);
+    }
     index_channel_expire(c);
     if (c->capacity != capacity) {
         index_share_ring(i, c, capacity);
@@ -234,19 +254,18 @@ static void drop_empty(struct index *i, struct index_channel *c)
     *slot = larger(*slot, c->gone.sequence);
     i->any_gone = true;
     index_share_channel(i, c, false);
+    index_prefix_leave(i, c);
     map_remove(&i->channels, &c->node);
     index_channel_free(c);
 }
 
-/* Take what `take` takes of a channel, and the channel when it is empty then.
- */
+/* Take out a place, with those before it unless `alone`, and the channel when
+ * it is empty then. */
 static void take_out(struct index *i,
                      struct bytes channel,
                      uint64_t place,
                      uint64_t record_bytes,
-                     struct index_channel_gone (*take)(struct index_channel *c,
-                                                       uint64_t place,
-                                                       uint64_t record_bytes))
+                     bool alone)
 {
     HOLD(&i->lock);
     struct index_channel *c = find_channel(i, channel);
@@ -256,7 +275,12 @@ static void take_out(struct index *i,
         return;
     }
     capacity = c->capacity;
-    count_gone(i, c->space, take(c, place, record_bytes));
+    if (alone) {
+        count_gone(i, c->space, index_channel_remove(c, place, record_bytes));
+    } else {
+        count_gone(i, c->space, index_channel_drop(c, place, record_bytes));
+        index_prefix_drop(i, c, place);
+    }
     if (c->capacity != capacity) {
         index_share_ring(i, c, capacity);
     }
@@ -268,7 +292,7 @@ void index_drop_first(struct index *i,
                       uint64_t place,
                       uint64_t record_bytes)
 {
-    take_out(i, channel, place, record_bytes, index_channel_drop);
+    take_out(i, channel, place, record_bytes, false);
 }
 
 void index_leave(struct index *i,
@@ -295,7 +319,7 @@ void index_remove(struct index *i,
                   uint64_t place,
                   uint64_t record_bytes)
 {
-    take_out(i, channel, place, record_bytes, index_channel_remove);
+    take_out(i, channel, place, record_bytes, true);
 }
 
 struct index_gone index_gone(struct index *i, struct bytes channel)
@@ -355,8 +379,9 @@ size_t index_read(struct index *i,
         return 0;
     }
     from = index_channel_rank(c, range->after);
-    head =
-        keeps_none(c->space) ? index_channel_rank(c, range->since) : c->expired;
+    head = index_channel_keeps_none(c->space)
+               ? index_channel_rank(c, range->since)
+               : c->expired;
     until = index_channel_rank(c, range->until);
     head = head < until ? head : until;
     if (from < head) {
@@ -421,7 +446,7 @@ static enum event_state state_of(struct index_channel *c,
                                  uint64_t place,
                                  uint64_t since)
 {
-    if (keeps_none(c->space)) {
+    if (index_channel_keeps_none(c->space)) {
         return EVENT_UNRETAINED;
     }
     if (c->expired < c->count && place >= index_channel_place(c, c->expired)) {
@@ -441,60 +466,4 @@ enum event_state index_state(struct index *i,
 
     check(place > 0);
     return c == NULL ? EVENT_EXPIRED : state_of(c, place, since);
-}
-
-uint64_t index_count(struct index *i)
-{
-    HOLD(&i->lock);
-
-    return i->count;
-}
-
-uint64_t index_bytes(struct index *i)
-{
-    HOLD(&i->lock);
-
-    return i->bytes;
-}
-
-uint64_t index_memory(struct index *i)
-{
-    HOLD(&i->lock);
-
-    return i->memory;
-}
-
-struct index_visit {
-    void (*visit)(const struct index_channel_stat *stat, void *context);
-    void *context;
-};
-
-static void visit_channel(struct map_node *node, void *context)
-{
-    struct index_channel *c = map_entry(node, struct index_channel, node);
-    const struct index_visit *v = context;
-    struct index_channel_stat stat = {
-        .channel = node->key,
-        .bytes = c->bytes,
-    };
-
-    index_channel_expire(c);
-    if (c->expired == c->count) {
-        return;
-    }
-    stat.count = c->count - c->expired;
-    stat.first_place = index_channel_place(c, c->expired);
-    stat.last_place = index_channel_place(c, c->count - 1);
-    v->visit(&stat, v->context);
-}
-
-void index_each(struct index *i,
-                void (*visit)(const struct index_channel_stat *stat,
-                              void *context),
-                void *context)
-{
-    HOLD(&i->lock);
-    struct index_visit v = {.visit = visit, .context = context};
-
-    map_each(&i->channels, visit_channel, &v);
 }

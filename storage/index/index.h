@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Which places of the log belong to which channel: in memory, oldest first,
  * rebuilt by one scan when the log opens. About 5 to 6 bytes an event, twice
- * that where a window is limited in bytes, and 160 a channel (index_memory()).
+ * that where a window is limited in bytes, and 170 to 200 a channel
+ * (index_memory()). index_prefix.h says what wildcards add.
  *
  *     on disk   ... 3  8  9 | 14 15 21
  *                  expired  | retained: the channel's window
@@ -143,6 +144,17 @@ enum event_state index_state(struct index *i,
                              struct bytes channel,
                              uint64_t place,
                              uint64_t since);
+
+/* The nearest place from `from` (> 0) on, or from there back, at which there
+ * may be an event of `pattern`: a channel, or what the channels of a wildcard
+ * begin with ("/a/b/"). No event is passed over, except expired ones on the way
+ * back. The place may be up to INDEX_BLOCK_PLACES too near, or where an event
+ * used to be. None: UINT64_MAX, or 0 on the way back. */
+#define INDEX_BLOCK_PLACES 32
+uint64_t index_prefix_nearest(struct index *i,
+                              struct bytes pattern,
+                              uint64_t from,
+                              bool back);
 
 struct index_gone {
     uint64_t sequence; /* 0: nothing has */

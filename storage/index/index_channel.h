@@ -7,6 +7,7 @@
 
 #include "base/container/map.h"
 #include "storage/index/index.h"
+#include "storage/index/key_table.h"
 
 #include <pthread.h>
 
@@ -21,19 +22,26 @@ struct index_space {
     uint64_t bytes;          /* of its records on disk */
     uint64_t memory;         /* of its channels here */
     uint64_t channel_count;
-    uint64_t from;     /* no event of it has a lower place */
-    uint64_t revision; /* of the index when the window was set */
-    bool engine_gone;  /* a channel with an engine's events was dropped */
+    uint64_t from;           /* no event of it has a lower place */
+    uint64_t unknown_before; /* it may have lower places that no ring lists */
+    uint64_t revision;       /* of the index when the window was set */
+    bool engine_gone;        /* a channel with an engine's events was dropped */
     char name[];
 };
+
+static inline bool index_channel_keeps_none(const struct index_space *s)
+{
+    return s->window.events_max == 0 || s->window.bytes_max == 0;
+}
 
 /* The first places stand in `own`, in the entry itself; more are in a ring that
  * is allocated. index_channel.c says what a place is kept as. */
 struct index_channel {
     struct map_node node;
     struct index_space *space;
-    uint64_t base;          /* what the distances are counted from */
-    uint64_t bytes;         /* of records */
+    struct index_prefix *prefix; /* the longest that lists it; may be NULL */
+    uint64_t base;               /* what the distances are counted from */
+    uint64_t bytes;              /* of records */
     uint64_t expired_bytes; /* of `bytes`; counted where bytes are limited */
     struct index_gone gone; /* from the disk */
     union {
@@ -58,6 +66,9 @@ struct index {
     pthread_mutex_t lock;
     struct map channels;
     struct map spaces;
+    struct map prefixes;     /* see index_prefix.h */
+    struct key_table groups; /* from a prefix's hash to channels' addresses */
+    struct index_space *block_space; /* of the prefixes' rings: no bounds */
     uint64_t count;
     uint64_t bytes;
     uint64_t memory;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the namespaces hold of the log, and which holds most for its share. */
+/* What the channels and namespaces hold of the log, and which namespace holds
+ * most for its share. */
 #include "base/container/map.h"
 #include "base/event/event.h"
 #include "base/larger.h"
@@ -82,4 +83,60 @@ uint64_t index_share_held(struct index *i,
 
     *ret_channels = c != NULL ? 0 : s != NULL ? s->channel_count + 1 : 1;
     return s != NULL ? s->bytes : 0;
+}
+
+uint64_t index_count(struct index *i)
+{
+    HOLD(&i->lock);
+
+    return i->count;
+}
+
+uint64_t index_bytes(struct index *i)
+{
+    HOLD(&i->lock);
+
+    return i->bytes;
+}
+
+uint64_t index_memory(struct index *i)
+{
+    HOLD(&i->lock);
+
+    return i->memory;
+}
+
+struct index_visit {
+    void (*visit)(const struct index_channel_stat *stat, void *context);
+    void *context;
+};
+
+static void visit_channel(struct map_node *node, void *context)
+{
+    struct index_channel *c = map_entry(node, struct index_channel, node);
+    const struct index_visit *v = context;
+    struct index_channel_stat stat = {
+        .channel = node->key,
+        .bytes = c->bytes,
+    };
+
+    index_channel_expire(c);
+    if (c->expired == c->count) {
+        return;
+    }
+    stat.count = c->count - c->expired;
+    stat.first_place = index_channel_place(c, c->expired);
+    stat.last_place = index_channel_place(c, c->count - 1);
+    v->visit(&stat, v->context);
+}
+
+void index_each(struct index *i,
+                void (*visit)(const struct index_channel_stat *stat,
+                              void *context),
+                void *context)
+{
+    HOLD(&i->lock);
+    struct index_visit v = {.visit = visit, .context = context};
+
+    map_each(&i->channels, visit_channel, &v);
 }

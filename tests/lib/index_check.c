@@ -5,7 +5,7 @@
 
 #include "base/check.h"
 #include "storage/hold.h"
-#include "storage/index/index_channel.h"
+#include "storage/index/index_prefix.h"
 
 struct sum {
     const struct index_space *space; /* NULL: of all */
@@ -26,7 +26,19 @@ static void add_channel(struct map_node *node, void *context)
     }
     sum->count += c->count;
     sum->bytes += c->bytes;
-    sum->memory += index_channel_memory(c, c->capacity);
+    sum->memory +=
+        index_channel_memory(c, c->capacity) + index_prefix_member_memory(c);
+}
+
+static void add_prefix(struct map_node *node, void *context)
+{
+    struct sum *sum = context;
+
+    if (sum->space == NULL ||
+        bytes_equal(sum->space->node.key, event_namespace(node->key))) {
+        sum->memory +=
+            index_prefix_memory(map_entry(node, struct index_prefix, node));
+    }
 }
 
 static void check_space(struct map_node *node, void *context)
@@ -36,6 +48,7 @@ static void check_space(struct map_node *node, void *context)
     struct sum sum = {.space = s};
 
     map_each(&i->channels, add_channel, &sum);
+    map_each(&i->prefixes, add_prefix, &sum);
     check(sum.bytes == s->bytes);
     check(sum.memory == s->memory);
 }
@@ -46,6 +59,7 @@ void index_check(struct index *i)
     struct sum sum = {.space = NULL};
 
     map_each(&i->channels, add_channel, &sum);
+    map_each(&i->prefixes, add_prefix, &sum);
     check(sum.count == i->count);
     check(sum.bytes == i->bytes);
     check(sum.memory == i->memory);
