@@ -5,6 +5,8 @@ libstorage_a_SOURCES = \
 	%D%/index/index.h \
 	%D%/index/index_channel.c \
 	%D%/index/index_channel.h \
+	%D%/index/index_prefix.c \
+	%D%/index/index_prefix.h \
 	%D%/index/index_share.c \
 	%D%/index/duplicates.c \
 	%D%/index/duplicates.h \
