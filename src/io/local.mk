@@ -91,6 +91,8 @@ libio_a_SOURCES = \
 	%D%/net/lookup.h \
 	%D%/net/outbound.c \
 	%D%/net/outbound.h \
+	%D%/net/poller.c \
+	%D%/net/poller.h \
 	%D%/net/service.c \
 	%D%/net/service.h \
 	%D%/net/socket.c \

@@ -165,13 +165,6 @@ static void end_of_input(struct client *c, bool reset)
     }
 }
 
-/* Of one that is blocked, for monitors; others have nothing that waits. */
-static void count_unsent(struct client *c, size_t bytes)
-{
-    shard_count(c->shard, unsent_bytes, bytes - c->unsent_bytes);
-    c->unsent_bytes = (uint32_t)bytes;
-}
-
 uint64_t shard_deadline_ms(const struct shard *shard)
 {
     uint64_t due_ms = smaller(drain_next_ms(shard), deadline_next_ms(shard));
@@ -203,16 +196,6 @@ static void tick(struct shard *shard, struct moment now)
     tick_sinks(shard);
 }
 
-static void unblock(struct client *c)
-{
-    c->blocked = false;
-    count_unsent(c, 0);
-    list_remove(&c->write_node);
-    if (!c->aborted) {
-        client_send(c);
-    }
-}
-
 void shard_step(struct shard *shard, struct moment now, struct shard_input *in)
 {
     shard->now = now;
@@ -230,7 +213,7 @@ void shard_step(struct shard *shard, struct moment now, struct shard_input *in)
         end_of_input(in->client, in->reset);
         break;
     case SHARD_INPUT_WRITABLE:
-        unblock(in->client);
+        client_unblock(in->client);
         break;
     case SHARD_INPUT_BATCHES:
         walk_add(shard->walk, in->batches.list, in->batches.count);
@@ -292,7 +275,7 @@ bool shard_next_send(struct shard *shard,
 
         if (c->blocked || c->held || c->saving) {
             delivery_render(c);
-            count_unsent(c, c->blocked ? c->out.len : 0);
+            client_count_unsent(c, c->blocked ? c->out.len : 0);
             continue;
         }
         shard->offered = delivery_rendered(c);
@@ -311,8 +294,7 @@ static void drained(struct client *c, struct moment now, size_t taken)
     if (c->state == CLIENT_CLOSING) {
         /* A WebSocket waits for the peer's close first (RFC 6455, 7.1.1). */
         if (!c->websocket || c->ws.closed || c->ignores_close) {
-            list_remove(&c->close_node);
-            list_push_back(&c->shard->queues.closing, &c->close_node);
+            client_close_socket(c);
         }
         return;
     }
@@ -342,12 +324,7 @@ static void sent(struct shard *shard,
         drained(client, now, taken);
         return;
     }
-    client->blocked = true;
-    count_unsent(client, client->out.len);
-    client->write_deadline_ms =
-        now.mono_ms + shard->options.rules.limits->write_timeout_ms;
-    list_remove(&client->write_node);
-    list_push_back(&shard->queues.blocked, &client->write_node);
+    client_block(client, now);
 }
 
 void shard_sent(struct shard *shard,
@@ -379,13 +356,11 @@ size_t shard_page_read(struct shard *shard,
 
 bool shard_next_close(struct shard *shard, void **ret_socket, bool *ret_half)
 {
-    struct list *node = list_pop_front(&shard->queues.closing);
-    struct client *c;
+    struct client *c = client_take_closing(&shard->queues);
 
-    if (node == NULL) {
+    if (c == NULL) {
         return false;
     }
-    c = list_entry(node, struct client, close_node);
     *ret_socket = c->socket;
     *ret_half = !c->aborted && !c->peer_done && !c->half_closed;
     if (*ret_half) {
@@ -393,7 +368,7 @@ bool shard_next_close(struct shard *shard, void **ret_socket, bool *ret_half)
         return true;
     }
     shard_count(shard, connections_open, -1);
-    count_unsent(c, 0);
+    client_count_unsent(c, 0);
     empty(c);
     client_table_remove(&shard->clients, c);
     fanout_free_ended(shard->fanout);
@@ -412,11 +387,9 @@ bool shard_wants_read(const struct client *client)
 
 bool shard_next_read(struct shard *shard, void **ret_socket)
 {
-    struct list *node;
+    struct client *c;
 
-    while ((node = list_pop_front(&shard->queues.reading)) != NULL) {
-        struct client *c = list_entry(node, struct client, read_node);
-
+    while ((c = client_take_reading(&shard->queues)) != NULL) {
         if (client_wants_read(c)) {
             *ret_socket = c->socket;
             return true;
