@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A pool's sockets are in an epoll of their own, which the loop watches:
- * libcurl releases each after every request, and a uv_poll_t for each would
- * cost three more system calls every time. */
+/* A pool's sockets are in an epoll of their own, which the loop watches.
+ * libcurl releases a socket after every request and soon asks for it again, so
+ * a connection stays in the epoll until it closes or has an event while idle.
+ * Other descriptors, such as the resolver's, close without notice and must
+ * leave at once. */
 #include "src/io/backend/backend_pool.h"
 
 #include "base/alloc.h"
@@ -44,6 +46,62 @@ struct backend_pool {
     uv_timer_t timer;
 };
 
+struct backend_pool_socket {
+    bool connection; /* it ends in on_close() */
+    bool idle;       /* libcurl has released it */
+    uint32_t events; /* with which it is in the epoll; 0: it is not there */
+    int epoll_fd;
+};
+
+static struct backend_pool_socket *socket_at(struct backend_pools *all, int fd)
+{
+    size_t count = all->socket_count;
+
+    if ((size_t)fd >= count) {
+        all->socket_count = 2 * (size_t)fd + 1;
+        all->sockets = alloc_resize(all->sockets,
+                                    all->socket_count * sizeof(*all->sockets));
+        memset(all->sockets + count,
+               0,
+               (all->socket_count - count) * sizeof(*all->sockets));
+    }
+    return &all->sockets[fd];
+}
+
+static void unwatch(struct backend_pool_socket *s, int fd)
+{
+    if (s->events != 0) {
+        (void)epoll_ctl(s->epoll_fd, EPOLL_CTL_DEL, fd, NULL);
+        s->events = 0;
+    }
+}
+
+/* Only a connection that has carried a response is sure to end in on_close():
+ * libcurl 7.88 closes an abandoned attempt to connect without the callback. */
+static void note_connection(struct backend_pools *all, const CURLMsg *done)
+{
+    CURL *easy = done->easy_handle;
+    curl_socket_t fd = CURL_SOCKET_BAD;
+    long opened = 0;
+
+    (void)curl_easy_getinfo(easy, CURLINFO_NUM_CONNECTS, &opened);
+    if (opened > 0 && done->data.result == CURLE_OK) {
+        (void)curl_easy_getinfo(easy, CURLINFO_ACTIVESOCKET, &fd);
+    }
+    if (fd != CURL_SOCKET_BAD) {
+        socket_at(all, fd)->connection = true;
+    }
+}
+
+static int on_close(void *context, curl_socket_t fd)
+{
+    struct backend_pool_socket *s = socket_at(context, fd);
+
+    unwatch(s, fd);
+    s->connection = false;
+    return close(fd);
+}
+
 static void act(struct backend_pool *pool, curl_socket_t fd, int events)
 {
     const CURLMsg *message;
@@ -51,6 +109,7 @@ static void act(struct backend_pool *pool, curl_socket_t fd, int events)
 
     (void)curl_multi_socket_action(pool->multi, fd, events, &count);
     while ((message = curl_multi_info_read(pool->multi, &count)) != NULL) {
+        note_connection(pool->all, message);
         pool->all->done(message->easy_handle, message->data.result);
     }
 }
@@ -65,9 +124,15 @@ static void on_ready(uv_poll_t *poll, int status, int readable)
     (void)readable;
     for (int i = 0; i < count; i++) {
         uint32_t events = ready[i].events;
+        int fd = ready[i].data.fd;
+        struct backend_pool_socket *s = socket_at(pool->all, fd);
 
+        if (s->idle) {
+            unwatch(s, fd);
+            continue;
+        }
         act(pool,
-            ready[i].data.fd,
+            fd,
             (events & EPOLLOUT ? CURL_CSELECT_OUT : 0) |
                 (events & ~EPOLLOUT ? CURL_CSELECT_IN : 0));
     }
@@ -78,16 +143,24 @@ static int on_socket(
     CURL *easy, curl_socket_t fd, int what, void *context, void *own)
 {
     const struct backend_pool *pool = context;
-    struct epoll_event event = {.events = (what & CURL_POLL_IN ? EPOLLIN : 0) |
+    struct backend_pool_socket *s = socket_at(pool->all, fd);
+    struct epoll_event event = {.events = EPOLLERR |
+                                          (what & CURL_POLL_IN ? EPOLLIN : 0) |
                                           (what & CURL_POLL_OUT ? EPOLLOUT : 0),
                                 .data.fd = fd};
 
     (void)easy;
     (void)own;
-    if (what == CURL_POLL_REMOVE) {
-        (void)epoll_ctl(pool->epoll_fd, EPOLL_CTL_DEL, fd, NULL);
-    } else if (epoll_ctl(pool->epoll_fd, EPOLL_CTL_ADD, fd, &event) != 0) {
-        (void)epoll_ctl(pool->epoll_fd, EPOLL_CTL_MOD, fd, &event);
+    s->idle = what == CURL_POLL_REMOVE;
+    if (s->idle) {
+        if (!s->connection) {
+            unwatch(s, fd);
+        }
+    } else if ((!s->connection || s->events != event.events) &&
+               (epoll_ctl(pool->epoll_fd, EPOLL_CTL_ADD, fd, &event) == 0 ||
+                epoll_ctl(pool->epoll_fd, EPOLL_CTL_MOD, fd, &event) == 0)) {
+        s->events = event.events;
+        s->epoll_fd = pool->epoll_fd;
     }
     return 0;
 }
@@ -245,6 +318,7 @@ void backend_pool_close_all(struct backend_pools *all)
     backend_pool_retire_all(all);
     on_sweep(&all->sweep);
     uv_close((uv_handle_t *)&all->sweep, NULL);
+    free(all->sockets);
 }
 
 static struct bytes origin_of(const char *url)
@@ -274,6 +348,8 @@ struct backend_pool *backend_pool_add(struct backend_pools *all,
     if (pool == NULL) {
         pool = all->shared = new_pool(all);
     }
+    (void)curl_easy_setopt(easy, CURLOPT_CLOSESOCKETFUNCTION, on_close);
+    (void)curl_easy_setopt(easy, CURLOPT_CLOSESOCKETDATA, all);
     if (pool == NULL || curl_multi_add_handle(pool->multi, easy) != CURLM_OK) {
         return NULL;
     }

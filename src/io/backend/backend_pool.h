@@ -15,6 +15,7 @@
 #include <uv.h>
 
 struct backend_pool;
+struct backend_pool_socket;
 
 typedef void backend_pool_done(CURL *easy, CURLcode code);
 
@@ -24,6 +25,8 @@ struct backend_pools {
     struct backend_pool *shared; /* NULL until it is needed */
     struct list separate;        /* each serves one origin */
     struct list retired;
+    struct backend_pool_socket *sockets; /* by descriptor */
+    size_t socket_count;
 };
 
 void backend_pool_init_all(struct backend_pools *all,
