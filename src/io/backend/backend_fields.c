@@ -2,9 +2,15 @@
 /* libcurl reads "Name:" as "omit this header", and "Name;" as an empty one. */
 #include "src/io/backend/backend_fields.h"
 
+#include "base/alloc.h"
 #include "base/text.h"
 #include "proto/bridge/signature.h"
 #include "src/node/common/backend.h"
+
+#include <string.h>
+
+/* No version of libcurl adds "Expect" to a body of up to this size. */
+#define SHORT_BODY_BYTES_MAX 1024
 
 static void print_line(struct bytes line, struct buffer *out)
 {
@@ -29,6 +35,7 @@ void backend_fields_print(const struct call *call,
     const struct backend_options *o = &call->backend->options;
     struct bytes rest = buffer_view(&call->fields);
     char id[TEXT_UUID_LEN];
+    bool typed = backend_has_header(o, bytes_text("content-type"));
     struct bytes line;
 
     text_uuid(call->id, id);
@@ -44,6 +51,7 @@ void backend_fields_print(const struct call *call,
         if (bytes_split(&value, ':', &name) && !backend_has_header(o, name) &&
             (token == NULL || !bytes_equal_nocase(name, "authorization"))) {
             print_line(line, out);
+            typed |= bytes_equal_nocase(name, "content-type");
         }
     }
     if (token != NULL) {
@@ -54,6 +62,36 @@ void backend_fields_print(const struct call *call,
     for (size_t i = 0; i < o->headers.count; i++) {
         print_line(bytes_text(o->headers.items[i]), out);
     }
-    buffer_text(out, "Content-Type:\n"); /* libcurl's would claim a form */
-    buffer_text(out, "Expect:\n");       /* libcurl's would cost a round trip */
+    /* Each line costs libcurl a dozen comparisons, so these two come only when
+     * needed. Its own type would claim a form, and "Expect" costs a round trip.
+     */
+    if (!typed) {
+        buffer_text(out, "Content-Type:\n");
+    }
+    if (call->body.len > SHORT_BODY_BYTES_MAX) {
+        buffer_text(out, "Expect:\n");
+    }
+}
+
+struct curl_slist *backend_fields_list(struct bytes lines)
+{
+    struct bytes rest = lines;
+    struct curl_slist *list;
+    struct bytes line;
+    size_t count = 0;
+    char *text;
+
+    while (bytes_split(&rest, '\n', &line)) {
+        count++;
+    }
+    list = alloc_raw(count * sizeof(*list) + lines.len + 1);
+    text = (char *)(list + count);
+    for (size_t i = 0; i < count; i++) {
+        (void)bytes_split(&lines, '\n', &line);
+        list[i].data = memcpy(text, line.data, line.len);
+        list[i].next = i + 1 < count ? &list[i + 1] : NULL;
+        text += line.len;
+        *text++ = '\0';
+    }
+    return list;
 }

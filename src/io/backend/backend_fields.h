@@ -9,6 +9,8 @@
 #include "base/buffer.h"
 #include "src/node/common/call.h"
 
+#include <curl/curl.h>
+
 /* Append the lines for CURLOPT_HTTPHEADER, each with a line feed. The request
  * is signed for the time `unix_s`. `token` is an OAuth access token, or NULL.
  */
@@ -16,5 +18,8 @@ void backend_fields_print(const struct call *call,
                           const char *token,
                           uint64_t unix_s,
                           struct buffer *out);
+
+/* One or more such lines as a list in one allocation, for free(). */
+struct curl_slist *backend_fields_list(struct bytes lines);
 
 #endif

@@ -29,6 +29,8 @@
 #define UNUSED_BODY_BYTES_MAX ((size_t)64 << 10)
 #define UNUSED_BODY_MS 100
 
+#define USUAL_FIELDS_BYTES 512 /* of a response */
+
 #define SET(t, option, value) \
     check(curl_easy_setopt((t)->easy, CURLOPT_##option, value) == CURLE_OK)
 
@@ -50,6 +52,8 @@ struct backend_transfer {
     uint64_t renewals; /* of `http`, when this was created */
     CURL *easy;
     struct backend_pool *pool; /* NULL: it is not running */
+    char *url;                 /* of its last request */
+    CURLU *parsed_url;         /* NULL: that URL is invalid */
     struct curl_slist *fields;
     struct backend_line *line;
     struct call *call;
@@ -182,6 +186,7 @@ static struct backend_transfer *new_transfer(struct backend_http *http)
     SET(t, PREREQDATA, t);
     SET(t, PROTOCOLS_STR, "http,https");
     SET(t, PROXY, "");
+    SET(t, NOPROXY, "*");  /* or each request searches the environment */
     SET(t, KEYPASSWD, ""); /* an encrypted key fails without a prompt */
     SET(t, HTTP_CONTENT_DECODING, 0L); /* it fails on an unknown coding */
     SET(t, NOSIGNAL, 1L);
@@ -199,6 +204,8 @@ static void free_transfer(struct backend_transfer *t)
 {
     list_remove(&t->node);
     curl_easy_cleanup(t->easy);
+    curl_url_cleanup(t->parsed_url);
+    free(t->url);
     free(t);
 }
 
@@ -209,7 +216,7 @@ static void release(struct backend_transfer *t)
     if (t->pool != NULL) {
         backend_pool_remove(t->pool, t->easy);
     }
-    curl_slist_free_all(t->fields);
+    free(t->fields);
     t->fields = NULL;
     if (t->renewals != t->http->renewals) {
         free_transfer(t);
@@ -385,16 +392,10 @@ void backend_http_close(struct backend_http *http)
 static void set_fields(struct backend_transfer *t, const char *token)
 {
     struct buffer *text = &t->http->text;
-    char *rest;
 
     buffer_clear(text);
     backend_fields_print(t->call, token, clock_now().wall_ms / 1000, text);
-    buffer_u8(text, '\0');
-    for (char *line = strtok_r((char *)text->data, "\n", &rest); line != NULL;
-         line = strtok_r(NULL, "\n", &rest)) {
-        t->fields = curl_slist_append(t->fields, line);
-        check(t->fields != NULL);
-    }
+    t->fields = backend_fields_list(buffer_view(text));
     SET(t, HTTPHEADER, t->fields);
 }
 
@@ -421,6 +422,25 @@ static void set_certificate(struct backend_transfer *t)
     SET(t, SSLKEY_BLOB, given);
 }
 
+/* libcurl would parse the text for every request. An invalid URL is left to
+ * that path, which reports the error. */
+static void set_url(struct backend_transfer *t, const char *url)
+{
+    if (t->url != NULL && strcmp(t->url, url) == 0) {
+        return;
+    }
+    free(t->url);
+    t->url = alloc_text(url);
+    curl_url_cleanup(t->parsed_url);
+    t->parsed_url = curl_url();
+    if (curl_url_set(t->parsed_url, CURLUPART_URL, url, 0) != CURLUE_OK) {
+        curl_url_cleanup(t->parsed_url);
+        t->parsed_url = NULL;
+    }
+    SET(t, URL, url);
+    SET(t, CURLU, t->parsed_url);
+}
+
 static void set_request(struct backend_transfer *t)
 {
     const struct call *call = t->call;
@@ -433,7 +453,7 @@ static void set_request(struct backend_transfer *t)
         buffer_text(url, call->path);
     }
     buffer_u8(url, '\0');
-    SET(t, URL, (char *)url->data);
+    set_url(t, (char *)url->data);
     SET(t, PIPEWAIT, (long)(t->line->version == BACKEND_LINE_HTTP_2));
     SET(t, ACCEPT_ENCODING, call->backend->options.status_only ? NULL : "gzip");
     SET(t, TIMEOUT_MS, (long)larger(call->deadline_ms - now_ms(t->http), 1));
@@ -462,6 +482,7 @@ void backend_http_send(struct backend_http *http,
     t->status = 0;
     t->unused_bytes = 0;
     t->error[0] = '\0';
+    (void)buffer_reserve(&call->answer_fields, USUAL_FIELDS_BYTES);
     set_request(t);
     set_fields(t, token);
     set_certificate(t);
