@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The C library reads and prints them. */
+/* The C library reads them, and prints IPv6. It would print IPv4 by sprintf(),
+ * which is slow for something that every handler call needs. */
 #include "proto/proxy/ip.h"
 
 #include "base/check.h"
@@ -46,12 +47,22 @@ bool ip_parse(struct bytes text, struct ip *ret)
 
 void ip_print(const struct ip *ip, char ret[IP_TEXT_BYTES_MAX])
 {
-    bool four = is_four(ip);
+    if (!is_four(ip)) {
+        check(inet_ntop(AF_INET6, ip->bytes, ret, IP_TEXT_BYTES_MAX) != NULL);
+        return;
+    }
+    for (size_t i = sizeof(mapped); i < sizeof(ip->bytes); i++) {
+        uint8_t part = ip->bytes[i];
 
-    check(inet_ntop(four ? AF_INET : AF_INET6,
-                    ip->bytes + (four ? sizeof(mapped) : 0),
-                    ret,
-                    IP_TEXT_BYTES_MAX) != NULL);
+        if (part >= 100) {
+            *ret++ = (char)('0' + part / 100);
+        }
+        if (part >= 10) {
+            *ret++ = (char)('0' + part / 10 % 10);
+        }
+        *ret++ = (char)('0' + part % 10);
+        *ret++ = i + 1 < sizeof(ip->bytes) ? '.' : '\0';
+    }
 }
 
 struct ip ip_site(const struct ip *ip)

@@ -29,6 +29,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+/* Every invocation would grow to this capacity, in four steps. */
+#define INVOCATION_BYTES_FIRST 512
+
 /* What the audit log says about a refusal. */
 struct handler_caller {
     uint64_t client_id;
@@ -109,6 +112,7 @@ struct handler_run *handler_run_new(struct client *client,
         run->caller->channel = *channel;
     }
     buffer_init(&run->invocation, CALL_BODY_BYTES_MAX);
+    (void)buffer_reserve(&run->invocation, INVOCATION_BYTES_FIRST);
     buffer_init(&run->ids, CLIENT_MSG_EVENTS_MOST * TEXT_UUID_LEN);
     list_push_back(&run->shard->handlers->runs, &run->node);
     invocation_begin(&run->invocation,
