@@ -121,7 +121,9 @@ libproto_a_SOURCES = \
 	%D%/ws/ws_inflate.c \
 	%D%/ws/ws_inflate.h \
 	%D%/ws/ws_stream.c \
-	%D%/ws/ws_stream.h
+	%D%/ws/ws_stream.h \
+	%D%/ws/ws_whole.c \
+	%D%/ws/ws_whole.h
 
 # What protoc-c makes of the .proto files: not ours, so without our warnings.
 PROTO_FILES = %D%/peer/gossip.proto %D%/key/keys.proto %D%/peer/peer.proto

@@ -10,6 +10,7 @@
 #include "proto/ws/ws_feed.h"
 #include "proto/ws/ws_frame.h"
 #include "proto/ws/ws_inflate.h"
+#include "proto/ws/ws_whole.h"
 
 #include <stdlib.h>
 #include <wslay/wslay.h>
@@ -62,6 +63,27 @@ static uint64_t *mask_of(struct ws_stream_pool *pool)
     return pool->role == WS_STREAM_CLIENT ? &pool->mask_state : NULL;
 }
 
+static void deliver(struct ws_stream_busy *b,
+                    enum ws_stream_kind kind,
+                    struct bytes message)
+{
+    b->stopped |= !b->on_message(b->context, kind, message);
+}
+
+/* Between messages wslay has no state, so frames can pass it by. */
+static void deliver_whole(struct ws_stream_busy *b)
+{
+    size_t max = b->pool->message_bytes_max;
+    bool masked = b->pool->role == WS_STREAM_SERVER;
+    struct ws_whole w;
+
+    b->stream->renewed = true;
+    while (!b->stopped && !b->stream->dropped &&
+           ws_whole_take(&b->feed.in, max, masked ? &b->message : NULL, &w)) {
+        deliver(b, w.text ? WS_STREAM_TEXT : WS_STREAM_BINARY, w.message);
+    }
+}
+
 static ssize_t on_recv(wslay_event_context_ptr wslay,
                        uint8_t *to,
                        size_t room,
@@ -73,7 +95,9 @@ static ssize_t on_recv(wslay_event_context_ptr wslay,
     bool between = ws_feed_at_start(&b->feed);
 
     (void)flags;
-    b->stream->renewed |= between && !b->in_message;
+    if (between && !b->in_message) {
+        deliver_whole(b);
+    }
     if (!between || !b->stopped) {
         taken = ws_feed_take(&b->feed, room);
     }
@@ -173,15 +197,6 @@ static void on_chunk(wslay_event_context_ptr wslay,
     }
     buffer_append(&b->message, data);
     check(!b->message.overflowed);
-}
-
-static void deliver(struct ws_stream_busy *b,
-                    enum ws_stream_kind kind,
-                    struct bytes message)
-{
-    if (!b->on_message(b->context, kind, message)) {
-        b->stopped = true;
-    }
 }
 
 static void deliver_deflated(struct ws_stream_busy *b, struct bytes message)

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* One WebSocket's incoming half: bytes in, whole messages out, and the answers
- * that the protocol itself asks for (pong, close). wslay does the framing; this
- * is the only file that sees it.
+ * that the protocol itself asks for (pong, close). wslay does the framing,
+ * except for the frames that ws_whole takes; this is the only file that sees
+ * wslay.
  *
  * wslay's context holds 9 KB, so a stream has one only while a frame or message
  * is incomplete: between messages a stream is this struct alone. Contexts and

@@ -1,11 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Any bytes as frames; the first byte picks the role, deflate, the size of the
  * pieces and when to stop. Whole, in pieces and with stops, the same messages
- * come out and the stream ends the same way. */
+ * come out and the stream ends the same way.
+ *
+ * The reference is a run that gets one byte at a time. No frame is ever
+ * complete there, so wslay reads all of them and ws_whole none. */
 #include "proto/ws/ws_stream.h"
 
 #include "base/check.h"
 #include "base/text.h"
+#include "proto/ws/ws_frame.h"
 
 #define MESSAGE_BYTES_MAX 5000
 
@@ -69,24 +73,54 @@ static void compare(const struct run *a, const struct run *b)
     check(a->stream.close_code == b->stream.close_code);
 }
 
+static void compare_with_wslay(uint8_t options, struct bytes in)
+{
+    const size_t pieces[] = {SIZE_MAX, 2 + (options >> 2), 64};
+    struct run wslay = {.stops = false};
+
+    run_stream(&wslay, options, in, 1);
+    for (size_t i = 0; i < sizeof(pieces) / sizeof(pieces[0]); i++) {
+        struct run run = {.stops = pieces[i] == 64};
+
+        run_stream(&run, options, in, pieces[i]);
+        compare(&wslay, &run);
+        buffer_done(&run.seen);
+    }
+    buffer_done(&wslay.seen);
+}
+
+/* Mutation seldom keeps lengths and masks right, so the input is also read as
+ * records of a frame's first byte, a length and a payload. */
+static void frame_records(struct bytes in, uint64_t *mask, struct buffer *out)
+{
+    uint8_t first;
+    uint8_t len;
+
+    while (bytes_take_u8(&in, &first) && bytes_take_u8(&in, &len)) {
+        size_t begin = out->len;
+        struct bytes payload;
+
+        check(bytes_take(&in, len < in.len ? len : in.len, &payload));
+        ws_frame_append(out, WS_FRAME_TEXT, payload, mask);
+        check(!out->overflowed);
+        out->data[begin] = first;
+    }
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 {
-    struct run whole = {.stops = false};
-    struct run pieces = {.stops = false};
-    struct run stops = {.stops = true};
     struct bytes in = bytes_of(data, len);
+    uint64_t mask = UINT64_C(0x9e3779b97f4a7c15);
+    struct buffer frames;
     uint8_t options = 0;
 
     if (!bytes_take_u8(&in, &options)) {
         return 0;
     }
-    run_stream(&whole, options, in, SIZE_MAX);
-    run_stream(&pieces, options, in, 1 + (options >> 2) % 16);
-    run_stream(&stops, options, in, 64);
-    compare(&whole, &pieces);
-    compare(&whole, &stops);
-    buffer_done(&whole.seen);
-    buffer_done(&pieces.seen);
-    buffer_done(&stops.seen);
+    compare_with_wslay(options, in);
+    buffer_init(&frames, 4 * len);
+    frame_records(in, (options & 1) != 0 ? NULL : &mask, &frames);
+    compare_with_wslay(options, buffer_view(&frames));
+    buffer_done(&frames);
     return 0;
 }

@@ -309,3 +309,140 @@ TAP_CASE(what_is_unfinished_is_told_from_what_was_before)
 }
 
 TAP_MAIN()
+
+/* Feed the input in two parts, each in memory of its exact size. */
+static void feed_split(struct world *w, size_t split)
+{
+    const size_t ends[] = {0, split, w->in.len};
+
+    for (size_t i = 0; i < 2; i++) {
+        size_t len = ends[i + 1] - ends[i];
+        uint8_t *part = malloc(len > 0 ? len : 1);
+
+        memcpy(part, w->in.data + ends[i], len);
+        tap_check(receive(w, bytes_of(part, len)) == len || w->stream.closed);
+        free(part);
+    }
+}
+
+/* Byte by byte, no frame is complete, so wslay reads them all. Returns the
+ * close code; 0: the stream stays open. */
+static int every_split_agrees_with_wslay(struct world *wslay)
+{
+    int code;
+
+    feed_bytewise(wslay);
+    for (size_t split = 0; split <= wslay->in.len; split++) {
+        struct world w;
+
+        world_init(&w, WS_STREAM_SERVER, false);
+        buffer_append(&w.in, buffer_view(&wslay->in));
+        feed_split(&w, split);
+        tap_check(bytes_equal(buffer_view(&w.messages),
+                              buffer_view(&wslay->messages)));
+        tap_equal(w.stream.closed, wslay->stream.closed);
+        tap_equal(w.stream.close_code, wslay->stream.close_code);
+        tap_check(bytes_equal(buffer_view(&w.out), buffer_view(&wslay->out)));
+        world_done(&w);
+    }
+    code = wslay->stream.close_code;
+    world_done(wslay);
+    return code;
+}
+
+TAP_CASE(ws_stream_reads_mixed_frames_as_wslay_does_at_every_split)
+{
+    struct world w;
+
+    world_init(&w, WS_STREAM_SERVER, false);
+    put_text(&w, 0x81, "first");
+    put_text(&w, 0x81, "");
+    put_text(&w, 0x89, "ping");
+    put_len(&w, 0x81, 125);
+    put_text(&w, 0x01, "frag\xe2\x82");
+    put_text(&w, 0x8a, "pong");
+    put_text(&w, 0x80, "\xacment");
+    put_len(&w, 0x82, 126);
+    put_text(&w, 0x82, "\xff\xfe");
+    put_len(&w, 0x81, MESSAGE_MAX);
+    put_text(&w, 0x81, "\xf0\x9f\x98\x80 and \xc3\xa4");
+    tap_equal(every_split_agrees_with_wslay(&w), 0);
+}
+
+TAP_CASE(ws_stream_refuses_whole_frames_as_wslay_does_at_every_split)
+{
+    static const struct {
+        struct bytes frame;
+        int code;
+    } faults[] = {
+        {BYTES_LITERAL("\x81\x01x"), 1002},
+        {BYTES_LITERAL("\xc1\x81" ZERO "x"), 1002},
+        {BYTES_LITERAL("\x91\x81" ZERO "x"), 1002},
+        {BYTES_LITERAL("\x83\x81" ZERO "x"), 1002},
+        {BYTES_LITERAL("\x80\x81" ZERO "x"), 1002},
+        {BYTES_LITERAL("\x01\x81" ZERO "x"), 1002}, /* by the next frame */
+        {BYTES_LITERAL("\x81\xfe\0\x01" ZERO "x"), 1002},
+        {BYTES_LITERAL("\x81\xff\0\0\0\0\0\0\0\x01" ZERO "x"), 1002},
+        {BYTES_LITERAL("\x81\xff\xff\xff\xff\xff\xff\xff\xff\xf3" ZERO), 1002},
+        {BYTES_LITERAL("\x81\x82" ZERO "\xe2\x82"), 1007},
+        {BYTES_LITERAL("\x81\x83" ZERO "\xed\xa0\x80"), 1007},
+        {BYTES_LITERAL("\x88\x82" ZERO "\x03\xe8"), 1000},
+    };
+    struct world w;
+
+    for (size_t i = 0; i < sizeof(faults) / sizeof(faults[0]); i++) {
+        world_init(&w, WS_STREAM_SERVER, false);
+        put_text(&w, 0x81, "before");
+        buffer_append(&w.in, faults[i].frame);
+        put_text(&w, 0x81, "after");
+        tap_equal(every_split_agrees_with_wslay(&w), faults[i].code);
+    }
+    world_init(&w, WS_STREAM_SERVER, false);
+    put_len(&w, 0x81, MESSAGE_MAX + 1);
+    tap_equal(every_split_agrees_with_wslay(&w), 1009);
+}
+
+TAP_CASE(ws_stream_finds_a_byte_that_is_not_utf8_at_every_place)
+{
+    uint8_t text[71];
+
+    for (size_t len = 1; len <= sizeof(text); len++) {
+        for (size_t at = 0; at < len; at++) {
+            struct world w;
+
+            memset(text, 'x', len);
+            text[at] = 0x80;
+            world_init(&w, WS_STREAM_SERVER, false);
+            put(&w, 0x81, bytes_of(text, len));
+            feed_both_ways(&w);
+            tap_equal(w.stream.close_code, 1007);
+            world_done(&w);
+        }
+    }
+}
+
+static bool note_place(void *context,
+                       enum ws_stream_kind kind,
+                       struct bytes message)
+{
+    (void)kind;
+    *(const uint8_t **)context = message.data;
+    return true;
+}
+
+/* wslay would hand out a copy, so the address shows which path was taken. */
+TAP_CASE(ws_stream_reads_a_whole_frame_in_place_behind_a_split_one)
+{
+    static const uint8_t in[] = "\x81\x03one\x81\x03two";
+    const uint8_t *place = NULL;
+    struct world w;
+
+    world_init(&w, WS_STREAM_CLIENT, false);
+    tap_equal(receive(&w, bytes_of(in, 3)), 3);
+    tap_equal(
+        ws_stream_receive(
+            &w.stream, w.pool, bytes_of(in + 3, 7), &w.out, note_place, &place),
+        7);
+    tap_check(place == in + 7);
+    world_done(&w);
+}
