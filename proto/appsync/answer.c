@@ -11,7 +11,9 @@
 #include "proto/json/json_value.h"
 
 /* Open an object with its type and, when there is one, its id. */
-static void begin(struct buffer *out, const char *type, struct bytes id)
+static inline __attribute__((always_inline)) void begin(struct buffer *out,
+                                                        const char *type,
+                                                        struct bytes id)
 {
     buffer_text(out, "{\"type\":\"");
     buffer_text(out, type);
@@ -112,54 +114,58 @@ void answer_control_error(struct buffer *out, const char *message)
     buffer_text(out, "}");
 }
 
-static void outcome_item(struct buffer *out,
-                         const struct answer_outcome *outcome,
-                         size_t index)
+static void outcome_code(struct buffer *out, enum problem problem)
+{
+    buffer_text(out, "{\"code\":\"");
+    buffer_text(out, problem_name_http(problem));
+    buffer_text(out, "\",\"identifier\":\"");
+}
+
+static void outcome_message(struct buffer *out,
+                            const struct answer_outcome *outcome)
 {
     const char *message = outcome->words != NULL
                               ? outcome->words->message
                               : problem_message_http(outcome->problem);
-    char identifier[TEXT_UUID_LEN];
 
-    text_uuid(outcome->identifier, identifier);
-    buffer_text(out, "{");
-    if (outcome->problem != PROBLEM_NONE) {
-        buffer_text(out, "\"code\":\"");
-        buffer_text(out, problem_name_http(outcome->problem));
-        buffer_text(out, "\",");
-    }
-    buffer_text(out, "\"identifier\":\"");
-    buffer_append(out, bytes_of(identifier, sizeof(identifier)));
-    buffer_text(out, "\",\"index\":");
-    buffer_decimal(out, index);
     if (message[0] != '\0') {
         buffer_text(out, ",\"message\":\"");
         json_escape(bytes_text(message), out);
         buffer_text(out, "\"");
     }
-    buffer_text(out, "}");
 }
 
-/* The outcomes that failed, or those that did not, as an array named `name`. */
-static void outcome_array(struct buffer *out,
-                          const char *name,
+/* The items of an array: the outcomes that failed, or those that did not. */
+static void outcome_items(struct buffer *out,
                           const struct answer_outcome *outcomes,
                           size_t count,
                           bool failed)
 {
-    const char *separator = "";
+    bool first = true;
 
-    buffer_text(out, "\"");
-    buffer_text(out, name);
-    buffer_text(out, "\":[");
     for (size_t i = 0; i < count; i++) {
-        if ((outcomes[i].problem != PROBLEM_NONE) == failed) {
-            buffer_text(out, separator);
-            outcome_item(out, &outcomes[i], i);
-            separator = ",";
+        const struct answer_outcome *outcome = &outcomes[i];
+
+        if ((outcome->problem != PROBLEM_NONE) != failed) {
+            continue;
         }
+        if (!first) {
+            buffer_text(out, ",");
+        }
+        first = false;
+        if (failed) {
+            outcome_code(out, outcome->problem);
+        } else {
+            buffer_text(out, "{\"identifier\":\"");
+        }
+        buffer_uuid(out, outcome->identifier);
+        buffer_text(out, "\",\"index\":");
+        buffer_decimal(out, i);
+        if (failed || outcome->words != NULL) {
+            outcome_message(out, outcome);
+        }
+        buffer_text(out, "}");
     }
-    buffer_text(out, "]");
 }
 
 void answer_publish_result(struct buffer *out,
@@ -168,18 +174,18 @@ void answer_publish_result(struct buffer *out,
                            size_t count)
 {
     if (id.data == NULL) {
-        buffer_text(out, "{");
-        outcome_array(out, "failed", outcomes, count, true);
-        buffer_text(out, ",");
-        outcome_array(out, "successful", outcomes, count, false);
+        buffer_text(out, "{\"failed\":[");
+        outcome_items(out, outcomes, count, true);
+        buffer_text(out, "],\"successful\":[");
+        outcome_items(out, outcomes, count, false);
     } else {
         begin(out, "publish_success", id);
-        buffer_text(out, ",");
-        outcome_array(out, "successful", outcomes, count, false);
-        buffer_text(out, ",");
-        outcome_array(out, "failed", outcomes, count, true);
+        buffer_text(out, ",\"successful\":[");
+        outcome_items(out, outcomes, count, false);
+        buffer_text(out, "],\"failed\":[");
+        outcome_items(out, outcomes, count, true);
     }
-    buffer_text(out, "}");
+    buffer_text(out, "]}");
 }
 
 void answer_data_begin(struct buffer *out, struct bytes id)
