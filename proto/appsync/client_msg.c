@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/text.h"
 #include "proto/json/json.h"
+#include "proto/json/json_block.h"
 
 #include <string.h>
 
@@ -43,14 +44,14 @@ static const struct {
 };
 
 static const struct {
-    const char *name;
+    struct bytes name;
     enum client_msg_type type;
 } types[] = {
-    {"connection_init", CLIENT_MSG_CONNECTION_INIT},
-    {"subscribe", CLIENT_MSG_SUBSCRIBE},
-    {"unsubscribe", CLIENT_MSG_UNSUBSCRIBE},
-    {"publish", CLIENT_MSG_PUBLISH},
-    {"ka", CLIENT_MSG_KA},
+    {BYTES_LITERAL("connection_init"), CLIENT_MSG_CONNECTION_INIT},
+    {BYTES_LITERAL("subscribe"), CLIENT_MSG_SUBSCRIBE},
+    {BYTES_LITERAL("unsubscribe"), CLIENT_MSG_UNSUBSCRIBE},
+    {BYTES_LITERAL("publish"), CLIENT_MSG_PUBLISH},
+    {BYTES_LITERAL("ka"), CLIENT_MSG_KA},
 };
 
 /* One reading. The sets hold bits of enum member. */
@@ -67,23 +68,24 @@ struct msg_reading {
     enum problem replay; /* what is wrong with it */
 };
 
-static enum member member_of(struct json_token name)
+/* The two loops below are unrolled, so that each comparison is with a constant
+ * and needs no call. */
+static enum member member_of(struct bytes name)
 {
+#pragma GCC unroll 16
     for (size_t i = 0; i < sizeof(members) / sizeof(members[0]); i++) {
-        struct bytes known = members[i].name;
-
-        if (name.escaped ? json_equal_text(name, (const char *)known.data)
-                         : bytes_equal(name.raw, known)) {
+        if (bytes_equal(members[i].name, name)) {
             return members[i].member;
         }
     }
     return MEMBER_UNKNOWN;
 }
 
-static enum client_msg_type type_of(struct json_token string)
+static enum client_msg_type type_of(struct bytes name)
 {
+#pragma GCC unroll 16
     for (size_t i = 0; i < sizeof(types) / sizeof(types[0]); i++) {
-        if (json_equal_text(string, types[i].name)) {
+        if (bytes_equal(types[i].name, name)) {
             return types[i].type;
         }
     }
@@ -98,17 +100,40 @@ static bool is_id_byte(uint8_t byte)
            byte == '-' || byte == '_' || byte == '+';
 }
 
+/* Many clients use a UUID as the id, so whole blocks are checked at once. */
 static bool is_id(struct bytes text)
 {
+    size_t at = 0;
+
     if (text.len == 0 || text.len > CLIENT_MSG_ID_BYTES_MAX) {
         return false;
     }
-    for (size_t i = 0; i < text.len; i++) {
-        if (!is_id_byte(text.data[i])) {
+    for (; at + JSON_BLOCK_BYTES <= text.len; at += JSON_BLOCK_BYTES) {
+        json_block b = json_block_at(text.data + at);
+        json_block letter = b | 0x20;
+
+        if (json_block_marks((json_block)(((letter >= 'a') & (letter <= 'z')) |
+                                          ((b >= '0') & (b <= '9')) |
+                                          (b == '-') | (b == '_') |
+                                          (b == '+'))) != 0xffff) {
             return false;
         }
     }
-    return true;
+    while (at < text.len && is_id_byte(text.data[at])) {
+        at++;
+    }
+    return at == text.len;
+}
+
+static struct bytes event_text(struct msg_reading *r, struct json_token event)
+{
+    size_t begin = r->scratch->len;
+
+    if (!event.escaped) {
+        return event.raw;
+    }
+    r->msg->events_utf8 &= json_string_unescape(event.raw, r->scratch);
+    return bytes_from(buffer_view(r->scratch), begin);
 }
 
 static void take_events(struct msg_reading *r, struct json_token first)
@@ -118,6 +143,7 @@ static void take_events(struct msg_reading *r, struct json_token first)
         (void)json_skip(&r->json, first);
         return;
     }
+    r->msg->events_utf8 = true;
     for (;;) {
         struct json_token event = json_next(&r->json);
 
@@ -128,7 +154,7 @@ static void take_events(struct msg_reading *r, struct json_token first)
             r->event_not_string = true;
             (void)json_skip(&r->json, event);
         } else if (r->msg->event_count < r->events_max) {
-            r->msg->events[r->msg->event_count] = json_text(event, r->scratch);
+            r->msg->events[r->msg->event_count] = event_text(r, event);
         }
         r->msg->event_count++;
     }
@@ -164,63 +190,59 @@ static void take_string(struct msg_reading *r,
         (void)json_skip(&r->json, value);
         return;
     }
-    if (member == MEMBER_TYPE) {
-        r->msg->type = type_of(value);
-        return;
-    }
     text = json_text(value, r->scratch);
-    if (member == MEMBER_CHANNEL) {
+    if (member == MEMBER_TYPE) {
+        r->msg->type = type_of(text);
+    } else if (member == MEMBER_CHANNEL) {
         r->msg->channel = text;
     } else if (is_id(text)) {
         r->msg->id = text;
     }
 }
 
-static void take_member(struct msg_reading *r, struct json_token name)
+static void take_member(struct msg_reading *r, const struct json_pair *m)
 {
-    enum member member = member_of(name);
-    size_t from = json_mark(&r->json);
-    struct json_token value = json_next(&r->json);
+    enum member member = member_of(json_text(m->name, r->scratch));
 
     if ((member & r->wanted) == 0) {
-        (void)json_skip(&r->json, value);
+        (void)json_skip(&r->json, m->value);
         return;
     }
     if ((member & r->seen) != 0) {
         r->repeated = true;
-        (void)json_skip(&r->json, value);
+        (void)json_skip(&r->json, m->value);
         return;
     }
     r->seen |= member;
     switch (member) {
     case MEMBER_EVENTS:
-        take_events(r, value);
+        take_events(r, m->value);
         break;
     case MEMBER_AUTHORIZATION:
-        take_authorization(r, value);
+        take_authorization(r, m->value);
         break;
     case MEMBER_PRESENCE:
-        (void)json_skip(&r->json, value);
-        r->msg->presence = json_since(&r->json, from);
+        (void)json_skip(&r->json, m->value);
+        r->msg->presence = json_since(&r->json, m->mark);
         break;
     case MEMBER_REPLAY:
-        r->replay =
-            replay_request_read(&r->json, value, r->scratch, &r->msg->replay);
+        r->replay = replay_request_read(
+            &r->json, m->value, r->scratch, &r->msg->replay);
         break;
     case MEMBER_CURSOR:
-        r->msg->cursors = take_flag(r, member, value);
+        r->msg->cursors = take_flag(r, member, m->value);
         break;
     case MEMBER_PACE:
-        r->msg->pace = take_flag(r, member, value);
+        r->msg->pace = take_flag(r, member, m->value);
         break;
     case MEMBER_KEYS:
         (void)idempotency_read(
-            &r->json, value, r->scratch, &r->msg->idempotency);
+            &r->json, m->value, r->scratch, &r->msg->idempotency);
         break;
     case MEMBER_TYPE:
     case MEMBER_ID:
     case MEMBER_CHANNEL:
-        take_string(r, member, value);
+        take_string(r, member, m->value);
         break;
     case MEMBER_UNKNOWN:
         check_unreachable();
@@ -236,9 +258,11 @@ void client_msg_clear(struct client_msg *msg)
 }
 
 /* Read all of `text`, which must be one object with no member repeated. */
-static enum problem read_object(struct msg_reading *r, struct bytes text)
+static enum problem read_object(struct msg_reading *r,
+                                struct bytes text,
+                                bool utf8)
 {
-    struct json_token token;
+    struct json_pair m;
 
     client_msg_clear(r->msg);
     r->msg->text = text;
@@ -249,19 +273,16 @@ static enum problem read_object(struct msg_reading *r, struct bytes text)
         return PROBLEM_BODY_TOO_LARGE;
     }
     json_init(&r->json, text);
-    token = json_next(&r->json);
-    if (token.type != JSON_OBJECT_BEGIN) {
+    r->json.utf8 = utf8;
+    if (json_next(&r->json).type != JSON_OBJECT_BEGIN) {
         return json_valid(text) ? PROBLEM_MESSAGE_MALFORMED
                                 : PROBLEM_MESSAGE_NOT_JSON;
     }
-    for (;;) {
-        token = json_next(&r->json);
-        if (token.type != JSON_STRING) {
-            break;
-        }
-        take_member(r, token);
+    while (json_next_member(&r->json, &m)) {
+        take_member(r, &m);
     }
-    if (token.type != JSON_OBJECT_END || json_next(&r->json).type != JSON_END) {
+    if (m.name.type != JSON_OBJECT_END ||
+        json_next(&r->json).type != JSON_END) {
         return PROBLEM_MESSAGE_NOT_JSON;
     }
     check(!r->scratch->overflowed);
@@ -361,7 +382,7 @@ enum problem client_msg_parse(struct bytes text,
         .events_max = events_max,
         .wanted = MEMBERS_OF_FRAME,
     };
-    enum problem problem = read_object(&r, text);
+    enum problem problem = read_object(&r, text, true);
 
     return problem != PROBLEM_NONE ? problem : judge_frame(&r);
 }
@@ -377,7 +398,7 @@ enum problem client_msg_parse_publish(struct bytes body,
         .events_max = events_max,
         .wanted = MEMBERS_OF_BODY,
     };
-    enum problem problem = read_object(&r, body);
+    enum problem problem = read_object(&r, body, false);
 
     ret->type = CLIENT_MSG_PUBLISH;
     if (problem != PROBLEM_NONE) {
@@ -397,4 +418,14 @@ enum problem client_msg_event_problem(struct bytes event)
     }
     return json_too_deep(event) ? PROBLEM_EVENT_TOO_DEEP
                                 : PROBLEM_EVENT_NOT_JSON;
+}
+
+enum problem client_msg_problem_at(const struct client_msg *msg, size_t index)
+{
+    struct bytes event = msg->events[index];
+
+    return msg->events_utf8 && event.len <= CLIENT_MSG_EVENT_BYTES_MAX &&
+                   json_valid_utf8(event)
+               ? PROBLEM_NONE
+               : client_msg_event_problem(event);
 }

@@ -34,6 +34,7 @@ struct client_msg {
     struct bytes presence; /* of a subscribe: JSON; len 0: none */
     bool cursors;          /* of a subscribe: with them, please */
     bool pace; /* of a connection_init: slow me down, rather than refuse */
+    bool events_utf8;   /* the events are known to be UTF-8 */
     size_t event_count; /* as sent, also when over the limit */
     /* What follows is mostly room, which is not cleared for each message. */
     struct bytes events[CLIENT_MSG_EVENTS_MOST]; /* unescaped JSON texts */
@@ -46,7 +47,8 @@ struct client_msg {
 void client_msg_clear(struct client_msg *msg);
 
 /* Read one WebSocket message, with up to `events_max` events, which is from
- * CLIENT_MSG_EVENTS_MAX to CLIENT_MSG_EVENTS_MOST.
+ * CLIENT_MSG_EVENTS_MAX to CLIENT_MSG_EVENTS_MOST. `text` must be UTF-8, as
+ * ws_stream guarantees: that is not checked again.
  * Returns PROBLEM_NONE, or the first problem; then
  * `ret->type` and `ret->id` are still what could be made out, so that the
  * answer can name them. Views point into `text` or `scratch`, which is cleared
@@ -70,5 +72,8 @@ enum problem client_msg_parse_publish(struct bytes body,
 
 /* What is wrong with one event's text, if anything: too large, or not JSON. */
 enum problem client_msg_event_problem(struct bytes event);
+
+/* The same for a message's event, without checking UTF-8 a second time. */
+enum problem client_msg_problem_at(const struct client_msg *msg, size_t index);
 
 #endif

@@ -9,6 +9,13 @@
 
 #include <string.h>
 
+/* Clients write these names in lower case, which is quicker to compare. */
+static inline __attribute__((always_inline)) bool is_named(struct bytes name,
+                                                           const char *text)
+{
+    return bytes_equal_text(name, text) || bytes_equal_nocase(name, text);
+}
+
 /* Keep one pair; false when it was kept before. */
 static bool keep(struct bytes name,
                  struct json_token value,
@@ -17,11 +24,11 @@ static bool keep(struct bytes name,
 {
     struct bytes *field = NULL;
 
-    if (bytes_equal_nocase(name, "x-api-key")) {
+    if (is_named(name, "x-api-key")) {
         field = &pairs->api_key;
-    } else if (bytes_equal_nocase(name, "authorization")) {
+    } else if (is_named(name, "authorization")) {
         field = &pairs->authorization;
-    } else if (bytes_equal_nocase(name, "host")) {
+    } else if (is_named(name, "host")) {
         pairs->host = json_text(value, scratch);
     }
     if (field == NULL) {
@@ -41,29 +48,23 @@ int credentials_read(struct json *reader,
 {
     struct credentials pairs = {0};
     size_t begin = reader->offset;
+    struct json_pair m;
     bool good = true;
 
     if (first.type != JSON_OBJECT_BEGIN) {
         (void)json_skip(reader, first);
         return RC_MALFORMED;
     }
-    for (;;) {
-        struct json_token name = json_next(reader);
-        struct json_token value;
-
-        if (name.type != JSON_STRING) {
-            good = good && name.type == JSON_OBJECT_END;
-            break;
-        }
-        value = json_next(reader);
-        if (value.type != JSON_STRING) {
+    while (json_next_member(reader, &m)) {
+        if (m.value.type != JSON_STRING) {
             good = false;
-            (void)json_skip(reader, value);
+            (void)json_skip(reader, m.value);
         } else if (good) {
-            good = keep(json_text(name, scratch), value, scratch, &pairs);
+            good = keep(json_text(m.name, scratch), m.value, scratch, &pairs);
         }
     }
-    if (!good || reader->offset - begin >= CREDENTIALS_BYTES_MAX) {
+    if (!good || m.name.type != JSON_OBJECT_END ||
+        reader->offset - begin >= CREDENTIALS_BYTES_MAX) {
         return RC_MALFORMED;
     }
     pairs.text = json_since(reader, begin - 1);

@@ -14,7 +14,7 @@ enum state {
     STATE_INVALID,
 };
 
-/* What json_valid() keeps in registers only when all of it is one function. */
+/* The reader stays in registers only when all of a loop is one function. */
 #define INLINE inline __attribute__((always_inline))
 
 static INLINE int byte_at(struct bytes text, size_t at)
@@ -58,13 +58,18 @@ static INLINE size_t number_end(struct bytes text, size_t begin)
     return end;
 }
 
-static INLINE size_t white_end(struct bytes text, size_t at)
+/* Step over white space, and return the byte behind it; -1 at the end. */
+static INLINE int peek(struct bytes text, size_t *at)
 {
-    while (at < text.len && (text.data[at] == ' ' || text.data[at] == '\n' ||
-                             text.data[at] == '\r' || text.data[at] == '\t')) {
-        at++;
+    for (; __builtin_expect(*at < text.len, 1); ++*at) {
+        int c = text.data[*at];
+
+        if (__builtin_expect(c > ' ', 1) ||
+            (c != ' ' && c != '\n' && c != '\r' && c != '\t')) {
+            return c;
+        }
     }
-    return at;
+    return -1;
 }
 
 /* The functions below write their token in place and return its type: a struct
@@ -101,13 +106,17 @@ static INLINE enum json_type take_string(struct json *j,
                                          size_t at,
                                          struct json_token *token)
 {
-    bool escaped = false;
-    size_t end = json_string_end(j->all, at + 1, &escaped);
+    size_t end = json_string_plain_end(j->all, at + 1);
 
-    if (end == 0) {
-        return invalid(j, at);
+    if (__builtin_expect(byte_at(j->all, end) != '"', 0)) {
+        struct json_string_found found = json_string_scan(j->all, end, j->utf8);
+
+        if (found.quote == 0) {
+            return invalid(j, at);
+        }
+        end = found.quote;
+        token->escaped = found.escaped;
     }
-    token->escaped = escaped;
     (void)take(j, at + 1, end, JSON_STRING, token);
     j->offset = end + 1;
     return JSON_STRING;
@@ -115,16 +124,16 @@ static INLINE enum json_type take_string(struct json *j,
 
 static INLINE enum json_type take_name(struct json *j,
                                        size_t at,
+                                       int c,
                                        struct json_token *token)
 {
     size_t colon;
 
-    if (byte_at(j->all, at) != '"' ||
-        take_string(j, at, token) == JSON_INVALID) {
+    if (c != '"' || take_string(j, at, token) == JSON_INVALID) {
         return invalid(j, at);
     }
-    colon = white_end(j->all, j->offset);
-    if (byte_at(j->all, colon) != ':') {
+    colon = j->offset;
+    if (peek(j->all, &colon) != ':') {
         return invalid(j, colon);
     }
     j->offset = colon + 1;
@@ -168,43 +177,25 @@ static INLINE enum json_type take_close(struct json *j,
         j, at, at + 1, object ? JSON_OBJECT_END : JSON_ARRAY_END, token);
 }
 
-static enum json_type take_word(struct json *j,
-                                size_t at,
-                                struct json_token *token)
+static INLINE enum json_type take_word(struct json *j,
+                                       size_t at,
+                                       const char *word,
+                                       enum json_type type,
+                                       struct json_token *token)
 {
-    static const struct {
-        struct bytes text;
-        enum json_type type;
-    } words[] = {
-        {BYTES_LITERAL("null"), JSON_NULL},
-        {BYTES_LITERAL("true"), JSON_TRUE},
-        {BYTES_LITERAL("false"), JSON_FALSE},
-    };
-    struct bytes rest = bytes_from(j->all, at);
+    size_t len = strlen(word);
 
-    for (size_t i = 0; i < sizeof(words) / sizeof(words[0]); i++) {
-        if (bytes_starts_with(rest, words[i].text)) {
-            return take(j, at, at + words[i].text.len, words[i].type, token);
-        }
-    }
-    return invalid(j, at);
+    return j->all.len - at >= len && memcmp(j->all.data + at, word, len) == 0
+               ? take(j, at, at + len, type, token)
+               : invalid(j, at);
 }
 
-static enum json_type take_number(struct json *j,
-                                  size_t at,
-                                  struct json_token *token)
-{
-    size_t end = number_end(j->all, at);
-
-    return end == 0 ? invalid(j, at) : take(j, at, end, JSON_NUMBER, token);
-}
-
+/* `c` is the byte at `at`, here and in take_name(). */
 static INLINE enum json_type take_value(struct json *j,
                                         size_t at,
+                                        int c,
                                         struct json_token *token)
 {
-    int c = byte_at(j->all, at);
-
     if (c == '"') {
         return take_string(j, at, token);
     }
@@ -212,17 +203,24 @@ static INLINE enum json_type take_value(struct json *j,
         return take_open(j, at, token);
     }
     if (c == '-' || (c >= '0' && c <= '9')) {
-        return take_number(j, at, token);
+        size_t end = number_end(j->all, at);
+
+        return end == 0 ? invalid(j, at) : take(j, at, end, JSON_NUMBER, token);
     }
-    return c < 0 ? invalid(j, at) : take_word(j, at, token);
+    if (c == 't') {
+        return take_word(j, at, "true", JSON_TRUE, token);
+    }
+    if (c == 'f') {
+        return take_word(j, at, "false", JSON_FALSE, token);
+    }
+    return take_word(j, at, "null", JSON_NULL, token);
 }
 
 static INLINE enum json_type next(struct json *j, struct json_token *token)
 {
-    size_t at = white_end(j->all, j->offset);
-    int c = byte_at(j->all, at);
+    size_t at = j->offset;
+    int c = peek(j->all, &at);
 
-    token->escaped = false;
     if (j->state == STATE_AFTER) {
         if (j->depth == 0) {
             return c < 0 ? take(j, at, at, JSON_END, token) : invalid(j, at);
@@ -230,28 +228,26 @@ static INLINE enum json_type next(struct json *j, struct json_token *token)
         if (c != ',') {
             return take_close(j, at, token);
         }
-        at = white_end(j->all, at + 1);
+        at++;
+        c = peek(j->all, &at);
     } else if (j->state == STATE_FIRST) {
         if (c == '}' || c == ']') {
             return take_close(j, at, token);
         }
     } else {
-        return j->state == STATE_VALUE ? take_value(j, at, token)
+        return j->state == STATE_VALUE ? take_value(j, at, c, token)
                                        : invalid(j, j->offset);
     }
-    return inside_object(j) ? take_name(j, at, token)
-                            : take_value(j, at, token);
+    return inside_object(j) ? take_name(j, at, c, token)
+                            : take_value(j, at, c, token);
 }
 
 void json_init(struct json *j, struct bytes text)
 {
-    j->all = text;
-    j->offset = 0;
-    j->depth = 0;
-    j->state = STATE_VALUE;
+    *j = (struct json){.all = text, .state = STATE_VALUE};
 }
 
-struct json_token json_next(struct json *j)
+struct json_token json_next(struct json *restrict j)
 {
     struct json_token token = {0};
 
@@ -259,11 +255,51 @@ struct json_token json_next(struct json *j)
     return token;
 }
 
-bool json_skip(struct json *j, struct json_token first)
+bool json_next_member(struct json *restrict j, struct json_pair *restrict ret)
 {
-    unsigned outside;
+    size_t at = j->offset;
+    int c = peek(j->all, &at);
 
-    switch (first.type) {
+    if (j->state == STATE_AFTER && c == ',') {
+        at++;
+        c = peek(j->all, &at);
+    } else if (j->state != STATE_FIRST || c != '"') {
+        ret->name.type = j->state == STATE_AFTER || j->state == STATE_FIRST
+                             ? take_close(j, at, &ret->name)
+                             : invalid(j, j->offset);
+        return false;
+    }
+    ret->name.escaped = false;
+    ret->name.type = take_name(j, at, c, &ret->name);
+    if (ret->name.type == JSON_INVALID) {
+        return false;
+    }
+    at = ret->mark = j->offset;
+    c = peek(j->all, &at);
+    ret->value = (struct json_token){0};
+    ret->value.type = take_value(j, at, c, &ret->value);
+    return true;
+}
+
+/* Read on until the reader has left the bracket that it is in. */
+static bool leave(struct json *j)
+{
+    struct json copy = *j; /* which can live in registers */
+    unsigned inside = copy.depth;
+    struct json_token token;
+    enum json_type type;
+
+    check(inside > 0);
+    do {
+        type = next(&copy, &token);
+    } while (type != JSON_INVALID && copy.depth >= inside);
+    *j = copy;
+    return type != JSON_INVALID;
+}
+
+bool json_skip_type(struct json *j, enum json_type first)
+{
+    switch (first) {
     case JSON_NULL:
     case JSON_TRUE:
     case JSON_FALSE:
@@ -272,34 +308,43 @@ bool json_skip(struct json *j, struct json_token first)
         return true;
     case JSON_OBJECT_BEGIN:
     case JSON_ARRAY_BEGIN:
-        break;
+        return leave(j);
     case JSON_INVALID:
     case JSON_END:
     case JSON_OBJECT_END:
     case JSON_ARRAY_END:
+        break;
+    }
+    return false;
+}
+
+static bool read_all(struct json *j)
+{
+    int c = peek(j->all, &j->offset);
+    struct json_token first;
+
+    if (take_value(j, j->offset, c, &first) == JSON_INVALID ||
+        (j->depth > 0 && !leave(j))) {
         return false;
     }
-    check(j->depth > 0);
-    outside = j->depth - 1u;
-    while (j->depth != outside) {
-        if (next(j, &first) == JSON_INVALID) {
-            return false;
-        }
-    }
-    return true;
+    return peek(j->all, &j->offset) < 0;
 }
 
 bool json_valid(struct bytes text)
 {
-    struct json_token token;
     struct json j;
-    enum json_type type;
 
     json_init(&j, text);
-    do {
-        type = next(&j, &token);
-    } while (type != JSON_INVALID && type != JSON_END);
-    return type == JSON_END;
+    return read_all(&j);
+}
+
+bool json_valid_utf8(struct bytes text)
+{
+    struct json j;
+
+    json_init(&j, text);
+    j.utf8 = true;
+    return read_all(&j);
 }
 
 bool json_too_deep(struct bytes text)
@@ -318,18 +363,7 @@ bool json_too_deep(struct bytes text)
 void json_unescape(struct json_token string, struct buffer *out)
 {
     check(string.type == JSON_STRING);
-    json_string_unescape(string.raw, out);
-}
-
-struct bytes json_text(struct json_token string, struct buffer *scratch)
-{
-    size_t begin = scratch->len;
-
-    if (!string.escaped) {
-        return string.raw;
-    }
-    json_unescape(string, scratch);
-    return bytes_from(buffer_view(scratch), begin);
+    (void)json_string_unescape(string.raw, out);
 }
 
 bool json_equal_text(struct json_token string, const char *text)

@@ -14,6 +14,7 @@
 
 #include "base/buffer.h"
 #include "base/bytes.h"
+#include "proto/json/json_string.h"
 
 #define JSON_DEPTH_MAX 128
 
@@ -40,6 +41,7 @@ struct json_token {
 struct json {
     struct bytes all;
     size_t offset;
+    bool utf8; /* set by a caller who knows that all of the text is UTF-8 */
     /* private: where the reader stands */
     uint16_t depth;
     uint8_t state;
@@ -54,9 +56,26 @@ void json_init(struct json *j, struct bytes text);
  * turn with their values. */
 struct json_token json_next(struct json *j);
 
+struct json_pair {
+    struct json_token name;
+    struct json_token value; /* its first token */
+    size_t mark;             /* json_mark() between the two */
+};
+
+/* The next two tokens of an object, whose previous value was read to its end.
+ * False: there is no further member, and the type of `name` is JSON_OBJECT_END
+ * or JSON_INVALID. */
+bool json_next_member(struct json *j, struct json_pair *ret);
+
 /* After a value's first token: pass over the rest of that value. False when it
  * is not JSON. */
-bool json_skip(struct json *j, struct json_token first);
+bool json_skip_type(struct json *j, enum json_type first);
+
+/* Inline, because a token is costly to copy right after it was written. */
+static inline bool json_skip(struct json *j, struct json_token first)
+{
+    return json_skip_type(j, first.type);
+}
 
 /* Where the reader stands, and the text that it has read since it stood there,
  * white space and commas included. */
@@ -73,6 +92,9 @@ static inline struct bytes json_since(const struct json *j, size_t mark)
 /* Whether `text` is one whole JSON value and nothing else. */
 bool json_valid(struct bytes text);
 
+/* The same for a text that is known to be UTF-8. */
+bool json_valid_utf8(struct bytes text);
+
 /* Whether json_valid() stops at the limit of JSON_DEPTH_MAX levels, so that a
  * refusal can say so. */
 bool json_too_deep(struct bytes text);
@@ -83,7 +105,17 @@ void json_unescape(struct json_token string, struct buffer *out);
 
 /* The same as a view: of the text itself when the string has no escapes, else
  * of what is appended to `scratch`, until that grows. */
-struct bytes json_text(struct json_token string, struct buffer *scratch);
+static inline struct bytes json_text(struct json_token string,
+                                     struct buffer *scratch)
+{
+    size_t begin = scratch->len;
+
+    if (!string.escaped) {
+        return string.raw;
+    }
+    (void)json_string_unescape(string.raw, scratch);
+    return bytes_from(buffer_view(scratch), begin);
+}
 
 /* Whether a string token stands for exactly `text`. */
 bool json_equal_text(struct json_token string, const char *text);

@@ -1,15 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Plain bytes pass eight at a time up to the next special one; escapes and
+/* Plain bytes pass a block at a time up to the next special one; escapes and
  * UTF-8 are checked on the way to the end, so that no byte is read twice. */
 #include "proto/json/json_string.h"
 
 #include "base/check.h"
 #include "base/text.h"
-
-#include <endian.h>
-
-#define WORD_BYTES sizeof(uint64_t)
-#define WORD_OF(byte) (UINT64_C(0x0101010101010101) * (byte))
 
 /* What the letter of a two-character escape stands for; 0: no such escape. */
 static const uint8_t escape_meaning[256] = {
@@ -37,41 +32,44 @@ static inline int byte_at(struct bytes text, size_t at)
     return at < text.len ? text.data[at] : -1;
 }
 
-/* Eight bytes, the first one lowest. */
-static inline uint64_t word_at(struct bytes text, size_t at)
+/* The block at `at`, filled up with zeros where the text ends within it. */
+static inline json_block block_from(struct bytes text, size_t at)
 {
-    uint64_t word;
+    json_block block = {0};
 
-    memcpy(&word, text.data + at, sizeof(word));
-    return le64toh(word);
+    if (at + JSON_BLOCK_BYTES <= text.len) {
+        return json_block_at(text.data + at);
+    }
+    memcpy(&block, text.data + at, text.len - at);
+    return block;
 }
 
-/* The index of the first byte that a mask of 0x80 bits marks. The masks below
- * may be wrong about bytes behind their first mark, never about the first: a
- * borrow comes only out of a byte that is marked. */
-static inline size_t word_first(uint64_t marks)
+/* Marks quotes, backslashes and control characters. */
+static inline unsigned marks_ascii_special(json_block block)
 {
-    return (size_t)__builtin_ctzll(marks) / 8;
+    return json_block_special(block) & ~json_block_marks(block);
 }
 
-static inline uint64_t word_marks_equal(uint64_t word, uint8_t byte)
+static inline unsigned marks_special(json_block block, bool utf8)
 {
-    uint64_t difference = word ^ WORD_OF(byte);
-
-    return (difference - WORD_OF(0x01)) & ~difference & WORD_OF(0x80);
+    return utf8 ? marks_ascii_special(block) : json_block_special(block);
 }
 
-/* '"', '\' and control characters: what cannot stand in a string. */
-static inline uint64_t word_marks_special(uint64_t word)
+/* The marks of the block at `at`. The end of the text is marked too. */
+static inline unsigned marks_from(struct bytes text, size_t at, bool utf8)
 {
-    uint64_t control = (word - WORD_OF(0x20)) & ~word & WORD_OF(0x80);
+    size_t left = text.len - at;
+    unsigned marks = 0;
 
-    return control | word_marks_equal(word, '"') | word_marks_equal(word, '\\');
-}
-
-static inline bool is_special(uint8_t byte)
-{
-    return byte < 0x20 || byte == '"' || byte == '\\';
+    if (left >= JSON_BLOCK_BYTES) {
+        return marks_special(json_block_at(text.data + at), utf8);
+    }
+    if (text.len < JSON_BLOCK_BYTES) {
+        return marks_special(block_from(text, at), utf8);
+    }
+    marks = marks_special(
+        json_block_at(text.data + text.len - JSON_BLOCK_BYTES), utf8);
+    return (marks | 1U << JSON_BLOCK_BYTES) >> (JSON_BLOCK_BYTES - left);
 }
 
 /* How many bytes the UTF-8 sequence at `at` takes; 0: malformed. The second
@@ -142,23 +140,17 @@ static size_t escape_unit_len(struct bytes text, size_t at)
                : 6;
 }
 
-/* Write the character that such an escape stands for and step over it. Returns
- * how many bytes it is. */
-static size_t escape_unit_decode(struct bytes inside,
-                                 size_t *at,
-                                 uint8_t out[4])
+/* The code point that such an escape of `len` bytes stands for. */
+static uint32_t escape_unit_point(struct bytes inside, size_t at, size_t len)
 {
-    size_t len = escape_unit_len(inside, *at);
-    size_t begin = *at;
-    uint32_t point = (uint32_t)hex4(inside, begin + 2);
+    uint32_t point = (uint32_t)hex4(inside, at + 2);
 
     check(len != 0);
-    *at += len;
     if (len == 12) {
         point = 0x10000 + ((point - 0xd800) << 10) +
-                ((uint32_t)hex4(inside, begin + 8) - 0xdc00);
+                ((uint32_t)hex4(inside, at + 8) - 0xdc00);
     }
-    return text_utf8_encode(point, out);
+    return point;
 }
 
 /* How many bytes the escape at `at` takes, of either kind; 0: malformed. */
@@ -172,83 +164,106 @@ static inline size_t escape_len(struct bytes text, size_t at)
     return escape_unit_len(text, at);
 }
 
-static inline size_t escape_decode(struct bytes inside,
-                                   size_t *at,
-                                   uint8_t out[4])
+/* Write the character that an escape stands for and step over it. Returns how
+ * many bytes it is. */
+static size_t escape_decode(struct bytes inside, size_t *at, uint8_t out[4])
 {
-    uint8_t meaning = escape_meaning[inside.data[*at + 1]];
+    size_t begin = *at;
+    size_t len = escape_len(inside, begin);
 
-    if (meaning != 0) {
-        out[0] = meaning;
-        *at += 2;
-        return 1;
+    *at += len;
+    return text_utf8_encode(len == 2 ? escape_meaning[inside.data[begin + 1]]
+                                     : escape_unit_point(inside, begin, len),
+                            out);
+}
+
+struct json_string_found json_string_scan(struct bytes text,
+                                          size_t at,
+                                          bool utf8)
+{
+    bool escaped = false;
+
+    while (at < text.len) {
+        size_t base = at;
+        unsigned marks = marks_from(text, base, utf8);
+
+        /* One block's marks serve all of its escapes and characters. */
+        while (marks != 0) {
+            size_t len = 0;
+            int c;
+
+            at = base + json_block_first(marks);
+            c = byte_at(text, at);
+            if (c == '\\') {
+                escaped = true;
+                len = escape_len(text, at);
+            } else if (c == '"') {
+                return (struct json_string_found){at, escaped};
+            } else if (c >= 0x80) {
+                len = utf8_len(text, at);
+            }
+            if (len == 0) {
+                return (struct json_string_found){0, false};
+            }
+            at += len;
+            marks &= ~0U << (at - base);
+        }
+        at = at > base + JSON_BLOCK_BYTES ? at : base + JSON_BLOCK_BYTES;
     }
-    return escape_unit_decode(inside, at, out);
+    return (struct json_string_found){0, false};
 }
 
 size_t json_string_end(struct bytes text, size_t at, bool *ret_escaped)
 {
-    while (at < text.len) {
-        size_t len = 1;
+    struct json_string_found found = json_string_scan(text, at, false);
 
-        if (text.len - at >= WORD_BYTES) {
-            uint64_t word = word_at(text, at);
-            uint64_t marks = word_marks_special(word) | (word & WORD_OF(0x80));
-
-            if (marks == 0) {
-                at += WORD_BYTES;
-                continue;
-            }
-            at += word_first(marks);
-        }
-        if (text.data[at] == '\\') {
-            *ret_escaped = true;
-            len = escape_len(text, at);
-        } else if (text.data[at] == '"') {
-            return at;
-        } else if (text.data[at] >= 0x80) {
-            len = utf8_len(text, at);
-        } else if (text.data[at] < 0x20) {
-            return 0;
-        }
-        if (len == 0) {
-            return 0;
-        }
-        at += len;
-    }
-    return 0;
+    *ret_escaped |= found.escaped;
+    return found.quote;
 }
 
-void json_string_unescape(struct bytes inside, struct buffer *out)
+bool json_string_unescape(struct bytes inside, struct buffer *out)
 {
-    uint8_t *to = buffer_reserve(out, inside.len);
+    uint8_t *begin = buffer_reserve(out, inside.len);
+    uint8_t *to = begin;
+    bool paired = true;
     size_t at = 0;
-    size_t len = 0;
 
-    if (to == NULL) {
-        return;
-    }
-    while (at < inside.len) {
-        /* A character is never longer than its escape, so len <= at: there is
-         * room for a whole word wherever one can be read. */
-        if (inside.len - at >= WORD_BYTES) {
-            uint64_t marks = word_marks_equal(word_at(inside, at), '\\');
-            size_t plain = marks == 0 ? WORD_BYTES : word_first(marks);
+    while (to != NULL && at < inside.len) {
+        /* A character is never longer than its escape, so there is room for a
+         * whole block wherever one can be read. */
+        if (at + JSON_BLOCK_BYTES <= inside.len) {
+            json_block block = json_block_at(inside.data + at);
+            unsigned marks = json_block_marks((json_block)(block == '\\'));
 
-            memcpy(to + len, inside.data + at, WORD_BYTES);
-            at += plain;
-            len += plain;
+            memcpy(to, &block, sizeof(block));
             if (marks == 0) {
+                at += JSON_BLOCK_BYTES;
+                to += JSON_BLOCK_BYTES;
                 continue;
             }
+            at += json_block_first(marks);
+            to += json_block_first(marks);
         } else if (inside.data[at] != '\\') {
-            to[len++] = inside.data[at++];
+            *to++ = inside.data[at++];
             continue;
         }
-        len += escape_decode(inside, &at, to + len);
+        *to = escape_meaning[inside.data[at + 1]];
+        if (*to != 0) {
+            to++;
+            at += 2;
+        } else {
+            size_t len = escape_unit_len(inside, at);
+            uint32_t point = escape_unit_point(inside, at, len);
+
+            paired &= point < 0xd800 || point > 0xdfff;
+            to += text_utf8_encode(point, to);
+            at += len;
+        }
     }
-    check(len <= inside.len);
-    buffer_advance(out, len);
+    if (to != NULL) {
+        buffer_advance(out, (size_t)(to - begin));
+    }
+    return paired;
 }
 
 bool json_string_equal(struct bytes inside, struct bytes text)
@@ -290,47 +305,51 @@ static size_t escape_write(uint8_t byte, uint8_t *to)
     return 6;
 }
 
-/* Escaping works through a block on the stack, big enough for the worst that
- * its bytes can become, so that the buffer is asked once a block. */
-#define BLOCK_BYTES 256
-#define BLOCK_ESCAPED_BYTES_MAX (6 * BLOCK_BYTES + WORD_BYTES)
+/* Escaping works through a piece on the stack, big enough for the worst that
+ * its bytes can become, so that the buffer is asked once a piece. */
+#define PIECE_BYTES 256
+#define PIECE_ESCAPED_BYTES_MAX (6 * PIECE_BYTES + JSON_BLOCK_BYTES)
 
-static size_t escape_block(struct bytes block, uint8_t *to)
+static size_t escape_piece(struct bytes piece, uint8_t *to)
 {
     size_t at = 0;
     size_t len = 0;
 
-    while (at < block.len) {
-        if (block.len - at >= WORD_BYTES) {
-            uint64_t marks = word_marks_special(word_at(block, at));
-            size_t plain = marks == 0 ? WORD_BYTES : word_first(marks);
+    while (at < piece.len) {
+        uint8_t byte = piece.data[at];
 
-            memcpy(to + len, block.data + at, WORD_BYTES);
-            at += plain;
-            len += plain;
+        if (at + JSON_BLOCK_BYTES <= piece.len) {
+            json_block block = json_block_at(piece.data + at);
+            unsigned marks = marks_ascii_special(block);
+
+            memcpy(to + len, &block, sizeof(block));
             if (marks == 0) {
+                at += JSON_BLOCK_BYTES;
+                len += JSON_BLOCK_BYTES;
                 continue;
             }
-        } else if (!is_special(block.data[at])) {
-            to[len++] = block.data[at++];
+            at += json_block_first(marks);
+            len += json_block_first(marks);
+        } else if (byte >= 0x20 && byte != '"' && byte != '\\') {
+            to[len++] = piece.data[at++];
             continue;
         }
-        len += escape_write(block.data[at++], to + len);
+        len += escape_write(piece.data[at++], to + len);
     }
     return len;
 }
 
 void json_string_escape(struct bytes text, struct buffer *out)
 {
-    uint8_t escaped[BLOCK_ESCAPED_BYTES_MAX];
+    uint8_t escaped[PIECE_ESCAPED_BYTES_MAX];
 
-    while (text.len > 0) {
-        size_t len = text.len < BLOCK_BYTES ? text.len : BLOCK_BYTES;
-        struct bytes block;
+    for (size_t at = 0; at < text.len; at += PIECE_BYTES) {
+        size_t left = text.len - at;
+        size_t len = escape_piece(
+            bytes_of(text.data + at, left < PIECE_BYTES ? left : PIECE_BYTES),
+            escaped);
 
-        (void)bytes_take(&text, len, &block);
-        len = escape_block(block, escaped);
-        check(len <= 6 * BLOCK_BYTES);
+        check(len <= 6 * PIECE_BYTES);
         buffer_append(out, bytes_of(escaped, len));
     }
 }

@@ -6,11 +6,36 @@
 
 #include "base/buffer.h"
 #include "base/bytes.h"
+#include "proto/json/json_block.h"
 
-/* The offset of the quote that ends the string whose first character is at
- * `at`; 0 when there is none, or the string holds a control character, a broken
- * escape or bytes that are not UTF-8. Sets `ret_escaped` when the string has an
- * escape, and else leaves it. */
+/* Skip ASCII characters that need no escape. The result is the offset of some
+ * other byte, or lies in the text's last block. Most strings end there. */
+static inline size_t json_string_plain_end(struct bytes text, size_t at)
+{
+    for (; at + JSON_BLOCK_BYTES <= text.len; at += JSON_BLOCK_BYTES) {
+        unsigned marks = json_block_special(json_block_at(text.data + at));
+
+        if (marks != 0) {
+            return at + json_block_first(marks);
+        }
+    }
+    return at;
+}
+
+struct json_string_found {
+    size_t quote; /* its offset; 0: the string is malformed */
+    bool escaped; /* an escape stands before it */
+};
+
+/* The end of the string that has a character at `at`. A string is malformed
+ * without a closing quote, or with a control character, a broken escape or
+ * bytes that are not UTF-8. With `utf8` the caller has ruled out the last. */
+struct json_string_found json_string_scan(struct bytes text,
+                                          size_t at,
+                                          bool utf8);
+
+/* The same as an offset. Sets `ret_escaped` when the string has an escape, and
+ * else leaves it. */
 size_t json_string_end(struct bytes text, size_t at, bool *ret_escaped);
 
 /* The functions below take the inside of a string that json_string_end() has
@@ -18,8 +43,9 @@ size_t json_string_end(struct bytes text, size_t at, bool *ret_escaped);
 
 /* Append the characters that it stands for: never more bytes than it has. The
  * escape of half a surrogate pair stands for none; it becomes the three bytes
- * that UTF-8 forbids for it, so that nothing that checks its text takes it. */
-void json_string_unescape(struct bytes inside, struct buffer *out);
+ * that UTF-8 forbids for it, so that nothing that checks its text takes it.
+ * The result is false if that happened. */
+bool json_string_unescape(struct bytes inside, struct buffer *out);
 
 /* Whether it stands for exactly `text`. */
 bool json_string_equal(struct bytes inside, struct bytes text);

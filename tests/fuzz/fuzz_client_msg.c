@@ -2,6 +2,7 @@
 /* Any text as a frame and as a body: what is let through keeps its limits, and
  * what a server answers to it is JSON. */
 #include "base/check.h"
+#include "base/text.h"
 #include "proto/appsync/answer.h"
 #include "proto/appsync/client_msg.h"
 #include "proto/json/json.h"
@@ -44,7 +45,8 @@ static void check_limits(const struct client_msg *msg, enum problem problem)
     check(msg->event_count >= 1);
     check(msg->event_count <= CLIENT_MSG_EVENTS_MAX);
     for (size_t i = 0; i < msg->event_count; i++) {
-        (void)client_msg_event_problem(msg->events[i]);
+        check(client_msg_problem_at(msg, i) ==
+              client_msg_event_problem(msg->events[i]));
     }
     check(msg->idempotency.count == 0 ||
           msg->idempotency.count == msg->event_count);
@@ -61,10 +63,12 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
     enum problem problem;
 
     buffer_init(&scratch, len);
-    problem = client_msg_parse(text, CLIENT_MSG_EVENTS_MAX, &scratch, &msg);
-    check((problem == PROBLEM_MESSAGE_NOT_JSON) == !json_valid(text));
-    check_limits(&msg, problem);
-    check_answers(&msg, problem);
+    if (text_utf8_valid(text)) {
+        problem = client_msg_parse(text, CLIENT_MSG_EVENTS_MAX, &scratch, &msg);
+        check((problem == PROBLEM_MESSAGE_NOT_JSON) == !json_valid(text));
+        check_limits(&msg, problem);
+        check_answers(&msg, problem);
+    }
 
     problem =
         client_msg_parse_publish(text, CLIENT_MSG_EVENTS_MAX, &scratch, &msg);

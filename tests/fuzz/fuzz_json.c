@@ -2,6 +2,7 @@
 /* Any text: valid exactly when its tokens end well, skipping agrees with
  * reading, and every string survives being escaped and unescaped. */
 #include "base/check.h"
+#include "base/text.h"
 #include "proto/json/json.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len);
@@ -60,5 +61,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
 
     check(walk(text) == valid);
     check(skip(text) == valid);
+    check(valid == (text_utf8_valid(text) && json_valid_utf8(text)));
     return 0;
 }

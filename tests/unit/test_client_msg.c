@@ -3,6 +3,7 @@
 #include "proto/appsync/client_msg.h"
 #include "tests/lib/tap.h"
 
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -185,7 +186,6 @@ TAP_CASE(client_msg_refuses_what_is_not_json)
         "{\"type\":\"ka\",\"authorization\":{\"a\":}}",
         "{\"type\":\"ka\",\"events\":[\"a\",]}",
         "{\"type\":\"ka\",\"events\":[",
-        "{\"type\":\"ka\",\"id\":\"\xff\"}",
         "{\"type\":\"ka\",\"x\":NaN}",
         "[1,",
     };
@@ -193,6 +193,16 @@ TAP_CASE(client_msg_refuses_what_is_not_json)
     for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
         tap_equal(parse(texts[i]), PROBLEM_MESSAGE_NOT_JSON);
     }
+}
+
+/* On a WebSocket, ws_stream refuses such bytes. */
+TAP_CASE(client_msg_refuses_a_body_that_is_not_utf8)
+{
+    tap_equal(parse_body("{\"channel\":\"a\",\"events\":[\"\\\"\xff\\\"\"]}"),
+              PROBLEM_MESSAGE_NOT_JSON);
+    tap_equal(
+        parse_body("{\"channel\":\"a\",\"events\":[\"1\"],\"x\":\"\xff\"}"),
+        PROBLEM_MESSAGE_NOT_JSON);
 }
 
 TAP_CASE(client_msg_tells_type_and_id_that_came_before_the_fault)
@@ -491,3 +501,29 @@ TAP_CASE(an_event_that_is_nested_too_deeply_is_not_called_invalid)
 }
 
 TAP_MAIN()
+
+TAP_CASE(client_msg_refuses_an_event_whose_escapes_are_not_utf8)
+{
+    tap_equal(parse("{\"type\":\"publish\",\"id\":\"1\",\"channel\":\"a\","
+                    "\"events\":[\"\\\"\\ud800\\\"\",\"\\\"\xc3\xa4\\\"\"]}"),
+              PROBLEM_NONE);
+    tap_equal(client_msg_problem_at(&msg, 0), PROBLEM_EVENT_NOT_JSON);
+    tap_equal(client_msg_problem_at(&msg, 1), PROBLEM_NONE);
+}
+
+TAP_CASE(client_msg_checks_each_byte_of_a_long_id)
+{
+    static const char before[] = "{\"type\":\"unsubscribe\",\"id\":\"";
+
+    for (int byte = ' '; byte < 0x7f; byte++) {
+        bool good = isalnum(byte) || strchr("-_+", byte) != NULL;
+
+        for (size_t at = 0; at < 36; at++) {
+            char text[100];
+
+            (void)snprintf(text, sizeof(text), "%s%036d\"}", before, 0);
+            text[sizeof(before) - 1 + at] = (char)byte;
+            tap_equal(parse(text) == PROBLEM_NONE, good);
+        }
+    }
+}

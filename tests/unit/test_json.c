@@ -148,3 +148,46 @@ TAP_CASE(json_equal_text_compares_what_the_string_stands_for)
 }
 
 TAP_MAIN()
+
+TAP_CASE(json_next_member_hands_out_a_name_with_its_value)
+{
+    struct json_pair m;
+    struct json j;
+
+    json_init(&j, bytes_text("{ \"a\" : [1] , \"\\u0062\":\"c\" }"));
+    tap_equal(json_next(&j).type, JSON_OBJECT_BEGIN);
+    tap_check(json_next_member(&j, &m));
+    tap_equal_text(m.name.raw, "a");
+    tap_check(json_skip(&j, m.value));
+    tap_equal_text(json_since(&j, m.mark), " [1]");
+    tap_check(json_next_member(&j, &m));
+    tap_check(json_equal_text(m.name, "b") && json_equal_text(m.value, "c"));
+    tap_check(!json_next_member(&j, &m));
+    tap_equal(m.name.type, JSON_OBJECT_END);
+    tap_equal(json_next(&j).type, JSON_END);
+}
+
+TAP_CASE(json_next_member_stops_at_what_is_not_json)
+{
+    static const char *const texts[] = {"{",
+                                        "{,\"a\":1}",
+                                        "{\"a\":1,}",
+                                        "{\"a\":1 \"b\":2}",
+                                        "{\"a\" 1}",
+                                        "{\"a\":}",
+                                        "{a:1}",
+                                        "{\"a\":1]"};
+
+    for (size_t i = 0; i < sizeof(texts) / sizeof(texts[0]); i++) {
+        struct json_pair m;
+        struct json j;
+
+        json_init(&j, bytes_text(texts[i]));
+        tap_equal(json_next(&j).type, JSON_OBJECT_BEGIN);
+        while (json_next_member(&j, &m)) {
+            tap_equal_text(m.name.raw, "a");
+        }
+        tap_equal(m.name.type, JSON_INVALID);
+        tap_equal(json_next(&j).type, JSON_INVALID);
+    }
+}

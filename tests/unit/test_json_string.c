@@ -222,3 +222,71 @@ TAP_CASE(json_string_escape_then_unescape_gives_every_text_back)
 }
 
 TAP_MAIN()
+
+TAP_CASE(json_block_marks_each_special_byte_at_each_place)
+{
+    for (unsigned byte = 0; byte < 256; byte++) {
+        bool special =
+            byte < 0x20 || byte >= 0x80 || byte == '"' || byte == '\\';
+
+        for (unsigned at = 0; at < JSON_BLOCK_BYTES; at++) {
+            uint8_t text[JSON_BLOCK_BYTES];
+
+            memset(text, 'a', sizeof(text));
+            text[at] = (uint8_t)byte;
+            tap_equal(json_block_special(json_block_at(text)),
+                      (unsigned)special << at);
+        }
+    }
+}
+
+TAP_CASE(json_block_marks_are_the_same_without_vector_instructions)
+{
+    for (unsigned marks = 0; marks <= 0xffff; marks++) {
+        uint8_t text[JSON_BLOCK_BYTES];
+
+        for (unsigned at = 0; at < JSON_BLOCK_BYTES; at++) {
+            text[at] = (marks >> at & 1) != 0 ? 0xff : 0x7f;
+        }
+        tap_equal(json_block_marks_portable(json_block_at(text)), marks);
+        tap_equal(json_block_marks(json_block_at(text)), marks);
+    }
+}
+
+/* The piece stands between so many plain bytes, in memory of the exact size. */
+static void scan_piece(const char *piece, bool good, size_t front, size_t back)
+{
+    size_t quote = front + strlen(piece) + back;
+    uint8_t *text = malloc(quote + 1);
+    bool escaped = false;
+
+    memset(text, 'x', quote);
+    memcpy(text + front, piece, strlen(piece));
+    text[quote] = '"';
+    tap_equal(json_string_end(bytes_of(text, quote + 1), 0, &escaped),
+              good ? quote : 0);
+    tap_equal(escaped, good && piece[0] == '\\');
+    tap_equal(json_string_end(bytes_of(text, quote), 0, &escaped), 0);
+    if (good) {
+        tap_equal(json_string_scan(bytes_of(text, quote + 1), 0, true).quote,
+                  quote);
+    }
+    free(text);
+}
+
+TAP_CASE(json_string_scan_follows_escapes_and_utf8_across_blocks)
+{
+    static const char *const good[] = {
+        "\\\"", "\\\\", "\\\\\\\"", "\\ud83d\\ude00", "\xf0\x9f\x98\x80"};
+    static const char *const bad[] = {
+        "\\x", "\\u12", "\n", "\xf0\x9f\x98", "\xc3\xa4\xa4"};
+
+    for (size_t i = 0; i < sizeof(good) / sizeof(good[0]); i++) {
+        for (size_t front = 0; front < 36; front++) {
+            for (size_t back = 0; back < 20; back++) {
+                scan_piece(good[i], true, front, back);
+                scan_piece(bad[i], false, front, back);
+            }
+        }
+    }
+}

@@ -52,7 +52,7 @@ enum problem publish_accept_make(struct publish_accept *accept,
         return PROBLEM_READ_ONLY;
     }
     for (size_t i = 0; i < msg->event_count; i++) {
-        enum problem problem = client_msg_event_problem(msg->events[i]);
+        enum problem problem = client_msg_problem_at(msg, i);
         struct bytes key = i < msg->idempotency.count ? msg->idempotency.keys[i]
                                                       : bytes_of(NULL, 0);
 
