@@ -300,7 +300,7 @@ static void refuse(struct client *client, struct moment now)
     client->keep_alive = false;
     if (client->state == CLIENT_HTTP_WAITING ||
         client->state == CLIENT_HISTORY) {
-        buffer_done(&client->in);
+        client_drop_input(client);
         if (client->state == CLIENT_HISTORY &&
             http_request_held(client->request) > UNFINISHED_SMALL_BYTES) {
             history_fail(client, now, PROBLEM_BUSY);

@@ -436,7 +436,7 @@ static void refuse(struct client *c, struct moment now)
     cut(c, PROBLEM_BUSY, "the server is busy");
     line_request_count(&((struct lines_errand *)errand_of(c))->request,
                        c->in.len);
-    buffer_done(&c->in);
+    client_drop_input(c);
     client_read_again(c);
     flush(c, now);
 }
