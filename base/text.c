@@ -104,22 +104,23 @@ size_t text_base64url_bytes_max(size_t text_len)
     return text_len / 4 * 3 + text_len % 4;
 }
 
-/* -1: in neither alphabet. */
+/* In either alphabet; -1: no digit. Comparisons would be mispredicted. */
 static int base64_digit(uint8_t c)
 {
-    if (c >= 'A' && c <= 'Z') {
-        return c - 'A';
-    }
-    if (c >= 'a' && c <= 'z') {
-        return c - 'a' + 26;
-    }
-    if (c >= '0' && c <= '9') {
-        return c - '0' + 52;
-    }
-    if (c == '-' || c == '+') {
-        return 62;
-    }
-    return c == '_' || c == '/' ? 63 : -1;
+    static const uint8_t plus_one[256] = {
+        ['+'] = 63, ['-'] = 63, ['/'] = 64, ['_'] = 64, ['0'] = 53, 54,
+        55,         56,         57,         58,         59,         60,
+        61,         62,         ['A'] = 1,  2,          3,          4,
+        5,          6,          7,          8,          9,          10,
+        11,         12,         13,         14,         15,         16,
+        17,         18,         19,         20,         21,         22,
+        23,         24,         25,         26,         ['a'] = 27, 28,
+        29,         30,         31,         32,         33,         34,
+        35,         36,         37,         38,         39,         40,
+        41,         42,         43,         44,         45,         46,
+        47,         48,         49,         50,         51,         52};
+
+    return plus_one[c] - 1;
 }
 
 /* Padding is right when it fills the last group of four. */
