@@ -307,6 +307,38 @@ static uint64_t next_corrupt(void *context, uint64_t from, bool nameless)
     return UINT64_MAX;
 }
 
+static uint64_t nearest(void *context,
+                        struct bytes pattern,
+                        uint64_t from,
+                        bool back)
+{
+    const struct source *source = context;
+
+    return index_prefix_nearest(source->disk->index, pattern, from, back);
+}
+
+static uint64_t first_corrupt(void *context, const struct vector *at)
+{
+    const struct disk *d = ((struct source *)context)->disk;
+
+    for (size_t i = 0; i < d->count; i++) {
+        const struct disk_record *r = &d->records[i];
+
+        if (r->damaged && r->sequence > vector_get(at, r->origin)) {
+            return r->place;
+        }
+    }
+    return UINT64_MAX;
+}
+
+static int page_vector_at(void *context, uint64_t place, struct vector *ret)
+{
+    const struct source *source = context;
+
+    vector_on_disk(source->disk, place, ret);
+    return 0;
+}
+
 void pages_read(const struct disk *d,
                 const struct log_page_request *request,
                 struct log_page *page)
@@ -321,7 +353,11 @@ void pages_read(const struct disk *d,
                                   .read_places = read_places,
                                   .find_places = find_places,
                                   .state = state,
-                                  .next_corrupt = next_corrupt},
+                                  .next_corrupt = next_corrupt,
+                                  .jump_min = PAGES_JUMP_MIN,
+                                  .nearest = nearest,
+                                  .first_corrupt = first_corrupt,
+                                  .vector_at = page_vector_at},
         request,
         page);
 }

@@ -10,6 +10,7 @@
 
 #define PAGES_BYTES_MAX 4096
 #define PAGES_PLACES_MAX 16 /* of one channel */
+#define PAGES_JUMP_MIN 2
 
 /* Good for as long as the disk is open. */
 struct shard_lookup pages_lookup(struct disk *d);

@@ -307,9 +307,61 @@ static uint64_t next_corrupt(void *context, uint64_t from, bool nameless)
     return log_corrupt_next(source->log, from, nameless);
 }
 
-void log_view_read(struct log *log,
-                   const struct log_page_request *request,
-                   struct log_page *page)
+static uint64_t nearest(void *context,
+                        struct bytes pattern,
+                        uint64_t from,
+                        bool back)
+{
+    const struct source *source = context;
+
+    return index_prefix_nearest(log_index(source->log), pattern, from, back);
+}
+
+/* The log lists a limited number of corrupt records, far more than this. With
+ * so many, any place may be one. */
+#define CORRUPT_TRUSTED_MAX 1024
+
+static uint64_t first_corrupt(void *context, const struct vector *at)
+{
+    struct log *log = ((struct source *)context)->log;
+    struct log_stat stat;
+
+    if (log_corrupt_next(log, 1, false) == UINT64_MAX) {
+        return UINT64_MAX;
+    }
+    log_stat(log, &stat);
+    return stat.corrupt_count > CORRUPT_TRUSTED_MAX
+               ? 1
+               : log_corrupt_next(log, log_seek(log, at), false);
+}
+
+/* What left the head of the log is reported apart from the page. */
+static bool evicted(void *context,
+                    struct bytes pattern,
+                    const struct vector *at)
+{
+    struct log *log = ((struct source *)context)->log;
+    struct vector of_all;
+    struct vector own;
+
+    log_seek_low_water(log, pattern, &own);
+    log_seek_low_water(log, bytes_of(NULL, 0), &of_all);
+    vector_merge(&of_all, at);
+    return !vector_covers(&of_all, &own);
+}
+
+static int page_vector_at(void *context, uint64_t place, struct vector *ret)
+{
+    const struct source *source = context;
+    struct why why;
+
+    return read_failed(log_seek_vector_at(source->log, place, ret, &why), &why);
+}
+
+void log_view_read_jumping(struct log *log,
+                           uint64_t jump_min,
+                           const struct log_page_request *request,
+                           struct log_page *page)
 {
     struct source source = {.log = log};
 
@@ -322,7 +374,20 @@ void log_view_read(struct log *log,
                                   .read_places = read_places,
                                   .find_places = find_places,
                                   .state = state,
-                                  .next_corrupt = next_corrupt},
+                                  .next_corrupt = next_corrupt,
+                                  .jump_min = jump_min,
+                                  .nearest = nearest,
+                                  .first_corrupt = first_corrupt,
+                                  .evicted = evicted,
+                                  .vector_at = page_vector_at},
         request,
         page);
+}
+
+/* A shorter jump would read as many records for its vectors as it saves. */
+void log_view_read(struct log *log,
+                   const struct log_page_request *request,
+                   struct log_page *page)
+{
+    log_view_read_jumping(log, LOG_SEEK_SLACK, request, page);
 }

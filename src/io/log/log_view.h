@@ -9,10 +9,16 @@
 /* Good for as long as the log is open. */
 struct shard_lookup log_view_lookup(struct log *log);
 
-/* Read a page, of at most LOG_PAGE_BYTES_MAX of records. */
+/* Read a page, of at most twice LOG_PAGE_BYTES_MAX of records. */
 void log_view_read(struct log *log,
                    const struct log_page_request *request,
                    struct log_page *page);
+
+/* The same with a given log_page_source.jump_min. */
+void log_view_read_jumping(struct log *log,
+                           uint64_t jump_min,
+                           const struct log_page_request *request,
+                           struct log_page *page);
 
 /* One channel in the index. */
 struct log_view_channel {

@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/larger.h"
 #include "src/node/fanout/scope.h"
 #include "src/node/fanout/subscription.h"
 
@@ -15,6 +16,17 @@
 /* From one page to the next. */
 #define TEXT_KEPT_BYTES_MAX ((size_t)512 << 10)
 
+/* A scan tries to jump when it has read so many records of other channels in a
+ * row. */
+#define OTHERS_MAX 8
+
+/* A scan that has tried ends its page once it has read so many bytes. A record
+ * counts as its content and a little more, and a jump as the records that
+ * vector_at() reads for it. */
+#define SCAN_BYTES_MAX ((size_t)256 << 10)
+#define SCAN_RECORD_BYTES 64
+#define SCAN_JUMP_BYTES ((size_t)8 << 10)
+
 struct log_page_reading {
     const struct log_page_source *source;
     const struct log_page_request *request;
@@ -25,6 +37,14 @@ struct log_page_reading {
     uint64_t count;       /* of the subscription's events */
     size_t bytes;         /* and what they come to */
     bool full;
+
+    /* Of a scan that may jump. */
+    const struct channel_name *patterns;
+    size_t pattern_count;  /* 0: it does not */
+    size_t others;         /* records of other channels in a row */
+    size_t next_try_count; /* page->read_count must reach it first */
+    size_t read_bytes;
+    bool paused; /* the read has ended for a try */
 
     /* Of one channel: the places to be read, and what may be missing there. */
     struct log_page_places places;
@@ -142,6 +162,17 @@ static bool take_part(struct log_page_reading *r,
     return false;
 }
 
+/* False: the scan has read enough records of other channels to try a jump. */
+static bool scans_on(struct log_page_reading *r, enum event_state state)
+{
+    r->others =
+        state == EVENT_OTHER || state == EVENT_PENDING ? r->others + 1 : 0;
+    r->paused = r->others >= OTHERS_MAX && r->pattern_count > 0 &&
+                r->page->read_count >= r->next_try_count &&
+                r->last_place < r->end_place;
+    return !r->paused;
+}
+
 bool log_page_take(struct log_page_reading *reading,
                    const struct log_page_record *record)
 {
@@ -153,19 +184,181 @@ bool log_page_take(struct log_page_reading *reading,
         return take_part(r, record);
     }
     r->last_place = record->place;
+    r->page->read_count++;
+    r->read_bytes += SCAN_RECORD_BYTES + record->content.len;
     if (record->state == EVENT_PENDING) {
-        return true;
+        return scans_on(r, EVENT_PENDING);
     }
     state = state_of(r, record);
     if (state == EVENT_RETAINED || !q->back) {
         add(r, record, state);
     }
     if (state != EVENT_RETAINED) {
-        return true;
+        return scans_on(r, state);
     }
+    r->others = 0;
     r->count++;
     r->full = r->count >= q->count_max || r->bytes > q->bytes_max;
     return !r->full;
+}
+
+/* The nearest place at which the subscription may have an event. */
+static uint64_t nearest(const struct log_page_reading *r, uint64_t from)
+{
+    const struct log_page_source *source = r->source;
+    bool back = r->request->back;
+    uint64_t place = back ? 0 : r->end_place;
+
+    for (size_t i = 0; i < r->pattern_count && place != from; i++) {
+        uint64_t found = source->nearest(
+            source->context, channel_name_prefix(&r->patterns[i]), from, back);
+
+        place = back ? larger(place, found) : smaller(place, found);
+    }
+    return place;
+}
+
+/* Where a jump forwards ends; not beyond `from` if there is none. Corrupt
+ * records and stand-ins are gaps, so they must be read. The order of the
+ * questions matters: a repaired record enters the index before it stops being
+ * corrupt, and an eviction is noted before its events leave the index. */
+static uint64_t jump_end(const struct log_page_reading *r, uint64_t from)
+{
+    const struct log_page_source *source = r->source;
+    const struct vector *at = r->request->at;
+    uint64_t place = source->first_corrupt(source->context, at);
+
+    place = smaller(place, nearest(r, from));
+    for (size_t i = 0; i < r->pattern_count && source->evicted != NULL; i++) {
+        if (source->evicted(
+                source->context, channel_name_prefix(&r->patterns[i]), at)) {
+            return from;
+        }
+    }
+    return place;
+}
+
+/* Without the events that are pending there, which come at later places. */
+static int vector_before(const struct log_page_reading *r,
+                         uint64_t place,
+                         struct vector *ret)
+{
+    int rc = r->source->vector_at(r->source->context, place - 1, ret);
+
+    if (rc == 0) {
+        vector_limit(ret, r->request->until_at);
+    }
+    return rc;
+}
+
+/* Whether the reader has come by the origin's events up to `sequence`. */
+static bool has_passed(const struct log_page_reading *r,
+                       uint64_t origin,
+                       uint64_t sequence)
+{
+    if (vector_get(r->request->at, origin) >= sequence) {
+        return true;
+    }
+    for (size_t i = r->page->count; i-- > 0;) {
+        if (r->page->records[i].origin == origin) {
+            return r->page->records[i].sequence >= sequence;
+        }
+    }
+    return false;
+}
+
+/* Add what the origins came to in the places [from, to). There is no jump if
+ * the reader lacks an earlier event of one of them: only that origin's next
+ * record shows the hole. */
+static int jump_over(struct log_page_reading *r, uint64_t from, uint64_t to)
+{
+    size_t count = r->page->count;
+    struct vector begin;
+    struct vector end;
+    int rc = vector_before(r, from, &begin);
+
+    rc = rc != 0 ? rc : vector_before(r, to, &end);
+    for (size_t i = 0; rc == 0 && i < end.count; i++) {
+        struct vector_entry e = end.entries[i];
+        uint64_t had = vector_get(&begin, e.origin);
+
+        if (e.origin == VECTOR_FLOOR || e.sequence <= had) {
+            continue;
+        }
+        if (!has_passed(r, e.origin, had)) {
+            r->page->count = count;
+            return 0;
+        }
+        add(r,
+            &(struct log_page_record){.place = to - 1,
+                                      .origin = e.origin,
+                                      .sequence = e.sequence,
+                                      .predecessor = had},
+            EVENT_OTHER);
+    }
+    r->last_place = to - 1;
+    return rc;
+}
+
+/* Move last_place over the places that the scan need not read, if they are
+ * many. The last place is always read, as its record may be a stand-in. */
+static int jump(struct log_page_reading *r, uint64_t from)
+{
+    uint64_t jump_min = r->source->jump_min;
+    uint64_t to = nearest(r, from);
+    uint64_t distance = r->request->back ? from - to : to - smaller(from, to);
+    size_t read_count = r->page->read_count;
+
+    r->others = 0;
+    if (distance < jump_min) {
+        r->next_try_count = read_count + distance + jump_min / 4;
+        return 0;
+    }
+    if (r->request->back) {
+        r->last_place = to + 1;
+        return 0;
+    }
+    to = jump_end(r, from);
+    if (to < from + jump_min) {
+        r->next_try_count = read_count + jump_min;
+        return 0;
+    }
+    r->read_bytes += SCAN_JUMP_BYTES;
+    return jump_over(r, from, to);
+}
+
+/* The next place of a scan, in its direction. */
+static uint64_t scan_next(const struct log_page_reading *r)
+{
+    if (r->last_place == 0) {
+        return r->request->from;
+    }
+    return r->request->back ? r->last_place - 1 : r->last_place + 1;
+}
+
+static int scan(struct log_page_reading *r)
+{
+    const struct log_page_source *source = r->source;
+    struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
+    int rc = 0;
+
+    if (source->jump_min > 0) {
+        r->patterns = patterns;
+        r->pattern_count =
+            subscription_patterns(r->request->subscription, patterns);
+    }
+    do {
+        if (r->pattern_count > 0 && scan_next(r) > 0) {
+            rc = jump(r, scan_next(r));
+        }
+        r->paused = false;
+        if (rc == 0) {
+            rc = source->read(
+                source->context, scan_next(r), r->request->back, r);
+        }
+    } while (rc == 0 && r->paused && r->read_bytes < SCAN_BYTES_MAX);
+    r->patterns = NULL;
+    return rc;
 }
 
 /* Between two records their names show when one is missing. */
@@ -173,22 +366,21 @@ static int read_scan(struct log_page_reading *r)
 {
     const struct log_page_source *source = r->source;
     struct log_page *page = r->page;
-    uint64_t from = r->request->from;
-    int rc = source->read(source->context, from, false, r);
+    int rc = scan(r);
 
     page->covered_place = r->last_place;
     if (r->last_place == 0) {
         page->covered_place = r->end_place;
         page->corrupt =
-            source->next_corrupt(source->context, from, false) <= r->end_place;
+            source->next_corrupt(source->context, r->request->from, false) <=
+            r->end_place;
     }
     return rc;
 }
 
 static int read_back(struct log_page_reading *r)
 {
-    const struct log_page_source *source = r->source;
-    int rc = source->read(source->context, r->request->from, true, r);
+    int rc = scan(r);
 
     r->page->covered_place = r->last_place > 0 ? r->last_place : 1;
     return rc;
@@ -257,6 +449,7 @@ void log_page_read(const struct log_page_source *source,
 
     page->missed.count = 0;
     page->count = 0;
+    page->read_count = 0;
     page->corrupt = false;
     buffer_trim(&page->text, TEXT_KEPT_BYTES_MAX);
     if (request->back) {

@@ -4,8 +4,12 @@
  * through a few functions (struct log_page_source), and then hands it to the
  * shard whole. The node, the simulator and the tests read with this code.
  *
- * One channel is read by the index, several by a scan. The page owns its bytes:
- * once it is read, the log may change. */
+ * One channel is read by the index, several by a scan. A scan jumps over the
+ * stretches in which the index knows of no event for it. The page then has one
+ * EVENT_OTHER record for each origin that went on there, so cursors and gaps
+ * are the same as if every record had been read.
+ *
+ * The page owns its bytes: once it is read, the log may change. */
 #ifndef NODE_FANOUT_LOG_PAGE_H
 #define NODE_FANOUT_LOG_PAGE_H
 
@@ -60,6 +64,7 @@ struct log_page {
     uint64_t covered_place; /* all that was asked for up to there (down to it,
                                when read back) is in the page or not there */
     bool corrupt;           /* something was, behind the last record */
+    size_t read_count;      /* of the log's records that were looked at */
     struct buffer text;     /* what the records' bytes point into */
 };
 
@@ -112,6 +117,29 @@ struct log_page_source {
     /* The first place >= `from` whose record is corrupt, UINT64_MAX: none;
      * `nameless`: and of a channel that is not known. */
     uint64_t (*next_corrupt)(void *context, uint64_t from, bool nameless);
+
+    /* A scan jumps over no fewer places; 0: it never does, and the functions
+     * below are not needed. */
+    uint64_t jump_min;
+
+    /* As index_prefix_nearest() (storage/index/index.h). */
+    uint64_t (*nearest)(void *context,
+                        struct bytes pattern,
+                        uint64_t from,
+                        bool back);
+
+    /* The place of the first corrupt record that may hold an event which `at`
+     * does not cover; UINT64_MAX: none. */
+    uint64_t (*first_corrupt)(void *context, const struct vector *at);
+
+    /* Whether the pattern's namespace has lost events from the middle of the
+     * log that `at` does not cover. NULL: it never has. */
+    bool (*evicted)(void *context,
+                    struct bytes pattern,
+                    const struct vector *at);
+
+    /* Of each origin, the highest sequence at or before `place`. */
+    int (*vector_at)(void *context, uint64_t place, struct vector *ret);
 };
 
 /* A record that is whole. Its state is PENDING, GONE, OTHER or RETAINED, its

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The last events of wildcards: no index has them, so the log is read
- * backwards, a page a turn, until so many were met; there the replay begins. */
+/* The last events of wildcards: the log is scanned backwards (log_page.h), a
+ * page a turn, until so many were met; there the replay begins. */
 #ifndef NODE_FANOUT_REPLAY_BACK_H
 #define NODE_FANOUT_REPLAY_BACK_H
 
