@@ -129,7 +129,7 @@ static enum problem place_since(const struct shard_options *options,
     uint64_t taken = lookup->taken_before(lookup->context, ms);
     struct vector seen;
 
-    ret->at = present->at;
+    vector_copy(&ret->at, &present->at);
     vector_remove_partitions(&ret->at);
     vector_cap(&ret->at, ms == 0 ? 0 : (ms << 16) - 1);
     if (since_partitions(options, present, ms, &ret->at) != 0) {
@@ -151,7 +151,7 @@ static enum problem place_now(const struct present *present,
                               struct replay_start *ret)
 {
     ret->place = present->place + 1;
-    ret->at = present->at;
+    vector_copy(&ret->at, &present->at);
     return PROBLEM_NONE;
 }
 
@@ -216,7 +216,10 @@ enum problem replay_find(const struct shard_options *options,
     present.patterns = patterns;
     present.pattern_count = pattern_count;
     present.place = lookup->vector(lookup->context, &present.at);
-    *ret = (struct replay_start){.place = 1};
+    /* Assigning the struct would clear the vector's 8 KB. */
+    memset(ret, 0, offsetof(struct replay_start, at.entries));
+    ret->last = 0;
+    ret->place = 1;
     if (!all_have_history(options, patterns, pattern_count)) {
         ret->since_place = present.place;
     }
