@@ -175,15 +175,6 @@ static uint64_t gone_sequence(const struct index *i, struct bytes channel)
                : i->gone_sequences[slot];
 }
 
-static void count_gone(struct index *i,
-                       struct index_space *s,
-                       struct index_channel_gone gone)
-{
-    i->count -= gone.count;
-    i->bytes -= gone.bytes;
-    s->bytes -= gone.bytes;
-}
-
 static struct index_channel *add_channel(struct index *i,
                                          struct bytes name,
                                          uint64_t place)
@@ -208,32 +199,11 @@ void index_add(struct index *i,
 {
     HOLD(&i->lock);
     struct index_channel *c = find_channel(i, channel);
-    struct index_channel_gone gone;
-    uint32_t capacity;
 
     if (c == NULL) {
         c = add_channel(i, channel, place);
     }
-    if (c->space->bytes == 0 || place < c->space->from) {
-        c->space->from = place;
-    }
-    capacity = c->capacity;
-    gone = index_channel_add(c, place, record_bytes);
-    if (gone.count > 0) { /* they are still on disk */
-        count_gone(i, c->space, gone);
-        c->space->unknown_before =
-            larger(c->space->unknown_before, index_channel_place(c, 0));
-    }
-    if (c->prefix != NULL) {
-        index_prefix_add(i, c, place);
-    }
-    index_channel_expire(c);
-    if (c->capacity != capacity) {
-        index_share_ring(i, c, capacity);
-    }
-    i->count++;
-    i->bytes += record_bytes;
-    c->space->bytes += record_bytes;
+    index_share_add(i, c, place, record_bytes);
 }
 
 static void drop_empty(struct index *i, struct index_channel *c)
@@ -269,21 +239,11 @@ static void take_out(struct index *i,
 {
     HOLD(&i->lock);
     struct index_channel *c = find_channel(i, channel);
-    uint32_t capacity;
 
     if (c == NULL) {
         return;
     }
-    capacity = c->capacity;
-    if (alone) {
-        count_gone(i, c->space, index_channel_remove(c, place, record_bytes));
-    } else {
-        count_gone(i, c->space, index_channel_drop(c, place, record_bytes));
-        index_prefix_drop(i, c, place);
-    }
-    if (c->capacity != capacity) {
-        index_share_ring(i, c, capacity);
-    }
+    index_share_take(i, c, place, record_bytes, alone);
     drop_empty(i, c);
 }
 
@@ -466,4 +426,60 @@ enum event_state index_state(struct index *i,
 
     check(place > 0);
     return c == NULL ? EVENT_EXPIRED : state_of(c, place, since);
+}
+
+uint64_t index_count(struct index *i)
+{
+    HOLD(&i->lock);
+
+    return i->count;
+}
+
+uint64_t index_bytes(struct index *i)
+{
+    HOLD(&i->lock);
+
+    return i->bytes;
+}
+
+uint64_t index_memory(struct index *i)
+{
+    HOLD(&i->lock);
+
+    return i->memory;
+}
+
+struct index_visit {
+    void (*visit)(const struct index_channel_stat *stat, void *context);
+    void *context;
+};
+
+static void visit_channel(struct map_node *node, void *context)
+{
+    struct index_channel *c = map_entry(node, struct index_channel, node);
+    const struct index_visit *v = context;
+    struct index_channel_stat stat = {
+        .channel = node->key,
+        .bytes = c->bytes,
+    };
+
+    index_channel_expire(c);
+    if (c->expired == c->count) {
+        return;
+    }
+    stat.count = c->count - c->expired;
+    stat.first_place = index_channel_place(c, c->expired);
+    stat.last_place = index_channel_place(c, c->count - 1);
+    v->visit(&stat, v->context);
+}
+
+void index_each(struct index *i,
+                void (*visit)(const struct index_channel_stat *stat,
+                              void *context),
+                void *context)
+{
+    HOLD(&i->lock);
+    struct index_visit v = {.visit = visit, .context = context};
+
+    map_each(&i->channels, visit_channel, &v);
 }

@@ -93,10 +93,17 @@ uint64_t index_channel_memory(const struct index_channel *c, uint32_t capacity);
 /* A channel comes or goes: count its memory (index_share.c). */
 void index_share_channel(struct index *i, struct index_channel *c, bool comes);
 
-/* Its ring has changed, which had that capacity before. */
-void index_share_ring(struct index *i,
+/* Add a place to a channel, or take one out, and count what that changes.
+ * Unless it goes `alone`, the places before it go too. */
+void index_share_add(struct index *i,
+                     struct index_channel *c,
+                     uint64_t place,
+                     uint64_t record_bytes);
+void index_share_take(struct index *i,
                       struct index_channel *c,
-                      uint32_t before);
+                      uint64_t place,
+                      uint64_t record_bytes,
+                      bool alone);
 
 /* The place at a position, 0 being the oldest. */
 uint64_t index_channel_place(struct index_channel *c, uint32_t position);

@@ -73,7 +73,7 @@ static bool join_group(struct index *i,
                        struct bytes name)
 {
     uint64_t members[INDEX_PREFIX_GROUP_MAX];
-    uint64_t hash = hash_seeded(name, i->seed);
+    uint64_t hash = hash_table(name, i->seed);
 
     if (key_table_find(&i->groups, hash, members, INDEX_PREFIX_GROUP_MAX) ==
         INDEX_PREFIX_GROUP_MAX) {
@@ -107,7 +107,7 @@ void index_prefix_leave(struct index *i, struct index_channel *c)
     struct bytes name = prefix_after(p, c->node.key);
 
     if (name.len > 0) {
-        key_table_remove(&i->groups, hash_seeded(name, i->seed), (uintptr_t)c);
+        key_table_remove(&i->groups, hash_table(name, i->seed), (uintptr_t)c);
         charge(i, c->space, -index_prefix_member_memory(c));
     }
     while (p != NULL && --p->references == 0) {
@@ -219,7 +219,7 @@ static void search_prefix(struct search *s,
         struct bytes name = prefix_after(p, prefix);
         uint64_t members[INDEX_PREFIX_GROUP_MAX];
         size_t count = key_table_find(&i->groups,
-                                      hash_seeded(name, i->seed),
+                                      hash_table(name, i->seed),
                                       members,
                                       INDEX_PREFIX_GROUP_MAX);
 

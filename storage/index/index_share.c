@@ -1,14 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What the channels and namespaces hold of the log, and which namespace holds
- * most for its share. */
+/* What the namespaces hold of the log, and which holds most for its share. */
 #include "base/container/map.h"
 #include "base/event/event.h"
 #include "base/larger.h"
 #include "storage/hold.h"
 #include "storage/index/index.h"
-#include "storage/index/index_channel.h"
+#include "storage/index/index_prefix.h"
 
-void index_share_ring(struct index *i, struct index_channel *c, uint32_t before)
+/* The ring has changed, which had that capacity before. */
+static void count_ring(struct index *i,
+                       struct index_channel *c,
+                       uint32_t before)
 {
     uint64_t more =
         index_channel_memory(c, c->capacity) - index_channel_memory(c, before);
@@ -24,6 +26,63 @@ void index_share_channel(struct index *i, struct index_channel *c, bool comes)
     i->memory += comes ? bytes : -bytes;
     c->space->memory += comes ? bytes : -bytes;
     c->space->channel_count += comes ? 1 : -UINT64_C(1);
+}
+
+static void count_gone(struct index *i,
+                       struct index_space *s,
+                       struct index_channel_gone gone)
+{
+    i->count -= gone.count;
+    i->bytes -= gone.bytes;
+    s->bytes -= gone.bytes;
+}
+
+void index_share_add(struct index *i,
+                     struct index_channel *c,
+                     uint64_t place,
+                     uint64_t record_bytes)
+{
+    uint32_t capacity = c->capacity;
+    struct index_channel_gone gone;
+
+    if (c->space->bytes == 0 || place < c->space->from) {
+        c->space->from = place;
+    }
+    gone = index_channel_add(c, place, record_bytes);
+    if (gone.count > 0) { /* they are still on disk */
+        count_gone(i, c->space, gone);
+        c->space->unknown_before =
+            larger(c->space->unknown_before, index_channel_place(c, 0));
+    }
+    if (c->prefix != NULL) {
+        index_prefix_add(i, c, place);
+    }
+    index_channel_expire(c);
+    if (c->capacity != capacity) {
+        count_ring(i, c, capacity);
+    }
+    i->count++;
+    i->bytes += record_bytes;
+    c->space->bytes += record_bytes;
+}
+
+void index_share_take(struct index *i,
+                      struct index_channel *c,
+                      uint64_t place,
+                      uint64_t record_bytes,
+                      bool alone)
+{
+    uint32_t capacity = c->capacity;
+
+    if (alone) {
+        count_gone(i, c->space, index_channel_remove(c, place, record_bytes));
+    } else {
+        count_gone(i, c->space, index_channel_drop(c, place, record_bytes));
+        index_prefix_drop(i, c, place);
+    }
+    if (c->capacity != capacity) {
+        count_ring(i, c, capacity);
+    }
 }
 
 struct heaviest {
@@ -83,60 +142,4 @@ uint64_t index_share_held(struct index *i,
 
     *ret_channels = c != NULL ? 0 : s != NULL ? s->channel_count + 1 : 1;
     return s != NULL ? s->bytes : 0;
-}
-
-uint64_t index_count(struct index *i)
-{
-    HOLD(&i->lock);
-
-    return i->count;
-}
-
-uint64_t index_bytes(struct index *i)
-{
-    HOLD(&i->lock);
-
-    return i->bytes;
-}
-
-uint64_t index_memory(struct index *i)
-{
-    HOLD(&i->lock);
-
-    return i->memory;
-}
-
-struct index_visit {
-    void (*visit)(const struct index_channel_stat *stat, void *context);
-    void *context;
-};
-
-static void visit_channel(struct map_node *node, void *context)
-{
-    struct index_channel *c = map_entry(node, struct index_channel, node);
-    const struct index_visit *v = context;
-    struct index_channel_stat stat = {
-        .channel = node->key,
-        .bytes = c->bytes,
-    };
-
-    index_channel_expire(c);
-    if (c->expired == c->count) {
-        return;
-    }
-    stat.count = c->count - c->expired;
-    stat.first_place = index_channel_place(c, c->expired);
-    stat.last_place = index_channel_place(c, c->count - 1);
-    v->visit(&stat, v->context);
-}
-
-void index_each(struct index *i,
-                void (*visit)(const struct index_channel_stat *stat,
-                              void *context),
-                void *context)
-{
-    HOLD(&i->lock);
-    struct index_visit v = {.visit = visit, .context = context};
-
-    map_each(&i->channels, visit_channel, &v);
 }
