@@ -199,22 +199,6 @@ size_t text_utf8_len(struct bytes text)
     return len;
 }
 
-/* The bytes at the front that are ASCII, in steps of eight. */
-static size_t ascii_len(struct bytes text)
-{
-    size_t len = 0;
-    uint64_t word;
-
-    while (text.len - len >= sizeof(word)) {
-        memcpy(&word, text.data + len, sizeof(word));
-        if ((word & UINT64_C(0x8080808080808080)) != 0) {
-            break;
-        }
-        len += sizeof(word);
-    }
-    return len;
-}
-
 size_t text_utf8_encode(uint32_t point, uint8_t out[4])
 {
     if (point < 0x80) {
@@ -239,18 +223,56 @@ size_t text_utf8_encode(uint32_t point, uint8_t out[4])
     return 4;
 }
 
+/* The compiler maps this to SSE2 or NEON, or else to plain words. */
+typedef uint8_t block __attribute__((vector_size(16)));
+
+#define UTF8_CONTEXT 3 /* the bytes before one that decide what it may be */
+
+/* Whether each of 16 bytes may follow the three before it (RFC 3629, 4). */
+static inline bool utf8_block_valid(const uint8_t *context)
+{
+    block b[UTF8_CONTEXT + 1];
+    uint64_t any[2];
+    block bad;
+
+    memcpy(&b[0], context + 3, sizeof(block));
+    memcpy(&b[1], context + 2, sizeof(block));
+    memcpy(&b[2], context + 1, sizeof(block));
+    memcpy(&b[3], context, sizeof(block));
+    bad = (b[0] | b[3]) & 0x80;
+    memcpy(any, &bad, sizeof(any));
+    if ((any[0] | any[1]) == 0) {
+        return true;
+    }
+    bad = (block)((((b[1] >= 0xc0) | (b[2] >= 0xe0) | (b[3] >= 0xf0)) ^
+                   ((b[0] & 0xc0) == 0x80)) |
+                  ((b[0] & 0xfe) == 0xc0) | (b[0] >= 0xf5) |
+                  ((b[1] == 0xe0) & (b[0] <= 0x9f)) |
+                  ((b[1] == 0xed) & (b[0] >= 0xa0)) |
+                  ((b[1] == 0xf0) & (b[0] <= 0x8f)) |
+                  ((b[1] == 0xf4) & (b[0] >= 0x90)));
+    memcpy(any, &bad, sizeof(any));
+    return (any[0] | any[1]) == 0;
+}
+
+/* Zeros surround the text, so a sequence that its end cuts off is invalid. */
 bool text_utf8_valid(struct bytes text)
 {
-    while (text.len > 0) {
-        size_t len = ascii_len(text);
+    for (size_t at = 0; text.len > 0 && at <= text.len; at += sizeof(block)) {
+        uint8_t edge[UTF8_CONTEXT + sizeof(block)];
+        size_t before = at > 0 ? UTF8_CONTEXT : 0;
+        size_t len =
+            text.len - at < sizeof(block) ? text.len - at : sizeof(block);
+        const uint8_t *from = text.data + at - before;
 
-        if (len == 0) {
-            len = text_utf8_len(text);
+        if (before + len < sizeof(edge)) {
+            memset(edge, 0, sizeof(edge));
+            memcpy(edge + UTF8_CONTEXT - before, from, before + len);
+            from = edge;
         }
-        if (len == 0) {
+        if (!utf8_block_valid(from)) {
             return false;
         }
-        text = bytes_from(text, len);
     }
     return true;
 }

@@ -194,6 +194,35 @@ TAP_CASE(cut_and_stray_utf8_bytes_are_invalid)
     tap_check(!utf8("123456\xff"));
 }
 
+static bool valid_by_characters(struct bytes text)
+{
+    while (text.len > 0 && text_utf8_len(text) > 0) {
+        text = bytes_from(text, text_utf8_len(text));
+    }
+    return text.len == 0;
+}
+
+TAP_CASE(utf8_is_judged_alike_at_every_place_of_a_block)
+{
+    static const uint8_t edges[] = "a\x80\x8f\x90\x9f\xa0\xbf\xc1\xc2\xdf\xe0"
+                                   "\xed\xef\xf0\xf4\xf5";
+
+    for (unsigned picks = 0; picks <= 0xffff; picks++) {
+        for (size_t at = 0; at <= 32; at += at == 0 || at == 17 ? 11 : 1) {
+            uint8_t text[56];
+
+            memset(text, 'x', sizeof(text));
+            for (size_t i = 0; i < 4; i++) {
+                text[at + i] = edges[picks >> 4 * i & 15];
+            }
+            for (size_t len = at + 4; len <= at + 24; len += 20) {
+                tap_equal(text_utf8_valid(bytes_of(text, len)),
+                          valid_by_characters(bytes_of(text, len)));
+            }
+        }
+    }
+}
+
 TAP_CASE(a_time_is_read_as_it_was_printed)
 {
     uint64_t random = 3;
