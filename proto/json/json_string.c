@@ -177,6 +177,35 @@ static size_t escape_decode(struct bytes inside, size_t *at, uint8_t out[4])
                             out);
 }
 
+/* Skip blocks whose only escapes are those of quotes. An event is JSON within a
+ * string, so it has many of those and few others. */
+static inline size_t skip_quotes(struct bytes text,
+                                 size_t at,
+                                 bool utf8,
+                                 bool *ret_escaped)
+{
+    for (; at + JSON_BLOCK_BYTES <= text.len; at += JSON_BLOCK_BYTES) {
+        json_block block = json_block_at(text.data + at);
+        unsigned marks = json_block_special(block);
+        unsigned slashes;
+        unsigned quotes;
+
+        if (marks == 0) {
+            continue;
+        }
+        marks &= utf8 ? ~json_block_marks(block) : ~0U;
+        slashes = json_block_marks((json_block)(block == '\\'));
+        quotes = json_block_marks((json_block)(block == '"'));
+        if (quotes != (uint16_t)(slashes << 1) || marks != (slashes | quotes)) {
+            break;
+        }
+        *ret_escaped |= slashes != 0;
+        /* A backslash in the last place begins the next block. */
+        at -= slashes >> (JSON_BLOCK_BYTES - 1);
+    }
+    return at;
+}
+
 struct json_string_found json_string_scan(struct bytes text,
                                           size_t at,
                                           bool utf8)
@@ -184,7 +213,7 @@ struct json_string_found json_string_scan(struct bytes text,
     bool escaped = false;
 
     while (at < text.len) {
-        size_t base = at;
+        size_t base = skip_quotes(text, at, utf8, &escaped);
         unsigned marks = marks_from(text, base, utf8);
 
         /* One block's marks serve all of its escapes and characters. */
