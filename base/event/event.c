@@ -79,7 +79,12 @@ void event_unref(struct event *event)
     if (event == NULL) {
         return;
     }
-    before = atomic_fetch_sub_explicit(&event->refs, 1, memory_order_acq_rel);
+    /* The last holder has no rival, and can save the locked instruction. */
+    before = atomic_load_explicit(&event->refs, memory_order_acquire);
+    if (before > 1) {
+        before =
+            atomic_fetch_sub_explicit(&event->refs, 1, memory_order_acq_rel);
+    }
     check(before > 0);
     if (before == 1) {
         free(event);

@@ -7,46 +7,38 @@
 #include "base/event/event.h"
 #include "base/rc.h"
 
-static bool is_alphanumeric(uint8_t byte)
+static bool is_segment_byte(uint8_t byte)
 {
     uint8_t letter = byte | 0x20;
 
-    return (letter >= 'a' && letter <= 'z') || (byte >= '0' && byte <= '9');
-}
-
-static bool is_segment(struct bytes segment)
-{
-    if (segment.len == 0 || segment.len > CHANNEL_NAME_SEGMENT_BYTES_MAX ||
-        segment.data[0] == '-' || segment.data[segment.len - 1] == '-') {
-        return false;
-    }
-    for (size_t i = 0; i < segment.len; i++) {
-        if (!is_alphanumeric(segment.data[i]) && segment.data[i] != '-') {
-            return false;
-        }
-    }
-    return true;
+    return (letter >= 'a' && letter <= 'z') || (byte >= '0' && byte <= '9') ||
+           byte == '-';
 }
 
 /* Whether `path` is 1 to 5 good segments with single slashes between them. */
 static bool is_path(struct bytes path, size_t *ret_namespace_len)
 {
-    struct bytes segment;
-    size_t count = 0;
+    size_t at = 0;
 
-    if (path.len == 0 || path.data[path.len - 1] == '/') {
-        return false;
-    }
-    while (bytes_split(&path, '/', &segment)) {
-        if (count == CHANNEL_NAME_SEGMENTS_MAX || !is_segment(segment)) {
+    for (size_t count = 0; count < CHANNEL_NAME_SEGMENTS_MAX; count++) {
+        size_t begin = at;
+
+        while (at < path.len && is_segment_byte(path.data[at])) {
+            at++;
+        }
+        if (at == begin || at - begin > CHANNEL_NAME_SEGMENT_BYTES_MAX ||
+            path.data[begin] == '-' || path.data[at - 1] == '-') {
             return false;
         }
         if (count == 0) {
-            *ret_namespace_len = segment.len;
+            *ret_namespace_len = at;
         }
-        count++;
+        if (at == path.len || path.data[at] != '/') {
+            return at == path.len;
+        }
+        at++;
     }
-    return true;
+    return false;
 }
 
 static void fill(struct channel_name *name,
@@ -81,7 +73,7 @@ static void drop_front(struct bytes *text, uint8_t edge)
 }
 
 /* Drop the bytes of `tail` at the end of `text`; whether they were there. */
-static bool drop_back(struct bytes *text, const char *tail)
+static inline bool drop_back(struct bytes *text, const char *tail)
 {
     struct bytes end = bytes_text(tail);
 

@@ -56,7 +56,7 @@ static const struct {
 
 /* One reading. The sets hold bits of enum member. */
 struct msg_reading {
-    struct json json;
+    struct json *json;
     struct buffer *scratch; /* with room for every string of the text */
     struct client_msg *msg;
     size_t events_max;
@@ -140,19 +140,19 @@ static void take_events(struct msg_reading *r, struct json_token first)
 {
     if (first.type != JSON_ARRAY_BEGIN) {
         r->mistyped |= MEMBER_EVENTS;
-        (void)json_skip(&r->json, first);
+        (void)json_skip(r->json, first);
         return;
     }
     r->msg->events_utf8 = true;
     for (;;) {
-        struct json_token event = json_next(&r->json);
+        struct json_token event = json_next(r->json);
 
         if (event.type == JSON_ARRAY_END || event.type == JSON_INVALID) {
             return;
         }
         if (event.type != JSON_STRING) {
             r->event_not_string = true;
-            (void)json_skip(&r->json, event);
+            (void)json_skip(r->json, event);
         } else if (r->msg->event_count < r->events_max) {
             r->msg->events[r->msg->event_count] = event_text(r, event);
         }
@@ -162,7 +162,7 @@ static void take_events(struct msg_reading *r, struct json_token first)
 
 static void take_authorization(struct msg_reading *r, struct json_token first)
 {
-    if (credentials_read(&r->json, first, r->scratch, &r->msg->authorization) !=
+    if (credentials_read(r->json, first, r->scratch, &r->msg->authorization) !=
         0) {
         r->mistyped |= MEMBER_AUTHORIZATION;
     }
@@ -174,7 +174,7 @@ static bool take_flag(struct msg_reading *r,
 {
     if (value.type != JSON_TRUE && value.type != JSON_FALSE) {
         r->mistyped |= member;
-        (void)json_skip(&r->json, value);
+        (void)json_skip(r->json, value);
     }
     return value.type == JSON_TRUE;
 }
@@ -187,7 +187,7 @@ static void take_string(struct msg_reading *r,
 
     if (value.type != JSON_STRING) {
         r->mistyped |= member;
-        (void)json_skip(&r->json, value);
+        (void)json_skip(r->json, value);
         return;
     }
     text = json_text(value, r->scratch);
@@ -205,12 +205,12 @@ static void take_member(struct msg_reading *r, const struct json_pair *m)
     enum member member = member_of(json_text(m->name, r->scratch));
 
     if ((member & r->wanted) == 0) {
-        (void)json_skip(&r->json, m->value);
+        (void)json_skip(r->json, m->value);
         return;
     }
     if ((member & r->seen) != 0) {
         r->repeated = true;
-        (void)json_skip(&r->json, m->value);
+        (void)json_skip(r->json, m->value);
         return;
     }
     r->seen |= member;
@@ -222,12 +222,12 @@ static void take_member(struct msg_reading *r, const struct json_pair *m)
         take_authorization(r, m->value);
         break;
     case MEMBER_PRESENCE:
-        (void)json_skip(&r->json, m->value);
-        r->msg->presence = json_since(&r->json, m->mark);
+        (void)json_skip(r->json, m->value);
+        r->msg->presence = json_since(r->json, m->mark);
         break;
     case MEMBER_REPLAY:
-        r->replay = replay_request_read(
-            &r->json, m->value, r->scratch, &r->msg->replay);
+        r->replay =
+            replay_request_read(r->json, m->value, r->scratch, &r->msg->replay);
         break;
     case MEMBER_CURSOR:
         r->msg->cursors = take_flag(r, member, m->value);
@@ -237,7 +237,7 @@ static void take_member(struct msg_reading *r, const struct json_pair *m)
         break;
     case MEMBER_KEYS:
         (void)idempotency_read(
-            &r->json, m->value, r->scratch, &r->msg->idempotency);
+            r->json, m->value, r->scratch, &r->msg->idempotency);
         break;
     case MEMBER_TYPE:
     case MEMBER_ID:
@@ -272,17 +272,16 @@ static enum problem read_object(struct msg_reading *r,
     if (text.len > 0 && buffer_reserve(r->scratch, text.len) == NULL) {
         return PROBLEM_BODY_TOO_LARGE;
     }
-    json_init(&r->json, text);
-    r->json.utf8 = utf8;
-    if (json_next(&r->json).type != JSON_OBJECT_BEGIN) {
+    json_init(r->json, text);
+    r->json->utf8 = utf8;
+    if (json_next(r->json).type != JSON_OBJECT_BEGIN) {
         return json_valid(text) ? PROBLEM_MESSAGE_MALFORMED
                                 : PROBLEM_MESSAGE_NOT_JSON;
     }
-    while (json_next_member(&r->json, &m)) {
+    while (json_next_member(r->json, &m)) {
         take_member(r, &m);
     }
-    if (m.name.type != JSON_OBJECT_END ||
-        json_next(&r->json).type != JSON_END) {
+    if (m.name.type != JSON_OBJECT_END || json_next(r->json).type != JSON_END) {
         return PROBLEM_MESSAGE_NOT_JSON;
     }
     check(!r->scratch->overflowed);
@@ -376,7 +375,9 @@ enum problem client_msg_parse(struct bytes text,
                               struct buffer *scratch,
                               struct client_msg *ret)
 {
+    struct json json;
     struct msg_reading r = {
+        .json = &json,
         .scratch = scratch,
         .msg = ret,
         .events_max = events_max,
@@ -392,7 +393,9 @@ enum problem client_msg_parse_publish(struct bytes body,
                                       struct buffer *scratch,
                                       struct client_msg *ret)
 {
+    struct json json;
     struct msg_reading r = {
+        .json = &json,
         .scratch = scratch,
         .msg = ret,
         .events_max = events_max,
