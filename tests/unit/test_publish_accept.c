@@ -218,3 +218,54 @@ TAP_CASE(a_full_intake_is_told_as_busy_and_has_room_again_after_the_batch)
 }
 
 TAP_MAIN()
+
+TAP_CASE(a_recycled_publish_keeps_nothing_of_its_earlier_use)
+{
+    struct attempt a;
+    struct publish *first;
+    struct publish *second;
+    size_t bytes;
+
+    attempt_init(&a, 1 << 20);
+    add(&a, bytes_text("1"));
+    a.msg.id = bytes_text("first");
+    tap_equal(publish(&a), PROBLEM_NONE);
+    first = taken(&a);
+    bytes = first->bytes;
+    first->problem = PROBLEM_BUSY;
+    first->words = calloc(1, sizeof(*first->words));
+    intake_release(&a.world->intake, bytes);
+    publish_accept_recycle(a.world->shard->publishes, first);
+
+    a.msg.events[0] = bytes_text("2");
+    a.msg.id = bytes_text("b");
+    tap_equal(publish(&a), PROBLEM_NONE);
+    second = taken(&a);
+    tap_check(second == first && second->words == NULL);
+    tap_equal(second->problem, PROBLEM_NONE);
+    tap_equal(second->bytes, bytes);
+    tap_equal(second->count, 1);
+    tap_equal_text(publish_id(second), "b");
+    tap_equal_text(second->items[0].event->content, "2");
+    attempt_done(&a, second);
+}
+
+TAP_CASE(spare_publishes_are_bounded_and_have_room_for_one_event)
+{
+    struct publish_accept *accept;
+    struct attempt a;
+
+    attempt_init(&a, 1 << 20);
+    accept = a.world->shard->publishes;
+    publish_accept_recycle(accept, publish_new(0, 0, bytes_text("a"), 2));
+    tap_equal(accept->spare_count, 0);
+    for (size_t i = 0; i <= PUBLISH_ACCEPT_SPARES_MAX; i++) {
+        publish_accept_recycle(accept, publish_new(0, 0, bytes_text("a"), 1));
+    }
+    tap_equal(accept->spare_count, PUBLISH_ACCEPT_SPARES_MAX);
+    add(&a, bytes_text("1"));
+    add(&a, bytes_text("2"));
+    tap_equal(publish(&a), PROBLEM_NONE);
+    tap_equal(accept->spare_count, PUBLISH_ACCEPT_SPARES_MAX);
+    attempt_done(&a, taken(&a));
+}

@@ -8,21 +8,33 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+static size_t size_of(size_t count_max)
+{
+    return sizeof(struct publish) + count_max * sizeof(struct publish_item);
+}
+
 struct publish *publish_new(uint32_t shard,
                             uint64_t client_id,
                             struct bytes id,
                             size_t count_max)
 {
-    size_t size =
-        sizeof(struct publish) + count_max * sizeof(struct publish_item);
-    struct publish *p = alloc_raw(size);
+    struct publish *p = alloc_raw(size_of(count_max));
 
+    p->count_max = count_max;
+    publish_init(p, shard, client_id, id);
+    return p;
+}
+
+void publish_init(struct publish *p,
+                  uint32_t shard,
+                  uint64_t client_id,
+                  struct bytes id)
+{
     check(id.len <= sizeof(p->id));
     list_init(&p->node);
     p->shard = shard;
     p->client_id = client_id;
-    p->bytes = size;
-    p->count_max = count_max;
+    p->bytes = size_of(p->count_max);
     p->words = NULL;
     p->done = NULL;
     p->problem = PROBLEM_NONE;
@@ -35,20 +47,26 @@ struct publish *publish_new(uint32_t shard,
     if (id.len > 0) {
         memcpy(p->id, id.data, id.len);
     }
-    return p;
 }
 
-void publish_free(struct publish *p)
+void publish_empty(struct publish *p)
 {
-    if (p == NULL) {
-        return;
-    }
     for (size_t i = 0; i < p->count; i++) {
         event_unref(p->items[i].event);
         free(p->items[i].outcome.words);
     }
     free(p->words);
-    free(p);
+    p->words = NULL;
+    p->count = 0;
+    p->bytes = 0;
+}
+
+void publish_free(struct publish *p)
+{
+    if (p != NULL) {
+        publish_empty(p);
+        free(p);
+    }
 }
 
 void publish_free_all(struct list *publishes, struct intake *intake)

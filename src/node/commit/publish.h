@@ -68,6 +68,14 @@ struct publish *publish_new(uint32_t shard,
  * one that no batch has releases that first. Accepts NULL. */
 void publish_free(struct publish *p);
 
+/* The two halves of reusing one: publish_free() that keeps the memory, and
+ * publish_new() in that memory, for the same `count_max`. */
+void publish_empty(struct publish *p);
+void publish_init(struct publish *p,
+                  uint32_t shard,
+                  uint64_t client_id,
+                  struct bytes id);
+
 /* Free a list of them that no batch has, and release what they are charged. */
 void publish_free_all(struct list *publishes, struct intake *intake);
 

@@ -19,6 +19,7 @@ struct publish_accept *publish_accept_new(const struct shard_options *options)
     accept->options = options;
     accept->random = options->random_seed;
     list_init(&accept->publishes);
+    list_init(&accept->spares);
     publish_engine_init(&accept->engine, options);
     return accept;
 }
@@ -26,8 +27,36 @@ struct publish_accept *publish_accept_new(const struct shard_options *options)
 void publish_accept_free(struct publish_accept *accept)
 {
     publish_free_all(&accept->publishes, accept->options->intake);
+    publish_free_all(&accept->spares, accept->options->intake);
     publish_engine_done(&accept->engine);
     free(accept);
+}
+
+void publish_accept_recycle(struct publish_accept *accept, struct publish *p)
+{
+    if (p->count_max != 1 || accept->spare_count == PUBLISH_ACCEPT_SPARES_MAX) {
+        publish_free(p);
+        return;
+    }
+    publish_empty(p);
+    /* At the front, so that the next one is still in the processor's cache. */
+    list_push_back(accept->spares.next, &p->node);
+    accept->spare_count++;
+}
+
+static struct publish *publish_for(struct publish_accept *accept,
+                                   const struct client_msg *msg)
+{
+    uint32_t shard = accept->options->index;
+    struct publish *p;
+
+    if (msg->event_count != 1 || accept->spare_count == 0) {
+        return publish_new(shard, 0, msg->id, msg->event_count);
+    }
+    p = list_entry(list_pop_front(&accept->spares), struct publish, node);
+    accept->spare_count--;
+    publish_init(p, shard, 0, msg->id);
+    return p;
 }
 
 enum problem publish_accept_make(struct publish_accept *accept,
@@ -38,8 +67,7 @@ enum problem publish_accept_make(struct publish_accept *accept,
                                  const struct client_msg *msg,
                                  struct publish **ret)
 {
-    struct publish *p =
-        publish_new(accept->options->index, 0, msg->id, msg->event_count);
+    struct publish *p = publish_for(accept, msg);
     uint8_t identifier[16] = {0};
 
     check(msg->event_count > 0 && msg->event_count <= CLIENT_MSG_EVENTS_MOST);

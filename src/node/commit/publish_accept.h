@@ -15,12 +15,16 @@
 #include "src/node/commit/publish_engine.h"
 #include "src/node/config/namespace.h"
 
+#define PUBLISH_ACCEPT_SPARES_MAX 1024 /* about 300 KB */
+
 struct shard_options;
 
 struct publish_accept {
     const struct shard_options *options;
     uint64_t random;
     struct list publishes;
+    struct list spares; /* emptied publishes with room for one event */
+    size_t spare_count;
     struct publish_engine engine; /* has those of namespaces with a source */
 };
 
@@ -48,8 +52,12 @@ enum problem publish_accept_make(struct publish_accept *accept,
 enum problem publish_accept_queue(struct publish_accept *accept,
                                   struct publish *publish);
 
-/* Both, for events of the node's own, which no handler sees. Without a problem,
- * `done` is called later, unless the shard ends before. */
+/* As publish_free(), but the memory may be kept for a later publish. Publishes
+ * return by the hundred, far more than malloc's per-thread cache holds. */
+void publish_accept_recycle(struct publish_accept *accept, struct publish *p);
+
+/* Make and queue, for events of the node's own, which no handler sees. Without
+ * a problem, `done` is called later, unless the shard ends before. */
 enum problem publish_accept_own(struct publish_accept *accept,
                                 struct moment now,
                                 const struct channel_name *name,
