@@ -226,37 +226,56 @@ static void check_output(struct world *w,
     }
 }
 
-static void send_outputs(struct world *w,
-                         struct world_node *n,
-                         struct shard *shard)
+/* False: no client has output. */
+static bool send_next(struct world *w,
+                      struct world_node *n,
+                      struct shard *shard)
 {
     struct moment now = world_moment(w, n->index);
     struct client *client;
     struct bytes bytes;
     void *opaque;
+    struct net_socket *s;
+    size_t room;
+    size_t take;
 
-    while (shard_next_send(shard, &client, &opaque, &bytes)) {
-        struct net_socket *s = opaque;
-        size_t room = s->bytes < s->bytes_max ? s->bytes_max - s->bytes : 0;
-        size_t take = bytes.len < room ? bytes.len : room;
+    if (!shard_next_send(shard, &client, &opaque, &bytes)) {
+        return false;
+    }
+    s = opaque;
+    room = s->bytes < s->bytes_max ? s->bytes_max - s->bytes : 0;
+    take = bytes.len < room ? bytes.len : room;
+    check(s->client == client && s->open);
+    check_output(w, s, bytes.len);
+    if (take > 0) {
+        check(!s->ended && !s->wants_room);
+        world_write(w, s, bytes_of(bytes.data, take));
+    }
+    s->wants_room = take < bytes.len;
+    w->blocked += s->wants_room;
+    shard_sent(shard, now, client, take);
+    return true;
+}
 
-        check(s->client == client && s->open);
-        check_output(w, s, bytes.len);
-        if (take > 0) {
-            check(!s->ended && !s->wants_room);
-            world_write(w, s, bytes_of(bytes.data, take));
-        }
-        s->wants_room = take < bytes.len;
-        w->blocked += s->wants_room;
-        shard_sent(shard, now, client, take);
+static void send_owed(struct world *w,
+                      struct world_node *n,
+                      struct shard *shard)
+{
+    while (shard_owes_output(shard) && send_next(w, n, shard)) {
     }
 }
 
-static void send_all(struct world *w, struct world_node *n, struct shard *shard)
+/* False: it has stopped within a round, as a node with many clients does. */
+static bool fan_out(struct world *w, struct world_node *n, struct shard *shard)
 {
     do {
-        send_outputs(w, n, shard);
+        while (send_next(w, n, shard)) {
+            if (world_below(w, 8) == 0) {
+                return false;
+            }
+        }
     } while (shard_walk(shard, world_moment(w, n->index)));
+    return true;
 }
 
 static bool read_pages(struct world *w,
@@ -299,11 +318,13 @@ void world_shard_turn(struct world *w, struct world_node *n, size_t shard)
     struct list publishes;
 
     take_mail(w, n, shard);
-    send_all(w, n, core);
-    if (read_pages(w, n, core)) {
-        send_all(w, n, core);
+    shard_acknowledge(core, world_moment(w, n->index));
+    send_owed(w, n, core);
+    if ((fan_out(w, n, core) && read_pages(w, n, core)) ||
+        shard_walk_pending(core)) {
         plan_turn(w, n, shard, w->now_ms + 1);
     }
+    send_owed(w, n, core);
     close_all(w, core);
     list_init(&publishes);
     shard_take_publishes(core, &publishes);

@@ -6,6 +6,7 @@
 #include "src/node/fanout/delivery.h"
 #include "src/node/fanout/fanout.h"
 #include "src/node/fanout/fanout_state.h"
+#include "src/node/shard/walk.h"
 #include "tests/lib/shard_world.h"
 
 #include <stdio.h>
@@ -170,7 +171,8 @@ TAP_CASE(an_arena_is_full_at_its_bounds_and_not_before)
     tap_check(!delivery_arena_full(&a));
     a.count++;
     tap_check(delivery_arena_full(&a));
-    a.count = 0;
+    a.first_count = 1;
+    tap_check(!delivery_arena_full(&a));
     a.text.len++;
     tap_check(delivery_arena_full(&a));
 }
@@ -351,6 +353,251 @@ TAP_CASE(a_subscription_made_between_batches_begins_behind_what_is_visible)
     shard_world_settle(w);
     tap_check(strstr(shard_peer_lines(p), "\\\"2:\\\"") != NULL);
     shard_world_free(w);
+}
+
+static void crowd(struct shard_world *w, struct shard_peer **peers, int count)
+{
+    for (int i = 0; i < count; i++) {
+        peers[i] = subscriber(w, "s", "/default/a");
+    }
+}
+
+static void commit(struct shard_world *w, int first, int count, size_t len)
+{
+    for (int i = 0; i < count; i++) {
+        publish(w, first + i, len);
+    }
+    shard_world_commit(w);
+}
+
+/* The client's publish reaches the log, and the shard does nothing else. */
+static void hand_over(struct shard_world *w, struct shard_peer *p, int number)
+{
+    char event[32];
+
+    snprintf(event, sizeof(event), "\"%d:\"", number);
+    shard_peer_publish(p, "op", "/default/a", event);
+    shard_world_step(w,
+                     &(struct shard_input){.kind = SHARD_INPUT_BYTES,
+                                           .client = p->client,
+                                           .bytes = buffer_view(&p->sent)});
+    buffer_clear(&p->sent);
+    shard_take_publishes(w->shard, &w->waiting);
+}
+
+/* Whose socket is written next; it takes everything. */
+static struct shard_peer *send_one(struct shard_world *w)
+{
+    struct client *client;
+    struct shard_peer *p;
+    struct bytes bytes;
+    void *socket;
+
+    tap_check(shard_next_send(w->shard, &client, &socket, &bytes));
+    p = socket;
+    buffer_append(&p->got, bytes);
+    shard_sent(w->shard, w->now, client, bytes.len);
+    return p;
+}
+
+SHARD_CASE(a_busy_channel_takes_one_note_for_each_subscriber)
+{
+    struct shard_peer *plain = subscriber(w, "s", "/default/a");
+    struct shard_peer *all = subscriber(w, "s", "/default/*");
+
+    for (int i = 0; i < 50; i++) {
+        publish(w, i, 20);
+        shard_world_publish(w, "/default/b", "1");
+    }
+    shard_world_commit(w);
+    tap_check(shard_walk(w->shard, w->now));
+    tap_equal(w->shard->fanout->deliveries.count, 2);
+    shard_world_outputs(w);
+    tap_equal(numbered(shard_peer_lines(plain), "s", 0), 50);
+    tap_equal(all->sends, 1);
+    tap_equal(w->metrics.deliveries, 150);
+}
+
+SHARD_CASE(events_between_those_of_other_channels_arrive_in_order)
+{
+    struct shard_peer *p = subscriber(w, "s", "/default/a");
+
+    (void)subscriber(w, "s", "/default/b");
+    for (int i = 0; i < 60; i++) {
+        publish(w, i, 20);
+        for (int j = 0; j < i / 3 % 4; j++) {
+            shard_world_publish(w, "/default/b", "1");
+        }
+    }
+    shard_world_settle(w);
+    tap_equal(numbered(shard_peer_lines(p), "s", 0), 60);
+}
+
+SHARD_CASE(a_publisher_gets_its_response_before_any_chunk_is_sent)
+{
+    struct shard_peer *reader = subscriber(w, "s", "/default/a");
+    struct shard_peer *writer = shard_world_websocket(w);
+
+    commit(w, 0, 64, 4096);
+    hand_over(w, writer, 64);
+    shard_world_commit(w);
+    shard_acknowledge(w->shard, w->now);
+    tap_check(send_one(w) == writer);
+    tap_check(strstr(shard_peer_lines(writer), "publish_success") != NULL);
+    tap_check(!shard_owes_output(w->shard));
+    shard_world_outputs(w);
+    tap_equal(numbered(shard_peer_lines(reader), "s", 0), 65);
+}
+
+SHARD_CASE(
+    a_subscribed_publisher_is_first_and_gets_its_event_before_the_response)
+{
+    struct shard_peer *peers[5];
+    const char *lines;
+
+    crowd(w, peers, 5);
+    hand_over(w, peers[2], 0);
+    shard_world_commit(w);
+    shard_acknowledge(w->shard, w->now);
+    tap_check(!shard_owes_output(w->shard));
+    tap_check(shard_walk(w->shard, w->now));
+    tap_check(send_one(w) == peers[2]);
+    lines = shard_peer_lines(peers[2]);
+    tap_check(strstr(lines, "{\"type\":\"data\"") == lines);
+    tap_check(strstr(lines, "publish_success") != NULL);
+    shard_world_outputs(w);
+}
+
+SHARD_CASE(a_subscription_after_the_response_does_not_get_the_event)
+{
+    struct shard_peer *p = shard_world_websocket(w);
+
+    hand_over(w, p, 0);
+    shard_world_commit(w);
+    shard_acknowledge(w->shard, w->now);
+    tap_check(send_one(w) == p);
+    (void)shard_peer_lines(p);
+    shard_peer_subscribe(p, "s", "/default/a");
+    shard_world_turn(w);
+    tap_equal_text(bytes_text(shard_peer_lines(p)),
+                   "{\"type\":\"subscribe_success\",\"id\":\"s\"}\n");
+}
+
+SHARD_CASE(responses_overtake_a_fan_out_for_a_bounded_amount_of_events)
+{
+    struct shard_peer *writer = shard_world_websocket(w);
+    struct shard_peer *peers[3];
+
+    crowd(w, peers, 3);
+    commit(w, 0, 1, 20);
+    tap_check(shard_walk(w->shard, w->now));
+    (void)send_one(w);
+    hand_over(w, writer, 1);
+    shard_world_commit(w);
+    shard_acknowledge(w->shard, w->now);
+    tap_check(send_one(w) == writer);
+
+    commit(w, 2, 1, WALK_AHEAD_BYTES_MAX);
+    hand_over(w, writer, 3);
+    shard_world_commit(w);
+    shard_acknowledge(w->shard, w->now);
+    tap_check(!shard_owes_output(w->shard));
+    tap_equal(writer->client->publishes_in_flight, 1);
+    shard_world_settle(w);
+    tap_equal(writer->client->publishes_in_flight, 0);
+    for (int i = 0; i < 3; i++) {
+        tap_equal(numbered(shard_peer_lines(peers[i]), "s", 0), 4);
+    }
+}
+
+SHARD_CASE(clients_may_leave_in_the_middle_of_a_fan_out)
+{
+    struct shard_peer *peers[3];
+    const char *lines;
+
+    crowd(w, peers, 3);
+    commit(w, 0, 2, 20);
+    tap_check(shard_walk(w->shard, w->now));
+    shard_world_step(w,
+                     &(struct shard_input){.kind = SHARD_INPUT_EOF,
+                                           .client = peers[0]->client,
+                                           .reset = true});
+    shard_peer_frame(
+        peers[1], 1, bytes_text("{\"type\":\"unsubscribe\",\"id\":\"s\"}"));
+    shard_world_settle(w);
+    tap_check(peers[0]->closed);
+    lines = strstr(shard_peer_lines(peers[1]), "\\\"1:");
+    tap_check(lines != NULL && strstr(lines, "unsubscribe_success") != NULL);
+    tap_equal(numbered(shard_peer_lines(peers[2]), "s", 0), 2);
+}
+
+SHARD_CASE(a_tick_in_the_middle_of_a_chunk_runs_at_its_end)
+{
+    struct shard_peer *p = subscriber(w, "s", "/default/a");
+
+    shard_peer_frame(p, 1, bytes_text("{\"type\":\"connection_init\"}"));
+    shard_world_turn(w);
+    (void)shard_peer_lines(p);
+    commit(w, 0, 1, 20);
+    tap_check(shard_walk(w->shard, w->now));
+    w->now.mono_ms += w->options.limits.keepalive_ms;
+    shard_world_step(w, &(struct shard_input){.kind = SHARD_INPUT_TICK});
+    tap_check(!shard_owes_output(w->shard));
+    shard_world_outputs(w);
+    tap_check(strstr(shard_peer_lines(p), "{\"type\":\"ka\"}") != NULL);
+}
+
+SHARD_CASE(after_many_writes_a_round_waits_for_the_publishes_in_the_log)
+{
+    struct shard_peer *writer = shard_world_websocket(w);
+    struct shard_peer *peers[WALK_GATHER_WRITES_MIN];
+
+    crowd(w, peers, WALK_GATHER_WRITES_MIN);
+    commit(w, 0, 1, 20);
+    shard_world_turn(w);
+    commit(w, 1, 1, 20);
+    hand_over(w, writer, 2);
+    shard_world_turn(w);
+    tap_equal(peers[0]->sends, 1);
+    shard_world_commit(w);
+    shard_world_turn(w);
+    tap_equal(peers[0]->sends, 2);
+    tap_equal(numbered(shard_peer_lines(peers[0]), "s", 0), 3);
+}
+
+SHARD_CASE(a_round_waits_for_as_many_events_as_the_last_until_a_deadline)
+{
+    struct shard_peer *peers[WALK_GATHER_WRITES_MIN];
+
+    crowd(w, peers, WALK_GATHER_WRITES_MIN);
+    commit(w, 0, 3, 20);
+    shard_world_turn(w);
+    commit(w, 3, 2, 20);
+    shard_world_turn(w);
+    tap_equal(peers[0]->sends, 1);
+    tap_equal(shard_deadline_ms(w->shard), w->now.mono_ms + 1);
+    shard_world_wait(w, 1);
+    tap_equal(peers[0]->sends, 2);
+
+    /* Nor does it wait with as many events, or with large ones. */
+    commit(w, 5, 2, 20);
+    shard_world_turn(w);
+    tap_equal(peers[0]->sends, 3);
+    commit(w, 7, 1, WALK_AHEAD_BYTES_MAX);
+    shard_world_turn(w);
+    tap_equal(numbered(shard_peer_lines(peers[0]), "s", 0), 8);
+}
+
+SHARD_CASE(after_few_writes_a_round_does_not_wait)
+{
+    struct shard_peer *peers[WALK_GATHER_WRITES_MIN - 1];
+
+    crowd(w, peers, WALK_GATHER_WRITES_MIN - 1);
+    commit(w, 0, 3, 20);
+    shard_world_turn(w);
+    commit(w, 3, 1, 20);
+    shard_world_turn(w);
+    tap_equal(peers[0]->sends, 2);
 }
 
 TAP_MAIN()

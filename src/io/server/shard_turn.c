@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* What is handed to other threads comes last, as all else may add to it. */
+/* Responses go first, then work for other threads, then the fan-out. */
 #include "src/io/server/shard_turn.h"
 
 #include "base/container/list.h"
@@ -10,27 +10,65 @@
 #include "src/io/net/stream.h"
 #include "src/node/client/client.h"
 #include "src/node/shard/shard.h"
+#include "src/node/shard/walk.h"
 #include "storage/log/log.h"
 
 /* What pages of the log may lead to in one turn, reading included. */
 #define PAGES_BYTES_PER_TURN (16 * (size_t)LOG_PAGE_BYTES_MAX)
 
-/* What clients are owed, and what the batches of this turn add to that. */
-static void send_all(const struct shard_turn *turn)
+/* A fan-out lets the loop read after this many writes, about 4 ms. It
+ * also makes up for the time that the loop then took, so that a flood of input
+ * leaves it half of the time. */
+#define SLICE_SENDS 1024
+
+/* False: no client has output. */
+static bool send_next(const struct shard_turn *turn)
 {
     struct client *client;
     struct bytes bytes;
+    struct socket *s;
     void *opaque;
 
-    do {
-        while (shard_next_send(turn->shard, &client, &opaque, &bytes)) {
-            struct socket *s = opaque;
-            size_t taken = stream_send(&s->stream, bytes);
+    if (!shard_next_send(turn->shard, &client, &opaque, &bytes)) {
+        return false;
+    }
+    s = opaque;
+    shard_sent(turn->shard, turn->now, client, stream_send(&s->stream, bytes));
+    stream_read(&s->stream, shard_wants_read(client));
+    return true;
+}
 
-            shard_sent(turn->shard, turn->now, client, taken);
-            stream_read(&s->stream, shard_wants_read(client));
+static void send_owed(const struct shard_turn *turn)
+{
+    while (shard_owes_output(turn->shard) && send_next(turn)) {
+    }
+}
+
+/* False: the round is unfinished, and the next turn continues it. A chunk with
+ * many writes ends the turn too, because the walk then needs the new time. */
+static bool fan_out(const struct shard_turn *turn)
+{
+    uint64_t slice = SLICE_SENDS;
+    uint64_t sends = 0;
+
+    if (shard_in_round(turn->shard)) {
+        slice += turn->gap_ms * WALK_WRITES_PER_MS;
+    }
+    do {
+        while (sends < slice && send_next(turn)) {
+            sends++;
+        }
+        if (sends >= WALK_GATHER_WRITES_MIN) {
+            return false;
         }
     } while (shard_walk(turn->shard, turn->now));
+    return true;
+}
+
+static void read_again(const struct shard_turn *turn)
+{
+    void *opaque;
+
     while (shard_next_read(turn->shard, &opaque)) {
         stream_read(&((struct socket *)opaque)->stream, true);
     }
@@ -95,12 +133,15 @@ bool shard_turn_end(const struct shard_turn *turn)
 {
     bool pages;
 
-    send_all(turn);
-    pages = read_pages(turn);
-    if (pages) {
-        send_all(turn);
+    shard_acknowledge(turn->shard, turn->now);
+    send_owed(turn);
+    if (shard_walk_pending(turn->shard)) {
+        hand_over(turn);
     }
+    pages = fan_out(turn) && read_pages(turn);
+    send_owed(turn);
+    read_again(turn);
     close_all(turn);
     hand_over(turn);
-    return pages;
+    return pages || shard_walk_pending(turn->shard);
 }

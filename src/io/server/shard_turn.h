@@ -13,10 +13,11 @@ struct shard_turn {
     struct shard *shard;
     struct log_page *page; /* memory that is used again */
     struct moment now;
+    uint64_t gap_ms; /* since the end of the previous turn */
 };
 
-/* True: pages of the log were read and more may be wanted, so the loop is not
- * to sleep. */
+/* True: a fan-out is unfinished, or pages of the log were read and more may be
+ * wanted, so the loop is not to sleep. */
 bool shard_turn_end(const struct shard_turn *turn);
 
 #endif

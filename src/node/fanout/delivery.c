@@ -29,6 +29,7 @@
 void delivery_arena_init(struct delivery_arena *a, size_t send_buffer_max)
 {
     *a = (struct delivery_arena){0};
+    list_init(&a->clients);
     buffer_init(&a->text, ARENA_BYTES_MAX);
     buffer_init(&a->deflated, ARENA_BYTES_MAX);
     buffer_init(&a->rendered, send_buffer_max + ARENA_BYTES_MAX);
@@ -47,7 +48,9 @@ void delivery_arena_done(struct delivery_arena *a)
 
 void delivery_arena_clear(struct delivery_arena *a)
 {
+    check(list_empty(&a->clients));
     a->count = 0;
+    a->first_count = 0;
     a->suffix_count = 0;
     buffer_trim(&a->text, ARENA_KEPT_BYTES_MAX);
     buffer_trim(&a->deflated, ARENA_KEPT_BYTES_MAX);
@@ -78,9 +81,9 @@ uint32_t delivery_suffix(struct delivery_arena *a,
     return a->suffix_count++;
 }
 
-void delivery_note(struct delivery_arena *a,
-                   struct subscription *subscription,
-                   uint32_t suffix)
+static void add_note(struct delivery_arena *a,
+                     struct subscription *subscription,
+                     uint32_t suffix)
 {
     struct client *c = subscription->client;
 
@@ -89,16 +92,38 @@ void delivery_note(struct delivery_arena *a,
         a->list = alloc_resize(a->list, a->capacity * sizeof(a->list[0]));
     }
     a->list[a->count++] = (struct delivery){
-        .subscription = subscription, .suffix = suffix, .next = 0};
+        .subscription = subscription, .last = suffix, .count = 1};
     if (c->last_delivery == 0) {
         c->first_delivery = a->count;
+        a->first_count++;
     } else {
         a->list[c->last_delivery - 1].next = a->count;
     }
     c->last_delivery = a->count;
+    if (list_empty(&c->send_node)) {
+        list_push_back(&a->clients, &c->send_node);
+    }
+}
+
+void delivery_note(struct delivery_arena *a,
+                   struct subscription *subscription,
+                   uint32_t suffix)
+{
+    struct client *c = subscription->client;
+    struct delivery *d =
+        c->last_delivery != 0 ? &a->list[c->last_delivery - 1] : NULL;
+
     c->delivery_bytes +=
         (uint32_t)(FRAME_OVERHEAD_MAX + subscription->begin_len +
                    a->suffixes[suffix].len);
+    if (d == NULL || d->subscription != subscription ||
+        (d->count > 1 && suffix - d->last != d->step)) {
+        add_note(a, subscription, suffix);
+        return;
+    }
+    d->step = suffix - d->last;
+    d->last = suffix;
+    d->count++;
 }
 
 static struct bytes suffix_text(const struct delivery_arena *a,
@@ -120,39 +145,58 @@ static struct bytes deflated_suffix(struct delivery_arena *a,
                     suffix->deflated_len);
 }
 
-/* Append one data frame. With compression, the part of its own goes in a stored
- * block and the shared part follows, compressed once for all. */
-static void render_frame(struct delivery_arena *a,
-                         const struct subscription *s,
-                         struct delivery_suffix *suffix,
-                         struct buffer *out)
+/* The part of its own goes in a stored block, and the shared part follows,
+ * compressed once for all. */
+static void render_deflated(struct delivery_arena *a,
+                            struct bytes begin,
+                            struct delivery_suffix *suffix,
+                            struct buffer *out)
 {
-    struct bytes begin = subscription_begin(s);
-    struct bytes end = suffix_text(a, suffix);
-    bool deflate =
-        s->client->ws.deflate && begin.len + end.len >= DEFLATE_BYTES_MIN;
-    size_t stored_len = 0;
-    uint8_t *at;
+    struct bytes end = deflated_suffix(a, suffix);
+    uint8_t *at = buffer_reserve(out, FRAME_OVERHEAD_MAX + begin.len + end.len);
+    size_t len;
 
-    if (!s->format->framed) {
-        buffer_append(out, end);
-        return;
-    }
-    if (deflate) {
-        end = deflated_suffix(a, suffix);
-        stored_len = WS_DEFLATE_STORED_LEN;
-    }
-    at = buffer_reserve(out, FRAME_OVERHEAD_MAX + begin.len + end.len);
     check(at != NULL);
-    size_t len = ws_frame_header(
-        at, WS_FRAME_TEXT, deflate, stored_len + begin.len + end.len);
-    if (deflate) {
-        ws_deflate_stored(begin.len, at + len);
-        len += stored_len;
-    }
+    len = ws_frame_header(
+        at, WS_FRAME_TEXT, true, WS_DEFLATE_STORED_LEN + begin.len + end.len);
+    ws_deflate_stored(begin.len, at + len);
+    len += WS_DEFLATE_STORED_LEN;
     memcpy(at + len, begin.data, begin.len);
     memcpy(at + len + begin.len, end.data, end.len);
     buffer_advance(out, len + begin.len + end.len);
+}
+
+/* Append the events of a note, as data frames if its format has them. */
+static void render_note(struct delivery_arena *a,
+                        struct delivery note,
+                        struct buffer *out)
+{
+    const struct subscription *s = note.subscription;
+    struct bytes begin = subscription_begin(s);
+    bool framed = s->format->framed;
+    bool deflate = s->client->ws.deflate;
+    uint32_t index = note.last - (note.count - 1) * note.step;
+
+    for (; note.count > 0; note.count--, index += note.step) {
+        struct bytes end = suffix_text(a, &a->suffixes[index]);
+        size_t len = begin.len + end.len;
+        uint8_t *at;
+
+        if (!framed) {
+            buffer_append(out, end);
+        } else if (deflate && len >= DEFLATE_BYTES_MIN) {
+            render_deflated(a, begin, &a->suffixes[index], out);
+        } else {
+            if (out->capacity - out->len < WS_FRAME_HEADER_MAX + len) {
+                check(buffer_reserve(out, WS_FRAME_HEADER_MAX + len) != NULL);
+            }
+            at = out->data + out->len;
+            at += ws_frame_header(at, WS_FRAME_TEXT, false, len);
+            out->len = (size_t)(at - out->data) + len;
+            memcpy(at, begin.data, begin.len);
+            memcpy(at + begin.len, end.data, end.len);
+        }
+    }
 }
 
 static void count_deliveries(const struct client *c, uint64_t count)
@@ -166,11 +210,12 @@ static void render_notes(struct client *c, struct buffer *out)
     struct delivery_arena *a = &c->shard->fanout->deliveries;
     uint64_t count = 0;
 
-    for (uint32_t i = c->first_delivery; i != 0; i = a->list[i - 1].next) {
-        struct delivery *d = &a->list[i - 1];
+    /* An aborted client is in no queue, so its chunk may have ended. */
+    uint32_t first = c->aborted ? 0 : c->first_delivery;
 
-        render_frame(a, d->subscription, &a->suffixes[d->suffix], out);
-        count++;
+    for (uint32_t i = first; i != 0; i = a->list[i - 1].next) {
+        render_note(a, a->list[i - 1], out);
+        count += a->list[i - 1].count;
     }
     c->first_delivery = 0;
     c->last_delivery = 0;
@@ -180,8 +225,13 @@ static void render_notes(struct client *c, struct buffer *out)
 
 void delivery_render(struct client *client)
 {
-    if (client->first_delivery != 0) {
-        render_notes(client, &client->out);
+    if (client->first_delivery == 0) {
+        return;
+    }
+    render_notes(client, &client->out);
+    if (!list_empty(&client->send_node)) {
+        list_remove(&client->send_node);
+        client_send(client);
     }
 }
 
@@ -248,13 +298,17 @@ void delivery_page_give(struct subscription *subscription,
 {
     struct client *c = subscription->client;
     struct delivery_arena *a = &c->shard->fanout->deliveries;
+    struct delivery page = {.subscription = subscription,
+                            .last = a->suffix_count - 1,
+                            .step = 1,
+                            .count = a->suffix_count - mark.suffix_count};
 
-    for (uint32_t i = mark.suffix_count; i < a->suffix_count; i++) {
-        if (subscription->format->add != NULL) {
+    if (subscription->format->add != NULL) {
+        for (uint32_t i = mark.suffix_count; i < a->suffix_count; i++) {
             subscription->format->add(c, suffix_text(a, &a->suffixes[i]));
-        } else {
-            render_frame(a, subscription, &a->suffixes[i], delivery_output(c));
         }
+    } else if (page.count > 0) {
+        render_note(a, page, delivery_output(c));
     }
-    count_deliveries(c, a->suffix_count - mark.suffix_count);
+    count_deliveries(c, page.count);
 }

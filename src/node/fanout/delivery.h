@@ -5,11 +5,13 @@
  * once.
  *
  * A client's notes refer to its subscriptions, so whoever drops one, or answers
- * the client, renders them first: delivery_render(), delivery_output(). */
+ * the client, renders them first: delivery_render(), delivery_output(). That
+ * also moves the client ahead of those that wait only for their notes. */
 #ifndef NODE_FANOUT_DELIVERY_H
 #define NODE_FANOUT_DELIVERY_H
 
 #include "base/buffer.h"
+#include "base/container/list.h"
 #include "base/event/event.h"
 #include "base/event/vector.h"
 
@@ -18,9 +20,9 @@ struct client;
 struct format;
 struct subscription;
 
-/* A chunk ends after this many notes or bytes of suffixes, so that a turn's
- * memory is bounded and no client is given more than its send buffer before the
- * socket was tried. */
+/* A chunk ends after this many notes, not counting each client's first, or this
+ * many bytes of suffixes, so that its memory is bounded and no client is given
+ * more than its send buffer before the socket was tried. */
 #define DELIVERY_CHUNK_COUNT_MAX 65536
 #define DELIVERY_CHUNK_BYTES_MAX (32 * 1024)
 
@@ -32,11 +34,14 @@ struct delivery_suffix {
     size_t deflated_len;    /* 0: not made yet */
 };
 
-/* One event for one subscription. */
+/* A note: `count` events for one subscription, whose suffixes are evenly
+ * spaced. So a busy channel needs one note for each subscriber and chunk. */
 struct delivery {
     struct subscription *subscription;
-    uint32_t suffix;
-    uint32_t next; /* of the same client: index + 1; 0: the last */
+    uint32_t last;  /* suffix */
+    uint32_t step;  /* from one suffix to the next, modulo 2^32 */
+    uint32_t count; /* at least 1 */
+    uint32_t next;  /* of the same client: index + 1; 0: the last */
 };
 
 /* The notes and suffixes of one chunk. */
@@ -44,6 +49,8 @@ struct delivery_arena {
     struct delivery *list;
     uint32_t count;
     uint32_t capacity;
+    uint32_t first_count; /* notes that were the first of their client */
+    struct list clients;  /* that have nothing to send but notes; send_node */
     struct delivery_suffix *suffixes;
     uint32_t suffix_count;
     uint32_t suffix_capacity;
@@ -64,7 +71,7 @@ void delivery_arena_clear(struct delivery_arena *a);
 /* Whether the chunk is to end before another event. */
 static inline bool delivery_arena_full(const struct delivery_arena *a)
 {
-    return a->count >= DELIVERY_CHUNK_COUNT_MAX ||
+    return a->count - a->first_count >= DELIVERY_CHUNK_COUNT_MAX ||
            a->text.len >= DELIVERY_CHUNK_BYTES_MAX;
 }
 
@@ -75,7 +82,7 @@ uint32_t delivery_suffix(struct delivery_arena *a,
                          const struct answer_event *event);
 
 /* The subscription gets the event of this suffix, behind all that was noted for
- * its client before. The caller has the client send (client_send()). */
+ * its client before. The client is queued for sending. */
 void delivery_note(struct delivery_arena *a,
                    struct subscription *subscription,
                    uint32_t suffix);

@@ -195,7 +195,6 @@ static void walk_topic(struct shard *shard,
         if (is_live(s, send_buffer_max) && suffix_of(f, walked, s, &suffix)) {
             delivery_note(&f->deliveries, s, suffix);
             s->after_place = walked->event->place;
-            client_send(s->client);
         } else if (s->format->take != NULL &&
                    s->format->take(s->client, walked->event)) {
             s->after_place = walked->event->place;

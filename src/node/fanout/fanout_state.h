@@ -16,6 +16,8 @@ struct fanout {
     struct replay_queue queue; /* of those that are not live */
     struct replay_page page;   /* for one group of them */
 
+    bool tick_waits; /* until the notes of this chunk are sent */
+
     uint64_t place;       /* of the last event walked */
     struct vector vector; /* what the events up to there come to */
 

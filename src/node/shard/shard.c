@@ -169,6 +169,12 @@ uint64_t shard_deadline_ms(const struct shard *shard)
 {
     uint64_t due_ms = smaller(drain_next_ms(shard), deadline_next_ms(shard));
 
+    if (shard->fanout->tick_waits) {
+        return MOMENT_NEVER;
+    }
+    if (!shard_walk_pending(shard)) {
+        due_ms = smaller(due_ms, walk_due_ms(shard->walk));
+    }
     due_ms = smaller(due_ms, receive_due_ms(shard));
     due_ms = smaller(due_ms, replay_queue_due_ms(shard));
     due_ms = smaller(due_ms, presence_event_due_ms(shard));
@@ -182,8 +188,14 @@ static void tick_sinks(struct shard *shard)
     presence_event_named(shard, sink_table_names_presence(shard));
 }
 
+/* A tick may write to every client, which would render all notes at once. So it
+ * waits for the end of the chunk. */
 static void tick(struct shard *shard, struct moment now)
 {
+    shard->fanout->tick_waits = !list_empty(&shard->fanout->deliveries.clients);
+    if (shard->fanout->tick_waits) {
+        return;
+    }
     drain_on(shard, now);
     receive_tick(shard, now);
     modes_tick(&shard->modes);
@@ -216,7 +228,7 @@ void shard_step(struct shard *shard, struct moment now, struct shard_input *in)
         client_unblock(in->client);
         break;
     case SHARD_INPUT_BATCHES:
-        walk_add(shard->walk, in->batches.list, in->batches.count);
+        walk_add(shard, in->batches.list, in->batches.count);
         break;
     case SHARD_INPUT_TICK:
         tick(shard, now);
@@ -250,17 +262,46 @@ void shard_step(struct shard *shard, struct moment now, struct shard_input *in)
     end_step(shard, now);
 }
 
+void shard_acknowledge(struct shard *shard, struct moment now)
+{
+    shard->now = now;
+    walk_acknowledge(shard, now);
+    end_step(shard, now);
+}
+
 bool shard_walk(struct shard *shard, struct moment now)
 {
     /* All notes are rendered: nothing refers to the chunk before. */
     check(list_empty(&shard->queues.sending));
     shard->now = now;
     delivery_arena_clear(&shard->fanout->deliveries);
-    if (!walk_chunk(shard, now)) {
+    if (shard->fanout->tick_waits) {
+        tick(shard, now);
+    } else if (!walk_chunk(shard, now)) {
         return false;
     }
     end_step(shard, now);
     return true;
+}
+
+bool shard_in_round(const struct shard *shard)
+{
+    return walk_in_round(shard->walk);
+}
+
+bool shard_walk_pending(const struct shard *shard)
+{
+    return walk_due_ms(shard->walk) <= shard->now.mono_ms;
+}
+
+uint64_t shard_rounds_ended(const struct shard *shard)
+{
+    return walk_rounds_ended(shard->walk);
+}
+
+bool shard_owes_output(const struct shard *shard)
+{
+    return !list_empty(&shard->queues.sending);
 }
 
 bool shard_next_send(struct shard *shard,
@@ -268,9 +309,11 @@ bool shard_next_send(struct shard *shard,
                      void **ret_socket,
                      struct bytes *ret_bytes)
 {
+    struct list *noted = &shard->fanout->deliveries.clients;
     struct list *node;
 
-    while ((node = list_pop_front(&shard->queues.sending)) != NULL) {
+    while ((node = list_pop_front(&shard->queues.sending)) != NULL ||
+           (node = list_pop_front(noted)) != NULL) {
         struct client *c = list_entry(node, struct client, send_node);
 
         if (c->blocked || c->held || c->saving) {
@@ -377,6 +420,7 @@ bool shard_next_close(struct shard *shard, void **ret_socket, bool *ret_half)
 
 void shard_take_publishes(struct shard *shard, struct list *out)
 {
+    walk_expect(shard->walk, &shard->publishes->publishes);
     list_splice_back(out, &shard->publishes->publishes);
 }
 

@@ -7,14 +7,18 @@
  * One door: shard_step() takes one thing that happened. What is to be done
  * about it is pulled afterwards, once a turn, so that all a connection gets in
  * one turn leaves in one write:
+ *     shard_acknowledge()    responses to publishers, ahead of the fan-out
  *     shard_next_send()      bytes for a socket; answer with shard_sent()
- *     shard_walk()           when there are none: events to subscribers, and
- *                            answers to publishers, then there may be more
+ *     shard_walk()           when there are none: events to subscribers, then
+ *                            there may be more
  *     shard_next_page()      a page of the log to be read; answer with
  *                            shard_page_read()
  *     shard_next_close()     a socket to close, or our half of it
  *     shard_take_publishes() what goes to the log
  *     shard_take_calls()     what goes to backends
+ *
+ * A turn may end in the middle of a fan-out, once shard_owes_output() is false.
+ * Pages are then not read until the round has ended.
  *
  * The world names a connection by its client, from the step that opened it to
  * the call of shard_next_close() that closes it whole, and is handed its own
@@ -89,11 +93,26 @@ void shard_step(struct shard *shard, struct moment now, struct shard_input *in);
 /* When to call with TICK next, on the monotonic clock; MOMENT_NEVER. */
 uint64_t shard_deadline_ms(const struct shard *shard);
 
-/* The fan-out: walk the batches of the turn, as many events at once as their
- * deliveries may take memory. Called only when shard_next_send() has no more,
- * as what was noted for clients is forgotten here, and again, with sends in
- * between, until it returns false: nothing is left to walk. */
+/* Respond to the publishers of batches that have arrived; see walk.h. */
+void shard_acknowledge(struct shard *shard, struct moment now);
+
+/* The fan-out: walk a round of batches (walk.h), as many events at once as
+ * their deliveries may take memory. Called only when shard_next_send() has no
+ * more, as what was noted for clients is forgotten here, and again, with sends
+ * in between, until it returns false: the round has ended. */
 bool shard_walk(struct shard *shard, struct moment now);
+
+/* Whether a round has begun and not ended. */
+bool shard_in_round(const struct shard *shard);
+
+/* The same, or the next round is due. */
+bool shard_walk_pending(const struct shard *shard);
+
+uint64_t shard_rounds_ended(const struct shard *shard);
+
+/* Whether a client waits for more than live events. shard_next_send() returns
+ * such clients first. */
+bool shard_owes_output(const struct shard *shard);
 
 /* The next client with output, or false. The bytes are all that it is to be
  * sent, and valid until shard_sent(), which must be the next call. */

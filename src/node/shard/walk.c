@@ -3,6 +3,7 @@
 #include "src/node/shard/walk.h"
 
 #include "base/alloc.h"
+#include "base/larger.h"
 #include "src/node/client/client.h"
 #include "src/node/client/client_table.h"
 #include "src/node/client/shard_state.h"
@@ -21,6 +22,19 @@ struct walk {
     size_t count;
     size_t capacity;
     size_t event; /* of the oldest: the next to walk */
+
+    bool in_round;
+    size_t round_count;  /* batches that are left of the round */
+    size_t acknowledged; /* batches that walk_acknowledge() is done with */
+    size_t round_writes; /* that it has led to so far */
+    size_t round_events; /* of this round, or the last */
+    uint64_t rounds_ended;
+
+    size_t ahead_bytes; /* of the next round; see count_ahead() */
+    size_t ahead_events;
+    size_t ahead_count; /* its batches that are within the bound */
+    size_t expected;    /* publishes that the log has */
+    uint64_t gather_until_ms;
 };
 
 struct walk *walk_new(void)
@@ -37,8 +51,42 @@ void walk_free(struct walk *walk)
     free(walk);
 }
 
-void walk_add(struct walk *walk, struct batch *const *list, size_t count)
+static size_t length_of(const struct list *list)
 {
+    size_t length = 0;
+
+    for (const struct list *n = list->next; n != list; n = n->next) {
+        length++;
+    }
+    return length;
+}
+
+void walk_expect(struct walk *walk, const struct list *publishes)
+{
+    walk->expected += length_of(publishes);
+}
+
+static bool ahead_is_full(const struct walk *walk)
+{
+    return walk->ahead_bytes > WALK_AHEAD_BYTES_MAX;
+}
+
+/* It stops counting above the bound. */
+static void count_ahead(struct walk *walk, const struct batch *batch)
+{
+    for (size_t i = 0; i < batch->event_count && !ahead_is_full(walk); i++) {
+        const struct event *event = batch->events[i];
+
+        walk->ahead_bytes += event->channel.len + event->content.len;
+    }
+    walk->ahead_events += batch->event_count;
+    walk->ahead_count += !ahead_is_full(walk);
+}
+
+void walk_add(struct shard *shard, struct batch *const *list, size_t count)
+{
+    struct walk *walk = shard->walk;
+
     if (walk->count + count > walk->capacity) {
         walk->capacity = walk->count + count + 16;
         walk->batches = alloc_resize(walk->batches,
@@ -46,6 +94,9 @@ void walk_add(struct walk *walk, struct batch *const *list, size_t count)
     }
     for (size_t i = 0; i < count; i++) {
         walk->batches[walk->count++] = batch_ref(list[i]);
+        walk->expected -= smaller(
+            walk->expected, length_of(&list[i]->answers[shard->options.index]));
+        count_ahead(walk, list[i]);
     }
 }
 
@@ -59,25 +110,68 @@ static void count_time(struct shard *shard,
     }
 }
 
+/* NULL: it has left, or the node itself has published. */
+static struct client *publisher_of(struct shard *shard,
+                                   const struct publish *publish)
+{
+    return publish->done != NULL
+               ? NULL
+               : client_table_find(&shard->clients, publish->client_id);
+}
+
+static void answer(struct shard *shard,
+                   struct moment now,
+                   struct publish *publish,
+                   struct client *c)
+{
+    count_time(shard, now, publish);
+    if (publish->done != NULL) {
+        publish->done(publish->owner, publish);
+    } else if (c != NULL) {
+        c->protocol->answer(c, now, publish);
+        client_resume(c);
+    }
+    publish_free(publish);
+}
+
 void walk_answer(struct shard *shard, struct moment now, struct list *publishes)
 {
     struct list *node;
 
     while ((node = list_pop_front(publishes)) != NULL) {
         struct publish *publish = list_entry(node, struct publish, node);
-        struct client *c =
-            publish->done != NULL
-                ? NULL
-                : client_table_find(&shard->clients, publish->client_id);
 
-        count_time(shard, now, publish);
-        if (publish->done != NULL) {
-            publish->done(publish->owner, publish);
-        } else if (c != NULL) {
-            c->protocol->answer(c, now, publish);
-            client_resume(c);
+        answer(shard, now, publish, publisher_of(shard, publish));
+    }
+}
+
+/* The others stay in the list until the batch is walked. */
+static void answer_early(struct shard *shard,
+                         struct moment now,
+                         struct list *publishes)
+{
+    list_each_safe(node, publishes)
+    {
+        struct publish *publish = list_entry(node, struct publish, node);
+        struct client *c = publisher_of(shard, publish);
+
+        if (c != NULL && c->subscription_count == 0) {
+            list_remove(node);
+            answer(shard, now, publish, c);
         }
-        publish_free(publish);
+    }
+}
+
+void walk_acknowledge(struct shard *shard, struct moment now)
+{
+    struct walk *walk = shard->walk;
+    size_t end =
+        walk->in_round ? walk->round_count + walk->ahead_count : walk->count;
+
+    while (walk->acknowledged < end) {
+        struct batch *batch = walk->batches[walk->acknowledged++];
+
+        answer_early(shard, now, &batch->answers[shard->options.index]);
     }
 }
 
@@ -102,6 +196,8 @@ static void end_batch(struct shard *shard,
 static void forget_first(struct walk *walk, size_t count)
 {
     walk->count -= count;
+    walk->round_count -= count;
+    walk->acknowledged -= count;
     memmove(walk->batches,
             walk->batches + count,
             walk->count * sizeof(walk->batches[0]));
@@ -112,15 +208,37 @@ static void forget_first(struct walk *walk, size_t count)
     }
 }
 
+static void end_round(struct walk *walk, struct moment now)
+{
+    uint64_t ms = (walk->round_writes - 1) / WALK_WRITES_PER_MS + 1;
+
+    walk->in_round = false;
+    walk->rounds_ended++;
+    walk->gather_until_ms = walk->round_writes < WALK_GATHER_WRITES_MIN
+                                ? 0
+                                : now.mono_ms + smaller(ms, WALK_GATHER_MS_MAX);
+}
+
 bool walk_chunk(struct shard *shard, struct moment now)
 {
     struct walk *walk = shard->walk;
     size_t done = 0;
 
-    if (walk->count == 0) {
+    if (walk_due_ms(walk) > now.mono_ms) {
         return false;
     }
-    while (done < walk->count &&
+    if (!walk->in_round) {
+        walk_acknowledge(shard, now);
+        walk->in_round = true;
+        walk->round_count = walk->count;
+        walk->round_events = walk->ahead_events;
+        walk->round_writes = 0;
+        walk->ahead_bytes = walk->ahead_events = walk->ahead_count = 0;
+    } else if (walk->round_count == 0) {
+        end_round(walk, now);
+        return false;
+    }
+    while (done < walk->round_count &&
            !delivery_arena_full(&shard->fanout->deliveries)) {
         struct batch *batch = walk->batches[done];
 
@@ -133,6 +251,31 @@ bool walk_chunk(struct shard *shard, struct moment now)
         }
     }
     forget_first(walk, done);
+    walk->round_writes += shard->fanout->deliveries.first_count;
     replay_queue_walked(shard);
     return true;
+}
+
+bool walk_in_round(const struct walk *walk)
+{
+    return walk->in_round;
+}
+
+uint64_t walk_rounds_ended(const struct walk *walk)
+{
+    return walk->rounds_ended;
+}
+
+uint64_t walk_due_ms(const struct walk *walk)
+{
+    bool more_likely =
+        walk->expected > 0 || walk->ahead_events < walk->round_events;
+
+    if (walk->in_round) {
+        return 0;
+    }
+    if (walk->count == 0) {
+        return MOMENT_NEVER;
+    }
+    return more_likely && !ahead_is_full(walk) ? walk->gather_until_ms : 0;
 }

@@ -1,10 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The batches that have become safe, walked at the end of a turn: events to
- * those who subscribe, and once a batch is through, answers to those who
- * published in it.
+/* The batches that have become safe: responses to those who published in them,
+ * then events to those who subscribe.
  *
- * The walk stops where a chunk is full and goes on there, in the middle of a
- * batch if need be, once what it led to is sent. */
+ * Batches are walked in rounds. A round takes all that wait when it begins. It
+ * stops where a chunk is full and goes on there, in the middle of a batch if
+ * need be, once what it led to is sent. Batches that arrive meanwhile form the
+ * next round, so a longer fan-out has more events in each write.
+ *
+ * A write costs about the same with one event as with many. So after a round
+ * with many writes, the next one waits until it has as many events and the log
+ * has returned the shard's publishes, but no longer than those writes took,
+ * roughly. Otherwise parts of a publisher's window would each get a round.
+ *
+ * A publisher gets its response before its batch is walked, unless it has
+ * subscriptions: then it gets its own events first, and so cannot lose them by
+ * leaving on the response. */
 #ifndef NODE_SHARD_WALK_H
 #define NODE_SHARD_WALK_H
 
@@ -12,6 +22,16 @@
 
 #include <stdbool.h>
 #include <stddef.h>
+#include <stdint.h>
+
+/* Events, in bytes, that are worth a round. */
+#define WALK_AHEAD_BYTES_MAX (16 * 1024)
+
+/* After a round that wrote to at least this many clients, the next one may
+ * wait: a millisecond for each WALK_WRITES_PER_MS of them, up to a limit. */
+#define WALK_GATHER_WRITES_MIN 64
+#define WALK_WRITES_PER_MS 256
+#define WALK_GATHER_MS_MAX 4
 
 struct batch;
 struct list;
@@ -23,11 +43,27 @@ void walk_free(struct walk *walk); /* lets go of what was not walked */
 
 /* Have batches walked behind those added before, oldest first. It takes
  * references of its own; the list is borrowed. */
-void walk_add(struct walk *walk, struct batch *const *list, size_t count);
+void walk_add(struct shard *shard, struct batch *const *list, size_t count);
 
-/* Walk on until a chunk is full (delivery.h) or all is walked. False: there was
- * nothing left. The chunk before must have been sent and cleared. */
+/* These publishes go to the log, and will come back in batches. */
+void walk_expect(struct walk *walk, const struct list *publishes);
+
+/* Respond to the publishers of new batches. During a round it responds for at
+ * most WALK_AHEAD_BYTES_MAX of events, so that a slow fan-out slows publishers
+ * down instead of filling the intake. */
+void walk_acknowledge(struct shard *shard, struct moment now);
+
+/* Walk on until a chunk is full (delivery.h) or the round is walked. False: the
+ * round has ended, or none is due. The chunk before must have been sent and
+ * cleared. */
 bool walk_chunk(struct shard *shard, struct moment now);
+
+bool walk_in_round(const struct walk *walk);
+
+uint64_t walk_rounds_ended(const struct walk *walk);
+
+/* When walk_chunk() has work: 0 for now, or MOMENT_NEVER. */
+uint64_t walk_due_ms(const struct walk *walk);
 
 /* Answer and free a list of publishes whose outcome is known. */
 void walk_answer(struct shard *shard,
