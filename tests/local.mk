@@ -279,6 +279,7 @@ UNIT_IO = \
 	%D%/unit/test_acceptor \
 	%D%/unit/test_backend_fields \
 	%D%/unit/test_backend_reach \
+	%D%/unit/test_ip \
 	%D%/unit/test_certificate \
 	%D%/unit/test_clock \
 	%D%/unit/test_cluster_issuers \
