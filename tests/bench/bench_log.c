@@ -40,7 +40,6 @@ static void must(int rc, const char *what)
 struct side {
     struct log *log;
     uint64_t sequence;
-    bool grows;
     MDB_env *env;
     MDB_dbi dbi;
     uint64_t place;
@@ -70,9 +69,6 @@ static void append_ours(struct side *s, size_t count)
         s->events[n]->sequence = ++s->sequence;
     }
     must(log_append(s->log, s->events, count, NULL), "append");
-    if (s->grows) {
-        log_grow(s->log);
-    }
 }
 
 /* The same bytes with nothing of ours: no checksum, no index. */
@@ -125,7 +121,7 @@ static double median(double *values)
     return values[ROUNDS / 2];
 }
 
-static void open_ours(struct side *s, const char *name, bool grows)
+static void open_ours(struct side *s, const char *name)
 {
     char dir[256];
     struct log_options options = {.dir = dir,
@@ -135,11 +131,7 @@ static void open_ours(struct side *s, const char *name, bool grows)
 
     snprintf(dir, sizeof(dir), "%s/%s", tap_temp_dir(), name);
     must(log_open(&s->log, &options, NULL), "open");
-    s->grows = grows;
     make_events(s);
-    for (unsigned n = 0; grows && n < 64; n++) {
-        log_grow(s->log);
-    }
 }
 
 static void open_bare(struct side *s)
@@ -160,28 +152,20 @@ static void open_bare(struct side *s)
     make_events(s);
 }
 
-static void bench_append(struct side *ours,
-                         struct side *not_grown,
-                         struct side *bare,
-                         size_t batch)
+static void bench_append(struct side *ours, struct side *bare, size_t batch)
 {
     double a[ROUNDS];
     double b[ROUNDS];
-    double c[ROUNDS];
 
     for (size_t n = 0; n < ROUNDS; n++) {
         a[n] = rate(append_ours, ours, batch);
-        b[n] = rate(append_ours, not_grown, batch);
-        c[n] = rate(append_bare, bare, batch);
+        b[n] = rate(append_bare, bare, batch);
     }
-    printf("append batch=%zu log=%.0f/s not_grown=%.0f/s lmdb=%.0f/s "
-           "log_per_lmdb=%.2f not_grown_per_lmdb=%.2f\n",
+    printf("append batch=%zu log=%.0f/s lmdb=%.0f/s log_per_lmdb=%.2f\n",
            batch,
            median(a),
            median(b),
-           median(c),
-           median(a) / median(c),
-           median(b) / median(c));
+           median(a) / median(b));
 }
 
 static bool count_one(uint64_t place,
@@ -209,7 +193,7 @@ static void bench_read(void)
     uint64_t places[100];
     size_t read = 0;
 
-    open_ours(&s, "read", true);
+    open_ours(&s, "read");
     while (s.sequence < READ_EVENTS) {
         append_ours(&s, BATCH_MAX);
     }
@@ -248,17 +232,14 @@ int main(void)
 {
     static const size_t batches[] = {1, 8, 50, 512};
     struct side ours = {0};
-    struct side not_grown = {0};
     struct side bare = {0};
 
-    open_ours(&ours, "ours", true);
-    open_ours(&not_grown, "not_grown", false);
+    open_ours(&ours, "ours");
     open_bare(&bare);
     for (size_t n = 0; n < sizeof(batches) / sizeof(batches[0]); n++) {
-        bench_append(&ours, &not_grown, &bare, batches[n]);
+        bench_append(&ours, &bare, batches[n]);
     }
     log_close(ours.log);
-    log_close(not_grown.log);
     mdb_env_close(bare.env);
     bench_read();
     return 0;

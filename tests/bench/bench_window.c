@@ -83,7 +83,6 @@ static void fill(const char *dir, size_t channels)
         for (size_t i = 0; i < BATCH; i++) {
             event_unref(events[i]);
         }
-        log_grow(log);
     }
     log_close(log);
 }
