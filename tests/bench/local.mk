@@ -1,11 +1,19 @@
-# What `make bench` builds for %D%/ratios to measure weir against.
-BENCH_TARGETS = \
-	%D%/bench_auth \
-	%D%/floor \
-	%D%/lmdb_floor
-EXTRA_DIST += %D%/figures %D%/ratios %D%/slow_subscribers \
-	%D%/order_ratios %D%/engine_ratios \
-	%D%/cluster_ratios %D%/hostile %D%/bridge_ratios
+# What `make bench` builds.
+BUDGET_TARGETS = %D%/bench_commit %D%/bench_page %D%/bench_shard
+BENCH_TARGETS = $(BUDGET_TARGETS) %D%/bench_auth %D%/load
+%C%_load_SOURCES = \
+	%D%/load.c \
+	%D%/load.h \
+	%D%/load_appsync.c \
+	%D%/load_nats.c \
+	%D%/load_nchan.c \
+	%D%/load_redis.c \
+	%D%/load_socket.c \
+	%D%/load_traffic.c
+EXTRA_DIST += %D%/bridge_ratios %D%/budget %D%/budget.json %D%/catch_up \
+	%D%/compare %D%/comparison %D%/engine_ratios %D%/hostile \
+	%D%/order_ratios %D%/slow_subscribers
+E2E_TESTS += tests/e2e/compare.test
 $(BENCH_TARGETS): FLOOR = $(LINK_PROGRAM)
 $(BENCH_TARGETS): $(PROGRAM_LIBS)
 
@@ -29,16 +37,28 @@ endif
 .PHONY: bench
 bench: weir $(BENCH_TARGETS)
 
+# weir beside other servers; see tests/bench/compare --help for COMPARE_OPTIONS.
+COMPARE_OPTIONS =
+.PHONY: compare
+compare: all
+	@$(MAKE) $(AM_MAKEFLAGS) -s %D%/load
+	@$(AM_TESTS_ENVIRONMENT) $(srcdir)/%D%/compare $(COMPARE_OPTIONS)
+
+# Instruction counts against budget.json; BUDGET_OPTIONS=--write renews it.
+BUDGET_OPTIONS =
+.PHONY: budget
+budget: $(BUILT_SOURCES)
+	@$(MAKE) $(AM_MAKEFLAGS) -s $(BUDGET_TARGETS)
+	@$(AM_TESTS_ENVIRONMENT) BUDGET_FLAGS='$(BUILD_CFLAGS) $(CFLAGS)' \
+	  $(srcdir)/%D%/budget $(BUDGET_OPTIONS)
+
 # Built when asked for: make tests/bench/bench_log. bench_json needs the Debian
 # package libjson-c-dev.
 BENCH_LOG = %D%/bench_log
 BENCH_JSON = %D%/bench_json
 BENCH_LINK = %D%/bench_link
-BENCH_PAGE = %D%/bench_page
-BENCH_SHARD = %D%/bench_shard
 BENCH_WINDOW = %D%/bench_window
-EXTRA_PROGRAMS = $(BENCH_LOG) $(BENCH_JSON) $(BENCH_LINK) $(BENCH_PAGE) \
-	$(BENCH_SHARD) $(BENCH_WINDOW)
+EXTRA_PROGRAMS = $(BENCH_LOG) $(BENCH_JSON) $(BENCH_LINK) $(BENCH_WINDOW)
 CLEANFILES += $(EXTRA_PROGRAMS)
 $(BENCH_LOG) $(BENCH_WINDOW): FLOOR = $(LINK_STORAGE)
 $(BENCH_LOG): libtap.a $(STORAGE_LIBS)
@@ -46,7 +66,3 @@ $(BENCH_JSON): FLOOR = $(LINK_PROTO) -ljson-c
 $(BENCH_JSON): libtap.a $(PROTO_LIBS)
 $(BENCH_LINK): FLOOR = $(LINK_CLUSTER)
 $(BENCH_LINK): libtap.a $(CLUSTER_LIBS)
-$(BENCH_SHARD): FLOOR = $(LINK_NODE)
-$(BENCH_SHARD): libtap.a $(NODE_LIBS)
-$(BENCH_PAGE): FLOOR = $(LINK_IO)
-$(BENCH_PAGE): libtap.a $(IO_LIBS)
