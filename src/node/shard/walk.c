@@ -8,6 +8,7 @@
 #include "src/node/client/client_table.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/commit/batch.h"
+#include "src/node/commit/publish_accept.h"
 #include "src/node/fanout/fanout.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/sink/sink_table.h"
@@ -131,7 +132,7 @@ static void answer(struct shard *shard,
         c->protocol->answer(c, now, publish);
         client_resume(c);
     }
-    publish_free(publish);
+    publish_accept_recycle(shard->publishes, publish);
 }
 
 void walk_answer(struct shard *shard, struct moment now, struct list *publishes)
