@@ -12,19 +12,29 @@ libstorage_a_SOURCES = \
 	%D%/index/duplicates.h \
 	%D%/index/key_table.c \
 	%D%/index/key_table.h \
+	%D%/index/log_pruned.c \
+	%D%/index/log_pruned.h \
+	%D%/index/log_taken.c \
+	%D%/index/log_taken.h \
+	%D%/journal/journal.c \
+	%D%/journal/journal.h \
+	%D%/journal/journal_layout.h \
+	%D%/journal/journal_load.c \
 	%D%/log/log.c \
 	%D%/log/log.h \
 	%D%/log/log_append.c \
 	%D%/log/log_corrupt.c \
+	%D%/log/log_directory.c \
 	%D%/log/log_error.c \
 	%D%/log/log_find.c \
 	%D%/log/log_grow.c \
+	%D%/log/log_flush.c \
+	%D%/log/log_journal.c \
 	%D%/log/log_meta.c \
+	%D%/log/log_migrate.c \
 	%D%/log/log_open.c \
 	%D%/log/log_origin.c \
 	%D%/log/log_origin.h \
-	%D%/log/log_pruned.c \
-	%D%/log/log_pruned.h \
 	%D%/log/log_read.c \
 	%D%/log/log_scan.c \
 	%D%/log/log_seek.c \
@@ -33,8 +43,6 @@ libstorage_a_SOURCES = \
 	%D%/log/log_visible.h \
 	%D%/log/log_state.h \
 	%D%/log/log_table.c \
-	%D%/log/log_taken.c \
-	%D%/log/log_taken.h \
 	%D%/log/log_thin.c \
 	%D%/log/log_thin.h \
 	%D%/log/log_txn.h \

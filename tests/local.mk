@@ -116,7 +116,9 @@ UNIT_STORAGE = \
 	%D%/fault/test_log_damage \
 	%D%/fault/test_log_full \
 	%D%/fault/test_log_io \
+	%D%/fault/test_log_journal \
 	%D%/fault/test_log_kill \
+	%D%/fault/test_log_power \
 	%D%/fault/test_log_migrate \
 	%D%/fault/test_log_repair \
 	%D%/fault/test_log_storm \
@@ -141,6 +143,10 @@ tests_fault_test_log_full_SOURCES = %D%/fault/test_log_full.c \
 tests_fault_test_log_migrate_SOURCES = %D%/fault/test_log_migrate.c \
 	%D%/lib/fault_io.c %D%/lib/fault_io.h
 tests_fault_test_log_io_SOURCES = %D%/fault/test_log_io.c \
+	%D%/lib/fault_io.c %D%/lib/fault_io.h
+tests_fault_test_log_journal_SOURCES = %D%/fault/test_log_journal.c \
+	%D%/lib/fault_io.c %D%/lib/fault_io.h
+tests_fault_test_log_power_SOURCES = %D%/fault/test_log_power.c \
 	%D%/lib/fault_io.c %D%/lib/fault_io.h
 
 UNIT_CLUSTER = \

@@ -5,7 +5,6 @@
 #include "base/check.h"
 #include "storage/hold.h"
 #include "storage/log/log_state.h"
-#include "storage/log/log_txn.h"
 
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -16,7 +15,11 @@ void log_close(struct log *log)
     if (log == NULL) {
         return;
     }
+    if (log->scanned && !log->read_only && !log->failed) {
+        (void)log_flush_close(log);
+    }
     log_read_close(log);
+    journal_done(&log->journal);
     if (log->env != NULL) {
         mdb_env_close(log->env);
     }
@@ -62,10 +65,12 @@ uint64_t log_reserved(const struct log *log)
 static int stat_events(struct log *log, MDB_cursor *cursor, void *context)
 {
     struct log_stat *stat = context;
-    MDB_val value;
+    struct log_walker w = {.log = log, .cursor = cursor};
+    int error = log_read_first(&w);
 
     stat->window_bytes = log_grow_window(log, mdb_cursor_txn(cursor));
-    return log_txn_get(cursor, MDB_FIRST, &stat->first_place, &value);
+    stat->first_place = error == 0 ? w.place : 0;
+    return error;
 }
 
 static void stat_known(struct log *log, struct log_stat *stat)
@@ -79,6 +84,7 @@ static void stat_known(struct log *log, struct log_stat *stat)
     stat->reserved = log->reserved;
     stat->corrupt_count = log->corrupt_count;
     stat->evicted_count = log->evicted_count;
+    stat->journal_error = log->journal_error;
 }
 
 void log_stat(struct log *log, struct log_stat *ret)

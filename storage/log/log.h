@@ -1,5 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The log: one append-only order of every event that this node holds, in LMDB.
+ * The newest events wait in a journal (storage/journal/journal.h) until LMDB
+ * takes them together: when it is full, and before any other change.
  *
  * A place is an event's position in this order: it counts from 1, is never used
  * twice, and is this node's own. Everywhere else an event goes by its origin
@@ -28,9 +30,11 @@
 
 /* The format that is written, and the oldest that log_open() migrates. A log
  * has LOG_FORMAT_ENGINE only while it lists a partition of an engine, so that a
- * node without sources can go back to an earlier release. */
+ * node without sources can go back to an earlier release. For the same reason
+ * it has LOG_FORMAT_JOURNAL only from its first append until it is closed. */
 #define LOG_FORMAT_VERSION 2
 #define LOG_FORMAT_ENGINE 3
+#define LOG_FORMAT_JOURNAL 4
 #define LOG_FORMAT_OLDEST 1
 
 #define LOG_PAGE_BYTES_MAX (256 * 1024)
@@ -80,7 +84,8 @@ int log_open(struct log **ret,
              const struct log_options *options,
              struct why *why);
 
-/* No other thread may be in a call, nor come. Accepts NULL. */
+/* No other thread may be in a call, nor come. Accepts NULL. Events that LMDB
+ * cannot take now stay in the journal for the next start. */
 void log_close(struct log *log);
 
 /* What the log holds and what it takes. */
@@ -99,7 +104,8 @@ struct log_stat {
     uint64_t index_bytes; /* of memory */
     uint64_t index_bytes_max;
     uint64_t evicted_count; /* since it was opened, from the middle */
-    unsigned opened_format; /* the format that log_open() found */
+    unsigned opened_format; /* that log_open() found, apart from a journal */
+    int journal_error;      /* errno: why the log has no journal file; or 0 */
 };
 
 void log_stat(struct log *log, struct log_stat *ret); /* any thread */
@@ -115,13 +121,17 @@ struct index *log_index(struct log *log);
  * RC_IO        what reached the disk is unknown: the log takes nothing more,
  * and the process must end */
 
-/* Append events in one transaction, and set the place of each. They must be in
+/* Append events, all or none, and set the place of each. They must be in
  * order for their origin. RC_TOO_LARGE: a record or the batch is over its
  * limit, nothing was written. */
 int log_append(struct log *log,
                struct event *const *events,
                size_t count,
                struct why *why);
+
+/* Whether events wait in the journal, so that a change other than an append
+ * would cost an additional transaction. */
+bool log_append_waits(const struct log *log);
 
 /* Give events new places at the end, because others became visible before them;
  * in one transaction. They are in the log at their places, and the newest of
@@ -195,10 +205,6 @@ void log_reserve(struct log *log, uint64_t sequence);
 
 /* Up to where that is on disk. */
 uint64_t log_reserved(const struct log *log);
-
-/* Grow the file ahead of its use, so that a commit need not: one step of at
- * most 1 MB between commits. Best effort. */
-void log_grow(struct log *log);
 
 /* Reading: any thread, each call in a transaction of its own. A record that
  * does not pass its checks is passed over and counted. Errors are RC_IO. */

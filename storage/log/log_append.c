@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Appending: one transaction a batch, on disk before log_append() returns. */
+/* Appending: a batch is on disk before log_append() returns, in the journal if
+ * it fits there, and otherwise in LMDB. */
 #include "base/check.h"
 #include "base/larger.h"
 #include "storage/hold.h"
 #include "storage/log/log_state.h"
-#include "storage/log/log_txn.h"
 
 /* How LMDB lays out a page (0.9, 64 bit): a value whose node exceeds half a
  * page moves to pages of its own, behind a header. */
@@ -16,87 +16,39 @@
  * notes about free pages. */
 #define COPIED_PAGES 64
 
-/* An upper bound of the new pages that a batch needs. */
-static uint64_t batch_pages(const struct log *log,
-                            struct event *const *events,
-                            size_t count)
+/* Adds up what the records of a batch take. */
+struct batch_size {
+    uint64_t record_bytes;
+    uint64_t pages; /* new ones in LMDB, at most; without COPIED_PAGES */
+    bool too_large;
+};
+
+static struct batch_size measure(const struct log *log,
+                                 struct event *const *events,
+                                 size_t count)
 {
     uint64_t half = (log->page_bytes - PAGE_HEAD_BYTES) / 2;
+    struct batch_size size = {0};
     uint64_t leaf_bytes = 0;
-    uint64_t pages = COPIED_PAGES;
     uint64_t leaves;
 
     for (size_t n = 0; n < count; n++) {
         uint64_t len = record_len(events[n]);
 
+        size.record_bytes += len;
         if (NODE_HEAD_BYTES + len <= half) {
             leaf_bytes += NODE_HEAD_BYTES + len;
         } else {
             leaf_bytes += NODE_OVERFLOW_BYTES;
-            pages += (len + PAGE_HEAD_BYTES) / log->page_bytes + 1;
+            size.pages += (len + PAGE_HEAD_BYTES) / log->page_bytes + 1;
+            size.too_large |= len > LOG_RECORD_BYTES_MAX;
         }
     }
     /* Every leaf but the last is at least half full. */
     leaves = leaf_bytes / half + 1;
-    return pages + leaves + leaves / 64;
-}
-
-static int put_event(MDB_cursor *cursor, uint64_t place, struct event *event)
-{
-    MDB_val value = {.mv_size = record_len(event)};
-    int error = log_txn_put(cursor, place, &value, MDB_APPEND | MDB_RESERVE);
-
-    if (error == 0) {
-        record_encode(event, value.mv_data);
-    }
-    return error;
-}
-
-static int put_events(struct log *log,
-                      struct event *const *events,
-                      size_t count,
-                      bool moves)
-{
-    MDB_txn *txn;
-    MDB_cursor *cursor;
-    bool engine = log->engine_format;
-    uint64_t node_place = 0;
-    int error = mdb_txn_begin(log->env, NULL, 0, &txn);
-
-    if (error != 0) {
-        return error;
-    }
-    error = mdb_cursor_open(txn, log->events, &cursor);
-    for (size_t n = 0; error == 0 && moves && n < count; n++) {
-        error = log_txn_delete(cursor, events[n]->place);
-        error = error == MDB_NOTFOUND ? 0 : error; /* it was trimmed */
-    }
-    for (size_t n = 0; error == 0 && n < count; n++) {
-        error = put_event(cursor, log->last_place + 1 + n, events[n]);
-        if (event_is_engine(events[n]->sequence)) {
-            engine = true;
-        } else {
-            node_place = log->last_place + 1 + n;
-        }
-    }
-    if (error == 0 && engine != log->engine_format) {
-        error = log_meta_save_format(log, txn, true);
-    }
-    if (error == 0 && engine && node_place > 0) {
-        error = log_meta_save_node_place(log, txn, node_place);
-    }
-    if (error == 0) {
-        error = log_meta_save_visible(log, txn);
-    }
-    if (error == 0 && log->reserve_next > log->reserved) {
-        error = log_meta_reserve(log, txn, log->reserve_next);
-    }
-    if (error == 0 && !log->taken.saved) {
-        error = log_meta_save_taken(log, txn);
-    }
-    error = log_txn_end(txn, error);
-    log->engine_format |= error == 0 && engine;
-    return error;
+    size.pages += leaves + leaves / 64;
+    size.too_large |= size.record_bytes > LOG_BATCH_BYTES_MAX;
+    return size;
 }
 
 /* Ask log_trim() for as much room as this batch needs, and some more; never for
@@ -140,15 +92,14 @@ int log_append_failed(struct log *log,
                    mdb_strerror(error));
 }
 
-/* Check the names of a batch and its sizes. */
-static int admit(struct log *log, struct event *const *events, size_t count)
+static void check_names(struct log *log,
+                        struct event *const *events,
+                        size_t count)
 {
-    uint64_t bytes = 0;
     uint64_t last = 0;
 
     for (size_t n = 0; n < count; n++) {
         const struct event *event = events[n];
-        size_t len = record_len(event);
 
         if (n == 0 || event->origin != events[n - 1]->origin) {
             last = log_seek_last(log, event->origin);
@@ -157,12 +108,7 @@ static int admit(struct log *log, struct event *const *events, size_t count)
         check(event->sequence > last);
         check(event->sequence > event->predecessor);
         last = event->sequence;
-        bytes += len;
-        if (len > LOG_RECORD_BYTES_MAX) {
-            return RC_TOO_LARGE;
-        }
     }
-    return bytes > LOG_BATCH_BYTES_MAX ? RC_TOO_LARGE : 0;
 }
 
 /* Memory is told first: a reader that finds a place visible finds it known. */
@@ -180,29 +126,49 @@ void log_append_settle(struct log *log,
     HOLD(&log->known_lock);
     log->last_place += count;
     log_visible_appended(log, events, count);
-    log->visible_saved = log->visible_saved && !log->visible.all;
     log->visible_ahead = false;
     if (log->reserve_next > log->reserved) {
         log->reserved = log->reserve_next;
     }
 }
 
-int log_append_store(struct log *log,
+/* The journal takes a batch only if the file has room for all of its records,
+ * so that a full disk refuses a batch before it is acknowledged. */
+static int store(struct log *log,
+                 const struct log_flush *f,
+                 struct batch_size size,
+                 struct why *why)
+{
+    uint64_t pages = COPIED_PAGES + size.pages;
+    bool has_room = log_grow_prepare(log, log->journal_pages + pages);
+    int error = MDB_MAP_FULL;
+
+    if (has_room && log->journaled && !f->moves) {
+        error = log_journal_write(log, f->events, f->count, size.record_bytes);
+        log->journal_pages += error == 0 ? size.pages : 0;
+    } else if (has_room) {
+        log_journal_create(log);
+    }
+    if (log_error_rc(error) == RC_NO_SPACE) {
+        error = log_flush(log, f);
+    }
+    return error == 0 ? 0 : log_append_failed(log, error, pages, why);
+}
+
+int log_append_moved(struct log *log,
                      struct event *const *events,
                      size_t count,
-                     bool moves,
                      struct why *why)
 {
-    uint64_t pages = batch_pages(log, events, count);
-    int error;
+    const struct log_flush f = {
+        .events = events, .count = count, .moves = true};
 
-    log_grow_prepare(log, pages);
-    error = put_events(log, events, count, moves);
-    if (error != 0) {
-        return log_append_failed(log, error, pages, why);
-    }
-    log->taken.saved = true;
-    return 0;
+    return store(log, &f, measure(log, events, count), why);
+}
+
+bool log_append_waits(const struct log *log)
+{
+    return journal_count(&log->journal) > 0;
 }
 
 int log_append(struct log *log,
@@ -210,13 +176,16 @@ int log_append(struct log *log,
                size_t count,
                struct why *why)
 {
+    const struct log_flush f = {.events = events, .count = count};
+    struct batch_size size = measure(log, events, count);
     int rc;
 
     check(!log->read_only && count > 0);
     if (log->failed) {
         return log_error_before(log, why);
     }
-    if (admit(log, events, count) != 0) {
+    check_names(log, events, count);
+    if (size.too_large) {
         return why_set(
             why,
             RC_TOO_LARGE,
@@ -224,7 +193,7 @@ int log_append(struct log *log,
             (unsigned long long)LOG_RECORD_BYTES_MAX,
             (unsigned long long)LOG_BATCH_BYTES_MAX);
     }
-    rc = log_append_store(log, events, count, false, why);
+    rc = store(log, &f, size, why);
     if (rc != 0) {
         return rc;
     }

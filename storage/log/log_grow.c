@@ -2,7 +2,7 @@
 /* Room on disk: the file is made long enough before LMDB writes to it, so that
  * a full disk is met here, where it harms nothing, and not in a commit.
  *
- *     | used | ahead | reserve |
+ *     | used | free | reserve |
  *
  * Appends may use the file up to the reserve; trims, which need a few new pages
  * in order to free many, all of it. */
@@ -143,7 +143,7 @@ int log_grow_init(struct log *log, struct why *why)
     if (error != 0) {
         return log_error_map(log, error, why);
     }
-    log_grow_prepare(log, FIRST_PAGES);
+    (void)log_grow_prepare(log, FIRST_PAGES);
     return 0;
 }
 
@@ -167,7 +167,7 @@ static void extend(struct log *log, uint64_t end)
     }
 }
 
-void log_grow_prepare(struct log *log, uint64_t pages)
+bool log_grow_prepare(struct log *log, uint64_t pages)
 {
     uint64_t used = log_grow_used(log);
     uint64_t wanted = used + pages * log->page_bytes;
@@ -182,9 +182,11 @@ void log_grow_prepare(struct log *log, uint64_t pages)
         (void)set_limit(log, room);
     } else if (!set_limit(log, end_max(log))) {
         /* The system may still grant a map that grows in steps. */
-        wanted = round_up(wanted, GROW_AHEAD_BYTES) + GROW_AHEAD_BYTES;
-        (void)set_limit(log, smaller(wanted, room));
+        uint64_t ahead = round_up(wanted, GROW_AHEAD_BYTES) + GROW_AHEAD_BYTES;
+
+        (void)set_limit(log, smaller(ahead, room));
     }
+    return wanted <= smaller(room, log->limit_bytes);
 }
 
 bool log_grow_use_reserve(struct log *log)
@@ -194,32 +196,4 @@ bool log_grow_use_reserve(struct log *log)
     extend(log, smaller(log_grow_used(log) + log->reserve_bytes, end_max(log)));
     (void)set_limit(log, smaller(log->file_bytes, end_max(log)));
     return log->limit_bytes > before;
-}
-
-/* Zeros and not an allocation: with blocks that hold data already, a commit
- * has no metadata of the file system to write. */
-void log_grow(struct log *log)
-{
-    static const uint8_t zeros[64 * 1024];
-    uint64_t end;
-
-    if (log->read_only || log->failed) {
-        return;
-    }
-    end = round_up(log_grow_used(log), GROW_STEP_BYTES) + GROW_AHEAD_BYTES +
-          log->reserve_bytes;
-    end = smaller(end, end_max(log));
-    end = smaller(end, log->file_bytes + GROW_STEP_BYTES);
-    while (log->file_bytes < end) {
-        size_t len = (size_t)smaller(end - log->file_bytes, sizeof(zeros));
-        ssize_t n = pwrite(data_fd(log), zeros, len, (off_t)log->file_bytes);
-
-        if (n < 0 && errno == EINTR) {
-            continue;
-        }
-        if (n <= 0) {
-            break;
-        }
-        log->file_bytes += (uint64_t)n;
-    }
 }

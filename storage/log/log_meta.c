@@ -20,6 +20,7 @@
 #define KEY_FORKED "forked"
 #define KEY_TAKEN "taken"
 #define KEY_NODE_PLACE "node_place"
+#define KEY_JOURNAL "journal"
 
 #define VECTOR_ENTRY_BYTES (2 * sizeof(uint64_t))
 
@@ -187,7 +188,6 @@ static bool load_visible(struct log *log, MDB_txn *txn)
         return true;
     }
     log->visible.all = false;
-    log->visible_saved = true;
     while (take_entry(&value, &e)) {
         (void)vector_set(&log->visible.vector, e.origin, e.sequence);
     }
@@ -234,14 +234,47 @@ static bool load_identity(struct log *log, MDB_txn *txn)
            log->origin <= EVENT_ORIGIN_MAX && log->origin % multiple == 0;
 }
 
+int log_meta_open(MDB_txn *txn,
+                  unsigned flags,
+                  MDB_dbi *ret_meta,
+                  MDB_dbi *ret_events)
+{
+    int error = mdb_dbi_open(txn, "meta", flags, ret_meta);
+
+    return error != 0 ? error
+                      : mdb_dbi_open(
+                            txn, "events", flags | MDB_INTEGERKEY, ret_events);
+}
+
+bool log_meta_format(struct log *log,
+                     MDB_txn *txn,
+                     uint64_t *ret,
+                     struct journal_start *ret_journal)
+{
+    struct bytes value;
+
+    *ret_journal = (struct journal_start){0};
+    if (!get_u64(log, txn, KEY_FORMAT, ret)) {
+        return false;
+    }
+    if (*ret != LOG_FORMAT_JOURNAL) {
+        return *ret >= LOG_FORMAT_OLDEST;
+    }
+    return get_bytes(log, txn, KEY_JOURNAL, &value) &&
+           bytes_take_u64(&value, &ret_journal->generation) &&
+           bytes_take_u64(&value, &ret_journal->place) &&
+           bytes_take_u64(&value, ret) && ret_journal->place > 0 &&
+           (*ret == LOG_FORMAT_VERSION || *ret == LOG_FORMAT_ENGINE);
+}
+
 int log_meta_load(struct log *log, MDB_txn *txn, struct why *why)
 {
     uint64_t format;
 
-    if (!get_u64(log, txn, KEY_FORMAT, &format) || format < LOG_FORMAT_OLDEST) {
+    if (!log_meta_format(log, txn, &format, &log->journal.start)) {
         return why_set(why, RC_CORRUPT, "'%s' is not a weir log", log->dir);
     }
-    if (format > LOG_FORMAT_ENGINE) {
+    if (format > LOG_FORMAT_JOURNAL) {
         return why_set(why,
                        RC_UNSUPPORTED,
                        "the log '%s' has format %llu, and this release reads "
@@ -249,10 +282,11 @@ int log_meta_load(struct log *log, MDB_txn *txn, struct why *why)
                        "changed",
                        log->dir,
                        (unsigned long long)format,
-                       LOG_FORMAT_ENGINE);
+                       LOG_FORMAT_JOURNAL);
     }
     log->opened_format = (unsigned)format;
     log->engine_format = format == LOG_FORMAT_ENGINE;
+    log->journaled = log->journal.start.place > 0;
     if (!load_identity(log, txn) ||
         !get_u64(log, txn, KEY_PLACE, &log->last_place) ||
         !load_vector(log, txn) || !load_pruned(log, txn) ||
@@ -278,14 +312,34 @@ int log_meta_save_node_place(struct log *log, MDB_txn *txn, uint64_t place)
     return put_u64(log, txn, KEY_NODE_PLACE, place);
 }
 
-int log_meta_save_format(struct log *log, MDB_txn *txn, bool engine)
+static int save_journal(struct log *log,
+                        MDB_txn *txn,
+                        uint64_t format,
+                        const struct journal_start *start)
 {
-    int error = put_u64(
-        log, txn, KEY_FORMAT, engine ? LOG_FORMAT_ENGINE : LOG_FORMAT_VERSION);
+    const uint64_t little[] = {
+        htole64(start->generation), htole64(start->place), htole64(format)};
 
-    return error == 0 && engine
-               ? log_meta_save_node_place(log, txn, log->last_place)
-               : error;
+    return put_bytes(log, txn, KEY_JOURNAL, little, sizeof(little));
+}
+
+int log_meta_save_format(struct log *log,
+                         MDB_txn *txn,
+                         bool engine,
+                         const struct journal_start *journal)
+{
+    uint64_t format = engine ? LOG_FORMAT_ENGINE : LOG_FORMAT_VERSION;
+    MDB_val key = text_val(KEY_JOURNAL);
+    int error = journal != NULL ? save_journal(log, txn, format, journal)
+                                : mdb_del(txn, log->meta, &key, NULL);
+
+    if (error == 0 || error == MDB_NOTFOUND) {
+        error = put_u64(log,
+                        txn,
+                        KEY_FORMAT,
+                        journal != NULL ? LOG_FORMAT_JOURNAL : format);
+    }
+    return error;
 }
 
 int log_meta_reserve(struct log *log, MDB_txn *txn, uint64_t sequence)
@@ -349,7 +403,7 @@ int log_meta_commit(struct log *log, const struct vector_entry *skip)
     bool engine = lists_partition(log) ||
                   (skip != NULL && event_is_engine(skip->sequence));
     MDB_txn *txn;
-    int error = mdb_txn_begin(log->env, NULL, 0, &txn);
+    int error = log_flush_begin(log, &txn);
 
     if (error != 0) {
         return error;
@@ -358,7 +412,11 @@ int log_meta_commit(struct log *log, const struct vector_entry *skip)
     error = error == 0 ? save_pruned(log, txn) : error;
     error = error == 0 ? save_forked(log, txn) : error;
     if (error == 0 && engine != log->engine_format) {
-        error = log_meta_save_format(log, txn, engine);
+        error = log_meta_save_format(
+            log, txn, engine, log->journaled ? &log->journal.start : NULL);
+    }
+    if (error == 0 && engine && !log->engine_format) {
+        error = log_meta_save_node_place(log, txn, log->last_place);
     }
     error = log_txn_end(txn, error);
     if (error == 0) {
@@ -375,7 +433,7 @@ int log_meta_save_visible(struct log *log, MDB_txn *txn)
     int error;
 
     if (log->visible.all) {
-        error = log->visible_saved ? mdb_del(txn, log->meta, &key, NULL) : 0;
+        error = mdb_del(txn, log->meta, &key, NULL);
         return error == MDB_NOTFOUND ? 0 : error;
     }
     if (log->engine_format) {
@@ -383,7 +441,6 @@ int log_meta_save_visible(struct log *log, MDB_txn *txn)
         vector_remove_partitions(&nodes);
         visible = &nodes;
     }
-    log->visible_saved = true;
     return put_entries(log, txn, KEY_SHOWN, visible->entries, visible->count);
 }
 
@@ -394,7 +451,7 @@ int log_meta_create(struct log *log, MDB_txn *txn, uint64_t new_origin)
     check(new_origin != 0 && new_origin <= EVENT_ORIGIN_MAX);
     check(event_origin_node(new_origin) == new_origin);
     log->origin = new_origin;
-    error = log_meta_save_format(log, txn, false);
+    error = log_meta_save_format(log, txn, false, NULL);
     if (error == 0) {
         error = put_u64(log, txn, KEY_ORIGIN, new_origin);
     }
@@ -410,67 +467,4 @@ int log_meta_rename(struct log *log, MDB_txn *txn, uint64_t new_origin)
     return error != 0 && error != MDB_NOTFOUND
                ? error
                : put_u64(log, txn, KEY_ORIGIN, new_origin);
-}
-
-/* Migrates a log of format 1 to the current format.
- *
- * Both formats have the same records, and identifiers and cursors contain the
- * records' origins, so no record is rewritten. The formats differ in what the
- * low bits of an origin mean. Format 1 had an even identity and two origins,
- * the odd one for events that waited for a majority. Format 2 reads the three
- * low bits as a number of copies, which is arbitrary for an old origin. So:
- *
- *   - The identity is rounded down to a multiple of 8. Both old origins are
- *     among the node's eight new ones, and their chains continue.
- *   - Every stored event becomes visible: it could otherwise wait for more
- *     copies than the cluster has nodes. Peers learn that from the SAFE frame
- *     (cluster/replication/replication_safe.c).
- *
- * One transaction on `meta` does both, so a crash or a full disk leaves either
- * format 1 or format 2. */
-static int commit_migration(struct log *log)
-{
-    MDB_txn *txn;
-    int error = mdb_txn_begin(log->env, NULL, 0, &txn);
-
-    if (error != 0) {
-        return error;
-    }
-    error = log_meta_create(log, txn, event_origin_node(log->origin));
-    if (error == 0) {
-        error = log_meta_save_visible(log, txn);
-    }
-    return log_txn_end(txn, error);
-}
-
-int log_meta_migrate(struct log *log, struct why *why)
-{
-    int error;
-
-    if (log->opened_format >= LOG_FORMAT_VERSION) {
-        return 0;
-    }
-    log->visible.all = true;
-    log_seek_vector(log, &log->visible.vector);
-    if (log->read_only) {
-        return 0;
-    }
-    error = commit_migration(log);
-    if (log_error_is_room(log, error) && log_grow_use_reserve(log)) {
-        error = commit_migration(log);
-    }
-    if (error != 0) {
-        return why_set(why,
-                       log_error_rc(error),
-                       "cannot migrate the log '%s' from format %u: %s; no "
-                       "event was lost, and the next start tries again",
-                       log->dir,
-                       log->opened_format,
-                       log_error_rc(error) == RC_NO_SPACE
-                           ? "the disk is full, free at least 1 MB"
-                           : mdb_strerror(error));
-    }
-    log->visible_saved = false;
-    log_seek_vector(log, &log->visible.vector); /* with the new identity */
-    return 0;
 }

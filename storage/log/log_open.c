@@ -22,37 +22,14 @@
 #define ROOM_BYTES (UINT64_C(1) << 20)
 
 #define DATABASE_COUNT 3 /* log_repair.c has one more */
-#define EVENTS_NAME "events"
-#define META_NAME "meta"
-
-static char *path_in(const struct log *log, const char *name)
-{
-    size_t size = strlen(log->dir) + strlen(name) + 2;
-    char *path = alloc_raw(size);
-
-    snprintf(path, size, "%s/%s", log->dir, name);
-    return path;
-}
-
-/* After it, what is in the directory `path` is found again after a power cut.
- * Best effort: some file systems cannot. */
-static void sync_dir(const char *path)
-{
-    int fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-
-    if (fd >= 0) {
-        (void)fsync(fd);
-        close(fd);
-    }
-}
 
 static int make_dir(const struct log *log, struct why *why)
 {
     struct stat found;
-    AUTO_FREE char *parent = path_in(log, "..");
+    AUTO_FREE char *parent = log_directory_path(log, "..");
 
     if (mkdir(log->dir, 0700) == 0) {
-        sync_dir(parent);
+        (void)log_directory_sync(parent);
         return 0;
     }
     if (errno != EEXIST) {
@@ -106,7 +83,7 @@ static int busy(const struct log *log, int fd, struct why *why)
  * people. */
 static int take_lock(struct log *log, struct why *why)
 {
-    AUTO_FREE char *path = path_in(log, "lock");
+    AUTO_FREE char *path = log_directory_path(log, "lock");
     int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
 
     if (fd < 0) {
@@ -132,8 +109,8 @@ static int take_lock(struct log *log, struct why *why)
  * other. A directory without the lock file has never had a node. */
 static int exclude_node(struct log *log, struct why *why)
 {
-    AUTO_FREE char *readers = path_in(log, "lock.mdb");
-    AUTO_FREE char *path = path_in(log, "lock");
+    AUTO_FREE char *readers = log_directory_path(log, "lock.mdb");
+    AUTO_FREE char *path = log_directory_path(log, "lock");
     struct statvfs disk;
 
     if ((statvfs(readers, &disk) != 0 && statvfs(log->dir, &disk) != 0) ||
@@ -171,7 +148,7 @@ static int no_space(const struct log *log, struct why *why)
  * end the process with a signal. */
 static int hold_readers(const struct log *log, struct why *why)
 {
-    AUTO_FREE char *path = path_in(log, "lock.mdb");
+    AUTO_FREE char *path = log_directory_path(log, "lock.mdb");
     int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     int error;
 
@@ -253,17 +230,6 @@ static int measure(struct log *log, struct why *why)
     return 0;
 }
 
-static int open_databases(struct log *log, MDB_txn *txn, unsigned flags)
-{
-    int error = mdb_dbi_open(txn, META_NAME, flags, &log->meta);
-
-    if (error == 0) {
-        error = mdb_dbi_open(
-            txn, EVENTS_NAME, flags | MDB_INTEGERKEY, &log->events);
-    }
-    return error;
-}
-
 /* Identity and databases come in one transaction: a log has all of it, or is
  * empty and will be made again. */
 static int create(struct log *log, uint64_t new_origin, struct why *why)
@@ -274,7 +240,7 @@ static int create(struct log *log, uint64_t new_origin, struct why *why)
     if (error != 0) {
         return log_error_why(log, error, "cannot create the log", why);
     }
-    error = open_databases(log, txn, MDB_CREATE);
+    error = log_meta_open(txn, MDB_CREATE, &log->meta, &log->events);
     if (error == 0) {
         error = log_meta_create(log, txn, new_origin);
     }
@@ -284,7 +250,7 @@ static int create(struct log *log, uint64_t new_origin, struct why *why)
                    ? no_space(log, why)
                    : log_error_why(log, error, "cannot create the log", why);
     }
-    sync_dir(log->dir);
+    (void)log_directory_sync(log->dir);
     return 0;
 }
 
@@ -294,8 +260,10 @@ static int load(struct log *log, bool *ret_empty, struct why *why)
     MDB_stat stat;
     MDB_txn *txn;
     int rc;
-    int error = log_txn_read(log->env, &txn);
+    int error;
 
+    log_journal_load(log);
+    error = log_txn_read(log->env, &txn);
     /* LMDB locks the byte of lock.mdb that has the number of the process. */
     if (error == EAGAIN) {
         return why_set(why,
@@ -309,14 +277,15 @@ static int load(struct log *log, bool *ret_empty, struct why *why)
     if (error != 0) {
         return log_error_why(log, error, "cannot open the log", why);
     }
-    error = open_databases(log, txn, 0);
+    error = log_meta_open(txn, 0, &log->meta, &log->events);
     if (error == 0) {
         rc = log_meta_load(log, txn, why);
         error = mdb_txn_commit(txn);
         *ret_empty = false;
-        return rc != 0 || error == 0
-                   ? rc
-                   : log_error_why(log, error, "cannot open the log", why);
+        if (rc == 0 && error != 0) {
+            rc = log_error_why(log, error, "cannot open the log", why);
+        }
+        return rc != 0 ? rc : log_journal_recover(log, why);
     }
     mdb_txn_abort(txn);
     mdb_env_stat(log->env, &stat);
@@ -345,6 +314,7 @@ static struct log *new_log(const struct log_options *options)
     log->key_seed = options->index_seed;
     buffer_init(&log->shared_hashes, SIZE_MAX / 4);
     log_window_init(log, options);
+    journal_init(&log->journal);
     pthread_mutex_init(&log->keys_lock, NULL);
     pthread_mutex_init(&log->known_lock, NULL);
 
@@ -419,6 +389,19 @@ static int open_owned(struct log *log,
     return rc != 0 ? rc : log_scan(log, options, why);
 }
 
+/* What a crash has left in the journal goes to LMDB. A full disk is no reason
+ * not to start: the events stay readable, and the next change tries again. */
+static int close_journal(struct log *log, struct why *why)
+{
+    int error = log_flush_close(log);
+
+    return error == 0 ||
+                   log_error_end(log, error, "cannot open the log", why) ==
+                       RC_NO_SPACE
+               ? 0
+               : RC_IO;
+}
+
 int log_open(struct log **ret,
              const struct log_options *options,
              struct why *why)
@@ -438,7 +421,10 @@ int log_open(struct log **ret,
     rc = options->read_only ? open_beside(log, options, why)
                             : open_owned(log, options, why);
     if (rc == 0) {
-        rc = log_meta_migrate(log, why);
+        rc = log_migrate(log, why);
+    }
+    if (rc == 0 && !options->read_only) {
+        rc = close_journal(log, why);
     }
     if (rc != 0) {
         log_close(log);

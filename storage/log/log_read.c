@@ -113,6 +113,46 @@ int log_read_record(MDB_val value, struct record *ret)
     return record_decode(bytes_of(value.mv_data, value.mv_size), ret);
 }
 
+static bool from_journal(const struct log *log, uint64_t place, MDB_val *ret)
+{
+    struct bytes record;
+
+    if (!journal_get(&log->journal, place, &record)) {
+        return false;
+    }
+    *ret = (MDB_val){.mv_size = record.len,
+                     .mv_data = (void *)(uintptr_t)record.data};
+    return true;
+}
+
+/* Go on at the first place that is at least `place`. For a moment, LMDB and the
+ * journal may both have a record; a walk has then passed it already. */
+static int advance(struct log_walker *w, MDB_cursor_op op, uint64_t place)
+{
+    if (!w->in_journal) {
+        int error;
+
+        w->place = place;
+        error = log_txn_get(w->cursor, op, &w->place, &w->value);
+        if (error != MDB_NOTFOUND) {
+            return error;
+        }
+        w->in_journal = true;
+    }
+    w->place = larger(place, w->log->journal.start.place);
+    return from_journal(w->log, w->place, &w->value) ? 0 : MDB_NOTFOUND;
+}
+
+int log_read_first(struct log_walker *w)
+{
+    return advance(w, MDB_SET_RANGE, w->place);
+}
+
+int log_read_next(struct log_walker *w)
+{
+    return advance(w, MDB_NEXT, w->place + 1);
+}
+
 /* What one transaction is to visit. */
 struct page_visit {
     uint64_t from;
@@ -147,14 +187,29 @@ static bool visit_value(struct log *log,
 static int walk_on(struct log *log, MDB_cursor *cursor, void *context)
 {
     struct page_visit *r = context;
-    uint64_t place = r->from;
-    MDB_val value;
-    int error = log_txn_get(cursor, MDB_SET_RANGE, &place, &value);
+    struct log_walker w = {.log = log, .cursor = cursor, .place = r->from};
+    int error = log_read_first(&w);
 
-    while (error == 0 && visit_value(log, r, place, value)) {
-        error = log_txn_get(cursor, MDB_NEXT, &place, &value);
+    while (error == 0 && visit_value(log, r, w.place, w.value)) {
+        error = log_read_next(&w);
     }
     return error;
+}
+
+/* The journal's records after `last`, newest first. False ends the page. */
+static bool walk_journal_back(struct log *log,
+                              struct page_visit *r,
+                              uint64_t last)
+{
+    uint64_t place = smaller(r->from, journal_end(&log->journal) - 1);
+    MDB_val value;
+
+    for (; place > last && from_journal(log, place, &value); place--) {
+        if (!visit_value(log, r, place, value)) {
+            return false;
+        }
+    }
+    return true;
 }
 
 static int walk_back(struct log *log, MDB_cursor *cursor, void *context)
@@ -166,6 +221,9 @@ static int walk_back(struct log *log, MDB_cursor *cursor, void *context)
 
     if (error == MDB_NOTFOUND) {
         error = log_txn_get(cursor, MDB_LAST, &place, &value);
+        if (!walk_journal_back(log, r, error == 0 ? place : 0)) {
+            return error;
+        }
     }
     while (error == 0 &&
            (place > r->from || visit_value(log, r, place, value))) {
@@ -181,7 +239,9 @@ static int walk_places(struct log *log, MDB_cursor *cursor, void *context)
     for (size_t n = 0; n < r->place_count; n++) {
         uint64_t place = r->places[n];
         MDB_val value;
-        int error = log_txn_get(cursor, MDB_SET_KEY, &place, &value);
+        int error = from_journal(log, place, &value)
+                        ? 0
+                        : log_txn_get(cursor, MDB_SET_KEY, &place, &value);
 
         if (error == MDB_NOTFOUND) {
             continue;

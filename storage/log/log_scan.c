@@ -63,7 +63,7 @@ static int measure(struct log *log, MDB_cursor *cursor, void *context)
     if (error != 0) {
         return error;
     }
-    scan->all = stat.ms_entries;
+    scan->all = stat.ms_entries + journal_count(&log->journal);
     (void)log_txn_get(cursor, MDB_LAST, &place, &value);
     log->last_place = larger(log->last_place, place);
     return 0;

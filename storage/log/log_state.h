@@ -9,10 +9,11 @@
 #include "base/container/map.h"
 #include "storage/index/duplicates.h"
 #include "storage/index/key_table.h"
+#include "storage/index/log_pruned.h"
+#include "storage/index/log_taken.h"
+#include "storage/journal/journal.h"
 #include "storage/log/log.h"
 #include "storage/log/log_origin.h"
-#include "storage/log/log_pruned.h"
-#include "storage/log/log_taken.h"
 #include "storage/log/log_thin.h"
 
 #include <lmdb.h>
@@ -52,6 +53,15 @@ struct log {
      */
     uint64_t opened_node_place;
 
+    /* The newest records, which LMDB does not have yet. The log thread restarts
+     * it only while it holds map_lock for writing. */
+    struct journal journal;
+    bool journaled;              /* LOG_FORMAT_JOURNAL is on disk */
+    int journal_error;           /* why its file was not loaded or created */
+    unsigned journal_retry;      /* appends until creating it is tried again */
+    uint64_t journal_pages;      /* that LMDB needs for its records, at most */
+    uint64_t journal_node_place; /* of its last event of a node; 0: none */
+
     uint64_t reserved;     /* on disk; the log thread's, as is the next */
     uint64_t reserve_next; /* with the next append */
 
@@ -82,8 +92,7 @@ struct log {
     uint64_t origin;
     uint64_t last_place;
     struct log_visible visible;
-    bool visible_saved; /* meta has the vector */
-    bool visible_ahead; /* of what meta has */
+    bool visible_ahead; /* of what is on disk */
     struct log_origin *origins;
     size_t origin_count;
     uint64_t *configured; /* partitions, ascending; NULL: not known yet */
@@ -101,6 +110,15 @@ struct log {
     MDB_txn *idle[LOG_IDLE_READERS_MAX];
     size_t idle_count;
 };
+
+/* The directory (log_directory.c). */
+
+/* The path of the file `name` in it, which the caller frees. */
+char *log_directory_path(const struct log *log, const char *name);
+
+/* Make the names in the directory `path` survive a power cut. Returns an errno:
+ * some file systems cannot. */
+int log_directory_sync(const char *path);
 
 /* Errors (log_error.c). `error` is LMDB's or the system's. */
 
@@ -154,6 +172,19 @@ int log_read_events(struct log *log,
                                 void *context),
                     void *context);
 
+/* Walks forward through LMDB's records and then through the journal's, within a
+ * step of log_read_events(). MDB_NOTFOUND: there are no more. */
+struct log_walker {
+    struct log *log;
+    MDB_cursor *cursor;
+    uint64_t place; /* at first, the lowest that is wanted */
+    MDB_val value;
+    bool in_journal;
+};
+
+int log_read_first(struct log_walker *w);
+int log_read_next(struct log_walker *w);
+
 /* Decode what LMDB gave, after a look at its length. Errors as record_decode().
  */
 int log_read_record(MDB_val value, struct record *ret);
@@ -162,6 +193,12 @@ void log_read_close(struct log *log); /* idle transactions end */
 
 /* The database `meta` (log_meta.c): identity and what outlives the events.
  * Errors are LMDB's unless a function names others. */
+
+/* Open it and the database `events`; `flags` may be MDB_CREATE. */
+int log_meta_open(MDB_txn *txn,
+                  unsigned flags,
+                  MDB_dbi *ret_meta,
+                  MDB_dbi *ret_events);
 
 /* Read all of it into `log`. RC_CORRUPT, RC_UNSUPPORTED. */
 int log_meta_load(struct log *log, MDB_txn *txn, struct why *why);
@@ -180,8 +217,19 @@ int log_meta_save(struct log *log, MDB_txn *txn);
  * those that forked, and up to where one is to be skipped; NULL: none is. */
 int log_meta_commit(struct log *log, const struct vector_entry *skip);
 
-/* Write LOG_FORMAT_ENGINE, or else the plain format. */
-int log_meta_save_format(struct log *log, MDB_txn *txn, bool engine);
+/* Write LOG_FORMAT_ENGINE, or else the plain format. With `journal`, write
+ * LOG_FORMAT_JOURNAL around it. */
+int log_meta_save_format(struct log *log,
+                         MDB_txn *txn,
+                         bool engine,
+                         const struct journal_start *journal);
+
+/* Read the format and, of LOG_FORMAT_JOURNAL, where the journal starts; the
+ * number is then that of the format without it. False: damaged. */
+bool log_meta_format(struct log *log,
+                     MDB_txn *txn,
+                     uint64_t *ret,
+                     struct journal_start *ret_journal);
 
 /* In LOG_FORMAT_ENGINE: write where the last event of a node is. */
 int log_meta_save_node_place(struct log *log, MDB_txn *txn, uint64_t place);
@@ -196,9 +244,10 @@ int log_meta_save_visible(struct log *log, MDB_txn *txn);
 /* Write when this node took what is in the log. */
 int log_meta_save_taken(struct log *log, MDB_txn *txn);
 
-/* After the scan: bring a log of an older format to the current one, in memory
- * only if it is read-only. RC_NO_SPACE, RC_IO, with a sentence. */
-int log_meta_migrate(struct log *log, struct why *why);
+/* After the scan (log_migrate.c): bring a log of an older format to the current
+ * one, in memory only if it is read-only. RC_NO_SPACE, RC_IO, with a sentence.
+ */
+int log_migrate(struct log *log, struct why *why);
 
 /* Starting: read every record once (log_scan.c). RC_IO. */
 int log_scan(struct log *log,
@@ -232,14 +281,57 @@ void log_find_forget(struct log *log,
  * note those that have the channel and key of another. */
 void log_find_link(struct log *log);
 
+/* The journal's file and entries (log_journal.c). Only the log thread. */
+
+/* Before `meta` is read: a reader beside a node must see the journal first, or
+ * records could move to LMDB unseen. */
+void log_journal_load(struct log *log);
+
+/* After `meta` is read: take over the records that LMDB lacks, and the state of
+ * their appends. Errors are for an unreadable file, with a sentence. */
+int log_journal_recover(struct log *log, struct why *why);
+
+/* Create the file, unless it exists or that has failed recently; and remove it.
+ */
+void log_journal_create(struct log *log);
+void log_journal_remove(struct log *log);
+
+/* Make a batch durable in the journal. MDB_MAP_FULL: it has no room. */
+int log_journal_write(struct log *log,
+                      struct event *const *events,
+                      size_t count,
+                      size_t record_bytes);
+
+/* Transactions that write (log_flush.c). Only the log thread; errors are
+ * LMDB's. */
+
+/* What a transaction stores at the end, behind the journal's records. */
+struct log_flush {
+    struct event *const *events;
+    size_t count;
+    bool moves;  /* the events leave their old places */
+    bool closes; /* the log gives up its journal */
+};
+
+/* Store the journal's records and these in `txn`, with the state that goes with
+ * them. log_flush() also begins and commits the transaction, and then empties
+ * the journal. */
+int log_flush_put(struct log *log, MDB_txn *txn, const struct log_flush *f);
+int log_flush(struct log *log, const struct log_flush *f);
+
+/* Begin any other transaction that writes. It finds all records in LMDB. */
+int log_flush_begin(struct log *log, MDB_txn **ret_txn);
+
+/* Return to a format without a journal, and remove the file. */
+int log_flush_close(struct log *log);
+
 /* Appending (log_append.c). */
 
-/* Store events at the end, in one transaction; `moves`: they leave their old
- * places in it. Errors as log_append(). */
-int log_append_store(struct log *log,
+/* Store events at the end, in one transaction in which they leave their old
+ * places. Errors as log_append(). */
+int log_append_moved(struct log *log,
                      struct event *const *events,
                      size_t count,
-                     bool moves,
                      struct why *why);
 
 /* They are on disk: give them their places, and let everyone see them. */
@@ -292,8 +384,8 @@ int log_grow_init(struct log *log, struct why *why);
 void log_grow_remap(struct log *log, uint64_t bytes);
 
 /* Before an append that may need `pages` new ones: see that the file has them,
- * or keep LMDB from going beyond the file. */
-void log_grow_prepare(struct log *log, uint64_t pages);
+ * or keep LMDB from going beyond the file. True: the file has them. */
+bool log_grow_prepare(struct log *log, uint64_t pages);
 
 /* Let LMDB use the reserve as well; false when it already may. */
 bool log_grow_use_reserve(struct log *log);

@@ -28,14 +28,13 @@ int log_visible_save(struct log *log, struct why *why)
     if (!log->visible_ahead || log->failed) {
         return 0;
     }
-    error = mdb_txn_begin(log->env, NULL, 0, &txn);
+    error = log_flush_begin(log, &txn);
     if (error == 0) {
         error = log_txn_end(txn, log_meta_save_visible(log, txn));
     }
     if (error != 0) {
         return log_error_end(log, error, "cannot write to the log", why);
     }
-    log->visible_saved = !log->visible.all;
     log->visible_ahead = false;
     return 0;
 }

@@ -20,6 +20,9 @@
 #define PART_BYTES ((size_t)1 << 20)
 #define FREE_PAGES 0 /* LMDB's own database of them */
 
+/* More than the pages of a full journal's records. */
+#define FINISH_BYTES (4 * JOURNAL_BYTES_MAX)
+
 struct copier {
     MDB_env *env;
     int fd; /* the pipe's end to write to */
@@ -192,13 +195,74 @@ int log_copy(struct log *log,
     return rc;
 }
 
+/* If the copy is of a later generation than the journal that `log` has loaded,
+ * it has those events already. */
+static int finish(struct log *log, MDB_txn *txn)
+{
+    struct journal_start start;
+    uint64_t format;
+    MDB_dbi meta;
+    MDB_dbi events;
+    int error = log_meta_open(txn, 0, &meta, &events);
+
+    if (error != 0) {
+        return error;
+    }
+    /* LMDB numbers databases in the order in which they are opened. */
+    check(meta == log->meta && events == log->events);
+    if (!log_meta_format(log, txn, &format, &start)) {
+        return MDB_INVALID;
+    }
+    if (start.place == 0) {
+        return 0;
+    }
+    return log->journaled && start.generation == log->journal.start.generation
+               ? log_flush_put(log, txn, &(struct log_flush){.closes = true})
+               : log_meta_save_format(
+                     log, txn, format == LOG_FORMAT_ENGINE, NULL);
+}
+
+int log_copy_finish(struct log *log, const char *path, struct why *why)
+{
+    MDB_env *env = NULL;
+    MDB_txn *txn;
+    struct stat file;
+    int error = stat(path, &file) == 0 ? mdb_env_create(&env) : errno;
+
+    if (error == 0) {
+        error = mdb_env_set_maxdbs(env, 2);
+    }
+    if (error == 0) {
+        error = mdb_env_set_mapsize(env, (size_t)file.st_size + FINISH_BYTES);
+    }
+    if (error == 0) {
+        error = mdb_env_open(env, path, MDB_NOSUBDIR | MDB_NOLOCK, 0600);
+    }
+    if (error == 0) {
+        error = mdb_txn_begin(env, NULL, 0, &txn);
+    }
+    if (error == 0) {
+        error = log_txn_end(txn, finish(log, txn));
+    }
+    mdb_env_close(env);
+    return error == 0 ? 0
+                      : why_set(why,
+                                log_error_rc(error),
+                                "cannot write '%s': %s",
+                                path,
+                                mdb_strerror(error));
+}
+
 int log_copy_rename(struct log *log, uint64_t origin, struct why *why)
 {
     MDB_txn *txn;
-    int error = mdb_txn_begin(log->env, NULL, 0, &txn);
+    int error = log_flush_begin(log, &txn);
 
     if (error == 0) {
         error = log_txn_end(txn, log_meta_rename(log, txn, origin));
+    }
+    if (error == 0) {
+        log->reserved = log->reserve_next = 0;
     }
     return error == 0
                ? 0

@@ -20,6 +20,10 @@ int log_copy(struct log *log,
              void *context,
              struct why *why);
 
+/* The file `path` has what log_copy() handed over. Add the events that were
+ * still in the journal, so that it is a whole log without one, and sync it. */
+int log_copy_finish(struct log *log, const char *path, struct why *why);
+
 /* Make a copy another node than the one it was made of, which may still run, or
  * may have taken events since that others know: `origin` is new. What the log
  * holds stays as it is, events of that other node. Before the log is used. */

@@ -112,23 +112,22 @@ static int walk_on(struct log *log, MDB_cursor *cursor, void *context)
 {
     struct finding *f = context;
     struct log_hole_walk *w = f->walk;
-    uint64_t place = w->next_place;
-    MDB_val value;
-    int error = log_txn_get(cursor, MDB_SET_RANGE, &place, &value);
+    struct log_walker at = {
+        .log = log, .cursor = cursor, .place = w->next_place};
+    int error = log_read_first(&at);
     size_t bytes = 0;
 
-    (void)log;
     while (error == 0 && f->count < f->max && bytes < LOG_PAGE_BYTES_MAX) {
         struct record record;
 
-        if (log_read_record(value, &record) == 0) {
-            pass_whole(f, place, &record);
-            bytes += value.mv_size;
+        if (log_read_record(at.value, &record) == 0) {
+            pass_whole(f, at.place, &record);
+            bytes += at.value.mv_size;
         } else {
-            pass_damaged(f, place, value);
+            pass_damaged(f, at.place, at.value);
         }
-        w->next_place = place + 1;
-        error = log_txn_get(cursor, MDB_NEXT, &place, &value);
+        w->next_place = at.place + 1;
+        error = log_read_next(&at);
     }
     return error;
 }

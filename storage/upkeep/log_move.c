@@ -18,7 +18,7 @@ int log_move(struct log *log,
     if (log->failed) {
         return log_error_before(log, why);
     }
-    rc = log_append_store(log, events, count, true, why);
+    rc = log_append_moved(log, events, count, why);
     if (rc != 0) {
         return rc;
     }

@@ -136,7 +136,7 @@ static int delete_records(struct log *log, const struct early_step *s)
 {
     MDB_txn *txn;
     MDB_cursor *cursor;
-    int error = mdb_txn_begin(log->env, NULL, 0, &txn);
+    int error = log_flush_begin(log, &txn);
 
     if (error != 0) {
         return error;

@@ -235,7 +235,7 @@ static int repair(struct repairing *r,
                   size_t count)
 {
     unsigned flags = MDB_CREATE | MDB_INTEGERKEY;
-    int error = mdb_txn_begin(r->log->env, NULL, 0, &r->txn);
+    int error = log_flush_begin(r->log, &r->txn);
 
     if (error != 0) {
         return error;
@@ -301,7 +301,7 @@ int log_repair(struct log *log,
     for (size_t n = 0; n < count; n++) {
         pages += 2 * (records[n].len / log->page_bytes + 2);
     }
-    log_grow_prepare(log, pages);
+    (void)log_grow_prepare(log, log->journal_pages + pages);
     r.mended = alloc_zero((count + 1) * sizeof(r.mended[0]));
     error = repair(&r, records, count);
     for (size_t n = 0; error == 0 && n < r.count; n++) {

@@ -280,7 +280,7 @@ static void begin(struct log *log, struct step *step)
 static int trim(struct log *log, struct step *step)
 {
     MDB_txn *txn;
-    int error = mdb_txn_begin(log->env, NULL, 0, &txn);
+    int error = log_flush_begin(log, &txn);
 
     if (error != 0) {
         return error;

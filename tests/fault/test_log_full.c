@@ -45,7 +45,6 @@ static uint64_t fill(struct log *log, uint64_t sequence)
 
     while ((rc = fixture_try_append(log, sequence, BATCH, 20000, &why)) == 0) {
         sequence += BATCH;
-        log_grow(log);
         require(sequence < 10000);
     }
     require(rc == RC_NO_SPACE);
@@ -72,6 +71,10 @@ static void live_through_a_full_disk(const char *dir)
     require(next > BATCH);
     require_whole(log, 1, next - 1);
     require(fixture_try_append(log, next, BATCH, 20000, NULL) == RC_NO_SPACE);
+    fixture_close(log);
+
+    log = fixture_open(dir);
+    next = fill(log, next); /* the space that the journal had */
     fixture_close(log);
 
     log = fixture_open(dir);

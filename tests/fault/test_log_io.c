@@ -88,6 +88,8 @@ static void expect_state(struct log *log, int rc)
     tap_equal(fixture_try_append(log, next, BATCH, 300, NULL), 0);
 }
 
+static size_t appended_len;
+
 /* Returns false when there were too few calls for the fault to strike. */
 static bool append_with(struct fault fault, unsigned skip)
 {
@@ -100,7 +102,7 @@ static bool append_with(struct fault fault, unsigned skip)
 
     fault.skip = skip;
     fault_io_arm(&fault);
-    rc = fixture_try_append(log, last + 1, BATCH, skip % 2 ? 300 : 9000, &why);
+    rc = fixture_try_append(log, last + 1, BATCH, appended_len, &why);
     struck = fault_io_struck();
     fault_io_disarm();
 
@@ -119,7 +121,10 @@ static bool append_with(struct fault fault, unsigned skip)
 
 TAP_CASE(log_append_loses_nothing_whichever_write_or_sync_fails)
 {
+    appended_len = 9000; /* too much for the journal */
     strike_each(append_with, 3);
+    appended_len = 300;
+    strike_each(append_with, 2);
 }
 
 /* What is not on disk is not claimed: a peer would not send it any more. */
@@ -225,30 +230,6 @@ TAP_CASE(log_that_could_not_be_made_is_made_at_the_next_start)
             tap_check(skip < SKIPS_MAX);
         }
         tap_check(skip >= 3);
-    }
-}
-
-static void grow_with(struct fault fault)
-{
-    const char *dir = fixture_dir();
-    struct log *log = prepared(dir);
-
-    fault.stays = true;
-    fault_io_arm(&fault);
-    for (unsigned n = 0; n < 5; n++) {
-        log_grow(log);
-    }
-    tap_check(fault_io_struck());
-    fault_io_disarm();
-    fixture_append(log, ACKNOWLEDGED + 1, BATCH, 300);
-    fixture_close(log);
-    expect_whole(dir, 5, ACKNOWLEDGED + BATCH);
-}
-
-TAP_CASE(log_grow_that_fails_harms_nothing)
-{
-    for (size_t n = 0; n < FAULT_COUNT; n++) {
-        grow_with(faults[n]);
     }
 }
 

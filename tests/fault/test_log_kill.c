@@ -58,7 +58,6 @@ static _Noreturn void run_child(const struct log_options *options, int out)
         if (any(4) == 0 && log_trim(log, 0, 200, NULL) < 0) {
             _exit(4);
         }
-        log_grow(log);
     }
 }
 

@@ -14,6 +14,12 @@
 static struct fault armed;
 static bool is_armed;
 static bool struck;
+static void (*watcher)(int fd, off_t at, size_t len);
+
+void fault_io_watch(void (*on_sync)(int fd, off_t at, size_t len))
+{
+    watcher = on_sync;
+}
 
 void fault_io_arm(const struct fault *fault)
 {
@@ -54,7 +60,12 @@ static int failed(void)
 ssize_t pwrite(int fd, const void *data, size_t len, off_t at)
 {
     if (!strikes()) {
-        return syscall(SYS_pwrite64, fd, data, len, at);
+        ssize_t n = syscall(SYS_pwrite64, fd, data, len, at);
+
+        if (n > 0 && watcher != NULL && (fcntl(fd, F_GETFL) & O_DSYNC) != 0) {
+            watcher(fd, at, (size_t)n);
+        }
+        return n;
     }
     if (armed.kind == FAULT_HALF) {
         return syscall(SYS_pwrite64, fd, data, len / 2, at);
@@ -86,6 +97,10 @@ ssize_t writev(int fd, const struct iovec *parts, int count)
 
 int fdatasync(int fd)
 {
+    if (watcher != NULL) {
+        watcher(fd, 0, 0);
+        return 0;
+    }
     if (!strikes()) {
         return (int)syscall(SYS_fdatasync, fd);
     }

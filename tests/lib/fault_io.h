@@ -5,6 +5,7 @@
 #define TESTS_LIB_FAULT_IO_H
 
 #include <stdbool.h>
+#include <sys/types.h>
 
 enum fault_kind {
     FAULT_BEFORE, /* fail and do nothing */
@@ -22,5 +23,10 @@ struct fault {
 void fault_io_arm(const struct fault *fault);
 void fault_io_disarm(void);
 bool fault_io_struck(void); /* since the last arming */
+
+/* Watches what becomes durable: the whole file at a sync (`len` is 0), or a
+ * write to a descriptor with O_DSYNC. The data is written but not durable yet
+ * during the call. Syncs then do nothing else. NULL: nobody watches. */
+void fault_io_watch(void (*on_sync)(int fd, off_t at, size_t len));
 
 #endif

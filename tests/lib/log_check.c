@@ -149,7 +149,7 @@ static int count_records(struct log *log, MDB_cursor *cursor, void *context)
     MDB_stat stat;
     int error = mdb_stat(mdb_cursor_txn(cursor), log->events, &stat);
 
-    *count = stat.ms_entries;
+    *count = stat.ms_entries + journal_count(&log->journal);
     return error;
 }
 

@@ -12,8 +12,8 @@
 #include "cluster/replication/replication.h"
 #include "src/node/commit/commit.h"
 #include "storage/index/duplicates.h"
+#include "storage/index/log_taken.h"
 #include "storage/log/log.h"
-#include "storage/log/log_taken.h"
 
 #define DISK_CHANNEL_BYTES_MAX 16
 #define DISK_KEY_BYTES_MAX 16

@@ -3,6 +3,7 @@
  * its names are not used again; reading gives pages. */
 #include "storage/log/log.h"
 
+#include "storage/log/log_state.h"
 #include "tests/lib/log_fixture.h"
 
 #include <pthread.h>
@@ -314,37 +315,7 @@ TAP_CASE(log_refuses_a_record_over_the_limit_and_takes_one_at_it)
     fixture_close(log);
 }
 
-TAP_CASE(log_grow_makes_the_file_longer_within_bounds_and_that_is_harmless)
-{
-    const char *dir = fixture_dir();
-    struct log_options options = fixture_options(dir);
-    struct log *log;
-    uint64_t before;
-    uint64_t after;
-
-    options.bytes_max = LOG_BYTES_MIN;
-    log = fixture_open_with(&options);
-    before = fixture_stat(log).file_bytes;
-    log_grow(log);
-    after = fixture_stat(log).file_bytes;
-    tap_check(after > before && after <= before + (1 << 20));
-    for (unsigned n = 0; n < 100; n++) {
-        log_grow(log);
-    }
-    after = fixture_stat(log).file_bytes;
-    tap_check(after >= 8 << 20 && after <= 12 << 20);
-    fixture_append(log, 1, 50, 1000);
-    fixture_close(log);
-
-    log = fixture_open_with(&options);
-    tap_equal(fixture_read_all(log).count, 50);
-    tap_equal(fixture_stat(log).file_bytes, after);
-    fixture_append(log, 51, 50, 1000);
-    tap_equal(fixture_read_all(log).wrong, 0);
-    fixture_close(log);
-}
-
-TAP_CASE(log_grow_never_goes_beyond_the_map)
+TAP_CASE(log_file_never_grows_beyond_the_map)
 {
     const char *dir = fixture_dir();
     struct log *log = fixture_open_small(dir);
@@ -352,10 +323,6 @@ TAP_CASE(log_grow_never_goes_beyond_the_map)
 
     while (fixture_try_append(log, sequence, 8, 60000, NULL) == 0) {
         sequence += 8;
-        log_grow(log);
-    }
-    for (unsigned n = 0; n < 50; n++) {
-        log_grow(log);
     }
     tap_check(fixture_stat(log).file_bytes <= (17 << 20) + (2 << 20));
     fixture_close(log);
@@ -570,43 +537,31 @@ TAP_CASE(log_that_is_full_has_room_for_the_very_next_append_after_a_trim)
     fixture_close(log);
 }
 
-struct filled {
-    struct log *log;
-    uint64_t next;
-};
-
-/* Called by a reader, for whose sake trims free no pages until it returns. */
-static bool fill_beside(uint64_t place,
-                        const struct record *record,
-                        void *context)
-{
-    struct filled *f = context;
-
-    (void)place;
-    (void)record;
-    while (fixture_try_append(f->log, f->next, 40, 200000, NULL) == 0) {
-        f->next += 40;
-        fixture_trim_all(f->log, 0);
-    }
-    return false;
-}
-
 TAP_CASE(log_that_is_full_for_a_reader_keeps_most_of_its_window)
 {
     struct log_options options = fixture_options(fixture_dir());
-    struct filled f = {.next = 1};
+    uint64_t next = 1;
+    struct log *log;
+    MDB_txn *reader;
 
     options.bytes_max = 16 << 20;
-    f.log = fixture_open_with(&options);
-    while (fixture_try_append(f.log, f.next, 40, 200000, NULL) == 0) {
-        f.next += 40;
+    log = fixture_open_with(&options);
+    while (fixture_try_append(log, next, 40, 200000, NULL) == 0) {
+        next += 40;
     }
-    fixture_trim_all(f.log, 0);
-    tap_equal(log_read(f.log, 1, LOG_PAGE_BYTES_MAX, fill_beside, &f, NULL), 0);
-    tap_check(fixture_trim_all(f.log, 0) > 0);
-    tap_check(fixture_stat(f.log).window_bytes >= options.bytes_max / 2);
-    fixture_append(f.log, f.next, 40, 200000);
-    fixture_close(f.log);
+    fixture_trim_all(log, 0);
+
+    /* Trims free no pages while this transaction lasts. */
+    tap_equal(mdb_txn_begin(log->env, NULL, MDB_RDONLY, &reader), 0);
+    while (fixture_try_append(log, next, 40, 200000, NULL) == 0) {
+        next += 40;
+        fixture_trim_all(log, 0);
+    }
+    mdb_txn_abort(reader);
+    tap_check(fixture_trim_all(log, 0) > 0);
+    tap_check(fixture_stat(log).window_bytes >= options.bytes_max / 2);
+    fixture_append(log, next, 40, 200000);
+    fixture_close(log);
 }
 
 TAP_CASE(log_that_is_full_has_room_after_a_trim_also_while_it_is_read)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* When this node took what stands where, whatever becomes of its clock. */
-#include "storage/log/log_taken.h"
+#include "storage/index/log_taken.h"
 
 #include "tests/lib/tap.h"
 

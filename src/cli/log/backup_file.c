@@ -14,21 +14,29 @@
 struct backup_file {
     const char *path; /* borrowed */
     int fd;
-    crypto_hash_sha256_state sum;
 };
 
 static int take(void *file, struct bytes part, struct why *why)
 {
     struct backup_file *f = file;
 
-    crypto_hash_sha256_update(&f->sum, part.data, part.len);
     return file_write_fd(f->fd, part) != 0 ? file_failed(why, "write", f->path)
                                            : 0;
 }
 
-static int take_all(struct backup_file *f,
-                    int from_fd,
+static int add_to_sum(void *sum, struct bytes part, struct why *why)
+{
+    (void)why;
+    crypto_hash_sha256_update(sum, part.data, part.len);
+    return 0;
+}
+
+static int read_all(int from_fd,
                     const char *from,
+                    int (*each)(void *context,
+                                struct bytes part,
+                                struct why *why),
+                    void *context,
                     struct why *why)
 {
     AUTO_FREE uint8_t *part = alloc_raw(PART_BYTES);
@@ -43,11 +51,28 @@ static int take_all(struct backup_file *f,
         if (n <= 0) {
             return n == 0 ? 0 : file_failed(why, "read", from);
         }
-        rc = take(f, bytes_of(part, (size_t)n), why);
+        rc = each(context, bytes_of(part, (size_t)n), why);
         if (rc != 0) {
             return rc;
         }
     }
+}
+
+static int sum_file(const char *path,
+                    uint8_t ret[BACKUP_FILE_SUM_BYTES],
+                    struct why *why)
+{
+    CLEANUP(file_close) int fd = open(path, O_RDONLY | O_CLOEXEC);
+    crypto_hash_sha256_state sum;
+    int rc;
+
+    if (fd < 0) {
+        return file_failed(why, "open", path);
+    }
+    crypto_hash_sha256_init(&sum);
+    rc = read_all(fd, path, add_to_sum, &sum, why);
+    crypto_hash_sha256_final(&sum, ret);
+    return rc;
 }
 
 int backup_file_copy(struct log *log,
@@ -68,13 +93,14 @@ int backup_file_copy(struct log *log,
     if (f.fd < 0) {
         return file_failed(why, "make", path);
     }
-    crypto_hash_sha256_init(&f.sum);
     rc = log != NULL ? log_copy(log, take, &f, why)
-                     : take_all(&f, from_fd, from, why);
+                     : read_all(from_fd, from, take, &f, why);
     if (rc == 0 && fsync(f.fd) != 0) {
         rc = file_failed(why, "write", path);
     }
     close(f.fd);
-    crypto_hash_sha256_final(&f.sum, ret_sum);
-    return rc;
+    if (rc == 0 && log != NULL) {
+        rc = log_copy_finish(log, path, why);
+    }
+    return rc != 0 ? rc : sum_file(path, ret_sum, why);
 }

@@ -200,7 +200,6 @@ static void commit(struct log_thread *t, bool appends)
         t->on_append(t->on_append_context);
     }
     if (appends) {
-        log_grow(t->options.log);
         t->commits++;
     }
 }
@@ -407,6 +406,17 @@ static void prune(struct log_thread *t)
     }
 }
 
+/* A trim first moves the journal's events to LMDB, so a busy log trims right
+ * after that has happened anyway. No event waits there for much over a second.
+ */
+static bool trim_is_due(const struct log_thread *t)
+{
+    return t->refusing ||
+           (t->commits >= COMMITS_PER_TRIM &&
+            !log_append_waits(t->options.log)) ||
+           clock_now().mono_ms - t->trimmed_ms >= LOG_INBOX_WAIT_MS_MAX;
+}
+
 static void *run(void *argument)
 {
     struct log_thread *t = argument;
@@ -418,8 +428,7 @@ static void *run(void *argument)
         change_windows(t);
         mend(t);
         prune(t);
-        if (t->refusing || t->commits >= COMMITS_PER_TRIM ||
-            clock_now().mono_ms - t->trimmed_ms >= LOG_INBOX_WAIT_MS_MAX) {
+        if (trim_is_due(t)) {
             trim(t);
             retire(t);
         } else if (t->sources.deleting) {

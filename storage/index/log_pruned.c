@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What is remembered of origins that were forgotten. */
-#include "storage/log/log_pruned.h"
+#include "storage/index/log_pruned.h"
 
 #include "base/larger.h"
 

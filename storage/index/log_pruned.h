@@ -2,8 +2,8 @@
 /* Origins that were forgotten (storage/upkeep/log_prune.c): of which nothing is
  * in the log and nothing more can come. A plain value; a log's is under its
  * known_lock. Only storage/log*.c include this. */
-#ifndef STORAGE_LOG_LOG_PRUNED_H
-#define STORAGE_LOG_LOG_PRUNED_H
+#ifndef STORAGE_INDEX_LOG_PRUNED_H
+#define STORAGE_INDEX_LOG_PRUNED_H
 
 #include "base/event/vector.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A clock that never goes back, and the marks it leaves in the log. */
-#include "storage/log/log_taken.h"
+#include "storage/index/log_taken.h"
 
 #include "base/event/rank.h"
 #include "base/larger.h"
@@ -104,6 +104,22 @@ uint64_t log_taken_before(const struct log_taken *t, uint64_t ms)
         count--;
     }
     return count == 0 ? 0 : t->marks[count - 1].place;
+}
+
+uint64_t log_taken_last_ms(const struct log_taken *t)
+{
+    return t->count == 0 ? 0 : t->marks[t->count - 1].ms;
+}
+
+void log_taken_replay(struct log_taken *t, uint64_t last_place, uint64_t ms)
+{
+    if (ms <= log_taken_last_ms(t) || ms < LOG_TAKEN_STEP_MS) {
+        return;
+    }
+    end_last(t, last_place);
+    add(t, (struct log_taken_mark){.place = UINT64_MAX, .ms = ms});
+    t->clock_ms = ms - LOG_TAKEN_STEP_MS;
+    t->saved = false;
 }
 
 bool log_taken_load(struct log_taken *t, struct log_taken_mark mark)

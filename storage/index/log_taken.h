@@ -6,8 +6,8 @@
  * that is set back, on from where it was. So a mark of time is enough for many
  * places, and a clock that was ahead for a moment holds up nothing. A plain
  * value; a log's is under its known_lock. Only storage/log*.c include this. */
-#ifndef STORAGE_LOG_LOG_TAKEN_H
-#define STORAGE_LOG_LOG_TAKEN_H
+#ifndef STORAGE_INDEX_LOG_TAKEN_H
+#define STORAGE_INDEX_LOG_TAKEN_H
 
 #include "base/moment.h"
 
@@ -51,6 +51,12 @@ uint64_t log_taken_ms(const struct log_taken *t, uint64_t place);
 /* A place up to which all was taken before `ms`, of the same clock; 0: none is
  * known. It may be behind the log's last. */
 uint64_t log_taken_before(const struct log_taken *t, uint64_t ms);
+
+/* The time of the mark for events that come now; 0: there is none. */
+uint64_t log_taken_last_ms(const struct log_taken *t);
+
+/* The events after `last_place` came when log_taken_last_ms() was `ms`. */
+void log_taken_replay(struct log_taken *t, uint64_t last_place, uint64_t ms);
 
 /* A mark that was on disk; in their order. False: it is none. */
 bool log_taken_load(struct log_taken *t, struct log_taken_mark mark);

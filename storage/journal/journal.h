@@ -1,0 +1,143 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The journal: a small file that makes the newest records durable with one
+ * write and one sync, until LMDB takes many of them in one transaction.
+ *
+ * The file has a fixed size and is overwritten from its start in each
+ * generation. An entry holds one batch and begins on a block boundary, so a
+ * write never touches a block that was acknowledged earlier:
+ *
+ *     u64  checksum of what follows, up to the records (base/hash)
+ *     u64  generation
+ *     u64  place of the first record
+ *     u32  count of records
+ *     u32  length of the state
+ *     state, which the journal does not interpret
+ *     count times: u32 length, and the record's last four bytes
+ *     records
+ *     zeros up to the next block
+ *
+ * Integers are little-endian. A record ends with its own checksum, so its last
+ * bytes tie it to its entry. Clients cannot forge an entry within a record,
+ * because they do not know the generation.
+ *
+ * The journal keeps an image of the file in memory, from which it writes and
+ * from which readers get the records. One thread writes. Others may call the
+ * functions under "Reading" meanwhile, but not during journal_restart().
+ * Errors are errno values. */
+#ifndef STORAGE_JOURNAL_JOURNAL_H
+#define STORAGE_JOURNAL_JOURNAL_H
+
+#include "base/bytes.h"
+
+#include <stdatomic.h>
+
+#define JOURNAL_BLOCK_BYTES ((size_t)4096)
+#define JOURNAL_BYTES_MAX ((size_t)1 << 20)
+
+/* Which entries count: the log stores this in the transaction that takes the
+ * records of the generation before. */
+struct journal_start {
+    uint64_t generation;
+    uint64_t place; /* of the first record */
+};
+
+struct journal_slot {
+    uint32_t offset;
+    uint32_t len;
+};
+
+struct journal {
+    int fd;       /* -1: the journal takes no entries */
+    size_t bytes; /* of the file */
+    size_t used;  /* by the entries of this generation */
+    uint8_t *memory;
+    uint8_t *image; /* within `memory`, aligned for direct I/O */
+    struct journal_start start;
+    struct journal_slot *slots; /* one for each record, in order */
+    atomic_size_t count;        /* of durable records */
+    bool changing;              /* a node wrote the file while it was loaded */
+
+    /* The entry between journal_begin() and journal_write(). */
+    size_t table;
+    size_t added;
+    size_t end;
+};
+
+void journal_init(struct journal *j);
+void journal_done(struct journal *j);
+
+/* Writing. */
+
+/* Create the file with `bytes` of zeros, a multiple of the block size, and sync
+ * it. The caller syncs the directory. After an error there is no file. */
+int journal_create(struct journal *j, const char *path, size_t bytes);
+
+/* Close the file and remove it. */
+void journal_remove(struct journal *j, const char *path);
+
+/* Forget all records, and write the next entry at the start of the file. */
+void journal_restart(struct journal *j, struct journal_start start);
+
+/* Begin an entry of `count` records with `record_bytes` in all. False: the
+ * journal has no room for it. */
+bool journal_begin(struct journal *j,
+                   struct bytes state,
+                   size_t count,
+                   size_t record_bytes);
+
+/* Where to encode the entry's next record. */
+uint8_t *journal_add(struct journal *j, size_t len);
+
+/* Write the entry and sync it; then readers see its records. After an error
+ * they do not. With EIO the entry may be on disk; with a full disk it is not.
+ */
+int journal_write(struct journal *j);
+
+/* Recovery (journal_load.c). */
+
+/* Read the file into memory. The journal has no records yet. */
+int journal_load(struct journal *j, const char *path);
+
+struct journal_recovery {
+    struct journal_start start;
+    bool (*is_whole)(struct bytes record);
+    /* Called for each entry that counts, in order. */
+    void (*on_entry)(void *context, uint64_t first_place, struct bytes state);
+    void *context;
+};
+
+/* Find the records of the loaded file. The last entry counts only if it is
+ * whole, since a crash may have torn it before it was acknowledged. An earlier
+ * entry was acknowledged, so its records keep their places even if they are
+ * damaged, and those that cannot be found at all become one-byte records. */
+void journal_recover(struct journal *j, const struct journal_recovery *r);
+
+/* Reading. */
+
+static inline size_t journal_count(const struct journal *j)
+{
+    return atomic_load_explicit(&j->count, memory_order_acquire);
+}
+
+/* The place after the last record. */
+static inline uint64_t journal_end(const struct journal *j)
+{
+    return j->start.place + journal_count(j);
+}
+
+/* False: the journal has no record at `place`. */
+static inline bool journal_get(const struct journal *j,
+                               uint64_t place,
+                               struct bytes *ret)
+{
+    const struct journal_slot *slot;
+
+    if (place < j->start.place || place >= journal_end(j)) {
+        return false;
+    }
+    slot = &j->slots[place - j->start.place];
+    *ret = bytes_of(j->image + slot->offset, slot->len);
+    return true;
+}
+
+#endif

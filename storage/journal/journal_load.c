@@ -1,0 +1,174 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Reading a journal's file after a crash, or beside the node that writes it. */
+#include "base/alloc.h"
+#include "base/cleanup.h"
+#include "base/hash.h"
+#include "storage/journal/journal.h"
+#include "storage/journal/journal_layout.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <unistd.h>
+
+struct journal_entry {
+    uint64_t first_place;
+    size_t count;
+    struct bytes state;
+    struct bytes rows;
+    size_t records; /* offset of the first */
+    size_t end;     /* offset of the next entry */
+};
+
+static int read_file(int fd, uint8_t *to, size_t *ret_len)
+{
+    size_t len = 0;
+
+    while (len < JOURNAL_BYTES_MAX) {
+        ssize_t n = pread(fd, to + len, JOURNAL_BYTES_MAX - len, (off_t)len);
+
+        if (n == 0) {
+            break;
+        }
+        if (n < 0 && errno != EINTR) {
+            return errno;
+        }
+        len += n < 0 ? 0 : (size_t)n;
+    }
+    *ret_len = len;
+    return 0;
+}
+
+/* One read is not atomic: beside a node it may miss an entry and see the next.
+ * The second read tells that from damage. */
+int journal_load(struct journal *j, const char *path)
+{
+    AUTO_FREE uint8_t *again = NULL;
+    int fd = open(path, O_RDONLY | O_CLOEXEC);
+    size_t len = 0;
+    int error;
+
+    if (fd < 0) {
+        return errno;
+    }
+    again = alloc_raw(JOURNAL_BYTES_MAX);
+    error = read_file(fd, j->image, &j->bytes);
+    if (error == 0) {
+        error = read_file(fd, again, &len);
+    }
+    close(fd);
+    j->changing = len != j->bytes || memcmp(again, j->image, len) != 0;
+    return error;
+}
+
+/* False: no entry of this generation, with places from `place` on, has a valid
+ * head at `offset`. */
+static bool read_head(const struct journal *j,
+                      size_t offset,
+                      uint64_t place,
+                      struct journal_entry *e)
+{
+    struct bytes rest = bytes_of(j->image + offset, j->bytes - offset);
+    size_t checked = offset + JOURNAL_CHECKSUM_BYTES;
+    uint64_t checksum;
+    uint64_t generation;
+    uint32_t count;
+
+    if (!bytes_take_u64(&rest, &checksum) ||
+        !bytes_take_u64(&rest, &generation) ||
+        generation != j->start.generation ||
+        !bytes_take_u64(&rest, &e->first_place) || e->first_place < place ||
+        !bytes_take_u32(&rest, &count) || count > JOURNAL_SLOTS_MAX ||
+        e->first_place - j->start.place > JOURNAL_SLOTS_MAX - count ||
+        !bytes_take_blob(&rest, &e->state) ||
+        !bytes_take(&rest, count * JOURNAL_ROW_BYTES, &e->rows)) {
+        return false;
+    }
+    e->count = count;
+    e->records = j->bytes - rest.len;
+    return checksum ==
+           hash_checksum(bytes_of(j->image + checked, e->records - checked));
+}
+
+/* What stands for a record that cannot be found: too short to be whole. */
+static const struct journal_slot missing = {.offset = 0, .len = 1};
+
+/* Note where the entry's records are. False: some are not whole. */
+static bool read_records(struct journal *j,
+                         const struct journal_recovery *r,
+                         struct journal_entry *e)
+{
+    struct journal_slot *slot = j->slots + (e->first_place - j->start.place);
+    struct bytes rest = bytes_of(j->image + e->records, j->bytes - e->records);
+    struct bytes tie;
+    bool all = true;
+    uint32_t len;
+
+    while (bytes_take_u32(&e->rows, &len) &&
+           bytes_take(&e->rows, JOURNAL_TIE_BYTES, &tie)) {
+        struct journal_slot found = {(uint32_t)(j->bytes - rest.len), len};
+        struct bytes record;
+
+        if (!bytes_take(&rest, len, &record)) {
+            rest = bytes_from(rest, rest.len);
+            found = missing;
+            all = false;
+        } else if (!r->is_whole(record)) {
+            all = false;
+        } else if (!bytes_ends_with(record, tie)) {
+            found = missing; /* it is left from an earlier generation */
+            all = false;
+        }
+        *slot++ = found;
+    }
+    e->end = journal_layout_blocks(j->bytes - rest.len);
+    return all;
+}
+
+static void keep(struct journal *j,
+                 const struct journal_recovery *r,
+                 const struct journal_entry *e)
+{
+    r->on_entry(r->context, e->first_place, e->state);
+    atomic_store(&j->count, e->first_place + e->count - j->start.place);
+}
+
+/* The entry `e` has a valid head, so every place before it was acknowledged. */
+static void keep_before(struct journal *j, const struct journal_entry *e)
+{
+    while (journal_end(j) < e->first_place) {
+        j->slots[atomic_fetch_add(&j->count, 1)] = missing;
+    }
+}
+
+void journal_recover(struct journal *j, const struct journal_recovery *r)
+{
+    struct journal_entry damaged = {.count = 0};
+    uint64_t place = r->start.place;
+    size_t offset = 0;
+
+    journal_restart(j, r->start);
+    while (offset < j->bytes) {
+        struct journal_entry e;
+        bool found = read_head(j, offset, place, &e);
+
+        if (j->changing && (!found || damaged.count > 0)) {
+            break;
+        }
+        if (!found) {
+            offset += JOURNAL_BLOCK_BYTES;
+            continue;
+        }
+        if (damaged.count > 0) {
+            keep(j, r, &damaged);
+        }
+        keep_before(j, &e);
+        damaged.count = 0;
+        if (read_records(j, r, &e)) {
+            keep(j, r, &e);
+        } else {
+            damaged = e;
+        }
+        place = e.first_place + e.count;
+        offset = e.end;
+    }
+}

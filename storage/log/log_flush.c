@@ -1,0 +1,172 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The transaction that puts records at the end of LMDB: the journal's, and a
+ * batch that did not go through the journal. It also begins the journal's next
+ * generation, so after a crash each record is in exactly one of the two. */
+#include "base/hash.h"
+#include "base/larger.h"
+#include "storage/log/log_state.h"
+#include "storage/log/log_txn.h"
+
+static int put_journal(const struct log *log, MDB_cursor *cursor)
+{
+    uint64_t place = log->journal.start.place;
+    struct bytes record;
+    int error = 0;
+
+    for (; error == 0 && journal_get(&log->journal, place, &record); place++) {
+        MDB_val value = {.mv_size = record.len,
+                         .mv_data = (void *)(uintptr_t)record.data};
+
+        error = log_txn_put(cursor, place, &value, MDB_APPEND);
+    }
+    return error;
+}
+
+static int put_event(MDB_cursor *cursor, uint64_t place, struct event *event)
+{
+    MDB_val value = {.mv_size = record_len(event)};
+    int error = log_txn_put(cursor, place, &value, MDB_APPEND | MDB_RESERVE);
+
+    if (error == 0) {
+        record_encode(event, value.mv_data);
+    }
+    return error;
+}
+
+static int put_records(struct log *log, MDB_txn *txn, const struct log_flush *f)
+{
+    MDB_cursor *cursor;
+    int error = mdb_cursor_open(txn, log->events, &cursor);
+
+    if (error == 0) {
+        error = put_journal(log, cursor);
+    }
+    for (size_t n = 0; error == 0 && f->moves && n < f->count; n++) {
+        error = log_txn_delete(cursor, f->events[n]->place);
+        error = error == MDB_NOTFOUND ? 0 : error; /* it was trimmed */
+    }
+    for (size_t n = 0; error == 0 && n < f->count; n++) {
+        error = put_event(cursor, log->last_place + 1 + n, f->events[n]);
+    }
+    return error;
+}
+
+/* What the log is like after the transaction. */
+struct flush_result {
+    bool engine;
+    uint64_t node_place; /* 0: as before */
+    bool journaled;
+    struct journal_start start;
+};
+
+static struct flush_result result_of(const struct log *log,
+                                     const struct log_flush *f)
+{
+    const uint64_t before = log->journal.start.generation;
+    struct flush_result r = {
+        .engine = log->engine_format,
+        .node_place =
+            log->engine_format ? log->journal_node_place : log->last_place,
+        .journaled = log->journal.fd >= 0 && !f->closes,
+        .start = {.generation = hash_seeded(bytes_of(&before, sizeof(before)),
+                                            log->key_seed),
+                  .place = log->last_place + f->count + 1}};
+
+    for (size_t n = 0; n < f->count; n++) {
+        if (event_is_engine(f->events[n]->sequence)) {
+            r.engine = true;
+        } else {
+            r.node_place = log->last_place + 1 + n;
+        }
+    }
+    return r;
+}
+
+static int put_all(struct log *log,
+                   MDB_txn *txn,
+                   const struct log_flush *f,
+                   const struct flush_result *r)
+{
+    uint64_t reserved =
+        larger(log->reserved, f->count > 0 ? log->reserve_next : 0);
+    int error = put_records(log, txn, f);
+
+    if (error == 0) {
+        error = log_meta_save_format(
+            log, txn, r->engine, r->journaled ? &r->start : NULL);
+    }
+    if (error == 0 && r->engine && (r->node_place > 0 || !log->engine_format)) {
+        error = log_meta_save_node_place(log, txn, r->node_place);
+    }
+    if (error == 0) {
+        error = log_meta_save_visible(log, txn);
+    }
+    if (error == 0 && reserved > 0) {
+        error = log_meta_reserve(log, txn, reserved);
+    }
+    if (error == 0 && !log->taken.saved) {
+        error = log_meta_save_taken(log, txn);
+    }
+    return error;
+}
+
+int log_flush_put(struct log *log, MDB_txn *txn, const struct log_flush *f)
+{
+    const struct flush_result r = result_of(log, f);
+
+    return put_all(log, txn, f, &r);
+}
+
+int log_flush(struct log *log, const struct log_flush *f)
+{
+    const struct flush_result r = result_of(log, f);
+    MDB_txn *txn;
+    int error = mdb_txn_begin(log->env, NULL, 0, &txn);
+
+    if (error == 0) {
+        error = log_txn_end(txn, put_all(log, txn, f, &r));
+    }
+    if (error != 0) {
+        return error;
+    }
+    /* Readers whose transaction is older still need the journal's records. */
+    pthread_rwlock_wrlock(&log->map_lock);
+    journal_restart(&log->journal, r.start);
+    pthread_rwlock_unlock(&log->map_lock);
+    log->journaled = r.journaled;
+    log->journal_pages = 0;
+    log->journal_node_place = 0;
+    log->engine_format = r.engine;
+    log->taken.saved = true;
+    return 0;
+}
+
+/* The journal's records are acknowledged, so they may use the reserve. */
+static int flush_journal(struct log *log, bool closes)
+{
+    const struct log_flush f = {.closes = closes};
+    int error = log_flush(log, &f);
+
+    if (error == MDB_MAP_FULL && log_grow_use_reserve(log)) {
+        error = log_flush(log, &f);
+    }
+    return error;
+}
+
+int log_flush_begin(struct log *log, MDB_txn **ret_txn)
+{
+    int error =
+        journal_count(&log->journal) > 0 ? flush_journal(log, false) : 0;
+
+    return error != 0 ? error : mdb_txn_begin(log->env, NULL, 0, ret_txn);
+}
+
+int log_flush_close(struct log *log)
+{
+    int error = log->journaled ? flush_journal(log, true) : 0;
+
+    if (error == 0) {
+        log_journal_remove(log);
+    }
+    return error;
+}

@@ -1,0 +1,187 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The log's use of its journal: the file's life, and entries with the state
+ * that an append in LMDB would store in `meta`:
+ *
+ *     u64  time of the last mark of `taken`, or 0
+ *     u64  `reserved`
+ *     u64  place of the journal's last event of a node, or 0
+ *     u64  1 if `shown` follows, 0 if everything is visible
+ *     pairs of u64 origin and u64 sequence */
+#include "base/cleanup.h"
+#include "base/larger.h"
+#include "storage/hold.h"
+#include "storage/log/log_state.h"
+
+#include <endian.h>
+#include <errno.h>
+
+#define JOURNAL_NAME "journal"
+
+/* Its events do not count against the log's size, so it is a small part. */
+#define JOURNAL_PART 16
+
+/* A batch above this part of the journal gains nothing by being written twice.
+ */
+#define BATCH_PART 4
+
+#define RETRY_APPENDS 4096
+
+#define STATE_WORDS_MAX (4 + 2 * VECTOR_ORIGINS_MAX)
+
+static void note_error(struct log *log, int error)
+{
+    HOLD(&log->known_lock);
+
+    log->journal_error = error;
+}
+
+void log_journal_load(struct log *log)
+{
+    AUTO_FREE char *path = log_directory_path(log, JOURNAL_NAME);
+
+    note_error(log, journal_load(&log->journal, path));
+}
+
+static bool is_whole(struct bytes bytes)
+{
+    struct record record;
+
+    return record_decode(bytes, &record) != RC_CORRUPT;
+}
+
+static void take_state(void *context, uint64_t first_place, struct bytes state)
+{
+    struct log *log = context;
+    struct vector_entry e;
+    uint64_t taken_ms;
+    uint64_t reserved;
+    uint64_t shown;
+
+    if (!bytes_take_u64(&state, &taken_ms) ||
+        !bytes_take_u64(&state, &reserved) ||
+        !bytes_take_u64(&state, &log->journal_node_place) ||
+        !bytes_take_u64(&state, &shown)) {
+        return;
+    }
+    log_taken_replay(&log->taken, first_place - 1, taken_ms);
+    log->reserved = larger(log->reserved, reserved);
+    log->visible.all = shown == 0;
+    log->visible.vector.count = 0;
+    while (bytes_take_u64(&state, &e.origin) &&
+           bytes_take_u64(&state, &e.sequence)) {
+        (void)vector_set(&log->visible.vector, e.origin, e.sequence);
+    }
+}
+
+int log_journal_recover(struct log *log, struct why *why)
+{
+    const struct journal_recovery recovery = {.start = log->journal.start,
+                                              .is_whole = is_whole,
+                                              .on_entry = take_state,
+                                              .context = log};
+
+    if (!log->journaled) {
+        note_error(log, 0);
+        return 0;
+    }
+    if (log->journal_error != 0 && log->journal_error != ENOENT) {
+        return log_error_why(
+            log, log->journal_error, "cannot read the journal of the log", why);
+    }
+    journal_recover(&log->journal, &recovery);
+    log->last_place = larger(log->last_place, journal_end(&log->journal) - 1);
+    if (log->engine_format && log->journal_node_place > 0) {
+        log->opened_node_place = log->journal_node_place;
+    }
+    /* Pages are at least half full. */
+    log->journal_pages = 2 * log->journal.bytes / log->page_bytes;
+    return 0;
+}
+
+void log_journal_create(struct log *log)
+{
+    AUTO_FREE char *path = NULL;
+    uint64_t bytes = smaller(log->bytes_max / JOURNAL_PART, JOURNAL_BYTES_MAX);
+    int error;
+
+    if (log->journaled || log->journal.fd >= 0) {
+        return;
+    }
+    if (log->journal_retry > 0) {
+        log->journal_retry--;
+        return;
+    }
+    path = log_directory_path(log, JOURNAL_NAME);
+    error = journal_create(
+        &log->journal, path, bytes - bytes % JOURNAL_BLOCK_BYTES);
+    if (error == 0) {
+        error = log_directory_sync(log->dir);
+    }
+    if (error != 0) {
+        journal_remove(&log->journal, path);
+        log->journal_retry = RETRY_APPENDS;
+    }
+    note_error(log, error);
+}
+
+void log_journal_remove(struct log *log)
+{
+    AUTO_FREE char *path = log_directory_path(log, JOURNAL_NAME);
+
+    journal_remove(&log->journal, path);
+}
+
+/* Partitions are left out of `shown`: their events need no copies. */
+static struct bytes encode_state(const struct log *log,
+                                 uint64_t node_place,
+                                 uint64_t words[STATE_WORDS_MAX])
+{
+    const struct vector *shown = &log->visible.vector;
+    size_t count = 0;
+
+    words[count++] = htole64(log_taken_last_ms(&log->taken));
+    words[count++] = htole64(larger(log->reserved, log->reserve_next));
+    words[count++] = htole64(node_place);
+    words[count++] = htole64(log->visible.all ? 0 : 1);
+    for (size_t n = 0; !log->visible.all && n < shown->count; n++) {
+        if (!event_is_engine(shown->entries[n].sequence)) {
+            words[count++] = htole64(shown->entries[n].origin);
+            words[count++] = htole64(shown->entries[n].sequence);
+        }
+    }
+    return bytes_of(words, count * sizeof(words[0]));
+}
+
+int log_journal_write(struct log *log,
+                      struct event *const *events,
+                      size_t count,
+                      size_t record_bytes)
+{
+    uint64_t node_place = log->journal_node_place;
+    uint64_t words[STATE_WORDS_MAX];
+    int error;
+
+    for (size_t n = 0; n < count; n++) {
+        if (!event_is_engine(events[n]->sequence)) {
+            node_place = log->last_place + 1 + n;
+        } else if (!log->engine_format) {
+            return MDB_MAP_FULL; /* only a transaction changes the format */
+        }
+    }
+    if (record_bytes > log->journal.bytes / BATCH_PART ||
+        !journal_begin(&log->journal,
+                       encode_state(log, node_place, words),
+                       count,
+                       record_bytes)) {
+        return MDB_MAP_FULL;
+    }
+    for (size_t n = 0; n < count; n++) {
+        record_encode(events[n],
+                      journal_add(&log->journal, record_len(events[n])));
+    }
+    error = journal_write(&log->journal);
+    if (error == 0) {
+        log->journal_node_place = node_place;
+    }
+    return error;
+}

@@ -1,0 +1,359 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Events that are only in the journal: readers and copies see them, and they
+ * survive a crash with the state of their appends. Damage is never hidden. */
+#include "storage/log/log_state.h"
+#include "storage/upkeep/log_copy.h"
+#include "tests/lib/fault_io.h"
+#include "tests/lib/log_fixture.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+
+#define BATCH 4
+#define LEN 100
+#define SECOND_MS UINT64_C(1000)
+
+static const char *path_in(const char *dir, const char *name)
+{
+    static char path[320];
+
+    snprintf(path, sizeof(path), "%s/%s", dir, name);
+    return path;
+}
+
+/* The first batch goes to LMDB; batch n after it is block n - 1 of the journal.
+ */
+static void append_batches(struct log *log, unsigned count)
+{
+    for (unsigned n = 0; n < count; n++) {
+        fixture_append(log, fixture_stat(log).last_sequence + 1, BATCH, LEN);
+    }
+}
+
+static void append_five(struct log *log)
+{
+    append_batches(log, 5);
+}
+
+/* The directory of a process that did `work` and ended without closing. */
+static const char *crashed(void (*work)(struct log *log))
+{
+    const char *dir = fixture_dir();
+    pid_t child = fork();
+    int status;
+
+    if (child == 0) {
+        struct log *log = fixture_open(dir);
+
+        work(log);
+        _exit(log_append_waits(log) ? 0 : 1);
+    }
+    tap_equal(waitpid(child, &status, 0), child);
+    tap_equal(status, 0);
+    return dir;
+}
+
+static struct log *open_read_only(const char *dir)
+{
+    return fixture_open_with(
+        &(struct log_options){.dir = dir, .read_only = true});
+}
+
+static void expect_events(struct log *log, size_t count, size_t corrupt)
+{
+    struct fixture_found found = fixture_read_all(log);
+
+    tap_equal(found.count, count);
+    tap_equal(found.wrong, 0);
+    tap_equal(fixture_stat(log).corrupt_count, corrupt);
+    tap_equal(fixture_stat(log).last_place, count + corrupt);
+}
+
+/* The same for a reader, for the node, and for the node's next start. */
+static void expect_recovered(const char *dir, size_t count, size_t corrupt)
+{
+    for (unsigned n = 0; n < 3; n++) {
+        struct log *log = n == 0 ? open_read_only(dir) : fixture_open(dir);
+
+        expect_events(log, count, corrupt);
+        log_close(log);
+    }
+}
+
+static unsigned syncs;
+
+static void count_sync(int fd, off_t at, size_t len)
+{
+    (void)fd;
+    (void)at;
+    (void)len;
+    syncs++;
+}
+
+TAP_CASE(an_append_takes_one_sync)
+{
+    struct log *log = fixture_open(fixture_dir());
+
+    append_batches(log, 1);
+    fault_io_watch(count_sync);
+    append_batches(log, 100);
+    fault_io_watch(NULL);
+    tap_equal(syncs, 100);
+    fixture_close(log);
+}
+
+struct places {
+    uint64_t list[32];
+    size_t count;
+};
+
+static bool note(uint64_t place, const struct record *record, void *context)
+{
+    struct places *p = context;
+
+    tap_equal(record->sequence, place);
+    p->list[p->count++] = place;
+    return true;
+}
+
+TAP_CASE(every_read_crosses_from_lmdb_to_the_journal)
+{
+    struct log *log = fixture_open(fixture_dir());
+    const uint64_t some[] = {2, 5, 20, 21};
+    struct places p;
+
+    append_five(log);
+    for (uint64_t from = 0; from <= 22; from++) {
+        uint64_t last = from < 20 ? from : 20;
+
+        p.count = 0;
+        tap_equal(log_read(log, from, 65536, note, &p, NULL), 0);
+        tap_equal(p.count, from == 0 ? 20 : from > 20 ? 0 : 21 - from);
+        tap_check(p.count == 0 || p.list[p.count - 1] == 20);
+        p.count = 0;
+        tap_equal(log_read_back(log, from, 65536, note, &p, NULL), 0);
+        tap_equal(p.count, last);
+        for (size_t n = 0; n < p.count; n++) {
+            tap_equal(p.list[n], last - n);
+        }
+    }
+    p.count = 0;
+    tap_equal(log_read_places(log, some, 4, note, &p, NULL), 0);
+    tap_equal(p.count, 3);
+
+    tap_equal(log_trim(log, UINT64_MAX, 100, NULL), 20);
+    append_batches(log, 1);
+    tap_equal(fixture_stat(log).first_place, 21);
+    p.count = 0;
+    tap_equal(log_read_back(log, UINT64_MAX, 65536, note, &p, NULL), 0);
+    tap_equal(p.count, BATCH);
+    fixture_close(log);
+}
+
+static atomic_bool done;
+
+/* Follows the end of the log, as replication does. */
+static void *follow(void *log)
+{
+    struct fixture_found found = {0};
+    bool last;
+
+    do {
+        size_t before = found.count;
+
+        last = atomic_load(&done);
+        tap_equal(
+            log_read(
+                log, found.last_place + 1, 65536, fixture_visit, &found, NULL),
+            0);
+        last &= found.count == before;
+    } while (!last);
+    tap_equal(found.wrong + found.gaps, 0);
+    tap_equal(found.last_sequence, fixture_stat(log).last_sequence);
+    return NULL;
+}
+
+TAP_CASE(a_reader_misses_nothing_while_records_move_to_lmdb)
+{
+    struct log *log = fixture_open_small(fixture_dir());
+    pthread_t thread;
+
+    tap_equal(pthread_create(&thread, NULL, follow, log), 0);
+    for (uint64_t n = 0; n < 300; n++) {
+        fixture_append(log, 1 + n * BATCH, BATCH, n % 23 == 0 ? 5000 : LEN);
+    }
+    atomic_store(&done, true);
+    pthread_join(thread, NULL);
+    fixture_close(log);
+}
+
+TAP_CASE(a_closed_log_has_no_journal_and_the_format_of_earlier_releases)
+{
+    const char *dir = crashed(append_five);
+    struct log *log = open_read_only(dir);
+
+    tap_check(log->journaled);
+    log_close(log);
+    log = fixture_open(dir);
+    append_five(log);
+    tap_equal(access(path_in(dir, "journal"), F_OK), 0);
+    fixture_close(log);
+    tap_check(access(path_in(dir, "journal"), F_OK) != 0);
+    log = open_read_only(dir);
+    tap_check(!log->journaled);
+    tap_equal(fixture_stat(log).opened_format, LOG_FORMAT_VERSION);
+    expect_events(log, 10 * BATCH, 0);
+    log_close(log);
+}
+
+static void append_with_state(struct log *log)
+{
+    struct log_visible visible = {.place = 6};
+
+    for (uint64_t n = 1; n <= 3; n++) {
+        log_window_now(log,
+                       (struct moment){.wall_ms = n * 100 * SECOND_MS,
+                                       .mono_ms = n * 100 * SECOND_MS});
+        if (n == 3) {
+            (void)vector_set(&visible.vector, FIXTURE_ORIGIN, 6);
+            log_visible_set(log, &visible);
+            log_reserve(log, 777);
+        }
+        append_batches(log, 1);
+    }
+}
+
+TAP_CASE(the_state_of_an_append_survives_a_crash)
+{
+    const char *dir = crashed(append_with_state);
+
+    for (unsigned n = 0; n < 3; n++) {
+        struct log *log = n == 0 ? open_read_only(dir) : fixture_open(dir);
+        struct log_visible visible;
+
+        log_visible_now(log, &visible);
+        tap_check(!visible.all);
+        tap_equal(vector_get(&visible.vector, FIXTURE_ORIGIN), 6);
+        tap_equal(log_reserved(log), 777);
+        for (uint64_t place = 1; place <= 3 * BATCH; place++) {
+            tap_equal(log_taken_ms(&log->taken, place),
+                      ((place - 1) / BATCH * 100 + 101) * SECOND_MS);
+        }
+        log_close(log);
+    }
+}
+
+static const char *flipped(size_t block, off_t offset)
+{
+    const char *dir = crashed(append_five);
+    int fd = open(path_in(dir, "journal"), O_RDWR);
+    off_t at = (off_t)(block * JOURNAL_BLOCK_BYTES) + offset;
+    uint8_t byte;
+
+    tap_equal(pread(fd, &byte, 1, at), 1);
+    byte ^= 0x20;
+    tap_equal(pwrite(fd, &byte, 1, at), 1);
+    close(fd);
+    return dir;
+}
+
+TAP_CASE(a_damaged_record_before_the_last_entry_is_kept_and_counted)
+{
+    expect_recovered(flipped(0, 200), 5 * BATCH - 1, 1);
+    expect_recovered(flipped(2, 200), 5 * BATCH - 1, 1);
+}
+
+TAP_CASE(a_damaged_head_before_the_last_entry_counts_all_of_its_records)
+{
+    expect_recovered(flipped(0, 16), 4 * BATCH, BATCH);
+    expect_recovered(flipped(2, 0), 4 * BATCH, BATCH);
+}
+
+TAP_CASE(a_torn_last_entry_is_left_out_as_a_whole)
+{
+    expect_recovered(flipped(3, 200), 4 * BATCH, 0);
+    expect_recovered(flipped(3, 16), 4 * BATCH, 0);
+}
+
+TAP_CASE(a_missing_journal_is_reported_and_an_unreadable_one_refused)
+{
+    const char *dir = crashed(append_five);
+    struct log_options options = fixture_options(dir);
+    struct log *log;
+
+    tap_equal(unlink(path_in(dir, "journal")), 0);
+    tap_equal(mkdir(path_in(dir, "journal"), 0700), 0);
+    fixture_open_fails(&options, RC_IO, "cannot read the journal");
+    tap_equal(rmdir(path_in(dir, "journal")), 0);
+    log = fixture_open(dir);
+    tap_equal(fixture_stat(log).journal_error, ENOENT);
+    expect_events(log, BATCH, 0);
+    fixture_close(log);
+}
+
+TAP_CASE(a_log_that_cannot_have_a_journal_works_without_one)
+{
+    const char *dir = fixture_dir();
+    struct log *log = fixture_open(dir);
+
+    tap_equal(mkdir(path_in(dir, "journal"), 0700), 0);
+    append_five(log);
+    tap_check(!log_append_waits(log));
+    tap_equal(fixture_stat(log).journal_error, EISDIR);
+    fixture_close(log);
+    expect_recovered(dir, 5 * BATCH, 0);
+}
+
+TAP_CASE(recovery_loses_nothing_whichever_write_or_sync_fails)
+{
+    const int errors[] = {EIO, ENOSPC};
+
+    for (size_t n = 0; n < 2; n++) {
+        bool struck = true;
+
+        for (unsigned skip = 0; struck; skip++) {
+            struct log_options options = fixture_options(crashed(append_five));
+            struct log *log = NULL;
+
+            fault_io_arm(&(struct fault){
+                .skip = skip, .error = errors[n], .stays = true});
+            if (log_open(&log, &options, NULL) == 0) {
+                expect_events(log, 5 * BATCH, 0);
+            }
+            struck = fault_io_struck();
+            log_close(log);
+            fault_io_disarm();
+            expect_recovered(options.dir, 5 * BATCH, 0);
+        }
+    }
+}
+
+static int write_part(void *file, struct bytes part, struct why *why)
+{
+    (void)why;
+    tap_equal(fwrite(part.data, 1, part.len, file), part.len);
+    return 0;
+}
+
+TAP_CASE(a_copy_has_the_events_of_the_journal_and_needs_none)
+{
+    struct log *log = open_read_only(crashed(append_with_state));
+    const char *copy = fixture_dir();
+    FILE *file;
+
+    tap_equal(mkdir(copy, 0700), 0);
+    file = fopen(path_in(copy, "data.mdb"), "w");
+    tap_equal(log_copy(log, write_part, file, NULL), 0);
+    tap_equal(fclose(file), 0);
+    tap_equal(log_copy_finish(log, path_in(copy, "data.mdb"), NULL), 0);
+    log_close(log);
+
+    log = open_read_only(copy);
+    tap_check(!log->journaled && !log->visible.all);
+    expect_events(log, 3 * BATCH, 0);
+    log_close(log);
+}
+
+TAP_MAIN()
