@@ -107,27 +107,43 @@ static void put_u64(uint8_t *at, uint64_t value)
     memcpy(at, &little, sizeof(little));
 }
 
+/* The sectors of an entry that has `bytes` beside their own sums. */
+static size_t count_sectors(size_t bytes)
+{
+    const size_t each = JOURNAL_SECTOR_BYTES - JOURNAL_SUM_BYTES;
+
+    return (bytes + each - 1) / each;
+}
+
 bool journal_begin(struct journal *j,
                    struct bytes state,
                    size_t count,
                    size_t record_bytes)
 {
-    size_t table = j->used + JOURNAL_HEAD_BYTES + state.len;
-    size_t records = table + count * JOURNAL_ROW_BYTES;
+    uint32_t sums[JOURNAL_BYTES_MAX / JOURNAL_SECTOR_BYTES];
+    size_t before = JOURNAL_HEAD_BYTES + state.len;
+    size_t sectors =
+        count_sectors(before + count * JOURNAL_ROW_BYTES + record_bytes);
     uint8_t *head = j->image + j->used;
 
-    if (j->fd < 0 || records + record_bytes > j->bytes ||
+    if (j->fd < 0 || j->used + sectors * JOURNAL_SECTOR_BYTES > j->bytes ||
         journal_count(j) + count > JOURNAL_SLOTS_MAX) {
         return false;
+    }
+    for (size_t n = 0; n < sectors; n++) {
+        sums[n] = htole32(journal_layout_sum(head + n * JOURNAL_SECTOR_BYTES));
     }
     put_u64(head + 8, j->start.generation);
     put_u64(head + 16, journal_end(j));
     put_u32(head + 24, count);
-    put_u32(head + 28, state.len);
+    put_u32(head + 28, sectors);
+    put_u32(head + 32, state.len);
     memcpy(head + JOURNAL_HEAD_BYTES, state.data, state.len);
-    j->table = table;
+    memcpy(head + before, sums, sectors * JOURNAL_SUM_BYTES);
+    j->sums = j->used + before;
+    j->table = j->sums + sectors * JOURNAL_SUM_BYTES;
     j->added = 0;
-    j->end = records;
+    j->end = j->table + count * JOURNAL_ROW_BYTES;
     return true;
 }
 
@@ -140,6 +156,22 @@ uint8_t *journal_add(struct journal *j, size_t len)
         (struct journal_slot){(uint32_t)offset, (uint32_t)len};
     j->end += len;
     return j->image + offset;
+}
+
+/* A sector that this write does not change must not look unwritten. */
+static void mark_unchanged(struct journal *j)
+{
+    const uint8_t *sector = j->image + j->used;
+
+    for (size_t at = j->sums; at < j->table; at += JOURNAL_SUM_BYTES) {
+        uint32_t sum = htole32(journal_layout_sum(sector));
+
+        if (memcmp(j->image + at, &sum, sizeof(sum)) == 0) {
+            j->image[at] ^= 0xa5;
+            j->image[at + 3] ^= 0x5a;
+        }
+        sector += JOURNAL_SECTOR_BYTES;
+    }
 }
 
 /* Fill in the table and the checksum, now that the records are there. */
@@ -164,8 +196,9 @@ int journal_write(struct journal *j)
     size_t end = journal_layout_blocks(j->end);
     int error;
 
-    seal(j);
     memset(j->image + j->end, 0, end - j->end);
+    mark_unchanged(j);
+    seal(j);
     error = write_synced(j, j->used, end);
     if (error == 0) {
         j->used = end;

@@ -10,15 +10,18 @@
  *     u64  generation
  *     u64  place of the first record
  *     u32  count of records
+ *     u32  count of the 512-byte sectors of the entry
  *     u32  length of the state
  *     state, which the journal does not interpret
+ *     for each sector, u32: a sum of what it held before this write
  *     count times: u32 length, and the record's last four bytes
  *     records
  *     zeros up to the next block
  *
  * Integers are little-endian. A record ends with its own checksum, so its last
- * bytes tie it to its entry. Clients cannot forge an entry within a record,
- * because they do not know the generation.
+ * bytes tie it to its entry. The sums tell a write that a power cut has torn
+ * from one that was complete and was damaged later. Clients cannot forge an
+ * entry within a record, because they do not know the generation.
  *
  * The journal keeps an image of the file in memory, from which it writes and
  * from which readers get the records. One thread writes. Others may call the
@@ -58,6 +61,7 @@ struct journal {
     bool changing;              /* a node wrote the file while it was loaded */
 
     /* The entry between journal_begin() and journal_write(). */
+    size_t sums;
     size_t table;
     size_t added;
     size_t end;
@@ -106,10 +110,10 @@ struct journal_recovery {
     void *context;
 };
 
-/* Find the records of the loaded file. The last entry counts only if it is
- * whole, since a crash may have torn it before it was acknowledged. An earlier
- * entry was acknowledged, so its records keep their places even if they are
- * damaged, and those that cannot be found at all become one-byte records. */
+/* Find the records of the loaded file. A last entry that is torn was never
+ * acknowledged, and is left out. Any other may have been, so its records keep
+ * their places even if they are damaged, and those that cannot be found at all
+ * become one-byte records. */
 void journal_recover(struct journal *j, const struct journal_recovery *r);
 
 /* Reading. */

@@ -14,7 +14,9 @@ struct journal_entry {
     uint64_t first_place;
     size_t count;
     struct bytes state;
+    struct bytes sums;
     struct bytes rows;
+    size_t begin;   /* offset of the entry */
     size_t records; /* offset of the first */
     size_t end;     /* offset of the next entry */
 };
@@ -72,6 +74,7 @@ static bool read_head(const struct journal *j,
     uint64_t checksum;
     uint64_t generation;
     uint32_t count;
+    uint32_t sectors;
 
     if (!bytes_take_u64(&rest, &checksum) ||
         !bytes_take_u64(&rest, &generation) ||
@@ -79,11 +82,14 @@ static bool read_head(const struct journal *j,
         !bytes_take_u64(&rest, &e->first_place) || e->first_place < place ||
         !bytes_take_u32(&rest, &count) || count > JOURNAL_SLOTS_MAX ||
         e->first_place - j->start.place > JOURNAL_SLOTS_MAX - count ||
+        !bytes_take_u32(&rest, &sectors) ||
         !bytes_take_blob(&rest, &e->state) ||
+        !bytes_take(&rest, sectors * JOURNAL_SUM_BYTES, &e->sums) ||
         !bytes_take(&rest, count * JOURNAL_ROW_BYTES, &e->rows)) {
         return false;
     }
     e->count = count;
+    e->begin = offset;
     e->records = j->bytes - rest.len;
     return checksum ==
            hash_checksum(bytes_of(j->image + checked, e->records - checked));
@@ -122,6 +128,22 @@ static bool read_records(struct journal *j,
     }
     e->end = journal_layout_blocks(j->bytes - rest.len);
     return all;
+}
+
+/* Whether a sector of the entry still has what it had before the write. */
+static bool is_torn(const struct journal *j, const struct journal_entry *e)
+{
+    struct bytes sums = e->sums;
+    size_t at = e->begin;
+    uint32_t sum;
+
+    for (; bytes_take_u32(&sums, &sum) && at + JOURNAL_SECTOR_BYTES <= j->bytes;
+         at += JOURNAL_SECTOR_BYTES) {
+        if (sum == journal_layout_sum(j->image + at)) {
+            return true;
+        }
+    }
+    return false;
 }
 
 static void keep(struct journal *j,
@@ -170,5 +192,8 @@ void journal_recover(struct journal *j, const struct journal_recovery *r)
         }
         place = e.first_place + e.count;
         offset = e.end;
+    }
+    if (damaged.count > 0 && !j->changing && !is_torn(j, &damaged)) {
+        keep(j, r, &damaged);
     }
 }

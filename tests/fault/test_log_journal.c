@@ -259,10 +259,12 @@ static const char *flipped(size_t block, off_t offset)
     return dir;
 }
 
-TAP_CASE(a_damaged_record_before_the_last_entry_is_kept_and_counted)
+TAP_CASE(a_damaged_record_in_any_entry_is_kept_and_counted)
 {
     expect_recovered(flipped(0, 200), 5 * BATCH - 1, 1);
     expect_recovered(flipped(2, 200), 5 * BATCH - 1, 1);
+    expect_recovered(flipped(3, 200), 5 * BATCH - 1, 1);
+    expect_recovered(flipped(3, 600), 5 * BATCH - 1, 1);
 }
 
 TAP_CASE(a_damaged_head_before_the_last_entry_counts_all_of_its_records)
@@ -273,8 +275,17 @@ TAP_CASE(a_damaged_head_before_the_last_entry_counts_all_of_its_records)
 
 TAP_CASE(a_torn_last_entry_is_left_out_as_a_whole)
 {
-    expect_recovered(flipped(3, 200), 4 * BATCH, 0);
-    expect_recovered(flipped(3, 16), 4 * BATCH, 0);
+    static const uint8_t unwritten[512];
+
+    for (off_t sector = 0; sector < 2; sector++) {
+        const char *dir = crashed(append_five);
+        int fd = open(path_in(dir, "journal"), O_WRONLY);
+        off_t at = 3 * (off_t)JOURNAL_BLOCK_BYTES + sector * 512;
+
+        tap_equal(pwrite(fd, unwritten, sizeof(unwritten), at), 512);
+        close(fd);
+        expect_recovered(dir, 4 * BATCH, 0);
+    }
 }
 
 TAP_CASE(a_missing_journal_is_reported_and_an_unreadable_one_refused)
