@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define CACHED_BYTES_MAX 1024
+
 static void *not_null(void *memory, size_t size)
 {
     if (memory == NULL) {
@@ -23,9 +25,18 @@ void *alloc_raw(size_t size)
     return not_null(malloc(size > 0 ? size : 1), size);
 }
 
+/* The calloc() of glibc 2.36 locks the arena instead of using the thread's
+ * cache. A compiler would turn malloc() and memset() back into calloc(). */
 void *alloc_zero(size_t size)
 {
-    return not_null(calloc(1, size > 0 ? size : 1), size);
+    void *memory;
+
+    if (size > CACHED_BYTES_MAX) {
+        return not_null(calloc(1, size), size);
+    }
+    memory = alloc_raw(size);
+    explicit_bzero(memory, size);
+    return memory;
 }
 
 void *alloc_resize(void *old, size_t size)
