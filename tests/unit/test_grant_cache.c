@@ -27,6 +27,28 @@ TAP_CASE(a_signature_behind_another_text_finds_nothing)
     grant_cache_clear(&c);
 }
 
+TAP_CASE(a_key_does_not_depend_on_the_entry_that_was_used_last)
+{
+    char text[] = "ann.and-a-signature-of-some-length";
+    struct grant_cache empty;
+    struct grant_cache c;
+
+    grant_cache_init(&empty, 1);
+    grant_cache_init(&c, 1);
+    add(&c, grant_cache_key_signed(&c, 1, bytes_text(text)));
+    for (size_t i = 0; i < sizeof(text); i++) {
+        struct bytes changed = bytes_of(text, sizeof(text) - 1);
+        struct grant_cache_key key;
+
+        text[i] ^= 1;
+        key = grant_cache_key_signed(&c, 1, changed);
+        tap_equal(key.hash, grant_cache_key_signed(&empty, 1, changed).hash);
+        tap_equal(grant_cache_find(&c, &key) != NULL, i == changed.len);
+        text[i] ^= 1;
+    }
+    grant_cache_clear(&c);
+}
+
 TAP_CASE(what_is_in_use_stays_while_others_make_room)
 {
     struct grant_cache c;

@@ -36,12 +36,36 @@ struct grant_cache_key grant_cache_key(const struct grant_cache *c,
         hash_table(text, c->lru.map.seed) + kind, kind, text};
 }
 
+static struct bytes tail_of(struct bytes text)
+{
+    return bytes_from(text, text.len - smaller(text.len, TAIL_BYTES));
+}
+
+/* In constant time, so it tells no more than a comparison of their hashes. */
+static bool ends_alike(struct bytes a, struct bytes b)
+{
+    uint64_t x[TAIL_BYTES / 8];
+    uint64_t y[TAIL_BYTES / 8];
+
+    if (a.len < TAIL_BYTES || b.len < TAIL_BYTES) {
+        return false;
+    }
+    memcpy(x, tail_of(a).data, sizeof(x));
+    memcpy(y, tail_of(b).data, sizeof(y));
+    return ((x[0] ^ y[0]) | (x[1] ^ y[1]) | (x[2] ^ y[2])) == 0;
+}
+
+/* A credential is often the one that was looked up last, whose hash is known.
+ */
 struct grant_cache_key grant_cache_key_signed(const struct grant_cache *c,
                                               uint64_t kind,
                                               struct bytes text)
 {
-    struct grant_cache_key key = grant_cache_key(
-        c, kind, bytes_from(text, text.len - smaller(text.len, TAIL_BYTES)));
+    const struct grant_cache_entry *last = lru_newest(&c->lru);
+    struct grant_cache_key key = last != NULL && last->key.kind == kind &&
+                                         ends_alike(last->key.text, text)
+                                     ? last->key
+                                     : grant_cache_key(c, kind, tail_of(text));
 
     key.text = text;
     return key;

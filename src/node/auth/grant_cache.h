@@ -35,7 +35,8 @@ struct grant_cache_key grant_cache_key(const struct grant_cache *c,
                                        uint64_t kind,
                                        struct bytes text);
 
-/* The same of a text that ends in a signature: only that is hashed. */
+/* The same of a text that ends in a signature: only that is hashed. All keys
+ * of one kind are made by the same of the two functions. */
 struct grant_cache_key grant_cache_key_signed(const struct grant_cache *c,
                                               uint64_t kind,
                                               struct bytes text);
