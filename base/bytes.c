@@ -32,7 +32,7 @@ static inline bool words_alike(uint64_t a, uint64_t b)
     uint64_t letters = (low + ones * (0x80 - 'a')) &
                        ~(low + ones * (0x7f - 'z')) & ~a & ones * 0x80;
 
-    return ((a ^ b) & ~(letters >> 2)) == 0;
+    return a == b || ((a ^ b) & ~(letters >> 2)) == 0;
 }
 
 static inline uint64_t word_at(const uint8_t *at, size_t size)

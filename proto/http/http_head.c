@@ -27,7 +27,7 @@ void http_head_clear(struct http_head *h)
 {
     buffer_trim(&h->raw, KEPT_BYTES_MAX);
     h->feed = NULL;
-    h->absent = 0;
+    h->present = 0;
     h->field_count = 0;
     h->ended = false;
     h->crowded = false;
@@ -46,13 +46,22 @@ static inline struct bytes head_slice(const struct http_head *h,
 
 static void index_names(struct http_head *h)
 {
+    uint32_t count = h->field_count;
+    const uint8_t *raw = h->raw.data;
     uint64_t present = 0;
 
-    for (size_t i = 0; i < h->field_count; i++) {
-        present |= http_head_bit(
-            head_slice(h, h->fields[i].name, h->fields[i].name_end));
+    check(count == 0 || h->fields[count - 1].name_end <= h->raw.len);
+    for (size_t i = count; i-- > 0;) {
+        const struct http_head_field *field = &h->fields[i];
+        size_t slot = http_head_slot(
+            bytes_of(raw + field->name, field->name_end - field->name));
+
+        h->next[i] =
+            (present >> slot & 1) != 0 ? h->first[slot] : (uint8_t)count;
+        h->first[slot] = (uint8_t)i;
+        present |= UINT64_C(1) << slot;
     }
-    h->absent = ~present;
+    h->present = present;
 }
 
 llhttp_errno_t http_head_execute(llhttp_t *parser, struct bytes *part)
@@ -77,9 +86,7 @@ llhttp_errno_t http_head_execute(llhttp_t *parser, struct bytes *part)
         buffer_append(&h->raw, *part);
         check(!h->raw.overflowed);
         h->feed = NULL;
-        if (h->ended) {
-            index_names(h);
-        }
+        index_names(h);
     }
     return error;
 }
@@ -153,43 +160,56 @@ int http_head_on_end(llhttp_t *parser)
     return HPE_PAUSED;
 }
 
-struct bytes http_head_at(const struct http_head *h,
-                          size_t index,
-                          struct bytes *ret_name)
+static inline struct bytes value_of(const struct http_head *h, size_t index)
 {
-    check(index < h->field_count);
     const struct http_head_field *field = &h->fields[index];
-    struct bytes value;
+    struct bytes value = head_slice(h, field->value, field->value_end);
 
-    *ret_name = head_slice(h, field->name, field->name_end);
-    value = head_slice(h, field->value, field->value_end);
     return value.len > 0 && value.data[0] > ' ' &&
                    value.data[value.len - 1] > ' '
                ? value
                : bytes_trim(value);
 }
 
+struct bytes http_head_at(const struct http_head *h,
+                          size_t index,
+                          struct bytes *ret_name)
+{
+    check(index < h->field_count);
+    *ret_name = head_slice(h, h->fields[index].name, h->fields[index].name_end);
+    return value_of(h, index);
+}
+
+static inline size_t search(const struct http_head *h,
+                            struct bytes name,
+                            size_t from)
+{
+    size_t i = http_head_may_have(h, name) ? h->first[http_head_slot(name)]
+                                           : h->field_count;
+
+    while (
+        i < h->field_count &&
+        (i < from ||
+         !bytes_alike(head_slice(h, h->fields[i].name, h->fields[i].name_end),
+                      name))) {
+        i = h->next[i];
+    }
+    return i;
+}
+
 size_t http_head_search(const struct http_head *h,
                         struct bytes name,
                         size_t from)
 {
-    for (size_t i = from; i < h->field_count; i++) {
-        const struct http_head_field *field = &h->fields[i];
-
-        if (field->name_end - field->name == name.len &&
-            bytes_alike(head_slice(h, field->name, field->name_end), name)) {
-            return i;
-        }
-    }
-    return h->field_count;
+    return search(h, name, from);
 }
 
 struct bytes http_head_value(const struct http_head *h, struct bytes name)
 {
     size_t whole = h->field_count - (h->naming || h->valuing ? 1 : 0);
-    size_t found = http_head_search(h, name, 0);
+    size_t found = search(h, name, 0);
 
-    return found < whole ? http_head_at(h, found, &name) : bytes_of(NULL, 0);
+    return found < whole ? value_of(h, found) : bytes_of(NULL, 0);
 }
 
 size_t http_head_count(const struct http_head *h, const char *name)
@@ -221,25 +241,38 @@ bool http_head_has_token(const struct http_head *h,
     return false;
 }
 
-/* Eight bytes at once: the high bit of one that is visible ASCII or a space
- * stays clear when 0x20 is taken away and when 1 is added. A borrow or a carry
- * only reaches the bytes after the first one that is not. */
+/* The compiler maps this to SSE2 or NEON, or else to plain words. */
+typedef uint8_t block __attribute__((vector_size(16)));
+
+/* How many bytes at the front of the result of a comparison are true. */
+static inline size_t true_len(block result)
+{
+    uint64_t half[2];
+
+    memcpy(half, &result, sizeof(half));
+    if ((half[0] & half[1]) == UINT64_MAX) {
+        return sizeof(block);
+    }
+    return half[0] != UINT64_MAX
+               ? (size_t)__builtin_ctzll(~le64toh(half[0])) / 8
+               : 8 + (size_t)__builtin_ctzll(~le64toh(half[1])) / 8;
+}
+
 static inline size_t plain_len(const uint8_t *data, size_t len)
 {
-    const uint64_t ones = UINT64_C(0x0101010101010101);
     size_t at = 0;
 
-    for (; len - at >= sizeof(uint64_t); at += sizeof(uint64_t)) {
-        uint64_t word;
+    for (; len - at >= sizeof(block); at += sizeof(block)) {
+        size_t plain;
+        block b;
 
-        memcpy(&word, data + at, sizeof(word));
-        word = le64toh(word);
-        word = ((word - 0x20 * ones) | (word + ones)) & 0x80 * ones;
-        if (word != 0) {
-            return at + (size_t)__builtin_ctzll(word) / 8;
+        memcpy(&b, data + at, sizeof(b));
+        plain = true_len((block)(b - ' ' <= '~' - ' '));
+        if (plain < sizeof(block)) {
+            return at + plain;
         }
     }
-    while (at < len && data[at] >= ' ' && data[at] < 0x7f) {
+    while (at < len && data[at] >= ' ' && data[at] <= '~') {
         at++;
     }
     return at;
@@ -250,10 +283,25 @@ size_t http_head_plain_len(struct bytes text)
     return plain_len(text.data, text.len);
 }
 
-static inline bool name_byte(uint8_t byte)
+/* Letters, digits, '-' and '_'. */
+static inline size_t name_len(const uint8_t *data, size_t len)
 {
-    return (uint8_t)((byte | 0x20) - 'a') < 26 || byte == '-' ||
-           (uint8_t)(byte - '0') < 10 || byte == '_';
+    size_t at = 0;
+    size_t found;
+
+    do {
+        block b = {0};
+
+        if (len - at >= sizeof(b)) {
+            memcpy(&b, data + at, sizeof(b));
+        } else {
+            memcpy(&b, data + at, len - at);
+        }
+        found = true_len((block)(((b | 0x20) - 'a' <= 25) | (b - '0' <= 9) |
+                                 (b == '-') | (b == '_')));
+        at += found;
+    } while (found == sizeof(block));
+    return at;
 }
 
 bool http_head_scan(struct http_head *h, struct bytes in, size_t offset)
@@ -265,7 +313,7 @@ bool http_head_scan(struct http_head *h, struct bytes in, size_t offset)
     check(h->raw.len == 0);
     while (at < len) {
         size_t end = at + plain_len(in.data + at, len - at);
-        size_t colon = at;
+        size_t colon;
 
         if (len - end < 2 || memcmp(in.data + end, "\r\n", 2) != 0) {
             return false;
@@ -277,9 +325,7 @@ bool http_head_scan(struct http_head *h, struct bytes in, size_t offset)
             index_names(h);
             return true;
         }
-        while (name_byte(in.data[colon])) { /* the CR stops it */
-            colon++;
-        }
+        colon = at + name_len(in.data + at, len - at); /* at most `end` */
         if (colon == at || in.data[colon] != ':' ||
             count == HTTP_HEAD_FIELDS_MAX) {
             return false;

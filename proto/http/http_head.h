@@ -13,6 +13,7 @@
 #include <llhttp.h>
 
 #define HTTP_HEAD_FIELDS_MAX 64
+#define HTTP_HEAD_SLOTS 64
 
 struct http_head_field {
     uint32_t name;
@@ -24,13 +25,15 @@ struct http_head_field {
 struct http_head {
     struct buffer raw;   /* what has been kept so far */
     const uint8_t *feed; /* what llhttp is reading; it stands after `raw` */
-    uint64_t absent;     /* http_head_bit() of names that no field has */
+    uint64_t present;    /* a bit for each slot that has a field */
     uint32_t field_count;
     bool naming;  /* the last field's name may go on */
     bool valuing; /* the last field's value may go on */
     bool ended;   /* further fields are trailers, and are dropped */
     bool crowded; /* there are more fields than HTTP_HEAD_FIELDS_MAX */
     struct http_head_field fields[HTTP_HEAD_FIELDS_MAX];
+    uint8_t first[HTTP_HEAD_SLOTS];     /* the first field of a present slot */
+    uint8_t next[HTTP_HEAD_FIELDS_MAX]; /* in its slot, or `field_count` */
 };
 
 /* Leaves `fields` as they are: only the first `field_count` mean anything. */
@@ -66,9 +69,9 @@ struct bytes http_head_at(const struct http_head *h,
                           size_t index,
                           struct bytes *ret_name);
 
-/* One of 64 bits for a name, in any case. Most names that are looked up are
- * absent, and the bit of a literal is a constant. */
-static inline uint64_t http_head_bit(struct bytes name)
+/* Fields are chained by this hash of their names, which is a constant for a
+ * literal. Collisions cost little, because a head has few fields. */
+static inline size_t http_head_slot(struct bytes name)
 {
     size_t sum = name.len;
 
@@ -76,7 +79,13 @@ static inline uint64_t http_head_bit(struct bytes name)
         sum += name.data[0] | 0x20U;
         sum += (size_t)3 * (name.data[name.len - 1] | 0x20U);
     }
-    return UINT64_C(1) << sum % 64;
+    return sum % HTTP_HEAD_SLOTS;
+}
+
+static inline bool http_head_may_have(const struct http_head *h,
+                                      struct bytes name)
+{
+    return (h->present >> http_head_slot(name) & 1) != 0;
 }
 
 /* The number of the first field of that name from number `from` on, or
@@ -94,7 +103,7 @@ static inline bool http_head_next(const struct http_head *h,
 {
     size_t found;
 
-    if ((h->absent & http_head_bit(name)) != 0) {
+    if (!http_head_may_have(h, name)) {
         return false;
     }
     found = http_head_search(h, name, *index);
@@ -113,7 +122,7 @@ struct bytes http_head_value(const struct http_head *h, struct bytes name);
 static inline struct bytes http_head_find(const struct http_head *h,
                                           const char *name)
 {
-    return (h->absent & http_head_bit(bytes_text(name))) != 0
+    return !http_head_may_have(h, bytes_text(name))
                ? bytes_of(NULL, 0)
                : http_head_value(h, bytes_text(name));
 }

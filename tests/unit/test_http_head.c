@@ -189,4 +189,28 @@ TAP_CASE(control_characters_are_refused_and_bytes_outside_ascii_are_not)
     }
 }
 
+TAP_CASE(names_that_share_a_slot_are_told_apart)
+{
+    struct http_head h;
+    struct bytes value;
+    size_t i = 0;
+
+    http_head_init(&h, HEAD_MAX);
+    begin(&h);
+    tap_equal(http_head_slot(bytes_text("a-1-z")),
+              http_head_slot(bytes_text("A-2-Z")));
+    tap_equal(feed("GET / HTTP/1.1\r\na-1-z: p\r\nA-2-Z: q\r\nb: r\r\n"
+                   "A-1-Z: s\r\n\r\n"),
+              HPE_PAUSED);
+    tap_equal_text(http_head_find(&h, "a-2-z"), "q");
+    tap_check(http_head_find(&h, "a-3-z").data == NULL);
+    tap_equal(http_head_count(&h, "a-1-z"), 2);
+    tap_check(http_head_next(&h, bytes_text("a-1-z"), &i, &value));
+    tap_equal_text(value, "p");
+    tap_check(http_head_next(&h, bytes_text("a-1-z"), &i, &value));
+    tap_equal_text(value, "s");
+    tap_check(!http_head_next(&h, bytes_text("a-1-z"), &i, &value));
+    http_head_done(&h);
+}
+
 TAP_MAIN()
