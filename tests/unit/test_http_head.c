@@ -199,7 +199,7 @@ TAP_CASE(names_that_share_a_slot_are_told_apart)
     begin(&h);
     tap_equal(http_head_slot(bytes_text("a-1-z")),
               http_head_slot(bytes_text("A-2-Z")));
-    tap_equal(feed("GET / HTTP/1.1\r\na-1-z: p\r\nA-2-Z: q\r\nb: r\r\n"
+    tap_equal(feed("a-1-z: p\r\nA-2-Z: q\r\nb: r\r\n"
                    "A-1-Z: s\r\n\r\n"),
               HPE_PAUSED);
     tap_equal_text(http_head_find(&h, "a-2-z"), "q");
