@@ -363,8 +363,9 @@ void log_view_read_jumping(struct log *log,
                            const struct log_page_request *request,
                            struct log_page *page)
 {
-    struct source source = {.log = log};
+    struct source source; /* an initializer would clear the vector's 8 KB */
 
+    source.log = log;
     log_visible_now(log, &source.visible);
     source.after = log_find_any_duplicate(log) ? request->at : NULL;
     log_page_read(
