@@ -141,17 +141,24 @@ uint64_t index_expired_before(struct index *i, struct bytes name_space)
                                        : larger(s->expired_before, s->from);
 }
 
+/* Events often come in runs of one channel, which then need no hash. */
+static struct index_channel *look_up(struct index *i, struct bytes name)
+{
+    if (i->last_channel == NULL ||
+        !bytes_equal(i->last_channel->node.key, name)) {
+        i->last_channel = (void *)map_find(&i->channels, name);
+    }
+    return i->last_channel;
+}
+
 /* The channel with its window as it is now; NULL: unknown. */
 static struct index_channel *find_channel(struct index *i, struct bytes name)
 {
-    struct map_node *node = map_find(&i->channels, name);
-    struct index_channel *c;
+    struct index_channel *c = look_up(i, name);
 
-    if (node == NULL) {
-        return NULL;
+    if (c != NULL) {
+        index_channel_expire(c);
     }
-    c = map_entry(node, struct index_channel, node);
-    index_channel_expire(c);
     return c;
 }
 
@@ -198,7 +205,7 @@ void index_add(struct index *i,
                uint64_t record_bytes)
 {
     HOLD(&i->lock);
-    struct index_channel *c = find_channel(i, channel);
+    struct index_channel *c = look_up(i, channel);
 
     if (c == NULL) {
         c = add_channel(i, channel, place);
@@ -225,6 +232,7 @@ static void drop_empty(struct index *i, struct index_channel *c)
     i->any_gone = true;
     index_share_channel(i, c, false);
     index_prefix_leave(i, c);
+    i->last_channel = NULL;
     map_remove(&i->channels, &c->node);
     index_channel_free(c);
 }

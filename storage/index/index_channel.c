@@ -24,9 +24,10 @@ static uint32_t width(const struct index_channel *c)
     return c->width;
 }
 
+/* Without a division: the width is 1 or 2. */
 static uint32_t own_capacity(const struct index_channel *c)
 {
-    return INDEX_CHANNEL_OWN_WORDS / width(c);
+    return INDEX_CHANNEL_OWN_WORDS >> (width(c) - 1);
 }
 
 static bool has_ring(const struct index_channel *c)
@@ -70,7 +71,7 @@ uint64_t index_channel_memory(const struct index_channel *c, uint32_t capacity)
     return bytes;
 }
 
-static uint32_t *slot(struct index_channel *c, uint32_t position)
+static inline uint32_t *slot(struct index_channel *c, uint32_t position)
 {
     uint64_t at = (uint64_t)c->head + position;
 
@@ -88,9 +89,9 @@ uint64_t index_channel_place(struct index_channel *c, uint32_t position)
 }
 
 /* The bytes of the records of [from, to), where they are kept. */
-static uint32_t record_bytes_of(struct index_channel *c,
-                                uint32_t from,
-                                uint32_t to)
+static inline uint32_t record_bytes_of(struct index_channel *c,
+                                       uint32_t from,
+                                       uint32_t to)
 {
     uint32_t end = c->total;
 
@@ -115,8 +116,15 @@ static void resize(struct index_channel *c, uint32_t capacity)
     if (ring) {
         words = alloc_raw(capacity * slot_bytes);
     }
-    for (uint32_t n = 0; n < c->count; n++) {
-        memcpy(words + (size_t)n * width(c), slot(c, n), slot_bytes);
+    if (c->count > 0) { /* the ring may wrap around once */
+        uint32_t first = (uint32_t)smaller(c->count, c->capacity - c->head);
+
+        memcpy(words, slot(c, 0), first * slot_bytes);
+        if (first < c->count) {
+            memcpy(words + (size_t)first * width(c),
+                   slot(c, first),
+                   (c->count - first) * slot_bytes);
+        }
     }
     if (has_ring(c)) {
         free(c->words.ring);
@@ -202,11 +210,43 @@ static void take_previous(struct index_channel *c,
     }
 }
 
+static inline void append(struct index_channel *c,
+                          uint64_t place,
+                          uint64_t record_bytes)
+{
+    uint32_t *added = slot(c, c->count);
+
+    if (width(c) == 2) {
+        check(record_bytes <= UINT32_MAX);
+        added[1] = c->total;
+        c->total += (uint32_t)record_bytes;
+    }
+    added[0] = (uint32_t)(place - c->base);
+    c->count++;
+    c->bytes += record_bytes;
+}
+
+/* This and insert() are rare. Inlined, they would slow down every event. */
+__attribute__((noinline)) static struct index_channel_gone make_room_and_append(
+    struct index_channel *c, uint64_t place, uint64_t record_bytes)
+{
+    struct index_channel_gone gone = {0};
+
+    if (place - c->base > UINT32_MAX) {
+        rebase(c, place, &gone);
+    }
+    if (c->count == c->capacity) {
+        check(c->capacity < UINT32_MAX / 2);
+        resize(c, c->capacity + c->capacity / 2 + 1);
+    }
+    append(c, place, record_bytes);
+    return gone;
+}
+
 /* Add a place that is not the newest: the newer ones move on by one, and have
  * its bytes before them. */
-static struct index_channel_gone insert(struct index_channel *c,
-                                        uint64_t place,
-                                        uint64_t record_bytes)
+__attribute__((noinline)) static struct index_channel_gone insert(
+    struct index_channel *c, uint64_t place, uint64_t record_bytes)
 {
     struct index_channel_gone gone = {0};
     uint32_t rank = index_channel_rank(c, place);
@@ -216,7 +256,7 @@ static struct index_channel_gone insert(struct index_channel *c,
     if (place < c->base && !rebase_back(c, place)) {
         return (struct index_channel_gone){.count = 1, .bytes = record_bytes};
     }
-    gone = index_channel_add(
+    gone = make_room_and_append(
         c, index_channel_place(c, last - 1) + 1, record_bytes);
     for (uint32_t n = last; n > rank; n--) {
         take_previous(c, n, record_bytes);
@@ -233,29 +273,14 @@ struct index_channel_gone index_channel_add(struct index_channel *c,
                                             uint64_t place,
                                             uint64_t record_bytes)
 {
-    struct index_channel_gone gone = {0};
-    uint32_t *added;
-
-    if (c->count > 0 && place <= index_channel_place(c, c->count - 1)) {
+    if (c->count > 0 && place <= c->base + *slot(c, c->count - 1)) {
         return insert(c, place, record_bytes);
     }
-    if (place - c->base > UINT32_MAX) {
-        rebase(c, place, &gone);
+    if (place - c->base > UINT32_MAX || c->count == c->capacity) {
+        return make_room_and_append(c, place, record_bytes);
     }
-    if (c->count == c->capacity) {
-        check(c->capacity < UINT32_MAX / 2);
-        resize(c, c->capacity + c->capacity / 2 + 1);
-    }
-    c->count++;
-    added = slot(c, c->count - 1);
-    added[0] = (uint32_t)(place - c->base);
-    if (width(c) == 2) {
-        check(record_bytes <= UINT32_MAX);
-        added[1] = c->total;
-        c->total += (uint32_t)record_bytes;
-    }
-    c->bytes += record_bytes;
-    return gone;
+    append(c, place, record_bytes);
+    return (struct index_channel_gone){0};
 }
 
 /* Where sizes are not kept, what went had that one. */
@@ -336,6 +361,10 @@ void index_channel_expire(struct index_channel *c)
         c->expired = to;
         return;
     }
+    if (c->expired < to && c->bytes <= UINT32_MAX) {
+        c->expired_bytes += record_bytes_of(c, c->expired, to);
+        c->expired = to;
+    }
     while (c->expired < to || too_many_bytes(c)) {
         c->expired_bytes += record_bytes_of(c, c->expired, c->expired + 1);
         c->expired++;
@@ -402,7 +431,7 @@ uint32_t index_channel_rank(struct index_channel *c, uint64_t after)
     while (low < high) {
         uint32_t middle = low + (high - low) / 2;
 
-        if (index_channel_place(c, middle) <= after) {
+        if (c->base + *slot(c, middle) <= after) {
             low = middle + 1;
         } else {
             high = middle;

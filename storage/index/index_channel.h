@@ -22,7 +22,8 @@ struct index_space {
     uint64_t bytes;          /* of its records on disk */
     uint64_t memory;         /* of its channels here */
     uint64_t channel_count;
-    uint64_t from;           /* no event of it has a lower place */
+    struct index_prefix *prefix; /* its own, "/name/"; NULL: it has none */
+    uint64_t from;               /* no event of it has a lower place */
     uint64_t unknown_before; /* it may have lower places that no ring lists */
     uint64_t revision;       /* of the index when the window was set */
     bool engine_gone;        /* a channel with an engine's events was dropped */
@@ -75,6 +76,7 @@ struct index {
     uint64_t seed;
     uint64_t revision;              /* counts the calls of index_window_set() */
     struct index_space *last_space; /* that was looked for; NULL: none yet */
+    struct index_channel *last_channel; /* likewise */
     bool any_gone;
     uint64_t gone_sequences[GONE_SLOTS];
     uint64_t *engine_gone_sequences; /* as many; NULL until one is needed */

@@ -61,6 +61,8 @@ static struct index_prefix *add_prefix(struct index *i,
     p->shorter = c->prefix;
     if (p->shorter != NULL) {
         p->shorter->references++;
+    } else {
+        c->space->prefix = p;
     }
     p->blocks = index_channel_new(i->block_space, bytes_text(""), 0);
     charge(i, c->space, index_prefix_memory(p));
@@ -88,6 +90,9 @@ void index_prefix_join(struct index *i, struct index_channel *c)
 {
     struct bytes name;
 
+    if (c->node.key.len > 1 + c->space->node.key.len) {
+        c->prefix = c->space->prefix; /* this saves a hash */
+    }
     while ((name = prefix_after(c->prefix, c->node.key)).len > 0) {
         struct index_prefix *p = (void *)map_find(&i->prefixes, name);
 
@@ -113,6 +118,9 @@ void index_prefix_leave(struct index *i, struct index_channel *c)
     while (p != NULL && --p->references == 0) {
         struct index_prefix *shorter = p->shorter;
 
+        if (shorter == NULL) {
+            c->space->prefix = NULL;
+        }
         charge(i, c->space, -index_prefix_memory(p));
         map_remove(&i->prefixes, &p->node);
         index_channel_free(p->blocks);

@@ -57,7 +57,11 @@ void index_share_add(struct index *i,
     if (c->prefix != NULL) {
         index_prefix_add(i, c, place);
     }
-    index_channel_expire(c);
+    /* Every reader brings the window up to date. Only the limit of bytes takes
+     * a step for each event, which must not pile up. */
+    if (c->bytes - c->expired_bytes > c->space->window.bytes_max) {
+        index_channel_expire(c);
+    }
     if (c->capacity != capacity) {
         count_ring(i, c, capacity);
     }

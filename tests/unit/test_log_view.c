@@ -802,4 +802,82 @@ TAP_CASE(a_scan_that_jumps_gives_what_a_scan_of_every_record_gives)
     tap_check(t[JUMP].read_count < t[SCAN].read_count / 3 * 2);
 }
 
+enum { MODEL_PLACES = 6000 };
+
+/* The channel of each place, and whether the index has the place. */
+struct model {
+    struct index *index;
+    char channels[MODEL_PLACES + 1][24];
+    bool has[MODEL_PLACES + 1];
+    uint64_t first; /* the earlier ones were dropped */
+};
+
+static void check_nearest(const struct model *m,
+                          const char *prefix,
+                          uint64_t from)
+{
+    struct bytes pattern = bytes_text(prefix);
+    uint64_t on = index_prefix_nearest(m->index, pattern, from, false);
+    uint64_t back = index_prefix_nearest(m->index, pattern, from, true);
+
+    tap_check(back <= from && from <= on);
+    for (uint64_t n = back + 1; n < on && n <= MODEL_PLACES; n++) {
+        tap_check(!m->has[n] ||
+                  strncmp(m->channels[n], prefix, pattern.len) != 0);
+    }
+}
+
+static void model_set(struct model *m, uint64_t place, bool has)
+{
+    if (has != m->has[place]) {
+        (has ? index_add : index_remove)(
+            m->index, bytes_text(m->channels[place]), place, 10);
+    }
+    m->has[place] = has;
+}
+
+static void model_drop(struct model *m)
+{
+    if (m->has[m->first]) {
+        index_drop_first(
+            m->index, bytes_text(m->channels[m->first]), m->first, 10);
+    }
+    m->has[m->first++] = false;
+}
+
+/* Channels come and go, and places are moved away and repaired. */
+TAP_CASE(the_index_passes_over_no_event_of_a_prefix)
+{
+    static const char *const prefixes[] = {
+        "/a/", "/a/b/", "/a/b/c/", "/a/d/", "/e/", "/e/b/"};
+    static struct model m;
+    uint64_t random = 1;
+
+    m = (struct model){.index = index_new(1), .first = 1};
+    for (uint64_t place = 1; place <= MODEL_PLACES; place++) {
+        uint64_t kind = splitmix_below(&random, 40) == 0
+                            ? splitmix_next(&random)
+                            : place / 150;
+        uint64_t any = m.first + splitmix_below(&random, place - m.first + 1);
+
+        (void)snprintf(m.channels[place],
+                       sizeof(m.channels[0]),
+                       "%s%u",
+                       prefixes[kind % 6],
+                       (unsigned)splitmix_below(&random, 100));
+        model_set(&m, place, place % 10 != 0);
+        model_set(&m, any, place % 3 != 0);
+        while (m.first + 1500 < place) {
+            model_drop(&m);
+        }
+        check_nearest(&m, prefixes[place % 6], any);
+    }
+    index_check(m.index);
+    while (m.first <= MODEL_PLACES) {
+        model_drop(&m);
+    }
+    tap_equal(index_memory(m.index), 0);
+    index_free(m.index);
+}
+
 TAP_MAIN()
