@@ -193,10 +193,12 @@ static void reset(struct end *end)
 {
     const struct linger at_once = {.l_onoff = 1, .l_linger = 0};
 
-    tap_equal(
-        setsockopt(
-            end->stream.fd, SOL_SOCKET, SO_LINGER, &at_once, sizeof(at_once)),
-        0);
+    tap_equal(setsockopt(end->stream.entry.fd,
+                         SOL_SOCKET,
+                         SO_LINGER,
+                         &at_once,
+                         sizeof(at_once)),
+              0);
     stream_close(&end->stream);
 }
 

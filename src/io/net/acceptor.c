@@ -6,6 +6,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <netinet/in.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -17,6 +18,10 @@
 
 /* How often to look whether a flood is over. */
 #define CALM_MS 5000
+
+/* A handshake that was completing while the listener's options changed is in
+ * the queue after this long. */
+#define SETTLE_MS 100
 
 static void on_connection(uv_poll_t *poll, int status, int events);
 
@@ -106,17 +111,42 @@ static void fail(struct acceptor *a, int error)
     uv_timer_start(&a->pause, on_pause_over, PAUSE_MS, 0);
 }
 
+static struct ip ip_at(const struct sockaddr_storage *at)
+{
+    struct bytes ip = bytes_of(NULL, 0);
+
+    if (at->ss_family == AF_INET) {
+        ip = bytes_of(&((const struct sockaddr_in *)at)->sin_addr, 4);
+    } else if (at->ss_family == AF_INET6) {
+        ip = bytes_of(&((const struct sockaddr_in6 *)at)->sin6_addr, 16);
+    }
+    return ip_of(ip);
+}
+
+void acceptor_changed(struct acceptor *a)
+{
+    a->changed_ms = uv_hrtime() / 1000000;
+    a->inherited = false;
+}
+
 static void on_connection(uv_poll_t *poll, int status, int events)
 {
     struct acceptor *a = poll->data;
 
     (void)events;
     for (int i = 0; status == 0 && i < ACCEPTS_PER_TURN; i++) {
-        int fd = accept4(a->fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
+        struct sockaddr_storage at = {.ss_family = AF_UNSPEC};
+        socklen_t len = sizeof(at);
+        int fd = accept4(
+            a->fd, (struct sockaddr *)&at, &len, SOCK_CLOEXEC | SOCK_NONBLOCK);
 
         if (fd >= 0) {
+            a->peer = ip_at(&at);
             a->on_accepted(a->context, a, fd);
             continue;
+        }
+        if (errno == EAGAIN && uv_now(poll->loop) > a->changed_ms + SETTLE_MS) {
+            a->inherited = true;
         }
         if (errno == EMFILE || errno == ENFILE || errno == ENOMEM) {
             fail(a, errno);
@@ -141,6 +171,7 @@ void acceptor_start(struct acceptor *a,
     a->farewell = bytes_of(NULL, 0);
     a->on_accepted = on_accepted;
     a->context = context;
+    acceptor_changed(a);
     if (fd < 0) {
         return;
     }

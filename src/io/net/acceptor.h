@@ -6,6 +6,7 @@
 #define IO_NET_ACCEPTOR_H
 
 #include "base/bytes.h"
+#include "proto/proxy/ip.h"
 #include "src/io/os/logger_flood.h"
 
 #include <stdbool.h>
@@ -24,6 +25,11 @@ struct acceptor {
     /* What those are told who are turned away; len 0: nothing. */
     struct bytes farewell;
     void *context;
+    uint64_t changed_ms; /* see acceptor_changed() */
+    /* Of the connection that `on_accepted` is given: its peer, and whether it
+     * is known to have inherited the current options of `fd`. */
+    struct ip peer;
+    bool inherited;
 };
 
 /* Begin to accept on `fd`, a listening socket, which is the acceptor's from
@@ -37,6 +43,10 @@ void acceptor_start(struct acceptor *a,
                                         struct acceptor *acceptor,
                                         int fd),
                     void *context);
+
+/* Call after setting options on `fd`. Connections that already wait to be
+ * accepted lack them, so `inherited` is false until those have been taken. */
+void acceptor_changed(struct acceptor *a);
 
 /* Close a connection that `on_accepted` was given and that is one too many. It
  * is counted, and logged as a flood is (logger_flood.h). */

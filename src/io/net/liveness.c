@@ -36,8 +36,8 @@ bool liveness_look(struct liveness *l,
     uint64_t still_ms;
     uint64_t timeout_ms;
 
-    if (!sign->waits || sign->acked != l->acked) {
-        l->acked = sign->acked;
+    if (!sign->waits || (uint32_t)sign->acked != l->acked) {
+        l->acked = (uint32_t)sign->acked;
         l->moved_ms = now_ms;
         l->timeout_ms = (uint32_t)silence_ms;
         return true;

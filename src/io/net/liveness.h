@@ -22,8 +22,8 @@ struct liveness_sign {
 };
 
 struct liveness {
-    uint64_t acked;
     uint64_t moved_ms; /* when it was last seen not to stand still */
+    uint32_t acked;    /* the low bits, which show whether it has changed */
     uint32_t timeout_ms;
 };
 

@@ -204,8 +204,8 @@ static bool connect_to(struct outbound *o,
     o->streaming = true;
     o->holds++;
     /* A server that vanishes is noticed also when nothing is sent to it. */
-    liveness_keep_alive(o->stream.fd);
-    liveness_tell(o->stream.fd, OUTBOUND_SILENCE_MS_MAX);
+    liveness_keep_alive(o->stream.entry.fd);
+    liveness_tell(o->stream.entry.fd, OUTBOUND_SILENCE_MS_MAX);
     if (o->target.tls != NULL) {
         stream_encrypt(&o->stream, o->target.tls, o->target.host);
     }

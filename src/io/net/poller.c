@@ -136,16 +136,6 @@ void poller_release(struct poller *p)
     close(p->fd);
 }
 
-bool poller_open(struct poller_entry *e,
-                 uv_loop_t *loop,
-                 int fd,
-                 const struct poller_calls *calls)
-{
-    *e = (struct poller_entry){
-        .poller = poller_hold(loop), .calls = calls, .fd = fd};
-    return e->poller != NULL;
-}
-
 int poller_wait_for(struct poller_entry *e, unsigned events)
 {
     struct poller *p = e->poller;
@@ -173,6 +163,26 @@ int poller_wait_for(struct poller_entry *e, unsigned events)
         uv_unref((uv_handle_t *)&p->poll);
     }
     return 0;
+}
+
+int poller_open(struct poller_entry *e,
+                uv_loop_t *loop,
+                int fd,
+                unsigned events,
+                const struct poller_calls *calls)
+{
+    int error;
+
+    *e = (struct poller_entry){
+        .poller = poller_hold(loop), .calls = calls, .fd = fd};
+    if (e->poller == NULL) {
+        return errno;
+    }
+    error = poller_wait_for(e, events);
+    if (error != 0) {
+        poller_release(e->poller);
+    }
+    return error;
 }
 
 static void reap(uv_handle_t *handle)

@@ -45,12 +45,13 @@ struct poller_entry {
 struct poller *poller_hold(uv_loop_t *loop);
 void poller_release(struct poller *p);
 
-/* Take over `fd`, which is non-blocking. The entry waits for nothing yet.
- * False, with errno, as for poller_hold(); `fd` is then still the caller's. */
-bool poller_open(struct poller_entry *e,
-                 uv_loop_t *loop,
-                 int fd,
-                 const struct poller_calls *calls);
+/* Take over `fd`, which is non-blocking, and wait for `events`. Returns 0, or
+ * the errno with which the system refused; `fd` is then still the caller's. */
+int poller_open(struct poller_entry *e,
+                uv_loop_t *loop,
+                int fd,
+                unsigned events,
+                const struct poller_calls *calls);
 
 /* Wait for these events instead of the previous ones. Returns 0, or the errno
  * with which the system refused; the entry is then unchanged. */

@@ -8,6 +8,9 @@
 #include <netinet/tcp.h>
 #include <stdlib.h>
 
+_Static_assert(sizeof(struct socket) <= 104,
+               "every connection pays for a larger socket");
+
 /* The kernel's buffers grow with the speed of a peer, to megabytes. What has
  * been sent and not acknowledged is left to it, or a fast peer far away would
  * be slow, and has an end: a peer who acknowledges nothing is given up. What
@@ -23,6 +26,16 @@ static void bound_buffers(int fd, const struct socket_limits *limits)
     (void)setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &receive, sizeof(receive));
 }
 
+void socket_configure(int fd, const struct socket_limits *limits)
+{
+    int on = 1;
+
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+    bound_buffers(fd, limits);
+    liveness_keep_alive(fd);
+    liveness_tell(fd, (uint32_t)limits->silence_ms);
+}
+
 struct socket *socket_new(uv_loop_t *loop,
                           int fd,
                           const struct socket_limits *limits,
@@ -31,14 +44,11 @@ struct socket *socket_new(uv_loop_t *loop,
 {
     struct socket *s = alloc_zero(sizeof(*s));
 
-    if (!stream_accept(&s->stream, loop, fd, events)) {
+    if (!stream_adopt(&s->stream, loop, fd, events)) {
         free(s);
         return NULL;
     }
-    liveness_keep_alive(fd);
-    bound_buffers(fd, limits);
     liveness_init(&s->liveness, uv_now(loop), limits->silence_ms);
-    liveness_tell(fd, s->liveness.timeout_ms);
     list_init(&s->watch_node);
     if (tls_context != NULL) {
         stream_encrypt(&s->stream, tls_context, NULL);
@@ -55,19 +65,4 @@ void socket_close(struct socket *s)
 {
     list_remove(&s->watch_node);
     stream_close(&s->stream);
-}
-
-struct ip socket_address(const struct socket *s)
-{
-    struct sockaddr_storage at = {.ss_family = AF_UNSPEC};
-    socklen_t len = sizeof(at);
-    struct bytes ip = bytes_of(NULL, 0);
-
-    (void)getpeername(s->stream.fd, (struct sockaddr *)&at, &len);
-    if (at.ss_family == AF_INET) {
-        ip = bytes_of(&((struct sockaddr_in *)&at)->sin_addr, 4);
-    } else if (at.ss_family == AF_INET6) {
-        ip = bytes_of(&((struct sockaddr_in6 *)&at)->sin6_addr, 16);
-    }
-    return ip_of(ip);
 }

@@ -5,7 +5,6 @@
 #define IO_NET_SOCKET_H
 
 #include "base/container/list.h"
-#include "proto/proxy/ip.h"
 #include "src/io/net/liveness.h"
 #include "src/io/net/stream.h"
 
@@ -26,9 +25,13 @@ struct socket {
     uint64_t look_ms; /* when its liveness is looked at next */
 };
 
-/* Take over an accepted descriptor; NULL when libuv will not have it (the
- * descriptor is closed). `tls_context` may be NULL. Of `events`, `closed` is
- * socket_free(). */
+/* Set the options of a client's connection. A listening socket passes them on
+ * to the connections that arrive afterwards. */
+void socket_configure(int fd, const struct socket_limits *limits);
+
+/* Take over an accepted descriptor that has the options for `limits`; NULL when
+ * the system cannot watch it (the descriptor is closed). `tls_context` may be
+ * NULL. Of `events`, `closed` is socket_free(). */
 struct socket *socket_new(uv_loop_t *loop,
                           int fd,
                           const struct socket_limits *limits,
@@ -40,8 +43,5 @@ void socket_free(struct stream *s);
 
 /* Close, and be looked at no more; frees when the loop lets go of it. */
 void socket_close(struct socket *s);
-
-/* Of the peer. */
-struct ip socket_address(const struct socket *s);
 
 #endif

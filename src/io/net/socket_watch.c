@@ -34,12 +34,12 @@ static void look(struct socket_watch *w, struct socket *s)
     uint32_t told_ms = s->liveness.timeout_ms;
     struct liveness_sign sign;
 
-    if (!liveness_read(s->stream.fd, &sign) ||
+    if (!liveness_read(s->stream.entry.fd, &sign) ||
         !liveness_look(
             &s->liveness, uv_now(w->timer.loop), w->silence_ms, &sign)) {
         w->on_silent(s);
     } else if (s->liveness.timeout_ms != told_ms) {
-        liveness_tell(s->stream.fd, s->liveness.timeout_ms);
+        liveness_tell(s->stream.entry.fd, s->liveness.timeout_ms);
     }
 }
 
@@ -76,6 +76,9 @@ void socket_watch_start(struct socket_watch *w,
 void socket_watch_stop(struct socket_watch *w)
 {
     uv_close((uv_handle_t *)&w->timer, NULL);
+    while (!list_empty(&w->sockets)) {
+        socket_close(list_entry(w->sockets.next, struct socket, watch_node));
+    }
 }
 
 void socket_watch_add(struct socket_watch *w, struct socket *s)

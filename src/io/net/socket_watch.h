@@ -22,7 +22,7 @@ void socket_watch_start(struct socket_watch *w,
                         uint64_t silence_ms,
                         void (*on_silent)(struct socket *s));
 
-/* Let the loop end; sockets may still be closed. */
+/* Close the sockets that are left, and let the loop end. */
 void socket_watch_stop(struct socket_watch *w);
 
 /* From now on; socket_close() ends it. */

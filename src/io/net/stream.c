@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Sockets are polled by libuv and read and written directly: a uv_tcp_t is
- * larger than a uv_poll_t, and uv_write() holds on to buffers that the owner
- * wants to own. */
+/* Sockets are polled (poller.h) and read and written directly: a uv_tcp_t is
+ * large, and uv_write() holds on to buffers that the owner wants to own. */
 #include "src/io/net/stream.h"
 
 #include "base/check.h"
@@ -19,29 +18,22 @@
 static _Thread_local uint8_t input[STREAM_READ_BYTES_MAX];
 static _Thread_local uint8_t plain_input[PLAIN_BYTES];
 
-static void on_poll(uv_poll_t *poll, int status, int events);
-
 /* Whether there is something to do once the kernel takes bytes. */
 static bool awaits_room(const struct stream *s)
 {
-    return s->connecting || s->blocked || s->cipher.len > 0 || s->error != 0;
+    return s->connecting || s->blocked || s->error != 0 ||
+           (s->tls != NULL && tls_unsent(s->tls)->len > 0);
 }
 
-/* Asking for the same anew would cost two system calls. */
 static void set_poll(struct stream *s)
 {
     bool read = s->reading && !s->connecting && !s->peer_done;
-    int events = (read ? UV_READABLE : 0) | (awaits_room(s) ? UV_WRITABLE : 0);
+    unsigned events =
+        (read ? POLLER_READ : 0U) | (awaits_room(s) ? POLLER_WRITE : 0U);
 
     events = s->dead ? 0 : events;
-    if (s->closed || events == s->polled) {
-        return;
-    }
-    s->polled = events;
-    if (events == 0) {
-        (void)uv_poll_stop(&s->poll);
-    } else {
-        (void)uv_poll_start(&s->poll, events, on_poll);
+    if (!s->closed && events != s->entry.events) {
+        check(poller_wait_for(&s->entry, events) == 0);
     }
 }
 
@@ -60,7 +52,7 @@ static void peer_done(struct stream *s)
 
 static size_t send_some(struct stream *s, struct bytes bytes)
 {
-    ssize_t n = send(s->fd, bytes.data, bytes.len, MSG_NOSIGNAL);
+    ssize_t n = send(s->entry.fd, bytes.data, bytes.len, MSG_NOSIGNAL);
 
     if (n >= 0) {
         return (size_t)n;
@@ -74,17 +66,19 @@ static size_t send_some(struct stream *s, struct bytes bytes)
 /* What was encrypted goes out first; true when all of it has. */
 static bool flush_cipher(struct stream *s)
 {
-    tls_pull(s->tls, &s->cipher);
-    while (s->cipher.len > 0) {
-        size_t sent = send_some(s, buffer_view(&s->cipher));
+    struct buffer *cipher = tls_unsent(s->tls);
+
+    tls_pull(s->tls, cipher);
+    while (cipher->len > 0) {
+        size_t sent = send_some(s, buffer_view(cipher));
 
         if (sent == 0) {
             return false;
         }
-        buffer_consume(&s->cipher, sent);
-        tls_pull(s->tls, &s->cipher);
+        buffer_consume(cipher, sent);
+        tls_pull(s->tls, cipher);
     }
-    buffer_done(&s->cipher);
+    buffer_done(cipher);
     return true;
 }
 
@@ -94,7 +88,8 @@ static size_t send_tls(struct stream *s, struct bytes bytes)
     size_t taken;
 
     while (total < bytes.len) {
-        if (tls_send(s->tls, bytes_from(bytes, total), &s->cipher, &taken) !=
+        if (tls_send(
+                s->tls, bytes_from(bytes, total), tls_unsent(s->tls), &taken) !=
             0) {
             s->error = EPROTO;
             break;
@@ -167,7 +162,7 @@ static void receive_tls(struct stream *s, struct bytes cipher)
  * or for the end. */
 static void receive_preface(struct stream *s)
 {
-    ssize_t n = recv(s->fd, input, PROXY_PREFACE_BYTES_MAX, MSG_PEEK);
+    ssize_t n = recv(s->entry.fd, input, PROXY_PREFACE_BYTES_MAX, MSG_PEEK);
     struct proxy_preface preface;
     int wanted;
     int rc;
@@ -181,12 +176,12 @@ static void receive_preface(struct stream *s)
     wanted = rc == RC_AGAIN ? (int)n + 1 : 1;
     if (wanted != s->preface_min) {
         (void)setsockopt(
-            s->fd, SOL_SOCKET, SO_RCVLOWAT, &wanted, sizeof(wanted));
+            s->entry.fd, SOL_SOCKET, SO_RCVLOWAT, &wanted, sizeof(wanted));
     }
     if (rc == RC_AGAIN) {
         s->preface_min = (uint16_t)wanted;
-    } else if (rc != 0 ||
-               recv(s->fd, input, preface.len, 0) != (ssize_t)preface.len) {
+    } else if (rc != 0 || recv(s->entry.fd, input, preface.len, 0) !=
+                              (ssize_t)preface.len) {
         fail(s, RC_IO, EPROTO);
     } else {
         s->preface_min = 0;
@@ -198,7 +193,7 @@ static void receive_preface(struct stream *s)
 
 static void receive(struct stream *s)
 {
-    ssize_t n = recv(s->fd, input, s->events->read_bytes, 0);
+    ssize_t n = recv(s->entry.fd, input, s->events->read_bytes, 0);
 
     if (n > 0 && s->tls != NULL) {
         receive_tls(s, bytes_of(input, (size_t)n));
@@ -214,7 +209,7 @@ static void receive(struct stream *s)
 static void finish_shut(struct stream *s)
 {
     s->shutting = false;
-    (void)shutdown(s->fd, SHUT_WR);
+    (void)shutdown(s->entry.fd, SHUT_WR);
 }
 
 static void write_on(struct stream *s)
@@ -237,8 +232,9 @@ static int find_error(const struct stream *s)
     socklen_t len = sizeof(int);
     int error = 0;
 
-    return getsockopt(s->fd, SOL_SOCKET, SO_ERROR, &error, &len) == 0 ? error
-                                                                      : errno;
+    return getsockopt(s->entry.fd, SOL_SOCKET, SO_ERROR, &error, &len) == 0
+               ? error
+               : errno;
 }
 
 static void finish_connect(struct stream *s)
@@ -274,20 +270,17 @@ static void read_on(struct stream *s, bool broken)
     }
 }
 
-static void on_poll(uv_poll_t *poll, int status, int events)
+static void on_ready(struct poller_entry *e, unsigned events)
 {
-    struct stream *s = list_entry(poll, struct stream, poll);
-    bool broken = status < 0;
+    struct stream *s = list_entry(e, struct stream, entry);
+    bool broken = events == POLLER_ERROR;
 
-    if (broken) {
-        s->polled = 0; /* libuv has stopped */
-    }
     if (s->connecting) {
         finish_connect(s);
         set_poll(s);
         return;
     }
-    if ((events & UV_WRITABLE) != 0 && s->error == 0) {
+    if ((events & POLLER_WRITE) != 0 && s->error == 0) {
         write_on(s);
     }
     if (s->closed) {
@@ -295,31 +288,53 @@ static void on_poll(uv_poll_t *poll, int status, int events)
     }
     if (s->error != 0) {
         fail(s, RC_IO, s->error);
-    } else if (broken || (events & UV_READABLE) != 0) {
+    } else if (broken || (s->reading && (events & POLLER_READ) != 0)) {
         read_on(s, broken);
     }
     set_poll(s);
 }
 
+static void on_closed(struct poller_entry *e)
+{
+    struct stream *s = list_entry(e, struct stream, entry);
+
+    tls_free(s->tls);
+    s->events->closed(s);
+}
+
+/* 0, or an errno; the descriptor is then closed. */
 static int begin(struct stream *s,
                  uv_loop_t *loop,
                  int fd,
-                 const struct stream_events *events)
+                 const struct stream_events *events,
+                 unsigned first)
 {
-    int on = 1;
-    int rc;
+    static const struct poller_calls calls = {on_ready, on_closed};
+    int error;
 
     check(events->read_bytes > 0);
     check(events->read_bytes <= STREAM_READ_BYTES_MAX);
-    *s = (struct stream){.events = events, .fd = fd};
-    buffer_init(&s->cipher, STREAM_CIPHER_BYTES_MAX);
-    rc = uv_poll_init(loop, &s->poll, fd);
-    if (rc != 0) {
+    *s = (struct stream){.events = events};
+    error = poller_open(&s->entry, loop, fd, first, &calls);
+    if (error != 0) {
         close(fd);
-        return -rc;
     }
+    return error;
+}
+
+static void send_at_once(int fd)
+{
+    int on = 1;
+
     (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
-    return 0;
+}
+
+bool stream_adopt(struct stream *s,
+                  uv_loop_t *loop,
+                  int fd,
+                  const struct stream_events *events)
+{
+    return begin(s, loop, fd, events, POLLER_READ) == 0;
 }
 
 bool stream_accept(struct stream *s,
@@ -327,7 +342,8 @@ bool stream_accept(struct stream *s,
                    int fd,
                    const struct stream_events *events)
 {
-    return begin(s, loop, fd, events) == 0;
+    send_at_once(fd);
+    return stream_adopt(s, loop, fd, events);
 }
 
 int stream_connect(struct stream *s,
@@ -348,10 +364,10 @@ int stream_connect(struct stream *s,
         close(fd);
         return error;
     }
-    error = begin(s, loop, fd, events);
+    send_at_once(fd);
+    error = begin(s, loop, fd, events, POLLER_WRITE);
     if (error == 0) {
         s->connecting = s->opening = s->reading = true;
-        set_poll(s);
     }
     return error;
 }
@@ -366,6 +382,7 @@ void stream_encrypt(struct stream *s,
                     const char *host)
 {
     s->tls = tls_new(context, host);
+    buffer_init(tls_unsent(s->tls), STREAM_CIPHER_BYTES_MAX);
 }
 
 void stream_read(struct stream *s, bool read)
@@ -386,19 +403,9 @@ void stream_shut(struct stream *s)
     set_poll(s);
 }
 
-static void on_closed(uv_handle_t *handle)
-{
-    struct stream *s = list_entry(handle, struct stream, poll);
-
-    tls_free(s->tls);
-    buffer_done(&s->cipher);
-    s->events->closed(s);
-}
-
 void stream_close(struct stream *s)
 {
     check(!s->closed);
     s->closed = true;
-    uv_close((uv_handle_t *)&s->poll, on_closed);
-    close(s->fd);
+    poller_close(&s->entry);
 }

@@ -13,6 +13,7 @@
 
 #include "base/buffer.h"
 #include "proto/proxy/ip.h"
+#include "src/io/net/poller.h"
 #include "src/io/tls/tls.h"
 
 #include <sys/socket.h>
@@ -58,23 +59,25 @@ struct stream_events {
 };
 
 struct stream {
-    uv_poll_t poll;
+    struct poller_entry entry; /* has the descriptor */
     const struct stream_events *events;
-    struct tls *tls; /* NULL: plain */
-    struct buffer cipher;
-    int fd;
+    struct tls *tls;      /* NULL: plain */
     int error;            /* errno of what broke it; 0: it is whole */
-    int polled;           /* for these events */
     uint16_t preface_min; /* bytes that it has; 0: none is to come */
-    bool connecting;      /* no answer from the peer yet */
-    bool opening;         /* `opened` is to come */
-    bool reading;
-    bool blocked;  /* `writable` is to come */
-    bool shutting; /* our half, once the cipher is out */
-    bool peer_done;
-    bool dead; /* `ended` has said so */
-    bool closed;
+    bool connecting : 1;  /* no answer from the peer yet */
+    bool opening : 1;     /* `opened` is to come */
+    bool reading : 1;
+    bool blocked : 1;  /* `writable` is to come */
+    bool shutting : 1; /* our half, once the cipher is out */
+    bool peer_done : 1;
+    bool dead : 1; /* `ended` has said so */
+    bool closed : 1;
 };
+
+static inline uv_loop_t *stream_loop(const struct stream *s)
+{
+    return poller_loop(&s->entry);
+}
 
 /* Take over a connected descriptor; reading begins with stream_read(). False:
  * the system has no room to watch it, and it is closed. */
@@ -82,6 +85,12 @@ bool stream_accept(struct stream *s,
                    uv_loop_t *loop,
                    int fd,
                    const struct stream_events *events);
+
+/* The same for a descriptor that already has TCP_NODELAY. */
+bool stream_adopt(struct stream *s,
+                  uv_loop_t *loop,
+                  int fd,
+                  const struct stream_events *events);
 
 /* Begin to connect, and to read once that is done. 0, or the errno of what
  * failed at once: then there is no stream, and no event follows. */

@@ -15,10 +15,7 @@
 #include "src/io/server/shard_turn.h"
 #include "src/node/config/auth_rules.h"
 
-#include <errno.h>
 #include <stdlib.h>
-#include <sys/socket.h>
-#include <unistd.h>
 
 /* What one client may say in a turn. */
 #define READ_BYTES (64 * 1024)
@@ -45,6 +42,7 @@ struct shard_loop {
     struct mailbox mailbox;
     struct acceptor acceptors[SERVER_PORTS];
     struct socket_watch watch;
+    struct poller *poller; /* held, so that it outlasts each connection */
     struct shard *shard;
     struct moment now;
     uint64_t wall_offset_ms;
@@ -80,7 +78,7 @@ static struct socket *socket_of(struct stream *s)
 static void step_socket(struct socket *s, struct shard_input *in)
 {
     in->client = s->client;
-    step(s->stream.poll.loop->data, in);
+    step(stream_loop(&s->stream)->data, in);
 }
 
 static void on_received(struct stream *s, struct bytes bytes)
@@ -127,7 +125,7 @@ static const struct stream_events socket_events = {
 
 static void on_silent(struct socket *s)
 {
-    struct shard_loop *loop = s->stream.poll.loop->data;
+    struct shard_loop *loop = stream_loop(&s->stream)->data;
 
     metrics_add(loop->options.shard.metrics, connections_silent, 1);
     on_ended(&s->stream, RC_IO);
@@ -162,16 +160,6 @@ static void set_timer(struct shard_loop *loop)
     }
 }
 
-static void close_rest(uv_handle_t *handle, void *context)
-{
-    (void)context;
-    /* Sockets of clients that did not leave in time. */
-    if (!uv_is_closing(handle)) {
-        check(handle->type == UV_POLL);
-        socket_close(list_entry(handle, struct socket, stream.poll));
-    }
-}
-
 /* Close what is left and let the loop run out. */
 static void finish(struct shard_loop *loop)
 {
@@ -180,7 +168,7 @@ static void finish(struct shard_loop *loop)
     uv_close((uv_handle_t *)&loop->timer, NULL);
     socket_watch_stop(&loop->watch);
     mailbox_close(&loop->mailbox);
-    uv_walk(&loop->uv, close_rest, NULL);
+    poller_release(loop->poller);
 }
 
 /* Everything that this turn's inputs led to. */
@@ -277,15 +265,34 @@ static bool is_secure(const struct shard_loop *loop, size_t port)
            (port == SERVER_ADMIN && loop->options.admin_tls);
 }
 
+static struct socket_limits bounds_of(const struct shard_loop *loop)
+{
+    const struct shard_limits *l = loop->options.config->apis->limits;
+
+    return (struct socket_limits){
+        l->send_buffer_max, l->receive_buffer_max, l->silence_timeout_ms};
+}
+
+/* Connections inherit their options, which saves eight system calls each. */
+static void configure_listeners(struct shard_loop *loop)
+{
+    const struct socket_limits bounds = bounds_of(loop);
+
+    for (size_t port = 0; port < SERVER_PORTS; port++) {
+        if (loop->acceptors[port].fd >= 0) {
+            socket_configure(loop->acceptors[port].fd, &bounds);
+            acceptor_changed(&loop->acceptors[port]);
+        }
+    }
+}
+
 static void on_accepted(void *context, struct acceptor *acceptor, int fd)
 {
     struct shard_loop *loop = context;
     struct shard_input in = {.kind = SHARD_INPUT_OPENED};
     const struct auth_rules *auth = loop->options.config->apis->auth;
     const struct shard_limits *limits = loop->options.config->apis->limits;
-    const struct socket_limits bounds = {limits->send_buffer_max,
-                                         limits->receive_buffer_max,
-                                         limits->silence_timeout_ms};
+    const struct socket_limits bounds = bounds_of(loop);
     size_t port = (size_t)(acceptor - loop->acceptors);
     bool tls = is_secure(loop, port);
     struct socket *s;
@@ -295,6 +302,9 @@ static void on_accepted(void *context, struct acceptor *acceptor, int fd)
         atomic_fetch_sub(loop->options.connections, 1);
         acceptor_refuse(acceptor, fd);
         return;
+    }
+    if (!acceptor->inherited) {
+        socket_configure(fd, &bounds);
     }
     s = socket_new(&loop->uv,
                    fd,
@@ -306,7 +316,7 @@ static void on_accepted(void *context, struct acceptor *acceptor, int fd)
         return;
     }
     in.socket = s;
-    in.address = socket_address(s);
+    in.address = acceptor->peer;
     in.secure = tls;
     in.at_admin = port == SERVER_ADMIN;
     if (auth->options.proxy_protocol && auth_rules_trust(auth, &in.address)) {
@@ -340,6 +350,7 @@ static void begin_listening(struct shard_loop *loop,
         a->farewell = bytes_text(is_secure(loop, port) ? "" : BUSY);
     }
     free(ports);
+    configure_listeners(loop);
     if (loop->options.shard.index == SHARD_LOOP_OF_SINKS) {
         step(loop, &(struct shard_input){.kind = SHARD_INPUT_SINKS});
     }
@@ -360,6 +371,7 @@ static void take_config(struct shard_loop *loop, struct config_snapshot *config)
 
     loop->options.config = config;
     loop->watch.silence_ms = config->apis->limits->silence_timeout_ms;
+    configure_listeners(loop);
     step(loop,
          &(struct shard_input){.kind = SHARD_INPUT_RULES, .config = config});
     config_snapshot_unref(before);
@@ -445,6 +457,8 @@ struct shard_loop *shard_loop_start(const struct shard_loop_options *options)
     log_page_init(&loop->page);
     check(uv_loop_init(&loop->uv) == 0);
     loop->uv.data = loop;
+    loop->poller = poller_hold(&loop->uv);
+    check(loop->poller != NULL);
     check(uv_prepare_init(&loop->uv, &loop->turn_end) == 0);
     check(uv_idle_init(&loop->uv, &loop->again) == 0);
     check(uv_timer_init(&loop->uv, &loop->timer) == 0);

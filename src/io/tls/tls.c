@@ -20,6 +20,7 @@ struct tls {
     struct bytes in;          /* what OpenSSL may still read in this call */
     struct buffer *out;       /* where it writes in this call; NULL: pending */
     struct buffer pending;    /* no memory while empty */
+    struct buffer unsent;     /* the caller's */
     struct buffer *certified; /* NULL: nobody has asked */
     const char *reason;
     int rc; /* RC_CLOSED or RC_MALFORMED once receiving ended so */
@@ -168,6 +169,7 @@ void tls_free(struct tls *t)
     }
     SSL_free(t->ssl);
     buffer_done(&t->pending);
+    buffer_done(&t->unsent);
     free(t);
 }
 
@@ -283,6 +285,11 @@ void tls_pull(struct tls *t, struct buffer *cipher)
         buffer_done(&t->pending);
         buffer_init(&t->pending, TLS_PENDING_BYTES_MAX);
     }
+}
+
+struct buffer *tls_unsent(struct tls *t)
+{
+    return &t->unsent;
 }
 
 bool tls_handshake_done(const struct tls *t)

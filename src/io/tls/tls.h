@@ -50,6 +50,10 @@ int tls_send(struct tls *t,
 /* Move what waits to be sent to the end of `cipher`, as far as it has room. */
 void tls_pull(struct tls *t, struct buffer *cipher);
 
+/* A buffer in which the caller may keep ciphertext that it has not sent yet,
+ * after giving it a cap. It is freed with `t`. */
+struct buffer *tls_unsent(struct tls *t);
+
 bool tls_handshake_done(const struct tls *t);
 const char *tls_version(const struct tls *t); /* "TLSv1.3" */
 
