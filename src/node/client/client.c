@@ -17,6 +17,9 @@
 /* A read that came while the client could not use it, twice over. */
 #define INPUT_BYTES_MAX ((size_t)16 << 20)
 
+_Static_assert(sizeof(struct client) <= 360,
+               "what few clients need belongs in struct client_rare");
+
 void client_queues_init(struct client_queues *q)
 {
     *q = (struct client_queues){0};
@@ -48,24 +51,43 @@ struct client *client_new(struct shard *shard, uint64_t id, void *socket)
     c->shard = shard;
     c->state = CLIENT_HTTP_IDLE;
     c->publisher = true;
-    buffer_init(&c->in, INPUT_BYTES_MAX);
     buffer_init(&c->out,
                 shard->options.rules.limits->send_buffer_max +
                     OUTPUT_BYTES_BEYOND_MAX);
     list_init(&c->wait_node);
     heap_node_init(&c->timer);
-    list_init(&c->write_node);
-    list_init(&c->hold_node);
     list_init(&c->subscriptions);
     list_init(&c->replays);
     list_init(&c->send_node);
-    list_init(&c->close_node);
     list_init(&c->resume_node);
-    list_init(&c->read_node);
-    list_init(&c->unfinished_node);
     lease_holder_init(&c->lease);
     ws_stream_init(&c->ws, false);
     return c;
+}
+
+struct client_rare *client_rare(struct client *c)
+{
+    if (c->rare == NULL) {
+        c->rare = alloc_zero(sizeof(*c->rare));
+        c->rare->client = c;
+        list_init(&c->rare->write_node);
+        list_init(&c->rare->hold_node);
+        list_init(&c->rare->unfinished_node);
+        list_init(&c->rare->close_node);
+        list_init(&c->rare->read_node);
+    }
+    return c->rare;
+}
+
+static void free_rare(struct client_rare *rare)
+{
+    if (rare != NULL) {
+        list_remove(&rare->write_node);
+        list_remove(&rare->close_node);
+        list_remove(&rare->read_node);
+        free(rare->delayed);
+        free(rare);
+    }
 }
 
 static void unhold(struct client *c)
@@ -73,7 +95,7 @@ static void unhold(struct client *c)
     if (c->held) {
         c->held = false;
         c->shard->queues.held_count--;
-        list_remove(&c->hold_node);
+        list_remove(&c->rare->hold_node);
     }
 }
 
@@ -85,8 +107,8 @@ void client_hold(struct client *c, struct moment now)
         return;
     }
     c->held = true;
-    c->hold_deadline_ms = now.mono_ms + CLIENT_HOLD_MS;
-    list_push_back(&queues->held, &c->hold_node);
+    client_rare(c)->hold_deadline_ms = now.mono_ms + CLIENT_HOLD_MS;
+    list_push_back(&queues->held, &c->rare->hold_node);
     queues->held_count++;
     shard_count(c->shard, answers_held, 1);
 }
@@ -111,18 +133,15 @@ void client_free(struct client *c)
     }
     list_remove(&c->wait_node);
     client_timer_stop(c);
-    list_remove(&c->write_node);
     unhold(c);
     list_remove(&c->send_node);
-    list_remove(&c->close_node);
     list_remove(&c->resume_node);
-    list_remove(&c->read_node);
     lease_release(&shard->leases, &c->lease);
     http_request_free(c->request);
     ws_stream_done(&c->ws, shard->ws_pool);
-    buffer_done(&c->in);
+    client_drop_input(c);
     buffer_done(&c->out);
-    free(c->delayed);
+    free_rare(c->rare);
     free(c);
 }
 
@@ -187,16 +206,18 @@ void client_block(struct client *c, struct moment now)
 {
     c->blocked = true;
     client_count_unsent(c, c->out.len);
-    c->write_deadline_ms =
+    client_rare(c)->write_deadline_ms =
         now.mono_ms + c->shard->options.rules.limits->write_timeout_ms;
-    move_to(&c->shard->queues.blocked, &c->write_node);
+    move_to(&c->shard->queues.blocked, &c->rare->write_node);
 }
 
 void client_unblock(struct client *c)
 {
     c->blocked = false;
     client_count_unsent(c, 0);
-    list_remove(&c->write_node);
+    if (c->rare != NULL) {
+        list_remove(&c->rare->write_node);
+    }
     if (!c->aborted) {
         client_send(c);
     }
@@ -204,32 +225,60 @@ void client_unblock(struct client *c)
 
 void client_count_unsent(struct client *c, size_t bytes)
 {
-    shard_count(c->shard, unsent_bytes, bytes - c->unsent_bytes);
-    c->unsent_bytes = (uint32_t)bytes;
+    if (bytes > 0 || c->rare != NULL) {
+        struct client_rare *rare = client_rare(c);
+
+        shard_count(c->shard, unsent_bytes, bytes - rare->unsent_bytes);
+        rare->unsent_bytes = (uint32_t)bytes;
+    }
 }
 
 void client_close_socket(struct client *c)
 {
-    move_to(&c->shard->queues.closing, &c->close_node);
+    move_to(&c->shard->queues.closing, &client_rare(c)->close_node);
 }
 
 struct client *client_take_closing(struct client_queues *q)
 {
     struct list *node = list_pop_front(&q->closing);
 
-    return node == NULL ? NULL : list_entry(node, struct client, close_node);
+    return node == NULL
+               ? NULL
+               : list_entry(node, struct client_rare, close_node)->client;
 }
 
 struct client *client_take_reading(struct client_queues *q)
 {
     struct list *node = list_pop_front(&q->reading);
 
-    return node == NULL ? NULL : list_entry(node, struct client, read_node);
+    return node == NULL
+               ? NULL
+               : list_entry(node, struct client_rare, read_node)->client;
+}
+
+struct buffer client_take_input(struct client *c)
+{
+    struct buffer in = {.data = c->in.data,
+                        .len = c->in.len,
+                        .capacity = c->in.capacity,
+                        .cap = INPUT_BYTES_MAX};
+
+    c->in = (struct client_input){0};
+    return in;
+}
+
+void client_put_input(struct client *c, struct buffer in)
+{
+    check(c->in.data == NULL && in.capacity <= INPUT_BYTES_MAX);
+    c->in =
+        (struct client_input){in.data, (uint32_t)in.len, (uint32_t)in.capacity};
 }
 
 void client_drop_input(struct client *c)
 {
-    buffer_done(&c->in);
+    struct buffer in = client_take_input(c);
+
+    buffer_done(&in);
 }
 
 void client_finish(struct client *c)
@@ -314,7 +363,7 @@ void client_resume(struct client *c)
 
 void client_read_again(struct client *c)
 {
-    move_to(&c->shard->queues.reading, &c->read_node);
+    move_to(&c->shard->queues.reading, &client_rare(c)->read_node);
 }
 
 static bool drop_message(void *context,
@@ -348,14 +397,15 @@ void client_read_past(struct client *c, struct bytes in)
 
 void client_let_go(struct client *c)
 {
-    struct buffer in = c->in;
+    struct buffer in = client_take_input(c);
 
     http_request_free(c->request);
     c->request = NULL;
-    free(c->delayed);
-    c->delayed = NULL;
-    c->delayed_bytes = 0;
-    buffer_init(&c->in, in.cap);
+    if (c->rare != NULL) {
+        free(c->rare->delayed);
+        c->rare->delayed = NULL;
+        c->rare->delayed_bytes = 0;
+    }
     client_read_past(c, buffer_view(&in));
     buffer_done(&in);
 }

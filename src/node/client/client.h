@@ -31,7 +31,7 @@ struct http_route;
 struct resume_session;
 struct shard;
 
-enum client_state {
+enum __attribute__((packed)) client_state {
     CLIENT_HTTP_IDLE,    /* between requests, or before the first */
     CLIENT_HTTP_READING, /* inside a request */
     CLIENT_HTTP_WAITING, /* its publish is on the way to the log */
@@ -43,7 +43,7 @@ enum client_state {
 
 /* Why a client is in one of the lists of deadlines. All waits of one kind are
  * equally long, so each list is in order of its deadlines. */
-enum client_wait {
+enum __attribute__((packed)) client_wait {
     CLIENT_WAIT_NONE,
     CLIENT_WAIT_REQUEST, /* a whole request, or the close that was promised */
     CLIENT_WAIT_IDLE,    /* the next request on a kept connection */
@@ -70,34 +70,49 @@ enum client_gate {
 #define CLIENT_HOLD_MS 1000
 #define CLIENT_HELD_MAX 1024
 
-struct client {
-    uint64_t id;
-    void *socket; /* the world's; only handed back */
-    struct shard *shard;
-    const struct protocol *protocol;
-    enum client_state state;
-    enum client_wait wait;
-    uint64_t wait_deadline_ms;
-    struct list wait_node;
-    struct heap_node timer; /* its protocol's */
+/* What few clients need, or only at their end. It is allocated on first use
+ * (client_rare()) and stays until the client is freed. */
+struct client_rare {
+    struct client *client;
     uint64_t write_deadline_ms;
     struct list write_node; /* with those blocked, while bytes wait */
     uint64_t hold_deadline_ms;
-    struct list hold_node;      /* with those held, while it is */
-    struct ip address;          /* of the peer */
-    uint64_t origin;            /* of its page (arrival.h); 0: none */
-    uint64_t publishes_paid_ns; /* limiter.h */
-
-    struct http_request *request;   /* NULL while idle or a WebSocket */
-    const struct http_route *route; /* of a request judged by its head */
-    struct ws_stream ws;
-    struct buffer in;      /* bytes that came before they could be used */
-    struct buffer out;     /* bytes that the socket has not taken */
-    uint32_t unsent_bytes; /* of it, as counted; 0 while it is not blocked */
-    uint32_t unfinished_bytes; /* of it, when that was last settled */
-    uint32_t charged; /* of that, to the node's budget (unfinished.h) */
+    struct list hold_node;       /* with those held, while it is */
     struct list unfinished_node; /* while it is charged */
-    bool blocked : 1;            /* the socket took less than it was given */
+    struct list close_node;      /* is to be closed */
+    struct list read_node;       /* its socket is to be read again */
+    uint32_t unsent_bytes; /* of `out`, as counted; 0 while it is not blocked */
+
+    /* The delayed message of a WebSocket (pace.h), or NULL. */
+    uint32_t delayed_bytes;
+    uint8_t *delayed;
+};
+
+/* Bytes that came before they could be used: a buffer at rest. */
+struct client_input {
+    uint8_t *data;
+    uint32_t len;
+    uint32_t capacity;
+};
+
+/* Every connection pays for each field. Those that a delivery uses come first,
+ * so that it touches few cache lines. */
+struct client {
+    struct shard *shard;
+    void *socket; /* the world's; only handed back */
+
+    /* Deliveries of this turn, oldest first, by index + 1 into the arena
+     * (delivery.h); 0: none. And about how many bytes they will be. */
+    uint32_t first_delivery;
+    uint32_t last_delivery;
+    uint32_t delivery_bytes;
+
+    enum problem refusal; /* the request's, or the WebSocket's: to be told */
+    enum client_state state;
+    enum client_wait wait;
+    uint8_t gate;        /* enum client_gate */
+    uint8_t pauses;      /* of this request, to be authorized */
+    bool blocked : 1;    /* the socket took less than it was given */
     bool held : 1;       /* is sent nothing, and not read, for a moment */
     bool saving : 1;     /* is sent nothing yet: resume_table.h */
     bool keep_alive : 1; /* of the request being answered */
@@ -122,37 +137,37 @@ struct client {
     bool leaving : 1;     /* sent away, once it has its answers */
     bool ignores_close : 1; /* never answers a close frame (upgrade.c) */
     bool duplex : 1;        /* see protocol_duplex */
-    uint8_t gate;           /* enum client_gate */
-    uint8_t pauses;         /* of this request, to be authorized */
     uint8_t delays;         /* of its current publish (pace.h) */
-    uint32_t verdicts;      /* that the shard had before the first of those */
-    uint32_t key_fetch;     /* that decides about its token (key_store.h) */
-    enum problem refusal;   /* the request's, or the WebSocket's: to be told */
     uint16_t publishes_in_flight;
     uint16_t subscription_count;
     uint16_t api; /* of its request, or its WebSocket: see apis.h */
+    uint32_t unfinished_bytes; /* of its input, when that was last settled */
+    uint32_t charged;      /* of that, to the node's budget (unfinished.h) */
+    struct list send_node; /* has output this turn */
+    struct buffer out;     /* bytes that the socket has not taken */
+    struct client_input in;
+    struct ws_stream ws;
+    struct list replays; /* of its subscriptions, the next to read first */
+    struct resume_session *resume; /* resume_session.h; may be NULL */
+    const struct protocol *protocol;
+
+    uint64_t id;
+    uint64_t wait_deadline_ms;
+    struct list wait_node;
+    struct heap_node timer;     /* its protocol's */
+    struct list resume_node;    /* its bytes are used next */
+    struct ip address;          /* of the peer */
+    uint64_t origin;            /* of its page (arrival.h); 0: none */
+    uint64_t publishes_paid_ns; /* limiter.h */
+    uint32_t verdicts;  /* that the shard had before the first of `pauses` */
+    uint32_t key_fetch; /* that decides about its token (key_store.h) */
+    struct http_request *request;   /* NULL while idle or a WebSocket */
+    const struct http_route *route; /* of a request judged by its head */
     struct list subscriptions;
     struct lease_holder lease; /* a WebSocket's: of the key it was opened by */
-
-    /* Deliveries of this turn, oldest first, by index + 1 into the arena
-     * (delivery.h); 0: none. And about how many bytes they will be. */
-    uint32_t first_delivery;
-    uint32_t last_delivery;
-    uint32_t delivery_bytes;
-
-    /* The delayed message of a WebSocket (pace.h), or NULL. */
-    uint32_t delayed_bytes;
-    uint8_t *delayed;
-
-    struct list replays;     /* of its subscriptions, the next to read first */
-    struct history *history; /* while it asks for that */
-    struct connection_note *note;  /* connection_event.h; may be NULL */
-    struct resume_session *resume; /* resume_session.h; may be NULL */
-
-    struct list send_node;   /* has output this turn */
-    struct list close_node;  /* is to be closed */
-    struct list resume_node; /* its bytes are used next */
-    struct list read_node;   /* its socket is to be read again */
+    struct history *history;   /* while it asks for that */
+    struct connection_note *note; /* connection_event.h; may be NULL */
+    struct client_rare *rare;     /* may be NULL */
 };
 
 /* The clients of a shard, by what is to be done with them. */
@@ -184,6 +199,9 @@ struct client *client_new(struct shard *shard, uint64_t id, void *socket);
 
 /* It leaves every list. It has no subscriptions and is not charged. */
 void client_free(struct client *c);
+
+/* Its `rare`, which is allocated if it has none. */
+struct client_rare *client_rare(struct client *c);
 
 /* The path of its request, without what says the API. */
 struct bytes client_path(const struct client *c);
@@ -239,6 +257,11 @@ void client_close_socket(struct client *c);
  * if there is none. */
 struct client *client_take_closing(struct client_queues *q);
 struct client *client_take_reading(struct client_queues *q);
+
+/* Take the input that waits out of the client, as a buffer for the caller to
+ * free or to put back. */
+struct buffer client_take_input(struct client *c);
+void client_put_input(struct client *c, struct buffer in);
 
 /* Discard the input that waits. */
 void client_drop_input(struct client *c);

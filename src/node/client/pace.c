@@ -33,9 +33,11 @@ enum problem pace_delay(struct client *client,
         client->delays++;
     }
     if (message.len > 0) {
-        client->delayed = alloc_raw(message.len);
-        client->delayed_bytes = (uint32_t)message.len;
-        memcpy(client->delayed, message.data, message.len);
+        struct client_rare *rare = client_rare(client);
+
+        rare->delayed = alloc_raw(message.len);
+        rare->delayed_bytes = (uint32_t)message.len;
+        memcpy(rare->delayed, message.data, message.len);
     }
     client->resting = true;
     client_pause(client);
@@ -48,11 +50,12 @@ enum problem pace_delay(struct client *client,
 
 void pace_retry(struct client *client)
 {
-    uint8_t *copy = client->delayed;
-    struct bytes message = bytes_of(copy, client->delayed_bytes);
+    struct client_rare *rare = client_rare(client);
+    uint8_t *copy = rare->delayed;
+    struct bytes message = bytes_of(copy, rare->delayed_bytes);
 
-    client->delayed = NULL;
-    client->delayed_bytes = 0;
+    rare->delayed = NULL;
+    rare->delayed_bytes = 0;
     client->resting = false;
     client->pauses = 0;
     client_go_on(client, CLIENT_GATE_NONE, message, PROBLEM_NONE, NULL);

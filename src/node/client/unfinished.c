@@ -17,7 +17,8 @@ static size_t held_by(const struct client *c)
     if (c->duplex) {
         request += c->protocol->duplex->held(c);
     }
-    return request + ws_stream_held(&c->ws) + c->in.capacity + c->delayed_bytes;
+    return request + ws_stream_held(&c->ws) + c->in.capacity +
+           (c->rare == NULL ? 0 : c->rare->delayed_bytes);
 }
 
 /* What is charged for so many bytes. */
@@ -37,6 +38,9 @@ static bool charge(struct client *c)
     size_t max = c->publisher ? budget->bytes_max : budget->bytes_max / 4;
     size_t wanted = price(c->unfinished_bytes);
 
+    if (wanted == 0 && c->charged == 0) {
+        return true;
+    }
     if (wanted > c->charged &&
         !intake_charge_within(budget, wanted - c->charged, max)) {
         return false;
@@ -45,9 +49,10 @@ static bool charge(struct client *c)
         intake_release(budget, c->charged - wanted);
     }
     if (wanted == 0) {
-        list_remove(&c->unfinished_node);
+        list_remove(&client_rare(c)->unfinished_node);
     } else if (c->charged == 0) {
-        list_push_back(&shard->queues.unfinished, &c->unfinished_node);
+        list_push_back(&shard->queues.unfinished,
+                       &client_rare(c)->unfinished_node);
     }
     c->charged = (uint32_t)wanted;
     return true;
@@ -63,7 +68,7 @@ static void count(struct client *c, size_t held)
 static void refuse(struct client *c, struct moment now)
 {
     shard_count(c->shard, unfinished_refused, 1);
-    list_remove(&c->unfinished_node);
+    list_remove(&client_rare(c)->unfinished_node);
     if (c->state != CLIENT_CLOSING && c->protocol->refuse != NULL) {
         c->protocol->refuse(c, now);
     }
@@ -95,9 +100,10 @@ void unfinished_settle(struct client *client, struct moment now)
         bool newest =
             client->charged == 0 || !client->publisher || list_empty(charged);
 
-        refuse(newest
-                   ? client
-                   : list_entry(charged->prev, struct client, unfinished_node),
+        refuse(newest ? client
+                      : list_entry(
+                            charged->prev, struct client_rare, unfinished_node)
+                            ->client,
                now);
     }
 }

@@ -10,6 +10,12 @@
 
 #include <stdlib.h>
 
+_Static_assert(sizeof(struct subscription) <= 96 && sizeof(struct topic) <= 64,
+               "every idle subscriber pays for these");
+_Static_assert(SUBSCRIPTION_PATTERNS_MAX * sizeof(struct topic_link) <=
+                   UINT16_MAX,
+               "begin_at reaches past the links");
+
 void subscription_table_init(struct subscription_table *t, uint64_t seed)
 {
     map_init(&t->exact, seed);
@@ -32,6 +38,8 @@ static struct topic *topic_get(struct map *map, struct bytes name)
         return map_entry(node, struct topic, node);
     }
     struct topic *topic = alloc_zero(sizeof(*topic) + name.len);
+    topic->links = &topic->only;
+    topic->capacity = 1;
     memcpy(topic->name, name.data, name.len);
     map_insert(map, &topic->node, bytes_of(topic->name, name.len));
     return topic;
@@ -64,12 +72,22 @@ static void move(struct topic_link *link, bool live)
     }
 }
 
+static void grow(struct topic *topic)
+{
+    topic->capacity *= 2;
+    if (topic->links == &topic->only) {
+        topic->links = alloc_raw(topic->capacity * sizeof(topic->links[0]));
+        topic->links[0] = topic->only;
+    } else {
+        topic->links = alloc_resize(topic->links,
+                                    topic->capacity * sizeof(topic->links[0]));
+    }
+}
+
 static void topic_add(struct topic *topic, struct topic_link *link)
 {
     if (topic->count == topic->capacity) {
-        topic->capacity = topic->capacity == 0 ? 1 : topic->capacity * 2;
-        topic->links = alloc_resize(topic->links,
-                                    topic->capacity * sizeof(topic->links[0]));
+        grow(topic);
     }
     link->topic = topic;
     put(topic, topic->count++, link);
@@ -94,7 +112,9 @@ static void topic_drop(struct subscription_table *t, struct topic_link *link)
     swap(topic, link->slot, --topic->count);
     if (topic->count == 0) {
         map_remove(is_wildcard(topic) ? &t->wildcard : &t->exact, &topic->node);
-        free(topic->links);
+        if (topic->links != &topic->only) {
+            free(topic->links);
+        }
         free(topic);
     }
 }
@@ -132,13 +152,13 @@ struct subscription *subscription_new(struct subscription_table *t,
     check(!begin.overflowed);
     s = alloc_zero(sizeof(*s) + links_bytes + begin.len);
     s->client = client;
-    s->begin = (char *)s->links + links_bytes;
+    s->begin_at = (uint16_t)links_bytes;
     s->link_count = (uint8_t)pattern_count;
     s->id_len = (uint8_t)id.len;
     s->begin_len = (uint8_t)begin.len;
     s->after_place = after_place;
     if (begin.len > 0) {
-        memcpy(s->begin, begin.data, begin.len);
+        memcpy((char *)s->links + links_bytes, begin.data, begin.len);
     }
     buffer_done(&begin);
     list_init(&s->client_node);
@@ -179,13 +199,14 @@ struct bytes subscription_id(const struct subscription *s)
     /* The frame begins {"type":"data","id":" and then stands the id. */
     return s->id_len == 0
                ? bytes_of(NULL, 0)
-               : bytes_of(s->begin + sizeof("{\"type\":\"data\",\"id\":\"") - 1,
+               : bytes_of(subscription_begin(s).data +
+                              sizeof("{\"type\":\"data\",\"id\":\"") - 1,
                           s->id_len);
 }
 
 struct bytes subscription_begin(const struct subscription *s)
 {
-    return bytes_of(s->begin, s->begin_len);
+    return bytes_of((const char *)s->links + s->begin_at, s->begin_len);
 }
 
 void subscription_pattern(const struct subscription *s,

@@ -27,6 +27,7 @@ struct topic {
     uint32_t live_count;
     uint32_t capacity;
     struct topic_link **links; /* otherwise in no order */
+    struct topic_link *only;   /* `links` points here while one fits */
     char name[];
 };
 
@@ -46,7 +47,7 @@ struct subscription {
     struct presence *presence; /* its seats; may be NULL */
     struct scope *scope;       /* see scope.h; NULL is a scope too */
     uint64_t after_place;      /* has seen, or need not see, all up to here */
-    char *begin; /* what its data frames begin with, the id inside it */
+    uint16_t begin_at;         /* offset from `links` of subscription_begin() */
     uint8_t link_count;
     uint8_t id_len;
     uint8_t begin_len;

@@ -101,11 +101,11 @@ static void expire_write(struct client *c, struct moment now)
 {
     struct shard *shard = c->shard;
 
-    list_remove(&c->write_node);
+    list_remove(&c->rare->write_node);
     if (may_stay_blocked(c, now)) {
-        c->write_deadline_ms =
+        c->rare->write_deadline_ms =
             now.mono_ms + shard->options.rules.limits->write_timeout_ms;
-        list_push_back(&shard->queues.blocked, &c->write_node);
+        list_push_back(&shard->queues.blocked, &c->rare->write_node);
         return;
     }
     shard_count(shard, timeouts, 1);
@@ -122,21 +122,23 @@ void deadline_expire(struct shard *shard, struct moment now)
     }
     expire_timers(shard, now);
     while (!list_empty(list)) {
-        struct client *c = list_entry(list->next, struct client, hold_node);
+        struct client_rare *r =
+            list_entry(list->next, struct client_rare, hold_node);
 
-        if (c->hold_deadline_ms > now.mono_ms) {
+        if (r->hold_deadline_ms > now.mono_ms) {
             break;
         }
-        client_release(c, now);
+        client_release(r->client, now);
     }
     list = &shard->queues.blocked;
     while (!list_empty(list)) {
-        struct client *c = list_entry(list->next, struct client, write_node);
+        struct client_rare *r =
+            list_entry(list->next, struct client_rare, write_node);
 
-        if (c->write_deadline_ms > now.mono_ms) {
+        if (r->write_deadline_ms > now.mono_ms) {
             break;
         }
-        expire_write(c, now);
+        expire_write(r->client, now);
     }
 }
 
@@ -147,10 +149,11 @@ uint64_t deadline_next_ms(const struct shard *shard)
         moment_mono_ms(shard->now, lease_next_ms(&shard->leases));
     const struct heap_node *timer = heap_first(&shard->queues.timers);
 
-#define EARLIER(list, node, field)                                          \
-    if (!list_empty(list)) {                                                \
-        uint64_t at = list_entry((list)->next, struct client, node)->field; \
-        deadline_ms = at < deadline_ms ? at : deadline_ms;                  \
+#define EARLIER(list, node, field)                                     \
+    if (!list_empty(list)) {                                           \
+        uint64_t at =                                                  \
+            list_entry((list)->next, struct client_rare, node)->field; \
+        deadline_ms = at < deadline_ms ? at : deadline_ms;             \
     }
     for (int wait = CLIENT_WAIT_NONE + 1; wait < CLIENT_WAIT_COUNT; wait++) {
         deadline_ms = smaller(deadline_ms, wait_due_ms(&shard->queues, wait));

@@ -23,6 +23,17 @@ static size_t use_bytes(struct client *c, struct moment now, struct bytes in)
     return c->state == CLIENT_CLOSING ? in.len : used;
 }
 
+static void keep(struct client *c, struct bytes bytes)
+{
+    struct buffer in = client_take_input(c);
+
+    buffer_append(&in, bytes);
+    client_put_input(c, in);
+    if (in.overflowed) {
+        client_abort(c);
+    }
+}
+
 void receive_bytes(struct client *client, struct moment now, struct bytes in)
 {
     size_t used;
@@ -34,9 +45,8 @@ void receive_bytes(struct client *client, struct moment now, struct bytes in)
     /* Notes made for it earlier in the turn refer to its subscriptions. */
     delivery_render(client);
     used = client->in.len > 0 ? 0 : use_bytes(client, now, in);
-    buffer_append(&client->in, bytes_from(in, used));
-    if (client->in.overflowed) {
-        client_abort(client);
+    if (used < in.len) {
+        keep(client, bytes_from(in, used));
     }
     unfinished_settle(client, now);
 }
@@ -44,20 +54,20 @@ void receive_bytes(struct client *client, struct moment now, struct bytes in)
 /* Use what waited, as far as it can be used now. */
 static void resume(struct client *c, struct moment now)
 {
-    struct buffer in = c->in;
+    struct buffer in;
     size_t used;
 
-    if (in.len == 0 || c->state == CLIENT_CLOSING) {
+    if (c->in.len == 0 || c->state == CLIENT_CLOSING) {
         return;
     }
-    buffer_init(&c->in, in.cap);
+    in = client_take_input(c);
     used = client_wants_read(c) ? use_bytes(c, now, buffer_view(&in)) : 0;
     check(c->in.len == 0);
     if (used == in.len) {
         buffer_done(&in);
     } else {
         buffer_consume(&in, used);
-        c->in = in;
+        client_put_input(c, in);
     }
 }
 
