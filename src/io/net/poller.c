@@ -18,6 +18,7 @@
 struct poller {
     struct list node; /* in `pollers` */
     uv_loop_t *loop;
+    const struct poller_calls *calls;
     uv_poll_t poll;
     uv_idle_t reaper; /* never started: closing it schedules reap() */
     struct poller_entry *closed;
@@ -57,7 +58,7 @@ static void on_poll(uv_poll_t *poll, int status, int events)
         unsigned occurred = events_of(e, ready[i].events);
 
         if (occurred != 0) {
-            e->calls->ready(e, occurred);
+            p->calls->ready(e, occurred);
         }
     }
 }
@@ -173,11 +174,12 @@ int poller_open(struct poller_entry *e,
 {
     int error;
 
-    *e = (struct poller_entry){
-        .poller = poller_hold(loop), .calls = calls, .fd = fd};
+    *e = (struct poller_entry){.poller = poller_hold(loop), .fd = fd};
     if (e->poller == NULL) {
         return errno;
     }
+    check(e->poller->calls == NULL || e->poller->calls == calls);
+    e->poller->calls = calls;
     error = poller_wait_for(e, events);
     if (error != 0) {
         poller_release(e->poller);
@@ -195,7 +197,7 @@ static void reap(uv_handle_t *handle)
         struct poller_entry *e = next;
 
         next = e->next_closed;
-        e->calls->closed(e);
+        p->calls->closed(e);
         poller_release(p);
     }
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Watches the sockets of a libuv loop through one epoll instance, which the
  * loop polls. A uv_poll_t for each socket would take 160 bytes, four system
- * calls to start and two for each change; an entry here takes 32 bytes, and one
+ * calls to start and two for each change; an entry here takes 16 bytes, and one
  * call for either.
  *
  * A loop's poller exists while it has entries or is held. As with libuv's
@@ -33,9 +33,10 @@ struct poller_calls {
 };
 
 struct poller_entry {
-    struct poller *poller;
-    struct poller_entry *next_closed;
-    const struct poller_calls *calls;
+    union {
+        struct poller *poller;
+        struct poller_entry *next_closed; /* after poller_close() */
+    };
     int fd;
     uint8_t events;
 };
@@ -46,7 +47,8 @@ struct poller *poller_hold(uv_loop_t *loop);
 void poller_release(struct poller *p);
 
 /* Take over `fd`, which is non-blocking, and wait for `events`. Returns 0, or
- * the errno with which the system refused; `fd` is then still the caller's. */
+ * the errno with which the system refused; `fd` is then still the caller's.
+ * All entries of a loop have the same `calls`. */
 int poller_open(struct poller_entry *e,
                 uv_loop_t *loop,
                 int fd,
@@ -61,6 +63,7 @@ int poller_wait_for(struct poller_entry *e, unsigned events);
  */
 void poller_close(struct poller_entry *e);
 
+/* Of an entry that is not closed. */
 uv_loop_t *poller_loop(const struct poller_entry *e);
 
 #endif

@@ -8,7 +8,7 @@
 #include <netinet/tcp.h>
 #include <stdlib.h>
 
-_Static_assert(sizeof(struct socket) <= 104,
+_Static_assert(sizeof(struct socket) <= 88,
                "every connection pays for a larger socket");
 
 /* The kernel's buffers grow with the speed of a peer, to megabytes. What has

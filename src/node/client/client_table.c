@@ -7,6 +7,9 @@
 
 #include <stdlib.h>
 
+#define SLOTS_PER_STEP 64
+#define ONE_USE (UINT64_C(1) << 32)
+
 void client_table_init(struct client_table *t)
 {
     *t = (struct client_table){0};
@@ -20,41 +23,41 @@ void client_table_done(struct client_table *t)
         }
     }
     free(t->slots);
-    free(t->uses);
-    free(t->free_slots);
+    free(t->free_ids);
 }
 
+/* Memory is written only as far as slots are used, so the rest of the capacity
+ * costs no pages. */
 static void grow(struct client_table *t)
 {
-    uint32_t count = t->slot_count * 2 + 64;
-
-    check(count > t->slot_count);
-    t->slots = alloc_resize(t->slots, count * sizeof(t->slots[0]));
-    t->uses = alloc_resize(t->uses, count * sizeof(t->uses[0]));
-    t->free_slots =
-        alloc_resize(t->free_slots, count * sizeof(t->free_slots[0]));
-    for (uint32_t i = count; i-- > t->slot_count;) {
-        t->slots[i] = NULL;
-        t->uses[i] = 0;
-        t->free_slots[t->free_slot_count++] = i;
+    if (t->slot_count == t->capacity) {
+        t->capacity = t->capacity * 2 + SLOTS_PER_STEP;
+        check(t->capacity > t->slot_count);
+        t->slots = alloc_resize(t->slots, t->capacity * sizeof(t->slots[0]));
+        free(t->free_ids);
+        t->free_ids = alloc_raw(t->capacity * sizeof(t->free_ids[0]));
     }
-    t->slot_count = count;
+    t->slot_count += SLOTS_PER_STEP;
+    for (uint32_t i = 1; i <= SLOTS_PER_STEP; i++) {
+        t->slots[t->slot_count - i] = NULL;
+        t->free_ids[t->free_slot_count++] = t->slot_count - i;
+    }
 }
 
 struct client *client_table_add(struct client_table *t,
                                 struct shard *shard,
                                 void *socket)
 {
+    uint64_t id;
     uint32_t slot;
 
     if (t->free_slot_count == 0) {
         grow(t);
     }
-    slot = t->free_slots[--t->free_slot_count];
+    id = t->free_ids[--t->free_slot_count] + ONE_USE;
+    slot = (uint32_t)id;
     check(t->slots[slot] == NULL);
-    t->uses[slot]++;
-    t->slots[slot] =
-        client_new(shard, (uint64_t)t->uses[slot] << 32 | slot, socket);
+    t->slots[slot] = client_new(shard, id, socket);
     return t->slots[slot];
 }
 
@@ -73,7 +76,7 @@ void client_table_remove(struct client_table *t, struct client *client)
 
     check(t->slots[slot] == client);
     t->slots[slot] = NULL;
-    t->free_slots[t->free_slot_count++] = slot;
+    t->free_ids[t->free_slot_count++] = client->id;
     client_free(client);
 }
 

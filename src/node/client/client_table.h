@@ -9,8 +9,8 @@
 
 struct client_table {
     struct client **slots;
-    uint32_t *uses;
-    uint32_t *free_slots;
+    uint64_t *free_ids; /* for each free slot, the id that it had last */
+    uint32_t capacity;  /* of both arrays */
     uint32_t slot_count;
     uint32_t free_slot_count;
 };

@@ -47,20 +47,24 @@ static struct subscription *find_subscription(const struct client *c,
 }
 
 /* What a subscription begins with: who knows no cursors is given what the
- * namespace's rules say. */
-static struct replay_request first_events(const struct authorization *auth,
-                                          const struct client_msg *msg,
-                                          const struct channel_name *pattern)
+ * namespace's rules say, in `own`. A request is too large to copy. */
+static const struct replay_request *first_events(
+    const struct authorization *auth,
+    const struct client_msg *msg,
+    const struct channel_name *pattern,
+    struct replay_request *own)
 {
     const struct namespace_rules *rules = auth->rules;
 
     if (!msg->cursors && msg->replay.kind == REPLAY_NONE && rules->history &&
         rules->replay_ms >= 1000 &&
         grant_lacks(auth->grant, RIGHT_HISTORY, pattern) == NULL) {
-        return (struct replay_request){.kind = REPLAY_SECONDS,
-                                       .count = rules->replay_ms / 1000};
+        own->kind = REPLAY_SECONDS;
+        own->count = rules->replay_ms / 1000;
+        own->after.count = 0;
+        return own;
     }
-    return msg->replay;
+    return &msg->replay;
 }
 
 /* Make it, say that it is there, and give it its first events. */
@@ -71,7 +75,9 @@ static enum problem begin(struct client *c,
 {
     struct shard *shard = c->shard;
     bool plain = !msg->cursors && msg->replay.kind == REPLAY_NONE;
-    struct replay_request request = first_events(auth, msg, pattern);
+    struct replay_request own;
+    const struct replay_request *request =
+        first_events(auth, msg, pattern, &own);
     struct replay_start start;
     struct presence *presence = NULL;
     struct subscription *s;
@@ -83,7 +89,7 @@ static enum problem begin(struct client *c,
     if (plain && resume_find(c, auth, msg->id, pattern, &claim, &confirmed)) {
         complete = replay_find_resumed(shard, pattern, &confirmed, &start);
     } else {
-        problem = replay_find_scoped(shard, pattern, 1, &request, &start);
+        problem = replay_find_scoped(shard, pattern, 1, request, &start);
     }
     /* What was noted for this client is older than the subscription. */
     delivery_render(c);
@@ -110,7 +116,7 @@ static enum problem begin(struct client *c,
     if (start.last == 0) {
         ws_format_subscribed(s, &start.at);
     }
-    if (request.kind != REPLAY_NONE || start.resumed) {
+    if (request->kind != REPLAY_NONE || start.resumed) {
         replay_begin(s, &start);
     }
     resume_begin(s, &claim, &start.at);
