@@ -4,6 +4,7 @@
 #include "src/io/net/acceptor.h"
 
 #include "src/io/net/listener.h"
+#include "src/io/net/socket.h"
 #include "src/io/os/logger.h"
 #include "tests/lib/peer.h"
 #include "tests/lib/tap.h"
@@ -12,6 +13,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <stdio.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
@@ -27,6 +29,8 @@ struct door {
     size_t count;
     size_t expected; /* stop then */
     size_t refused;
+    bool arrived;
+    bool inherited; /* of the last one */
 };
 
 static void on_accepted(void *context, struct acceptor *acceptor, int fd)
@@ -36,6 +40,8 @@ static void on_accepted(void *context, struct acceptor *acceptor, int fd)
     tap_check(acceptor == &d->acceptor);
     tap_check(d->count < CONNECTIONS_MAX);
     d->accepted[d->count++] = fd;
+    d->arrived = true;
+    d->inherited = acceptor->inherited;
     if (d->count == d->expected) {
         acceptor_stop(acceptor);
     }
@@ -105,6 +111,79 @@ TAP_CASE(a_connection_is_taken_as_a_descriptor_that_does_not_block)
     tap_check((fcntl(d.accepted[0], F_GETFD) & FD_CLOEXEC) != 0);
     tap_equal(write(fd, "x", 1), 1);
     close(fd);
+    door_done(&d);
+}
+
+static void accept_one(struct door *d)
+{
+    d->arrived = false;
+    tap_check(peer_await(&d->loop, &d->arrived));
+}
+
+TAP_CASE(the_address_of_the_peer_comes_with_the_connection)
+{
+    struct door d;
+    struct ip loopback;
+    int fd;
+
+    door_init(&d, 0);
+    fd = connect_to(&d);
+    accept_one(&d);
+    tap_check(ip_parse(bytes_text("127.0.0.1"), &loopback));
+    tap_equal(memcmp(&d.acceptor.peer, &loopback, sizeof(loopback)), 0);
+    close(fd);
+    door_done(&d);
+}
+
+static int option(int fd, int level, int name)
+{
+    int value = 0;
+    socklen_t len = sizeof(value);
+
+    tap_equal(getsockopt(fd, level, name, &value, &len), 0);
+    return value;
+}
+
+/* Accept connections until one is said to have inherited `limits`. */
+static void check_inherited(struct door *d, const struct socket_limits *limits)
+{
+    int fd;
+
+    do {
+        usleep(20000);
+        close(connect_to(d));
+        accept_one(d);
+    } while (!d->inherited);
+    fd = d->accepted[d->count - 1];
+    tap_equal(option(fd, IPPROTO_TCP, TCP_NODELAY), 1);
+    tap_equal(option(fd, SOL_SOCKET, SO_KEEPALIVE), 1);
+    tap_equal(option(fd, IPPROTO_TCP, TCP_KEEPIDLE), 60);
+    tap_equal(option(fd, IPPROTO_TCP, TCP_KEEPINTVL), 15);
+    tap_equal(option(fd, IPPROTO_TCP, TCP_KEEPCNT), 4);
+    tap_equal(option(fd, IPPROTO_TCP, TCP_USER_TIMEOUT), limits->silence_ms);
+    tap_equal(option(fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT),
+              limits->unsent_bytes_max);
+    tap_equal(option(fd, SOL_SOCKET, SO_RCVBUF), 2 * limits->receive_bytes_max);
+}
+
+TAP_CASE(connections_inherit_options_unless_they_came_before_the_change)
+{
+    const struct socket_limits limits[] = {{32768, 16384, 90000},
+                                           {65536, 32768, 30000}};
+    struct door d;
+
+    door_init(&d, 0);
+    for (size_t i = 0; i < 2; i++) {
+        int early = connect_to(&d);
+
+        socket_configure(d.acceptor.fd, &limits[i]);
+        acceptor_changed(&d.acceptor);
+        usleep(150000);
+        accept_one(&d);
+        tap_check(!d.inherited);
+        check_inherited(&d, &limits[i]);
+        close(early);
+    }
     door_done(&d);
 }
 

@@ -21,7 +21,8 @@ struct end {
     bool ended;
     int ended_rc;
     bool closed;
-    bool deaf; /* wants nothing */
+    bool deaf;          /* wants nothing */
+    struct end *victim; /* is closed when this one receives */
 };
 
 static uv_loop_t loop;
@@ -42,6 +43,9 @@ static void on_received(struct stream *s, struct bytes bytes)
 {
     buffer_append(&end_of(s)->received, bytes);
     end_of(s)->arrived = true;
+    if (end_of(s)->victim != NULL) {
+        stream_close(&end_of(s)->victim->stream);
+    }
 }
 
 static bool wants_read(struct stream *s)
@@ -245,6 +249,32 @@ TAP_CASE(who_has_an_event_may_close)
     stream_close(&theirs.stream);
     tap_check(peer_await(&loop, &theirs.closed));
     tap_check(peer_await(&loop, &ours.ended));
+    end_both();
+}
+
+TAP_CASE(a_stream_closed_by_another_gets_no_event_of_the_same_turn)
+{
+    begin();
+    ours.victim = &theirs;
+    theirs.victim = &ours;
+    (void)stream_send(&ours.stream, bytes_text("x"));
+    (void)stream_send(&theirs.stream, bytes_text("y"));
+    while (!ours.closed && !theirs.closed) {
+        uv_run(&loop, UV_RUN_ONCE);
+    }
+    tap_check(ours.arrived != theirs.arrived);
+    end_both();
+}
+
+TAP_CASE(only_streams_that_wait_for_something_keep_the_loop_running)
+{
+    begin();
+    stream_read(&ours.stream, false);
+    tap_check(uv_loop_alive(&loop) != 0);
+    stream_read(&theirs.stream, false);
+    tap_equal(uv_loop_alive(&loop), 0);
+    stream_read(&ours.stream, true);
+    tap_check(uv_loop_alive(&loop) != 0);
     end_both();
 }
 
