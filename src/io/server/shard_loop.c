@@ -12,6 +12,7 @@
 #include "src/io/os/logger.h"
 #include "src/io/os/machine.h"
 #include "src/io/server/shard_mail.h"
+#include "src/io/server/shard_time.h"
 #include "src/io/server/shard_turn.h"
 #include "src/node/config/auth_rules.h"
 
@@ -35,7 +36,7 @@ struct shard_loop {
     pthread_t thread;
     uv_loop_t uv;
     uv_prepare_t turn_end; /* runs before the loop sleeps */
-    uv_idle_t again;       /* runs while clients wait for pages of the log */
+    uv_idle_t again;       /* runs while a fan-out or a replay continues */
     uv_timer_t timer;
     uint64_t timer_at_ms; /* what the timer is set to; MOMENT_NEVER: off */
     uint64_t drain_until_ms;
@@ -47,8 +48,7 @@ struct shard_loop {
     struct moment now;
     uint64_t wall_offset_ms;
     struct log_page page; /* while the shard is given it */
-    uint64_t safe_ms;    /* since when this turn's oldest events are; 0: none */
-    uint64_t deliveries; /* before this turn */
+    struct shard_time time;
     bool draining;
 };
 
@@ -172,12 +172,13 @@ static void finish(struct shard_loop *loop)
 }
 
 /* Everything that this turn's inputs led to. */
-static void end_turn(struct shard_loop *loop)
+static void end_turn(struct shard_loop *loop, uint64_t gap_ms)
 {
     const struct shard_turn turn = {.options = &loop->options,
                                     .shard = loop->shard,
                                     .page = &loop->page,
-                                    .now = now(loop)};
+                                    .now = now(loop),
+                                    .gap_ms = gap_ms};
 
     if (shard_turn_end(&turn)) {
         uv_idle_start(&loop->again, on_idle);
@@ -200,24 +201,16 @@ static struct moment set_clock(struct shard_loop *loop)
     return now;
 }
 
-/* All is written that this turn's events led to. */
-static void time_deliveries(struct shard_loop *loop, struct moment now)
-{
-    struct metrics *metrics = loop->options.shard.metrics;
-
-    if (loop->safe_ms > 0 && metrics->deliveries != loop->deliveries) {
-        metrics_took(&metrics->deliver_ms, now.mono_ms - loop->safe_ms);
-    }
-    loop->safe_ms = 0;
-    loop->deliveries = metrics->deliveries;
-}
-
 static void on_turn_end(uv_prepare_t *handle)
 {
     struct shard_loop *loop = handle->data;
+    struct metrics *metrics = loop->options.shard.metrics;
 
-    end_turn(loop);
-    time_deliveries(loop, set_clock(loop));
+    end_turn(loop,
+             shard_time_before(
+                 &loop->time, loop->shard, metrics, now(loop).mono_ms));
+    shard_time_after(
+        &loop->time, loop->shard, metrics, set_clock(loop).mono_ms);
 }
 
 static void on_timer(uv_timer_t *timer)
@@ -234,9 +227,7 @@ static void take_batches(struct shard_loop *loop, struct batch *batch)
     struct shard_input in = {.kind = SHARD_INPUT_BATCHES,
                              .batches = {.list = &batch, .count = 1}};
 
-    if (loop->safe_ms == 0) {
-        loop->safe_ms = batch->safe_ms;
-    }
+    shard_time_batch(&loop->time, batch->safe_ms);
     step(loop, &in);
     batch_unref(batch);
 }

@@ -42,8 +42,6 @@ void receive_bytes(struct client *client, struct moment now, struct bytes in)
         client_read_past(client, in);
         return;
     }
-    /* Notes made for it earlier in the turn refer to its subscriptions. */
-    delivery_render(client);
     used = client->in.len > 0 ? 0 : use_bytes(client, now, in);
     if (used < in.len) {
         keep(client, bytes_from(in, used));
