@@ -246,7 +246,9 @@ size_t json_string_end(struct bytes text, size_t at, bool *ret_escaped)
 {
     struct json_string_found found = json_string_scan(text, at, false);
 
-    *ret_escaped |= found.escaped;
+    if (found.escaped) {
+        *ret_escaped = true;
+    }
     return found.quote;
 }
 
