@@ -3,7 +3,6 @@
 #include "proto/appsync/client_msg.h"
 #include "tests/lib/tap.h"
 
-#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -513,10 +512,12 @@ TAP_CASE(client_msg_refuses_an_event_whose_escapes_are_not_utf8)
 
 TAP_CASE(client_msg_checks_each_byte_of_a_long_id)
 {
+    static const char allowed[] = "abcdefghijklmnopqrstuvwxyz0123456789-_+"
+                                  "ABCDEFGHIJKLMNOPQRSTUVWXYZ";
     static const char before[] = "{\"type\":\"unsubscribe\",\"id\":\"";
 
     for (int byte = ' '; byte < 0x7f; byte++) {
-        bool good = isalnum(byte) || strchr("-_+", byte) != NULL;
+        bool good = strchr(allowed, byte) != NULL;
 
         for (size_t at = 0; at < 36; at++) {
             char text[100];
