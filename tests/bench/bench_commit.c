@@ -95,5 +95,9 @@ int main(int argc, char **argv)
     }
     printf("%llu publishes\n", (unsigned long long)stored);
     log_close(options.log);
+    mailbox_close(&mailbox);
+    (void)uv_run(&loop, UV_RUN_DEFAULT);
+    mailbox_done(&mailbox);
+    check(uv_loop_close(&loop) == 0);
     return 0;
 }

@@ -55,6 +55,7 @@ struct run {
     struct load_client *clients; /* publishers first */
     unsigned client_count;
     int timer;
+    uint64_t patience_ns;
 };
 
 struct sample {
@@ -195,7 +196,6 @@ static void await(struct run *r,
                   uint64_t wanted,
                   const char *what)
 {
-    uint64_t patience_ns = option(r, "patience_ms", 30000) * MS;
     uint64_t progress_ns = load_socket_now_ns();
 
     while (*count < wanted) {
@@ -204,7 +204,7 @@ static void await(struct run *r,
         turn(r);
         if (*count != before) {
             progress_ns = load_socket_now_ns();
-        } else if (load_socket_now_ns() - progress_ns > patience_ns) {
+        } else if (load_socket_now_ns() - progress_ns > r->patience_ns) {
             load_socket_fail("%" PRIu64 " of %" PRIu64 " %s are missing",
                              wanted - *count,
                              wanted,
@@ -245,13 +245,17 @@ static void add_clients(struct run *r,
 static void probe(struct run *r)
 {
     struct load *l = &r->load;
+    uint64_t end_ns = load_socket_now_ns() + r->patience_ns;
 
-    for (int i = 0; i < 100 && l->probed < l->subscribers; i++) {
+    while (l->probed < l->subscribers) {
+        if (load_socket_now_ns() > end_ns) {
+            load_socket_fail("%" PRIu64 " subscribers receive nothing",
+                             l->subscribers - l->probed);
+        }
         load_traffic_probe(&r->clients[0]);
         await(r, &l->acknowledged, l->sent, "acknowledgements");
         run_for(r, TURN_MS_MAX);
     }
-    await(r, &l->probed, l->subscribers, "first deliveries");
 }
 
 static void start_publishing(struct run *r)
@@ -374,6 +378,7 @@ static void configure(struct run *r)
     }
     r->ports = list_option(r, "ports");
     r->pids = list_option(r, "pids");
+    r->patience_ns = option(r, "patience_ms", 30000) * MS;
     l->key = text_option(r, "key");
     l->publishers = option(r, "publishers", 1);
     l->subscribers = option(r, "subscribers", 1);

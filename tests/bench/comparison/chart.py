@@ -7,7 +7,7 @@ from html import escape
 
 from comparison.results import Ratio, Results, ratio_text
 
-LABELS = 336  # widths and heights, in pixels
+LABELS = 352  # widths and heights, in pixels
 PANEL = 180
 AXIS = 128
 ROW = 20
@@ -84,8 +84,9 @@ def svg(results: Results) -> str:
                   head=True), *legend(42)]
     y = 74
     for name, rows in sections.items():
-        top = y + ROW / 2 + 2
-        parts.append(text(MARGIN, y, name, head=True))
+        top = y + ROW + 8
+        parts += [text(MARGIN, y, name, head=True),
+                  text(MARGIN, y + 16, "weir syncs every event to disk")]
         for number, row in enumerate(rows):
             if number % 2 == 0:
                 parts.append(f'<rect class="band" x="6" width="{width - 12}" '
@@ -95,13 +96,15 @@ def svg(results: Results) -> str:
             panel = others.index(other)
             parts.append(text(position(panel, 1), y, f"weir / {other.title}",
                               "middle", True))
+            parts.append(text(position(panel, 1), y + 16, other.caption,
+                              "middle"))
             parts += axis(panel, top, top + len(rows) * ROW)
             parts += [mark(panel, top + (number + 0.5) * ROW,
                            row.ratios[other.name])
                       for number, row in enumerate(rows)
                       if other.name in row.ratios]
-        y += (len(rows) + 3) * ROW
-    height = y - ROW
+        y += (len(rows) + 4) * ROW
+    height = y - ROW - 4
     return "\n".join([
         f'<svg xmlns="http://www.w3.org/2000/svg" role="img" width="{width}" '
         f'height="{height}" viewBox="0 0 {width} {height}">',

@@ -51,11 +51,14 @@ def rate_lines(results: Results) -> list[list[str]]:
     counts = sorted({nodes for nodes, _ in cases})
 
     def result(nodes: int, load: str) -> str:
-        if (nodes, load) not in cases:
+        if (nodes, load) not in cases or not LOADS[load].result:
             return ""
-        return re.sub(r"{(\w+)}",
+        text = re.sub(r"{(\w+)}",
                       lambda found: results.median(nodes, load, found[1]),
                       LOADS[load].result)
+        if results.generator_limited(nodes, load):
+            return f"{text}, limited by the load generator"
+        return text
 
     lines = [[load.title, *(result(nodes, name) for nodes in counts)]
              for name, load in LOADS.items()]

@@ -16,6 +16,7 @@ class Contestant:
     name: str
     title: str
     description: str  # its version, and what an acknowledgement promises
+    caption: str = ""
 
 
 @dataclass
@@ -95,6 +96,13 @@ class Results:
         """weir's, rounded."""
         return rounded(statistics.median(
             self.values(nodes, load, SUBJECT, figure).values()))
+
+    def generator_limited(self, nodes: int, load: str) -> bool:
+        """Whether the generator's core was nearly full in weir's runs."""
+        costs = self.values(nodes, load, SUBJECT, "generator_cpu_us")
+        rates = self.values(nodes, load, SUBJECT, "rate")
+        return statistics.median(costs[number] * rates[number] / 1e6
+                                 for number in rates) > 0.9
 
     def row(self, nodes: int, load: str, cost: str) -> Row:
         """A ratio divides two runs of the same round, which cancels slow

@@ -80,6 +80,7 @@ class Server:
     # What an acknowledgement promises, on one node and on three.
     promise: ClassVar[str]
     cluster_promise: ClassVar[str]
+    caption: ClassVar[str] = ""  # the promise in a few words, for the chart
     clusters: ClassVar[bool] = True
 
     def __init__(self, program: str, site: Site) -> None:
@@ -165,7 +166,8 @@ class Weir(Server):
     title = "weir"
     protocol = "appsync"
     promise = ("syncs every event to disk before it acknowledges or delivers "
-               "it, and checks an API key for each publish and subscription.")
+               "it. It alone checks credentials, for each publish and "
+               "subscription. Its rate limits are off.")
     cluster_promise = "Three nodes acknowledge after two have synced."
 
     def cluster_options(self, node: int) -> list[object]:
@@ -209,6 +211,7 @@ class Weir(Server):
 class Redis(Server):
     title = "Redis"
     protocol = "redis"
+    caption = "syncs; fan-out is not stored"
     command = packages = "redis-server"
     promise = ("syncs before it acknowledges in the publish loads (`XADD` with "
                "`appendfsync always`, no log rewriting). Its fan-out "
@@ -252,6 +255,7 @@ class Redis(Server):
 class Nats(Server):
     title = "NATS"
     protocol = "nats"
+    caption = "stores without a sync"
     command = packages = "nats-server"
     promise = ("writes every event to a JetStream file stream, but does not "
                "sync before it acknowledges. Subscribers use plain "
@@ -289,6 +293,10 @@ class Nats(Server):
         return any("JetStream cluster metadata leader" in
                    self.log(node).read_text() for node in range(self.count))
 
+    def stream_leader(self) -> str:
+        info = self.request(0, "$JS.API.STREAM.INFO.events", {})
+        return str(info.get("cluster", {}).get("leader", ""))
+
     def start(self, websocket: bool) -> dict[str, str]:
         for node, ports in enumerate(self.site.ports):
             path = self.home(node) / "nats.conf"
@@ -297,11 +305,12 @@ class Nats(Server):
             self.wait("NATS", listens, ports[0])
         if self.count > 1:
             self.wait("an election", self.has_leader)
-        stream = self.wait(
-            "the stream", self.request, 0, "$JS.API.STREAM.CREATE.events",
-            {"name": "events", "subjects": ["room.*"], "storage": "file",
-             "num_replicas": self.count})
-        leader = int(stream.get("cluster", {}).get("leader", "n0")[1:])
+        self.wait("the stream", self.request, 0, "$JS.API.STREAM.CREATE.events",
+                  {"name": "events", "subjects": ["room.*"], "storage": "file",
+                   "num_replicas": self.count})
+        leader = 0
+        if self.count > 1:
+            leader = int(self.wait("a leader", self.stream_leader)[1:])
         self.wait("a first publish", self.request, leader, "room.ready", 1)
         return self.addresses(self.site.ports[leader][int(websocket)], 1)
 
@@ -309,6 +318,7 @@ class Nats(Server):
 class Nchan(Server):
     title = "nchan"
     protocol = "nchan"
+    caption = "stores in memory"
     command = "nginx"
     packages = "nginx-light libnginx-mod-nchan"
     version_flag = "-v"
@@ -337,7 +347,7 @@ class Nchan(Server):
             events {{ worker_connections 15000; }}
             http {{
                 {paths} access_log off; keepalive_requests 1000000000;
-                nchan_shared_memory_size 2048M;
+                nchan_shared_memory_size 1024M;
                 server {{
                     listen 127.0.0.1:{self.site.ports[0][0]}
                         {"ssl; " + tls if pem else ";"}
