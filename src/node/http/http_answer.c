@@ -56,7 +56,7 @@ static void origin_fields(struct client *c, struct buffer *out)
             : ARRIVAL_FOREIGN;
     /* Also of an answer without: another page's differs from it (RFC 9110,
      * 12.5.5). */
-    http_reply_field(out, "vary", bytes_text("origin"));
+    buffer_text(out, "vary: origin\r\n");
     if (welcome == ARRIVAL_FOREIGN) {
         return;
     }
@@ -187,7 +187,9 @@ void http_answer(struct client *client,
     }
     out = http_answer_begin(client, now, status, HTTP_ANSWER_CACHE_NOT);
     if (body.len > 0) {
-        http_reply_field(out, "content-type", bytes_text(content_type));
+        buffer_text(out, "content-type: ");
+        buffer_text(out, content_type);
+        buffer_text(out, "\r\n");
     }
     http_answer_end(client, now, body);
 }

@@ -21,7 +21,8 @@ struct client;
 /* Begin an answer to the client's request, which may not have come wholly:
  * status, Date, Cache-Control, Connection where it must be told, and what lets
  * a page of another origin read it. Further fields are appended to what is
- * returned; then http_answer_end(). */
+ * returned; then http_answer_end(). `cache` is a constant, and is not checked.
+ */
 struct buffer *http_answer_begin(struct client *client,
                                  struct moment now,
                                  int status,
@@ -38,7 +39,7 @@ void http_answer_end(struct client *client,
 bool http_answer_condition(struct client *client, struct moment now);
 
 /* A whole answer, which no cache keeps; 200 on the request's conditions. With
- * an empty body it has no content type. */
+ * an empty body it has no content type, which is a constant too. */
 void http_answer(struct client *client,
                  struct moment now,
                  int status,
