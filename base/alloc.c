@@ -26,17 +26,16 @@ void *alloc_raw(size_t size)
 }
 
 /* The calloc() of glibc 2.36 locks the arena instead of using the thread's
- * cache. A compiler would turn malloc() and memset() back into calloc(). */
+ * cache. Without `volatile`, a compiler turns the two calls back into it. */
 void *alloc_zero(size_t size)
 {
-    void *memory;
+    void *volatile memory;
 
     if (size > CACHED_BYTES_MAX) {
         return not_null(calloc(1, size), size);
     }
     memory = alloc_raw(size);
-    explicit_bzero(memory, size);
-    return memory;
+    return memset(memory, 0, size);
 }
 
 void *alloc_resize(void *old, size_t size)
