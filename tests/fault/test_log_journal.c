@@ -273,6 +273,27 @@ TAP_CASE(a_damaged_head_before_the_last_entry_counts_all_of_its_records)
     expect_recovered(flipped(2, 0), 4 * BATCH, BATCH);
 }
 
+TAP_CASE(whole_records_of_another_entry_do_not_count)
+{
+    const char *dir = crashed(append_five);
+    int fd = open(path_in(dir, "journal"), O_RDWR);
+    uint8_t block[JOURNAL_BLOCK_BYTES];
+    const uint8_t *first;
+    off_t at;
+
+    /* The first and the last entry have records of the same lengths. */
+    tap_equal(pread(fd, block, sizeof(block), 0), sizeof(block));
+    first = memmem(block, sizeof(block), "/other", strlen("/other"));
+    at = first - block - RECORD_HEAD_BYTES;
+    tap_equal(pwrite(fd,
+                     block + at,
+                     sizeof(block) - (size_t)at,
+                     3 * (off_t)sizeof(block) + at),
+              (off_t)sizeof(block) - at);
+    close(fd);
+    expect_recovered(dir, 4 * BATCH, BATCH);
+}
+
 TAP_CASE(a_torn_last_entry_is_left_out_as_a_whole)
 {
     static const uint8_t unwritten[512];

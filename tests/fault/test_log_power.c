@@ -183,7 +183,7 @@ TAP_CASE(a_power_cut_loses_no_acknowledged_event)
     run(false);
 }
 
-TAP_CASE(a_power_cut_revives_no_record_of_an_earlier_generation)
+TAP_CASE(a_power_cut_is_harmless_when_generations_have_the_same_layout)
 {
     run(true);
 }
