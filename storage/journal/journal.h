@@ -114,7 +114,7 @@ struct journal_recovery {
  * acknowledged, and is left out. Any other may have been, so its records keep
  * their places even if they are damaged, and those that cannot be found at all
  * become one-byte records. */
-void journal_recover(struct journal *j, const struct journal_recovery *r);
+void journal_load_records(struct journal *j, const struct journal_recovery *r);
 
 /* Reading. */
 

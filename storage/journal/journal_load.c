@@ -162,7 +162,7 @@ static void keep_before(struct journal *j, const struct journal_entry *e)
     }
 }
 
-void journal_recover(struct journal *j, const struct journal_recovery *r)
+void journal_load_records(struct journal *j, const struct journal_recovery *r)
 {
     struct journal_entry damaged = {.count = 0};
     uint64_t place = r->start.place;

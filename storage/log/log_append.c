@@ -226,7 +226,7 @@ int log_append_skip(struct log *log,
     if (log->failed) {
         return log_error_before(log, why);
     }
-    error = log_meta_commit(log, &skip);
+    error = log_flush_origins(log, &skip);
     if (error != 0) {
         return log_append_failed(log, error, 0, why);
     }
@@ -254,7 +254,7 @@ int log_append_fork(struct log *log,
                        "the log '%s' has too many forked origins",
                        log->dir);
     }
-    error = log_meta_commit(log, NULL);
+    error = log_flush_origins(log, NULL);
     if (error != 0) {
         log->forked = before;
         return log_append_failed(log, error, 0, why);

@@ -161,6 +161,22 @@ int log_flush_begin(struct log *log, MDB_txn **ret_txn)
     return error != 0 ? error : mdb_txn_begin(log->env, NULL, 0, ret_txn);
 }
 
+int log_flush_origins(struct log *log, const struct vector_entry *skip)
+{
+    bool engine = false;
+    MDB_txn *txn;
+    int error = log_flush_begin(log, &txn);
+
+    if (error == 0) {
+        error =
+            log_txn_end(txn, log_meta_save_origins(log, txn, skip, &engine));
+    }
+    if (error == 0) {
+        log->engine_format = engine;
+    }
+    return error;
+}
+
 int log_flush_close(struct log *log)
 {
     int error = log->journaled ? flush_journal(log, true) : 0;

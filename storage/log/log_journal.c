@@ -88,7 +88,7 @@ int log_journal_recover(struct log *log, struct why *why)
         return log_error_why(
             log, log->journal_error, "cannot read the journal of the log", why);
     }
-    journal_recover(&log->journal, &recovery);
+    journal_load_records(&log->journal, &recovery);
     log->last_place = larger(log->last_place, journal_end(&log->journal) - 1);
     if (log->engine_format && log->journal_node_place > 0) {
         log->opened_node_place = log->journal_node_place;

@@ -5,7 +5,6 @@
 #include "base/check.h"
 #include "storage/hold.h"
 #include "storage/log/log_state.h"
-#include "storage/log/log_txn.h"
 
 #include <endian.h>
 #include <stdlib.h>
@@ -398,17 +397,15 @@ static bool lists_partition(struct log *log)
     return any;
 }
 
-int log_meta_commit(struct log *log, const struct vector_entry *skip)
+int log_meta_save_origins(struct log *log,
+                          MDB_txn *txn,
+                          const struct vector_entry *skip,
+                          bool *ret_engine)
 {
     bool engine = lists_partition(log) ||
                   (skip != NULL && event_is_engine(skip->sequence));
-    MDB_txn *txn;
-    int error = log_flush_begin(log, &txn);
+    int error = save(log, txn, skip);
 
-    if (error != 0) {
-        return error;
-    }
-    error = save(log, txn, skip);
     error = error == 0 ? save_pruned(log, txn) : error;
     error = error == 0 ? save_forked(log, txn) : error;
     if (error == 0 && engine != log->engine_format) {
@@ -418,10 +415,7 @@ int log_meta_commit(struct log *log, const struct vector_entry *skip)
     if (error == 0 && engine && !log->engine_format) {
         error = log_meta_save_node_place(log, txn, log->last_place);
     }
-    error = log_txn_end(txn, error);
-    if (error == 0) {
-        log->engine_format = engine;
-    }
+    *ret_engine = engine;
     return error;
 }
 

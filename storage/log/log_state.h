@@ -213,9 +213,13 @@ int log_meta_rename(struct log *log, MDB_txn *txn, uint64_t new_origin);
 /* Write the highest place and, of each origin, the highest sequence. */
 int log_meta_save(struct log *log, MDB_txn *txn);
 
-/* The same in a transaction of its own, with the origins that were pruned and
- * those that forked, and up to where one is to be skipped; NULL: none is. */
-int log_meta_commit(struct log *log, const struct vector_entry *skip);
+/* The same with the origins that were pruned and those that forked, and up to
+ * where one is to be skipped; NULL: none is. `ret_engine`: whether the log then
+ * has LOG_FORMAT_ENGINE. */
+int log_meta_save_origins(struct log *log,
+                          MDB_txn *txn,
+                          const struct vector_entry *skip,
+                          bool *ret_engine);
 
 /* Write LOG_FORMAT_ENGINE, or else the plain format. With `journal`, write
  * LOG_FORMAT_JOURNAL around it. */
@@ -321,6 +325,9 @@ int log_flush(struct log *log, const struct log_flush *f);
 
 /* Begin any other transaction that writes. It finds all records in LMDB. */
 int log_flush_begin(struct log *log, MDB_txn **ret_txn);
+
+/* log_meta_save_origins() in a transaction of its own. */
+int log_flush_origins(struct log *log, const struct vector_entry *skip);
 
 /* Return to a format without a journal, and remove the file. */
 int log_flush_close(struct log *log);

@@ -245,6 +245,6 @@ int log_partition_retire(struct log *log,
                stat.first_place == 0 ? stat.last_place + 1 : stat.first_place));
     ret->more = log->retire_place > 0 && ret->forgotten < retired.count;
     log->retire_place = ret->more ? log->retire_place : 0;
-    error = ret->forgotten > 0 ? log_meta_commit(log, NULL) : 0;
+    error = ret->forgotten > 0 ? log_flush_origins(log, NULL) : 0;
     return error == 0 ? 0 : log_append_failed(log, error, 0, why);
 }

@@ -114,7 +114,7 @@ int log_prune(struct log *log,
     if (count == 0) {
         return 0;
     }
-    error = log_meta_commit(log, NULL);
+    error = log_flush_origins(log, NULL);
     return error == 0 ? count : log_append_failed(log, error, 0, why);
 }
 

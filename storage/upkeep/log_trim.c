@@ -302,7 +302,7 @@ static int trim(struct log *log, struct step *step)
  * that an append which waits for the pages is the second. */
 static int release_pages(struct log *log)
 {
-    int error = log_meta_commit(log, NULL);
+    int error = log_flush_origins(log, NULL);
 
     pthread_rwlock_wrlock(&log->map_lock);
     pthread_rwlock_unlock(&log->map_lock);
