@@ -6,6 +6,7 @@
 #include "tests/lib/tap.h"
 #include "tests/lib/tls_files.h"
 
+#include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,6 +17,7 @@
 static const char *const hosts[] = {"localhost", "127.0.0.1", "::1"};
 
 static struct tls_files files;
+static uint64_t ticket_ms; /* of the next pair's server */
 
 static void make_files(void)
 {
@@ -43,7 +45,8 @@ static void pair_init(struct pair *p, const char *ca, const char *host)
     tap_equal(
         tls_context_new_server(
             &(struct tls_context_options){.certificate_file = files.certificate,
-                                          .key_file = files.key},
+                                          .key_file = files.key,
+                                          .ticket_ms = ticket_ms},
             &server,
             &why),
         0);
@@ -563,6 +566,276 @@ TAP_CASE(tls_server_refuses_a_client_that_speaks_http_2_only)
     char version[16] = "";
 
     tap_equal(offer(TLS1_3_VERSION, "\x02h2", NULL, version), RC_MALFORMED);
+}
+
+/* OpenSSL's own client, joined to our server. */
+struct stock {
+    SSL *ssl;
+    struct pair p;
+    size_t updates;   /* that the server has sent */
+    char secret[128]; /* the client's first, in hexadecimal */
+};
+
+static void stock_secret(const SSL *ssl, const char *line)
+{
+    struct stock *s = SSL_get_ex_data(ssl, 0);
+
+    if (strncmp(line, "CLIENT_TRAFFIC_SECRET_0 ", 24) == 0) {
+        snprintf(s->secret, sizeof(s->secret), "%s", strrchr(line, ' ') + 1);
+    }
+}
+
+/* Carry what either side has written to the other, `step` bytes at a time. */
+static int stock_carry(struct stock *s, size_t step)
+{
+    char *bytes;
+    long len = BIO_get_mem_data(SSL_get_wbio(s->ssl), &bytes);
+    int rc = deliver(
+        s->p.server, bytes_of(bytes, (size_t)len), step, &s->p.server_plain);
+
+    (void)BIO_reset(SSL_get_wbio(s->ssl));
+    tls_pull(s->p.server, &s->p.wire);
+    (void)BIO_write(SSL_get_rbio(s->ssl), s->p.wire.data, (int)s->p.wire.len);
+    buffer_clear(&s->p.wire);
+    return rc;
+}
+
+static void stock_init(struct stock *s, const char *suite, uint8_t fragment)
+{
+    SSL_CTX *context = SSL_CTX_new(TLS_client_method());
+
+    pair_init(&s->p, files.ca, "localhost");
+    s->updates = 0;
+    SSL_CTX_set_keylog_callback(context, stock_secret);
+    s->ssl = SSL_new(context);
+    SSL_CTX_free(context);
+    tap_check(SSL_set_ex_data(s->ssl, 0, s));
+    tap_check(SSL_set_ciphersuites(s->ssl, suite));
+    tap_check(SSL_set_tlsext_max_fragment_length(s->ssl, fragment));
+    SSL_set_bio(s->ssl, BIO_new(BIO_s_mem()), BIO_new(BIO_s_mem()));
+    SSL_set_connect_state(s->ssl);
+    while (!tls_handshake_done(s->p.server)) {
+        (void)SSL_do_handshake(s->ssl);
+        tap_equal(stock_carry(s, SIZE_MAX), 0);
+    }
+}
+
+static void stock_done(struct stock *s)
+{
+    SSL_free(s->ssl);
+    pair_done(&s->p);
+}
+
+/* `len` bytes there and back. */
+static void stock_echo(struct stock *s, size_t len, size_t step)
+{
+    static uint8_t text[40000];
+    static uint8_t back[sizeof(text)];
+    size_t n = 0;
+
+    memset(text, 0, len); /* which looks like padding */
+    text[len / 2] = (uint8_t)len;
+    buffer_clear(&s->p.server_plain);
+    tap_equal(SSL_write(s->ssl, text, (int)len), len);
+    tap_equal(stock_carry(s, step), 0);
+    tap_check(
+        bytes_equal(buffer_view(&s->p.server_plain), bytes_of(text, len)));
+    tap_equal(tls_send(s->p.server, bytes_of(text, len), &s->p.wire, &n), 0);
+    tap_equal(n, len);
+    /* A record adds 22 bytes, so a KeyUpdate of 27 leaves a remainder. */
+    s->updates += (s->p.wire.len - len) % 22 != 0;
+    tap_equal(stock_carry(s, step), 0);
+    for (size_t got = 0; got < len; got += n) {
+        tap_check(SSL_read_ex(s->ssl, back + got, len - got, &n));
+    }
+    tap_equal(memcmp(text, back, len), 0);
+}
+
+static const char *const suites[] = {"TLS_AES_128_GCM_SHA256",
+                                     "TLS_AES_256_GCM_SHA384",
+                                     "TLS_CHACHA20_POLY1305_SHA256"};
+
+TAP_CASE(every_suite_carries_padded_records_across_key_updates)
+{
+    static const size_t sizes[] = {1, 16383, 16384, 16385, 40000, 300};
+
+    for (size_t i = 0; i < 3; i++) {
+        struct stock s;
+        char byte;
+
+        stock_init(&s, suites[i], 0);
+        for (size_t k = 0; k < 18; k++) {
+            stock_echo(&s, sizes[k % 6], k < 6 ? SIZE_MAX : k - 5);
+            tap_equal(s.updates, k / 2);
+            tap_check(SSL_set_block_padding(s.ssl, k * 100));
+            tap_check(SSL_key_update(s.ssl, (int)(k % 2)));
+        }
+        for (size_t k = 0; k < 300; k++) {
+            stock_echo(&s, 10, SIZE_MAX);
+        }
+        tls_close(s.p.server);
+        tap_equal(stock_carry(&s, SIZE_MAX), 0);
+        tap_equal(SSL_get_error(s.ssl, SSL_read(s.ssl, &byte, 1)),
+                  SSL_ERROR_ZERO_RETURN);
+        tap_equal(SSL_shutdown(s.ssl), 1);
+        tap_equal(stock_carry(&s, 1), RC_CLOSED);
+        stock_done(&s);
+    }
+}
+
+static int connections_freed;
+
+static void count_freed(void *ssl,
+                        void *data,
+                        CRYPTO_EX_DATA *all,
+                        int index,
+                        long number,
+                        void *pointer)
+{
+    (void)ssl;
+    (void)data;
+    (void)all;
+    (void)index;
+    (void)number;
+    (void)pointer;
+    connections_freed++;
+}
+
+TAP_CASE(a_server_frees_its_handshake_and_counts_the_tickets_records)
+{
+    struct stock s;
+
+    tap_check(SSL_get_ex_new_index(0, NULL, NULL, NULL, count_freed) > 0);
+    ticket_ms = 3600000;
+    stock_init(&s, suites[1], 0);
+    ticket_ms = 0;
+    tap_equal(connections_freed, 1);
+    stock_echo(&s, 100, SIZE_MAX);
+    tap_check(SSL_SESSION_has_ticket(SSL_get_session(s.ssl)));
+    stock_done(&s);
+}
+
+TAP_CASE(a_client_that_asks_for_small_records_gets_them)
+{
+    struct stock s;
+
+    stock_init(&s, suites[0], TLSEXT_max_fragment_length_512);
+    stock_echo(&s, 5000, SIZE_MAX);
+    stock_done(&s);
+}
+
+/* The server must refuse what the client has written, with this alert. */
+static void stock_refused(struct stock *s, int alert)
+{
+    char byte;
+
+    tap_equal(stock_carry(s, SIZE_MAX), RC_MALFORMED);
+    ERR_clear_error();
+    tap_check(SSL_read(s->ssl, &byte, 1) <= 0);
+    tap_equal(ERR_GET_REASON(ERR_get_error()), SSL_AD_REASON_OFFSET + alert);
+    stock_done(s);
+}
+
+TAP_CASE(a_record_that_is_changed_or_repeated_is_refused)
+{
+    for (size_t i = 0; i <= 23; i++) {
+        struct stock s;
+        uint8_t record[23];
+
+        stock_init(&s, suites[i % 3], 0);
+        tap_equal(SSL_write(s.ssl, "x", 1), 1);
+        tap_equal(BIO_read(SSL_get_wbio(s.ssl), record, 64), sizeof(record));
+        if (i < sizeof(record)) {
+            record[i] ^= i == 3 ? 0x80 : 1;
+        } else {
+            (void)BIO_write(SSL_get_wbio(s.ssl), record, sizeof(record));
+        }
+        (void)BIO_write(SSL_get_wbio(s.ssl), record, sizeof(record));
+        (void)BIO_write(SSL_get_wbio(s.ssl), "", 1);
+        stock_refused(&s,
+                      i == 0   ? SSL_AD_UNEXPECTED_MESSAGE
+                      : i < 3  ? SSL_AD_PROTOCOL_VERSION
+                      : i == 3 ? SSL_AD_RECORD_OVERFLOW
+                               : SSL_AD_BAD_RECORD_MAC);
+    }
+}
+
+/* Write authentic records with these inner plaintexts, which '|' separates. */
+static void stock_forge(struct stock *s, struct bytes inners)
+{
+    static uint8_t record[5 + 16700];
+    struct tls_keys keys = {.digest = "SHA2-256"};
+    struct tls_keys_half *h = &keys.ways[TLS_KEYS_WRITE];
+    struct bytes inner;
+    size_t len;
+
+    tap_check(OPENSSL_hexstr2buf_ex(h->secret, 32, &len, s->secret, '\0'));
+    h->secret_len = (uint8_t)len;
+    h->cipher = EVP_CIPHER_CTX_new();
+    tap_check(EVP_EncryptInit(h->cipher, EVP_aes_128_gcm(), NULL, NULL));
+    tap_check(SSL_key_update(s->ssl, 0) && SSL_do_handshake(s->ssl) == 1);
+    tls_keys_update(&keys, TLS_KEYS_WRITE);
+    while (bytes_split(&inners, '|', &inner)) {
+        len = inner.len + TLS_KEYS_TAG_BYTES;
+        memcpy(record,
+               (uint8_t[]){23, 3, 3, (uint8_t)(len >> 8), (uint8_t)len},
+               5);
+        memcpy(record + 5, inner.data, inner.len);
+        tls_keys_seal(&keys, bytes_of(record, 5), record + 5, inner.len);
+        (void)BIO_write(SSL_get_wbio(s->ssl), record, (int)len + 5);
+    }
+    tls_keys_done(&keys);
+}
+
+#define EMPTY_8 "\x17|\x17|\x17|\x17|\x17|\x17|\x17|\x17|"
+
+TAP_CASE(an_authentic_record_with_invalid_content_is_refused)
+{
+    static const struct {
+        struct bytes inners;
+        int alert;
+    } cases[] = {
+        {BYTES_LITERAL("\0\0\0|"), SSL_AD_UNEXPECTED_MESSAGE},
+        {BYTES_LITERAL("\1\x14|"), SSL_AD_UNEXPECTED_MESSAGE},
+        {BYTES_LITERAL("\x16|"), SSL_AD_UNEXPECTED_MESSAGE},
+        {BYTES_LITERAL("\1\x15|"), SSL_AD_UNEXPECTED_MESSAGE},
+        {BYTES_LITERAL("\1\0\0\0\x16|"), SSL_AD_UNEXPECTED_MESSAGE},
+        {BYTES_LITERAL("\x18\0\0\2\x16|"), SSL_AD_DECODE_ERROR},
+        {BYTES_LITERAL("\x18\0\0\1\2\x16|"), SSL_AD_ILLEGAL_PARAMETER},
+        {BYTES_LITERAL("\x18\0\0\1\0\x18\x16|"), SSL_AD_UNEXPECTED_MESSAGE},
+        {BYTES_LITERAL("\x18\0\x16|x\x17|"), SSL_AD_UNEXPECTED_MESSAGE},
+        /* A split KeyUpdate takes effect, so the old key is refused. */
+        {BYTES_LITERAL("\x18\0\x16|\0\1\0\x16|x\x17|"), SSL_AD_BAD_RECORD_MAC},
+        {BYTES_LITERAL(EMPTY_8 EMPTY_8 EMPTY_8 EMPTY_8 "\x17|"),
+         SSL_AD_UNEXPECTED_MESSAGE},
+    };
+    static uint8_t large[TLS_RECORD_BYTES_MAX + 3];
+    struct stock s;
+
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        stock_init(&s, suites[0], 0);
+        stock_forge(&s, cases[i].inners);
+        stock_refused(&s, cases[i].alert);
+    }
+    memset(large, 0x17, sizeof(large));
+    large[sizeof(large) - 1] = '|';
+    stock_init(&s, suites[0], 0);
+    stock_forge(&s, bytes_of(large, sizeof(large)));
+    stock_refused(&s, SSL_AD_RECORD_OVERFLOW);
+}
+
+TAP_CASE(only_a_fatal_alert_ends_the_connection)
+{
+    struct stock s;
+
+    stock_init(&s, suites[0], 0);
+    stock_forge(
+        &s,
+        (struct bytes)BYTES_LITERAL("\1\x5a\x15|\x17|x\x17|\2\x50\x15|y\x17|"));
+    tap_equal(stock_carry(&s, SIZE_MAX), RC_MALFORMED);
+    tap_equal_text(buffer_view(&s.p.server_plain), "x");
+    tap_check(strstr(tls_reason(s.p.server), "internal error") != NULL);
+    stock_done(&s);
 }
 
 TAP_CASE(tls_context_reloads_without_touching_open_connections)

@@ -16,12 +16,13 @@
 #define NAMES_BYTES_MAX 8192
 
 struct tls {
-    SSL *ssl;
-    struct bytes in;          /* what OpenSSL may still read in this call */
-    struct buffer *out;       /* where it writes in this call; NULL: pending */
-    struct buffer pending;    /* no memory while empty */
-    struct buffer unsent;     /* the caller's */
-    struct buffer *certified; /* NULL: nobody has asked */
+    SSL *ssl;                  /* NULL once `record` has taken over */
+    struct tls_record *record; /* NULL: it will not */
+    struct bytes in;           /* what OpenSSL may still read in this call */
+    struct buffer *out;        /* where it writes in this call; NULL: pending */
+    struct buffer pending;     /* no memory while empty */
+    struct buffer unsent;      /* the caller's */
+    struct buffer *certified;  /* NULL: nobody has asked */
     const char *reason;
     int rc; /* RC_CLOSED or RC_MALFORMED once receiving ended so */
     bool closing;
@@ -119,14 +120,31 @@ static int fail(struct tls *t)
     return t->rc;
 }
 
+static void take_over(struct tls *t, struct bytes last)
+{
+    if (!t->pending.overflowed &&
+        tls_record_take_over(t->record, t->ssl, last)) {
+        (void)tls_certified(t); /* the certificate is freed too */
+        SSL_free(t->ssl);
+        t->ssl = NULL;
+    } else {
+        tls_record_free(t->record);
+        t->record = NULL;
+    }
+}
+
 /* Run the handshake as far as the bytes go. */
 static int handshake(struct tls *t)
 {
+    size_t before = t->pending.len;
     int result;
 
     ERR_clear_error();
     result = SSL_do_handshake(t->ssl);
     if (result == 1) {
+        if (t->record != NULL) {
+            take_over(t, bytes_from(buffer_view(&t->pending), before));
+        }
         return 0;
     }
     return SSL_get_error(t->ssl, result) == SSL_ERROR_WANT_READ ? RC_AGAIN
@@ -149,6 +167,8 @@ struct tls *tls_new(struct tls_context *context, const char *host)
     SSL_set_bio(t->ssl, bio, bio);
     buffer_init(&t->pending, TLS_PENDING_BYTES_MAX);
     if (server) {
+        t->record = alloc_zero(sizeof(*t->record));
+        tls_keys_follow(&t->record->keys, t->ssl);
         SSL_set_accept_state(t->ssl);
     } else {
         expect_host(t->ssl, host);
@@ -168,6 +188,7 @@ void tls_free(struct tls *t)
         free(t->certified);
     }
     SSL_free(t->ssl);
+    tls_record_free(t->record);
     buffer_done(&t->pending);
     buffer_done(&t->unsent);
     free(t);
@@ -201,6 +222,19 @@ static int read_records(struct tls *t, struct buffer *plain)
     return 0;
 }
 
+static int read_own_records(struct tls *t, struct buffer *plain)
+{
+    while (t->rc == 0 && t->in.len > 0 &&
+           plain->cap - plain->len >= TLS_RECORD_BYTES_MAX) {
+        t->rc = tls_record_read(t->record, &t->in, plain, &t->pending);
+    }
+    if (t->rc == RC_MALFORMED) {
+        t->reason = t->record->reason;
+        ERR_clear_error();
+    }
+    return t->rc;
+}
+
 int tls_receive(struct tls *t,
                 struct bytes cipher,
                 struct buffer *plain,
@@ -215,15 +249,27 @@ int tls_receive(struct tls *t,
         return rc;
     }
     t->in = cipher;
-    if (!SSL_is_init_finished(t->ssl)) {
+    if (!tls_handshake_done(t)) {
         rc = handshake(t);
     }
     if (rc == 0) {
-        rc = read_records(t, plain);
+        rc = t->ssl != NULL ? read_records(t, plain)
+                            : read_own_records(t, plain);
     }
     *ret_consumed = cipher.len - t->in.len;
     t->in = bytes_of(NULL, 0);
     return rc == RC_AGAIN ? 0 : rc;
+}
+
+static int write_record(struct tls *t, struct bytes plain, size_t *ret_taken)
+{
+    if (t->ssl == NULL) {
+        tls_record_write(t->record, plain, t->out);
+        *ret_taken = plain.len;
+        return 0;
+    }
+    ERR_clear_error();
+    return SSL_write_ex(t->ssl, plain.data, plain.len, ret_taken) ? 0 : fail(t);
 }
 
 int tls_send(struct tls *t,
@@ -242,11 +288,11 @@ int tls_send(struct tls *t,
         return RC_CLOSED;
     }
     tls_pull(t, cipher);
-    if (!SSL_is_init_finished(t->ssl)) {
+    if (!tls_handshake_done(t)) {
         return RC_AGAIN;
     }
     t->out = cipher;
-    while (taken < plain.len && t->pending.len == 0) {
+    while (rc == 0 && taken < plain.len && t->pending.len == 0) {
         struct bytes rest = bytes_from(plain, taken);
         size_t room = cipher->cap - cipher->len;
         size_t n = 0;
@@ -258,12 +304,8 @@ int tls_send(struct tls *t,
         if (room > TLS_RECORD_BYTES_MAX) {
             room = TLS_RECORD_BYTES_MAX;
         }
-        ERR_clear_error();
-        if (!SSL_write_ex(
-                t->ssl, rest.data, rest.len < room ? rest.len : room, &n)) {
-            rc = fail(t);
-            break;
-        }
+        rest.len = rest.len < room ? rest.len : room;
+        rc = write_record(t, rest, &n);
         taken += n;
     }
     t->out = NULL;
@@ -294,12 +336,12 @@ struct buffer *tls_unsent(struct tls *t)
 
 bool tls_handshake_done(const struct tls *t)
 {
-    return SSL_is_init_finished(t->ssl) == 1;
+    return t->ssl == NULL || SSL_is_init_finished(t->ssl) == 1;
 }
 
 const char *tls_version(const struct tls *t)
 {
-    return SSL_get_version(t->ssl);
+    return t->ssl == NULL ? "TLSv1.3" : SSL_get_version(t->ssl);
 }
 
 void tls_close(struct tls *t)
@@ -308,7 +350,9 @@ void tls_close(struct tls *t)
         return;
     }
     t->closing = true;
-    if (SSL_is_init_finished(t->ssl)) {
+    if (t->ssl == NULL) {
+        tls_record_close(t->record, &t->pending);
+    } else if (SSL_is_init_finished(t->ssl)) {
         ERR_clear_error();
         (void)SSL_shutdown(t->ssl);
         ERR_clear_error();
@@ -352,7 +396,8 @@ static void print_names(const X509 *certificate, struct buffer *out)
 
 struct bytes tls_certified(struct tls *t)
 {
-    const X509 *certificate = SSL_get0_peer_certificate(t->ssl);
+    const X509 *certificate =
+        t->ssl == NULL ? NULL : SSL_get0_peer_certificate(t->ssl);
     struct tm end;
 
     if (t->certified == NULL && certificate != NULL &&

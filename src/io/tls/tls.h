@@ -5,7 +5,8 @@
  * OpenSSL reads straight from the view that tls_receive() was given and writes
  * straight into the caller's buffer, so that an idle connection holds no
  * buffers. What the handshake wants to say while bytes are received waits
- * inside until tls_pull(), at most TLS_PENDING_BYTES_MAX.
+ * inside until tls_pull(), at most TLS_PENDING_BYTES_MAX. After a TLS 1.3
+ * handshake, a server frees OpenSSL's connection and goes on with tls_record.h.
  *
  * A context may be shared by threads; a `struct tls` belongs to one. */
 #ifndef IO_TLS_TLS_H
@@ -13,9 +14,8 @@
 
 #include "base/buffer.h"
 #include "src/io/tls/tls_context.h"
+#include "src/io/tls/tls_record.h"
 
-#define TLS_RECORD_BYTES_MAX 16384  /* plaintext in one record */
-#define TLS_RECORD_OVERHEAD_MAX 256 /* what encryption adds to a record */
 /* What may wait for tls_pull(): a flight with a long certificate chain. */
 #define TLS_PENDING_BYTES_MAX 131072
 

@@ -7,6 +7,7 @@
 #include "base/check.h"
 #include "base/rc.h"
 #include "src/io/tls/pem_file.h"
+#include "src/io/tls/tls_keys.h"
 #include "src/io/tls/tls_tickets.h"
 
 #include <errno.h>
@@ -228,6 +229,7 @@ int tls_context_new_server(const struct tls_context_options *options,
         tls_context_unref(c);
         return rc;
     }
+    tls_keys_prepare(c->ssl);
     SSL_CTX_set_alpn_select_cb(c->ssl, select_protocol, NULL);
     *ret = c;
     return 0;
