@@ -588,6 +588,21 @@ SHARD_CASE(a_round_waits_for_as_many_events_as_the_last_until_a_deadline)
     tap_equal(numbered(shard_peer_lines(peers[0]), "s", 0), 8);
 }
 
+SHARD_CASE(a_round_does_not_wait_for_a_few_late_events)
+{
+    struct shard_peer *writer = shard_world_websocket(w);
+    struct shard_peer *peers[WALK_GATHER_WRITES_MIN];
+
+    crowd(w, peers, WALK_GATHER_WRITES_MIN);
+    commit(w, 0, 8, 20);
+    shard_world_turn(w);
+    commit(w, 8, 7, 20);
+    hand_over(w, writer, 15);
+    shard_world_turn(w);
+    tap_equal(peers[0]->sends, 2);
+    tap_equal(numbered(shard_peer_lines(peers[0]), "s", 0), 15);
+}
+
 SHARD_CASE(after_few_writes_a_round_does_not_wait)
 {
     struct shard_peer *peers[WALK_GATHER_WRITES_MIN - 1];

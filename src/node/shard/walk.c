@@ -269,8 +269,8 @@ uint64_t walk_rounds_ended(const struct walk *walk)
 
 uint64_t walk_due_ms(const struct walk *walk)
 {
-    bool more_likely =
-        walk->expected > 0 || walk->ahead_events < walk->round_events;
+    bool more_likely = 4 * walk->expected > walk->ahead_events ||
+                       4 * walk->ahead_events < 3 * walk->round_events;
 
     if (walk->in_round) {
         return 0;

@@ -8,9 +8,11 @@
  * next round, so a longer fan-out has more events in each write.
  *
  * A write costs about the same with one event as with many. So after a round
- * with many writes, the next one waits until it has as many events and the log
- * has returned the shard's publishes, but no longer than those writes took,
- * roughly. Otherwise parts of a publisher's window would each get a round.
+ * with many writes, the next one waits until it has three quarters as many
+ * events and the log has returned most of the shard's publishes, but no longer
+ * than those writes took, roughly. Otherwise parts of a publisher's window
+ * would each get a round. A few late events are not worth the wait: they join
+ * the round after.
  *
  * A publisher gets its response before its batch is walked, unless it has
  * subscriptions: then it gets its own events first, and so cannot lose them by
