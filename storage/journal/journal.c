@@ -40,10 +40,11 @@ void journal_done(struct journal *j)
     free(j->slots);
 }
 
-static int write_synced(const struct journal *j, size_t from, size_t to)
+/* After an error, `*from` is where the writing stopped. */
+static int write_synced(const struct journal *j, size_t *from, size_t to)
 {
-    while (from < to) {
-        ssize_t n = pwrite(j->fd, j->image + from, to - from, (off_t)from);
+    while (*from < to) {
+        ssize_t n = pwrite(j->fd, j->image + *from, to - *from, (off_t)*from);
 
         if (n < 0 && errno == EINVAL &&
             (fcntl(j->fd, F_GETFL) & O_DIRECT) != 0 &&
@@ -53,7 +54,7 @@ static int write_synced(const struct journal *j, size_t from, size_t to)
         if (n == 0 || (n < 0 && errno != EINTR)) {
             return n == 0 ? EIO : errno;
         }
-        from += n < 0 ? 0 : (size_t)n;
+        *from += n < 0 ? 0 : (size_t)n;
     }
     /* Whatever a sync reports, it is unknown what reached the disk. */
     return fdatasync(j->fd) == 0 ? 0 : EIO;
@@ -61,6 +62,7 @@ static int write_synced(const struct journal *j, size_t from, size_t to)
 
 int journal_create(struct journal *j, const char *path, size_t bytes)
 {
+    size_t written = 0;
     int error;
 
     check(j->fd < 0 && journal_count(j) == 0);
@@ -73,7 +75,7 @@ int journal_create(struct journal *j, const char *path, size_t bytes)
     (void)fcntl(j->fd, F_SETFL, O_DIRECT);
     j->bytes = bytes;
     memset(j->image, 0, bytes);
-    error = write_synced(j, 0, bytes);
+    error = write_synced(j, &written, bytes);
     if (error != 0) {
         journal_remove(j, path);
     }
@@ -194,15 +196,23 @@ static void seal(struct journal *j)
 int journal_write(struct journal *j)
 {
     size_t end = journal_layout_blocks(j->end);
+    size_t written = j->used;
     int error;
 
     memset(j->image + j->end, 0, end - j->end);
     mark_unchanged(j);
     seal(j);
-    error = write_synced(j, j->used, end);
-    if (error == 0) {
-        j->used = end;
-        atomic_fetch_add_explicit(&j->count, j->added, memory_order_release);
+    error = write_synced(j, &written, end);
+    if (error != 0) {
+        /* The image differs from the file now, so further sums would be wrong.
+         * The entry counts as torn only if its last sector is untouched. */
+        close_file(j);
+        return written > (j->end - 1) / JOURNAL_SECTOR_BYTES *
+                             JOURNAL_SECTOR_BYTES
+                   ? EIO
+                   : error;
     }
-    return error;
+    j->used = end;
+    atomic_fetch_add_explicit(&j->count, j->added, memory_order_release);
+    return 0;
 }

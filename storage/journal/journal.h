@@ -42,6 +42,7 @@
 struct journal_start {
     uint64_t generation;
     uint64_t place; /* of the first record */
+    uint64_t bytes; /* of the file */
 };
 
 struct journal_slot {
@@ -93,8 +94,8 @@ bool journal_begin(struct journal *j,
 uint8_t *journal_add(struct journal *j, size_t len);
 
 /* Write the entry and sync it; then readers see its records. After an error
- * they do not. With EIO the entry may be on disk; with a full disk it is not.
- */
+ * they do not, and the journal takes no entries until it is created again. With
+ * EIO the entry may be on disk; with a full disk it is not. */
 int journal_write(struct journal *j);
 
 /* Recovery (journal_load.c). */
@@ -113,7 +114,8 @@ struct journal_recovery {
 /* Find the records of the loaded file. A last entry that is torn was never
  * acknowledged, and is left out. Any other may have been, so its records keep
  * their places even if they are damaged, and those that cannot be found at all
- * become one-byte records. */
+ * become one-byte records. A last entry with a damaged head becomes one such
+ * record. */
 void journal_load_records(struct journal *j, const struct journal_recovery *r);
 
 /* Reading. */

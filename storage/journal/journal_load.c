@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 struct journal_entry {
+    uint64_t checksum;
     uint64_t first_place;
     size_t count;
     struct bytes state;
@@ -62,26 +63,21 @@ int journal_load(struct journal *j, const char *path)
     return error;
 }
 
-/* False: no entry of this generation, with places from `place` on, has a valid
- * head at `offset`. */
-static bool read_head(const struct journal *j,
-                      size_t offset,
-                      uint64_t place,
-                      struct journal_entry *e)
+/* False: nothing at `offset` has this generation and the shape of a head. */
+static bool parse_head(const struct journal *j,
+                       size_t offset,
+                       struct journal_entry *e)
 {
     struct bytes rest = bytes_of(j->image + offset, j->bytes - offset);
-    size_t checked = offset + JOURNAL_CHECKSUM_BYTES;
-    uint64_t checksum;
     uint64_t generation;
     uint32_t count;
     uint32_t sectors;
 
-    if (!bytes_take_u64(&rest, &checksum) ||
+    if (!bytes_take_u64(&rest, &e->checksum) ||
         !bytes_take_u64(&rest, &generation) ||
         generation != j->start.generation ||
-        !bytes_take_u64(&rest, &e->first_place) || e->first_place < place ||
+        !bytes_take_u64(&rest, &e->first_place) ||
         !bytes_take_u32(&rest, &count) || count > JOURNAL_SLOTS_MAX ||
-        e->first_place - j->start.place > JOURNAL_SLOTS_MAX - count ||
         !bytes_take_u32(&rest, &sectors) ||
         !bytes_take_blob(&rest, &e->state) ||
         !bytes_take(&rest, sectors * JOURNAL_SUM_BYTES, &e->sums) ||
@@ -91,8 +87,32 @@ static bool read_head(const struct journal *j,
     e->count = count;
     e->begin = offset;
     e->records = j->bytes - rest.len;
-    return checksum ==
-           hash_checksum(bytes_of(j->image + checked, e->records - checked));
+    return true;
+}
+
+/* False: no entry of this generation, with places from `place` on, has a valid
+ * head at `offset`. */
+static bool read_head(const struct journal *j,
+                      size_t offset,
+                      uint64_t place,
+                      struct journal_entry *e)
+{
+    size_t checked = offset + JOURNAL_CHECKSUM_BYTES;
+
+    return parse_head(j, offset, e) && e->first_place >= place &&
+           e->first_place - j->start.place <= JOURNAL_SLOTS_MAX - e->count &&
+           e->checksum == hash_checksum(bytes_of(j->image + checked,
+                                                 e->records - checked));
+}
+
+/* Whether the invalid head at `offset` was written and was damaged later: a
+ * power cut cannot tear a head that fits into one sector. */
+static bool is_damaged_head(const struct journal *j, size_t offset)
+{
+    struct journal_entry e;
+
+    return offset < j->bytes && parse_head(j, offset, &e) &&
+           e.records - e.begin <= JOURNAL_SECTOR_BYTES;
 }
 
 /* What stands for a record that cannot be found: too short to be whole. */
@@ -154,11 +174,28 @@ static void keep(struct journal *j,
     atomic_store(&j->count, e->first_place + e->count - j->start.place);
 }
 
-/* The entry `e` has a valid head, so every place before it was acknowledged. */
-static void keep_before(struct journal *j, const struct journal_entry *e)
+/* Every place before `place` may have been acknowledged. */
+static void keep_before(struct journal *j, uint64_t place)
 {
-    while (journal_end(j) < e->first_place) {
+    while (journal_end(j) < place && journal_count(j) < JOURNAL_SLOTS_MAX) {
         j->slots[atomic_fetch_add(&j->count, 1)] = missing;
+    }
+}
+
+/* No valid head follows `end`. `damaged` is the last entry if it is not whole.
+ */
+static void keep_last(struct journal *j,
+                      const struct journal_recovery *r,
+                      const struct journal_entry *damaged,
+                      size_t end)
+{
+    bool followed = is_damaged_head(j, end);
+
+    if (damaged->count > 0 && (followed || !is_torn(j, damaged))) {
+        keep(j, r, damaged);
+    }
+    if (followed) {
+        keep_before(j, journal_end(j) + 1);
     }
 }
 
@@ -167,6 +204,7 @@ void journal_load_records(struct journal *j, const struct journal_recovery *r)
     struct journal_entry damaged = {.count = 0};
     uint64_t place = r->start.place;
     size_t offset = 0;
+    size_t end = 0; /* of the last entry with a valid head */
 
     journal_restart(j, r->start);
     while (offset < j->bytes) {
@@ -183,7 +221,7 @@ void journal_load_records(struct journal *j, const struct journal_recovery *r)
         if (damaged.count > 0) {
             keep(j, r, &damaged);
         }
-        keep_before(j, &e);
+        keep_before(j, e.first_place);
         damaged.count = 0;
         if (read_records(j, r, &e)) {
             keep(j, r, &e);
@@ -191,9 +229,9 @@ void journal_load_records(struct journal *j, const struct journal_recovery *r)
             damaged = e;
         }
         place = e.first_place + e.count;
-        offset = e.end;
+        offset = end = e.end;
     }
-    if (damaged.count > 0 && !j->changing && !is_torn(j, &damaged)) {
-        keep(j, r, &damaged);
+    if (!j->changing) {
+        keep_last(j, r, &damaged, end);
     }
 }

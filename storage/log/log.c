@@ -10,13 +10,28 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+int log_finish(struct log *log, struct why *why)
+{
+    int error;
+
+    check(!log->read_only);
+    if (log->failed) {
+        return log_error_before(log, why);
+    }
+    error = log_flush_close(log);
+    return error == 0
+               ? 0
+               : log_error_end(
+                     log, error, "cannot empty the journal of the log", why);
+}
+
 void log_close(struct log *log)
 {
     if (log == NULL) {
         return;
     }
     if (log->scanned && !log->read_only && !log->failed) {
-        (void)log_flush_close(log);
+        (void)log_finish(log, NULL);
     }
     log_read_close(log);
     journal_done(&log->journal);
@@ -85,6 +100,7 @@ static void stat_known(struct log *log, struct log_stat *stat)
     stat->corrupt_count = log->corrupt_count;
     stat->evicted_count = log->evicted_count;
     stat->journal_error = log->journal_error;
+    stat->journal_lost = log->journal_lost;
 }
 
 void log_stat(struct log *log, struct log_stat *ret)

@@ -84,6 +84,11 @@ int log_open(struct log **ret,
              const struct log_options *options,
              struct why *why);
 
+/* After the last append: move the journal's events to LMDB and remove it, so
+ * that earlier releases can open the log. log_close() does so too, but cannot
+ * report a failure. RC_NO_SPACE, RC_IO: the events stay in the journal. */
+int log_finish(struct log *log, struct why *why);
+
 /* No other thread may be in a call, nor come. Accepts NULL. Events that LMDB
  * cannot take now stay in the journal for the next start. */
 void log_close(struct log *log);
@@ -105,7 +110,8 @@ struct log_stat {
     uint64_t index_bytes_max;
     uint64_t evicted_count; /* since it was opened, from the middle */
     unsigned opened_format; /* that log_open() found, apart from a journal */
-    int journal_error;      /* errno: why the log has no journal file; or 0 */
+    int journal_error;      /* errno: why the journal cannot be created; or 0 */
+    bool journal_lost;      /* log_open() found it missing or cut short */
 };
 
 void log_stat(struct log *log, struct log_stat *ret); /* any thread */

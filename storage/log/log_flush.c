@@ -70,7 +70,8 @@ static struct flush_result result_of(const struct log *log,
         .journaled = log->journal.fd >= 0 && !f->closes,
         .start = {.generation = hash_seeded(bytes_of(&before, sizeof(before)),
                                             log->key_seed),
-                  .place = log->last_place + f->count + 1}};
+                  .place = log->last_place + f->count + 1,
+                  .bytes = log->journal.bytes}};
 
     for (size_t n = 0; n < f->count; n++) {
         if (event_is_engine(f->events[n]->sequence)) {

@@ -121,11 +121,17 @@ static bool set_limit(struct log *log, uint64_t bytes)
     return log->map_error == 0;
 }
 
+/* Bytes that are used once LMDB has the journal's records, at most. */
+static uint64_t promised(struct log *log)
+{
+    return log_grow_used(log) + log->journal_pages * log->page_bytes;
+}
+
 /* Where the file may end at most: a log whose budget was cut is longer than its
  * new map. */
 static uint64_t end_max(struct log *log)
 {
-    return larger(log->map_bytes, log_grow_used(log)) + log->reserve_bytes;
+    return larger(log->map_bytes, promised(log)) + log->reserve_bytes;
 }
 
 /* A window within its budget may lie scattered, and grows by a batch before it
@@ -193,7 +199,7 @@ bool log_grow_use_reserve(struct log *log)
 {
     uint64_t before = log->limit_bytes;
 
-    extend(log, smaller(log_grow_used(log) + log->reserve_bytes, end_max(log)));
+    extend(log, smaller(promised(log) + log->reserve_bytes, end_max(log)));
     (void)set_limit(log, smaller(log->file_bytes, end_max(log)));
     return log->limit_bytes > before;
 }

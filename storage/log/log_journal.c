@@ -14,6 +14,7 @@
 
 #include <endian.h>
 #include <errno.h>
+#include <sys/stat.h>
 
 #define JOURNAL_NAME "journal"
 
@@ -73,28 +74,43 @@ static void take_state(void *context, uint64_t first_place, struct bytes state)
     }
 }
 
+/* A node beside this reader may have created the file since it was loaded. */
+static bool is_lost(const struct log *log)
+{
+    AUTO_FREE char *path = log_directory_path(log, JOURNAL_NAME);
+    uint64_t bytes = log->journal.start.bytes;
+    struct stat file;
+
+    return log->journal.bytes < bytes &&
+           (stat(path, &file) != 0 || (uint64_t)file.st_size < bytes);
+}
+
 int log_journal_recover(struct log *log, struct why *why)
 {
     const struct journal_recovery recovery = {.start = log->journal.start,
                                               .is_whole = is_whole,
                                               .on_entry = take_state,
                                               .context = log};
+    int error = log->journal_error;
 
+    note_error(log, 0);
     if (!log->journaled) {
-        note_error(log, 0);
         return 0;
     }
-    if (log->journal_error != 0 && log->journal_error != ENOENT) {
+    if (error != 0 && error != ENOENT) {
         return log_error_why(
-            log, log->journal_error, "cannot read the journal of the log", why);
+            log, error, "cannot read the journal of the log", why);
     }
+    log->journal_lost = is_lost(log);
     journal_load_records(&log->journal, &recovery);
     log->last_place = larger(log->last_place, journal_end(&log->journal) - 1);
     if (log->engine_format && log->journal_node_place > 0) {
         log->opened_node_place = log->journal_node_place;
     }
-    /* Pages are at least half full. */
-    log->journal_pages = 2 * log->journal.bytes / log->page_bytes;
+    if (journal_count(&log->journal) > 0) {
+        /* Pages are about half full at worst. */
+        log->journal_pages = 2 * log->journal.bytes / log->page_bytes;
+    }
     return 0;
 }
 

@@ -262,6 +262,7 @@ bool log_meta_format(struct log *log,
     return get_bytes(log, txn, KEY_JOURNAL, &value) &&
            bytes_take_u64(&value, &ret_journal->generation) &&
            bytes_take_u64(&value, &ret_journal->place) &&
+           bytes_take_u64(&value, &ret_journal->bytes) &&
            bytes_take_u64(&value, ret) && ret_journal->place > 0 &&
            (*ret == LOG_FORMAT_VERSION || *ret == LOG_FORMAT_ENGINE);
 }
@@ -316,8 +317,10 @@ static int save_journal(struct log *log,
                         uint64_t format,
                         const struct journal_start *start)
 {
-    const uint64_t little[] = {
-        htole64(start->generation), htole64(start->place), htole64(format)};
+    const uint64_t little[] = {htole64(start->generation),
+                               htole64(start->place),
+                               htole64(start->bytes),
+                               htole64(format)};
 
     return put_bytes(log, txn, KEY_JOURNAL, little, sizeof(little));
 }

@@ -196,7 +196,8 @@ int log_copy(struct log *log,
 }
 
 /* If the copy is of a later generation than the journal that `log` has loaded,
- * it has those events already. */
+ * it has those events already. While the journal is empty, `meta` may change
+ * within a generation, so the copy's state is the newer one then. */
 static int finish(struct log *log, MDB_txn *txn)
 {
     struct journal_start start;
@@ -216,7 +217,8 @@ static int finish(struct log *log, MDB_txn *txn)
     if (start.place == 0) {
         return 0;
     }
-    return log->journaled && start.generation == log->journal.start.generation
+    return journal_count(&log->journal) > 0 &&
+                   start.generation == log->journal.start.generation
                ? log_flush_put(log, txn, &(struct log_flush){.closes = true})
                : log_meta_save_format(
                      log, txn, format == LOG_FORMAT_ENGINE, NULL);

@@ -8,6 +8,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 
@@ -273,6 +274,15 @@ TAP_CASE(a_damaged_head_before_the_last_entry_counts_all_of_its_records)
     expect_recovered(flipped(2, 0), 4 * BATCH, BATCH);
 }
 
+TAP_CASE(a_damaged_head_of_the_last_entry_counts_as_one_record)
+{
+    const off_t offsets[] = {0, 16, 24, 28, 40, 72, 80};
+
+    for (size_t n = 0; n < sizeof(offsets) / sizeof(offsets[0]); n++) {
+        expect_recovered(flipped(3, offsets[n]), 4 * BATCH, 1);
+    }
+}
+
 TAP_CASE(whole_records_of_another_entry_do_not_count)
 {
     const char *dir = crashed(append_five);
@@ -320,9 +330,120 @@ TAP_CASE(a_missing_journal_is_reported_and_an_unreadable_one_refused)
     fixture_open_fails(&options, RC_IO, "cannot read the journal");
     tap_equal(rmdir(path_in(dir, "journal")), 0);
     log = fixture_open(dir);
-    tap_equal(fixture_stat(log).journal_error, ENOENT);
+    tap_check(fixture_stat(log).journal_lost);
+    tap_equal(fixture_stat(log).journal_error, 0);
     expect_events(log, BATCH, 0);
     fixture_close(log);
+}
+
+TAP_CASE(a_journal_that_was_cut_short_is_reported)
+{
+    for (size_t blocks = 0; blocks < 3; blocks++) {
+        const char *dir = crashed(append_five);
+        struct log *log = open_read_only(dir);
+
+        tap_check(!fixture_stat(log).journal_lost);
+        log_close(log);
+        tap_equal(truncate(path_in(dir, "journal"),
+                           (off_t)(blocks * JOURNAL_BLOCK_BYTES)),
+                  0);
+        for (unsigned n = 0; n < 2; n++) {
+            log = n == 0 ? open_read_only(dir) : fixture_open(dir);
+            tap_check(fixture_stat(log).journal_lost);
+            expect_events(log, (1 + blocks) * BATCH, 0);
+            log_close(log);
+        }
+    }
+}
+
+/* Each of these records takes a page of twice its length. */
+#define WASTEFUL_LEN 2000
+
+static void outgrow_the_smallest_budget(struct log *log)
+{
+    uint64_t next = 1;
+
+    while (log_grow_used(log) < 20 * LOG_BYTES_MIN) {
+        fixture_append(log, next, FIXTURE_BATCH_MAX, 20 * WASTEFUL_LEN);
+        next += FIXTURE_BATCH_MAX;
+    }
+    for (unsigned n = 0; n < 7; n++, next += FIXTURE_BATCH_MAX) {
+        fixture_append(log, next, FIXTURE_BATCH_MAX, WASTEFUL_LEN);
+    }
+}
+
+TAP_CASE(a_full_journal_fits_into_a_log_whose_budget_was_cut)
+{
+    struct log *log = fixture_open_small(crashed(outgrow_the_smallest_budget));
+    struct log_stat before = fixture_stat(log);
+
+    tap_check(!log_append_waits(log));
+    expect_events(log, before.last_place, 0);
+    tap_check(fixture_trim_all(log, 0) > 0);
+    append_five(log);
+    fixture_close(log);
+}
+
+/* A file system that copies on write may be full although the file has its
+ * blocks. Returns the result of an append that meets this half-way. */
+static int append_to_full_disk(struct log *log, size_t len)
+{
+    int rc;
+
+    fault_io_arm(&(struct fault){.error = ENOSPC, .stays = true, .room = 4096});
+    rc = fixture_try_append(
+        log, fixture_stat(log).last_sequence + 1, BATCH, len, NULL);
+    fault_io_disarm();
+    return rc;
+}
+
+static void be_refused_twice(struct log *log)
+{
+    append_five(log);
+    tap_equal(append_to_full_disk(log, 1700), RC_NO_SPACE);
+    tap_equal(append_to_full_disk(log, 1600), RC_NO_SPACE);
+}
+
+TAP_CASE(a_refused_batch_stays_away_after_a_crash)
+{
+    expect_recovered(crashed(be_refused_twice), 5 * BATCH, 0);
+}
+
+TAP_CASE(a_batch_that_may_be_in_the_journal_is_not_called_refused)
+{
+    struct log *log = fixture_open(fixture_dir());
+
+    append_five(log);
+    fault_io_arm(&(struct fault){.error = ENOSPC, .stays = true, .room = 2048});
+    tap_equal(fixture_try_append(log, 5 * BATCH + 1, BATCH, LEN, NULL), RC_IO);
+    fault_io_disarm();
+    log_close(log);
+}
+
+TAP_CASE(the_journal_is_used_again_after_a_full_disk)
+{
+    struct log *log = fixture_open(fixture_dir());
+
+    be_refused_twice(log);
+    append_five(log);
+    tap_check(log_append_waits(log));
+    expect_events(log, 10 * BATCH, 0);
+    fixture_close(log);
+}
+
+TAP_CASE(a_journal_that_stays_at_the_end_is_reported)
+{
+    const char *dir = fixture_dir();
+    struct log *log = fixture_open(dir);
+    struct why why;
+
+    append_five(log);
+    fault_io_arm(&(struct fault){.error = ENOSPC, .stays = true});
+    tap_equal(log_finish(log, &why), RC_NO_SPACE);
+    tap_check(strstr(why.text, "cannot empty the journal") != NULL);
+    log_close(log);
+    fault_io_disarm();
+    expect_recovered(dir, 5 * BATCH, 0);
 }
 
 TAP_CASE(a_log_that_cannot_have_a_journal_works_without_one)
@@ -369,9 +490,9 @@ static int write_part(void *file, struct bytes part, struct why *why)
     return 0;
 }
 
-TAP_CASE(a_copy_has_the_events_of_the_journal_and_needs_none)
+/* Closes `log`, and opens a copy of it. */
+static struct log *copy_of(struct log *log)
 {
-    struct log *log = open_read_only(crashed(append_with_state));
     const char *copy = fixture_dir();
     FILE *file;
 
@@ -381,10 +502,46 @@ TAP_CASE(a_copy_has_the_events_of_the_journal_and_needs_none)
     tap_equal(fclose(file), 0);
     tap_equal(log_copy_finish(log, path_in(copy, "data.mdb"), NULL), 0);
     log_close(log);
+    return open_read_only(copy);
+}
 
-    log = open_read_only(copy);
+TAP_CASE(a_copy_has_the_events_of_the_journal_and_needs_none)
+{
+    struct log *log = copy_of(open_read_only(crashed(append_with_state)));
+
     tap_check(!log->journaled && !log->visible.all);
     expect_events(log, 3 * BATCH, 0);
+    log_close(log);
+}
+
+/* Stops with an empty journal, and then changes `meta` alone. */
+static _Noreturn void hide_events_later(const char *dir)
+{
+    struct log *log = fixture_open(dir);
+
+    append_batches(log, 1);
+    raise(SIGSTOP);
+    log_visible_set(log, &(struct log_visible){.all = false});
+    _exit(log_visible_save(log, NULL) == 0 ? 0 : 1);
+}
+
+TAP_CASE(a_copy_keeps_state_that_is_newer_than_an_empty_journal)
+{
+    const char *dir = fixture_dir();
+    pid_t child = fork();
+    struct log *log;
+    int status;
+
+    if (child == 0) {
+        hide_events_later(dir);
+    }
+    tap_equal(waitpid(child, &status, WUNTRACED), child);
+    log = open_read_only(dir);
+    tap_equal(kill(child, SIGCONT), 0);
+    tap_equal(waitpid(child, &status, 0), child);
+    tap_equal(status, 0);
+    log = copy_of(log);
+    tap_check(!log->journaled && !log->visible.all);
     log_close(log);
 }
 

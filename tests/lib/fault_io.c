@@ -67,6 +67,11 @@ ssize_t pwrite(int fd, const void *data, size_t len, off_t at)
         }
         return n;
     }
+    if (armed.room > 0 && armed.room < len) {
+        len = armed.room;
+        armed.room = 0;
+        return syscall(SYS_pwrite64, fd, data, len, at);
+    }
     if (armed.kind == FAULT_HALF) {
         return syscall(SYS_pwrite64, fd, data, len / 2, at);
     }

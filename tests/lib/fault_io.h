@@ -17,7 +17,8 @@ struct fault {
     unsigned skip; /* calls that go well first */
     int error;     /* errno of the failure */
     enum fault_kind kind;
-    bool stays; /* all later calls fail as well */
+    bool stays;  /* all later calls fail as well */
+    size_t room; /* if the first to fail is a pwrite(), it writes this much */
 };
 
 void fault_io_arm(const struct fault *fault);
