@@ -370,6 +370,7 @@ FUZZ_TARGETS = \
 	%D%/fuzz/fuzz_handshake \
 	%D%/fuzz/fuzz_http_request \
 	%D%/fuzz/fuzz_http_response \
+	%D%/fuzz/fuzz_journal \
 	%D%/fuzz/fuzz_json \
 	%D%/fuzz/fuzz_jwt \
 	%D%/fuzz/fuzz_peer \
@@ -484,6 +485,7 @@ E2E_TESTS = \
 	%D%/e2e/javascript.test \
 	%D%/e2e/key.test \
 	%D%/e2e/kubernetes.test \
+	%D%/e2e/journal.test \
 	%D%/e2e/lifecycle.test \
 	%D%/e2e/log.test \
 	%D%/e2e/metrics.test \

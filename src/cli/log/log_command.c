@@ -29,7 +29,8 @@ static const struct options_entry entries[] = {
     {"content", NULL, "With --events: include the payloads.", false},
     {"check",
      NULL,
-     "Verify every checksum; exit with status 1 if a record is corrupt.",
+     "Verify every checksum; exit with status 1 if a record is corrupt or the "
+     "journal is lost.",
      false},
 };
 
@@ -211,7 +212,7 @@ static int print_check(const struct options *o, struct log *log)
     }
     log_stat(log, &stat);
     log_dir_print_checked(walk.count, stat.corrupt_count);
-    return stat.corrupt_count == 0 ? 0 : 1;
+    return stat.corrupt_count == 0 && !stat.journal_lost ? 0 : 1;
 }
 
 static int open_log(const char *dir, struct log **ret, struct why *why)

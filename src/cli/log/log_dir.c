@@ -42,7 +42,7 @@ static bool has_node_pid(const char *dir)
            bytes_equal_text(buffer_view(&text), own);
 }
 
-int log_dir_open(const char *dir, struct log **ret, struct why *why)
+static int open_read_only(const char *dir, struct log **ret, struct why *why)
 {
     const struct log_options options = {
         .dir = dir, .read_only = true, .on_progress = log_dir_progress};
@@ -59,6 +59,24 @@ int log_dir_open(const char *dir, struct log **ret, struct why *why)
         }
     }
     return log_open(ret, &options, why);
+}
+
+int log_dir_open(const char *dir, struct log **ret, struct why *why)
+{
+    struct log_stat stat;
+    int rc = open_read_only(dir, ret, why);
+
+    if (rc != 0) {
+        return rc;
+    }
+    log_stat(*ret, &stat);
+    if (stat.journal_lost) {
+        fprintf(stderr,
+                "weir log: '%s/journal' is missing or truncated, so the events "
+                "of the node's last second may be lost\n",
+                dir);
+    }
+    return 0;
 }
 
 void log_dir_print_checked(uint64_t good, uint64_t corrupt)

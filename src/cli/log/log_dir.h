@@ -11,7 +11,8 @@
 int log_dir_find(const char *dir, char *ret, struct why *why);
 
 /* Open the log in just this directory to read it, beside a node or without one.
- * May return in a child process (log_fork.h). Errors as log_open(). */
+ * May return in a child process (log_fork.h). Warns on standard error if the
+ * journal is lost. Errors as log_open(). */
 int log_dir_open(const char *dir, struct log **ret, struct why *why);
 
 /* What a check of all records found, as `weir log --check` says it. */

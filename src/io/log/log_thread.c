@@ -13,6 +13,7 @@
 #include "storage/upkeep/log_partition.h"
 
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 /* Trimming once in so many commits costs less than in each (LIMITS.md, 1d). */
@@ -46,6 +47,7 @@ struct log_thread {
     size_t appended;   /* events, since then */
     uint64_t round;    /* the last that replication was woken for */
     bool refusing;     /* said so already */
+    bool journal_told; /* that it cannot be created */
 };
 
 /* Hand all that has come to the committer; with nothing there, and nothing left
@@ -204,6 +206,32 @@ static void commit(struct log_thread *t, bool appends)
     }
 }
 
+static void tell_journal_error(struct log_thread *t, int error)
+{
+    if (error != 0 && !t->journal_told) {
+        logger_line(LOGGER_LOG_JOURNAL,
+                    "reason=\"cannot create the file 'journal' in data_dir: "
+                    "%s\" action=\"each commit takes two syncs; no event is at "
+                    "risk\"",
+                    strerror(error));
+    }
+    t->journal_told = error != 0;
+}
+
+static void tell_journal_lost(struct log *log)
+{
+    struct log_stat stat;
+
+    log_stat(log, &stat);
+    if (stat.journal_lost) {
+        logger_line(LOGGER_LOG_JOURNAL,
+                    "reason=\"the node did not stop cleanly, and the file "
+                    "'journal' in data_dir is missing or truncated\" "
+                    "action=\"the node starts; the events of its last second "
+                    "may be lost unless another node has them\"");
+    }
+}
+
 static void count_log(struct log_thread *t)
 {
     struct metrics *metrics = t->options.metrics;
@@ -218,6 +246,7 @@ static void count_log(struct log_thread *t)
     metrics_set(metrics, log_evicted, stat.evicted_count);
     metrics_set(metrics, log_index_bytes, stat.index_bytes);
     metrics_set(metrics, log_index_bytes_max, stat.index_bytes_max);
+    tell_journal_error(t, stat.journal_error);
 }
 
 /* What clients have seen stays seen, whatever ends the node: on disk with each
@@ -417,6 +446,24 @@ static bool trim_is_due(const struct log_thread *t)
            clock_now().mono_ms - t->trimmed_ms >= LOG_INBOX_WAIT_MS_MAX;
 }
 
+static void finish(struct log_thread *t)
+{
+    struct why why;
+    int rc;
+
+    save_visible(t);
+    rc = log_finish(t->options.log, &why);
+    if (rc == RC_IO) {
+        end_process(&why);
+    }
+    if (rc != 0) {
+        logger_line(LOGGER_LOG_JOURNAL,
+                    "reason=\"%s\" action=\"the newest events stay in the file "
+                    "'journal' until the next start; keep that file\"",
+                    why.text);
+    }
+}
+
 static void *run(void *argument)
 {
     struct log_thread *t = argument;
@@ -435,7 +482,7 @@ static void *run(void *argument)
             retire(t);
         }
     }
-    save_visible(t);
+    finish(t);
     return NULL;
 }
 
@@ -444,6 +491,7 @@ struct log_thread *log_thread_new(const struct log_thread_options *options)
     struct log_thread *t = alloc_zero(sizeof(*t));
 
     t->options = *options;
+    tell_journal_lost(options->log);
     log_inbox_init(&t->inbox);
     log_inbox_begin(&t->work);
     t->commit = log_commit_new(options, answer, t);

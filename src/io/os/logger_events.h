@@ -319,6 +319,12 @@
       "log.hidden",                                                            \
       "After startup, some events stay hidden until enough nodes confirm "     \
       "that they have them.")                                                  \
+    X(LOG_JOURNAL,                                                             \
+      WARN,                                                                    \
+      "log.journal",                                                           \
+      "The journal could not be created, so commits are slower; or it was "    \
+      "missing after a crash, so the newest events may be lost; or it could "  \
+      "not be emptied when the node stopped. reason says which.")              \
     X(LOG_LOST,                                                                \
       ERROR,                                                                   \
       "log.lost",                                                              \
