@@ -69,6 +69,8 @@ libio_a_SOURCES = \
 	%D%/log/log_inbox.h \
 	%D%/log/log_mend.c \
 	%D%/log/log_mend.h \
+	%D%/log/log_report.c \
+	%D%/log/log_report.h \
 	%D%/log/log_sources.c \
 	%D%/log/log_sources.h \
 	%D%/log/log_thread.c \

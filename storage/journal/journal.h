@@ -118,6 +118,10 @@ struct journal_recovery {
  * record. */
 void journal_load_records(struct journal *j, const struct journal_recovery *r);
 
+/* After that: whether a later generation has overwritten the one that counts.
+ */
+bool journal_load_is_newer(const struct journal *j);
+
 /* Reading. */
 
 static inline size_t journal_count(const struct journal *j)

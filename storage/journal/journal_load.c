@@ -12,6 +12,7 @@
 
 struct journal_entry {
     uint64_t checksum;
+    uint64_t generation;
     uint64_t first_place;
     size_t count;
     struct bytes state;
@@ -63,19 +64,17 @@ int journal_load(struct journal *j, const char *path)
     return error;
 }
 
-/* False: nothing at `offset` has this generation and the shape of a head. */
+/* False: nothing at `offset` has the shape of a head. */
 static bool parse_head(const struct journal *j,
                        size_t offset,
                        struct journal_entry *e)
 {
     struct bytes rest = bytes_of(j->image + offset, j->bytes - offset);
-    uint64_t generation;
     uint32_t count;
     uint32_t sectors;
 
     if (!bytes_take_u64(&rest, &e->checksum) ||
-        !bytes_take_u64(&rest, &generation) ||
-        generation != j->start.generation ||
+        !bytes_take_u64(&rest, &e->generation) ||
         !bytes_take_u64(&rest, &e->first_place) ||
         !bytes_take_u32(&rest, &count) || count > JOURNAL_SLOTS_MAX ||
         !bytes_take_u32(&rest, &sectors) ||
@@ -90,6 +89,15 @@ static bool parse_head(const struct journal *j,
     return true;
 }
 
+static bool has_valid_head(const struct journal *j,
+                           const struct journal_entry *e)
+{
+    size_t checked = e->begin + JOURNAL_CHECKSUM_BYTES;
+
+    return e->checksum ==
+           hash_checksum(bytes_of(j->image + checked, e->records - checked));
+}
+
 /* False: no entry of this generation, with places from `place` on, has a valid
  * head at `offset`. */
 static bool read_head(const struct journal *j,
@@ -97,12 +105,18 @@ static bool read_head(const struct journal *j,
                       uint64_t place,
                       struct journal_entry *e)
 {
-    size_t checked = offset + JOURNAL_CHECKSUM_BYTES;
-
-    return parse_head(j, offset, e) && e->first_place >= place &&
+    return parse_head(j, offset, e) && e->generation == j->start.generation &&
+           e->first_place >= place &&
            e->first_place - j->start.place <= JOURNAL_SLOTS_MAX - e->count &&
-           e->checksum == hash_checksum(bytes_of(j->image + checked,
-                                                 e->records - checked));
+           has_valid_head(j, e);
+}
+
+bool journal_load_is_newer(const struct journal *j)
+{
+    struct journal_entry e;
+
+    return parse_head(j, 0, &e) && e.generation != j->start.generation &&
+           e.first_place >= j->start.place && has_valid_head(j, &e);
 }
 
 /* Whether the invalid head at `offset` was written and was damaged later: a
@@ -112,6 +126,7 @@ static bool is_damaged_head(const struct journal *j, size_t offset)
     struct journal_entry e;
 
     return offset < j->bytes && parse_head(j, offset, &e) &&
+           e.generation == j->start.generation &&
            e.records - e.begin <= JOURNAL_SECTOR_BYTES;
 }
 

@@ -111,7 +111,7 @@ struct log_stat {
     uint64_t evicted_count; /* since it was opened, from the middle */
     unsigned opened_format; /* that log_open() found, apart from a journal */
     int journal_error;      /* errno: why the journal cannot be created; or 0 */
-    bool journal_lost;      /* log_open() found it missing or cut short */
+    bool journal_lost;      /* it was missing, cut short or too new */
 };
 
 void log_stat(struct log *log, struct log_stat *ret); /* any thread */

@@ -75,7 +75,7 @@ static void take_state(void *context, uint64_t first_place, struct bytes state)
 }
 
 /* A node beside this reader may have created the file since it was loaded. */
-static bool is_lost(const struct log *log)
+static bool is_short(const struct log *log)
 {
     AUTO_FREE char *path = log_directory_path(log, JOURNAL_NAME);
     uint64_t bytes = log->journal.start.bytes;
@@ -101,8 +101,8 @@ int log_journal_recover(struct log *log, struct why *why)
         return log_error_why(
             log, error, "cannot read the journal of the log", why);
     }
-    log->journal_lost = is_lost(log);
     journal_load_records(&log->journal, &recovery);
+    log->journal_lost = is_short(log) || journal_load_is_newer(&log->journal);
     log->last_place = larger(log->last_place, journal_end(&log->journal) - 1);
     if (log->engine_format && log->journal_node_place > 0) {
         log->opened_node_place = log->journal_node_place;

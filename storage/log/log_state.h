@@ -56,11 +56,11 @@ struct log {
     /* The newest records, which LMDB does not have yet. The log thread restarts
      * it only while it holds map_lock for writing. */
     struct journal journal;
-    bool journaled;         /* LOG_FORMAT_JOURNAL is on disk */
-    int journal_error;      /* why its file was not loaded or created */
-    bool journal_lost;      /* its file was missing or cut short at the start */
-    unsigned journal_retry; /* appends until creating it is tried again */
-    uint64_t journal_pages; /* that LMDB needs for its records, at most */
+    bool journaled;              /* LOG_FORMAT_JOURNAL is on disk */
+    int journal_error;           /* why its file was not loaded or created */
+    bool journal_lost;           /* see struct log_stat */
+    unsigned journal_retry;      /* appends until creating it is tried again */
+    uint64_t journal_pages;      /* that LMDB needs for its records, at most */
     uint64_t journal_node_place; /* of its last event of a node; 0: none */
 
     uint64_t reserved;     /* on disk; the log thread's, as is the next */

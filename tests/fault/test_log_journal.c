@@ -356,6 +356,43 @@ TAP_CASE(a_journal_that_was_cut_short_is_reported)
     }
 }
 
+static void append_on(struct log *log)
+{
+    append_batches(log, 2);
+    tap_equal(log_trim(log, 0, 1, NULL), 0); /* begins a generation */
+    append_batches(log, 1);
+}
+
+TAP_CASE(a_journal_that_is_newer_than_the_log_is_reported)
+{
+    const char *dir = crashed(append_five);
+    char newer[320];
+    struct log *log;
+
+    snprintf(newer, sizeof(newer), "%s/journal", crashed(append_on));
+    tap_equal(rename(newer, path_in(dir, "journal")), 0);
+    log = fixture_open(dir);
+    tap_check(fixture_stat(log).journal_lost);
+    expect_events(log, BATCH, 0);
+    fixture_close(log);
+}
+
+static void append_and_flush(struct log *log)
+{
+    append_five(log);
+    tap_equal(log_trim(log, 0, 1, NULL), 0);
+    _exit(0);
+}
+
+TAP_CASE(a_journal_that_lmdb_has_taken_is_not_lost)
+{
+    struct log *log = fixture_open(crashed(append_and_flush));
+
+    tap_check(!fixture_stat(log).journal_lost);
+    expect_events(log, 5 * BATCH, 0);
+    fixture_close(log);
+}
+
 /* Each of these records takes a page of twice its length. */
 #define WASTEFUL_LEN 2000
 

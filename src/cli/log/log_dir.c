@@ -72,8 +72,9 @@ int log_dir_open(const char *dir, struct log **ret, struct why *why)
     log_stat(*ret, &stat);
     if (stat.journal_lost) {
         fprintf(stderr,
-                "weir log: '%s/journal' is missing or truncated, so the events "
-                "of the node's last second may be lost\n",
+                "weir log: '%s/journal' is missing, truncated or newer than "
+                "data.mdb, so the events of the node's last second may be "
+                "lost\n",
                 dir);
     }
     return 0;

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/cleanup.h"
 #include "src/io/log/log_commit.h"
+#include "src/io/log/log_report.h"
 #include "src/io/log/log_sources.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
@@ -13,7 +14,6 @@
 #include "storage/upkeep/log_partition.h"
 
 #include <stdlib.h>
-#include <string.h>
 #include <unistd.h>
 
 /* Trimming once in so many commits costs less than in each (LIMITS.md, 1d). */
@@ -110,16 +110,6 @@ static void note_result(struct log_thread *t, int rc, const struct why *why)
     t->refusing = rc != 0;
 }
 
-/* Their publishers were answered: all that is left is to say so. */
-static void tell_lost(size_t count)
-{
-    if (count > 0) {
-        logger_line(LOGGER_LOG_LOST,
-                    "events=%zu reason=\"durability is memory\"",
-                    count);
-    }
-}
-
 static void post(struct log_thread *t, uint32_t shard, struct batch *batch)
 {
     const struct mail mail = {.kind = MAIL_BATCH, .content = batch_ref(batch)};
@@ -192,7 +182,7 @@ static void commit(struct log_thread *t, bool appends)
     } else if (rc == RC_IO) {
         end_process(&why);
     }
-    tell_lost(commit_take_lost(t->commit));
+    log_report_lost_events(commit_take_lost(t->commit));
     deliver(t);
     if (t->work.shown != NULL) {
         mailbox_post(t->work.shown, &(struct mail){.kind = MAIL_SHOWN}, 1);
@@ -206,47 +196,9 @@ static void commit(struct log_thread *t, bool appends)
     }
 }
 
-static void tell_journal_error(struct log_thread *t, int error)
-{
-    if (error != 0 && !t->journal_told) {
-        logger_line(LOGGER_LOG_JOURNAL,
-                    "reason=\"cannot create the file 'journal' in data_dir: "
-                    "%s\" action=\"each commit takes two syncs; no event is at "
-                    "risk\"",
-                    strerror(error));
-    }
-    t->journal_told = error != 0;
-}
-
-static void tell_journal_lost(struct log *log)
-{
-    struct log_stat stat;
-
-    log_stat(log, &stat);
-    if (stat.journal_lost) {
-        logger_line(LOGGER_LOG_JOURNAL,
-                    "reason=\"the node did not stop cleanly, and the file "
-                    "'journal' in data_dir is missing or truncated\" "
-                    "action=\"the node starts; the events of its last second "
-                    "may be lost unless another node has them\"");
-    }
-}
-
 static void count_log(struct log_thread *t)
 {
-    struct metrics *metrics = t->options.metrics;
-    struct log_stat stat;
-
-    log_stat(t->options.log, &stat);
-    metrics_set(metrics, log_corrupt_records, stat.corrupt_count);
-    metrics_set(metrics, log_record_bytes, stat.record_bytes);
-    metrics_set(metrics, log_window_bytes, stat.window_bytes);
-    metrics_set(metrics, log_window_bytes_max, stat.bytes_max);
-    metrics_set(metrics, log_events, stat.event_count);
-    metrics_set(metrics, log_evicted, stat.evicted_count);
-    metrics_set(metrics, log_index_bytes, stat.index_bytes);
-    metrics_set(metrics, log_index_bytes_max, stat.index_bytes_max);
-    tell_journal_error(t, stat.journal_error);
+    log_report_state(t->options.log, t->options.metrics, &t->journal_told);
 }
 
 /* What clients have seen stays seen, whatever ends the node: on disk with each
@@ -457,10 +409,7 @@ static void finish(struct log_thread *t)
         end_process(&why);
     }
     if (rc != 0) {
-        logger_line(LOGGER_LOG_JOURNAL,
-                    "reason=\"%s\" action=\"the newest events stay in the file "
-                    "'journal' until the next start; keep that file\"",
-                    why.text);
+        log_report_kept_journal(&why);
     }
 }
 
@@ -491,7 +440,7 @@ struct log_thread *log_thread_new(const struct log_thread_options *options)
     struct log_thread *t = alloc_zero(sizeof(*t));
 
     t->options = *options;
-    tell_journal_lost(options->log);
+    log_report_lost_journal(options->log);
     log_inbox_init(&t->inbox);
     log_inbox_begin(&t->work);
     t->commit = log_commit_new(options, answer, t);
