@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The checks, alerts and reasons are those of OpenSSL's own record layer. */
+/* The alerts and reasons are those of OpenSSL's own record layer, with which
+ * fuzz_tls_record compares this one. */
 #include "src/io/tls/tls_record.h"
 
 #include "base/check.h"
@@ -12,6 +13,8 @@
 #define HEADER_BYTES 5
 #define BODY_BYTES_MAX (TLS_RECORD_BYTES_MAX + TLS_RECORD_OVERHEAD_MAX)
 #define EMPTY_RECORDS_MAX 32
+#define SEAL_EXTRA_BYTES 32 /* a block for the tag, and one that is not full \
+                             */
 
 /* A KeyUpdate that requests none in return. */
 static const uint8_t key_update[] = {SSL3_MT_KEY_UPDATE, 0, 0, 1, 0};
@@ -37,6 +40,7 @@ static void seal(struct tls_record *r,
                   to + HEADER_BYTES,
                   content.len + 1);
     buffer_advance(out, HEADER_BYTES + len);
+    r->sealed_bytes += content.len + SEAL_EXTRA_BYTES;
 }
 
 static void send_alert(struct tls_record *r,
@@ -82,6 +86,26 @@ static int read_alert(struct tls_record *r, struct bytes content)
     return refuse(r, 0, SSL_alert_desc_string_long(content.data[1]));
 }
 
+static void forgive_updates(struct tls_record *r, size_t bytes)
+{
+    r->update_debt -= (uint16_t)smaller(r->update_debt, bytes);
+}
+
+static int read_update(struct tls_record *r, uint8_t request)
+{
+    if (request > SSL_KEY_UPDATE_REQUESTED) {
+        return refuse(r, SSL_AD_ILLEGAL_PARAMETER, "bad key update");
+    }
+    r->update_debt += TLS_RECORD_UPDATE_BYTES;
+    if (r->update_debt > TLS_RECORD_UPDATES_MAX * TLS_RECORD_UPDATE_BYTES) {
+        return refuse(r, SSL_AD_UNEXPECTED_MESSAGE, "too many key updates");
+    }
+    r->owes_update |= request == SSL_KEY_UPDATE_REQUESTED;
+    r->update_len = 0;
+    tls_keys_update(&r->keys, TLS_KEYS_READ);
+    return 0;
+}
+
 /* Only a KeyUpdate may follow the handshake. It may be split across records,
  * but it must end where a record ends. */
 static int read_handshake(struct tls_record *r, struct bytes content)
@@ -93,21 +117,15 @@ static int read_handshake(struct tls_record *r, struct bytes content)
         size_t at = r->update_len++;
         uint8_t byte = content.data[i];
 
-        if (at == 0 && byte != key_update[at]) {
-            return refuse(r, SSL_AD_UNEXPECTED_MESSAGE, "unexpected message");
+        if (at == sizeof(key_update) - 1) {
+            return read_update(r, byte);
         }
-        if (at < sizeof(key_update) - 1) {
-            if (byte != key_update[at]) {
-                return refuse(r, SSL_AD_DECODE_ERROR, "bad key update");
-            }
-            continue;
+        if (byte != key_update[at]) {
+            return at == 0 ? refuse(r,
+                                    SSL_AD_UNEXPECTED_MESSAGE,
+                                    "unexpected message")
+                           : refuse(r, SSL_AD_DECODE_ERROR, "bad key update");
         }
-        if (byte > SSL_KEY_UPDATE_REQUESTED) {
-            return refuse(r, SSL_AD_ILLEGAL_PARAMETER, "bad key update");
-        }
-        r->owes_update |= byte == SSL_KEY_UPDATE_REQUESTED;
-        r->update_len = 0;
-        tls_keys_update(&r->keys, TLS_KEYS_READ);
     }
     return 0;
 }
@@ -137,6 +155,7 @@ static int read_content(struct tls_record *r,
         return count_empty(r);
     }
     r->empty_count = 0;
+    forgive_updates(r, inner.len);
     buffer_append(plain, inner);
     return 0;
 }
@@ -236,14 +255,16 @@ void tls_record_write(struct tls_record *r,
 {
     check(!r->closed);
     /* One response covers any number of requests, so they queue no output. */
-    if (r->owes_update) {
+    if (r->owes_update || r->sealed_bytes >= TLS_RECORD_KEY_BYTES_MAX) {
         r->owes_update = false;
         seal(r,
              SSL3_RT_HANDSHAKE,
              bytes_of(key_update, sizeof(key_update)),
              out);
         tls_keys_update(&r->keys, TLS_KEYS_WRITE);
+        r->sealed_bytes = 0;
     }
+    forgive_updates(r, TLS_RECORD_UPDATE_BYTES);
     seal(r, SSL3_RT_APPLICATION_DATA, plain, out);
 }
 

@@ -17,10 +17,23 @@
 #define TLS_RECORD_BYTES_MAX 16384  /* plaintext in one record */
 #define TLS_RECORD_OVERHEAD_MAX 256 /* what encryption adds to a record */
 
+/* AES-GCM may seal 2^24.5 full records with one key (RFC 8446, 5.5). The bound
+ * is on cipher blocks, so small records cause no early update, which matters to
+ * clients that do not implement KeyUpdate. */
+#define TLS_RECORD_KEY_BYTES_MAX (UINT64_C(1) << 38)
+
+/* A KeyUpdate of 27 bytes costs three key derivations, so a peer may be only
+ * this many ahead of the data. One is forgiven for each record that the server
+ * writes, and for each TLS_RECORD_UPDATE_BYTES of data that it reads. */
+#define TLS_RECORD_UPDATES_MAX 64
+#define TLS_RECORD_UPDATE_BYTES 256
+
 struct tls_record {
     struct tls_keys keys;
     struct buffer partial; /* a record's first bytes; no memory while empty */
     const char *reason;    /* after RC_MALFORMED; static */
+    uint64_t sealed_bytes; /* with the current key, rounded up */
+    uint16_t update_debt;  /* TLS_RECORD_UPDATE_BYTES for each KeyUpdate */
     uint8_t update_len;    /* bytes of a KeyUpdate that have arrived */
     uint8_t empty_count;   /* consecutive records without content */
     uint8_t alert;         /* to send with `reason` */
@@ -43,8 +56,9 @@ int tls_record_read(struct tls_record *r,
                     struct buffer *plain,
                     struct buffer *out);
 
-/* Append one record with `plain`, and before it a KeyUpdate that the peer has
- * requested. `out` has room for TLS_RECORD_OVERHEAD_MAX more than `plain`. */
+/* Append one record with `plain`, and before it a KeyUpdate if the peer has
+ * requested one or the key has reached its limit. `out` has room for
+ * TLS_RECORD_OVERHEAD_MAX more than `plain`. */
 void tls_record_write(struct tls_record *r,
                       struct bytes plain,
                       struct buffer *out);
