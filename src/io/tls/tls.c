@@ -166,9 +166,11 @@ struct tls *tls_new(struct tls_context *context, const char *host)
     BIO_set_init(bio, 1);
     SSL_set_bio(t->ssl, bio, bio);
     buffer_init(&t->pending, TLS_PENDING_BYTES_MAX);
-    if (server) {
+    if (tls_context_takes_over(context)) {
         t->record = alloc_zero(sizeof(*t->record));
         tls_keys_follow(&t->record->keys, t->ssl);
+    }
+    if (server) {
         SSL_set_accept_state(t->ssl);
     } else {
         expect_host(t->ssl, host);

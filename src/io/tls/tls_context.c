@@ -22,6 +22,7 @@ struct tls_context {
     SSL_CTX *ssl;
     atomic_uint refs;
     bool server;
+    bool takes_over; /* the records, from OpenSSL */
 };
 
 /* HTTP/1.1 is all that is spoken here; in the wire form of ALPN. */
@@ -229,7 +230,10 @@ int tls_context_new_server(const struct tls_context_options *options,
         tls_context_unref(c);
         return rc;
     }
-    tls_keys_prepare(c->ssl);
+    c->takes_over = options->record_layer == TLS_LAYER_WEIR;
+    if (c->takes_over) {
+        tls_keys_prepare(c->ssl);
+    }
     SSL_CTX_set_alpn_select_cb(c->ssl, select_protocol, NULL);
     *ret = c;
     return 0;
@@ -295,4 +299,9 @@ struct ssl_ctx_st *tls_context_openssl(const struct tls_context *context)
 bool tls_context_is_server(const struct tls_context *context)
 {
     return context->server;
+}
+
+bool tls_context_takes_over(const struct tls_context *context)
+{
+    return context->takes_over;
 }
