@@ -44,7 +44,8 @@ libtap_a_SOURCES = \
 	%D%/lib/snapshot_text.c \
 	%D%/lib/snapshot_text.h \
 	%D%/lib/replay_told.h \
-	%D%/lib/tls_files.h
+	%D%/lib/tls_files.h \
+	%D%/lib/tls_peer.h
 libreplay_a_SOURCES = %D%/fuzz/replay.c
 
 UNIT_BASE = \
@@ -310,6 +311,7 @@ UNIT_IO = \
 	%D%/unit/test_signals \
 	%D%/unit/test_stream \
 	%D%/unit/test_tls \
+	%D%/unit/test_tls_record \
 	%D%/unit/test_token_secret \
 	%D%/unit/test_ws_client
 tests_unit_test_log_thread_SOURCES = %D%/unit/test_log_thread.c \
@@ -381,6 +383,7 @@ FUZZ_TARGETS = \
 	%D%/fuzz/fuzz_settings \
 	%D%/fuzz/fuzz_shard \
 	%D%/fuzz/fuzz_shared \
+	%D%/fuzz/fuzz_tls_record \
 	%D%/fuzz/fuzz_ws_deflate \
 	%D%/fuzz/fuzz_ws_stream
 
@@ -662,8 +665,9 @@ $(FUZZ_RUNS): %.run: %
 # fuzz-fixed depends neither on the machine's speed, nor on compared addresses
 # (-use_cmp), nor on the order of a directory. A few targets still vary slightly
 # between runs.
-FUZZ_INPUTS = $(if $(filter %_bridge %_shard,$*),1000,$(if $(filter \
-	%_control %_gossip %_handshake %_settings %_ws_stream,$*),8000,100000))
+FUZZ_INPUTS = $(if $(filter %_bridge %_shard %_tls_record,$*),1000,$(if \
+	$(filter %_control %_gossip %_handshake %_settings \
+	%_ws_stream,$*),8000,100000))
 fuzz-fixed: $(FUZZ_FIXED)
 $(FUZZ_FIXED): %.fixed: %
 	@echo "fuzz: $(FUZZ_NAME), $(FUZZ_INPUTS) inputs"
