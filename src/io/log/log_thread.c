@@ -18,6 +18,8 @@
 
 /* Trimming once in so many commits costs less than in each (LIMITS.md, 1d). */
 #define COMMITS_PER_TRIM 16
+/* Large batches trim sooner, or they would use up the file's spare room. */
+#define BYTES_PER_TRIM (LOG_BATCH_BYTES_MAX / 4)
 #define TRIM_EVENTS_MAX 4096
 
 /* A node whose clock is behind by so much would not be heard. */
@@ -42,6 +44,7 @@ struct log_thread {
     struct log_work work; /* mends wait here for their turns */
     struct log_sources sources;
     uint64_t trimmed_ms;
+    uint64_t trimmed_bytes; /* of the records that the last trim left */
     uint64_t crowd_ms; /* what is older goes, for the room of its origins */
     unsigned commits;  /* since the last trim */
     size_t appended;   /* events, since then */
@@ -243,6 +246,7 @@ static void trim(struct log_thread *t)
         save_visible(t);
     }
     t->trimmed_ms = clock_now().mono_ms;
+    t->trimmed_bytes = index_bytes(log_index(t->options.log));
     t->commits = 0;
     t->appended = 0;
     count_log(t);
@@ -393,8 +397,10 @@ static void prune(struct log_thread *t)
 static bool trim_is_due(const struct log_thread *t)
 {
     return t->refusing ||
-           (t->commits >= COMMITS_PER_TRIM &&
-            !log_append_waits(t->options.log)) ||
+           (!log_append_waits(t->options.log) &&
+            (t->commits >= COMMITS_PER_TRIM ||
+             index_bytes(log_index(t->options.log)) >=
+                 t->trimmed_bytes + BYTES_PER_TRIM)) ||
            clock_now().mono_ms - t->trimmed_ms >= LOG_INBOX_WAIT_MS_MAX;
 }
 
