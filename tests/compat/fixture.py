@@ -8,6 +8,7 @@ import functools
 import io
 import json
 import pathlib
+import shutil
 import sys
 import tarfile
 import time
@@ -20,7 +21,7 @@ from lib.backend import Backend, get
 from lib.clock import Clock
 from lib.cluster import Cluster, Member
 from lib.http import Http
-from lib.node import Node, directory
+from lib.node import Node, directory, weir
 from lib.ports import claimed
 from lib.timeouts import HANG_S, SETTLE_S
 
@@ -102,6 +103,17 @@ def history(node, pattern, after=None):
     page = response.json()
     tap.equal(page.get("gap"), None, f"the gap in {pattern}")
     return page
+
+
+def only_in_journal(data):
+    """The identifiers of the events that data.mdb alone does not have."""
+    def identifiers(path):
+        return {json.loads(line)["id"]
+                for line in weir("log", path, "--events").splitlines()}
+
+    alone = directory()
+    shutil.copy(data / "data.mdb", alone)
+    return identifiers(data) - identifiers(alone)
 
 
 def save(name, root, manifest):
