@@ -36,8 +36,9 @@ struct tls_peer {
     struct buffer echoed; /* what the client has received */
     struct tls_keys keys; /* the client's, after tls_peer_take_key() */
     size_t suite;
-    int rc;    /* of the server's last tls_receive() */
-    int alert; /* the fatal one that the client has received, or 0 */
+    int hellos; /* 2 after a HelloRetryRequest */
+    int rc;     /* of the server's last tls_receive() */
+    int alert;  /* the fatal one that the client has received, or 0 */
 };
 
 struct tls_peer_files {
@@ -165,8 +166,8 @@ static inline int tls_peer_carry(struct tls_peer *p, size_t step)
 /* Stops when the client has written its Finished, which is not carried yet. */
 static inline void tls_peer_greet(struct tls_peer *p, size_t step)
 {
-    for (int flight = 0; SSL_do_handshake(p->ssl) != 1; flight++) {
-        check(flight < 2 && tls_peer_carry(p, step) == 0);
+    for (; SSL_do_handshake(p->ssl) != 1; p->hellos++) {
+        check(p->hellos < 2 && tls_peer_carry(p, step) == 0);
     }
 }
 

@@ -64,20 +64,6 @@ static SSL_SESSION *leave(struct tls_peer *p)
     return session;
 }
 
-static void count_hello(int writing,
-                        int version,
-                        int type,
-                        const void *message,
-                        size_t len,
-                        SSL *ssl,
-                        void *count)
-{
-    (void)version;
-    (void)ssl;
-    *(int *)count += writing && type == SSL3_RT_HANDSHAKE && len > 0 &&
-                     *(const uint8_t *)message == SSL3_MT_CLIENT_HELLO;
-}
-
 enum {
     WITH_TICKETS = 1,
     WITH_RETRY = 2,
@@ -88,12 +74,10 @@ enum {
 /* The server has only the second, so a key share for the first is retried. */
 static int groups[] = {NID_X25519, NID_X9_62_prime256v1};
 
-static void prepare(struct tls_peer *p, unsigned with, int *hellos)
+static void prepare(struct tls_peer *p, unsigned with)
 {
     const struct tls_peer_files *files = tls_peer_files();
 
-    SSL_set_msg_callback(p->ssl, count_hello);
-    SSL_set_msg_callback_arg(p->ssl, hellos);
     tap_check((with & WITH_RETRY) != 0
                   ? SSL_set1_groups(p->ssl, groups, 2)
                   : SSL_set1_groups(p->ssl, groups + 1, 1));
@@ -125,15 +109,14 @@ TAP_CASE(records_follow_every_kind_of_handshake_and_its_resumption)
         for (size_t i = 0; i < 8; i++) {
             bool resumes = i % 2 == 1 && (with & WITH_TICKETS) != 0;
             struct tls_peer p;
-            int hellos = 0;
 
             tls_peer_init(&p, context, i / 2 % TLS_PEER_SUITES);
-            prepare(&p, with, &hellos);
+            prepare(&p, with);
             tap_check(SSL_set_session(p.ssl, resumes ? session : NULL));
             SSL_SESSION_free(session);
             converse(&p, steps[i / 2], true);
             tap_equal(SSL_session_reused(p.ssl), resumes);
-            tap_equal(hellos, (with & WITH_RETRY) != 0 ? 2 : 1);
+            tap_equal(p.hellos, (with & WITH_RETRY) != 0 ? 2 : 1);
             tap_equal(tls_certified(p.server).len > 0,
                       (with & WITH_CERTIFICATE) != 0);
             session = leave(&p);
@@ -150,7 +133,6 @@ TAP_CASE(records_follow_early_data_that_was_rejected)
         struct tls_context *context = server_with(with);
         SSL_SESSION *session;
         struct tls_peer p;
-        int hellos = 0;
         size_t n;
 
         tls_peer_init(&p, context, 0);
@@ -158,7 +140,7 @@ TAP_CASE(records_follow_early_data_that_was_rejected)
         session = leave(&p);
         tap_check(SSL_SESSION_set_max_early_data(session, 1000));
         tls_peer_init(&p, context, 0);
-        prepare(&p, with, &hellos);
+        prepare(&p, with);
         tap_check(SSL_set_session(p.ssl, session));
         tap_check(SSL_write_early_data(p.ssl, "early", 5, &n));
         converse(&p, steps[i % 2], true);

@@ -13,8 +13,7 @@
 #define HEADER_BYTES 5
 #define BODY_BYTES_MAX (TLS_RECORD_BYTES_MAX + TLS_RECORD_OVERHEAD_MAX)
 #define EMPTY_RECORDS_MAX 32
-#define SEAL_EXTRA_BYTES 32 /* a block for the tag, and one that is not full \
-                             */
+#define SEAL_EXTRA_BYTES 32 /* the tag's block, and a partial one */
 
 /* A KeyUpdate that requests none in return. */
 static const uint8_t key_update[] = {SSL3_MT_KEY_UPDATE, 0, 0, 1, 0};
