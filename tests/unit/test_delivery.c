@@ -615,4 +615,103 @@ SHARD_CASE(after_few_writes_a_round_does_not_wait)
     tap_equal(peers[0]->sends, 2);
 }
 
+static struct shard_peer *get(struct shard_world *w, const char *target)
+{
+    struct shard_peer *p = shard_world_connect(w);
+    char text[1024];
+
+    snprintf(text,
+             sizeof(text),
+             "GET %s HTTP/1.1\r\nhost: h\r\nx-api-key: %s\r\n\r\n",
+             target,
+             w->key);
+    shard_peer_send(p, text);
+    shard_world_turn(w);
+    return p;
+}
+
+static bool got(const struct shard_peer *p, const char *text)
+{
+    return p->got.len > 0 &&
+           memmem(p->got.data, p->got.len, text, strlen(text)) != NULL;
+}
+
+/* Events 0 to 3 are sent. Event 4 is acknowledged, and its round waits. */
+static void hold_a_round(struct shard_world *w, struct shard_peer **peers)
+{
+    struct shard_peer *writer = shard_world_websocket(w);
+
+    crowd(w, peers, WALK_GATHER_WRITES_MIN);
+    commit(w, 0, 4, 20);
+    shard_world_turn(w);
+    hand_over(w, writer, 4);
+    shard_world_commit(w);
+    shard_acknowledge(w->shard, w->now);
+    shard_world_turn(w);
+    tap_check(got(writer, "publish_success"));
+    tap_check(!got(peers[0], "4:"));
+}
+
+static void drain_at_once(struct shard_world *w)
+{
+    shard_world_step(w, &(struct shard_input){.kind = SHARD_INPUT_DRAIN});
+    shard_world_turn(w);
+    shard_world_wait(w, WALK_GATHER_MS_MAX);
+}
+
+SHARD_CASE(readers_that_start_while_a_round_waits_get_its_event_once_or_not)
+{
+    struct shard_peer *peers[WALK_GATHER_WRITES_MIN];
+    struct shard_peer *history;
+    struct shard_peer *last;
+    struct shard_peer *live;
+
+    hold_a_round(w, peers);
+    history = get(w, "/event?channel=/default/a");
+    last = get(w, "/event/stream?channel=/default/a&last=1");
+    live = get(w, "/event/stream?channel=/default/a");
+    tap_check(!shard_walk_pending(w->shard));
+    shard_world_wait(w, WALK_GATHER_MS_MAX);
+    tap_check(got(history, "\"4:"));
+    tap_check(got(last, "\"4:") && !got(last, "3:x"));
+    tap_check(got(live, "200 OK") && !got(live, "\"4:"));
+    tap_equal(w->metrics.deliveries, 5 * WALK_GATHER_WRITES_MIN + 5 + 1);
+}
+
+SHARD_CASE(a_drain_waits_for_a_round_that_waits)
+{
+    struct shard_peer *peers[WALK_GATHER_WRITES_MIN];
+
+    hold_a_round(w, peers);
+    drain_at_once(w);
+    for (int i = 0; i < WALK_GATHER_WRITES_MIN; i++) {
+        tap_check(got(peers[i], "4:"));
+        tap_check(got(peers[i], "shutting down"));
+    }
+}
+
+SHARD_CASE(a_drain_waits_for_the_round_in_progress_and_the_batches_behind_it)
+{
+    struct shard_peer *p = subscriber(w, "s", "/default/a");
+    struct shard_peer *stream = get(w, "/event/stream?channel=/default/a");
+
+    commit(w, 0, 20, 4096);
+    tap_check(shard_walk(w->shard, w->now));
+    commit(w, 20, 1, 20);
+    drain_at_once(w);
+    tap_equal(w->metrics.deliveries, 2 * 21);
+    tap_check(got(p, "20:x") && got(p, "shutting down"));
+    tap_check(got(stream, "20:x") && stream->closed);
+}
+
+SHARD_CASE(a_drain_keeps_the_unsent_events_of_a_stream)
+{
+    struct shard_peer *stream = get(w, "/event/stream?channel=/default/a");
+
+    commit(w, 0, 1, 20);
+    tap_check(shard_walk(w->shard, w->now));
+    drain_at_once(w);
+    tap_check(got(stream, "0:x") && stream->closed);
+}
+
 TAP_MAIN()

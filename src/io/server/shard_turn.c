@@ -131,17 +131,17 @@ static void hand_over(const struct shard_turn *turn)
 
 bool shard_turn_end(const struct shard_turn *turn)
 {
-    bool pages;
+    bool more;
 
     shard_acknowledge(turn->shard, turn->now);
     send_owed(turn);
     if (shard_walk_pending(turn->shard)) {
         hand_over(turn);
     }
-    pages = fan_out(turn) && read_pages(turn);
+    more = !fan_out(turn) || read_pages(turn);
     send_owed(turn);
     read_again(turn);
     close_all(turn);
     hand_over(turn);
-    return pages || shard_walk_pending(turn->shard);
+    return more || shard_walk_pending(turn->shard);
 }

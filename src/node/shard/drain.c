@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/splitmix.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/shard/walk.h"
 
 #include <stdlib.h>
 
@@ -15,6 +16,7 @@ struct drain {
     size_t next;
     uint64_t begin_ms;
     uint64_t over_ms;
+    uint64_t batches; /* must be walked before the first client leaves */
 };
 
 /* Fisher and Yates. */
@@ -62,7 +64,7 @@ void drain_begin(struct shard *shard, struct moment now, uint64_t over_ms)
     most_ms = drain->count * DRAIN_CLIENT_MS;
     drain->begin_ms = now.mono_ms;
     drain->over_ms = over_ms < most_ms ? over_ms : most_ms;
-    drain_on(shard, now);
+    drain->batches = walk_batches_added(shard->walk);
 }
 
 void drain_free(struct drain *drain)
@@ -83,8 +85,7 @@ void drain_on(struct shard *shard, struct moment now)
 {
     struct drain *drain = shard->drain;
 
-    while (drain != NULL && drain->next < drain->count &&
-           leaves_ms(drain, drain->next) <= now.mono_ms) {
+    while (drain_next_ms(shard) <= now.mono_ms) {
         struct client *c =
             client_table_find(&shard->clients, drain->ids[drain->next++]);
 
@@ -98,7 +99,8 @@ uint64_t drain_next_ms(const struct shard *shard)
 {
     const struct drain *drain = shard->drain;
 
-    return drain != NULL && drain->next < drain->count
+    return drain != NULL && drain->next < drain->count &&
+                   walk_batches_walked(shard->walk) >= drain->batches
                ? leaves_ms(drain, drain->next)
                : MOMENT_NEVER;
 }

@@ -18,12 +18,15 @@ struct shard;
 #define DRAIN_CLIENT_MS 1
 
 /* Who is sent events leaves within `over_ms`; all others now, or as soon as
- * they have the answer that they wait for. Once in a shard's life. */
+ * they have the answer that they wait for. Subscribers first get the batches
+ * that the shard already has, because those may be acknowledged. Once in a
+ * shard's life. */
 void drain_begin(struct shard *shard, struct moment now, uint64_t over_ms);
 
 void drain_free(struct drain *drain); /* accepts NULL */
 
-/* Send away those whose time has come; nothing before drain_begin(). */
+/* Send away those whose time has come; nothing before drain_begin(). No client
+ * may have notes (delivery.h). */
 void drain_on(struct shard *shard, struct moment now);
 
 /* When the next one's time comes, on the monotonic clock; MOMENT_NEVER. */

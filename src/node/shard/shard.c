@@ -277,6 +277,8 @@ bool shard_walk(struct shard *shard, struct moment now)
     delivery_arena_clear(&shard->fanout->deliveries);
     if (shard->fanout->tick_waits) {
         tick(shard, now);
+    } else if (drain_next_ms(shard) <= now.mono_ms) {
+        drain_on(shard, now);
     } else if (!walk_chunk(shard, now)) {
         return false;
     }

@@ -22,7 +22,8 @@ struct walk {
     struct batch **batches; /* not yet walked to their end, oldest first */
     size_t count;
     size_t capacity;
-    size_t event; /* of the oldest: the next to walk */
+    size_t event;    /* of the oldest: the next to walk */
+    uint64_t walked; /* batches so far */
 
     bool in_round;
     size_t round_count;  /* batches that are left of the round */
@@ -196,6 +197,7 @@ static void end_batch(struct shard *shard,
 
 static void forget_first(struct walk *walk, size_t count)
 {
+    walk->walked += count;
     walk->count -= count;
     walk->round_count -= count;
     walk->acknowledged -= count;
@@ -265,6 +267,16 @@ bool walk_in_round(const struct walk *walk)
 uint64_t walk_rounds_ended(const struct walk *walk)
 {
     return walk->rounds_ended;
+}
+
+uint64_t walk_batches_added(const struct walk *walk)
+{
+    return walk->walked + walk->count;
+}
+
+uint64_t walk_batches_walked(const struct walk *walk)
+{
+    return walk->walked;
 }
 
 uint64_t walk_due_ms(const struct walk *walk)

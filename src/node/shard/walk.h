@@ -64,6 +64,10 @@ bool walk_in_round(const struct walk *walk);
 
 uint64_t walk_rounds_ended(const struct walk *walk);
 
+/* Totals since the shard began. A walked batch may still have unsent notes. */
+uint64_t walk_batches_added(const struct walk *walk);
+uint64_t walk_batches_walked(const struct walk *walk);
+
 /* When walk_chunk() has work: 0 for now, or MOMENT_NEVER. */
 uint64_t walk_due_ms(const struct walk *walk);
 
