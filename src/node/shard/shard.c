@@ -145,7 +145,10 @@ static void end_step(struct shard *shard, struct moment now)
         receive_waiting(shard, now);
     }
     buffer_trim(&shard->scratch, SCRATCH_KEPT_BYTES_MAX);
-    fanout_free_ended(shard->fanout);
+    if (!list_empty(&shard->fanout->ended_subscriptions) ||
+        !list_empty(&shard->fanout->ended_replays)) {
+        fanout_free_ended(shard->fanout);
+    }
 }
 
 /* A peer that has only shut its own half may still read what it is owed. */
@@ -335,7 +338,9 @@ bool shard_next_send(struct shard *shard,
 /* All is out: a client that closes can go, one that replays can read on. */
 static void drained(struct client *c, struct moment now, size_t taken)
 {
-    buffer_done(&c->out);
+    if (c->out.data != NULL) {
+        buffer_done(&c->out);
+    }
     if (c->state == CLIENT_CLOSING) {
         /* A WebSocket waits for the peer's close first (RFC 6455, 7.1.1). */
         if (!c->websocket || c->ws.closed || c->ignores_close) {
