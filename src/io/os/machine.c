@@ -23,9 +23,10 @@ void machine_raise_descriptors(void)
 }
 
 /* For the log's files, other nodes and who asks for a certificate to be read,
- * and for each shard's loop, ports and spares. */
+ * and for each shard: up to seven of libuv's, the poller's, and three listeners
+ * with a spare each. */
 #define DESCRIPTORS_KEPT 64
-#define DESCRIPTORS_KEPT_SHARD 8
+#define DESCRIPTORS_KEPT_SHARD 14
 
 size_t machine_connections_max(unsigned shards, size_t *ret_descriptors)
 {
