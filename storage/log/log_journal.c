@@ -36,11 +36,11 @@ static void note_error(struct log *log, int error)
     log->journal_error = error;
 }
 
-void log_journal_load(struct log *log)
+int log_journal_load(struct log *log)
 {
     AUTO_FREE char *path = log_directory_path(log, JOURNAL_NAME);
 
-    note_error(log, journal_load(&log->journal, path));
+    return journal_load(&log->journal, path);
 }
 
 static bool is_whole(struct bytes bytes)
@@ -85,15 +85,13 @@ static bool is_short(const struct log *log)
            (stat(path, &file) != 0 || (uint64_t)file.st_size < bytes);
 }
 
-int log_journal_recover(struct log *log, struct why *why)
+int log_journal_recover(struct log *log, int error, struct why *why)
 {
     const struct journal_recovery recovery = {.start = log->journal.start,
                                               .is_whole = is_whole,
                                               .on_entry = take_state,
                                               .context = log};
-    int error = log->journal_error;
 
-    note_error(log, 0);
     if (!log->journaled) {
         return 0;
     }

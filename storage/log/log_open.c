@@ -260,10 +260,9 @@ static int load(struct log *log, bool *ret_empty, struct why *why)
     MDB_stat stat;
     MDB_txn *txn;
     int rc;
-    int error;
+    int journal_error = log_journal_load(log);
+    int error = log_txn_read(log->env, &txn);
 
-    log_journal_load(log);
-    error = log_txn_read(log->env, &txn);
     /* LMDB locks the byte of lock.mdb that has the number of the process. */
     if (error == EAGAIN) {
         return why_set(why,
@@ -285,7 +284,7 @@ static int load(struct log *log, bool *ret_empty, struct why *why)
         if (rc == 0 && error != 0) {
             rc = log_error_why(log, error, "cannot open the log", why);
         }
-        return rc != 0 ? rc : log_journal_recover(log, why);
+        return rc != 0 ? rc : log_journal_recover(log, journal_error, why);
     }
     mdb_txn_abort(txn);
     mdb_env_stat(log->env, &stat);

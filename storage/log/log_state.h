@@ -57,7 +57,7 @@ struct log {
      * it only while it holds map_lock for writing. */
     struct journal journal;
     bool journaled;              /* LOG_FORMAT_JOURNAL is on disk */
-    int journal_error;           /* why its file was not loaded or created */
+    int journal_error;           /* why its file was not created */
     bool journal_lost;           /* see struct log_stat */
     unsigned journal_retry;      /* appends until creating it is tried again */
     uint64_t journal_pages;      /* that LMDB needs for its records, at most */
@@ -289,12 +289,13 @@ void log_find_link(struct log *log);
 /* The journal's file and entries (log_journal.c). Only the log thread. */
 
 /* Before `meta` is read: a reader beside a node must see the journal first, or
- * records could move to LMDB unseen. */
-void log_journal_load(struct log *log);
+ * records could move to LMDB unseen. Returns an errno. */
+int log_journal_load(struct log *log);
 
 /* After `meta` is read: take over the records that LMDB lacks, and the state of
- * their appends. Errors are for an unreadable file, with a sentence. */
-int log_journal_recover(struct log *log, struct why *why);
+ * their appends. `error` is what log_journal_load() returned. Errors are for an
+ * unreadable file, with a sentence. */
+int log_journal_recover(struct log *log, int error, struct why *why);
 
 /* Create the file, unless it exists or that has failed recently; and remove it.
  */

@@ -483,6 +483,15 @@ TAP_CASE(a_journal_that_stays_at_the_end_is_reported)
     expect_recovered(dir, 5 * BATCH, 0);
 }
 
+TAP_CASE(a_new_log_reports_nothing_about_its_journal)
+{
+    struct log *log = fixture_open(fixture_dir());
+
+    tap_equal(fixture_stat(log).journal_error, 0);
+    tap_check(!fixture_stat(log).journal_lost);
+    fixture_close(log);
+}
+
 TAP_CASE(a_log_that_cannot_have_a_journal_works_without_one)
 {
     const char *dir = fixture_dir();
