@@ -73,7 +73,7 @@ int log_dir_open(const char *dir, struct log **ret, struct why *why)
     if (stat.journal_lost) {
         fprintf(stderr,
                 "weir log: '%s/journal' is missing, truncated or newer than "
-                "data.mdb, so the events of the node's last second may be "
+                "data.mdb, so the events of the node's last seconds may be "
                 "lost\n",
                 dir);
     }

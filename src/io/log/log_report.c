@@ -56,7 +56,7 @@ void log_report_lost_journal(struct log *log)
                     "reason=\"the node did not stop cleanly, and the file "
                     "'journal' in data_dir is missing, truncated or newer than "
                     "data.mdb\" "
-                    "action=\"the node starts; the events of its last second "
+                    "action=\"the node starts; the events of its last seconds "
                     "may be lost unless another node has them\"");
     }
 }

@@ -392,7 +392,7 @@ static void prune(struct log_thread *t)
 }
 
 /* A trim first moves the journal's events to LMDB, so a busy log trims right
- * after that has happened anyway. No event waits there for much over a second.
+ * after that has happened anyway. No event waits there for over two seconds.
  */
 static bool trim_is_due(const struct log_thread *t)
 {
