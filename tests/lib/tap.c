@@ -176,6 +176,7 @@ const char *tap_temp_dir(void)
             perror(temp_dir);
             exit(EXIT_FAILURE);
         }
+        atexit(remove_temp_dir); /* benchmarks have their own main() */
     }
     return temp_dir;
 }
