@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The log thread: the only writer of the log. A turn takes what its inbox has,
- * has the committer (src/node/commit/commit) make one transaction and one sync
+ * has the committer (src/node/commit/commit) make one append and one sync
  * of it, and gives every shard what has become visible. Between turns it mends
  * damaged records, forgets origins, and trims the log in small steps.
  *
