@@ -311,8 +311,8 @@ static const struct problem_row table[PROBLEM_COUNT] = {
     [PROBLEM_QUESTION_MALFORMED] =
         ALIKE(400,
               "BadRequestException",
-              "The query needs an operation: connect or admin, or publish, "
-              "subscribe, history or presence with a channel"),
+              "The query needs an operation: connect, monitor or admin, or "
+              "publish, subscribe, history or presence with a channel"),
     [PROBLEM_API_UNKNOWN] =
         ALIKE(404, "NotFoundException", "There is no API with this id"),
     [PROBLEM_API_MISMATCH] =

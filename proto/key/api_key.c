@@ -76,6 +76,7 @@ void api_key_encode(const struct api_key *key, struct buffer *payload)
     m.presence =
         key->grants[RIGHT_PRESENCE].own ? &lists[RIGHT_PRESENCE] : NULL;
     m.admin = key->admin;
+    m.monitor = key->monitor;
     m.not_before_s = key->not_before_s;
     m.expires_s = key->expires_s;
     m.wildcard_denied = key->wildcard_denied;
@@ -146,6 +147,7 @@ static bool read_message(const Weir__ApiKey *message, struct api_key *key)
     memcpy(key->issuer, message->issuer.data, sizeof(key->issuer));
     memcpy(key->id, message->id.data, message->id.len);
     key->admin = message->admin != 0;
+    key->monitor = message->monitor != 0;
     key->not_before_s = message->not_before_s;
     key->expires_s = message->expires_s;
     key->wildcard_denied = message->wildcard_denied != 0;

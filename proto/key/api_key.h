@@ -37,6 +37,7 @@ struct api_key {
     char api[API_ID_LEN + 1]; /* the only one that it opens; "": the default */
     bool listed; /* the control plane has made it, and says when it ends */
     bool admin;
+    bool monitor;
     uint64_t not_before_s; /* Unix time; 0: from ever */
     uint64_t expires_s;    /* first second it is invalid; 0: never */
     bool wildcard_denied;
@@ -59,8 +60,9 @@ const struct api_key_grants *api_key_grants(const struct api_key *key,
                                             enum right right);
 
 /* The bytes to sign for the payload of `key`: context and payload. A key that
- * has fields from 8 on has a 2 in its context, so that a node which knows none
- * of them refuses it rather than allow too much. */
+ * has fields from 8 to 16 has a 2 in its context, so that a node which knows
+ * none of them refuses it rather than allow too much. `monitor` only adds a
+ * permission, so an older node may ignore it. */
 void api_key_signed_bytes(const struct api_key *key,
                           struct bytes payload,
                           struct buffer *out);

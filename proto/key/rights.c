@@ -12,6 +12,7 @@ static const char *const names[] = {"publish",
                                     "presence",
                                     "connect",
                                     "admin",
+                                    "monitor",
                                     "identify",
                                     "none"};
 

@@ -14,7 +14,8 @@ enum right {
     RIGHT_PRESENCE, /* to see who is there, and say who oneself is */
     RIGHT_CONNECT,  /* from here on they are of no channel */
     RIGHT_ADMIN,
-    RIGHT_ANY, /* to be somebody at all */
+    RIGHT_MONITOR, /* to read the state of the cluster; admins have it too */
+    RIGHT_ANY,     /* to be somebody at all */
     RIGHT_NONE,
 };
 
@@ -23,6 +24,12 @@ enum right {
 
 const char *rights_name(enum right right); /* "publish" */
 bool rights_parse(struct bytes name, enum right *ret);
+
+/* Whether it concerns the node and all of its APIs, not one application. */
+static inline bool rights_of_operator(enum right right)
+{
+    return right == RIGHT_ADMIN || right == RIGHT_MONITOR;
+}
 
 void rights_add(struct buffer *rights,
                 enum right right,

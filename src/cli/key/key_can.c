@@ -41,10 +41,11 @@ const struct command key_can_command = {
     .operands = "KEY|- OPERATION [CHANNEL]",
     .operands_min = 2,
     .operands_max = 3,
-    .summary = "Print yes, or print no with the reason and exit with status 1. "
-               "OPERATION is connect or admin, or one of publish, subscribe, "
-               "history and presence followed by a CHANNEL. Without --url, "
-               "only the contents of the key are checked.",
+    .summary =
+        "Print yes, or print no with the reason and exit with status 1. "
+        "OPERATION is connect, monitor or admin, or one of publish, subscribe, "
+        "history and presence followed by a CHANNEL. Without --url, "
+        "only the contents of the key are checked.",
     .entries = entries,
     .entry_count = sizeof(entries) / sizeof(entries[0]),
     .run = run,
@@ -130,10 +131,10 @@ static int run(const struct options *o)
 
     if (!rights_parse(bytes_text(o->operands[1]), &right) ||
         (right < RIGHTS_OF_CHANNELS && !has_channel)) {
-        return options_complain(
-            o->command,
-            "expected connect or admin, or one of publish, subscribe, history "
-            "and presence followed by a channel");
+        return options_complain(o->command,
+                                "expected connect, monitor or admin, or one of "
+                                "publish, subscribe, history "
+                                "and presence followed by a channel");
     }
     if (right < RIGHTS_OF_CHANNELS &&
         (channel_name_parse_pattern(bytes_text(o->operands[2]), &channel) !=

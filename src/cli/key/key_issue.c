@@ -82,6 +82,11 @@ static const struct options_entry issue_entries[] = {
      false},
     {"warrant", "FILE", "Warrant that authorizes this issuer to sign.", false},
     {"admin", NULL, "Allow administrative operations.", false},
+    {"monitor",
+     NULL,
+     "Allow reading metrics, status, connections, channels and sinks, without "
+     "payloads or secrets. --admin includes this.",
+     false},
     {"valid", "DURATION", "Lifetime of the key, such as 30d.", false},
     {"expires",
      "TIME",
@@ -108,7 +113,8 @@ const struct command key_issue_command = {
                "--valid 90d --out api-key\n"
                "  weir key issue --issuer issuer --id page --subscribe "
                "/news/today \\\n"
-               "      --expires 2030-01-01\n",
+               "      --expires 2030-01-01\n"
+               "  weir key issue --issuer issuer --id prometheus --monitor\n",
     .entries = issue_entries,
     .entry_count = sizeof(issue_entries) / sizeof(issue_entries[0]),
     .run = run,
@@ -317,10 +323,12 @@ static int take_api(const struct options *o, struct api_key *key)
     if (id == NULL || strcmp(id, API_ID_DEFAULT) == 0) {
         return 0;
     }
-    if (!api_id_valid(bytes_text(id)) || options_has(o, "admin")) {
-        return options_complain(o->command,
-                                "--api: expected an API ID, without --admin: "
-                                "admin keys belong to the default API");
+    if (!api_id_valid(bytes_text(id)) || options_has(o, "admin") ||
+        options_has(o, "monitor")) {
+        return options_complain(
+            o->command,
+            "--api: expected an API ID, without --admin or --monitor: "
+            "such keys belong to the default API");
     }
     memcpy(key->api, id, API_ID_LEN);
     return 0;
@@ -351,10 +359,11 @@ static int take_key(const struct options *o,
         status = take_api(o, key);
     }
     key->admin = options_has(o, "admin");
-    if (status == 0 && !key->admin && count == 0) {
+    key->monitor = options_has(o, "monitor");
+    if (status == 0 && !key->admin && !key->monitor && count == 0) {
         return options_complain(o->command,
                                 "the key would have no permissions: give "
-                                "--publish, --subscribe or --admin");
+                                "--publish, --subscribe, --monitor or --admin");
     }
     return status;
 }

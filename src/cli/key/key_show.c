@@ -108,6 +108,7 @@ static void print_key(const struct api_key *key, bool good, uint64_t now_s)
     }
     print_bounds(key);
     printf("%-11s %s\n", "admin", key->admin ? "yes" : "no");
+    printf("%-11s %s\n", "monitor", key->monitor || key->admin ? "yes" : "no");
     print_time("not before", key->not_before_s, "always");
     print_time(
         "expires", key->expires_s, key->listed ? "set by its API" : "never");

@@ -64,7 +64,7 @@ static enum problem act(struct client *c,
         problem = admit(c, found, false);
     }
     if (problem == PROBLEM_NONE &&
-        (found->right == RIGHT_ADMIN || found->right == RIGHT_ANY)) {
+        (rights_of_operator(found->right) || found->right == RIGHT_ANY)) {
         struct authorization auth;
 
         problem = authorize(c, found->right, NULL, &auth);

@@ -103,8 +103,8 @@ static enum problem publish(struct client *c, struct moment now)
 }
 
 static const struct http_route routes[] = {
-    {"/cluster", RIGHT_ADMIN, 0, .act = cluster_api_json},
-    {"/cluster.txt", RIGHT_ADMIN, 0, .act = cluster_api_text},
+    {"/cluster", RIGHT_MONITOR, 0, .act = cluster_api_json},
+    {"/cluster.txt", RIGHT_MONITOR, 0, .act = cluster_api_text},
     {"/cluster/forget",
      RIGHT_ADMIN,
      SHORT_BODY_BYTES_MAX,
@@ -119,7 +119,7 @@ static const struct http_route routes[] = {
     {"/event/token", RIGHT_ANY, SHORT_BODY_BYTES_MAX, .act_as = http_token},
     {"/healthz", RIGHT_NONE, 0, .act = http_admin_ready},
     {"/livez", RIGHT_NONE, 0, .act = http_admin_live},
-    {"/metrics", RIGHT_ADMIN, 0, .act = http_admin_metrics},
+    {"/metrics", RIGHT_MONITOR, 0, .act = http_admin_metrics},
     {"/readyz", RIGHT_NONE, 0, .act = http_admin_ready},
     {"/readyz/publish", RIGHT_NONE, 0, .act = http_admin_publishes},
     {"/revocations", RIGHT_ADMIN, 0, .act = auth_api_list},

@@ -23,13 +23,14 @@ struct grant;
 struct http_route {
     const char *path;
 
-    /* RIGHT_ADMIN and RIGHT_ANY are checked before the route is called. A route
-     * with a channel checks the permission itself. */
+    /* RIGHT_ADMIN, RIGHT_MONITOR and RIGHT_ANY are checked before the route is
+     * called. A route with a channel checks the permission itself. */
     enum right right;
     size_t body_bytes_max; /* beside the setting's; not 0: POST, else GET and
                               HEAD */
 
-    /* One is set. `act_as` also gets the grant that `right` was checked for. */
+    /* One is set. `act_as` also gets the grant that `right` was checked for.
+     * Unless `grant->admin` is set, the response has no payloads or secrets. */
     enum problem (*act)(struct client *c, struct moment now);
     enum problem (*act_as)(struct client *c,
                            struct moment now,

@@ -87,6 +87,7 @@ static void take_key(struct grant *g,
     g->begin_ms = larger(g->begin_ms, ms_of(key->not_before_s));
     g->terms.end_ms = limiter_stricter(g->terms.end_ms, ms_of(key->expires_s));
     g->admin &= key->admin;
+    g->monitor &= key->monitor || key->admin;
     g->wildcard_denied |= key->wildcard_denied;
     g->rates.events_per_s =
         limiter_stricter(g->rates.events_per_s, key->events_per_s);
@@ -104,7 +105,7 @@ void grant_of_key(struct grant *g,
     grant_init(
         g, AUTH_API_KEY, authority_name(key->issuer), bytes_text(key->id));
     g->terms.names[GRANT_CREDENTIAL] = key->name;
-    g->admin = g->system = true;
+    g->admin = g->monitor = g->system = true;
     take_key(g, key, &g->rights);
     if (warrant != NULL) {
         uint64_t own_end_ms = g->terms.end_ms;
@@ -130,6 +131,7 @@ void grant_of_account(struct grant *g,
     grant_init(g, mode, account->source, bytes_text(account->id));
     g->terms.end_ms = limiter_stricter(MOMENT_NEVER, account->expires_ms);
     g->admin = account->admin;
+    g->monitor = account->admin || account->monitor;
     g->system = true;
     permissions_of_account(account, &g->rights);
     buffer_text(out, "\"username\":");
@@ -256,6 +258,9 @@ const char *grant_lacks(const struct grant *g,
     struct channel_name room;
     size_t len;
 
+    if (right == RIGHT_MONITOR) {
+        return g->monitor ? NULL : "no monitor or admin permission";
+    }
     if (channel == NULL) {
         return right == RIGHT_ADMIN && !g->admin ? "no admin permission" : NULL;
     }

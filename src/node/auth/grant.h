@@ -43,7 +43,8 @@ struct grant {
     const char *end_reason; /* a constant, if not its own expiry ends it */
     char id[GRANT_ID_BYTES_MAX + 1]; /* needs no escapes */
     bool admin;
-    bool system; /* whoever made it may open NAMESPACE_SYSTEM */
+    bool monitor; /* also set for every admin */
+    bool system;  /* whoever made it may open NAMESPACE_SYSTEM */
     bool wildcard_denied;
     struct limiter_rates rates;
     struct buffer rights;

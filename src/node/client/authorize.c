@@ -135,7 +135,7 @@ static bool is_foreign(const struct client *c,
     static const struct namespace_rules as_the_api;
     bool standing = is_standing(ask, g);
     bool wide =
-        ask->right == RIGHT_ADMIN || (standing && ask->right == RIGHT_ANY);
+        rights_of_operator(ask->right) || (standing && ask->right == RIGHT_ANY);
 
     return arrival_refuses(c, wide ? &as_the_api : rules, standing);
 }

@@ -94,6 +94,7 @@ struct auth_account {
     char *id;
     struct texts patterns[RIGHTS_OF_CHANNELS];
     bool admin;
+    bool monitor;
     struct texts apis; /* see auth_rules_opens() */
     char *profile;
     struct bytes secret; /* in the rules' `credentials`, as the next */

@@ -292,7 +292,7 @@ static bool admit(const struct modes *m,
                   struct mode_answer *ret)
 {
     ret->grant = &entry->cached.grant;
-    return ask->right == RIGHT_ADMIN ||
+    return rights_of_operator(ask->right) ||
            auth_rules_opens(entry->account, &mode_api(m, ask)->api) ||
            mode_refuse(ret,
                        PROBLEM_ACCESS_DENIED,

@@ -69,7 +69,7 @@ unsigned modes_allowed(const struct shard_rules *rules,
     if (right == RIGHT_CONNECT) {
         return api->connect_modes;
     }
-    if (right == RIGHT_ADMIN) {
+    if (rights_of_operator(right)) {
         return AUTH_BIT(AUTH_API_KEY) | AUTH_BIT(AUTH_AWS_IAM) |
                AUTH_BIT(AUTH_CLIENT_CERTIFICATE);
     }
