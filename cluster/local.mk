@@ -6,6 +6,7 @@ libcluster_a_SOURCES = \
 	%D%/hub/hub_clock.h \
 	%D%/hub/hub_connect.c \
 	%D%/hub/hub_copies.c \
+	%D%/hub/hub_survey.c \
 	%D%/hub/hub_events.c \
 	%D%/hub/hub_link.c \
 	%D%/hub/hub_links.c \

@@ -101,6 +101,7 @@ libproto_a_SOURCES = \
 	%D%/peer/pack.h \
 	%D%/peer/peer.c \
 	%D%/peer/peer.h \
+	%D%/peer/peer_encode.c \
 	%D%/peer/peer_events.c \
 	%D%/peer/peer_events.h \
 	%D%/peer/seal.c \

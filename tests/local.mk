@@ -159,6 +159,7 @@ UNIT_CLUSTER = \
 	%D%/unit/test_hub \
 	%D%/unit/test_hub_clock \
 	%D%/unit/test_hub_copies \
+	%D%/unit/test_hub_survey \
 	%D%/unit/test_inflight \
 	%D%/unit/test_issuer_set \
 	%D%/unit/test_link \
@@ -266,6 +267,8 @@ UNIT_NODE = \
 	%D%/unit/test_revocation \
 	%D%/unit/test_rules \
 	%D%/unit/test_sequencer \
+	%D%/unit/test_survey_list \
+	%D%/unit/test_survey_tally \
 	%D%/unit/test_shard \
 	%D%/unit/test_shard_leftovers \
 	%D%/unit/test_shard_model \

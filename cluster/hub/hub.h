@@ -74,6 +74,11 @@ struct hub_options {
     /* `len` random bytes that nobody can guess: keys and nonces are made of
      * them. */
     void (*entropy)(void *context, void *ret, size_t len);
+    /* A SURVEY or PART frame has arrived from `node`. NULL: peers are told that
+     * this node responds to no survey. */
+    void (*on_survey)(void *context,
+                      uint64_t node,
+                      const struct peer_frame *frame);
 };
 
 struct hub;
@@ -188,6 +193,23 @@ void *hub_copies_next(struct hub *h, struct moment now, unsigned *ret_copies);
 
 /* The node is stopping: shorten every wait. A step must follow. */
 void hub_copies_hurry(struct hub *h);
+
+struct hub_asked {
+    uint64_t node;
+    enum peer_outcome outcome; /* AWAITED, or why the node was not asked */
+};
+
+/* Send a SURVEY to all peers. Returns how many other members there are, without
+ * forgotten ones. The hub keeps no state for it. A step must follow. */
+size_t hub_survey_ask(struct hub *h,
+                      const struct peer_survey *survey,
+                      struct hub_asked ret[MEMBERSHIP_TABLE_MAX]);
+
+/* Send a PART, if the node's link is open and has room; otherwise the node
+ * reports a timeout. A step must follow. */
+void hub_survey_respond(struct hub *h,
+                        uint64_t node,
+                        const struct peer_survey *part);
 
 /* Whether clients may be served: we have what the others had when their links
  * opened, and all who live are linked or join_timeout_ms have passed, since the

@@ -110,6 +110,7 @@ struct hub_link *hub_link_begin(struct hub *h,
     if (h->link_count == HUB_LINKS_MAX) {
         return NULL;
     }
+    hello.features |= h->options.on_survey != NULL ? PEER_FEATURE_SURVEYS : 0;
     split_urls(h->urls, &hello);
     log->have(log->context, &hello.have);
     log->low_water(log->context, &hello.low_water);
@@ -233,6 +234,7 @@ static int take_hello(struct feed *f, const struct peer_hello *hello)
     hub_version_note(h, l->member, true);
     l->run = hello->run;
     l->sync.supported = (hello->features & PEER_FEATURE_SYNC) != 0;
+    l->surveys = (hello->features & PEER_FEATURE_SURVEYS) != 0;
     l->opened_ms = f->now.mono_ms;
     l->peer = replication_open(
         h->replication, f->now.mono_ms, l->link, hello, &l->told);
@@ -264,6 +266,11 @@ static int on_frame(void *context, const struct peer_frame *frame)
     }
     if (frame->kind == PEER_SYNC || frame->kind == PEER_SYNCED) {
         hub_copies_frame(h, f->link, frame);
+        return 0;
+    }
+    if ((frame->kind == PEER_SURVEY || frame->kind == PEER_PART) &&
+        h->options.on_survey != NULL) {
+        h->options.on_survey(h->options.context, f->link->member, frame);
         return 0;
     }
     if (frame->kind == PEER_RESUMES && h->options.resumes != NULL) {

@@ -39,6 +39,7 @@ struct hub_link {
     uint64_t resumes_told;       /* the same two for the resume state */
     struct buffer resumes_held;
     struct hub_sync sync;
+    bool surveys;      /* the peer responds to SURVEY */
     bool told_members; /* has said whom it knows */
     bool blocked;      /* until hub_link_writable() */
     bool ended;        /* it waits in `closing` */

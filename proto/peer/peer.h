@@ -15,7 +15,7 @@
  * records.
  *
  * A new kind is a message in peer.proto, a number and a field here, and a row
- * in peer.c, beside the file that does something with it. */
+ * in peer.c and peer_encode.c, beside the file that does something with it. */
 #ifndef PROTO_PEER_PEER_H
 #define PROTO_PEER_PEER_H
 
@@ -25,6 +25,7 @@
 #include "proto/peer/peer_events.h"
 
 #define PEER_HEAD_BYTES 5
+#define PEER_LENGTH_BYTES 4 /* of the head; the length does not count them */
 #define PEER_FRAME_BYTES_MAX (4 << 20)     /* with its head */
 #define PEER_CONTROL_BYTES_MAX (256 << 10) /* but EVENTS and FETCHED */
 #define PEER_RECORD_BYTES_MAX (PEER_FRAME_BYTES_MAX - 64)
@@ -65,6 +66,8 @@ enum peer_kind {
     PEER_NOTED = 21,    /* I know that these events of yours exist */
     PEER_SYNC = 22,     /* confirm when my REGISTRY frames are on your disk */
     PEER_SYNCED = 23,   /* the response to SYNC, with its nonce */
+    PEER_SURVEY = 24,   /* an operator's question for all of your shards */
+    PEER_PART = 25,     /* the response to SURVEY */
     PEER_KIND_END,      /* not on the wire: behind the last */
 };
 
@@ -75,6 +78,9 @@ enum peer_kind {
 /* In HELLO: the sender can store an engine's events. Only such a peer is told
  * of partitions. In a HAVE to it, the sequence 0 withdraws a partition. */
 #define PEER_FEATURE_ENGINES UINT64_C(4)
+
+/* In HELLO: the sender responds to SURVEY. */
+#define PEER_FEATURE_SURVEYS UINT64_C(8)
 
 /* Who the sender is. Both vectors are without a floor (VECTOR_FLOOR), which is
  * each node's own. */
@@ -120,6 +126,28 @@ struct peer_lease {
     uint64_t links;  /* GRANT: a digest of the sender and its linked peers */
 };
 
+/* What became of a survey on one node. The numbers are in PART frames. */
+enum peer_outcome {
+    PEER_OUTCOME_RESPONDED = 0,
+    PEER_OUTCOME_FAILED = 1, /* also stands for numbers that are unknown here */
+    PEER_OUTCOME_UNSUPPORTED = 2,
+    PEER_OUTCOME_BUSY = 3,
+    PEER_OUTCOME_STOPPING = 4,
+
+    /* Only the node that asks uses these. */
+    PEER_OUTCOME_AWAITED,
+    PEER_OUTCOME_UNLINKED,
+    PEER_OUTCOME_DEAD,
+    PEER_OUTCOME_LEFT,
+};
+
+struct peer_survey {
+    uint64_t number;           /* of the SURVEY; PART repeats it */
+    struct bytes topic;        /* SURVEY */
+    struct bytes json;         /* the question or the part; opaque here */
+    enum peer_outcome outcome; /* PART */
+};
+
 /* Numbers that a reader does not know are to be taken as the first. */
 enum peer_goodbye {
     PEER_GOODBYE_OTHER = 0,
@@ -153,10 +181,11 @@ struct peer_frame {
         struct peer_events events; /* EVENTS and FETCHED */
         struct peer_gap gap;
         struct peer_fetch fetch;
-        struct peer_lease lease; /* ASK and GRANT */
-        struct bytes issuers;    /* opaque here */
-        struct bytes members;    /* opaque here */
-        struct bytes news;       /* REGISTRY, ROSTER, RESUMES: opaque here */
+        struct peer_lease lease;   /* ASK and GRANT */
+        struct peer_survey survey; /* SURVEY and PART */
+        struct bytes issuers;      /* opaque here */
+        struct bytes members;      /* opaque here */
+        struct bytes news;         /* REGISTRY, ROSTER, RESUMES: opaque here */
         struct {
             uint64_t nonce;   /* PING, PONG, SYNC and SYNCED */
             uint64_t wall_ms; /* PONG: the sender's clock */

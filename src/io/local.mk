@@ -173,6 +173,12 @@ libio_a_SOURCES = \
 	%D%/server/shard_time.h \
 	%D%/server/shard_turn.c \
 	%D%/server/shard_turn.h \
+	%D%/survey/survey_mail.c \
+	%D%/survey/survey_mail.h \
+	%D%/survey/survey_runner.c \
+	%D%/survey/survey_runner.h \
+	%D%/survey/survey_task.c \
+	%D%/survey/survey_task.h \
 	%D%/tls/certificate.c \
 	%D%/tls/certificate.h \
 	%D%/tls/pem_file.c \

@@ -26,6 +26,8 @@ libnode_a_SOURCES = \
 	%D%/api/sink_api.h \
 	%D%/api/sink_test_api.c \
 	%D%/api/sink_test_api.h \
+	%D%/api/survey_topics.c \
+	%D%/api/survey_topics.h \
 	%D%/auth/authority.c \
 	%D%/auth/authority.h \
 	%D%/auth/grant.c \
@@ -277,6 +279,13 @@ libnode_a_SOURCES = \
 	%D%/source/source_record.c \
 	%D%/source/source_record.h \
 	%D%/source/source_state.h \
+	%D%/survey/survey.h \
+	%D%/survey/survey_ask.c \
+	%D%/survey/survey_ask.h \
+	%D%/survey/survey_list.c \
+	%D%/survey/survey_list.h \
+	%D%/survey/survey_tally.c \
+	%D%/survey/survey_tally.h \
 	%D%/ws/ws_budget.c \
 	%D%/ws/ws_budget.h \
 	%D%/ws/ws_end.c \

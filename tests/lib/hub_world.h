@@ -39,6 +39,7 @@ struct node {
     bool deaf;        /* nothing reaches it, and nothing leaves it */
     size_t room;      /* of a socket, in one go; 0: all */
     uint32_t version; /* its only peer protocol; 0: the default */
+    void (*on_survey)(void *node, uint64_t from, const struct peer_frame *f);
     size_t connects;
     size_t counts[HUB_SEEDS_WANTED + 1]; /* of events */
     enum link_end end;                   /* of the last link */
@@ -119,6 +120,7 @@ static inline void start_with(struct world *w,
         .replication = no_log(n),
         .context = n,
         .entropy = entropy,
+        .on_survey = n->on_survey,
         .issuers = &n->issuers,
     };
 

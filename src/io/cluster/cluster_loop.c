@@ -289,6 +289,9 @@ static void on_mail(void *context)
         } else if (mail[i].kind == MAIL_CHANGE) {
             hub_copies_await(c->inlet.hub, clock_now(), mail[i].content);
             cluster_loop_wake(c);
+        } else if (mail[i].kind == MAIL_SURVEY) {
+            survey_mail_send(mail[i].content, c->inlet.hub, c->options.surveys);
+            cluster_loop_wake(c);
         } else if (mail[i].kind == MAIL_HURRY) {
             hub_copies_hurry(c->inlet.hub);
             cluster_loop_wake(c);
@@ -357,6 +360,11 @@ enum problem cluster_loop_forget(struct cluster_loop *c, uint64_t node)
     return problem;
 }
 
+struct mailbox *cluster_loop_mailbox(struct cluster_loop *c)
+{
+    return &c->mailbox;
+}
+
 void cluster_loop_post(struct cluster_loop *c, struct mail mail)
 {
     mailbox_post(&c->mailbox, &mail, 1);
@@ -381,6 +389,7 @@ static void make_hub(struct cluster_loop *c, struct bytes table)
         .replication = cluster_log_functions(&c->log),
         .context = c->options.context,
         .entropy = entropy,
+        .on_survey = c->options.on_survey,
         .registry = c->options.registry,
         .roster = c->options.roster,
         .resumes = c->options.resumes,
@@ -478,6 +487,7 @@ void cluster_loop_free(struct cluster_loop *c)
         end(c);
         uv_run(&c->uv, UV_RUN_DEFAULT);
     }
+    survey_mail_drop(&c->mailbox);
     mailbox_done(&c->mailbox);
     check(uv_loop_close(&c->uv) == 0);
     hub_free(c->inlet.hub);

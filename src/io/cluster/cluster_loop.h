@@ -10,6 +10,7 @@
 #include "src/io/cluster/cluster_status.h"
 #include "src/io/log/log_inbox.h"
 #include "src/io/os/mailbox.h"
+#include "src/io/survey/survey_mail.h"
 #include "src/node/common/intake.h"
 
 #define CLUSTER_SEEDS_MAX 64
@@ -37,12 +38,17 @@ struct cluster_options {
     struct cluster_status *status; /* written anew now and then */
     struct mailbox *server; /* MAIL_READY, MAIL_DUPLICATE, MAIL_STOPPED */
 
+    struct survey_mail_inbox *surveys;
     struct cluster_issuers *issuers; /* open; the thread's once it runs */
 
     /* From the thread: others are believed than before. */
     void (*on_issuers)(void *context, const struct issuer_set *issuers);
     /* From the thread: the wait of a MAIL_CHANGE is over. */
     void (*on_copies)(void *context, void *change, unsigned copies);
+    /* From the thread: as in struct hub_options. */
+    void (*on_survey)(void *context,
+                      uint64_t node,
+                      const struct peer_frame *frame);
     void *context;
 };
 
@@ -60,11 +66,13 @@ void cluster_loop_start(struct cluster_loop *c);
  * in the registry or the roster, or the registry has been saved. */
 void cluster_loop_wake(void *cluster_loop);
 
-/* From any thread:
+/* Any thread may post:
+ *     MAIL_SURVEY  survey_mail_send()
  *     MAIL_CHANGE  hub_copies_await(); on_copies() follows
  *     MAIL_HURRY   hub_copies_hurry()
  *     MAIL_LEAVE   hand on what we have and say goodbye, within a time, then
  *                  end; MAIL_STOPPED follows */
+struct mailbox *cluster_loop_mailbox(struct cluster_loop *c);
 void cluster_loop_post(struct cluster_loop *c, struct mail mail);
 
 /* From any thread, before MAIL_LEAVE: the configuration names these

@@ -25,6 +25,7 @@ enum mail_kind {
     MAIL_CALL,    /* struct call, back from the backends' loop, or for that */
     MAIL_SHARED,  /* the registry has changed; first for the server's */
     MAIL_ALIVE,   /* to be sent back to the server's */
+    MAIL_TASK,    /* struct survey_task, which goes back to the server's */
     MAIL_DRAIN,   /* no more connections, then end; again: end at once */
 
     /* For the cluster's. */
@@ -33,6 +34,7 @@ enum mail_kind {
     MAIL_FORGET,    /* a member: number, its identity */
     MAIL_NAMED,     /* the configuration names these issuers: struct buffer */
     MAIL_CHANGE,    /* a struct call that is to wait for copies */
+    MAIL_SURVEY,    /* struct survey_mail; also for the server's */
     MAIL_HURRY,     /* the node is stopping: shorten those waits */
     MAIL_LEAVE,     /* number: within so many ms */
 

@@ -25,6 +25,7 @@
 #include "src/io/server/server_shards.h"
 #include "src/io/server/server_shared.h"
 #include "src/io/server/server_supervisor.h"
+#include "src/io/survey/survey_runner.h"
 #include "src/node/auth/revocation.h"
 #include "src/node/mode/key_store.h"
 
@@ -51,6 +52,7 @@ struct server {
     struct mailbox mailbox;
     struct signals signals;
     struct server_control control;
+    struct survey_runner surveys;
     struct memory memory;
     struct process process;
     struct server_limits limits;
@@ -66,6 +68,7 @@ static void close_handles(struct server *server)
     server_shared_unwatch(&server->common.shared);
     mailbox_close(&server->mailbox);
     audit_log_unwatch(&server->common.audit);
+    survey_runner_close(&server->surveys);
     memory_close(&server->memory);
     process_close(&server->process);
     server_limits_close(&server->limits);
@@ -183,6 +186,7 @@ static void take_stopped(struct server *server, const void *who)
 {
     struct cluster_loop *cluster = server->threads.cluster;
 
+    server->surveys.stopping = true;
     if (who != cluster && --server->shards_running > 0) {
         return;
     }
@@ -208,6 +212,15 @@ static void tell_shards(struct server *server)
         keys != server->keys) {
         server->keys = keys;
         server_shards_tell(&server->shards, MAIL_SHARED);
+    }
+}
+
+static void take_call(struct server *server, struct call *call)
+{
+    if (call->survey != NULL) {
+        survey_runner_call(&server->surveys, call);
+    } else {
+        server_control_answer(&server->control, call);
     }
 }
 
@@ -237,7 +250,9 @@ static void on_mail(void *context)
             mailbox_post(
                 server->shards.mailboxes[SHARD_LOOP_OF_SINKS], &mail[i], 1);
         } else if (mail[i].kind == MAIL_CALL) {
-            server_control_answer(&server->control, mail[i].content);
+            take_call(server, mail[i].content);
+        } else if (mail[i].kind == MAIL_TASK || mail[i].kind == MAIL_SURVEY) {
+            survey_runner_take(&server->surveys, &mail[i]);
         } else if (mail[i].kind == MAIL_DUPLICATE) {
             stop_duplicate(server);
         } else {
@@ -268,10 +283,13 @@ static void begin_loop(struct server *server)
     check(mailbox_init(&server->mailbox, &server->uv, on_mail, server) == 0);
     server_shared_watch(&server->common.shared, &server->uv, &server->mailbox);
     signals_watch(&server->signals, &server->uv, numbers, 3, on_signal, server);
-    server->threads = (struct server_threads){.common = &server->common,
-                                              .shards = &server->shards,
-                                              .ports = &server->ports,
-                                              .server = &server->mailbox};
+    server->threads =
+        (struct server_threads){.common = &server->common,
+                                .shards = &server->shards,
+                                .ports = &server->ports,
+                                .server = &server->mailbox,
+                                .surveys = &server->surveys.inbox};
+    survey_runner_init(&server->surveys, &server->uv, &server->mailbox);
     server_control_init(&server->control, &server->uv, &server->threads);
     memory_watch(&server->memory,
                  &server->uv,
@@ -348,7 +366,13 @@ static void start(struct server *server)
     options.admin_tls = server->common.options->admin_tls;
     server_shards_start(&server->shards, &server->common, &options);
     server->shards_running = server->shards.count;
+    server->surveys.options =
+        (struct survey_runner_options){.node = server->common.node,
+                                       .shards = server->shards.mailboxes,
+                                       .shard_count = server->shards.count};
     if (threads->cluster != NULL) {
+        server->surveys.options.cluster =
+            cluster_loop_mailbox(threads->cluster);
         log_thread_on_append(
             threads->log_thread, cluster_loop_wake, threads->cluster);
     }
@@ -371,6 +395,7 @@ static void take_apart(struct server *server)
     server->common.shared.cluster = NULL;
     server_ports_close(&server->ports);
     server_shards_free(&server->shards);
+    survey_runner_done(&server->surveys);
     source_loop_free(server->threads.sources);
 }
 

@@ -72,6 +72,14 @@ static void on_copies(void *context, void *change, unsigned copies)
                  1);
 }
 
+static void on_survey(void *context,
+                      uint64_t node,
+                      const struct peer_frame *frame)
+{
+    survey_mail_receive(
+        ((const struct server_threads *)context)->surveys, node, frame);
+}
+
 /* The URLs for clients, separated by spaces. A cluster node that listens on all
  * addresses gives the host at which its peers reach it. */
 static void make_urls(const struct server_threads *threads, char *urls)
@@ -217,6 +225,8 @@ int server_cluster_open(struct server_threads *threads, struct why *why)
         .issuers = &common->issuers,
         .on_issuers = tell_issuers,
         .on_copies = on_copies,
+        .surveys = threads->surveys,
+        .on_survey = on_survey,
         .context = threads,
     };
     options.settings.clock_apart_ms_max = cluster->clock_apart_ms_max;

@@ -17,6 +17,7 @@ struct server_threads {
     struct backend_loop *backends; /* NULL until the node has started */
     struct source_loop *sources;
     struct mailbox *server;
+    struct survey_mail_inbox *surveys;
     struct cluster_loop *cluster; /* NULL: a node on its own */
 };
 

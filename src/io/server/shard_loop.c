@@ -14,6 +14,7 @@
 #include "src/io/server/shard_mail.h"
 #include "src/io/server/shard_time.h"
 #include "src/io/server/shard_turn.h"
+#include "src/io/survey/survey_task.h"
 #include "src/node/config/auth_rules.h"
 
 #include <stdlib.h>
@@ -49,6 +50,7 @@ struct shard_loop {
     uint64_t wall_offset_ms;
     struct log_page page; /* while the shard is given it */
     struct shard_time time;
+    struct list tasks; /* of surveys */
     bool draining;
 };
 
@@ -180,7 +182,11 @@ static void end_turn(struct shard_loop *loop, uint64_t gap_ms)
                                     .now = now(loop),
                                     .gap_ms = gap_ms};
 
-    if (shard_turn_end(&turn)) {
+    if (!list_empty(&loop->tasks)) {
+        survey_task_work(
+            &loop->tasks, loop->shard, turn.now, loop->options.server);
+    }
+    if (shard_turn_end(&turn) || !list_empty(&loop->tasks)) {
         uv_idle_start(&loop->again, on_idle);
     } else {
         uv_idle_stop(&loop->again);
@@ -389,6 +395,9 @@ static void take_mail(struct shard_loop *loop, const struct mail *mail)
     case MAIL_ALIVE:
         mailbox_post(loop->options.server, mail, 1);
         break;
+    case MAIL_TASK:
+        survey_task_add(&loop->tasks, mail->content);
+        break;
     case MAIL_DRAIN:
         begin_drain(loop);
         break;
@@ -404,6 +413,7 @@ static void take_mail(struct shard_loop *loop, const struct mail *mail)
     case MAIL_STOPPED:
     case MAIL_SHOWN:
     case MAIL_CHANGE:
+    case MAIL_SURVEY:
     case MAIL_HURRY:
     case MAIL_READY:
     case MAIL_CAUGHT_UP:
@@ -446,6 +456,7 @@ struct shard_loop *shard_loop_start(const struct shard_loop_options *options)
     loop->options.shard.config = options->config;
     loop->timer_at_ms = MOMENT_NEVER;
     log_page_init(&loop->page);
+    list_init(&loop->tasks);
     check(uv_loop_init(&loop->uv) == 0);
     loop->uv.data = loop;
     loop->poller = poller_hold(&loop->uv);

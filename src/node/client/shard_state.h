@@ -41,6 +41,7 @@ struct shard {
     uint64_t told_paid_ns; /* arrival.c */
     struct call_table calls;
     size_t control_calls;            /* of those: by admins */
+    size_t survey_calls;             /* of those: survey_ask.h */
     uint64_t connection_events_lost; /* that no event has told of */
 
     struct publish_accept *publishes;   /* publish_accept.h */

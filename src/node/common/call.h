@@ -20,6 +20,7 @@
 #define CALL_FAILURE_BYTES_MAX 256
 
 struct call;
+struct survey_topic;
 typedef void call_done(void *owner, const struct call *call);
 typedef uint64_t call_lasts(const struct call *call);
 
@@ -47,6 +48,9 @@ struct call {
     uint64_t retry_after_ms;
     struct buffer answer_fields; /* lines as they came */
     struct buffer answer;
+
+    /* Not NULL: the body is a question for the cluster (survey_ask.h). */
+    const struct survey_topic *survey;
 
     /* For the control plane. */
     bool read_only;           /* a GET, a plan or a refused request */

@@ -34,6 +34,7 @@
 #include "src/node/shard/rules.h"
 #include "src/node/shard/walk.h"
 #include "src/node/sink/sink_table.h"
+#include "src/node/survey/survey.h"
 
 #include <stdlib.h>
 
@@ -263,6 +264,18 @@ void shard_step(struct shard *shard, struct moment now, struct shard_input *in)
         break;
     }
     end_step(shard, now);
+}
+
+bool shard_survey(struct shard *shard,
+                  struct moment now,
+                  struct survey_part *part)
+{
+    bool complete;
+
+    shard->now = now;
+    complete = part->topic->step(shard, part);
+    end_step(shard, now);
+    return complete;
 }
 
 void shard_acknowledge(struct shard *shard, struct moment now)

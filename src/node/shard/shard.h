@@ -38,6 +38,7 @@
 
 struct shard;
 struct client;
+struct survey_part;
 
 enum shard_input_kind {
     SHARD_INPUT_OPENED,   /* a connection; `client` is set by the step */
@@ -89,6 +90,11 @@ void shard_free(struct shard *shard);
  * is, where it is one's. What a peer does wrong is answered to the peer, so
  * there is no error to return. */
 void shard_step(struct shard *shard, struct moment now, struct shard_input *in);
+
+/* Do one step of this shard's part of a survey. True: the part is complete. */
+bool shard_survey(struct shard *shard,
+                  struct moment now,
+                  struct survey_part *part);
 
 /* When to call with TICK next, on the monotonic clock; MOMENT_NEVER. */
 uint64_t shard_deadline_ms(const struct shard *shard);
