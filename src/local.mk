@@ -79,6 +79,10 @@ libprogram_a_SOURCES = \
 	%D%/cli/command/sub_channels.h \
 	%D%/cli/command/sub_output.c \
 	%D%/cli/command/sub_output.h \
+	%D%/cli/inspect/fetch.c \
+	%D%/cli/inspect/fetch.h \
+	%D%/cli/inspect/table.c \
+	%D%/cli/inspect/table.h \
 	%D%/cli/key/key.c \
 	%D%/cli/key/key_can.c \
 	%D%/cli/key/key_issue.c \

@@ -343,6 +343,7 @@ UNIT_PROGRAM = \
 	%D%/unit/test_options \
 	%D%/unit/test_pub_batch \
 	%D%/unit/test_pub_source \
+	%D%/unit/test_table \
 	%D%/unit/test_catalog \
 	%D%/unit/test_config_compile \
 	%D%/unit/test_intrinsic \
