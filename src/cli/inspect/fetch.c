@@ -14,7 +14,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#define UNBOUNDED (SIZE_MAX / 2)
+#define UNBOUNDED (SIZE_MAX / 4)
 #define PAGE_ITEMS_MAX 1000
 #define LIST_ITEMS_DEFAULT 1000
 #define LIST_ITEMS_MAX 1000000

@@ -14,7 +14,7 @@
 #include <stdarg.h>
 #include <stdlib.h>
 
-#define UNBOUNDED (SIZE_MAX / 2)
+#define UNBOUNDED (SIZE_MAX / 4)
 #define PRINTF_BYTES_MAX 4096
 #define GAP 2
 
