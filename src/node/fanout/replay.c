@@ -6,6 +6,7 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/format.h"
+#include "src/node/fanout/replay_trace.h"
 
 #include <stdlib.h>
 
@@ -57,6 +58,9 @@ void replay_begin(struct subscription *subscription,
     replay->at = vector_compact(&at);
     replay->last = start->last;
     replay->first_place = start->place + 1;
+    if (start->first && subscription->format->live) {
+        replay_trace_start(subscription, start);
+    }
     subscription_replay(subscription, replay);
     shard_count(subscription->client->shard, replays_begun, 1);
     replay_queue_add(replay);

@@ -218,6 +218,7 @@ enum problem replay_find(const struct shard_options *options,
     present.place = lookup->vector(lookup->context, &present.at);
     /* Assigning the struct would clear the vector's 8 KB. */
     memset(ret, 0, offsetof(struct replay_start, at.entries));
+    ret->first = true;
     ret->last = 0;
     ret->place = 1;
     if (!all_have_history(options, patterns, pattern_count)) {
@@ -301,7 +302,7 @@ bool replay_find_resumed(struct shard *shard,
     struct vector have;
 
     (void)lookup->vector(lookup->context, &have);
-    *ret = (struct replay_start){.resumed = true};
+    *ret = (struct replay_start){.resumed = true, .first = true};
     for (size_t i = 0; i < after->count; i++) {
         const struct vector_entry *e = &after->entries[i];
         uint64_t had = vector_get(&have, e->origin);

@@ -19,6 +19,7 @@ struct replay_start {
     uint64_t since_place;
     bool only_retained;
     bool resumed;
+    bool first; /* the subscription begins here, rather than fell behind */
     struct vector at;
     uint64_t last; /* not 0: yet to be found, so many events back; `at` is no
                       more than what the log has let go of */

@@ -7,7 +7,7 @@
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/format.h"
 #include "src/node/fanout/replay.h"
-#include "src/node/fanout/replay_back.h"
+#include "src/node/fanout/replay_trace.h"
 
 #include <stdlib.h>
 
@@ -58,6 +58,9 @@ static void give_one(struct replay *replay,
     bool present = page->next_place > shard->fanout->place;
 
     if (page->back) {
+        if (page->last == 0 && s->format->live) {
+            replay_trace_found(s, page->next_place, &page->at);
+        }
         if (page->last == 0 && s->format->begun != NULL) {
             s->format->begun(s, &page->at);
         }
@@ -66,6 +69,9 @@ static void give_one(struct replay *replay,
         return;
     }
     if (page->gapped) {
+        if (s->format->live) {
+            replay_trace_gap(s, &page->gap);
+        }
         if (!s->format->gap(s, now, &page->gap)) {
             return;
         }
@@ -126,6 +132,33 @@ static size_t give(struct shard *shard,
     return given;
 }
 
+/* Backwards, only places are found; the events are given on the way forward.
+ * False: the log cannot be read. */
+static bool take_back(struct shard *shard,
+                      struct replay_page *page,
+                      const struct log_page *read)
+{
+    const struct shard_lookup *lookup = &shard->options.lookup;
+
+    check(read->count <= page->last);
+    if (read->count > 0) {
+        page->first_place = read->records[read->count - 1].place;
+        page->last -= read->count;
+    }
+    page->next_place = read->covered_place - 1;
+    if (page->last > 0 && page->next_place > 0) {
+        return true;
+    }
+    page->last = 0;
+    page->next_place = page->first_place;
+    if (lookup->vector_at(lookup->context, page->first_place - 1, &page->at) !=
+        0) {
+        return false;
+    }
+    replay_narrow(page->representative, &page->at);
+    return true;
+}
+
 size_t replay_give(struct shard *shard,
                    struct moment now,
                    const struct log_page *read)
@@ -135,7 +168,7 @@ size_t replay_give(struct shard *shard,
 
     check(page->group != NULL);
     shard_count(shard, replay_pages, 1);
-    if (read->failed || (page->back && !replay_back_take(shard, page, read))) {
+    if (read->failed || (page->back && !take_back(shard, page, read))) {
         fail(page->group, now);
     } else if (page->back || replay_page_take(shard, page, read)) {
         bytes = give(shard, page, now);

@@ -7,6 +7,7 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/delivery.h"
 #include "src/node/fanout/fanout_state.h"
+#include "src/node/fanout/replay_trace.h"
 #include "src/node/resume/resume_state.h"
 
 #include <stdlib.h>
@@ -141,6 +142,13 @@ static struct resume_entry *entry_of(const struct subscription *s)
     return NULL;
 }
 
+const struct vector *resume_session_confirmed(const struct subscription *s)
+{
+    const struct resume_entry *e = entry_of(s);
+
+    return e != NULL ? e->confirmed->at : NULL;
+}
+
 void resume_session_drop(struct subscription *s)
 {
     struct resume_entry *e = entry_of(s);
@@ -148,6 +156,7 @@ void resume_session_drop(struct subscription *s)
     if (e == NULL) {
         return;
     }
+    replay_trace_confirm(s, e->confirmed->at);
     e->subscription = NULL;
     if (e->probe_count == 0) {
         resume_session_finish(e);
@@ -162,6 +171,7 @@ void resume_session_cancel(struct subscription *s)
     if (e == NULL) {
         return;
     }
+    replay_trace_confirm(s, e->confirmed->at);
     if (resume_entry_owns(e)) {
         struct resume_record_name name = e->name;
 

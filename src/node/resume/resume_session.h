@@ -13,6 +13,7 @@ struct client;
 struct resume_position;
 struct shard;
 struct subscription;
+struct vector;
 
 /* The client's session, which is created if it has none. */
 struct resume_session *resume_session_of(struct client *c);
@@ -44,5 +45,8 @@ void resume_session_free(struct client *c);
 /* Write the last position of one entry, and free that. */
 struct resume_entry;
 void resume_session_finish(struct resume_entry *e);
+
+/* What the client has confirmed. NULL: the subscription is not resumable. */
+const struct vector *resume_session_confirmed(const struct subscription *s);
 
 #endif

@@ -1,0 +1,273 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* An odd `trace` word is the first place, shifted; an even one is a pointer. */
+#include "src/node/fanout/replay_trace.h"
+
+#include "base/alloc.h"
+#include "src/node/fanout/format.h"
+#include "src/node/fanout/replay.h"
+#include "src/node/fanout/subscription.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* The events that `to` covers and `from` does not. */
+struct gap {
+    struct vector *from;
+    struct vector *to;
+    const char *reason; /* NULL: several gaps, and what was sent between them */
+};
+
+/* Its vectors are compact, and each may be NULL. */
+struct replay_trace_detail {
+    uint64_t first_place;
+    uint64_t quiet_place; /* up to here, expired events cause no gap */
+    struct vector *start; /* NULL: it began in the present */
+    struct vector *end;   /* of the replay that it had when it ended */
+    struct vector *confirmed;
+    struct gap *gaps; /* oldest first */
+    uint8_t gap_count;
+    bool searching; /* its start is yet to be found */
+    bool resumed;
+};
+
+static struct replay_trace trace_of(const struct subscription *s)
+{
+    struct replay_trace t = {.after_place = s->after_place};
+
+    if (s->trace % 2 == 1) {
+        t.first_place = s->trace / 2;
+    } else {
+        /* NOLINTNEXTLINE(performance-no-int-to-ptr) */
+        t.detail = (struct replay_trace_detail *)(uintptr_t)s->trace;
+        t.first_place = t.detail->first_place;
+    }
+    return t;
+}
+
+static struct replay_trace_detail *detail_of(struct subscription *s)
+{
+    struct replay_trace t = trace_of(s);
+
+    if (t.detail == NULL) {
+        t.detail = alloc_zero(sizeof(*t.detail));
+        t.detail->first_place = t.first_place;
+        s->trace = (uintptr_t)t.detail;
+    }
+    return t.detail;
+}
+
+static void replace(struct vector **kept, const struct vector *v)
+{
+    free(*kept);
+    *kept = vector_compact(v);
+}
+
+void replay_trace_begin(struct subscription *s)
+{
+    s->trace = (s->after_place + 1) * 2 + 1;
+}
+
+void replay_trace_start(struct subscription *s,
+                        const struct replay_start *start)
+{
+    struct replay_trace_detail *d = detail_of(s);
+
+    replay_trace_found(s, start->place, &start->at);
+    d->searching = start->last > 0;
+    d->resumed = start->resumed;
+    if (start->only_retained || !s->format->cursors) {
+        d->quiet_place = start->since_place;
+    }
+}
+
+void replay_trace_found(struct subscription *s,
+                        uint64_t place,
+                        const struct vector *at)
+{
+    struct replay_trace_detail *d = detail_of(s);
+
+    d->first_place = place;
+    d->searching = false;
+    replace(&d->start, at);
+}
+
+static void join_oldest_gaps(struct replay_trace_detail *d)
+{
+    free(d->gaps[0].to);
+    free(d->gaps[1].from);
+    d->gaps[1].from = d->gaps[0].from;
+    d->gaps[1].reason = NULL;
+    d->gap_count--;
+    memmove(d->gaps, d->gaps + 1, d->gap_count * sizeof(d->gaps[0]));
+}
+
+void replay_trace_gap(struct subscription *s, const struct answer_gap *gap)
+{
+    struct replay_trace_detail *d = detail_of(s);
+
+    if (d->gaps == NULL) {
+        d->gaps = alloc_zero(REPLAY_TRACE_GAPS_MAX * sizeof(d->gaps[0]));
+    } else if (d->gap_count == REPLAY_TRACE_GAPS_MAX) {
+        join_oldest_gaps(d);
+    }
+    d->gaps[d->gap_count++] = (struct gap){.from = vector_compact(&gap->from),
+                                           .to = vector_compact(&gap->to),
+                                           .reason = gap->reason};
+    if (d->start != NULL) {
+        struct vector start;
+
+        /* replay_gap_beyond() moves a cursor back. */
+        vector_copy(&start, d->start);
+        vector_limit(&start, &gap->to);
+        replace(&d->start, &start);
+    }
+}
+
+void replay_trace_confirm(struct subscription *s, const struct vector *at)
+{
+    replace(&detail_of(s)->confirmed, at);
+}
+
+void replay_trace_end(struct subscription *s, struct replay_trace *ret)
+{
+    struct replay_trace t;
+
+    if (ret != NULL && s->replay != NULL) {
+        replace(&detail_of(s)->end, s->replay->at);
+    }
+    t = trace_of(s);
+    replay_trace_begin(s);
+    if (ret != NULL) {
+        *ret = t;
+    } else {
+        replay_trace_done(&t);
+    }
+}
+
+void replay_trace_done(struct replay_trace *trace)
+{
+    struct replay_trace_detail *d = trace->detail;
+
+    if (d == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < d->gap_count; i++) {
+        free(d->gaps[i].from);
+        free(d->gaps[i].to);
+    }
+    free(d->gaps);
+    free(d->start);
+    free(d->end);
+    free(d->confirmed);
+    free(d);
+    trace->detail = NULL;
+}
+
+static size_t bytes_of_vector(const struct vector *v)
+{
+    return v != NULL ? vector_bytes(v) : 0;
+}
+
+size_t replay_trace_bytes(const struct replay_trace *trace)
+{
+    const struct replay_trace_detail *d = trace->detail;
+    size_t bytes;
+
+    if (d == NULL) {
+        return 0;
+    }
+    bytes = sizeof(*d) + bytes_of_vector(d->start) + bytes_of_vector(d->end) +
+            bytes_of_vector(d->confirmed) +
+            (d->gaps != NULL ? REPLAY_TRACE_GAPS_MAX * sizeof(d->gaps[0]) : 0);
+    for (size_t i = 0; i < d->gap_count; i++) {
+        bytes += vector_bytes(d->gaps[i].from) + vector_bytes(d->gaps[i].to);
+    }
+    return bytes;
+}
+
+static bool covers(const struct vector *v, const struct replay_trace_event *e)
+{
+    return v != NULL && vector_get(v, e->origin) >= e->sequence;
+}
+
+static const struct gap *gap_of(const struct replay_trace_detail *d,
+                                const struct replay_trace_event *e)
+{
+    for (size_t i = 0; i < d->gap_count; i++) {
+        if (covers(d->gaps[i].to, e) && !covers(d->gaps[i].from, e)) {
+            return &d->gaps[i];
+        }
+    }
+    return NULL;
+}
+
+/* `at` is the position of its replay; NULL: it is live. */
+static enum replay_trace_fate fate_of(const struct replay_trace *t,
+                                      const struct vector *at,
+                                      const struct replay_trace_event *e)
+{
+    const struct replay_trace_detail *d = t->detail;
+    const struct gap *gap = gap_of(d, e);
+
+    if (d->searching) {
+        return REPLAY_TRACE_AHEAD;
+    }
+    if (covers(d->start, e) || (e->place > 0 && e->place < t->first_place)) {
+        return d->start == NULL ? REPLAY_TRACE_BEFORE_LIVE
+               : d->resumed     ? REPLAY_TRACE_BEFORE_RESUME
+                                : REPLAY_TRACE_BEFORE_REPLAY;
+    }
+    if (gap != NULL) {
+        return gap->reason != NULL ? REPLAY_TRACE_GAP : REPLAY_TRACE_MAYBE_GAP;
+    }
+    if (at != NULL ? !covers(at, e) : e->place > t->after_place) {
+        return REPLAY_TRACE_AHEAD;
+    }
+    if (e->place == 0) {
+        return REPLAY_TRACE_PLACELESS;
+    }
+    return e->expired && e->place <= d->quiet_place ? REPLAY_TRACE_MAYBE_EXPIRED
+                                                    : REPLAY_TRACE_SENT;
+}
+
+static struct replay_trace_verdict judge(struct replay_trace t,
+                                         const struct vector *at,
+                                         const struct vector *confirmed,
+                                         const struct replay_trace_event *e)
+{
+    struct replay_trace_detail none = {0};
+    struct replay_trace_verdict v = {0};
+
+    if (t.detail == NULL) {
+        t.detail = &none;
+    }
+    v.fate = fate_of(&t, at, e);
+    if (v.fate == REPLAY_TRACE_GAP) {
+        v.gap_reason = gap_of(t.detail, e)->reason;
+    } else if (v.fate == REPLAY_TRACE_SENT && covers(confirmed, e)) {
+        v.fate = REPLAY_TRACE_CONFIRMED;
+    }
+    return v;
+}
+
+struct replay_trace_verdict replay_trace_judge(
+    const struct replay_trace *trace, const struct replay_trace_event *event)
+{
+    const struct replay_trace_detail *d = trace->detail;
+
+    return judge(*trace,
+                 d != NULL ? d->end : NULL,
+                 d != NULL ? d->confirmed : NULL,
+                 event);
+}
+
+struct replay_trace_verdict replay_trace_judge_open(
+    const struct subscription *s,
+    const struct vector *confirmed,
+    const struct replay_trace_event *event)
+{
+    return judge(trace_of(s),
+                 s->replay != NULL ? s->replay->at : NULL,
+                 confirmed,
+                 event);
+}

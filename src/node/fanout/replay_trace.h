@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The trace of a subscription: the few positions from which follows, for any
+ * event of its channels, whether it was sent. They are where it began, how far
+ * it has come, and its gaps. A delivery adds nothing to them.
+ *
+ * A subscription that began in the present and has had no gap needs only its
+ * first place, which fits its `trace` word. For any other, that word points to
+ * a detail record of a few vectors. */
+#ifndef NODE_FANOUT_REPLAY_TRACE_H
+#define NODE_FANOUT_REPLAY_TRACE_H
+
+#include "base/event/vector.h"
+
+struct answer_gap;
+struct replay_start;
+struct replay_trace_detail;
+struct subscription;
+
+/* Beyond this many gaps, the oldest two become one that is not exact. */
+#define REPLAY_TRACE_GAPS_MAX 4
+
+/* Of a subscription that has ended. Zeroed, it holds no memory. */
+struct replay_trace {
+    uint64_t first_place;
+    uint64_t after_place;
+    struct replay_trace_detail *detail; /* owned; may be NULL */
+};
+
+/* The subscription is new, and gets the events behind its after_place. */
+void replay_trace_begin(struct subscription *s);
+
+/* It begins in the past instead. With `last`, replay_trace_found() follows. */
+void replay_trace_start(struct subscription *s,
+                        const struct replay_start *start);
+void replay_trace_found(struct subscription *s,
+                        uint64_t place,
+                        const struct vector *at);
+
+/* It misses these events, whether its client is told or closed. */
+void replay_trace_gap(struct subscription *s, const struct answer_gap *gap);
+
+/* It is about to end, and its client has confirmed what `at` covers. */
+void replay_trace_confirm(struct subscription *s, const struct vector *at);
+
+/* It ends, and its replay has not ended yet. Moves its trace to `ret`, or frees
+ * it if that is NULL. */
+void replay_trace_end(struct subscription *s, struct replay_trace *ret);
+void replay_trace_done(struct replay_trace *trace);
+
+/* The heap memory that it holds. */
+size_t replay_trace_bytes(const struct replay_trace *trace);
+
+/* An event of one of its channels, and its place in this node's log. */
+struct replay_trace_event {
+    uint64_t origin;
+    uint64_t sequence;
+    uint64_t place; /* 0: the log does not have it, or it is not visible */
+    bool expired;   /* it has left its channel's window by now */
+};
+
+enum replay_trace_fate {
+    REPLAY_TRACE_SENT, /* into the connection's output */
+    REPLAY_TRACE_CONFIRMED,
+    REPLAY_TRACE_AHEAD,         /* the subscription has not reached it */
+    REPLAY_TRACE_BEFORE_LIVE,   /* it began later, without a replay */
+    REPLAY_TRACE_BEFORE_REPLAY, /* its replay began behind the event */
+    REPLAY_TRACE_BEFORE_RESUME, /* likewise, from a confirmed position */
+    REPLAY_TRACE_GAP,
+    REPLAY_TRACE_MAYBE_GAP,     /* between gaps that were joined */
+    REPLAY_TRACE_MAYBE_EXPIRED, /* a replay may have passed it silently */
+    REPLAY_TRACE_PLACELESS,     /* only its place could tell */
+};
+
+struct replay_trace_verdict {
+    enum replay_trace_fate fate;
+    const char *gap_reason; /* with REPLAY_TRACE_GAP, as the protocol has it */
+};
+
+/* For one that has ended, and for one that has not. `confirmed` is what its
+ * client has confirmed, or NULL. */
+struct replay_trace_verdict replay_trace_judge(
+    const struct replay_trace *trace, const struct replay_trace_event *event);
+struct replay_trace_verdict replay_trace_judge_open(
+    const struct subscription *s,
+    const struct vector *confirmed,
+    const struct replay_trace_event *event);
+
+#endif
