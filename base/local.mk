@@ -20,6 +20,7 @@ libbase_a_SOURCES = \
 	%D%/container/map.h \
 	%D%/event/event.c \
 	%D%/event/event.h \
+	%D%/event/event_location.h \
 	%D%/event/hole.h \
 	%D%/event/order.h \
 	%D%/event/rank.h \

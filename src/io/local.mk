@@ -67,6 +67,8 @@ libio_a_SOURCES = \
 	%D%/log/log_commit.h \
 	%D%/log/log_inbox.c \
 	%D%/log/log_inbox.h \
+	%D%/log/log_locate.c \
+	%D%/log/log_locate.h \
 	%D%/log/log_mend.c \
 	%D%/log/log_mend.h \
 	%D%/log/log_report.c \

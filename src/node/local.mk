@@ -138,8 +138,6 @@ libnode_a_SOURCES = \
 	%D%/fanout/log_page.h \
 	%D%/fanout/replay.c \
 	%D%/fanout/replay.h \
-	%D%/fanout/replay_back.c \
-	%D%/fanout/replay_back.h \
 	%D%/fanout/replay_find.c \
 	%D%/fanout/replay_find.h \
 	%D%/fanout/replay_gap.c \
@@ -150,6 +148,8 @@ libnode_a_SOURCES = \
 	%D%/fanout/replay_page.h \
 	%D%/fanout/replay_queue.c \
 	%D%/fanout/replay_queue.h \
+	%D%/fanout/replay_trace.c \
+	%D%/fanout/replay_trace.h \
 	%D%/fanout/scope.c \
 	%D%/fanout/scope.h \
 	%D%/fanout/subscriber.c \

@@ -3,6 +3,7 @@
 #include "src/io/server/server_shards.h"
 
 #include "proto/proxy/ip.h"
+#include "src/io/log/log_locate.h"
 #include "src/io/log/log_view.h"
 #include "src/io/net/socket.h"
 #include "src/io/os/logger.h"
@@ -113,6 +114,7 @@ static void complete(struct shard_options *o,
     o->random_seed = server_common_random();
     o->last_place = visible.place;
     o->lookup = log_view_lookup(common->log);
+    o->lookup.locate = log_locate;
     o->refused = tell_refused;
     o->told = tell_news;
     o->node = common->node;

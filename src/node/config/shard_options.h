@@ -9,6 +9,7 @@
 #define NODE_CONFIG_SHARD_OPTIONS_H
 
 #include "base/buffer.h"
+#include "base/event/event_location.h"
 #include "base/event/vector.h"
 #include "proto/appsync/channel_name.h"
 #include "proto/appsync/problem.h"
@@ -77,6 +78,11 @@ struct shard_lookup {
     uint64_t (*holds)(void *context,
                       struct bytes channel,
                       uint64_t *ret_channels);
+
+    /* Looks an event up by its origin and sequence. May be NULL. */
+    void (*locate)(void *context,
+                   struct vector_entry name,
+                   struct event_location *ret);
 
     /* Finds the event that has this idempotency key. May be NULL. */
     bool (*find_key)(void *context,

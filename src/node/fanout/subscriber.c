@@ -7,6 +7,7 @@
 #include "src/node/fanout/fanout.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/replay.h"
+#include "src/node/fanout/replay_trace.h"
 
 struct subscription *subscriber_add(struct client *client,
                                     const struct grant *grant,
@@ -21,6 +22,7 @@ struct subscription *subscriber_add(struct client *client,
                                               params.after_place);
 
     s->format = params.format;
+    replay_trace_begin(s);
     s->scope = scope_get(&shard->fanout->scopes,
                          shard->options.config,
                          params.patterns,
@@ -80,6 +82,7 @@ void subscriber_drop(struct subscription *subscription)
     if (subscription->format->dropped != NULL) {
         subscription->format->dropped(subscription);
     }
+    replay_trace_end(subscription, NULL);
     if (subscription->replay != NULL) {
         replay_end(subscription->replay);
     }

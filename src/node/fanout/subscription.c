@@ -10,7 +10,7 @@
 
 #include <stdlib.h>
 
-_Static_assert(sizeof(struct subscription) <= 96 && sizeof(struct topic) <= 64,
+_Static_assert(sizeof(struct subscription) <= 104 && sizeof(struct topic) <= 64,
                "every idle subscriber pays for these");
 _Static_assert(SUBSCRIPTION_PATTERNS_MAX * sizeof(struct topic_link) <=
                    UINT16_MAX,

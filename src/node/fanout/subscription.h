@@ -47,6 +47,7 @@ struct subscription {
     struct presence *presence; /* its seats; may be NULL */
     struct scope *scope;       /* see scope.h; NULL is a scope too */
     uint64_t after_place;      /* has seen, or need not see, all up to here */
+    uint64_t trace;            /* replay_trace.h */
     uint16_t begin_at;         /* offset from `links` of subscription_begin() */
     uint8_t link_count;
     uint8_t id_len;

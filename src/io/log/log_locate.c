@@ -1,0 +1,146 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* An origin's records form a chain, so the first one at or behind the sequence
+ * decides: it is the event, stands in for it, or names another predecessor. */
+#include "src/io/log/log_locate.h"
+
+#include "src/io/os/logger_flood.h"
+#include "storage/log/log.h"
+
+/* log_seek() leads nearer than this, unless records are damaged. */
+#define RECORDS_MAX ((size_t)4 * LOG_SEEK_SLACK)
+
+struct search {
+    struct vector_entry name;
+    struct event_location *location;
+    uint64_t next_place;
+    size_t visited;
+    bool ended;
+    uint8_t key[EVENT_KEY_BYTES_MAX];
+    size_t key_len;
+};
+
+static void take(struct search *s, uint64_t place, const struct record *record)
+{
+    struct event_location *l = s->location;
+
+    l->place = place;
+    l->time_ms = event_time_ms(record->sequence, record->time_ms);
+    l->bytes = record->content.len;
+    l->channel_len = (uint8_t)record->channel.len;
+    memcpy(l->channel, record->channel.data, l->channel_len);
+    l->keyed = record->key.len > 0;
+    if (l->keyed && record->key.len <= sizeof(s->key)) {
+        s->key_len = record->key.len;
+        memcpy(s->key, record->key.data, s->key_len);
+    }
+}
+
+static bool visit(uint64_t place, const struct record *record, void *context)
+{
+    struct search *s = context;
+
+    s->next_place = place + 1;
+    if (record->origin != s->name.origin ||
+        record->sequence < s->name.sequence) {
+        s->ended = ++s->visited == RECORDS_MAX;
+        return !s->ended;
+    }
+    if (record->sequence == s->name.sequence && !record->gone) {
+        take(s, place, record);
+    } else if (record->predecessor < s->name.sequence) {
+        s->location->state =
+            record->gone ? EVENT_LOCATION_EVICTED : EVENT_LOCATION_ABSENT;
+    }
+    s->ended = true;
+    return false;
+}
+
+static int search(struct log *log, struct search *s, struct why *why)
+{
+    struct vector before = {0};
+    uint64_t from = 0;
+    int rc = 0;
+
+    (void)vector_set(&before, VECTOR_FLOOR, UINT64_MAX);
+    (void)vector_set(&before, s->name.origin, s->name.sequence - 1);
+    s->next_place = log_seek(log, &before);
+    while (rc == 0 && !s->ended && s->next_place > from) {
+        from = s->next_place;
+        rc = log_read(log, from, LOG_PAGE_BYTES_MAX, visit, s, why);
+    }
+    return rc;
+}
+
+static enum event_location_state state_of(struct log *log,
+                                          const struct search *s,
+                                          struct bytes channel)
+{
+    uint64_t place = s->location->place;
+    struct index *index = log_index(log);
+    struct log_visible visible;
+    enum event_state state;
+
+    log_visible_now(log, &visible);
+    if (!log_visible_covers(
+            &visible, place, s->name.origin, s->name.sequence)) {
+        return EVENT_LOCATION_PENDING;
+    }
+    state = index_state(index, channel, place, visible.place);
+    if (state == EVENT_RETAINED) {
+        return EVENT_LOCATION_RETAINED;
+    }
+    if (state == EVENT_UNRETAINED) {
+        return EVENT_LOCATION_UNRETAINED;
+    }
+    return place < index_expired_before(index, event_namespace(channel))
+               ? EVENT_LOCATION_TOO_OLD
+               : EVENT_LOCATION_OUT_OF_WINDOW;
+}
+
+static void describe(struct log *log, const struct search *s)
+{
+    struct event_location *l = s->location;
+    struct bytes channel = bytes_of(l->channel, l->channel_len);
+
+    l->state = state_of(log, s, channel);
+    l->duplicate = l->keyed && l->state != EVENT_LOCATION_PENDING &&
+                   log_find_is_duplicate(log, l->place, NULL);
+    if (l->duplicate && (log_find_key(log,
+                                      channel,
+                                      bytes_of(s->key, s->key_len),
+                                      &l->first.origin,
+                                      &l->first.sequence,
+                                      NULL) != 0 ||
+                         l->first.origin == s->name.origin)) {
+        l->first.origin = 0;
+    }
+}
+
+void log_locate(void *context,
+                struct vector_entry name,
+                struct event_location *ret)
+{
+    struct log *log = context;
+    struct search s = {.name = name, .location = ret};
+    struct vector low;
+    struct why why;
+
+    *ret = (struct event_location){.state = EVENT_LOCATION_DAMAGED};
+    if (name.origin == VECTOR_FLOOR || name.sequence == 0 ||
+        !log_seek_knows(log, name.origin)) {
+        ret->state = EVENT_LOCATION_FOREIGN;
+    } else if (name.sequence > log_seek_last(log, name.origin)) {
+        ret->state = EVENT_LOCATION_AHEAD;
+    } else if (search(log, &s, &why) != 0) {
+        logger_flood(LOGGER_FLOOD_LOG_READ, 1, "reason=\"%s\"", why.text);
+        ret->state = EVENT_LOCATION_UNREADABLE;
+    } else if (ret->place > 0) {
+        describe(log, &s);
+    } else {
+        /* Asked after the read, so it covers what left meanwhile. */
+        log_seek_low_water(log, bytes_of(NULL, 0), &low);
+        if (name.sequence <= vector_get(&low, name.origin)) {
+            ret->state = EVENT_LOCATION_TRIMMED;
+        }
+    }
+}

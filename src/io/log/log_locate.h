@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Finding one event in the log by its name, or the reason why it is not there.
+ * It reads at most a few hundred records, in any thread. */
+#ifndef IO_LOG_LOG_LOCATE_H
+#define IO_LOG_LOG_LOCATE_H
+
+#include "src/node/config/shard_options.h"
+
+/* For shard_lookup.locate; `context` is the log. */
+void log_locate(void *context,
+                struct vector_entry name,
+                struct event_location *ret);
+
+#endif
