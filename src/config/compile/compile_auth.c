@@ -23,13 +23,16 @@ static uint64_t mix_text(uint64_t source, const char *text)
     return mix(source, bytes_text(text != NULL ? text : ""));
 }
 
-/* Keys and secrets can change without ending anything. Roles and tenants count
- * only where there are some, because stored resume records depend on the
- * sources that earlier releases computed. */
+/* Keys and secrets can change without ending anything. Roles, tenants and
+ * monitor count only where they are set, because stored resume records depend
+ * on the sources that earlier releases computed. */
 static bool is_in_source(const struct settings_entry *e, const void *field)
 {
     if (strcmp(e->name, "tenants") == 0) {
         return ((const struct texts *)field)->count > 0;
+    }
+    if (strcmp(e->name, "monitor") == 0) {
+        return *(const bool *)field;
     }
     return strncmp(e->name, "jwks", strlen("jwks")) != 0 &&
            strncmp(e->name, "secret", strlen("secret")) != 0;

@@ -37,6 +37,7 @@ enum access_keys_name {
     NAME_EXPIRES = RIGHTS_OF_CHANNELS,
     NAME_APIS,
     NAME_ADMIN,
+    NAME_MONITOR,
     NAME_KEY_ID, /* from here on, the names are AWS's */
     NAME_SECRET,
     NAME_SESSION_TOKEN,
@@ -53,6 +54,7 @@ static const char *const names[NAME_COUNT + 1] = {
     [NAME_EXPIRES] = PREFIX "expires",
     [NAME_APIS] = PREFIX "apis",
     [NAME_ADMIN] = PREFIX "admin",
+    [NAME_MONITOR] = PREFIX "monitor",
     [NAME_KEY_ID] = "aws_access_key_id",
     [NAME_SECRET] = "aws_secret_access_key",
     [NAME_SESSION_TOKEN] = "aws_session_token",
@@ -89,8 +91,11 @@ static const char *take_value(struct auth_accounts *all,
         }
         return NULL;
     case NAME_ADMIN:
-        return plain_text_boolean(value, &a->admin) ? NULL
-                                                    : "expected true or false";
+    case NAME_MONITOR:
+        return plain_text_boolean(value,
+                                  name == NAME_ADMIN ? &a->admin : &a->monitor)
+                   ? NULL
+                   : "expected true or false";
     default:
         return take_patterns(value, &a->patterns[name]);
     }
@@ -132,10 +137,11 @@ static int check_unknown(const struct auth_account *a,
         mentions(name, "subscribe") ||
         (bytes_take(&rest, strlen(PREFIX), &start) &&
          meant_is_near(start, PREFIX))) {
-        return why_set(why,
-                       RC_MALFORMED,
-                       "unknown name; " PREFIX " must be followed by publish, "
-                       "subscribe, history, presence, admin, apis or expires");
+        return why_set(
+            why,
+            RC_MALFORMED,
+            "unknown name; " PREFIX " must be followed by publish, "
+            "subscribe, history, presence, admin, monitor, apis or expires");
     }
     return 0;
 }

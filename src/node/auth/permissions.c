@@ -119,6 +119,10 @@ void permissions_of_account(const struct auth_account *account,
     for (enum right right = 0; right < RIGHTS_OF_CHANNELS; right++) {
         borrowed.patterns[right] = account->patterns[right];
     }
+    /* "No patterns" means all channels, but not for a read-only account. */
+    if (account->monitor && !account->admin && is_unrestricted(&borrowed)) {
+        return;
+    }
     for (enum right right = 0; right < RIGHTS_OF_CHANNELS; right++) {
         add_common(&borrowed, bytes_of(NULL, 0), right, rights);
     }
