@@ -157,6 +157,23 @@ static const char *explain(const struct shard *shard,
                : lack;
 }
 
+/* Only a valid credential is told which of an operator's permissions it lacks.
+ */
+static enum problem lacking(enum right right,
+                            const struct grant *g,
+                            enum problem usual)
+{
+    bool iam = g->terms.mode == AUTH_AWS_IAM;
+
+    if (right == RIGHT_ADMIN) {
+        return iam ? PROBLEM_NOT_ADMIN_IAM : PROBLEM_NOT_ADMIN;
+    }
+    if (right == RIGHT_MONITOR) {
+        return iam ? PROBLEM_NOT_MONITOR_IAM : PROBLEM_NOT_MONITOR;
+    }
+    return iam ? PROBLEM_ACCESS_DENIED : usual;
+}
+
 /* Whether who it is may not do that. */
 static bool forbids(const struct client *c,
                     const struct mode_ask *ask,
@@ -205,8 +222,7 @@ static bool forbids(const struct client *c,
     }
     return lack != NULL &&
            mode_refuse(a,
-                       g->terms.mode == AUTH_AWS_IAM ? PROBLEM_ACCESS_DENIED
-                                                     : no,
+                       lacking(right, g, no),
                        explain(c->shard, g, right, channel, lack, auth->text));
 }
 
