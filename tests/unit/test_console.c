@@ -72,7 +72,7 @@ TAP_CASE(it_is_served_where_it_is_switched_on)
 
     tap_equal(ask(w, "GET /console HTTP/1.1\r\nHost: h\r\n\r\n", head), 404);
     shard_world_free(w);
-    options.console = true;
+    options.development = true;
     w = shard_world_new(&options);
     tap_equal(ask(w, "GET /console HTTP/1.1\r\nHost: h\r\n\r\n", head), 200);
     tap_check(strstr(head, "default-src 'none'; script-src 'self';") != NULL);
@@ -100,7 +100,7 @@ TAP_CASE(requests_without_end_are_not_served)
     size_t served = 0;
     bool last = false;
 
-    options.console = true;
+    options.development = true;
     w = shard_world_new(&options);
     p = shard_world_connect(w);
     for (size_t i = 0; i < 100; i++) {

@@ -320,7 +320,7 @@ static int serve(struct serve *s, struct why *why)
     settings_doubts_tell(&o->settings, o->is_dev, log_doubt);
     plane_init(&s->plane,
                (struct plane_source){&o->settings, &server.declared});
-    server.options.loop.shard.console = o->is_dev;
+    server.options.loop.shard.development = o->is_dev;
     server.options.loop.shard.shared_host =
         o->is_dev ? dev_shared_host(&o->dev, o->settings.tls.listen.host)
                   : NULL;

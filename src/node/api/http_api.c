@@ -16,6 +16,7 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/client/unfinished.h"
 #include "src/node/commit/publish.h"
+#include "src/node/http/console.h"
 #include "src/node/http/history.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/http/http_parser.h"
@@ -96,7 +97,7 @@ static void route(struct client *c, struct moment now, bool whole)
     }
     if (found != NULL) {
         problem = act(c, now, found);
-    } else if (get && http_route_console(c, now)) {
+    } else if (get && console_serve(c, now)) {
         problem = PROBLEM_NONE;
     } else if ((allow = http_route_methods(c)) != NULL) {
         problem = PROBLEM_METHOD;

@@ -1,24 +1,27 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The console: a page to publish, subscribe and replay with, for development,
- * and one at / for browsers that have just accepted the node's certificate.
- * Their files, which are in contrib, are part of the program. */
+/* The console's files, which are in contrib and are part of the program. They
+ * hold no key, and need none.
+ *
+ * A production node serves them only on admin.listen, and the page may connect
+ * to nothing else. A development node serves them on every port, with a page at
+ * / for browsers that have just accepted its certificate. */
 #ifndef NODE_HTTP_CONSOLE_H
 #define NODE_HTTP_CONSOLE_H
 
-#include "base/buffer.h"
+#include "base/bytes.h"
+#include "base/moment.h"
 
-/* A browser may keep a file, but asks each time whether it is the newest. */
-#define CONSOLE_CACHE "no-cache"
+struct client;
 
-/* The file at this path of a URL, or false. What is returned is part of the
- * program, and always valid. Whether the console is served at all is a setting
- * of the shard. */
+/* The embedded file at this path of a URL, or false. */
 bool console_find(struct bytes path,
                   const char **ret_content_type,
                   struct bytes *ret_body);
 
-/* Append the header fields that keep the page to itself: it runs no script but
- * its own, however an event looks that it shows. */
-void console_fields(struct buffer *out);
+/* Whether the path of the client's request is the console's, on this port. */
+bool console_has(const struct client *client);
+
+/* The same for a GET or HEAD request, which then has its response. */
+bool console_serve(struct client *client, struct moment now);
 
 #endif
