@@ -149,6 +149,8 @@ libprogram_a_SOURCES = \
 	%D%/config/compile/config_compile.h \
 	%D%/config/control_plane/plane.c \
 	%D%/config/control_plane/plane.h \
+	%D%/config/control_plane/plane_catalog.c \
+	%D%/config/control_plane/plane_catalog.h \
 	%D%/config/control_plane/plane_file.c \
 	%D%/config/control_plane/plane_file.h \
 	%D%/config/control_plane/plane_sinks.c \

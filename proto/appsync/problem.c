@@ -19,6 +19,7 @@ struct problem_row {
     {                                        \
         status, name, name, message, message \
     }
+#define LACKS(name) "The credential lacks the " name " permission"
 #define APART(status, http, ws, message_http, message_ws) \
     {                                                     \
         status, http, ws, message_http, message_ws        \
@@ -282,6 +283,19 @@ static const struct problem_row table[PROBLEM_COUNT] = {
               "BadRequestException",
               "The signature does not match: check the access key, and sign "
               "POST /event with the body {} for the service appsync"),
+    [PROBLEM_NOT_ADMIN] = ALIKE(401, "UnauthorizedException", LACKS("admin")),
+    [PROBLEM_NOT_MONITOR] =
+        ALIKE(401, "UnauthorizedException", LACKS("monitor")),
+    [PROBLEM_NOT_ADMIN_IAM] = APART(403,
+                                    "Forbidden",
+                                    "AccessDeniedException",
+                                    LACKS("admin"),
+                                    LACKS("admin")),
+    [PROBLEM_NOT_MONITOR_IAM] = APART(403,
+                                      "Forbidden",
+                                      "AccessDeniedException",
+                                      LACKS("monitor"),
+                                      LACKS("monitor")),
     [PROBLEM_WILDCARD] =
         ALIKE(403,
               "UnauthorizedException",

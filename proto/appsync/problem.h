@@ -85,6 +85,10 @@ enum problem {
     PROBLEM_REVOKED,
     PROBLEM_ACCESS_DENIED, /* PROBLEM_FORBIDDEN of AWS_IAM */
     PROBLEM_SIGNATURE,     /* a wrong one, on connect */
+    PROBLEM_NOT_ADMIN,     /* a valid credential, without that permission */
+    PROBLEM_NOT_MONITOR,
+    PROBLEM_NOT_ADMIN_IAM,
+    PROBLEM_NOT_MONITOR_IAM,
     PROBLEM_WILDCARD,
     PROBLEM_ORIGIN,
     PROBLEM_HOST,

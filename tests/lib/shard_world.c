@@ -245,7 +245,7 @@ static void make_shard(struct shard_world *w)
                                     .all_metrics_count = 1,
                                     .clustered = w->options.clustered,
                                     .compression = w->options.compression,
-                                    .console = w->options.console};
+                                    .development = w->options.development};
 
     options.node = 8;
     options.token_secret = w->secret;

@@ -49,7 +49,7 @@ struct shard_world_options {
     bool compression;
     const struct auth_rules *auth;
     struct texts origins;
-    bool console;
+    bool development;
     bool clustered;
 };
 

@@ -8,6 +8,7 @@
 #include "proto/proxy/ip.h"
 #include "src/config/catalog/operation.h"
 #include "src/config/compile/compile_sources.h"
+#include "src/config/control_plane/plane_catalog.h"
 #include "src/config/control_plane/plane_file.h"
 #include "src/config/control_plane/plane_sinks.h"
 #include "src/config/load/settings_load.h"
@@ -15,6 +16,7 @@
 #include "src/io/backend/worker.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
+#include "src/node/api/control_api.h"
 #include "src/node/auth/token.h"
 
 #include <inttypes.h>
@@ -76,8 +78,9 @@ static const struct resource *validate(void *context,
     return catalog_same(c, error->resource);
 }
 
-/* Who listens everywhere is reached by the name that the admin has used. */
-static void find_dns(const struct plane *p,
+/* Who listens everywhere is reached by the name that the admin has used.
+ * Returns whether clients use TLS there. */
+static bool find_dns(const struct plane *p,
                      struct bytes host,
                      char ret[ADDRESS_URL_BYTES_MAX])
 {
@@ -110,6 +113,7 @@ static void find_dns(const struct plane *p,
     } else {
         address_print(&p->clients, ret);
     }
+    return said != NULL || p->file.settings->tls.listen.host[0] != '\0';
 }
 
 /* RC_UNSUPPORTED: this release could misread the catalog, or damage it. */
@@ -438,10 +442,16 @@ static void answer(void *context, struct call *call)
     struct bytes query = {0};
     const char *type;
     bool kept;
+    bool tls;
 
     begin_work(&w, p, p->file.settings);
     (void)bytes_split(&host, '\n', &query);
-    find_dns(p, host, w.dns);
+    tls = find_dns(p, host, w.dns);
+    if (strcmp(call->path, CONTROL_API_CATALOG) == 0) {
+        plane_catalog_answer(
+            &(struct plane_catalog){&w.change, p->config, tls}, query, call);
+        return;
+    }
     if (run(&w.change, call, query, &kept) &&
         ((!call->answer.overflowed && !call->fields.overflowed) ||
          change_refuse(&w.change,

@@ -343,6 +343,10 @@ static const struct settings_entry certificate_entries[] = {
              "Defaults to subscribe.", AGAIN),
     BOOL("admin", admin, "false",
          "Allow administrative operations.", AGAIN),
+    BOOL("monitor", monitor, "false",
+         "Allow reading metrics and status, without payloads or secrets. "
+         "Unless admin is set too, the client then has only the channel "
+         "permissions that are set.", AGAIN),
 };
 #undef OWNER
 /* clang-format on */

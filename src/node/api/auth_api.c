@@ -7,6 +7,7 @@
 #include "base/hash.h"
 #include "base/text.h"
 #include "cluster/shared/registry.h"
+#include "config.h"
 #include "proto/appsync/channel_name.h"
 #include "proto/appsync/replay_request.h"
 #include "proto/http/http_request.h"
@@ -188,5 +189,33 @@ enum problem auth_api_can(struct client *client, struct moment now)
             text, "{\"allowed\":false,\"reason\":\"%s\"}", auth.reason);
     }
     http_answer(client, now, 200, "application/json", buffer_view(text));
+    return PROBLEM_NONE;
+}
+
+enum problem auth_api_session(struct client *client,
+                              struct moment now,
+                              const struct grant *grant)
+{
+    const struct shard_options *o = &client->shard->options;
+    struct buffer *out = &client->shard->text;
+
+    buffer_clear(out);
+    buffer_u8(out, '{');
+    json_edit_text(out, "id", grant->id);
+    json_edit_text(
+        out, "mode", auth_rules_mode_name((enum auth_mode)grant->terms.mode));
+    json_edit_text(out, "role", grant->admin ? "admin" : "monitor");
+    if (grant->terms.end_ms == MOMENT_NEVER) {
+        buffer_text(out, ",\"expires_ms\":null");
+    } else {
+        json_edit_number(out, "expires_ms", grant->terms.end_ms);
+    }
+    buffer_printf(out, ",\"node\":\"%016" PRIx64 "\"", o->node);
+    json_edit_text(out, "version", PACKAGE_VERSION);
+    json_edit_value(
+        out, "development", bytes_text(o->development ? "true" : "false"));
+    json_edit_number(out, "now_ms", now.wall_ms);
+    buffer_u8(out, '}');
+    http_answer(client, now, 200, "application/json", buffer_view(out));
     return PROBLEM_NONE;
 }

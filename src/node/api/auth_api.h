@@ -21,4 +21,9 @@ enum problem auth_api_list(struct client *client, struct moment now);
 /* GET /event/can: whether what is shown would be allowed to, and why not. */
 enum problem auth_api_can(struct client *client, struct moment now);
 
+/* GET /session: who an admin or monitor is, and which node it has reached. */
+enum problem auth_api_session(struct client *client,
+                              struct moment now,
+                              const struct grant *grant);
+
 #endif

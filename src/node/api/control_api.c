@@ -7,6 +7,7 @@
 #include "proto/appsync/answer.h"
 #include "proto/http/http_reply.h"
 #include "proto/http/http_request.h"
+#include "src/node/auth/authority.h"
 #include "src/node/client/audit.h"
 #include "src/node/client/client.h"
 #include "src/node/client/errand.h"
@@ -18,6 +19,7 @@
 /* Of a shard, at once. Other calls must not keep a revocation out. */
 #define CALLS_MAX 64
 #define CHANGES_MAX 4096
+#define MONITOR_CALLS_MAX (CALLS_MAX / 2) /* nor monitors an admin */
 
 /* While its client waits. */
 struct control_errand {
@@ -139,6 +141,13 @@ static struct control_errand *begin(struct client *client)
     return e;
 }
 
+static void pass_fields(const struct http_request *request, struct call *call)
+{
+    buffer_append(&call->fields, http_request_query(request));
+    buffer_u8(&call->fields, '\n');
+    buffer_append(&call->fields, http_request_field(request, "host"));
+}
+
 enum problem control_api(struct client *client,
                          struct moment now,
                          const struct grant *grant)
@@ -162,10 +171,29 @@ enum problem control_api(struct client *client,
     call = e->call;
     call->method = alloc_text(http_request_method_name(request));
     call->path = texts_string(http_request_path(request));
-    buffer_append(&call->fields, http_request_query(request));
-    buffer_u8(&call->fields, '\n');
-    buffer_append(&call->fields, http_request_field(request, "host"));
+    pass_fields(request, call);
     buffer_append(&call->body, http_request_body(request));
+    http_answer_later(client);
+    return PROBLEM_NONE;
+}
+
+enum problem control_api_catalog(struct client *client,
+                                 struct moment now,
+                                 const struct grant *grant)
+{
+    struct shard *shard = client->shard;
+    struct call *call;
+
+    (void)now;
+    if (shard->control_calls >= MONITOR_CALLS_MAX || shard->draining) {
+        return PROBLEM_BUSY;
+    }
+    call = begin(client)->call;
+    call->method = alloc_text("GET");
+    call->path = alloc_text(CONTROL_API_CATALOG);
+    pass_fields(client->request, call);
+    buffer_u8(&call->body, grant->admin);
+    buffer_append(&call->body, authority_issuers(shard->options.authority));
     http_answer_later(client);
     return PROBLEM_NONE;
 }

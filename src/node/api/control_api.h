@@ -21,6 +21,8 @@
     "The change is applied but not yet saved to this node's disk: see the " \
     "node's log"
 
+#define CONTROL_API_CATALOG "/catalog"
+
 struct call;
 struct client;
 struct grant;
@@ -31,6 +33,12 @@ enum problem control_api_arrive(struct client *client);
 enum problem control_api(struct client *client,
                          struct moment now,
                          const struct grant *grant);
+
+/* GET /catalog, for monitors and on every port. The call's body is a byte, 1
+ * for an admin, and then the public keys of the trusted issuers. */
+enum problem control_api_catalog(struct client *client,
+                                 struct moment now,
+                                 const struct grant *grant);
 
 /* The client has left: its call only counts, until it is back. */
 void control_api_abandon(struct client *client, struct call *call);

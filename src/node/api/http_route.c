@@ -61,41 +61,6 @@ static enum problem realtime(struct client *c, struct moment now)
     return upgrade_accept(c, now);
 }
 
-/* The console's file of this path, where it is served. */
-static bool find_file(const struct client *c,
-                      const char **ret_content_type,
-                      struct bytes *ret_body)
-{
-    return c->shard->options.console && c->api == 0 &&
-           console_find(
-               http_request_path(c->request), ret_content_type, ret_body);
-}
-
-bool http_route_console(struct client *c, struct moment now)
-{
-    size_t waiting = client_output(c)->len;
-    const char *content_type;
-    struct bytes body;
-    struct buffer *out;
-
-    if (!find_file(c, &content_type, &body)) {
-        return false;
-    }
-    if (http_answer_condition(c, now)) {
-        return true;
-    }
-    /* A file is far longer than the request for it: who asks ahead and does
-     * not read is not served any further. */
-    c->keep_alive =
-        c->keep_alive &&
-        waiting + body.len <= c->shard->options.rules.limits->send_buffer_max;
-    out = http_answer_begin(c, now, 200, CONSOLE_CACHE);
-    http_reply_field(out, "content-type", bytes_text(content_type));
-    console_fields(out);
-    http_answer_end(c, now, body);
-    return true;
-}
-
 static enum problem publish(struct client *c, struct moment now)
 {
     return http_cloudevents_asked(c->request) ? http_cloudevents(c, now)
@@ -110,6 +75,7 @@ static const struct http_route routes[] = {
      SHORT_BODY_BYTES_MAX,
      .act_as = cluster_api_forget},
     {"/cluster/urls", RIGHT_ANY, 0, .act = cluster_api_urls},
+    {"/catalog", RIGHT_MONITOR, 0, .act_as = control_api_catalog},
     {"/event", RIGHT_PUBLISH, SIZE_MAX, .act = publish},
     {"/event", RIGHT_HISTORY, 0, .act = history_open},
     {"/event/can", RIGHT_NONE, 0, .act = auth_api_can},
@@ -122,6 +88,7 @@ static const struct http_route routes[] = {
     {"/metrics", RIGHT_MONITOR, 0, .act = http_admin_metrics},
     {"/readyz", RIGHT_NONE, 0, .act = http_admin_ready},
     {"/readyz/publish", RIGHT_NONE, 0, .act = http_admin_publishes},
+    {"/session", RIGHT_MONITOR, 0, .act_as = auth_api_session},
     {"/revocations", RIGHT_ADMIN, 0, .act = auth_api_list},
     {"/revocations", RIGHT_ADMIN, 2 * JWT_BYTES_MAX, .act_as = auth_api_revoke},
     {"/sinks", RIGHT_ADMIN, 0, .act = sink_api_list},
@@ -168,8 +135,6 @@ const char *http_route_methods(const struct client *c)
     struct bytes path = http_request_path(c->request);
     bool get = find_route(c, false) != NULL;
     bool post = find_route(c, true) != NULL;
-    const char *content_type;
-    struct bytes body;
 
     if ((get && post) || bytes_equal_text(path, "*")) {
         return "GET, HEAD, POST, OPTIONS";
@@ -177,6 +142,5 @@ const char *http_route_methods(const struct client *c)
     if (post) {
         return "POST, OPTIONS";
     }
-    return get || find_file(c, &content_type, &body) ? "GET, HEAD, OPTIONS"
-                                                     : NULL;
+    return get || console_has(c) ? "GET, HEAD, OPTIONS" : NULL;
 }

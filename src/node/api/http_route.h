@@ -44,7 +44,4 @@ const struct http_route *http_route_find(const struct client *c);
  */
 const char *http_route_methods(const struct client *c);
 
-/* Whether it was a file of the console; it is answered then. */
-bool http_route_console(struct client *c, struct moment now);
-
 #endif

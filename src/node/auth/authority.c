@@ -66,6 +66,11 @@ bool authority_vouches(const struct authority *a, uint64_t name)
     return false;
 }
 
+struct bytes authority_issuers(const struct authority *a)
+{
+    return bytes_of(a->issuers, a->issuer_count * API_KEY_ISSUER_BYTES);
+}
+
 bool authority_trusts(const struct authority *a,
                       const uint8_t issuer[API_KEY_ISSUER_BYTES])
 {

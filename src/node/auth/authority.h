@@ -32,6 +32,9 @@ int authority_trust(struct authority *a,
  * keys, one behind the other, AUTHORITY_ISSUERS_MAX at the most. */
 void authority_trust_only(struct authority *a, struct bytes issuers);
 
+/* The public keys that it trusts, one behind the other; borrowed. */
+struct bytes authority_issuers(const struct authority *a);
+
 bool authority_trusts(const struct authority *a,
                       const uint8_t issuer[API_KEY_ISSUER_BYTES]);
 

@@ -34,6 +34,8 @@ def credentials(r):
     r.http("GET", "/event/can?operation=publish&channel=/unknown/a")
     r.http("POST", "/revocations", {"id": "someone", "until": 2**32 - 1})
     r.http("GET", "/revocations")
+    r.http("GET", "/session")
+    r.http("GET", "/catalog?limit=1")
 
 
 def record_metrics(r, node):
