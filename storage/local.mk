@@ -55,6 +55,8 @@ libstorage_a_SOURCES = \
 	%D%/upkeep/log_evict.c \
 	%D%/upkeep/log_evict.h \
 	%D%/upkeep/log_hole.c \
+	%D%/upkeep/log_lag.c \
+	%D%/upkeep/log_lag.h \
 	%D%/upkeep/log_lost.c \
 	%D%/upkeep/log_move.c \
 	%D%/upkeep/log_partition.c \

@@ -129,6 +129,7 @@ UNIT_STORAGE = \
 	%D%/unit/test_log_check \
 	%D%/unit/test_log_copy \
 	%D%/unit/test_log_engine \
+	%D%/unit/test_log_lag \
 	%D%/unit/test_log_find \
 	%D%/unit/test_log_seek \
 	%D%/unit/test_log_prune \
@@ -497,6 +498,7 @@ E2E_TESTS = \
 	%D%/e2e/lifecycle.test \
 	%D%/e2e/log.test \
 	%D%/e2e/metrics.test \
+	%D%/e2e/monitor.test \
 	%D%/e2e/near_misses.test \
 	%D%/e2e/node_websocket.test \
 	%D%/e2e/ports.test \

@@ -257,6 +257,9 @@ void hub_link_stat(const struct hub *h,
                    uint64_t node,
                    struct hub_link_stat *ret);
 
+/* See replication_parted_have(). Valid until the next step. */
+const struct vector *hub_link_parted_have(const struct hub *h, uint64_t node);
+
 /* By how much a node's clock, or our own, is ahead of the cluster's; below 0:
  * behind. It is at least that: what a round trip may explain is taken off.
  * False: it is not known. */

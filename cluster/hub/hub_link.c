@@ -392,6 +392,11 @@ bool hub_link_next_close(struct hub *h, void **ret_socket)
     return true;
 }
 
+const struct vector *hub_link_parted_have(const struct hub *h, uint64_t node)
+{
+    return replication_parted_have(h->replication, node);
+}
+
 void hub_link_stat(const struct hub *h,
                    uint64_t node,
                    struct hub_link_stat *ret)

@@ -44,6 +44,9 @@ void replication_free(struct replication *r)
     while (!list_empty(&r->peers)) {
         free(replication_peer_of(list_pop_front(&r->peers)));
     }
+    for (size_t i = 0; i < REPLICATION_PARTED_MAX; i++) {
+        free(r->parted[i].have);
+    }
     buffer_done(&r->scratch);
     free(r);
 }
@@ -73,10 +76,41 @@ struct replication_peer *replication_open(struct replication *r,
     return peer;
 }
 
+/* The node's entry, or else the last. */
+static size_t find_parted(const struct replication *r, uint64_t node)
+{
+    size_t at = 0;
+
+    while (at < REPLICATION_PARTED_MAX - 1 && r->parted[at].node != node) {
+        at++;
+    }
+    return at;
+}
+
+static void note_parted(struct replication *r,
+                        const struct replication_peer *peer)
+{
+    size_t at = find_parted(r, peer->node);
+
+    free(r->parted[at].have);
+    memmove(r->parted + 1, r->parted, at * sizeof(r->parted[0]));
+    r->parted[0].node = peer->node;
+    r->parted[0].have = vector_compact(&peer->have);
+}
+
+const struct vector *replication_parted_have(const struct replication *r,
+                                             uint64_t node)
+{
+    const struct replication_parted *p = &r->parted[find_parted(r, node)];
+
+    return p->node == node ? p->have : NULL;
+}
+
 void replication_close(struct replication *r,
                        uint64_t now_ms,
                        struct replication_peer *peer)
 {
+    note_parted(r, peer);
     replication_lease_close(r, peer);
     replication_want_close(r, peer);
     replication_repair_close(r, peer);

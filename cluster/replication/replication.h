@@ -185,6 +185,12 @@ void replication_lease_state(const struct replication *r,
  * not const, as is what follows. */
 const struct vector *replication_peer_have(const struct replication_peer *peer);
 
+/* The same of a node when its last link closed. NULL: none has, or the links of
+ * REPLICATION_PARTED_MAX other nodes have closed since. */
+#define REPLICATION_PARTED_MAX 64
+const struct vector *replication_parted_have(const struct replication *r,
+                                             uint64_t node);
+
 /* The events that have enough copies and may be acknowledged: own events count
  * once the peers that hold a lease know of them. It may be less than at an
  * earlier call. */

@@ -109,6 +109,10 @@ struct replication {
      * stays so, whoever ends. */
     struct vector safe;
     struct list peers;
+    struct replication_parted {
+        uint64_t node;
+        struct vector *have;                           /* compact */
+    } parted[REPLICATION_PARTED_MAX];                  /* the latest first */
     struct replication_want wants[VECTOR_ORIGINS_MAX]; /* by their origins */
     size_t want_count;
     struct replication_fetch fetches[REPLICATION_HOLES_MAX];

@@ -371,7 +371,7 @@ void log_window_done(struct log *log);
 
 /* Since when an event at `place` counts, in Unix time: since it happened, by
  * its origin's clock, or since it was taken here, whichever is earlier. The log
- * thread. */
+ * thread, or under known_lock. */
 uint64_t log_window_since(const struct log *log,
                           uint64_t place,
                           uint64_t sequence);

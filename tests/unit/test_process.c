@@ -16,7 +16,7 @@ static void look(struct metrics *m)
     uv_loop_t loop;
 
     check(uv_loop_init(&loop) == 0);
-    process_watch(&process, &loop, m);
+    process_watch(&process, &loop, m, tap_temp_dir());
     process_close(&process);
     uv_run(&loop, UV_RUN_DEFAULT);
     check(uv_loop_close(&loop) == 0);
@@ -49,6 +49,15 @@ TAP_CASE(memory_and_the_start_are_told)
     look(&m);
     tap_check(m.process_resident_memory_bytes > 100000);
     tap_check(m.process_start_time_seconds >= now_s);
+}
+
+TAP_CASE(the_space_of_the_data_directory_is_reported)
+{
+    struct metrics m = {0};
+
+    look(&m);
+    tap_check(m.disk_free_bytes > 0);
+    tap_check(m.disk_size_bytes >= m.disk_free_bytes);
 }
 
 TAP_MAIN()

@@ -96,7 +96,7 @@ static void on_status_timer(uv_timer_t *timer)
 {
     struct cluster_loop *c = timer->data;
 
-    cluster_status_write(c->options.status, c->inlet.hub, clock_now());
+    cluster_status_write(c->options.status, c->inlet.hub, &c->members);
     metrics_set(c->options.metrics,
                 cluster_clock_apart_ms,
                 (uint64_t)llabs(clock_ahead_ms(c)));
@@ -134,7 +134,7 @@ static void take_event(struct cluster_loop *c, const struct hub_event *event)
         break;
     case HUB_READY: /* what it has caught up with may not be visible yet */
         /* The sources start now, and must know the peers. */
-        cluster_status_write(c->options.status, c->inlet.hub, clock_now());
+        cluster_status_write(c->options.status, c->inlet.hub, &c->members);
         log_inbox_flush(c->options.log_inbox, &c->mailbox);
         break;
     case HUB_HANDED_ON:
@@ -471,7 +471,7 @@ int cluster_loop_open(const struct cluster_options *options,
     }
     if (rc == 0) {
         make_hub(c, buffer_view(&table));
-        cluster_status_write(c->options.status, c->inlet.hub, clock_now());
+        cluster_status_write(c->options.status, c->inlet.hub, &c->members);
     }
     return rc;
 }

@@ -6,6 +6,9 @@
 #include "base/check.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
+#include "src/io/os/logger_flood.h"
+
+#include <stdlib.h>
 
 #define PRUNE_INTERVAL_MS 60000
 
@@ -63,6 +66,84 @@ void cluster_members_look(struct cluster_members *m, const struct hub *hub)
     }
 }
 
+/* A member has its own events, also those that came through another node. */
+static void add_own(const struct vector *due,
+                    uint64_t node,
+                    struct vector *have)
+{
+    for (size_t i = 0; i < due->count; i++) {
+        const struct vector_entry *e = &due->entries[i];
+
+        if (event_origin_node(e->origin) == node) {
+            (void)vector_raise(have, e->origin, e->sequence);
+        }
+    }
+}
+
+static enum cluster_basis find_have(const struct cluster_members *m,
+                                    const struct hub *hub,
+                                    const struct gossip_member *member,
+                                    struct hub_link_stat *ret)
+{
+    const struct vector *parted = hub_link_parted_have(hub, member->id);
+
+    hub_link_stat(hub, member->id, ret);
+    if (member->id == hub_identity(hub) || member->state == GOSSIP_LEFT ||
+        member->state == GOSSIP_FORGOTTEN) {
+        return CLUSTER_BASIS_NONE;
+    }
+    if (ret->open) {
+        return CLUSTER_BASIS_LINK;
+    }
+    if (parted == NULL && member->state == GOSSIP_ALIVE) {
+        return CLUSTER_BASIS_NONE;
+    }
+    vector_copy(&ret->have, parted != NULL ? parted : &m->at_start);
+    add_own(&m->due, member->id, &ret->have);
+    return parted != NULL ? CLUSTER_BASIS_LAST_LINK : CLUSTER_BASIS_START;
+}
+
+static struct cluster_lag measure(const struct cluster_members *m,
+                                  const struct hub *hub,
+                                  const struct gossip_member *member)
+{
+    struct hub_link_stat stat;
+    struct cluster_lag ret = {.node = member->id,
+                              .basis = find_have(m, hub, member, &stat)};
+    struct why why;
+
+    for (size_t i = 0; i < m->lag_count; i++) {
+        if (m->lags[i].node == ret.node && m->lags[i].basis == ret.basis) {
+            ret.lag = m->lags[i].lag;
+        }
+    }
+    if (ret.basis != CLUSTER_BASIS_NONE &&
+        log_lag_update(m->log, &m->due, &stat.have, &ret.lag, &why) != 0) {
+        logger_flood(LOGGER_FLOOD_LOG_READ, 1, "reason=\"%s\"", why.text);
+        ret.basis = CLUSTER_BASIS_NONE;
+    }
+    return ret;
+}
+
+void cluster_members_measure(struct cluster_members *m, const struct hub *hub)
+{
+    const struct membership *members = hub_membership(hub);
+    struct cluster_lag *lags;
+    size_t count = 0;
+
+    while (membership_at(members, count) != NULL) {
+        count++;
+    }
+    lags = alloc_raw(count * sizeof(lags[0]));
+    for (size_t i = 0; i < count; i++) {
+        lags[i] = measure(m, hub, membership_at(members, i));
+    }
+    free(m->lags);
+    m->lags = lags;
+    m->lag_count = count;
+    hub_have(hub, &m->due);
+}
+
 enum problem cluster_members_forgettable(struct cluster_members *m,
                                          uint64_t node)
 {
@@ -80,10 +161,18 @@ enum problem cluster_members_forgettable(struct cluster_members *m,
 
 void cluster_members_begin(struct cluster_members *m)
 {
+    uint64_t now = event_sequence_next(0, clock_now().wall_ms);
+
     check(pthread_mutex_init(&m->lock, NULL) == 0);
+    log_seek_vector(m->log, &m->at_start);
+    (void)vector_raise(&m->at_start, VECTOR_FLOOR, now);
+    for (size_t i = 0; i < m->at_start.count; i++) {
+        (void)vector_raise(&m->at_start, m->at_start.entries[i].origin, now);
+    }
 }
 
 void cluster_members_done(struct cluster_members *m)
 {
+    free(m->lags);
     pthread_mutex_destroy(&m->lock);
 }

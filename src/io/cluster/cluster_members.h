@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The cluster's members, for those who are not of its thread: who may be
- * forgotten, and whose events may yet come. */
+ * forgotten, whose events may yet come, and how far each is behind. */
 #ifndef IO_CLUSTER_CLUSTER_MEMBERS_H
 #define IO_CLUSTER_CLUSTER_MEMBERS_H
 
@@ -8,14 +8,33 @@
 #include "proto/appsync/problem.h"
 #include "src/io/log/log_inbox.h"
 #include "src/node/common/metrics.h"
+#include "storage/upkeep/log_lag.h"
 
 #include <pthread.h>
+
+/* How this node knows what a member has. */
+enum cluster_basis {
+    CLUSTER_BASIS_NONE,
+    CLUSTER_BASIS_LINK,      /* the member reports it */
+    CLUSTER_BASIS_LAST_LINK, /* it did until its link closed */
+    CLUSTER_BASIS_START, /* it is assumed to have all from before our start */
+};
+
+struct cluster_lag {
+    uint64_t node;
+    enum cluster_basis basis;
+    struct log_lag lag;
+};
 
 struct cluster_members {
     struct log *log;
     struct log_inbox *inbox;
     struct metrics *metrics;
     uint64_t prune_due_ms;
+    struct vector at_start;
+    struct vector due;        /* what the log had at the last measurement */
+    struct cluster_lag *lags; /* in the order of membership_at() */
+    size_t lag_count;
 
     pthread_mutex_t lock; /* over the rest */
     struct cluster_member {
@@ -33,6 +52,10 @@ void cluster_members_done(struct cluster_members *m);
  * that will send nothing more. From the cluster's thread, a few times a second.
  */
 void cluster_members_look(struct cluster_members *m, const struct hub *hub);
+
+/* Update `lags`, from the cluster's thread. Events that came after the previous
+ * call count as in transit, so members that keep up cost no read of the log. */
+void cluster_members_measure(struct cluster_members *m, const struct hub *hub);
 
 /* Whether a member may be forgotten, as of the last look: it is dead or has
  * left; or PROBLEM_MEMBER_UNKNOWN or _LIVES. Any thread. */

@@ -6,15 +6,23 @@
 #include "base/cleanup.h"
 #include "base/event/event.h"
 #include "cluster/hub/hub.h"
+#include "config.h"
+#include "proto/json/json_edit.h"
 #include "src/io/cluster/cluster_address.h"
+#include "src/io/cluster/cluster_members.h"
+#include "src/io/os/clock.h"
 #include "src/io/os/issuer.h"
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <unistd.h>
 
 void cluster_status_init(struct cluster_status *s)
 {
     check(pthread_mutex_init(&s->lock, NULL) == 0);
+    check(gethostname(s->host, sizeof(s->host)) == 0);
+    s->started = clock_now();
+    buffer_init(&s->backlogs, CLUSTER_STATUS_BYTES_MAX);
     for (size_t i = 0; i < SHARD_CLUSTER_FORMS; i++) {
         buffer_init(&s->forms[i], CLUSTER_STATUS_BYTES_MAX);
     }
@@ -25,6 +33,7 @@ void cluster_status_done(struct cluster_status *s)
     for (size_t i = 0; i < SHARD_CLUSTER_FORMS; i++) {
         buffer_done(&s->forms[i]);
     }
+    buffer_done(&s->backlogs);
     pthread_mutex_destroy(&s->lock);
 }
 
@@ -44,8 +53,9 @@ struct line {
     size_t inflight_bytes;
     int64_t clock_ms; /* ahead of the cluster's clock; below 0: behind */
     bool clock_known;
-    uint64_t behind_ms; /* what it lacks of ours, in time */
-    bool behind_known;
+    enum cluster_basis basis; /* of the next two */
+    uint64_t behind_ms;       /* the age of the oldest event that it lacks */
+    uint64_t behind_events;
     bool reachable;
 };
 
@@ -71,6 +81,12 @@ static const char *link_text(const struct line *l)
     return l->open ? "open" : "none";
 }
 
+static const char *const basis_names[] = {
+    [CLUSTER_BASIS_LINK] = "link",
+    [CLUSTER_BASIS_LAST_LINK] = "last_link",
+    [CLUSTER_BASIS_START] = "start",
+};
+
 static void write_json(struct buffer *out, const struct line *l, bool first)
 {
     buffer_printf(out,
@@ -91,9 +107,11 @@ static void write_json(struct buffer *out, const struct line *l, bool first)
                       link_text(l),
                       l->lag_ms,
                       l->inflight_bytes);
-        if (l->behind_known) {
-            buffer_printf(out, ",\"behind_ms\":%" PRIu64, l->behind_ms);
-        }
+    }
+    if (l->basis != CLUSTER_BASIS_NONE) {
+        json_edit_number(out, "behind_ms", l->behind_ms);
+        json_edit_number(out, "behind_events", l->behind_events);
+        json_edit_text(out, "behind_basis", basis_names[l->basis]);
     }
     if (l->clock_known) {
         buffer_printf(out, ",\"clock_ms\":%" PRId64, l->clock_ms);
@@ -118,7 +136,10 @@ static void write_text(struct buffer *out, const struct line *l)
     char clock[MS_TEXT_BYTES] = "?";
 
     print_ms(l->open, l->lag_ms, "-", lag);
-    print_ms(l->behind_known, l->behind_ms, l->self ? "-" : "?", behind);
+    print_ms(l->basis != CLUSTER_BASIS_NONE,
+             l->behind_ms,
+             l->self ? "-" : "?",
+             behind);
     if (l->clock_known) {
         (void)snprintf(clock, sizeof(clock), "%+" PRId64 " ms", l->clock_ms);
     }
@@ -137,30 +158,19 @@ static void write_text(struct buffer *out, const struct line *l)
                   l->urls);
 }
 
-/* How much older the newest that `have` has is than ours, at most. False: of
- * some origin it has nothing, and so there is no time to tell. An engine's
- * sequences have no time, and are left out. */
-static bool find_behind(const struct vector *ours,
-                        const struct vector *have,
-                        uint64_t *ret_ms)
+/* An event from a clock that is ahead has no age yet, but it is lacking. */
+static void set_behind(struct line *l,
+                       const struct cluster_lag *found,
+                       struct moment now)
 {
-    *ret_ms = 0;
-    for (size_t i = 0; i < ours->count; i++) {
-        const struct vector_entry *e = &ours->entries[i];
-        uint64_t theirs = vector_get(have, e->origin);
-        uint64_t apart;
+    const struct log_lag *lag = &found->lag;
 
-        if (e->origin == VECTOR_FLOOR || event_is_engine(e->sequence) ||
-            theirs >= e->sequence) {
-            continue;
-        }
-        if (theirs == 0) {
-            return false;
-        }
-        apart = event_sequence_ms(e->sequence) - event_sequence_ms(theirs);
-        *ret_ms = apart > *ret_ms ? apart : *ret_ms;
+    l->basis = found->basis;
+    l->behind_events = lag->count;
+    if (lag->place != 0) {
+        l->behind_ms =
+            now.wall_ms > lag->since_ms ? now.wall_ms - lag->since_ms : 1;
     }
-    return true;
 }
 
 /* How many members are in each state. */
@@ -180,11 +190,17 @@ static void write_states(struct buffer *out, const struct states *states)
     }
 }
 
-static void begin(struct cluster_status *s)
+static void begin(struct cluster_status *s, uint64_t self)
 {
+    struct buffer *json = &s->forms[SHARD_CLUSTER_JSON];
+
     for (size_t i = 0; i < SHARD_CLUSTER_FORMS; i++) {
         buffer_clear(&s->forms[i]);
     }
+    buffer_printf(json, "{\"node\":\"%016" PRIx64 "\"", self);
+    json_edit_text(json, "host", s->host);
+    json_edit_text(json, "version", PACKAGE_VERSION);
+    json_edit_number(json, "started_ms", s->started.wall_ms);
     s->members.peer_count = 0;
     s->members.partitions.count = 0;
     buffer_text(&s->forms[SHARD_CLUSTER_TEXT],
@@ -193,6 +209,8 @@ static void begin(struct cluster_status *s)
     buffer_text(&s->forms[SHARD_CLUSTER_URLS], "{\"urls\":[");
     metrics_family(&s->forms[SHARD_CLUSTER_METRICS],
                    METRICS_TOLD_cluster_peer_behind_ms);
+    buffer_clear(&s->backlogs);
+    metrics_family(&s->backlogs, METRICS_TOLD_cluster_peer_behind_events);
 }
 
 /* Whose API keys are believed stands behind the members. */
@@ -215,20 +233,26 @@ static void end(struct cluster_status *s,
     }
     buffer_text(json, "]}");
     buffer_text(&s->forms[SHARD_CLUSTER_URLS], "]}");
+    buffer_append(&s->forms[SHARD_CLUSTER_METRICS], buffer_view(&s->backlogs));
     write_states(&s->forms[SHARD_CLUSTER_METRICS], states);
 }
 
-static void write_behind(struct buffer *out, const struct line *l)
+static void write_behind(struct cluster_status *s, const struct line *l)
 {
     char node[NODE_TEXT_BYTES];
 
-    if (l->behind_known) {
+    if (l->basis != CLUSTER_BASIS_NONE) {
         (void)snprintf(node, sizeof(node), "%016" PRIx64, l->node);
-        metrics_sample(out,
+        metrics_sample(&s->forms[SHARD_CLUSTER_METRICS],
                        METRICS_TOLD_cluster_peer_behind_ms,
                        "node",
                        node,
                        l->behind_ms);
+        metrics_sample(&s->backlogs,
+                       METRICS_TOLD_cluster_peer_behind_events,
+                       "node",
+                       node,
+                       l->behind_events);
     }
 }
 
@@ -239,7 +263,7 @@ static void add(struct cluster_status *s,
 {
     write_json(&s->forms[SHARD_CLUSTER_JSON], l, first);
     write_text(&s->forms[SHARD_CLUSTER_TEXT], l);
-    write_behind(&s->forms[SHARD_CLUSTER_METRICS], l);
+    write_behind(s, l);
     if (l->reachable) {
         *any_url = write_urls(&s->forms[SHARD_CLUSTER_URLS], l->urls, *any_url);
     }
@@ -263,22 +287,21 @@ static void add_partitions(struct vector *all, const struct vector *have)
 
 void cluster_status_write(struct cluster_status *s,
                           const struct hub *hub,
-                          struct moment now)
+                          struct cluster_members *lags)
 {
+    struct moment now = clock_now();
     const struct membership *members = hub_membership(hub);
     uint64_t self = hub_identity(hub);
     const struct gossip_member *m;
     struct states states = {{0}};
-    struct vector ours;
     bool any_url = false;
 
-    hub_have(hub, &ours);
+    cluster_members_measure(lags, hub);
     pthread_mutex_lock(&s->lock);
-    begin(s);
+    begin(s, self);
     buffer_printf(&s->forms[SHARD_CLUSTER_JSON],
-                  "{\"node\":\"%016" PRIx64 "\",\"size\":%zu,\"reachable\":%zu,"
+                  ",\"size\":%zu,\"reachable\":%zu,"
                   "\"clock_is_wrong\":%s,\"members\":[",
-                  self,
                   membership_size(members),
                   membership_reachable(members),
                   hub_clock_is_wrong(hub) ? "true" : "false");
@@ -297,8 +320,7 @@ void cluster_status_write(struct cluster_status *s,
         line.open = stat.open;
         line.lag_ms = stat.lag_ms;
         line.inflight_bytes = stat.inflight_bytes;
-        line.behind_known = !line.self && stat.open &&
-                            find_behind(&ours, &stat.have, &line.behind_ms);
+        set_behind(&line, &lags->lags[i], now);
         line.clock_known = hub_clock(hub, now, m->id, &line.clock_ms);
         line.reachable = m->state == GOSSIP_ALIVE || m->state == GOSSIP_SUSPECT;
         states.counts[m->state]++;
@@ -346,11 +368,9 @@ void cluster_status_write_alone(struct cluster_status *s,
     bool any_url = false;
 
     pthread_mutex_lock(&s->lock);
-    begin(s);
-    buffer_printf(&s->forms[SHARD_CLUSTER_JSON],
-                  "{\"node\":\"%016" PRIx64
-                  "\",\"size\":1,\"reachable\":1,\"members\":[",
-                  identity);
+    begin(s, identity);
+    buffer_text(&s->forms[SHARD_CLUSTER_JSON],
+                ",\"size\":1,\"reachable\":1,\"members\":[");
     add(s, &line, true, &any_url);
     end(s, issuers, &states);
     pthread_mutex_unlock(&s->lock);
@@ -363,6 +383,13 @@ void cluster_status_copy(struct cluster_status *s,
     pthread_mutex_lock(&s->lock);
     buffer_append(out, buffer_view(&s->forms[form]));
     pthread_mutex_unlock(&s->lock);
+    if (form == SHARD_CLUSTER_JSON &&
+        bytes_ends_with(buffer_view(out), bytes_text("}"))) {
+        out->len--;
+        json_edit_number(
+            out, "uptime_ms", clock_now().mono_ms - s->started.mono_ms);
+        buffer_text(out, "}");
+    }
 }
 
 void cluster_status_members(struct cluster_status *s,

@@ -8,28 +8,34 @@
 #include "src/node/shard/shard.h"
 #include "src/node/source/source_rank.h"
 
+#include <limits.h>
 #include <pthread.h>
 #include <stdatomic.h>
 
 #define CLUSTER_STATUS_BYTES_MAX ((size_t)1 << 20)
 
 struct cluster_status {
+    char host[HOST_NAME_MAX + 1];
+    struct moment started;
     pthread_mutex_t lock;
     struct buffer forms[SHARD_CLUSTER_FORMS];
+    struct buffer backlogs; /* the samples of one metric, while writing */
     struct source_members members;
     _Atomic enum shard_readiness readiness;
 };
 
+struct cluster_members;
 struct hub;
 struct issuer_set;
 
 void cluster_status_init(struct cluster_status *s);
 void cluster_status_done(struct cluster_status *s);
 
-/* Write all forms anew, from the cluster's thread. */
+/* Measure the members' lags and write all forms anew, from the cluster's
+ * thread. */
 void cluster_status_write(struct cluster_status *s,
                           const struct hub *hub,
-                          struct moment now);
+                          struct cluster_members *lags);
 
 /* Update `readiness`, from the cluster's thread. Publishes need `copies` nodes
  * by default; `must_join`: the node is not ready before it has met another. */

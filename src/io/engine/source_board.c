@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "proto/json/json_edit.h"
+#include "proto/json/json_value.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -133,6 +134,18 @@ static void show_text(const struct source_board *b, struct buffer *out)
     }
 }
 
+static void show_names(const char *name_space, struct buffer *out)
+{
+    struct bytes api = channel_name_api(bytes_text(name_space));
+
+    json_edit_text(out, "namespace", name_space);
+    if (api.len > 0) {
+        json_edit_name(out, bytes_text("api"));
+        json_value_quote(api, out);
+        json_edit_text(out, "name", name_space + api.len + 1);
+    }
+}
+
 static void show_json(const struct source_board *b, struct buffer *out)
 {
     if (!bytes_ends_with(buffer_view(out), bytes_text("}"))) {
@@ -144,13 +157,14 @@ static void show_json(const struct source_board *b, struct buffer *out)
         const struct source_stat *stat = &b->rows[i].stat;
 
         buffer_text(out, i > 0 ? ",{" : "{");
-        json_edit_text(out, "namespace", b->rows[i].name_space);
+        show_names(b->rows[i].name_space, out);
         json_edit_text(out, "state", state_of(stat));
         json_edit_number(out, "partitions", stat->partitions);
         json_edit_number(out, "reading", stat->reading);
         json_edit_number(out, "stopped", stat->stopped);
         json_edit_number(out, "lag_records", stat->lag_records);
         json_edit_number(out, "lag_ms", stat->lag_ms);
+        json_edit_number(out, "records", stat->records);
         if (b->rows[i].reason[0] != '\0') {
             json_edit_text(out, "reason", b->rows[i].reason);
         }

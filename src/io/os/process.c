@@ -8,6 +8,7 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/resource.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 /* "." and "..". */
@@ -45,6 +46,20 @@ static uint64_t time_ms(struct timeval time)
     return (uint64_t)time.tv_sec * 1000 + (uint64_t)time.tv_usec / 1000;
 }
 
+/* A size of 0 says that the file system does not tell. */
+static void look_at_disk(struct process *p)
+{
+    struct statvfs disk;
+
+    if (statvfs(p->data_dir, &disk) != 0) {
+        disk = (struct statvfs){0};
+    }
+    metrics_set(
+        p->metrics, disk_free_bytes, (uint64_t)disk.f_bavail * disk.f_frsize);
+    metrics_set(
+        p->metrics, disk_size_bytes, (uint64_t)disk.f_blocks * disk.f_frsize);
+}
+
 static void look(struct process *p)
 {
     struct rusage usage;
@@ -60,6 +75,7 @@ static void look(struct process *p)
         p->metrics, process_open_fds, count_descriptors(p->descriptors));
     metrics_set(
         p->metrics, process_resident_memory_bytes, resident_bytes(p->statm));
+    look_at_disk(p);
 }
 
 static void on_timer(uv_timer_t *timer)
@@ -67,10 +83,14 @@ static void on_timer(uv_timer_t *timer)
     look(timer->data);
 }
 
-void process_watch(struct process *p, uv_loop_t *loop, struct metrics *metrics)
+void process_watch(struct process *p,
+                   uv_loop_t *loop,
+                   struct metrics *metrics,
+                   const char *data_dir)
 {
     *p = (struct process){
         .metrics = metrics,
+        .data_dir = data_dir,
         .descriptors = opendir("/proc/self/fd"),
         .statm = open("/proc/self/statm", O_RDONLY | O_CLOEXEC),
     };

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What this process uses of the machine, for monitors: the metrics that begin
- * with "process_". */
+ * with "process_" and "disk_". */
 #ifndef IO_OS_PROCESS_H
 #define IO_OS_PROCESS_H
 
@@ -18,12 +18,16 @@ struct process {
     struct metrics *metrics;
     DIR *descriptors; /* open all the time: one is there when none is left */
     int statm;
+    const char *data_dir;
 };
 
 /* Look now, and then now and then. `metrics` are written by the loop's thread,
  * which is to have little else to do. Where there is no /proc, what stands
- * there stays 0. */
-void process_watch(struct process *p, uv_loop_t *loop, struct metrics *metrics);
+ * there stays 0. `data_dir` is borrowed. */
+void process_watch(struct process *p,
+                   uv_loop_t *loop,
+                   struct metrics *metrics,
+                   const char *data_dir);
 
 /* From the loop: look no more. `p` is the loop's until that has ended. */
 void process_close(struct process *p);

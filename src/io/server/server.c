@@ -296,7 +296,10 @@ static void begin_loop(struct server *server)
                  &server->common.connections,
                  &server->common.intake,
                  &server->common.unfinished);
-    process_watch(&server->process, &server->uv, server->common.server_metrics);
+    process_watch(&server->process,
+                  &server->uv,
+                  server->common.server_metrics,
+                  server->common.options->log.dir);
     audit_log_watch(
         &server->common.audit, &server->uv, server->common.server_metrics);
     server_limits_watch(&server->limits, &server->uv, &server->common);

@@ -290,6 +290,7 @@ static void settle(struct commit *c,
     }
     settle_own(c, turn, now);
     c->full &= turn->event_count == 0;
+    metrics_set(c->options.metrics, log_write_failing, c->full);
     c->appended += turn->event_count;
     metrics_add(c->options.metrics, log_transaction_events, turn->event_count);
     metrics_add(c->options.metrics, log_transactions, turn->event_count > 0);
@@ -312,6 +313,7 @@ static void refuse(struct commit *c,
         }
     }
     c->full = true;
+    metrics_set(c->options.metrics, log_write_failing, 1);
     batch_unref_all(&turn->foreign);
     holdback_clear(&c->foreign);
     metrics_add(c->options.metrics, log_failures, 1);

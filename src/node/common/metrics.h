@@ -30,6 +30,8 @@
       "Connections closed because the client stopped acknowledging data")      \
     X(websockets_open, "gauge", "Open WebSocket connections")                  \
     X(subscriptions_open, "gauge", "Open subscriptions")                       \
+    X(received_bytes, "counter", "Bytes received from clients, after TLS")     \
+    X(sent_bytes, "counter", "Bytes sent to clients, before TLS")              \
     X(http_requests, "counter", "HTTP requests served")                        \
     X(http_faults, "counter", "HTTP requests that could not be parsed")        \
     X(messages_in, "counter", "WebSocket messages received")                   \
@@ -200,6 +202,7 @@
     X(log_transactions, "counter", "Log write transactions")                   \
     X(log_transaction_events, "counter", "Events in log write transactions")   \
     X(log_failures, "counter", "Log write transactions that failed")           \
+    X(log_write_failing, "gauge", "1 if the last write of events failed")      \
     X(events_lost,                                                             \
       "counter",                                                               \
       "Events acknowledged from memory that could not be stored")              \
@@ -218,6 +221,8 @@
       "Events deleted early because their namespace exceeded its log_share")   \
     X(log_index_bytes, "gauge", "Approximate memory used by the log index")    \
     X(log_index_bytes_max, "gauge", "Value of log.index_bytes_max")            \
+    X(disk_free_bytes, "gauge", "Free space on the file system of data_dir")   \
+    X(disk_size_bytes, "gauge", "Size of the file system of data_dir")         \
     X(catalog_resources,                                                       \
       "gauge",                                                                 \
       "APIs, namespaces, keys and other resources")                            \
@@ -262,7 +267,10 @@
     X(cluster_members, "gauge", "Cluster members by state")                    \
     X(cluster_peer_behind_ms,                                                  \
       "gauge",                                                                 \
-      "Time between the newest event on this node and the newest on the peer") \
+      "Age of the oldest event that this node has and the peer lacks")         \
+    X(cluster_peer_behind_events,                                              \
+      "gauge",                                                                 \
+      "Upper bound of the events that the peer lacks")                         \
     X(sink_lag_ms, "gauge", "Age of a sink's oldest undelivered event")        \
     X(sink_parked, "gauge", "Parked (dead-letter) events of a sink")           \
     X(sink_paused, "gauge", "1 if the sink is paused, otherwise 0")            \

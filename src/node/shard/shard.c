@@ -223,6 +223,7 @@ void shard_step(struct shard *shard, struct moment now, struct shard_input *in)
         arrival_open(in->client, &in->address);
         break;
     case SHARD_INPUT_BYTES:
+        shard_count(shard, received_bytes, in->bytes.len);
         receive_bytes(in->client, now, in->bytes);
         break;
     case SHARD_INPUT_EOF:
@@ -396,6 +397,7 @@ void shard_sent(struct shard *shard,
                 size_t taken)
 {
     shard->now = now;
+    shard_count(shard, sent_bytes, taken);
     sent(shard, now, client, taken);
     end_step(shard, now);
 }
