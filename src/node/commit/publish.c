@@ -42,6 +42,7 @@ void publish_init(struct publish *p,
     p->reach = 0;
     p->early = false;
     p->to_engine = false;
+    p->handled = false;
     p->count = 0;
     p->id_len = id.len;
     if (id.len > 0) {

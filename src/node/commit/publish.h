@@ -19,9 +19,26 @@
 #include "proto/appsync/problem.h"
 #include "src/node/common/intake.h"
 
+/* What the namespace's onPublish handler did to an event. */
+enum publish_handled {
+    PUBLISH_UNHANDLED, /* or it repeats an event, and has that one's name */
+    PUBLISH_PASSED,
+    PUBLISH_CHANGED,
+    PUBLISH_NOTIFIED,    /* the publish did not wait for the handler */
+    PUBLISH_FAILED_OPEN, /* the handler failed, and the event went on */
+    PUBLISH_DROPPED,
+    PUBLISH_REJECTED,
+    PUBLISH_OVERSIZED, /* by the handler's change */
+    PUBLISH_FAILED,
+};
+
 struct publish_item {
     struct event *event; /* NULL: refused before the log, or in it already */
     struct answer_outcome outcome;
+
+    /* Valid only if the publish is `handled`. */
+    enum publish_handled handled;
+    uint32_t published_bytes;
 };
 
 struct publish;
@@ -37,6 +54,7 @@ struct publish {
     unsigned reach;       /* how many nodes there were for them */
     bool early;           /* answered before its events are on disk */
     bool to_engine;       /* and not to the log (publish_engine.h) */
+    bool handled;         /* a handler was invoked for it */
     enum problem problem; /* of the whole request; PROBLEM_NONE: see items */
     struct problem_words *words; /* of that; owned, as those of items */
     publish_done *done;          /* of the node's own, in place of a client */

@@ -143,6 +143,9 @@ static void acknowledge(const struct engine_lane *lane,
     event_uuid(name.origin, name.sequence, item->outcome.identifier);
     metrics_add(lane->engine->options->metrics, events, !repeated);
     metrics_add(lane->engine->options->metrics, events_repeated, repeated);
+    if (repeated) {
+        item->handled = PUBLISH_UNHANDLED;
+    }
     drop_event(item);
 }
 

@@ -31,6 +31,7 @@ static void take_name(struct publish_item *item,
                       struct batch *batch)
 {
     event_uuid(origin, sequence, item->outcome.identifier);
+    item->handled = PUBLISH_UNHANDLED;
     drop(item);
     batch->repeated_count++;
 }
