@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Log lines: their form, their least level, and that nothing breaks a line. */
+#include "proto/json/json.h"
 #include "src/io/os/logger.h"
+#include "src/io/os/logger_flood.h"
 #include "tests/lib/tap.h"
 
 #include <fcntl.h>
@@ -157,6 +159,116 @@ TAP_CASE(threads_do_not_mix_their_lines)
         count++;
     }
     tap_equal(count, 400);
+}
+
+/* The only line, which must be JSON, from its level on. */
+static struct bytes json_said(void)
+{
+    struct bytes line = all_said();
+
+    logger_use(LOGGER_TEXT);
+    tap_check(json_valid(line));
+    tap_check(line.len <= 4096);
+    tap_check(memchr(line.data, '\n', line.len) == line.data + line.len - 1);
+    tap_check(bytes_starts_with(line, bytes_text("{\"time\":\"20")));
+    return bytes_from(line, strlen("{\"time\":\"2026-01-31T12:00:00.000Z\","));
+}
+
+static void begin_json(void)
+{
+    begin(LOGGER_INFO);
+    logger_use(LOGGER_JSON);
+}
+
+TAP_CASE(json_fields_get_their_types_from_the_format)
+{
+    begin_json();
+    logger_line(
+        LOGGER_LOG_OPENED,
+        "node=%016llx name=%s n=%zu ahead_ms=%lld over=yes at=%s:%u empty=%s "
+        "reason=\"100%% of \"a\" or b=%d\" channel=%.*s",
+        0x12ULL,
+        "34",
+        (size_t)5,
+        -6LL,
+        "h",
+        7U,
+        "",
+        8,
+        2,
+        "/abc");
+    tap_equal_text(
+        json_said(),
+        "\"level\":\"info\",\"event\":\"log.opened\",\"node\":"
+        "\"0000000000000012\",\"name\":\"34\",\"n\":5,\"ahead_ms\":-6,"
+        "\"over\":true,\"at\":\"h:7\",\"empty\":\"\",\"reason\":\"100% of "
+        "\\\"a\\\" or b=8\",\"channel\":\"/a\"}\n");
+}
+
+TAP_CASE(no_value_ends_a_json_field_or_adds_one)
+{
+    begin_json();
+    logger_line(LOGGER_LOG_OPENED,
+                "name=%s reason=\"%s\"",
+                "a level=error",
+                "\" x=\"\\\n\x1b\xff\xc2\x9b%s");
+    tap_equal_text(
+        json_said(),
+        "\"level\":\"info\",\"event\":\"log.opened\",\"name\":\"a "
+        "level=error\","
+        "\"reason\":\"\\\" x=\\\"\\\\\\n\\u001b\xef\xbf\xbd\\u009b%s\"}\n");
+}
+
+TAP_CASE(optional_fields_are_members_too)
+{
+    begin_json();
+    logger_line(LOGGER_LOG_OPENED,
+                "topic=%s%s reason=\"%s\"%s n=%d%s",
+                "1",
+                " partition=2 offset=3",
+                "r",
+                " summarized=4",
+                5,
+                "");
+    tap_equal_text(json_said(),
+                   "\"level\":\"info\",\"event\":\"log.opened\",\"topic\":"
+                   "\"1\",\"partition\":2,\"offset\":3,\"reason\":\"r\","
+                   "\"summarized\":4,\"n\":5}\n");
+}
+
+TAP_CASE(a_counted_json_line_keeps_its_fields_apart)
+{
+    begin_json();
+    logger_flood(LOGGER_FLOOD_AUTH, 3, "name=%s", "a b=c");
+    tap_equal_text(json_said(),
+                   "\"level\":\"warn\",\"event\":\"auth.failed\",\"name\":\"a "
+                   "b=c\",\"times\":3}\n");
+}
+
+TAP_CASE(the_text_of_a_handler_is_not_quoted_twice)
+{
+    begin_json();
+    logger_line_at(LOGGER_INFO,
+                   LOGGER_HANDLER_CONSOLE,
+                   "code=%s text=%s",
+                   "c",
+                   "\"a\\tb\"");
+    tap_equal_text(json_said(),
+                   "\"level\":\"info\",\"event\":\"handler.console\",\"code\":"
+                   "\"c\",\"text\":\"a\\tb\"}\n");
+}
+
+TAP_CASE(a_long_json_line_loses_no_field)
+{
+    static char value[20000];
+
+    for (int byte = 1; byte < 256; byte++) {
+        memset(value, byte, sizeof(value) - 1);
+        begin_json();
+        logger_line(LOGGER_LOG_OPENED, "a=%s b=\"%s\" n=%d", value, value, 1);
+        tap_check(bytes_ends_with(
+            json_said(), bytes_text("\",\"n\":1,\"truncated\":true}\n")));
+    }
 }
 
 TAP_MAIN()

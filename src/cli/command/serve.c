@@ -296,6 +296,7 @@ static const struct server_options *on_reload(void *context,
         return NULL;
     }
     logger_init(STDERR_FILENO, next->settings.log_level);
+    logger_use(next->settings.log_format);
     logger_line(
         LOGGER_CONFIG_RELOADED, "file=\"%s\"", file != NULL ? file : "");
     if (ret_restart->len > 0) {
@@ -343,6 +344,16 @@ static int serve(struct serve *s, struct why *why)
     return rc;
 }
 
+/* A collector of JSON lines must get the last line too. */
+static int fail(const struct options *o, const struct why *why)
+{
+    if (!logger_writes_json()) {
+        return options_fail(o, why);
+    }
+    logger_line(LOGGER_NODE_FAILED, "reason=\"%s\"", why->text);
+    return 1;
+}
+
 int serve_run(const struct options *o, serve_herald *herald, void *context)
 {
     struct serve s = {.herald = herald, .context = context};
@@ -358,10 +369,11 @@ int serve_run(const struct options *o, serve_herald *herald, void *context)
         return status;
     }
     logger_init(STDERR_FILENO, s.options.settings.log_level);
+    logger_use(s.options.settings.log_format);
     if ((serve_cluster_wanted(&s.options.settings) &&
          serve_cluster_read(&s.options.settings, &s.cluster, &why) != 0) ||
         serve(&s, &why) != 0) {
-        status = options_fail(o, &why);
+        status = fail(o, &why);
     }
     serve_cluster_done(&s.cluster);
     settings_done(&s.options.settings);

@@ -25,6 +25,7 @@ struct settings {
     struct server_tls tls;         /* listen.host "": none */
     struct server_cluster cluster; /* listen.host "": a node on its own */
     enum logger_level log_level;
+    enum logger_format log_format;
     bool watch_files;
     const char *dns;
     const char *dns_domain; /* of APIs without `dns`; set by --dev */

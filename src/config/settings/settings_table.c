@@ -29,6 +29,9 @@ static const struct settings_entry node_entries[] = {
     CHOICE("log_level", log_level, "info", "debug info warn error",
            "Minimum severity of the messages written to standard error.",
            AGAIN),
+    CHOICE("log_format", log_format, "text", "text json",
+           "Format of those messages: text with key=value fields, or one JSON "
+           "object per line.", AGAIN),
     BOOL("watch_files", watch_files, "true",
          "Reload automatically when this file, or a file it refers to, has "
          "changed and then stayed the same for a few seconds. Such a reload "

@@ -10,7 +10,13 @@
 
 #define LINES_PER_MINUTE 100
 #define SUMMARY_MS 10000
-#define PLACE_BYTES 512
+#define PLACE_BYTES 64
+
+/* The fields that every line begins with, and their arguments. */
+#define PLACE "namespace=%s engine=%s topic=%s%s"
+#define PLACE_OF(l, at)                                   \
+    (l)->source->name_space, (l)->source->options.engine, \
+        (l)->source->options.topic, (at)
 
 static void print_place(const struct source_lines *l,
                         const struct source_news *news,
@@ -29,14 +35,7 @@ static void print_place(const struct source_lines *l,
                        " offset=%" PRIu64,
                        news->number - l->counts_from_zero);
     }
-    (void)snprintf(ret,
-                   PLACE_BYTES,
-                   "namespace=%s engine=%s topic=%s%s%s",
-                   l->source->name_space,
-                   l->source->options.engine,
-                   l->source->options.topic,
-                   partition,
-                   offset);
+    (void)snprintf(ret, PLACE_BYTES, "%s%s", partition, offset);
 }
 
 /* A library's message may have quotes, which would end the field. */
@@ -61,28 +60,35 @@ static void write_line(const struct source_lines *l,
     print_reason(news->reason, reason);
     switch (news->kind) {
     case SOURCE_NEWS_FAILED:
-        logger_line(LOGGER_SOURCE_FAILED, "%s reason=\"%s\"", at, reason);
+        logger_line(LOGGER_SOURCE_FAILED,
+                    PLACE " reason=\"%s\"",
+                    PLACE_OF(l, at),
+                    reason);
         break;
     case SOURCE_NEWS_RECOVERED:
     case SOURCE_NEWS_RESUMED:
-        logger_line(LOGGER_SOURCE_RECOVERED, "%s", at);
+        logger_line(LOGGER_SOURCE_RECOVERED, PLACE, PLACE_OF(l, at));
         break;
     case SOURCE_NEWS_BAD:
-        logger_line(
-            LOGGER_SOURCE_BAD_RECORD, "%s reason=\"%s\"%s", at, reason, end);
+        logger_line(LOGGER_SOURCE_BAD_RECORD,
+                    PLACE " reason=\"%s\"%s",
+                    PLACE_OF(l, at),
+                    reason,
+                    end);
         break;
     case SOURCE_NEWS_GAP:
         logger_line(LOGGER_SOURCE_GAP,
-                    "%s records=%" PRIu64 "%s",
-                    at,
+                    PLACE " records=%" PRIu64 "%s",
+                    PLACE_OF(l, at),
                     news->count,
                     end);
         break;
     case SOURCE_NEWS_STOPPED:
         logger_line(LOGGER_SOURCE_STOPPED,
-                    "%s reason=\"%s\" action=\"if the topic was replaced or "
+                    PLACE
+                    " reason=\"%s\" action=\"if the topic was replaced or "
                     "has lost records, raise source.generation\"",
-                    at,
+                    PLACE_OF(l, at),
                     reason);
         break;
     }

@@ -391,6 +391,11 @@
       "log.unrepaired",                                                        \
       "Some records are corrupt and no reachable node has an intact copy. "    \
       "The node keeps requesting them; start any nodes that are down.")        \
+    X(NODE_FAILED,                                                             \
+      ERROR,                                                                   \
+      "node.failed",                                                           \
+      "The node could not start or continue, and exits. Only with log_format " \
+      "= json; the text format prints the reason alone.")                      \
     X(NODE_SANDBOX,                                                            \
       INFO,                                                                    \
       "node.sandbox",                                                          \

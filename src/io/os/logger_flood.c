@@ -8,9 +8,6 @@
 
 #include <pthread.h>
 #include <stdarg.h>
-#include <stdio.h>
-
-#define TEXT_BYTES_MAX 1024
 
 static const enum logger_event events[LOGGER_FLOOD_COUNT] = {
     [LOGGER_FLOOD_DESCRIPTORS] = LOGGER_ACCEPT_FAILED,
@@ -78,7 +75,6 @@ void logger_flood(enum logger_flood_kind kind,
     struct logger_flood_state *s = &states[kind];
     uint64_t now_ms = clock_now().mono_ms;
     uint64_t untold = 0;
-    char text[TEXT_BYTES_MAX];
     va_list arguments;
 
     pthread_mutex_lock(&lock);
@@ -91,10 +87,8 @@ void logger_flood(enum logger_flood_kind kind,
 
     if (untold > 0) {
         va_start(arguments, format);
-        (void)vsnprintf(text, sizeof(text), format, arguments);
+        logger_line_counted(events[kind], untold, format, arguments);
         va_end(arguments);
-        logger_line(
-            events[kind], "%s times=%llu", text, (unsigned long long)untold);
     }
 }
 

@@ -3,6 +3,7 @@
 #include "src/io/os/machine.h"
 
 #include "base/alloc.h"
+#include "src/io/os/logger.h"
 
 #include <sched.h>
 #include <stdint.h>
@@ -11,6 +12,11 @@
 #include <string.h>
 #include <sys/resource.h>
 #include <unistd.h>
+
+#define NO_THREAD                                             \
+    "cannot start a thread (%s): raise the limit on tasks "   \
+    "(TasksMax=, --pids-limit) or address space (ulimit -v, " \
+    "LimitAS=), or lower shards or log.bytes_max"
 
 void machine_raise_descriptors(void)
 {
@@ -83,11 +89,13 @@ void machine_start_thread(pthread_t *ret,
     *start = (struct start){name, run, argument};
     error = pthread_create(ret, NULL, run_named, start);
     if (error != 0) {
-        fprintf(stderr,
-                "weir: cannot start a thread (%s): raise the limit on tasks "
-                "(TasksMax=, --pids-limit) or address space (ulimit -v, "
-                "LimitAS=), or lower shards or log.bytes_max\n",
-                strerror(error));
+        if (logger_writes_json()) {
+            logger_line(LOGGER_NODE_FAILED,
+                        "reason=\"" NO_THREAD "\"",
+                        strerror(error));
+        } else {
+            fprintf(stderr, "weir: " NO_THREAD "\n", strerror(error));
+        }
         _exit(EXIT_FAILURE);
     }
 }
