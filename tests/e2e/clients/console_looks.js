@@ -59,7 +59,7 @@ async function explains(browser, node) {
     assert.strictEqual(await said.count(), 1);
     assert.strictEqual(await page.locator('.note').count(), 0);
     assert.match(await page.evaluate(async () =>
-        (await import('/console/refusals.js')).explain({
+        (await import('/console/editor/refusals.js')).explain({
             errorType: 'UnauthorizedException', message: 'Token has expired.',
         })), /^The token has expired/);
     forgive(page, /a status of 400/);

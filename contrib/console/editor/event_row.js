@@ -2,7 +2,7 @@
 // One event as a row, which opens to show all of it and what can be done with it.
 
 import {$, button, copy, element, toast, view} from './page.js';
-import {clock, precise} from './times.js';
+import {clock, precise} from '../kit/times.js';
 import {indented} from './json_text.js';
 
 const PREVIEW_CHARS = 400;

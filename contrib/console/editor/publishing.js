@@ -2,7 +2,7 @@
 // The form that publishes, and the answers below it.
 
 import {$, button, copy, element, tellProblem} from './page.js';
-import {clock} from './times.js';
+import {clock} from '../kit/times.js';
 import {connection} from './connection.js';
 import {explain} from './refusals.js';
 import {items} from './json_text.js';

@@ -4,7 +4,7 @@
 import {add, addEvent, remove, toNewest} from './event_list.js';
 import {note} from './event_row.js';
 import {$, button, changed, element, tellProblem, whenChanged} from './page.js';
-import {short} from './times.js';
+import {short} from '../kit/times.js';
 import {connection} from './connection.js';
 import {explain} from './refusals.js';
 

@@ -5,7 +5,7 @@
 import {$, button, element, whenChanged} from './page.js';
 import {connection} from './connection.js';
 import {filter, heldCount, list, matching} from './event_list.js';
-import {short} from './times.js';
+import {short} from '../kit/times.js';
 import {subscriptions} from './subscription.js';
 
 const SPOKEN_MS = 5000; // between two sentences for who does not see the list

@@ -6,7 +6,7 @@ import {note} from './event_row.js';
 import {button, element, whenChanged} from './page.js';
 import {connection} from './connection.js';
 import {explain} from './refusals.js';
-import {span} from './times.js';
+import {span} from '../kit/times.js';
 
 const TICK_MS = 500;
 

@@ -3,7 +3,7 @@
 
 import {$, changed, tellProblem, view, whenChanged} from './page.js';
 import {explain} from './refusals.js';
-import {Weir} from './weir.js';
+import {Weir} from '../weir.js';
 
 const STATES = {
     closed: 'Not connected',

@@ -3,7 +3,7 @@
 
 import {$, tellProblem, view} from './page.js';
 import {Subscription} from './subscription.js';
-import {fieldValue} from './times.js';
+import {fieldValue} from '../kit/times.js';
 import {remember} from './channels.js';
 
 const MINUTE_MS = 60000;
