@@ -303,27 +303,45 @@ libnode_a_SOURCES = \
 
 # The console's files, as arrays for console.c to include.
 CONSOLE_FILES = \
-	contrib/console/away.js \
-	contrib/console/channels.js \
-	contrib/console/connection.js \
 	contrib/console/console.css \
 	contrib/console/console.js \
-	contrib/console/event_list.js \
-	contrib/console/event_row.js \
-	contrib/console/events.css \
-	contrib/console/forms.css \
+	contrib/console/editor/away.js \
+	contrib/console/editor/channels.js \
+	contrib/console/editor/connection.js \
+	contrib/console/editor/editor.js \
+	contrib/console/editor/event_list.js \
+	contrib/console/editor/event_row.js \
+	contrib/console/editor/events.css \
+	contrib/console/editor/forms.css \
+	contrib/console/editor/frame.css \
+	contrib/console/editor/json_text.js \
+	contrib/console/editor/keys.js \
+	contrib/console/editor/narrow.css \
+	contrib/console/editor/page.js \
+	contrib/console/editor/publishing.js \
+	contrib/console/editor/refusals.js \
+	contrib/console/editor/snippets.js \
+	contrib/console/editor/subscribing.js \
+	contrib/console/editor/subscription.js \
+	contrib/console/editor/summary.js \
 	contrib/console/index.html \
-	contrib/console/json_text.js \
-	contrib/console/keys.js \
-	contrib/console/narrow.css \
-	contrib/console/page.js \
-	contrib/console/publishing.js \
-	contrib/console/refusals.js \
-	contrib/console/snippets.js \
-	contrib/console/subscribing.js \
-	contrib/console/subscription.js \
-	contrib/console/summary.js \
-	contrib/console/times.js \
+	contrib/console/inspect/inspect.css \
+	contrib/console/inspect/pages.js \
+	contrib/console/kit/address.js \
+	contrib/console/kit/confirm.js \
+	contrib/console/kit/dom.js \
+	contrib/console/kit/filters.js \
+	contrib/console/kit/format.js \
+	contrib/console/kit/kit.css \
+	contrib/console/kit/kit.js \
+	contrib/console/kit/live.js \
+	contrib/console/kit/parts.js \
+	contrib/console/kit/redraw.js \
+	contrib/console/kit/request.js \
+	contrib/console/kit/table.js \
+	contrib/console/kit/times.js \
+	contrib/console/login.js \
+	contrib/console/shell.css \
 	contrib/console/welcome.html \
 	contrib/js/weir.js
 BUILT_SOURCES += %D%/http/console_files.inc

@@ -3,6 +3,7 @@
 
 import {$, changed, tellProblem, view, whenChanged} from './page.js';
 import {explain} from './refusals.js';
+import {session} from '../kit/request.js';
 import {Weir} from '../weir.js';
 
 const STATES = {
@@ -124,17 +125,16 @@ function draw() {
 
 whenChanged(draw);
 
-// What the page begins with: a key after # is taken and not left in the address.
+// Fills in the form. True: a development node's link gave a key to connect with.
 export function begin() {
-    const given = new URLSearchParams(location.hash.slice(1));
+    const given = session.development ? session.linkKey : '';
 
+    session.linkKey = '';
     $('url').value = sessionStorage.getItem('weir-url') ?? location.origin;
-    $('key').value = given.get('key') ?? sessionStorage.getItem('weir-key') ?? '';
+    $('key').value = given || (sessionStorage.getItem('weir-key') ?? '');
     view('events');
-    if (given.has('key')) {
-        history.replaceState(null, '', location.pathname);
-        return true;
+    if (!given) {
+        $('key').focus();
     }
-    $('key').focus();
-    return false;
+    return Boolean(given);
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The console: its forms ask weir.js for something, and what comes from there goes
+// The editor: its forms ask weir.js for something, and what comes from there goes
 // into the list of events. Here the parts are put together.
 
 import './away.js';
@@ -10,6 +10,7 @@ import {$, button, copy, view, whenChanged} from './page.js';
 import {begin, connect, connection, disconnect} from './connection.js';
 import {clear, filter, pause, toNewest} from './event_list.js';
 import {publishAsked} from './publishing.js';
+import {session} from '../kit/request.js';
 import {subscribeAsked} from './subscribing.js';
 import {subscriptions} from './subscription.js';
 
@@ -71,6 +72,17 @@ whenChanged(() => {
     }
 });
 
-if (begin()) {
-    connectAll();
-}
+let begun = false;
+
+/** @type {import('../kit/kit.js').Page} */
+export const editor = {
+    path: 'pubsub',
+    title: 'Pub/Sub',
+    // It keeps its connection and its events while other pages are shown.
+    show() {
+        if ((!begun || session.linkKey) && begin()) {
+            connectAll();
+        }
+        begun = true;
+    },
+};

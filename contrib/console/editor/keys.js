@@ -36,7 +36,8 @@ document.addEventListener('keydown', (event) => {
     const {target, key} = event;
     const typing = target.matches('input:not([type="radio"]), textarea, select');
 
-    if ($('help').open || event.ctrlKey || event.metaKey || event.altKey) {
+    if ($('editor').hidden || document.querySelector('dialog[open]') ||
+        event.ctrlKey || event.metaKey || event.altKey) {
         return;
     }
     if (typing && key === 'Escape') {

@@ -38,6 +38,7 @@ async function open(browser, node, options = {}) {
     page.on('console', (message) => page.complaints.push(message.text()));
     await page.addInitScript(delayTimers, LATE_MS);
     await page.goto(`${node.url}/console`);
+    await page.locator('#editor').waitFor();
     return page;
 }
 

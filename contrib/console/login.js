@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+// Signing in and out. The key is kept in sessionStorage, which belongs to one tab
+// and one origin, and it is never left in the address.
+
+import {byId, el, withAttributes} from './kit/dom.js';
+import {code} from './kit/parts.js';
+import {RequestError, errorText, request, session} from './kit/request.js';
+
+const KEY = 'weir-session';
+const REASON = 'weir-signed-out';
+
+let problemText = sessionStorage.getItem(REASON) ?? '';
+
+sessionStorage.removeItem(REASON);
+
+/**
+ * @param {unknown} error
+ * @returns {string}
+ */
+function whyRefused(error) {
+    if (!(error instanceof RequestError) || error.status !== 401) {
+        return errorText(error);
+    }
+    if (error.lacksPermission) {
+        return 'This key is valid, but it is not an admin or monitor key.';
+    }
+    return /expired/.test(error.message) ? 'The key has expired.'
+        : 'The node rejected the key. It may be incomplete, revoked, or from ' +
+            'another cluster.';
+}
+
+/** @param {string} key */
+async function signIn(key) {
+    // fetch() refuses some other characters in a header.
+    if (!/^[!-~]+$/.test(key)) {
+        throw new Error('This is not a key. A key is one word that starts ' +
+            'with weir1_.');
+    }
+    const {role} = await request(key, '/session');
+
+    Object.assign(session, {key, role});
+    sessionStorage.setItem(KEY, key);
+    problemText = '';
+}
+
+/**
+ * The reload discards every key, event and connection that the page holds.
+ * @param {string} reason Shown at the login.
+ */
+function signOut(reason) {
+    sessionStorage.clear();
+    sessionStorage.setItem(REASON, reason);
+    location.reload();
+}
+
+/** Moves the key of a link (#key=KEY) out of the address. */
+export function takeLinkKey() {
+    const key = new URLSearchParams(location.hash.slice(1)).get('key');
+
+    if (key !== null) {
+        history.replaceState(null, '', location.pathname);
+        sessionStorage.setItem(KEY, key);
+        Object.assign(session, {key: '', role: null, linkKey: key});
+    }
+}
+
+/**
+ * Signs in with the key that this tab has kept, if that is still to be done.
+ * @param {string} [offered] A key to try if the tab has none.
+ * @returns {Promise<boolean>} Whether there is a session.
+ */
+export async function resume(offered) {
+    const key = sessionStorage.getItem(KEY) ?? offered;
+
+    if (session.role === null && key) {
+        try {
+            await signIn(key);
+        } catch (error) {
+            problemText = key === offered ? '' : whyRefused(error);
+            if (!(error instanceof RequestError) || error.status === 401) {
+                sessionStorage.removeItem(KEY);
+            }
+        }
+    }
+    return session.role !== null;
+}
+
+/**
+ * @param {() => void} done Called once a key is accepted.
+ * @returns {HTMLElement}
+ */
+export function loginForm(done) {
+    const field = withAttributes(el('input', 'mono'), {
+        id: 'login-key', type: 'password', required: '', autocomplete: 'off',
+        placeholder: 'weir1_…'});
+    const problem = withAttributes(el('p', 'problem', problemText),
+        {role: 'alert'});
+    const form = el('form', 'stack',
+        el('div', '', el('h2', '', 'Sign in'),
+            el('p', 'soft', 'to the cluster at ', code(location.host))),
+        el('div', '', withAttributes(el('label', '', 'Admin or monitor key'),
+            {for: field.id}), field),
+        problem, el('button', 'main', 'Sign in'),
+        el('small', '', session.development
+            ? ['The development key is in ', code('DIR/dev/api-key'), '.']
+            : [code('weir key issue --monitor'), ' creates a read-only key.'],
+        ' The browser keeps your key for this tab only.'));
+
+    problem.hidden = problemText === '';
+    form.addEventListener('submit', async (event) => {
+        event.preventDefault();
+        problem.hidden = true;
+        try {
+            await signIn(field.value.trim());
+        } catch (error) {
+            problem.textContent = whyRefused(error);
+            problem.hidden = false;
+            field.select();
+            return;
+        }
+        done();
+    });
+    return el('section', '', form);
+}
+
+session.onRejected = (error) =>
+    signOut(`You were signed out. ${whyRefused(error)}`);
+byId('sign-out').addEventListener('click', () => signOut(''));
