@@ -158,6 +158,8 @@ libnode_a_SOURCES = \
 	%D%/fanout/subscription.h \
 	%D%/handler/handler_gate.c \
 	%D%/handler/handler_gate.h \
+	%D%/handler/handler_outcome.c \
+	%D%/handler/handler_outcome.h \
 	%D%/handler/handler_publish.c \
 	%D%/handler/handler_publish.h \
 	%D%/handler/handler_run.c \

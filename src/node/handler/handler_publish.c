@@ -6,6 +6,7 @@
 #include "base/container/map.h"
 #include "proto/appsync/answer.h"
 #include "proto/bridge/invocation.h"
+#include "proto/json/json_edit.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
 #include "src/node/client/client_table.h"
@@ -15,6 +16,7 @@
 #include "src/node/common/intake.h"
 #include "src/node/config/handler.h"
 #include "src/node/config/namespace.h"
+#include "src/node/handler/handler_outcome.h"
 #include "src/node/handler/handler_run.h"
 #include "src/node/handler/handler_state.h"
 
@@ -37,18 +39,51 @@ struct handler_held {
     bool decided;
 };
 
+/* A handler that returns an event as it came may still respace its JSON. */
+static bool same_value(struct bytes a, struct bytes b)
+{
+    struct buffer text;
+    size_t half;
+    bool same;
+
+    if (bytes_equal(a, b)) {
+        return true;
+    }
+    buffer_init(&text, a.len + b.len);
+    json_edit_compact(a, &text);
+    half = text.len;
+    json_edit_compact(b, &text);
+    same =
+        !text.overflowed && bytes_equal(bytes_of(text.data, half),
+                                        bytes_from(buffer_view(&text), half));
+    buffer_done(&text);
+    return same;
+}
+
 static void take_entry(struct shard *shard,
                        struct publish *p,
                        size_t index,
                        const struct invocation_entry *entry)
 {
-    struct answer_outcome *outcome = &p->items[index].outcome;
+    struct publish_item *item = &p->items[index];
+    struct answer_outcome *outcome = &item->outcome;
 
     if (entry->error.len > 0) {
         outcome->problem = PROBLEM_HANDLER_REFUSED;
         outcome->words = invocation_words(entry->error, bytes_of(NULL, 0));
+        item->handled = PUBLISH_REJECTED;
     } else if (entry->payload.len > CLIENT_MSG_EVENT_BYTES_MAX) {
         outcome->problem = PROBLEM_EVENT_TOO_LARGE;
+        item->handled = PUBLISH_OVERSIZED;
+    } else if (entry->payload.len == 0) {
+        item->handled = PUBLISH_DROPPED;
+    } else {
+        item->handled = same_value(entry->payload, item->event->content)
+                            ? PUBLISH_PASSED
+                            : PUBLISH_CHANGED;
+    }
+    if (outcome->problem != PROBLEM_NONE || entry->payload.len == 0) {
+        handler_outcome_unstored(shard->handlers, item, shard->now.wall_ms);
     }
     shard_count(shard, handler_events_failed, outcome->problem != PROBLEM_NONE);
     shard_count(shard,
@@ -68,9 +103,21 @@ static void take_verdict(struct shard *shard,
 
     p->problem = verdict->problem;
     p->words = verdict->words;
-    for (size_t i = 0; entry != NULL && i < p->count; i++) {
-        if (p->items[i].event != NULL) {
+    for (size_t i = 0; i < p->count; i++) {
+        struct publish_item *item = &p->items[i];
+
+        if (item->event == NULL) {
+            continue;
+        }
+        if (entry != NULL) {
             take_entry(shard, p, i, entry++);
+        } else if (p->problem == PROBLEM_NONE) {
+            item->handled = PUBLISH_FAILED_OPEN;
+        } else {
+            item->handled = p->problem == PROBLEM_HANDLER_FAILED
+                                ? PUBLISH_FAILED
+                                : PUBLISH_REJECTED;
+            handler_outcome_unstored(shard->handlers, item, shard->now.wall_ms);
         }
     }
 }
@@ -206,7 +253,10 @@ static enum problem invoke(struct client *client,
     for (size_t i = 0; i < p->count; i++) {
         struct publish_item *item = &p->items[i];
 
+        item->handled = PUBLISH_UNHANDLED;
         if (item->event != NULL) {
+            item->handled = PUBLISH_NOTIFIED; /* until a verdict says more */
+            item->published_bytes = (uint32_t)item->event->content.len;
             handler_run_add(
                 run, item->event->content, item->outcome.identifier);
         }
@@ -214,6 +264,7 @@ static enum problem invoke(struct client *client,
     if (!handler_run_admit(run, waits ? p->bytes : 0)) {
         return waits ? PROBLEM_BUSY : pass_by(client, name, p);
     }
+    p->handled = true;
     if (waits) {
         handler_run_start(
             run, on_verdict, hold(lane_of(client, name, true), p, handler));

@@ -78,6 +78,7 @@ void handler_run_table_free(struct handlers *all)
     }
     check(all->lanes.count == 0);
     map_done(&all->lanes);
+    handler_outcome_done(all);
     free(all);
 }
 

@@ -10,6 +10,7 @@
 #include "proto/appsync/problem.h"
 #include "proto/bridge/invocation.h"
 #include "src/node/config/handler.h"
+#include "src/node/handler/handler_outcome.h"
 
 struct handler_caller;
 struct shard;
@@ -18,12 +19,15 @@ struct handlers {
     struct list runs;
     struct map lanes; /* handler_publish.c */
     uint64_t random;
+    struct handler_outcome_ring stored;
+    struct handler_outcome_ring unstored;
 };
 
 struct handler_verdict {
     enum problem problem;
     struct problem_words *words; /* its receiver's, to free; may be NULL */
-    /* Without a problem, what becomes of each event; NULL: all stay. */
+    /* Without a problem, what becomes of each event. NULL: the handler failed,
+     * and all stay. */
     const struct invocation_entry *entries;
 };
 
