@@ -18,6 +18,8 @@ libbase_a_SOURCES = \
 	%D%/container/lru.h \
 	%D%/container/map.c \
 	%D%/container/map.h \
+	%D%/container/map_scan.c \
+	%D%/container/map_scan.h \
 	%D%/event/event.c \
 	%D%/event/event.h \
 	%D%/event/event_location.h \
@@ -26,6 +28,7 @@ libbase_a_SOURCES = \
 	%D%/event/rank.h \
 	%D%/event/vector.c \
 	%D%/event/vector.h \
+	%D%/event/usage.h \
 	%D%/event/window.h \
 	%D%/guard.h \
 	%D%/hash.c \

@@ -79,6 +79,7 @@ libprogram_a_SOURCES = \
 	%D%/cli/command/sub_channels.h \
 	%D%/cli/command/sub_output.c \
 	%D%/cli/command/sub_output.h \
+	%D%/cli/inspect/channels.c \
 	%D%/cli/inspect/fetch.c \
 	%D%/cli/inspect/fetch.h \
 	%D%/cli/inspect/table.c \

@@ -8,6 +8,8 @@ libstorage_a_SOURCES = \
 	%D%/index/index_prefix.c \
 	%D%/index/index_prefix.h \
 	%D%/index/index_share.c \
+	%D%/index/index_usage.c \
+	%D%/index/index_usage.h \
 	%D%/index/duplicates.c \
 	%D%/index/duplicates.h \
 	%D%/index/key_table.c \

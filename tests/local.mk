@@ -62,6 +62,7 @@ UNIT_BASE = \
 	%D%/unit/test_list \
 	%D%/unit/test_lru \
 	%D%/unit/test_map \
+	%D%/unit/test_map_scan \
 	%D%/unit/test_meant \
 	%D%/unit/test_moment \
 	%D%/unit/test_plain_text \
@@ -302,6 +303,7 @@ UNIT_IO = \
 	%D%/unit/test_liveness \
 	%D%/unit/test_log_thread \
 	%D%/unit/test_log_view \
+	%D%/unit/test_channels \
 	%D%/unit/test_logger \
 	%D%/unit/test_logger_flood \
 	%D%/unit/test_mailbox \
@@ -497,6 +499,7 @@ E2E_TESTS = \
 	%D%/e2e/journal.test \
 	%D%/e2e/lifecycle.test \
 	%D%/e2e/log.test \
+	%D%/e2e/channels.test \
 	%D%/e2e/metrics.test \
 	%D%/e2e/monitor.test \
 	%D%/e2e/near_misses.test \

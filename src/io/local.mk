@@ -77,6 +77,8 @@ libio_a_SOURCES = \
 	%D%/log/log_sources.h \
 	%D%/log/log_thread.c \
 	%D%/log/log_thread.h \
+	%D%/log/log_usage.c \
+	%D%/log/log_usage.h \
 	%D%/log/log_view.c \
 	%D%/log/log_view.h \
 	%D%/log/peer_batch.c \

@@ -119,6 +119,9 @@ libnode_a_SOURCES = \
 	%D%/config/handler.h \
 	%D%/config/namespace.c \
 	%D%/config/namespace.h \
+	%D%/config/namespace_metrics.c \
+	%D%/config/namespace_metrics.h \
+	%D%/config/usage_lookup.h \
 	%D%/config/sink_loop.c \
 	%D%/config/sink_loop.h \
 	%D%/config/shard_options.h \
@@ -187,6 +190,14 @@ libnode_a_SOURCES = \
 	%D%/http/line_response.h \
 	%D%/http/upgrade.c \
 	%D%/http/upgrade.h \
+	%D%/inspect/channel_list.c \
+	%D%/inspect/channel_list.h \
+	%D%/inspect/channel_rate.c \
+	%D%/inspect/channel_rate.h \
+	%D%/inspect/channel_route.c \
+	%D%/inspect/channel_route.h \
+	%D%/inspect/channel_row.c \
+	%D%/inspect/channel_row.h \
 	%D%/mode/key_set.c \
 	%D%/mode/key_set.h \
 	%D%/mode/key_store.c \

@@ -20,6 +20,7 @@ struct index_space {
     struct index_window window;
     uint64_t expired_before; /* lower places are too old */
     uint64_t bytes;          /* of its records on disk */
+    uint64_t count;          /* of those records */
     uint64_t memory;         /* of its channels here */
     uint64_t channel_count;
     struct index_prefix *prefix; /* its own, "/name/"; NULL: it has none */

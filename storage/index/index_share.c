@@ -35,6 +35,7 @@ static void count_gone(struct index *i,
     i->count -= gone.count;
     i->bytes -= gone.bytes;
     s->bytes -= gone.bytes;
+    s->count -= gone.count;
 }
 
 void index_share_add(struct index *i,
@@ -68,6 +69,7 @@ void index_share_add(struct index *i,
     i->count++;
     i->bytes += record_bytes;
     c->space->bytes += record_bytes;
+    c->space->count++;
 }
 
 void index_share_take(struct index *i,

@@ -48,6 +48,7 @@ struct command {
     X(sub_command)             \
     X(status_command)          \
     X(status_cluster_command)  \
+    X(channels_command)        \
     X(sink_command)            \
     X(sink_ls_command)         \
     X(sink_show_command)       \

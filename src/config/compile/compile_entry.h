@@ -7,6 +7,7 @@
 
 #include "src/config/compile/config_compile.h"
 #include "src/config/settings/settings_table.h"
+#include "src/node/config/namespace_metrics.h"
 
 struct compile_context {
     const struct catalog *catalog; /* read it through the functions below */
@@ -15,6 +16,7 @@ struct compile_context {
     unsigned modes; /* that the current API's namespaces may use */
     const struct resource *resource;
     struct compile_entry *entry;
+    struct namespace_metrics_slots metrics_slots;
     struct why why;
 };
 

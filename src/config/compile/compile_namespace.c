@@ -283,6 +283,8 @@ static int compile_namespace(struct compile_context *c, void *value)
             return why_wrap(&c->why, RC_MALFORMED, "%s", hooks[i].name);
         }
     }
+    rules->metrics_slot =
+        namespace_metrics_take(&c->metrics_slots, rules->window.name_space);
     return 0;
 }
 

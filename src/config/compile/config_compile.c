@@ -419,6 +419,7 @@ struct config_snapshot *config_compile(const struct catalog *catalog,
     size_t cursor = 1;
 
     split_by_kind(&run);
+    namespace_metrics_begin(&run.context.metrics_slots, previous);
     result->snapshot = (struct config_snapshot){
         .refs = 1,
         .destroy = destroy,

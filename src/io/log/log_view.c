@@ -2,6 +2,7 @@
 /* The log as a shard's lookup, and as the reader of its pages, want it. */
 #include "src/io/log/log_view.h"
 
+#include "src/io/log/log_usage.h"
 #include "src/io/os/logger_flood.h"
 #include "storage/index/index.h"
 
@@ -194,6 +195,7 @@ struct shard_lookup log_view_lookup(struct log *log)
         .gone = gone,
         .holds = holds,
         .find_key = find_key,
+        .usage = &log_usage_lookup,
     };
 }
 

@@ -9,6 +9,7 @@
 #include "src/node/common/metrics.h"
 #include "src/node/common/metrics_aliases.h"
 #include "src/node/config/apis.h"
+#include "src/node/config/namespace_metrics.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/sink/sink_status.h"
 
@@ -82,6 +83,7 @@ enum problem http_admin_metrics(struct client *client, struct moment now)
     tell_apis(text, METRICS_TOLD_##name, options->config);
     METRICS_API_MAP(X)
 #undef X
+    namespace_metrics_print(options, text);
     sink_status_metrics(client->shard, text);
     options->cluster.show(
         options->cluster.context, SHARD_CLUSTER_METRICS, text);

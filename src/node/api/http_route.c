@@ -22,6 +22,7 @@
 #include "src/node/http/history.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/http/upgrade.h"
+#include "src/node/inspect/channel_route.h"
 
 /* Of a request whose body is a few words. */
 #define SHORT_BODY_BYTES_MAX ((size_t)4 * 1024)
@@ -76,6 +77,7 @@ static const struct http_route routes[] = {
      .act_as = cluster_api_forget},
     {"/cluster/urls", RIGHT_ANY, 0, .act = cluster_api_urls},
     {"/catalog", RIGHT_MONITOR, 0, .act_as = control_api_catalog},
+    {"/channels", RIGHT_MONITOR, 0, .act = channel_route_get},
     {"/event", RIGHT_PUBLISH, SIZE_MAX, .act = publish},
     {"/event", RIGHT_HISTORY, 0, .act = history_open},
     {"/event/can", RIGHT_NONE, 0, .act = auth_api_can},

@@ -2,7 +2,13 @@
 /* A row for each. */
 #include "src/node/api/survey_topics.h"
 
+#include "src/node/inspect/channel_list.h"
+#include "src/node/inspect/channel_rate.h"
+
 static const struct survey_topic *const topics[] = {
+    &channel_list_topic,
+    &channel_rate_topic,
+    &channel_rate_rows_topic,
     NULL,
 };
 

@@ -43,6 +43,7 @@ void publish_init(struct publish *p,
     p->early = false;
     p->to_engine = false;
     p->handled = false;
+    p->metrics_slot = 0;
     p->count = 0;
     p->id_len = id.len;
     if (id.len > 0) {

@@ -59,6 +59,7 @@ struct publish {
     struct problem_words *words; /* of that; owned, as those of items */
     publish_done *done;          /* of the node's own, in place of a client */
     void *owner;
+    uint16_t metrics_slot; /* see namespace_metrics.h */
     size_t count;
     size_t count_max;
     size_t id_len; /* 0: over HTTP */

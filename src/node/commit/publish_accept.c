@@ -8,6 +8,7 @@
 #include "src/node/common/intake.h"
 #include "src/node/common/metrics.h"
 #include "src/node/config/apis.h"
+#include "src/node/config/namespace_metrics.h"
 #include "src/node/config/shard_options.h"
 
 #include <stdlib.h>
@@ -72,6 +73,7 @@ enum problem publish_accept_make(struct publish_accept *accept,
 
     check(msg->event_count > 0 && msg->event_count <= CLIENT_MSG_EVENTS_MOST);
     p->taken_ms = now.mono_ms;
+    p->metrics_slot = namespace_metrics_slot(accept->options->metrics, rules);
     p->copies = namespace_copies(rules);
     p->early = rules->durability == NAMESPACE_MEMORY;
     p->to_engine = rules->source != NULL;

@@ -12,6 +12,7 @@
 #include "src/node/commit/repeats.h"
 #include "src/node/common/engine_call.h"
 #include "src/node/config/apis.h"
+#include "src/node/config/namespace_metrics.h"
 #include "src/node/config/shard_options.h"
 #include "src/node/config/source_rules.h"
 
@@ -140,11 +141,15 @@ static void acknowledge(const struct engine_lane *lane,
                         struct vector_entry name,
                         bool repeated)
 {
+    const struct shard_options *o = lane->engine->options;
+
     event_uuid(name.origin, name.sequence, item->outcome.identifier);
-    metrics_add(lane->engine->options->metrics, events, !repeated);
-    metrics_add(lane->engine->options->metrics, events_repeated, repeated);
+    metrics_add(o->metrics, events, !repeated);
+    metrics_add(o->metrics, events_repeated, repeated);
     if (repeated) {
         item->handled = PUBLISH_UNHANDLED;
+    } else {
+        namespace_metrics_accepted(o, item->event);
     }
     drop_event(item);
 }

@@ -189,6 +189,18 @@ void metrics_sample(struct buffer *out,
     print_value(out, &told_rows[told], value);
 }
 
+void metrics_labeled(struct buffer *out,
+                     enum metrics_told told,
+                     const char *labels,
+                     uint64_t value)
+{
+    char name[NAME_BYTES];
+
+    make_name(&told_rows[told], name);
+    buffer_printf(out, "%s{%s}", name, labels);
+    print_value(out, &told_rows[told], value);
+}
+
 struct metrics_api *metrics_api_new(size_t shard_count)
 {
     struct metrics_api *m =

@@ -302,7 +302,56 @@
     X(resume_bytes, "gauge", "Memory of the cluster's resume state")           \
     X(resume_bytes_max, "gauge", "The limit of that memory")                   \
     X(registry_bytes, "gauge", "Size of the shared catalog and sink state")    \
+    X(namespaces_unlabeled,                                                    \
+      "gauge",                                                                 \
+      "Namespaces whose metrics are added up under the label (other)")         \
+    METRICS_NAMESPACE_MAP(X)                                                   \
     METRICS_API_MAP(X)
+
+/* X(name, kind, help): those of each namespace (namespace_metrics.h). */
+#define METRICS_NAMESPACE_COUNTERS_MAP(X)                               \
+    X(namespace_events, "counter", "Events accepted per namespace")     \
+    X(namespace_event_bytes,                                            \
+      "counter",                                                        \
+      "Bytes of event data accepted per namespace")                     \
+    X(namespace_publishes_refused,                                      \
+      "counter",                                                        \
+      "Publish requests that failed with an error per namespace")       \
+    X(namespace_deliveries,                                             \
+      "counter",                                                        \
+      "Live events sent to subscribers per namespace, without replays") \
+    X(namespace_handler_events_dropped,                                 \
+      "counter",                                                        \
+      "Events dropped by a namespace's handler")                        \
+    X(namespace_handler_events_failed,                                  \
+      "counter",                                                        \
+      "Events rejected by a namespace's handler")                       \
+    X(namespace_handler_failures,                                       \
+      "counter",                                                        \
+      "Handler invocations without a usable response per namespace")
+
+#define METRICS_NAMESPACE_MAP(X)                                            \
+    METRICS_NAMESPACE_COUNTERS_MAP(X)                                       \
+    X(namespace_subscriptions_open,                                         \
+      "gauge",                                                              \
+      "Open subscriptions per namespace, one for each channel or wildcard") \
+    X(namespace_log_events,                                                 \
+      "gauge",                                                              \
+      "Events of a namespace in the log, expired or not")                   \
+    X(namespace_log_bytes,                                                  \
+      "gauge",                                                              \
+      "Bytes of a namespace's records in the log")                          \
+    X(namespace_log_bytes_max,                                              \
+      "gauge",                                                              \
+      "Value of a namespace's log_bytes_max, if it is set")                 \
+    X(namespace_channels,                                                   \
+      "gauge",                                                              \
+      "Channels of a namespace that have events in the log")                \
+    X(namespace_channels_max,                                               \
+      "gauge",                                                              \
+      "Value of a namespace's channels_max, if it is set")
+
+#define METRICS_NAMESPACES_MAX 256 /* that have series of their own */
 
 /* X(name, kind, help): those that each API has, with its id as a label. */
 #define METRICS_API_MAP(X)                                                \
@@ -322,6 +371,14 @@ struct metrics_times {
     atomic_uint_least64_t counts[METRICS_TIMES_COUNT + 1]; /* and above */
 };
 
+struct metrics_namespace {
+    atomic_uint_least64_t owner; /* namespace_rules.name */
+#define X(name, kind, help) atomic_uint_least64_t name;
+    METRICS_NAMESPACE_COUNTERS_MAP(X)
+#undef X
+    atomic_uint_least64_t namespace_subscriptions_open;
+};
+
 struct metrics {
 #define X(name, kind, help) atomic_uint_least64_t name;
     METRICS_MAP(X)
@@ -329,6 +386,7 @@ struct metrics {
 #define X(name, kind, help) struct metrics_times name;
     METRICS_TIMES_MAP(X)
 #undef X
+    struct metrics_namespace namespaces[METRICS_NAMESPACES_MAX + 1];
 };
 
 /* Of one API, a set for each shard. Shared by count, from one edition of its
@@ -387,6 +445,12 @@ void metrics_sample(struct buffer *out,
                     const char *label,
                     const char *text,
                     uint64_t value);
+
+/* The same with several labels, as they stand between the braces. */
+void metrics_labeled(struct buffer *out,
+                     enum metrics_told told,
+                     const char *labels,
+                     uint64_t value);
 
 struct metrics_api *metrics_api_new(size_t shard_count);    /* one reference */
 struct metrics_api *metrics_api_ref(struct metrics_api *m); /* accepts NULL */

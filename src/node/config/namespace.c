@@ -61,6 +61,7 @@ void namespace_table_add_all(struct namespace_table *t,
     t->others.handler = NULL;
     t->others.source = NULL;
     t->others.name = 0;
+    t->others.metrics_slot = 0;
 }
 
 unsigned namespace_copies(const struct namespace_rules *rules)

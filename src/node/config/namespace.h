@@ -56,6 +56,7 @@ struct namespace_rules {
     struct limiter_rates rates;
     uint64_t log_bytes_max; /* 0: no limit, as with the next */
     uint64_t channels_max;
+    uint16_t metrics_slot;    /* see namespace_metrics.h */
     uint64_t name;            /* hash_checksum() of the scoped name */
     struct log_window window; /* includes the scoped name */
 };

@@ -24,6 +24,7 @@ struct intake;
 struct key_store;
 struct registry;
 struct roster;
+struct usage_lookup;
 
 /* What the shard may ask of the log at once: all of it is in memory or a few
  * records away. Called in the shard's thread, while the log thread writes: two
@@ -89,6 +90,8 @@ struct shard_lookup {
                      struct bytes channel,
                      struct bytes key,
                      struct vector_entry *ret);
+
+    const struct usage_lookup *usage; /* usage_lookup.h; may be NULL */
 };
 
 /* The node's cluster, be it the node alone; asked in the shard's thread. */

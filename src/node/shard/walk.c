@@ -11,6 +11,7 @@
 #include "src/node/commit/publish_accept.h"
 #include "src/node/fanout/fanout.h"
 #include "src/node/fanout/fanout_state.h"
+#include "src/node/handler/handler_outcome.h"
 #include "src/node/sink/sink_table.h"
 
 #include <stdlib.h>
@@ -102,14 +103,28 @@ void walk_add(struct shard *shard, struct batch *const *list, size_t count)
     }
 }
 
-static void count_time(struct shard *shard,
-                       struct moment now,
-                       const struct publish *publish)
+/* An item that was refused, dropped or repeated has no event any more. Neither
+ * has one that went to an engine, which publish_engine.c counts. */
+static void count_publish(struct shard *shard,
+                          struct moment now,
+                          const struct publish *publish)
 {
-    if (publish->problem == PROBLEM_NONE) {
-        metrics_took(&shard->options.metrics->publish_ms,
-                     now.mono_ms - publish->taken_ms);
+    struct metrics *metrics = shard->options.metrics;
+    struct metrics_namespace *m = &metrics->namespaces[publish->metrics_slot];
+
+    if (publish->problem != PROBLEM_NONE) {
+        metrics_add(m, namespace_publishes_refused, publish->done == NULL);
+        return;
     }
+    for (size_t i = 0; i < publish->count; i++) {
+        const struct event *event = publish->items[i].event;
+
+        if (event != NULL) {
+            metrics_add(m, namespace_events, 1);
+            metrics_add(m, namespace_event_bytes, event->content.len);
+        }
+    }
+    metrics_took(&metrics->publish_ms, now.mono_ms - publish->taken_ms);
 }
 
 /* NULL: it has left, or the node itself has published. */
@@ -126,7 +141,10 @@ static void answer(struct shard *shard,
                    struct publish *publish,
                    struct client *c)
 {
-    count_time(shard, now, publish);
+    count_publish(shard, now, publish);
+    if (publish->handled) {
+        handler_outcome_stored(shard->handlers, publish, now.wall_ms);
+    }
     if (publish->done != NULL) {
         publish->done(publish->owner, publish);
     } else if (c != NULL) {

@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Names are copied out, so that the caller's work on them holds no lock. */
+#include "storage/index/index_usage.h"
+
+#include "storage/hold.h"
+#include "storage/index/index_channel.h"
+
+static void copy_name(struct map_node *node, void *context)
+{
+    buffer_blob(context, node->key);
+}
+
+bool index_usage_names(struct index *i,
+                       struct map_scan *scan,
+                       struct buffer *out)
+{
+    HOLD(&i->lock);
+
+    return map_scan_step(
+        scan, &i->channels, INDEX_USAGE_STEP_SLOTS, copy_name, out);
+}
+
+/* A channel keeps the size of each record only if its window limits bytes. */
+static void find_retained(struct index_channel *c, struct usage_channel *u)
+{
+    index_channel_expire(c);
+    u->events = c->count - c->expired;
+    if (c->width == 2) {
+        u->bytes = c->bytes - c->expired_bytes;
+        return;
+    }
+    u->bytes = c->bytes / c->count * u->events +
+               c->bytes % c->count * u->events / c->count;
+    u->estimated = u->events > 0 && c->expired > 0;
+}
+
+struct usage_channel index_usage_channel(struct index *i,
+                                         struct bytes channel,
+                                         uint64_t after)
+{
+    HOLD(&i->lock);
+    struct index_channel *c = (void *)map_find(&i->channels, channel);
+    struct usage_channel u = {0};
+
+    if (c != NULL) {
+        find_retained(c, &u);
+        u.disk_events = c->count;
+        u.disk_bytes = c->bytes;
+        u.last_place = index_channel_place(c, c->count - 1);
+        u.recent = c->count - index_channel_rank(c, after);
+    }
+    return u;
+}
+
+struct space_visit {
+    usage_visit *visit;
+    void *context;
+};
+
+static void visit_space(struct map_node *node, void *context)
+{
+    const struct index_space *s = map_entry(node, struct index_space, node);
+    const struct space_visit *v = context;
+
+    if (s->channel_count > 0) {
+        v->visit(&(struct usage_namespace){.name = node->key,
+                                           .channels = s->channel_count,
+                                           .events = s->count,
+                                           .bytes = s->bytes},
+                 v->context);
+    }
+}
+
+void index_usage_namespaces(struct index *i, usage_visit *visit, void *context)
+{
+    HOLD(&i->lock);
+
+    map_each(&i->spaces, visit_space, &(struct space_visit){visit, context});
+}

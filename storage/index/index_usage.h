@@ -1,0 +1,31 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What the index tells operators. Any thread. No call holds the index's lock
+ * for a time that grows with the number of channels, because the log thread
+ * needs that lock for every event. */
+#ifndef STORAGE_INDEX_INDEX_USAGE_H
+#define STORAGE_INDEX_INDEX_USAGE_H
+
+#include "base/buffer.h"
+#include "base/container/map_scan.h"
+#include "base/event/usage.h"
+
+struct index;
+
+#define INDEX_USAGE_STEP_SLOTS 512
+
+/* One step through the channels that have events on disk: append their names as
+ * blobs. True: the scan is complete. */
+bool index_usage_names(struct index *i,
+                       struct map_scan *scan,
+                       struct buffer *out);
+
+/* All zero for an unknown channel. `recent` counts the places after `after`. */
+struct usage_channel index_usage_channel(struct index *i,
+                                         struct bytes channel,
+                                         uint64_t after);
+
+/* Visit the namespaces that have events, under the lock: the visitor is brief
+ * and does not call the index. */
+void index_usage_namespaces(struct index *i, usage_visit *visit, void *context);
+
+#endif
