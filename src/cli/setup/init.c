@@ -28,8 +28,9 @@ const struct command init_command = {
     .operands_min = 1,
     .operands_max = 1,
     .summary = "Set up a node in DIR, which is created if missing. Writes "
-               "weir.conf, an issuer, and two API keys valid for one year: "
-               "admin-key for administration, and key for publishing and "
+               "weir.conf, an issuer, and three API keys valid for one year: "
+               "admin-key for administration, monitor-key for metrics and "
+               "status, and key for publishing and "
                "subscribing on all channels. Existing files are never changed.",
     .details = "Example:\n"
                "  weir init node && weir serve --config node/weir.conf\n",
@@ -71,18 +72,21 @@ static int find(const char *given, char *ret, struct why *why)
 static int make_key(const char *dir,
                     const char *issuer,
                     const char *name,
-                    bool admin,
+                    enum right role,
                     struct why *why)
 {
     struct api_key key = {
-        .admin = admin,
+        .admin = role == RIGHT_ADMIN,
+        .monitor = role == RIGHT_MONITOR,
         .expires_s = (uint64_t)time(NULL) + KEY_DAYS * DAY_S,
     };
     char path[FILE_PATH_BYTES_MAX];
     int rc = file_join(dir, name, path, why);
 
     (void)snprintf(key.id, sizeof(key.id), "%s", name);
-    return rc == 0 ? key_file_make(path, issuer, !admin, &key, why) : rc;
+    return rc == 0 ? key_file_make(
+                         path, issuer, !rights_of_operator(role), &key, why)
+                   : rc;
 }
 
 /* As a value in weir.conf, where ${ would begin a variable. */
@@ -139,10 +143,13 @@ static int run(const struct options *o)
         rc = issuer_create(issuer, &why);
     }
     if (rc == 0) {
-        rc = make_key(dir, issuer, "admin-key", true, &why);
+        rc = make_key(dir, issuer, "admin-key", RIGHT_ADMIN, &why);
     }
     if (rc == 0) {
-        rc = make_key(dir, issuer, "key", false, &why);
+        rc = make_key(dir, issuer, "monitor-key", RIGHT_MONITOR, &why);
+    }
+    if (rc == 0) {
+        rc = make_key(dir, issuer, "key", RIGHT_PUBLISH, &why);
     }
     if (rc == 0) {
         rc = make_config(dir, &why);
