@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A key survives its encodings, and every limit is kept on the way in. */
+#include "base/cleanup.h"
 #include "base/rc.h"
 #include "base/text.h"
 #include "proto/appsync/channel_name.h"
@@ -38,6 +39,7 @@ static void check_same(const struct api_key *a, const struct api_key *b)
     tap_check(memcmp(a->issuer, b->issuer, sizeof(a->issuer)) == 0);
     tap_equal_text(bytes_text(a->id), b->id);
     tap_equal(a->admin, b->admin);
+    tap_equal(a->monitor, b->monitor);
     tap_equal(a->not_before_s, b->not_before_s);
     tap_equal(a->expires_s, b->expires_s);
     tap_equal(a->grants[RIGHT_PUBLISH].count, b->grants[RIGHT_PUBLISH].count);
@@ -430,6 +432,29 @@ TAP_CASE(api_key_parse_refuses_a_text_over_the_limit_as_too_large)
     buffer_u8(&text, 'A');
     tap_equal(parse(buffer_view(&text)), RC_TOO_LARGE);
     buffer_done(&text);
+}
+
+/* Release 0.7.0 skips field 17, and then needs the same signed bytes. */
+TAP_CASE(an_older_node_takes_a_monitor_key_for_one_without_the_permission)
+{
+    CLEANUP(buffer_done) struct buffer plain = {.cap = API_KEY_TEXT_BYTES_MAX};
+    CLEANUP(buffer_done)
+    struct buffer payload = {.cap = API_KEY_TEXT_BYTES_MAX};
+    CLEANUP(buffer_done) struct buffer text = {.cap = API_KEY_TEXT_BYTES_MAX};
+    struct api_key key = made();
+    struct api_key read;
+
+    key.admin = false;
+    api_key_encode(&key, &plain);
+    key.monitor = true;
+    api_key_encode(&key, &payload);
+    buffer_text(&plain, "\x88\x01\x01");
+    tap_check(bytes_equal(buffer_view(&payload), buffer_view(&plain)));
+    api_key_signed_bytes(&key, buffer_view(&payload), &text);
+    tap_check(
+        bytes_starts_with(buffer_view(&text), bytes_text("weir api key 1")));
+    tap_equal(api_key_decode(buffer_view(&payload), &read), 0);
+    check_same(&key, &read);
 }
 
 TAP_MAIN()
