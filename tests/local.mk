@@ -425,6 +425,7 @@ clean-local:
 # Those that take longest come first, so that none is left alone at the end.
 E2E_TESTS = \
 	%D%/e2e/cluster.test \
+	%D%/e2e/catalog_route.test \
 	%D%/e2e/cells.test \
 	%D%/e2e/weir_py.test \
 	%D%/e2e/windows.test \
@@ -500,6 +501,7 @@ E2E_TESTS = \
 	%D%/e2e/lifecycle.test \
 	%D%/e2e/log.test \
 	%D%/e2e/channels.test \
+	%D%/e2e/log_format.test \
 	%D%/e2e/metrics.test \
 	%D%/e2e/monitor.test \
 	%D%/e2e/near_misses.test \
