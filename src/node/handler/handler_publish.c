@@ -16,6 +16,7 @@
 #include "src/node/common/intake.h"
 #include "src/node/config/handler.h"
 #include "src/node/config/namespace.h"
+#include "src/node/config/namespace_metrics.h"
 #include "src/node/handler/handler_outcome.h"
 #include "src/node/handler/handler_run.h"
 #include "src/node/handler/handler_state.h"
@@ -89,6 +90,14 @@ static void take_entry(struct shard *shard,
     shard_count(shard,
                 handler_events_dropped,
                 outcome->problem == PROBLEM_NONE && entry->payload.len == 0);
+    namespace_metrics_add(&shard->options,
+                          p->metrics_slot,
+                          namespace_handler_events_failed,
+                          outcome->problem != PROBLEM_NONE);
+    namespace_metrics_add(&shard->options,
+                          p->metrics_slot,
+                          namespace_handler_events_dropped,
+                          item->handled == PUBLISH_DROPPED);
     publish_change(p,
                    index,
                    outcome->problem == PROBLEM_NONE ? entry->payload
@@ -140,6 +149,10 @@ static void pass_on(struct shard *shard, struct publish *p)
             return;
         }
     }
+    namespace_metrics_add(&shard->options,
+                          p->metrics_slot,
+                          namespace_publishes_refused,
+                          p->problem != PROBLEM_NONE);
     if (client != NULL) {
         client->protocol->answer(client, shard->now, p);
         client_resume(client);

@@ -24,6 +24,7 @@
 #include "src/node/common/backend.h"
 #include "src/node/common/call.h"
 #include "src/node/common/intake.h"
+#include "src/node/config/namespace_metrics.h"
 #include "src/node/handler/handler_source.h"
 
 #include <stdlib.h>
@@ -153,11 +154,20 @@ bool handler_run_admit(struct handler_run *run, size_t held_bytes)
     return true;
 }
 
+static void count_failure(const struct handler_run *run)
+{
+    const struct shard_options *o = &run->shard->options;
+    uint16_t slot = namespace_metrics_find(o, bytes_text(run->handler->name));
+
+    shard_count(run->shard, handler_failures, 1);
+    namespace_metrics_add(o, slot, namespace_handler_failures, 1);
+}
+
 static void fail(struct handler_run *run,
                  enum handler_fail how,
                  const char *reason)
 {
-    shard_count(run->shard, handler_failures, 1);
+    count_failure(run);
     shard_tell(run->shard, SHARD_HANDLER_FAILED, run->handler->name, reason);
     finish(run,
            &(struct handler_verdict){.problem = how == HANDLER_OPEN
@@ -353,7 +363,7 @@ static void on_source(void *owner, const struct call *call)
     struct handler_run *run = owner;
 
     if (call->status == 0) {
-        shard_count(run->shard, handler_failures, 1);
+        count_failure(run);
         shard_tell(run->shard,
                    SHARD_HANDLER_FAILED,
                    run->handler->name,
