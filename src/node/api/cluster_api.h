@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The routes about the cluster:
  *
- *     GET  /cluster         all that is known, as JSON; for admins
+ *     GET  /cluster         all that is known, as JSON; for monitors
  *     GET  /cluster.txt     the same as a table
  *     GET  /cluster/urls    {"urls":["http://..."]}: where the nodes that live
  *                           can be reached; for every key

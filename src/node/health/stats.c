@@ -1,0 +1,467 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A part is {"nodes":[...]}. The asked node adds the members that did not
+ * respond, so the dead take no room in the survey. */
+#include "src/node/health/stats.h"
+
+#include "base/cleanup.h"
+#include "base/larger.h"
+#include "base/text.h"
+#include "proto/appsync/query.h"
+#include "proto/json/json_edit.h"
+#include "proto/json/json_value.h"
+#include "src/node/client/client.h"
+#include "src/node/client/shard_state.h"
+#include "src/node/health/health.h"
+#include "src/node/http/http_answer.h"
+#include "src/node/sink/sink_status.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#define JSON_BYTES_MAX ((size_t)2 << 20)
+#define NODES_MAX 32
+
+/* Of a result, for "responded" and "missing". */
+#define TALLY_BYTES ((size_t)10 << 10)
+
+/* What follows the last source of a node. */
+#define TAIL_BYTES 48
+
+#define GAUGES(X)                                                              \
+    X(connections_open)                                                        \
+    X(connections_max)                                                         \
+    X(websockets_open)                                                         \
+    X(subscriptions_open) X(copies_needed) X(copies_in_reach) X(queue_bytes)   \
+        X(queue_bytes_max) X(unsent_bytes) X(log_events) X(log_window_bytes)   \
+            X(log_window_bytes_max) X(log_index_bytes) X(log_index_bytes_max)  \
+                X(log_write_failing) X(log_corrupt_records) X(disk_free_bytes) \
+                    X(disk_size_bytes) X(repairs_wanted) X(catalog_faults)     \
+                        X(cluster_clock_wrong)                                 \
+                            X(certificate_expiry_timestamp_seconds)            \
+                                X(process_resident_memory_bytes)
+
+#define COUNTERS(X)                                                     \
+    X(connections_opened)                                               \
+    X(connections_refused)                                              \
+    X(publishes)                                                        \
+    X(publishes_refused) X(events) X(peer_events) X(deliveries) X(gaps) \
+        X(keys_refused) X(received_bytes) X(sent_bytes) X(sink_events)  \
+            X(sink_failures) X(handler_invocations) X(handler_failures) \
+                X(log_failures) X(process_cpu_ms)
+
+struct named {
+    const char *name;
+    size_t offset; /* in struct metrics */
+};
+
+#define NAMED(name) {#name, offsetof(struct metrics, name)},
+static const struct named gauges[] = {GAUGES(NAMED){NULL, 0}};
+static const struct named counters[] = {COUNTERS(NAMED){NULL, 0}};
+#undef NAMED
+
+static const struct named latencies[] = {
+    {"publish", offsetof(struct metrics, publish_ms)},
+    {"copy", offsetof(struct metrics, copy_ms)},
+    {"deliver", offsetof(struct metrics, deliver_ms)},
+    {"replay", offsetof(struct metrics, replay_ms)},
+    {NULL, 0},
+};
+
+static void open_member(struct buffer *out, const char *name, char bracket)
+{
+    json_edit_name(out, bytes_text(name));
+    buffer_u8(out, (uint8_t)bracket);
+}
+
+static void open_array(struct json *j, struct bytes object, const char *name)
+{
+    if (!json_value_open(j, json_value_find(object, name), JSON_ARRAY_BEGIN)) {
+        json_init(j, bytes_text(""));
+    }
+}
+
+/* Those that `names` lists, up to its NULL. */
+static void copy_members(struct bytes object,
+                         const char *const *names,
+                         struct buffer *out)
+{
+    struct bytes values[8];
+
+    (void)json_value_pick(object, names, values);
+    for (size_t i = 0; names[i] != NULL; i++) {
+        json_edit_value(out, names[i], values[i]);
+    }
+}
+
+static void copy_item(struct bytes object,
+                      const char *const *names,
+                      struct buffer *out)
+{
+    json_edit_next(out);
+    buffer_u8(out, '{');
+    copy_members(object, names, out);
+    buffer_u8(out, '}');
+}
+
+static uint64_t sum(const struct shard_options *o, size_t offset)
+{
+    return metrics_sum(o->all_metrics, o->all_metrics_count, offset);
+}
+
+static void write_values(const struct shard_options *o,
+                         const char *name,
+                         const struct named *list,
+                         struct buffer *out)
+{
+    open_member(out, name, '{');
+    for (; list->name != NULL; list++) {
+        json_edit_number(out, list->name, sum(o, list->offset));
+    }
+    buffer_u8(out, '}');
+}
+
+static void write_latencies(const struct shard_options *o, struct buffer *out)
+{
+    open_member(out, "latency", '{');
+    for (const struct named *l = latencies; l->name != NULL; l++) {
+        size_t total = l->offset + offsetof(struct metrics_times, sum_ms);
+        size_t counts = l->offset + offsetof(struct metrics_times, counts);
+
+        open_member(out, l->name, '{');
+        json_edit_number(out, "sum_ms", sum(o, total));
+        open_member(out, "counts", '[');
+        for (size_t i = 0; i <= METRICS_TIMES_COUNT; i++) {
+            json_edit_next(out);
+            buffer_decimal(out,
+                           sum(o, counts + i * sizeof(atomic_uint_least64_t)));
+        }
+        buffer_text(out, "]}");
+    }
+    buffer_u8(out, '}');
+}
+
+/* The status of GET /readyz. */
+static const char *readiness(const struct shard_options *o)
+{
+    enum shard_readiness state = o->cluster.readiness(o->cluster.context);
+
+    if (state != SHARD_READY) {
+        return state == SHARD_ALONE ? "alone" : "version";
+    }
+    return sum(o, offsetof(struct metrics, javascript_missing)) > 0
+               ? "javascript"
+               : "ok";
+}
+
+static void write_peers(struct bytes cluster, struct buffer *out)
+{
+    static const char *const names[] = {
+        "node", "link", "lag_ms", "behind_ms", "behind_events", NULL};
+    struct bytes member;
+    struct json j;
+
+    open_member(out, "peers", '[');
+    for (open_array(&j, cluster, "members"); json_value_item(&j, &member);) {
+        struct bytes state = json_value_find(member, "state");
+
+        if (json_value_given(json_value_find(member, "link")) &&
+            (json_value_is(state, "alive") ||
+             json_value_is(state, "suspect"))) {
+            copy_item(member, names, out);
+        }
+    }
+    buffer_u8(out, ']');
+}
+
+/* The sources that are up, or the others. Returns how many did not fit. */
+static uint64_t write_sources(struct bytes sources,
+                              bool up,
+                              size_t bytes_max,
+                              struct buffer *out)
+{
+    uint64_t omitted = 0;
+    struct bytes source;
+    struct json j;
+
+    (void)json_value_open(&j, sources, JSON_ARRAY_BEGIN);
+    while (json_value_item(&j, &source)) {
+        if (json_value_is(json_value_find(source, "state"), "up") != up) {
+            continue;
+        }
+        if (out->len + source.len + TAIL_BYTES > bytes_max) {
+            omitted++;
+        } else {
+            json_edit_next(out);
+            buffer_append(out, source);
+        }
+    }
+    return omitted;
+}
+
+void stats_write_view(struct bytes cluster,
+                      size_t bytes_max,
+                      struct buffer *out)
+{
+    static const char *const names[] = {
+        "node", "host", "version", "started_ms", "uptime_ms", NULL};
+    struct bytes sources = json_value_find(cluster, "sources");
+    uint64_t omitted;
+
+    copy_members(cluster, names, out);
+    write_peers(cluster, out);
+    open_member(out, "sources", '[');
+    omitted = write_sources(sources, false, bytes_max, out);
+    omitted += write_sources(sources, true, bytes_max, out);
+    buffer_u8(out, ']');
+    if (omitted > 0) {
+        json_edit_number(out, "sources_omitted", omitted);
+    }
+}
+
+static uint64_t number_of(struct bytes object,
+                          const char *name,
+                          uint64_t absent)
+{
+    uint64_t ret;
+
+    return text_decimal(json_value_find(object, name), &ret) ? ret : absent;
+}
+
+static void read_cluster(const struct shard *shard, struct buffer *ret)
+{
+    const struct shard_cluster *cluster = &shard->options.cluster;
+
+    buffer_init(ret, JSON_BYTES_MAX);
+    cluster->show(cluster->context, SHARD_CLUSTER_JSON, ret);
+}
+
+/* The nodes that are asked share the room equally. One share is spare for a
+ * node that has joined since the question was written. */
+static size_t share_bytes(struct bytes question)
+{
+    uint64_t asked = number_of(question, "nodes", NODES_MAX);
+
+    return (SURVEY_PART_BYTES_MAX - TALLY_BYTES) /
+           (smaller(asked, NODES_MAX - 1) + 1);
+}
+
+static bool step(struct shard *shard, struct survey_part *part)
+{
+    const struct shard_options *o = &shard->options;
+    CLEANUP(buffer_done) struct buffer cluster;
+    struct buffer *out = &part->out;
+
+    read_cluster(shard, &cluster);
+    buffer_text(out, "{\"nodes\":[{");
+    json_edit_number(out, "time_ms", shard->now.wall_ms);
+    json_edit_text(out, "readiness", readiness(o));
+    write_values(o, "gauges", gauges, out);
+    write_values(o, "counters", counters, out);
+    write_latencies(o, out);
+    stats_write_view(buffer_view(&cluster), share_bytes(part->question), out);
+    buffer_text(out, "}]}");
+    return true;
+}
+
+static void merge(struct bytes question,
+                  const struct bytes *parts,
+                  size_t count,
+                  struct buffer *out)
+{
+    struct bytes node;
+    struct json j;
+
+    (void)question;
+    buffer_text(out, "{\"nodes\":[");
+    for (size_t i = 0; i < count; i++) {
+        for (open_array(&j, parts[i], "nodes"); json_value_item(&j, &node);) {
+            json_edit_next(out);
+            buffer_append(out, node);
+        }
+    }
+    buffer_text(out, "]}");
+}
+
+const struct survey_topic stats_topic = {
+    .name = "stats", .per_node = true, .step = step, .merge = merge};
+
+struct responses {
+    struct {
+        struct bytes node;
+        struct bytes json;
+    } list[2 * NODES_MAX];
+    size_t count;
+};
+
+static void find_responses(struct bytes result, struct responses *ret)
+{
+    struct bytes json;
+    struct json j;
+
+    ret->count = 0;
+    open_array(&j, result, "nodes");
+    while (ret->count < sizeof(ret->list) / sizeof(ret->list[0]) &&
+           json_value_item(&j, &json)) {
+        ret->list[ret->count].node = json_value_find(json, "node");
+        ret->list[ret->count++].json = json;
+    }
+}
+
+static void write_node(struct bytes member,
+                       const struct responses *responses,
+                       struct buffer *out)
+{
+    static const char *const none[] = {NULL};
+    static const char *const repeated[] = {"node", NULL};
+    struct bytes node = json_value_find(member, "node");
+    struct bytes own = bytes_of(NULL, 0);
+
+    for (size_t i = 0; i < responses->count; i++) {
+        if (bytes_equal(responses->list[i].node, node)) {
+            own = responses->list[i].json;
+        }
+    }
+    json_edit_next(out);
+    buffer_u8(out, '{');
+    json_edit_others(out, member, none);
+    json_edit_value(
+        out, "responded", bytes_text(own.len > 0 ? "true" : "false"));
+    json_edit_others(out, own, repeated);
+    buffer_u8(out, '}');
+}
+
+static void write_nodes(const struct stats_inputs *in, struct buffer *out)
+{
+    struct responses responses;
+    struct bytes member;
+    struct json j;
+
+    find_responses(in->result, &responses);
+    open_member(out, "nodes", '[');
+    for (open_array(&j, in->cluster, "members");
+         json_value_item(&j, &member);) {
+        if (!json_value_is(json_value_find(member, "state"), "forgotten")) {
+            write_node(member, &responses, out);
+        }
+    }
+    buffer_u8(out, ']');
+}
+
+/* Without their reasons, which a monitor may not see in full. */
+static void write_sinks(struct bytes sinks, struct buffer *out)
+{
+    static const char *const names[] = {
+        "name", "state", "node", "lag_ms", "delivered", "parked", NULL};
+    struct bytes sink;
+    struct json j;
+
+    open_member(out, "sinks", '[');
+    for (open_array(&j, sinks, "sinks"); json_value_item(&j, &sink);) {
+        copy_item(sink, names, out);
+    }
+    buffer_u8(out, ']');
+}
+
+void stats_write(const struct stats_inputs *in, struct buffer *out)
+{
+    static const unsigned bounds_ms[] = {METRICS_TIMES_MS};
+    static const char *const tally[] = {"responded", "missing", NULL};
+    CLEANUP(buffer_done) struct buffer health;
+
+    buffer_u8(out, '{');
+    json_edit_value(out, "node", json_value_find(in->cluster, "node"));
+    json_edit_number(out, "time_ms", in->now_ms);
+    open_member(out, "latency_bounds_ms", '[');
+    for (size_t i = 0; i < METRICS_TIMES_COUNT; i++) {
+        json_edit_next(out);
+        buffer_decimal(out, bounds_ms[i]);
+    }
+    buffer_u8(out, ']');
+    write_nodes(in, out);
+    write_sinks(in->sinks, out);
+    copy_members(in->result, tally, out);
+    buffer_u8(out, '}');
+    if (out->overflowed) {
+        return;
+    }
+    buffer_init(&health, JSON_BYTES_MAX);
+    health_write(buffer_view(out), in->behind_ms_max, &health);
+    out->len--;
+    json_edit_value(out, "health", buffer_view(&health));
+    buffer_u8(out, '}');
+}
+
+static enum problem respond(struct client *client,
+                            struct bytes question,
+                            struct bytes result,
+                            struct buffer *out)
+{
+    CLEANUP(buffer_done) struct buffer cluster;
+    CLEANUP(buffer_done) struct buffer sinks;
+
+    read_cluster(client->shard, &cluster);
+    buffer_init(&sinks, JSON_BYTES_MAX);
+    sink_status_print(client->shard, NULL, &sinks);
+    stats_write(&(struct stats_inputs){.cluster = buffer_view(&cluster),
+                                       .result = result,
+                                       .sinks = buffer_view(&sinks),
+                                       .now_ms = client->shard->now.wall_ms,
+                                       .behind_ms_max = number_of(
+                                           question, "behind_ms_max", 0)},
+                out);
+    return PROBLEM_NONE;
+}
+
+static bool read_query(struct bytes query,
+                       uint64_t *behind_ms_max,
+                       struct problem_words *ret)
+{
+    CLEANUP(buffer_done) struct buffer decoded;
+    struct bytes name;
+    struct bytes value;
+    int rc;
+
+    buffer_init(&decoded, query.len);
+    while ((rc = query_next(&query, &decoded, &name, &value)) == 0) {
+        if (!bytes_equal_text(name, "behind_ms_max")) {
+            name = text_is_word(name, "_-") ? name : bytes_text("?");
+            (void)snprintf(ret->message,
+                           sizeof(ret->message),
+                           "Unknown query parameter '%.*s'",
+                           (int)smaller(name.len, 64),
+                           (const char *)name.data);
+            return false;
+        }
+        if (!text_decimal(value, behind_ms_max) || *behind_ms_max == 0 ||
+            *behind_ms_max > STATS_BEHIND_MS_MAX) {
+            break;
+        }
+    }
+    (void)snprintf(ret->message,
+                   sizeof(ret->message),
+                   "The query parameter 'behind_ms_max' must be a number from "
+                   "1 to %" PRIu64,
+                   STATS_BEHIND_MS_MAX);
+    return rc == RC_NOT_FOUND;
+}
+
+enum problem stats_route(struct client *client, struct moment now)
+{
+    CLEANUP(buffer_done) struct buffer cluster = {0};
+    uint64_t behind_ms_max = STATS_BEHIND_MS_DEFAULT;
+    struct problem_words words = {.name = ""};
+    char question[80];
+
+    if (!read_query(
+            http_request_query(client->request), &behind_ms_max, &words)) {
+        http_answer_problem(client, now, PROBLEM_QUERY_MALFORMED, &words, NULL);
+        return PROBLEM_NONE;
+    }
+    read_cluster(client->shard, &cluster);
+    (void)snprintf(question,
+                   sizeof(question),
+                   "{\"nodes\":%" PRIu64 ",\"behind_ms_max\":%" PRIu64 "}",
+                   number_of(buffer_view(&cluster), "size", NODES_MAX),
+                   behind_ms_max);
+    return survey_ask(client, &stats_topic, bytes_text(question), respond);
+}

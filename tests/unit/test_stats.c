@@ -1,0 +1,266 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* GET /cluster/stats: its size, and its verdict. */
+#include "base/alloc.h"
+#include "base/cleanup.h"
+#include "proto/json/json_value.h"
+#include "src/node/client/shard_state.h"
+#include "src/node/health/health.h"
+#include "src/node/health/stats.h"
+#include "src/node/survey/survey_tally.h"
+#include "tests/lib/tap.h"
+
+#define ROOM ((size_t)2 << 20)
+#define LARGE UINT64_C(999999999999999)
+
+/* Tests write JSON with single quotes. */
+static void quote(struct buffer *text)
+{
+    for (size_t i = 0; i < text->len; i++) {
+        text->data[i] = text->data[i] == '\'' ? '"' : text->data[i];
+    }
+    tap_check(json_valid(buffer_view(text)));
+}
+
+/* `wanted` is the status and then the codes. The lag may be 1000 ms. */
+static void expect(const char *members, const char *wanted)
+{
+    CLEANUP(buffer_done) struct buffer stats = {.cap = ROOM};
+    CLEANUP(buffer_done) struct buffer health = {.cap = ROOM};
+    CLEANUP(buffer_done) struct buffer got = {.cap = ROOM};
+    struct bytes problem;
+    struct json j;
+
+    buffer_printf(&stats, "{'time_ms':2000000000000,%s}", members);
+    quote(&stats);
+    health_write(buffer_view(&stats), 1000, &health);
+    tap_check(json_valid(buffer_view(&health)));
+    (void)json_value_text(json_value_find(buffer_view(&health), "status"),
+                          &got);
+    (void)json_value_open(&j,
+                          json_value_find(buffer_view(&health), "problems"),
+                          JSON_ARRAY_BEGIN);
+    while (json_value_item(&j, &problem)) {
+        buffer_text(&got, " ");
+        (void)json_value_text(json_value_find(problem, "code"), &got);
+    }
+    buffer_u8(&got, 0);
+    if (strcmp((const char *)got.data, wanted) != 0) {
+        tap_fail(members, 0, (const char *)got.data);
+    }
+}
+
+#define ONE(more) \
+    "'nodes':[{'node':'a','state':'alive','version':'1','peers':[]," more "}]"
+#define GAUGES(list) ONE("'gauges':{" list "}")
+#define PEER(node, link, ms) \
+    "{'node':'" node "','link':'" link "','behind_ms':" #ms "}"
+#define NODE(node, peers, more) \
+    "{'node':'" node "','state':'alive','peers':[" peers "]" more "}"
+#define TWO(a, b)                                            \
+    "'nodes':[" NODE("a", PEER("b", "open", 0), a) "," NODE( \
+        "b", PEER("a", "open", 0), b) "]"
+#define SILENT(state, peer, reason)                   \
+    "'nodes':[" NODE(                                 \
+        "a", peer, "") ",{'node':'b','state':'" state \
+                       "'}],'missing':[{'node':'b','reason':'" reason "'}]"
+#define SOURCE(state, ms) \
+    ",'sources':[{'namespace':'n','state':'" state "','lag_ms':" #ms "}]"
+#define SINK(state, ms, parked)                              \
+    "'sinks':[{'name':'s','state':'" state "','lag_ms':" #ms \
+    ",'parked':" #parked "}]"
+
+TAP_CASE(a_member_that_does_not_respond_is_one_problem)
+{
+    expect(SILENT("dead", "", "dead"), "unhealthy node_dead");
+    expect(SILENT("suspect", PEER("b", "open", 5000), "timeout"),
+           "unhealthy node_suspect");
+    expect(SILENT("alive", PEER("b", "open", 0), "timeout"),
+           "unhealthy node_unresponsive");
+    expect(SILENT("alive", PEER("b", "none", 5000), "unlinked"),
+           "unhealthy link_missing");
+    expect(SILENT("left", "", "left"), "degraded node_left");
+    expect(SILENT("alive", PEER("b", "open", 0), "unsupported"),
+           "degraded node_outdated");
+}
+
+TAP_CASE(lag_is_a_problem_above_the_threshold_also_for_an_older_release)
+{
+    expect(SILENT("alive", PEER("b", "open", 1000), "unsupported"),
+           "degraded node_outdated");
+    expect(SILENT("alive", PEER("b", "open", 1001), "unsupported"),
+           "unhealthy node_behind node_outdated");
+}
+
+TAP_CASE(a_link_that_is_missing_between_two_other_nodes_is_listed_once)
+{
+    expect("'nodes':[" NODE(
+               "a",
+               PEER("b", "open", 0) "," PEER("c", "open", 0),
+               "") "," NODE("b",
+                            PEER("a", "open", 0) "," PEER("c", "none", 0),
+                            "") "," NODE("c", PEER("a", "open", 0), "") "]",
+           "unhealthy link_missing");
+}
+
+TAP_CASE(a_node_that_refuses_work_is_an_error)
+{
+    expect(ONE("'readiness':'ok'"), "healthy");
+    expect(ONE("'readiness':'alone'"), "unhealthy not_ready");
+    expect(ONE("'readiness':'of a later release'"), "unhealthy not_ready");
+    expect(GAUGES("'cluster_clock_wrong':1"), "unhealthy clock_wrong");
+    expect(GAUGES("'copies_needed':2,'copies_in_reach':2"), "healthy");
+    expect(GAUGES("'copies_needed':2,'copies_in_reach':1"),
+           "unhealthy too_few_copies");
+}
+
+TAP_CASE(a_disk_is_low_only_if_the_log_may_outgrow_it)
+{
+#define DISK(left, log)                                           \
+    GAUGES("'disk_size_bytes':100000000,'disk_free_bytes':" #left \
+           ",'log_window_bytes_max':" #log)
+    expect(GAUGES("'disk_size_bytes':0,'disk_free_bytes':0"), "healthy");
+    expect(DISK(10000000, 90000000), "healthy");
+    expect(DISK(9000000, 9000000), "healthy");
+    expect(DISK(9000000, 9000001), "degraded disk_low");
+    expect(DISK(1048576, 0), "healthy");
+    expect(DISK(1048575, 0), "unhealthy disk_full");
+    expect(GAUGES("'log_write_failing':1"), "unhealthy disk_full");
+}
+
+TAP_CASE(what_needs_attention_is_a_warning)
+{
+#define EXPIRY(s) GAUGES("'certificate_expiry_timestamp_seconds':" #s)
+    expect(EXPIRY(2001209600), "healthy");
+    expect(EXPIRY(2001209599), "degraded certificate_expiring");
+    expect(EXPIRY(2000000000), "unhealthy certificate_expiring");
+    expect(GAUGES("'log_corrupt_records':1"), "degraded log_corrupt");
+    expect(GAUGES("'catalog_faults':1"), "degraded catalog_fault");
+    expect(TWO(",'version':'1'", ",'version':'1'"), "healthy");
+    expect(TWO(",'version':'1'", ",'version':'2'"), "degraded versions_differ");
+    expect(SINK("running", 1000, 0), "healthy");
+    expect(SINK("running", 1001, 0), "degraded sink_behind");
+    expect(SINK("paused", 1001, 0), "degraded sink_paused");
+    expect(SINK("failing", 1001, 2), "degraded sink_failing sink_parked");
+}
+
+TAP_CASE(a_source_is_an_error_when_its_events_do_not_arrive)
+{
+    expect(TWO(SOURCE("up", 0), SOURCE("up", 1000)), "healthy");
+    expect(TWO(SOURCE("up", 0), SOURCE("up", 1001)), "unhealthy source_behind");
+    expect(TWO(SOURCE("down", 0), SOURCE("up", 0)), "degraded source_down");
+    expect(TWO(SOURCE("down", 0), SOURCE("down", 9000)),
+           "unhealthy source_down");
+    expect(TWO(SOURCE("up", 0), SOURCE("stopped", 9000)),
+           "unhealthy source_stopped");
+}
+
+TAP_CASE(members_of_unexpected_types_are_not_judged)
+{
+    expect("'nodes':[1,{'node':2,'state':[],'gauges':'x','peers':[null],'"
+           "sources':[3]}],'sinks':7,'missing':{}",
+           "healthy");
+}
+
+/* A node of the largest cluster, in which nothing is linked. Of its 256
+ * sources the last has stopped. */
+static void show(void *context,
+                 enum shard_cluster_form form,
+                 struct buffer *out)
+{
+    unsigned self = *(const unsigned *)context;
+
+    tap_equal(form, SHARD_CLUSTER_JSON);
+    buffer_printf(
+        out,
+        "{'node':'%016x','host':'%064d','version':'10.10.10','started_ms':"
+        "2000000000000,'uptime_ms':99999999999,'members':[",
+        self,
+        0);
+    for (unsigned i = 1; i <= 64; i++) {
+        buffer_printf(out,
+                      "%s{'node':'%016x','state':'%s'%s}",
+                      i > 1 ? "," : "",
+                      i,
+                      i <= 32 ? "alive" : "dead",
+                      i == self ? ""
+                                : ",'link':'none','lag_ms':99999,'behind_ms':"
+                                  "99999999999,'behind_events':99999999999");
+    }
+    buffer_text(out, "],'sources':[");
+    for (unsigned i = 1; i <= 256; i++) {
+        buffer_printf(out,
+                      "%s{'namespace':'%050u','state':'%s','reason':'%0255d'}",
+                      i > 1 ? "," : "",
+                      i,
+                      i == 256 ? "stopped" : "up",
+                      0);
+    }
+    buffer_text(out, "]}");
+    quote(out);
+}
+
+static enum shard_readiness ready(void *context)
+{
+    (void)context;
+    return SHARD_READY;
+}
+
+static void ask(unsigned node,
+                struct bytes question,
+                struct survey_tally *tally)
+{
+    AUTO_FREE struct shard *shard = alloc_zero(sizeof(*shard));
+    AUTO_FREE struct metrics *metrics = alloc_zero(sizeof(*metrics));
+    atomic_uint_least64_t *values = (void *)metrics;
+    struct survey_part part = {.question = question,
+                               .out = {.cap = SURVEY_PART_BYTES_MAX}};
+
+    for (size_t i = 0; i < sizeof(*metrics) / sizeof(*values); i++) {
+        values[i] = LARGE;
+    }
+    shard->options.cluster = (struct shard_cluster){
+        .context = &node, .show = show, .readiness = ready};
+    shard->options.all_metrics = &metrics;
+    shard->options.all_metrics_count = 1;
+    tap_check(stats_topic.step(shard, &part));
+    survey_tally_add(tally, node, PEER_OUTCOME_AWAITED);
+    survey_tally_take(
+        tally, node, PEER_OUTCOME_RESPONDED, buffer_view(&part.out));
+    buffer_done(&part.out);
+}
+
+TAP_CASE(the_largest_cluster_fits_and_keeps_its_stopped_source)
+{
+    CLEANUP(buffer_done) struct buffer result = {.cap = SURVEY_PART_BYTES_MAX};
+    CLEANUP(buffer_done) struct buffer cluster = {.cap = ROOM};
+    CLEANUP(buffer_done) struct buffer stats = {.cap = ROOM};
+    CLEANUP(survey_tally_done) struct survey_tally tally = {0};
+    struct bytes question = bytes_text("{\"nodes\":64}");
+    unsigned self = 1;
+    size_t stopped = 0;
+    struct bytes node;
+    struct json j;
+
+    for (unsigned i = 1; i <= 32; i++) {
+        ask(i, question, &tally);
+        survey_tally_add(&tally, 32 + i, PEER_OUTCOME_DEAD);
+    }
+    tap_check(survey_tally_write(&tally, &stats_topic, question, &result));
+    show(&self, SHARD_CLUSTER_JSON, &cluster);
+    stats_write(&(struct stats_inputs){.cluster = buffer_view(&cluster),
+                                       .result = buffer_view(&result)},
+                &stats);
+    tap_check(json_valid(buffer_view(&stats)));
+    (void)json_value_open(
+        &j, json_value_find(buffer_view(&stats), "nodes"), JSON_ARRAY_BEGIN);
+    while (json_value_item(&j, &node)) {
+        stopped +=
+            json_value_given(json_value_find(node, "sources_omitted")) &&
+            bytes_contain_text(json_value_find(node, "sources"), "stopped");
+    }
+    tap_equal(stopped, 32);
+    tap_check(json_value_given(
+        json_value_at(buffer_view(&stats), "health.problems_omitted")));
+}
+
+TAP_MAIN()
