@@ -107,6 +107,17 @@ libprogram_a_SOURCES = \
 	%D%/cli/log/log_restore.c \
 	%D%/cli/log/log_walk.c \
 	%D%/cli/log/log_walk.h \
+	%D%/cli/monitor/status_check.c \
+	%D%/cli/monitor/status_check.h \
+	%D%/cli/monitor/status_nodes.c \
+	%D%/cli/monitor/status_nodes.h \
+	%D%/cli/monitor/top.c \
+	%D%/cli/monitor/top_sample.c \
+	%D%/cli/monitor/top_sample.h \
+	%D%/cli/monitor/top_terminal.c \
+	%D%/cli/monitor/top_terminal.h \
+	%D%/cli/monitor/top_view.c \
+	%D%/cli/monitor/top_view.h \
 	%D%/cli/setup/init.c \
 	%D%/cli/setup/key_file.c \
 	%D%/cli/setup/key_file.h \

@@ -235,6 +235,7 @@ UNIT_NODE = \
 	%D%/unit/test_catchup \
 	%D%/unit/test_client_table \
 	%D%/unit/test_cluster_api \
+	%D%/unit/test_stats \
 	%D%/unit/test_commit \
 	%D%/unit/test_console \
 	%D%/unit/test_deadline \
@@ -324,6 +325,7 @@ tests_unit_test_log_thread_SOURCES = %D%/unit/test_log_thread.c \
 	%D%/lib/fault_io.c %D%/lib/fault_io.h
 
 UNIT_PROGRAM = \
+	%D%/unit/test_top \
 	%D%/unit/test_bench \
 	%D%/unit/test_bench_channel \
 	%D%/unit/test_bench_event \
@@ -542,6 +544,7 @@ E2E_TESTS = \
 	%D%/e2e/sigv4.test \
 	%D%/e2e/slow.test \
 	%D%/e2e/status.test \
+	%D%/e2e/top.test \
 	%D%/e2e/supervisor.test \
 	%D%/e2e/unfinished.test \
 	%D%/e2e/websockets.test

@@ -61,8 +61,8 @@ groups:
           summary: >-
             {{ $labels.node }} lags behind {{ $labels.instance }}
           description: >-
-            The peer's newest event is {{ $value | humanizeDuration }} older.
-            Check its disk and the network between the two nodes.
+            The peer lacks an event that is {{ $value | humanizeDuration }} old.
+            Check that it runs, its disk, and the network between the two nodes.
 
       - alert: WeirMemberDead
         expr: weir_cluster_members{state="dead"} > 0

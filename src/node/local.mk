@@ -170,6 +170,14 @@ libnode_a_SOURCES = \
 	%D%/handler/handler_source.c \
 	%D%/handler/handler_source.h \
 	%D%/handler/handler_state.h \
+	%D%/health/health.c \
+	%D%/health/health.h \
+	%D%/health/health_flows.c \
+	%D%/health/health_flows.h \
+	%D%/health/health_list.c \
+	%D%/health/health_list.h \
+	%D%/health/stats.c \
+	%D%/health/stats.h \
 	%D%/http/console.c \
 	%D%/http/console.h \
 	%D%/http/event_stream.c \

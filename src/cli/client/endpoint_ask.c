@@ -22,12 +22,12 @@
 #define CONTROL_TIMEOUT_MS 300000
 
 struct endpoint_request {
-    const char *who; /* prefix of error messages; NULL prints none */
     struct http_client *http;
     uv_timer_t timeout;
     uint64_t timeout_ms;
     struct buffer *answer;
-    int status; /* to exit with */
+    int status;             /* HTTP; 0: no response came */
+    struct buffer *failure; /* a sentence, unless the status is 200 */
 };
 
 static void end(struct endpoint_request *r)
@@ -36,10 +36,7 @@ static void end(struct endpoint_request *r)
     uv_close((uv_handle_t *)&r->timeout, NULL);
 }
 
-/* A refusal, as a sentence. */
-static void complain(const struct endpoint_request *r,
-                     int status,
-                     struct bytes body)
+void endpoint_ask_refusal(int status, struct bytes body, struct buffer *out)
 {
     CLEANUP(buffer_done) struct buffer scratch;
     AUTO_FREE char *message =
@@ -48,27 +45,16 @@ static void complain(const struct endpoint_request *r,
 
     buffer_init(&scratch, REFUSAL_BYTES_MAX);
     if (server_msg_parse(body, &scratch, &msg) == 0 && msg.error_count > 0) {
-        say_line(r->who,
-                 "%.*s: %.*s",
-                 (int)msg.error_type.len,
-                 (const char *)msg.error_type.data,
-                 (int)msg.error_message.len,
-                 (const char *)msg.error_message.data);
+        buffer_printf(out,
+                      "%.*s: %.*s",
+                      (int)msg.error_type.len,
+                      (const char *)msg.error_type.data,
+                      (int)msg.error_message.len,
+                      (const char *)msg.error_message.data);
     } else if (message != NULL) {
-        say_line(r->who, "%s", message);
+        buffer_printf(out, "%s", message);
     } else {
-        say_line(r->who, "the server responded with HTTP status %d", status);
-    }
-}
-
-/* A change that has fewer copies than it should has still succeeded. */
-static void warn(const struct endpoint_request *r, struct bytes body)
-{
-    AUTO_FREE char *warning =
-        json_value_string(json_value_find(body, "warning"));
-
-    if (warning != NULL && r->who != NULL) {
-        say_line(r->who, "warning: %s", warning);
+        buffer_printf(out, "the server responded with HTTP status %d", status);
     }
 }
 
@@ -76,12 +62,10 @@ static void on_answer(void *context, int status, struct bytes body)
 {
     struct endpoint_request *r = context;
 
-    r->status = status == 200 ? 0 : 1;
-    if (status == 200) {
-        buffer_append(r->answer, body);
-        warn(r, body);
-    } else if (r->who != NULL) {
-        complain(r, status, body);
+    r->status = status;
+    buffer_append(r->answer, body);
+    if (status != 200) {
+        endpoint_ask_refusal(status, body, r->failure);
     }
     end(r);
 }
@@ -91,9 +75,7 @@ static void on_closed(void *context, int rc, const struct why *why)
     struct endpoint_request *r = context;
 
     (void)rc;
-    if (r->who != NULL) {
-        say_line(r->who, "%s", why->text);
-    }
+    buffer_text(r->failure, why->text);
     uv_close((uv_handle_t *)&r->timeout, NULL);
 }
 
@@ -101,11 +83,9 @@ static void on_timeout(uv_timer_t *timer)
 {
     struct endpoint_request *r = timer->data;
 
-    if (r->who != NULL) {
-        say_line(r->who,
-                 "no response within %d seconds",
-                 (int)(r->timeout_ms / 1000));
-    }
+    buffer_printf(r->failure,
+                  "no response within %d seconds",
+                  (int)(r->timeout_ms / 1000));
     end(r);
 }
 
@@ -114,24 +94,24 @@ static const struct http_client_events events = {
     .closed = on_closed,
 };
 
-static int request(const char *who,
-                   const struct endpoint *endpoint,
+static int request(const struct endpoint *endpoint,
                    const char *path,
                    struct bytes body,
                    uint64_t timeout_ms,
-                   struct buffer *ret)
+                   struct buffer *ret,
+                   struct buffer *ret_failure)
 {
     bool control = bytes_starts_with(bytes_text(path), bytes_text("/control/"));
-    struct endpoint_request r = {.who = who,
-                                 .timeout_ms =
+    struct endpoint_request r = {.timeout_ms =
                                      control ? CONTROL_TIMEOUT_MS : timeout_ms,
                                  .answer = ret,
-                                 .status = 1};
+                                 .failure = ret_failure};
     struct http_client_options options = endpoint_http_options(endpoint);
     uv_loop_t loop;
 
     buffer_init(
         ret, control ? ANSWER_CONTROL_BYTES_MAX : HTTP_CLIENT_ANSWER_BYTES_MAX);
+    buffer_init(ret_failure, ret->cap);
     options.path = path;
     options.answer_bytes_max = ret->cap;
     options.get = body.len == 0;
@@ -146,12 +126,33 @@ static int request(const char *who,
     return r.status;
 }
 
+int endpoint_ask_quietly(const struct endpoint *endpoint,
+                         const char *path,
+                         struct buffer *ret,
+                         struct buffer *ret_failure)
+{
+    return request(
+        endpoint, path, bytes_of(NULL, 0), TIMEOUT_MS, ret, ret_failure);
+}
+
+/* A change that has fewer copies than it should has still succeeded. */
+static void warn(const char *who, struct bytes body)
+{
+    AUTO_FREE char *warning =
+        json_value_string(json_value_find(body, "warning"));
+
+    if (warning != NULL) {
+        say_line(who, "warning: %s", warning);
+    }
+}
+
 int endpoint_ask_as(const struct command *command,
                     const struct endpoint_arguments *arguments,
                     const char *path,
                     struct bytes body,
                     struct buffer *ret)
 {
+    CLEANUP(buffer_done) struct buffer failure = {0};
     struct endpoint endpoint;
     struct why why;
     int status;
@@ -160,14 +161,23 @@ int endpoint_ask_as(const struct command *command,
         buffer_init(ret, HTTP_CLIENT_ANSWER_BYTES_MAX);
         return options_complain(command, "%s", why.text);
     }
-    status = request(command->name,
-                     &endpoint,
+    status = request(&endpoint,
                      path,
                      body,
                      larger(arguments->timeout_ms, TIMEOUT_MS),
-                     ret);
+                     ret,
+                     &failure);
     endpoint_done(&endpoint);
-    return status;
+    if (status != 200) {
+        say_line(command->name,
+                 "%.*s",
+                 (int)failure.len,
+                 failure.len > 0 ? (const char *)failure.data : "");
+        buffer_clear(ret);
+        return 1;
+    }
+    warn(command->name, buffer_view(ret));
+    return 0;
 }
 
 int endpoint_ask(const struct options *o,
@@ -199,6 +209,7 @@ bool endpoint_ask_explain(const struct endpoint *endpoint,
                           const char *channel)
 {
     CLEANUP(buffer_done) struct buffer response = {0};
+    CLEANUP(buffer_done) struct buffer failure = {0};
     char path[ENDPOINT_ASK_CAN_PATH_BYTES];
     struct channel_name name = {0};
     AUTO_FREE char *reason = NULL;
@@ -208,9 +219,7 @@ bool endpoint_ask_explain(const struct endpoint *endpoint,
         return false;
     }
     endpoint_ask_can_path(right, &name, path);
-    if (request(
-            NULL, endpoint, path, bytes_of(NULL, 0), TIMEOUT_MS, &response) !=
-            0 ||
+    if (endpoint_ask_quietly(endpoint, path, &response, &failure) != 200 ||
         !json_valid(buffer_view(&response))) {
         return false;
     }

@@ -26,6 +26,17 @@ int endpoint_ask_as(const struct command *command,
                     struct bytes body,
                     struct buffer *ret);
 
+/* GET, printing nothing. Returns the HTTP status, with the body in `ret`, or
+ * 0 if no response came. Unless it returns 200, `ret_failure` has a sentence.
+ * Both are new buffers. */
+int endpoint_ask_quietly(const struct endpoint *endpoint,
+                         const char *path,
+                         struct buffer *ret,
+                         struct buffer *ret_failure);
+
+/* Append the sentence for a response whose status is not 200. */
+void endpoint_ask_refusal(int status, struct bytes body, struct buffer *out);
+
 #define ENDPOINT_ASK_CAN_PATH_BYTES (64 + CHANNEL_NAME_BYTES_MAX)
 
 /* The path that checks one permission. `channel` is empty for a permission that

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* `weir status` and `weir cluster`: one request each to a node. */
+/* `weir status` and `weir cluster`. */
 #include "base/buffer.h"
 #include "base/cleanup.h"
 #include "base/text.h"
@@ -9,13 +9,28 @@
 #include "src/cli/client/endpoint.h"
 #include "src/cli/client/endpoint_ask.h"
 #include "src/cli/client/status_short.h"
+#include "src/cli/monitor/status_check.h"
+#include "src/cli/monitor/status_nodes.h"
 
 #include <stdio.h>
 
 static const struct options_entry status_entries[] = {
     ENDPOINT_OPTIONS,
     {"json", NULL, "Print JSON.", false},
-    {"short", NULL, "Print only the members, without the clock column.", false},
+    {"short", NULL, "Print only the members, with fewer columns.", false},
+    {"check",
+     NULL,
+     "List the cluster's problems, and exit with status 1 if it is unhealthy.",
+     false},
+    {"strict",
+     NULL,
+     "With --check, also exit with status 1 for a warning.",
+     false},
+    {"behind-max",
+     "DURATION",
+     "With --check, the lag of a node, source or sink that is a problem "
+     "(default 30s).",
+     false},
 };
 
 static int run_status(const struct options *o);
@@ -28,8 +43,8 @@ const struct command status_command = {
     .operands_max = 1,
     .url_operand = 1,
     .summary = "Show the cluster as the node at URL sees it: each member's "
-               "state, time in that state, link, round-trip time and "
-               "replication lag. Requires an admin key.",
+               "state, link, replication lag, version and clients. Requires a "
+               "monitor or admin key.",
     .entries = status_entries,
     .entry_count = sizeof(status_entries) / sizeof(status_entries[0]),
     .run = run_status,
@@ -83,15 +98,51 @@ static int print_short(struct bytes json)
     return 0;
 }
 
+/* Without the other nodes' reports, the asked node's own view is printed. */
+static int print_full(const struct options *o, struct bytes own)
+{
+    CLEANUP(buffer_done) struct buffer stats = {0};
+    CLEANUP(buffer_done) struct buffer cluster = {0};
+    CLEANUP(buffer_done) struct buffer joined = {.cap = SIZE_MAX / 4};
+    bool json = options_has(o, "json");
+
+    if (!status_nodes_fetch(o, &stats)) {
+        print_body(json, own);
+        return 0;
+    }
+    if (json) {
+        status_nodes_join(own, buffer_view(&stats), &joined);
+        print_body(true, buffer_view(&joined));
+        return 0;
+    }
+    if (endpoint_ask(
+            o, o->operands[0], "/cluster", bytes_of(NULL, 0), &cluster) != 0) {
+        return 1;
+    }
+    status_nodes_join(buffer_view(&cluster), buffer_view(&stats), &joined);
+    status_nodes_print(buffer_view(&joined), own);
+    return 0;
+}
+
 static int run_status(const struct options *o)
 {
     CLEANUP(buffer_done) struct buffer answer = {0};
     bool json = options_has(o, "json");
     bool brief = options_has(o, "short");
+    bool checks = options_has(o, "check");
     int status;
 
-    if (json && brief) {
-        return options_complain(o->command, "give --json or --short, not both");
+    if (brief && (json || checks)) {
+        return options_complain(o->command,
+                                "give --%s or --short, not both",
+                                json ? "json" : "check");
+    }
+    if (checks) {
+        return status_check_run(o);
+    }
+    if (options_has(o, "strict") || options_has(o, "behind-max")) {
+        return options_complain(o->command,
+                                "--strict and --behind-max need --check");
     }
     status = endpoint_ask(o,
                           o->operands[0],
@@ -101,11 +152,8 @@ static int run_status(const struct options *o)
     if (status != 0) {
         return status;
     }
-    if (brief) {
-        return print_short(buffer_view(&answer));
-    }
-    print_body(json, buffer_view(&answer));
-    return 0;
+    return brief ? print_short(buffer_view(&answer))
+                 : print_full(o, buffer_view(&answer));
 }
 
 static int run_cluster(const struct options *o)

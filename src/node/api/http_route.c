@@ -17,6 +17,7 @@
 #include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/sink_options.h"
+#include "src/node/health/stats.h"
 #include "src/node/http/console.h"
 #include "src/node/http/event_stream.h"
 #include "src/node/http/history.h"
@@ -75,6 +76,7 @@ static const struct http_route routes[] = {
      RIGHT_ADMIN,
      SHORT_BODY_BYTES_MAX,
      .act_as = cluster_api_forget},
+    {"/cluster/stats", RIGHT_MONITOR, 0, .act = stats_route},
     {"/cluster/urls", RIGHT_ANY, 0, .act = cluster_api_urls},
     {"/catalog", RIGHT_MONITOR, 0, .act_as = control_api_catalog},
     {"/channels", RIGHT_MONITOR, 0, .act = channel_route_get},

@@ -2,10 +2,12 @@
 /* A row for each. */
 #include "src/node/api/survey_topics.h"
 
+#include "src/node/health/stats.h"
 #include "src/node/inspect/channel_list.h"
 #include "src/node/inspect/channel_rate.h"
 
 static const struct survey_topic *const topics[] = {
+    &stats_topic,
     &channel_list_topic,
     &channel_rate_topic,
     &channel_rate_rows_topic,

@@ -1,0 +1,158 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Only a response that says so passes the check. */
+#include "src/cli/monitor/status_check.h"
+
+#include "base/cleanup.h"
+#include "base/input/duration.h"
+#include "proto/json/json_edit.h"
+#include "proto/json/json_value.h"
+#include "src/cli/args/say.h"
+#include "src/cli/client/endpoint_ask.h"
+#include "src/cli/inspect/table.h"
+#include "src/node/health/stats.h"
+
+#include <inttypes.h>
+
+#define UNBOUNDED (SIZE_MAX / 4)
+
+struct response {
+    int status;
+    struct buffer body;
+    struct buffer failure;
+};
+
+static void response_done(struct response *r)
+{
+    buffer_done(&r->body);
+    buffer_done(&r->failure);
+}
+
+static void ask(const struct endpoint *endpoint,
+                const char *path,
+                struct response *ret)
+{
+    ret->status =
+        endpoint_ask_quietly(endpoint, path, &ret->body, &ret->failure);
+    if (!json_valid(buffer_view(&ret->body))) {
+        buffer_clear(&ret->body);
+    }
+}
+
+static int fail(const struct options *o, const struct response *r)
+{
+    say_line(o->command->name,
+             "%.*s",
+             (int)r->failure.len,
+             r->failure.len > 0 ? (const char *)r->failure.data : "");
+    return 1;
+}
+
+static int print_verdict(const struct options *o, struct bytes stats)
+{
+    static const char *const titles[] = {"", "", "", NULL};
+    struct bytes health = json_value_find(stats, "health");
+    AUTO_FREE char *status =
+        json_value_string(json_value_find(health, "status"));
+    AUTO_FREE char *omitted =
+        json_value_word(json_value_find(health, "problems_omitted"));
+    struct bytes problem;
+    struct table *t;
+    struct json j;
+
+    if (status == NULL) {
+        say_line(o->command->name, "the server's response has no verdict");
+        return 1;
+    }
+    if (options_has(o, "json")) {
+        say_json(stdout, health);
+    } else {
+        t = table_new(titles);
+        (void)json_value_open(
+            &j, json_value_find(health, "problems"), JSON_ARRAY_BEGIN);
+        while (json_value_item(&j, &problem)) {
+            table_value(t, json_value_find(problem, "severity"));
+            table_value(t, json_value_find(problem, "code"));
+            table_value(t, json_value_find(problem, "message"));
+        }
+        table_print(t, stdout);
+        table_free(t);
+        if (omitted != NULL) {
+            say_line(
+                o->command->name, "%s more problems are not listed", omitted);
+        }
+        printf("The cluster is ");
+        say_text(stdout, bytes_text(status));
+        printf(".");
+    }
+    printf("\n");
+    return strcmp(status, "healthy") != 0 &&
+           (strcmp(status, "degraded") != 0 || options_has(o, "strict"));
+}
+
+/* Such a release counts idle time as lag, so lag is not judged. */
+static int check_older(const struct options *o, const struct endpoint *endpoint)
+{
+    CLEANUP(response_done) struct response cluster = {0};
+    CLEANUP(response_done) struct response ready = {0};
+    CLEANUP(buffer_done) struct buffer result = {.cap = UNBOUNDED};
+    CLEANUP(buffer_done) struct buffer stats = {.cap = UNBOUNDED};
+
+    ask(endpoint, "/cluster", &cluster);
+    if (cluster.status != 200) {
+        return fail(o, &cluster);
+    }
+    if (json_value_type(json_value_find(buffer_view(&cluster.body),
+                                        "members")) != JSON_ARRAY_BEGIN) {
+        say_line(o->command->name,
+                 "the server's response is not a list of members");
+        return 1;
+    }
+    ask(endpoint, "/readyz/publish", &ready);
+    if (ready.status == 0) {
+        return fail(o, &ready);
+    }
+    say_line(o->command->name,
+             "warning: the node runs an older release, so only its readiness, "
+             "members, links and sources are checked");
+    buffer_text(&result, "{\"nodes\":[{");
+    json_edit_value(&result,
+                    "readiness",
+                    json_value_find(buffer_view(&ready.body), "status"));
+    stats_write_view(buffer_view(&cluster.body), UNBOUNDED, &result);
+    buffer_text(&result, "}]}");
+    stats_write(&(struct stats_inputs){.cluster = buffer_view(&cluster.body),
+                                       .result = buffer_view(&result),
+                                       .behind_ms_max = UINT64_MAX},
+                &stats);
+    return print_verdict(o, buffer_view(&stats));
+}
+
+int status_check_run(const struct options *o)
+{
+    struct endpoint_arguments arguments = endpoint_arguments(o, o->operands[0]);
+    const char *behind = options_value(o, "behind-max");
+    uint64_t behind_ms = STATS_BEHIND_MS_DEFAULT;
+    CLEANUP(response_done) struct response stats = {0};
+    CLEANUP(endpoint_done) struct endpoint endpoint = {0};
+    char path[64];
+    struct why why;
+
+    if (behind != NULL && (!duration_parse(bytes_text(behind), &behind_ms) ||
+                           behind_ms == 0 || behind_ms > STATS_BEHIND_MS_MAX)) {
+        return options_complain(o->command,
+                                "--behind-max: '%s' is not a duration from 1ms "
+                                "to 1000d, such as 30s",
+                                behind);
+    }
+    if (endpoint_init(&endpoint, &arguments, &why) != 0) {
+        return options_complain(o->command, "%s", why.text);
+    }
+    (void)snprintf(
+        path, sizeof(path), "/cluster/stats?behind_ms_max=%" PRIu64, behind_ms);
+    ask(&endpoint, path, &stats);
+    if (stats.status == 404) {
+        return check_older(o, &endpoint);
+    }
+    return stats.status == 200 ? print_verdict(o, buffer_view(&stats.body))
+                               : fail(o, &stats);
+}

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What `weir status` adds to the asked node's view from GET /cluster/stats. */
+#ifndef CLI_MONITOR_STATUS_NODES_H
+#define CLI_MONITOR_STATUS_NODES_H
+
+#include "base/buffer.h"
+#include "src/cli/args/options.h"
+
+/* `ret` is a new buffer. False: the node gave no statistics, and a warning says
+ * why. */
+bool status_nodes_fetch(const struct options *o, struct buffer *ret);
+
+/* Append GET /cluster with "health", and with "host", "version", "uptime_ms",
+ * "clients" and "subscriptions" for each member that responded. */
+void status_nodes_join(struct bytes cluster,
+                       struct bytes stats,
+                       struct buffer *out);
+
+/* Print that as a table, followed by what /cluster.txt has below its own. */
+void status_nodes_print(struct bytes joined, struct bytes text);
+
+/* The connections of an entry of "nodes", without the one that asked. */
+uint64_t status_nodes_clients(struct bytes node);
+
+/* The item of `array` whose member `name` has this value; len 0: none. */
+struct bytes status_nodes_find(struct bytes array,
+                               const char *name,
+                               struct bytes value);
+
+#endif
