@@ -264,6 +264,8 @@ UNIT_NODE = \
 	%D%/unit/test_repeats \
 	%D%/unit/test_replay \
 	%D%/unit/test_replay_gap \
+	%D%/unit/test_replay_trace \
+	%D%/unit/test_handler_outcome \
 	%D%/unit/test_scope \
 	%D%/unit/test_resume \
 	%D%/unit/test_resume_record \
@@ -303,6 +305,7 @@ UNIT_IO = \
 	%D%/unit/test_listener \
 	%D%/unit/test_liveness \
 	%D%/unit/test_log_thread \
+	%D%/unit/test_log_locate \
 	%D%/unit/test_log_view \
 	%D%/unit/test_channels \
 	%D%/unit/test_logger \
