@@ -127,6 +127,8 @@ libprogram_a_SOURCES = \
 	%D%/cli/sink/sink.c \
 	%D%/cli/sink/sink_print.c \
 	%D%/cli/sink/sink_print.h \
+	%D%/cli/sink/sink_show.c \
+	%D%/cli/sink/sink_show.h \
 	%D%/config/catalog/catalog.c \
 	%D%/config/catalog/catalog.h \
 	%D%/config/catalog/catalog_changes.c \

@@ -278,6 +278,7 @@ UNIT_NODE = \
 	%D%/unit/test_shard_leftovers \
 	%D%/unit/test_shard_model \
 	%D%/unit/test_sink_call \
+	%D%/unit/test_sink_fate \
 	%D%/unit/test_sink_options \
 	%D%/unit/test_sink_queue \
 	%D%/unit/test_sink_sender \
@@ -532,6 +533,7 @@ E2E_TESTS = \
 	%D%/e2e/rfc_9112.test \
 	%D%/e2e/sinks.test \
 	%D%/e2e/sinks_cluster.test \
+	%D%/e2e/sinks_show.test \
 	%D%/e2e/source_faults.test \
 	%D%/e2e/sources.test \
 	%D%/e2e/bridge_storm.test \

@@ -222,6 +222,18 @@ libnode_a_SOURCES = \
 	%D%/mode/modes.h \
 	%D%/mode/unrecognized.c \
 	%D%/mode/unrecognized.h \
+	%D%/outcome/sink_attempts.c \
+	%D%/outcome/sink_attempts.h \
+	%D%/outcome/sink_event.c \
+	%D%/outcome/sink_event.h \
+	%D%/outcome/sink_ledger.c \
+	%D%/outcome/sink_ledger.h \
+	%D%/outcome/sink_redact.c \
+	%D%/outcome/sink_redact.h \
+	%D%/inspect/sink_fate.c \
+	%D%/inspect/sink_fate.h \
+	%D%/inspect/sink_history.c \
+	%D%/inspect/sink_history.h \
 	%D%/presence/connection_event.c \
 	%D%/presence/connection_event.h \
 	%D%/presence/presence.c \
@@ -267,8 +279,8 @@ libnode_a_SOURCES = \
 	%D%/sink/sink_call.h \
 	%D%/sink/sink_check.c \
 	%D%/sink/sink_check.h \
-	%D%/sink/sink_event.c \
-	%D%/sink/sink_event.h \
+	%D%/sink/sink_outcome.c \
+	%D%/sink/sink_outcome.h \
 	%D%/sink/sink_pace.c \
 	%D%/sink/sink_pace.h \
 	%D%/sink/sink_queue.c \

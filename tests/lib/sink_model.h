@@ -40,6 +40,7 @@ struct model_event {
     unsigned crashes; /* requests with it that got status 500 */
     unsigned outages; /* with status 500 that it has met */
     size_t successes; /* of the receiver, when it met the last */
+    struct vector_entry name;
     char id[TEXT_UUID_LEN + 1];
 };
 
@@ -59,6 +60,7 @@ struct model {
     size_t concurrency;
     size_t bytes_max; /* that the sink may hold */
     uint64_t random;
+    bool unordered; /* the test drops or rewinds, which excuses any order */
 
     /* The receiver's behavior. */
     int outage; /* the fault of all requests */
@@ -86,12 +88,11 @@ static enum problem model_admin(struct model *m, const char *action)
 {
     struct problem_words words = {0};
     char request[128];
-    bool changed;
 
     (void)snprintf(request, sizeof(request), "{\"name\":\"s\",%s}", action);
     buffer_clear(&m->w->shard->text);
     return sink_admin(
-        m->w->shard, bytes_text(request), &m->w->shard->text, &changed, &words);
+        m->w->shard, bytes_text(request), true, &m->w->shard->text, &words);
 }
 
 static struct model *model_new(size_t concurrency, unsigned requests_per_s)
@@ -161,6 +162,8 @@ static size_t model_publish(struct model *m,
     shard_world_publish(m->w, name, content);
     shard_world_settle(m->w);
     sink_record_id(m->w->log[n - 1], m->events[n].id);
+    m->events[n].name = (struct vector_entry){m->w->log[n - 1]->origin,
+                                              m->w->log[n - 1]->sequence};
     return n;
 }
 
@@ -228,7 +231,7 @@ static void model_read(struct model *m, struct model_request *r)
         tap_check(text_decimal(
             json_value_find(json_value_find(item, "event"), "n"), &n));
         before = m->events[n].before;
-        tap_check(before == 0 || m->events[before].taken > 0 ||
+        tap_check(m->unordered || before == 0 || m->events[before].taken > 0 ||
                   (r->count > 0 && r->events[r->count - 1] == before) ||
                   model_parked(m, before) || model_looks_ahead(m, before) ||
                   (before < m->w->first_place &&

@@ -96,17 +96,16 @@ TAP_CASE(a_definition_is_printed_as_earlier_releases_stored_it)
 static enum problem administer(struct shard_world *w, const char *request)
 {
     struct problem_words words = {0};
-    bool changed;
 
     buffer_clear(&w->shard->text);
     return sink_admin(
-        w->shard, bytes_text(request), &w->shard->text, &changed, &words);
+        w->shard, bytes_text(request), true, &w->shard->text, &words);
 }
 
 static bool lists(struct shard_world *w, const char *text)
 {
     buffer_clear(&w->shard->text);
-    sink_status_print(w->shard, NULL, &w->shard->text);
+    sink_status_print(w->shard, NULL, true, &w->shard->text);
     return bytes_contain_text(buffer_view(&w->shard->text), text);
 }
 

@@ -4,6 +4,8 @@
 #include "base/alloc.h"
 #include "base/buffer.h"
 #include "base/cleanup.h"
+#include "base/input/duration.h"
+#include "base/larger.h"
 #include "base/rc.h"
 #include "base/text.h"
 #include "base/texts.h"
@@ -18,6 +20,7 @@
 #include "src/cli/client/endpoint.h"
 #include "src/cli/client/endpoint_ask.h"
 #include "src/cli/sink/sink_print.h"
+#include "src/cli/sink/sink_show.h"
 #include "src/config/load/settings_load.h"
 #include "src/config/settings/settings_find.h"
 #include "src/config/settings/settings_table.h"
@@ -67,36 +70,19 @@ static int tell(const struct options *o,
     return status;
 }
 
-static int show(const struct options *o,
-                struct bytes answer,
-                void (*print)(struct bytes answer))
-{
-    if (options_has(o, "json")) {
-        say_json(stdout, answer);
-        printf("\n");
-    } else {
-        print(answer);
-    }
-    return 0;
-}
-
 static int run_ls(const struct options *o)
 {
     CLEANUP(buffer_done) struct buffer answer = {0};
     int status =
         endpoint_ask(o, o->operands[0], "/sinks", bytes_of(NULL, 0), &answer);
 
-    return status != 0 ? status
-                       : show(o, buffer_view(&answer), sink_print_table);
-}
-
-static int run_show(const struct options *o)
-{
-    CLEANUP(buffer_done) struct buffer request = begin(o);
-    CLEANUP(buffer_done) struct buffer answer = {0};
-    int status = ask(o, &request, &answer);
-
-    return status != 0 ? status : show(o, buffer_view(&answer), sink_print_one);
+    if (status == 0 && options_has(o, "json")) {
+        say_json(stdout, buffer_view(&answer));
+        printf("\n");
+    } else if (status == 0) {
+        sink_print_table(buffer_view(&answer));
+    }
+    return status;
 }
 
 static int read_sink(const struct options *o,
@@ -171,19 +157,52 @@ static int run_plain(const struct options *o)
                                                     : "resumed");
 }
 
+/* A duration goes by the node's clock, which older nodes understand too. */
+static bool add_time(struct bytes text, struct buffer *request)
+{
+    uint64_t ms;
+
+    if (text_time_parse(text, &ms)) {
+        buffer_printf(request, ",\"time_ms\":%" PRIu64, ms);
+    } else if (duration_parse(text, &ms) && ms > 0) {
+        buffer_printf(
+            request,
+            ",\"seconds\":%" PRIu64,
+            (uint64_t)smaller((ms - 1) / 1000 + 1, REPLAY_SECONDS_MAX));
+    } else {
+        return false;
+    }
+    return true;
+}
+
 static int run_rewind(const struct options *o)
 {
     CLEANUP(buffer_done) struct buffer request = begin(o);
+    CLEANUP(buffer_done) struct buffer answer = {0};
+    const char *to = options_value(o, "to");
     uint64_t seconds = 0;
+    int status;
 
     if (!option_number(o, "seconds", 1, REPLAY_SECONDS_MAX, &seconds)) {
         return OPTIONS_EXIT_USAGE;
     }
-    if (seconds == 0) {
-        return options_complain(o->command, "missing --seconds N");
+    if ((seconds > 0) == (to != NULL)) {
+        return options_complain(o->command,
+                                "give either --to TIME or --seconds N");
     }
-    buffer_printf(&request, ",\"seconds\":%" PRIu64, seconds);
-    return tell(o, &request, "rewound");
+    if (to == NULL) {
+        buffer_printf(&request, ",\"seconds\":%" PRIu64, seconds);
+    } else if (!add_time(bytes_text(to), &request)) {
+        return options_complain(o->command,
+                                "--to: expected a time such as "
+                                "2026-01-31T12:00:00Z, or a duration such as "
+                                "90s, 15min or 2h");
+    }
+    status = ask(o, &request, &answer);
+    if (status == 0) {
+        sink_print_rewind(o->operands[1], buffer_view(&answer));
+    }
+    return status;
 }
 
 static int run_parked(const struct options *o)
@@ -281,6 +300,13 @@ static const struct options_entry show_entries[] = {
     {"json", NULL, "Print JSON.", false},
 };
 
+static const struct options_entry detail_entries[] = {
+    ENDPOINT_OPTIONS,
+    {"json", NULL, "Print JSON.", false},
+    {"limit", "N", "Fetch at most N attempts (default 1000).", false},
+    {"after", "NEXT", "Continue the attempts that --limit ended.", false},
+};
+
 static const struct options_entry add_entries[] = {
     ENDPOINT_OPTIONS,
     {"channel",
@@ -302,6 +328,11 @@ static const struct options_entry add_entries[] = {
 
 static const struct options_entry rewind_entries[] = {
     ENDPOINT_OPTIONS,
+    {"to",
+     "TIME",
+     "Time to rewind to, such as 2026-01-31T12:00:00Z, or how long ago, such "
+     "as 15min.",
+     false},
     {"seconds", "N", "Number of seconds before now to rewind to.", false},
 };
 
@@ -329,12 +360,13 @@ const struct command sink_command = {
     .summary = "A sink delivers the events of selected channels to a URL or an "
                "engine, in "
                "order and at least once. These commands work at any node and "
-               "require an admin key.",
+               "require an admin key. A monitor key is enough for ls, show and "
+               "parked, without payloads and response bodies.",
     .details = "Examples:\n"
                "  weir sink add billing --channel '/orders/*' "
                "--to https://billing.example/hook\n"
                "  weir sink ls\n"
-               "  weir sink rewind billing --seconds 60\n",
+               "  weir sink rewind billing --to 15min\n",
 };
 
 #define ACTION(word, count, table, function, sentence, more) \
@@ -352,7 +384,13 @@ const struct command sink_command = {
     }
 
 ACTION(ls, 1, show_entries, run_ls, "List sinks and their status.", "");
-ACTION(show, 2, show_entries, run_show, "Show the details of a sink.", "");
+ACTION(show,
+       2,
+       detail_entries,
+       sink_show_run,
+       "Show the details of a sink.",
+       " These include its oldest parked events, and each node's latest "
+       "attempts with the start of the response body.");
 ACTION(add,
        2,
        add_entries,
@@ -389,7 +427,9 @@ ACTION(rewind,
        rewind_entries,
        run_rewind,
        "Redeliver recent events.",
-       " A sink that is already further behind does not move.");
+       " A sink that is already further behind does not move. If the log no "
+       "longer reaches that far, the sink starts at the oldest retained event, "
+       "and the command says so.");
 ACTION(skip,
        2,
        skip_entries,
@@ -401,7 +441,8 @@ ACTION(parked,
        plain_entries,
        run_parked,
        "List parked (dead-letter) events.",
-       " Prints one line of JSON for each event that the endpoint rejected.");
+       " Prints one line of JSON for each event that the endpoint rejected, "
+       "with the time and the reason.");
 ACTION(retry,
        2,
        mark_entries,

@@ -4,6 +4,7 @@
 
 #include "base/cleanup.h"
 #include "base/larger.h"
+#include "base/text.h"
 #include "proto/json/json.h"
 #include "proto/json/json_value.h"
 #include "src/cli/args/say.h"
@@ -80,7 +81,45 @@ static void print_each(struct bytes name, struct bytes array)
     }
 }
 
-static void print_members(struct bytes object, const char *but)
+/* False: the value is not a time. */
+static bool time_text(struct bytes unix_ms, char ret[TEXT_TIME_LEN + 1])
+{
+    uint64_t ms;
+
+    if (!text_decimal(unix_ms, &ms)) {
+        return false;
+    }
+    text_time(ms, ret);
+    ret[TEXT_TIME_LEN] = '\0';
+    return true;
+}
+
+/* The member's name loses its "_ms". */
+static void print_time(struct bytes name, struct bytes unix_ms)
+{
+    char time[TEXT_TIME_LEN + 1];
+
+    if (time_text(unix_ms, time)) {
+        print_cell(bytes_of(name.data, name.len - strlen("_ms")), NAME_WIDTH);
+        print_cell(bytes_text(time), 0);
+    }
+}
+
+/* The definition repeats these. */
+static bool is_summary(struct json_token name)
+{
+    return json_equal_text(name, "definition") ||
+           json_equal_text(name, "api") || json_equal_text(name, "channels") ||
+           json_equal_text(name, "target");
+}
+
+static bool is_name(struct json_token name)
+{
+    return json_equal_text(name, "name");
+}
+
+static void print_members(struct bytes object,
+                          bool (*omits)(struct json_token name))
 {
     struct json_token name;
     struct bytes value;
@@ -90,7 +129,10 @@ static void print_members(struct bytes object, const char *but)
     while (json_value_member(&j, &name, &value)) {
         if (json_equal_text(name, "blocking")) {
             print_each(name.raw, value);
-        } else if (!json_equal_text(name, but)) {
+        } else if (json_equal_text(name, "last_success_ms") ||
+                   json_equal_text(name, "next_try_at_ms")) {
+            print_time(name.raw, value);
+        } else if (!omits(name)) {
             print_cell(name.raw, NAME_WIDTH);
             print_cell(value, 0);
         }
@@ -103,8 +145,8 @@ void sink_print_one(struct bytes answer)
     struct json j;
 
     for (open_array(&j, answer, "sinks"); json_value_item(&j, &sink);) {
-        print_members(sink, "definition");
-        print_members(json_value_find(sink, "definition"), "name");
+        print_members(sink, is_summary);
+        print_members(json_value_find(sink, "definition"), is_name);
     }
 }
 
@@ -127,4 +169,32 @@ bool sink_print_parked(struct bytes answer, char after[TEXT_UUID_LEN + 1])
         }
     }
     return more;
+}
+
+void sink_print_rewind(const char *name, struct bytes answer)
+{
+    char oldest[TEXT_TIME_LEN + 1];
+    char wanted[TEXT_TIME_LEN + 1];
+
+    printf("%s: rewound\n", name);
+    (void)fflush(stdout);
+    if (json_value_type(json_value_find(answer, "moved")) == JSON_FALSE) {
+        say_line("weir sink rewind",
+                 "the sink's cursor is not past that time, so the sink "
+                 "continues from its cursor");
+    }
+    if (json_value_type(json_value_find(answer, "reaches")) != JSON_FALSE ||
+        !time_text(json_value_find(answer, "time_ms"), wanted)) {
+        return;
+    }
+    if (time_text(json_value_find(answer, "oldest_ms"), oldest)) {
+        say_line("weir sink rewind",
+                 "warning: the log reaches back only to %s, not to %s. Earlier "
+                 "events are not resent, and the endpoint gets no gap for them",
+                 oldest,
+                 wanted);
+    } else {
+        say_line("weir sink rewind",
+                 "warning: the log retains no event of the sink's channels");
+    }
 }

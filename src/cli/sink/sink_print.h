@@ -13,4 +13,7 @@ void sink_print_one(struct bytes answer);
  * identifier. False: there is none behind it. */
 bool sink_print_parked(struct bytes answer, char after[TEXT_UUID_LEN + 1]);
 
+/* What a rewind of that sink did, and whether the log reaches that far. */
+void sink_print_rewind(const char *name, struct bytes answer);
+
 #endif

@@ -91,6 +91,9 @@ static size_t on_body(char *data, size_t one, size_t len, void *context)
     struct buffer *answer = &t->call->answer;
 
     if (t->call->backend->options.status_only) {
+        buffer_append(
+            answer,
+            bytes_of(data, smaller(len, CALL_EXCERPT_BYTES - answer->len)));
         t->unused_bytes += len;
         return t->unused_bytes > UNUSED_BODY_BYTES_MAX && may_abandon(t) ? 0
                                                                          : len;
@@ -269,7 +272,9 @@ static void take_response(const struct backend_transfer *t)
     (void)curl_easy_getinfo(t->easy, CURLINFO_RETRY_AFTER, &after_s);
     t->call->retry_after_ms =
         after_s > 0 ? smaller(after_s, UINT32_MAX) * 1000 : 0;
-    decode_body(t->call);
+    if (!t->call->backend->options.status_only) {
+        decode_body(t->call);
+    }
 }
 
 /* After a timeout libcurl closes an HTTP/1 connection, but of HTTP/2 only the

@@ -24,6 +24,7 @@
 #include "src/node/http/http_answer.h"
 #include "src/node/http/upgrade.h"
 #include "src/node/inspect/channel_route.h"
+#include "src/node/inspect/sink_history.h"
 
 /* Of a request whose body is a few words. */
 #define SHORT_BODY_BYTES_MAX ((size_t)4 * 1024)
@@ -95,8 +96,12 @@ static const struct http_route routes[] = {
     {"/session", RIGHT_MONITOR, 0, .act_as = auth_api_session},
     {"/revocations", RIGHT_ADMIN, 0, .act = auth_api_list},
     {"/revocations", RIGHT_ADMIN, 2 * JWT_BYTES_MAX, .act_as = auth_api_revoke},
-    {"/sinks", RIGHT_ADMIN, 0, .act = sink_api_list},
-    {"/sinks", RIGHT_ADMIN, SINK_DEFINITION_BYTES_MAX, .act_as = sink_api_act},
+    {"/sinks", RIGHT_MONITOR, 0, .act_as = sink_api_list},
+    {"/sinks",
+     RIGHT_MONITOR,
+     SINK_DEFINITION_BYTES_MAX,
+     .act_as = sink_api_act},
+    {"/sinks/attempts", RIGHT_MONITOR, 0, .act_as = sink_history_get},
 };
 
 static const struct http_route *find_route(const struct client *c, bool post)

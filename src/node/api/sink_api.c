@@ -8,6 +8,7 @@
 #include "src/node/api/control_api.h"
 #include "src/node/api/sink_test_api.h"
 #include "src/node/client/audit.h"
+#include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/http/http_answer.h"
@@ -16,14 +17,25 @@
 
 #include <string.h>
 
-enum problem sink_api_list(struct client *client, struct moment now)
+enum problem sink_api_list(struct client *client,
+                           struct moment now,
+                           const struct grant *grant)
 {
     struct buffer *text = &client->shard->text;
 
     buffer_clear(text);
-    sink_status_print(client->shard, NULL, text);
+    sink_status_print(client->shard, NULL, grant->admin, text);
     http_answer(client, now, 200, "application/json", buffer_view(text));
     return PROBLEM_NONE;
+}
+
+/* A monitor gets the same refusal, and log line, as at any admin route. */
+static enum problem refuse(struct client *client)
+{
+    struct authorization auth;
+    enum problem problem = authorize(client, RIGHT_ADMIN, NULL, &auth);
+
+    return problem != PROBLEM_NONE ? problem : PROBLEM_ACCESS_DENIED;
 }
 
 enum problem sink_api_act(struct client *client,
@@ -40,9 +52,12 @@ enum problem sink_api_act(struct client *client,
                                       .target = name};
     struct problem_words words = {0};
     enum problem problem;
-    bool changed = false;
+    bool reads = sink_admin_reads(body);
 
-    if (control_api_is_full(client)) {
+    if (!reads && !grant->admin) {
+        return refuse(client);
+    }
+    if (!reads && control_api_is_full(client)) {
         return PROBLEM_BUSY;
     }
     if (action != NULL && strcmp(action, "test") == 0 && json_valid(body)) {
@@ -53,8 +68,8 @@ enum problem sink_api_act(struct client *client,
         return problem;
     }
     buffer_clear(&shard->text);
-    problem = sink_admin(shard, body, &shard->text, &changed, &words);
-    if (problem != PROBLEM_NONE || !changed) {
+    problem = sink_admin(shard, body, grant->admin, &shard->text, &words);
+    if (problem != PROBLEM_NONE || reads) {
         http_answer_finish(
             client, now, problem, &words, buffer_view(&shard->text));
     } else {

@@ -5,10 +5,12 @@
 #include "src/node/health/stats.h"
 #include "src/node/inspect/channel_list.h"
 #include "src/node/inspect/channel_rate.h"
+#include "src/node/inspect/sink_history.h"
 
 static const struct survey_topic *const topics[] = {
     &stats_topic,
     &channel_list_topic,
+    &sink_history_topic,
     &channel_rate_topic,
     &channel_rate_rows_topic,
     NULL,

@@ -31,7 +31,7 @@ struct backend_options {
     struct texts secrets;      /* see signature.h */
     struct backend_auth auth;
     bool idempotent;  /* a call that may have reached it may be made again */
-    bool status_only; /* the status decides; a response body is ignored */
+    bool status_only; /* the status decides; see CALL_EXCERPT_BYTES */
     bool breaks;      /* calls fail at once while it seems to be down */
 };
 

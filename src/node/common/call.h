@@ -19,6 +19,9 @@
 #define CALL_SUBJECT_BYTES 32
 #define CALL_FAILURE_BYTES_MAX 256
 
+/* What is kept of the response's body if the backend is `status_only`. */
+#define CALL_EXCERPT_BYTES 257
+
 struct call;
 struct survey_topic;
 typedef void call_done(void *owner, const struct call *call);

@@ -274,6 +274,12 @@
     X(sink_lag_ms, "gauge", "Age of a sink's oldest undelivered event")        \
     X(sink_parked, "gauge", "Parked (dead-letter) events of a sink")           \
     X(sink_paused, "gauge", "1 if the sink is paused, otherwise 0")            \
+    X(sink_failing, "gauge", "1 if the sink has failed requests to retry")     \
+    X(sink_attempts, "counter", "A sink's requests on all nodes, by result")   \
+    X(sink_delivered, "counter", "Events that a sink delivered on all nodes")  \
+    X(sink_last_success_timestamp_seconds,                                     \
+      "gauge",                                                                 \
+      "Time of a sink's last successful delivery")                             \
     X(source_records, "counter", "Records that this node read from a source")  \
     X(source_bad_records,                                                      \
       "counter",                                                               \

@@ -401,7 +401,7 @@ static enum problem respond(struct client *client,
 
     read_cluster(client->shard, &cluster);
     buffer_init(&sinks, JSON_BYTES_MAX);
-    sink_status_print(client->shard, NULL, &sinks);
+    sink_status_print(client->shard, NULL, false, &sinks);
     stats_write(&(struct stats_inputs){.cluster = buffer_view(&cluster),
                                        .result = result,
                                        .sinks = buffer_view(&sinks),

@@ -2,9 +2,11 @@
 /* A function and a row for each action. */
 #include "src/node/sink/sink_admin.h"
 
+#include "base/check.h"
 #include "base/cleanup.h"
 #include "base/event/event.h"
 #include "base/event/vector.h"
+#include "base/larger.h"
 #include "base/text.h"
 #include "base/why.h"
 #include "cluster/shared/registry.h"
@@ -26,7 +28,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define PARKED_PAGE_BYTES ((size_t)256 << 10)
+#define PARKED_LIMIT_MAX 1000
 
 struct sink_request {
     struct sink_record record;
@@ -34,6 +36,7 @@ struct sink_request {
     struct buffer *out; /* left empty: {} */
     struct problem_words *words;
     const struct config_sink *config; /* may be NULL */
+    bool admin;
 };
 
 static enum problem say(const struct sink_request *r,
@@ -57,7 +60,7 @@ static bool in_catalog(const struct sink_request *r)
 
 static enum problem show(const struct sink_request *r)
 {
-    sink_status_print(r->record.shard, r->record.name, r->out);
+    sink_status_print(r->record.shard, r->record.name, r->admin, r->out);
     return PROBLEM_NONE;
 }
 
@@ -173,6 +176,9 @@ static enum problem remove_all(const struct sink_request *r)
     static const char *const kinds[] = {SINK_RECORD_DEFINITION,
                                         SINK_RECORD_BEGIN,
                                         SINK_RECORD_CURSOR,
+                                        SINK_RECORD_LEDGER,
+                                        SINK_RECORD_DROPPED,
+                                        SINK_RECORD_TOTALS,
                                         SINK_RECORD_PAUSED,
                                         SINK_RECORD_RESUME,
                                         SINK_RECORD_SKIP,
@@ -213,16 +219,40 @@ static enum problem resume(const struct sink_request *r)
     return PROBLEM_NONE;
 }
 
+/* The time to rewind to, from "seconds" or "time_ms". */
+static enum problem read_time(const struct sink_request *r, uint64_t *ret_ms)
+{
+    struct bytes seconds = json_value_find(r->json, "seconds");
+    struct bytes time = json_value_find(r->json, "time_ms");
+    uint64_t now_ms = r->record.shard->now.wall_ms;
+    uint64_t count;
+
+    if ((seconds.len > 0) == (time.len > 0) ||
+        !text_decimal(time.len > 0 ? time : seconds, &count) ||
+        (seconds.len > 0 && count > REPLAY_SECONDS_MAX)) {
+        return say(r,
+                   PROBLEM_SINK_MALFORMED,
+                   "A rewind needs either seconds or time_ms, as a whole "
+                   "number");
+    }
+    *ret_ms = time.len > 0 ? count : now_ms - smaller(count * 1000, now_ms);
+    return *ret_ms <= now_ms
+               ? PROBLEM_NONE
+               : say(r,
+                     PROBLEM_SINK_MALFORMED,
+                     "The time to rewind to is in the future of the node's "
+                     "clock");
+}
+
 /* Never forward: one that is further behind stays where it is. */
 static enum problem rewind_sink(const struct sink_request *r)
 {
-    struct replay_request from = {.kind = REPLAY_SECONDS};
+    struct replay_request from = {.kind = REPLAY_SINCE};
+    enum problem problem = read_time(r, &from.count);
     struct replay_start start;
     struct sink_cursor cursor;
-    enum problem problem;
 
-    if (!text_decimal(json_value_find(r->json, "seconds"), &from.count) ||
-        from.count > REPLAY_SECONDS_MAX ||
+    if (problem != PROBLEM_NONE ||
         (r->config != NULL && r->config->error != NULL)) {
         return PROBLEM_SINK_MALFORMED;
     }
@@ -232,14 +262,21 @@ static enum problem rewind_sink(const struct sink_request *r)
                    "The sink has not started yet: try again later");
     }
     problem = find(r, &r->config->options, &from, &start);
-    if (problem == PROBLEM_NONE) {
-        if (r->config->options.backend.engine != NULL) {
-            sink_call_rewind(&r->record);
-        }
-        vector_limit(&cursor.at, &start.at);
-        sink_record_put_begin(&r->record, &cursor.at);
+    if (problem != PROBLEM_NONE) {
+        return problem;
     }
-    return problem;
+    if (r->config->options.backend.engine != NULL) {
+        sink_call_rewind(&r->record);
+    }
+    buffer_printf(r->out,
+                  "{\"time_ms\":%" PRIu64 ",\"moved\":%s",
+                  from.count,
+                  vector_covers(&start.at, &cursor.at) ? "false" : "true");
+    sink_status_reach(r->record.shard, &r->config->options, from.count, r->out);
+    buffer_u8(r->out, '}');
+    vector_limit(&cursor.at, &start.at);
+    sink_record_put_begin(&r->record, &cursor.at);
+    return PROBLEM_NONE;
 }
 
 /* A page of them, behind the identifier "after"; an empty one is the last. */
@@ -247,37 +284,25 @@ static enum problem list_parked(const struct sink_request *r)
 {
     AUTO_FREE char *after =
         json_value_string(json_value_find(r->json, "after"));
-    char id[REGISTRY_KEY_BYTES_MAX];
-    uint16_t status;
+    struct bytes given = json_value_find(r->json, "limit");
+    uint64_t limit = UINT64_MAX;
 
-    (void)snprintf(id, sizeof(id), "%s", after != NULL ? after : "");
-    buffer_text(r->out, "{\"parked\":[");
-    while (r->out->len < PARKED_PAGE_BYTES &&
-           sink_record_next(&r->record, SINK_RECORD_PARKED, id)) {
-        struct event *event = sink_record_parked(&r->record, id, &status);
-
-        if (event != NULL) {
-            json_edit_next(r->out);
-            buffer_printf(r->out,
-                          "{\"identifier\":\"%s\",\"status\":%u,\"channel\":",
-                          id,
-                          status);
-            json_value_quote(event->channel, r->out);
-            buffer_text(r->out,
-                        event->channel.len > 0 ? ",\"event\":" : ",\"gap\":");
-            json_value_quote(event->content, r->out);
-            buffer_u8(r->out, '}');
-            event_unref(event);
-        }
+    if (given.len > 0 && (!text_decimal(given, &limit) || limit == 0 ||
+                          limit > PARKED_LIMIT_MAX)) {
+        return say(
+            r, PROBLEM_SINK_MALFORMED, "limit must be a number from 1 to 1000");
     }
-    buffer_text(r->out, "]}");
+    sink_status_parked(
+        &r->record, after != NULL ? after : "", limit, r->admin, r->out);
     return PROBLEM_NONE;
 }
 
-/* Put a record for the parked event "identifier", or for "all". */
+/* Put a record for the parked event "identifier", or for "all", and append
+ * their identifiers to `ids`. */
 static enum problem mark(const struct sink_request *r,
                          const char *kind,
-                         const char *value)
+                         const char *value,
+                         struct buffer *ids)
 {
     struct bytes wanted = json_value_find(r->json, "identifier");
     bool all = json_value_type(json_value_find(r->json, "all")) == JSON_TRUE;
@@ -290,6 +315,7 @@ static enum problem mark(const struct sink_request *r,
     while (sink_record_next(&r->record, SINK_RECORD_PARKED, id)) {
         if (all || json_value_is(wanted, id)) {
             sink_record_put(&r->record, kind, id, bytes_text(value));
+            buffer_text(ids, strlen(id) == TEXT_UUID_LEN ? id : "");
             count++;
         }
     }
@@ -301,12 +327,20 @@ static enum problem mark(const struct sink_request *r,
 
 static enum problem retry(const struct sink_request *r)
 {
-    return mark(r, SINK_RECORD_RETRY, "yes");
+    CLEANUP(buffer_done) struct buffer ids = {.cap = SINK_RECORD_BYTES_MAX};
+
+    return mark(r, SINK_RECORD_RETRY, "yes", &ids);
 }
 
 static enum problem drop(const struct sink_request *r)
 {
-    return mark(r, SINK_RECORD_PARKED, "");
+    CLEANUP(buffer_done) struct buffer ids = {.cap = SINK_RECORD_BYTES_MAX};
+    enum problem problem = mark(r, SINK_RECORD_PARKED, "", &ids);
+
+    if (ids.len > 0) {
+        sink_record_put_dropped(&r->record, buffer_view(&ids));
+    }
+    return problem;
 }
 
 /* The blocking event "identifier", or the oldest if that is empty; or NULL. */
@@ -376,23 +410,37 @@ static const struct sink_action {
     {0},
 };
 
-enum problem sink_admin(struct shard *shard,
-                        struct bytes request,
-                        struct buffer *out,
-                        bool *ret_changed,
-                        struct problem_words *ret_words)
+static const struct sink_action *find_action(struct bytes request)
 {
-    AUTO_FREE char *name = json_value_string(json_value_find(request, "name"));
     struct bytes action = json_value_find(request, "action");
-    struct sink_request r = {{.shard = shard}, request, out, ret_words, NULL};
     const struct sink_action *a = actions;
-    struct sink_options named = {0};
-    enum problem problem;
-    struct why why;
 
     while (a->name != NULL && !json_value_is(action, a->name)) {
         a++;
     }
+    return a;
+}
+
+bool sink_admin_reads(struct bytes request)
+{
+    return find_action(request)->asks_only;
+}
+
+enum problem sink_admin(struct shard *shard,
+                        struct bytes request,
+                        bool admin,
+                        struct buffer *out,
+                        struct problem_words *ret_words)
+{
+    AUTO_FREE char *name = json_value_string(json_value_find(request, "name"));
+    struct sink_request r = {
+        {.shard = shard}, request, out, ret_words, NULL, admin};
+    const struct sink_action *a = find_action(request);
+    struct sink_options named = {0};
+    enum problem problem;
+    struct why why;
+
+    check(admin || a->asks_only);
     if (request.len > SINK_DEFINITION_BYTES_MAX || !json_valid(request) ||
         a->name == NULL || name == NULL) {
         return PROBLEM_SINK_MALFORMED;
@@ -405,7 +453,6 @@ enum problem sink_admin(struct shard *shard,
     if (!a->of_any && !in_catalog(&r) && !has(&r, SINK_RECORD_DEFINITION, "")) {
         return PROBLEM_SINK_UNKNOWN;
     }
-    *ret_changed = !a->asks_only;
     problem = a->act(&r);
     buffer_text(out, out->len == 0 ? "{}" : "");
     return problem;

@@ -9,12 +9,16 @@
 
 struct shard;
 
-/* Do it, and append the answer. `ret_changed`: it was no mere question. With
- * PROBLEM_SINK_MALFORMED and its like, `ret_words` may say more. */
+/* Whether the request changes nothing, so that a monitor may make it. */
+bool sink_admin_reads(struct bytes request);
+
+/* Do it, and append the answer. Without `admin` the request must only read, and
+ * the answer has no payloads or secrets. With PROBLEM_SINK_MALFORMED and its
+ * like, `ret_words` may say more. */
 enum problem sink_admin(struct shard *shard,
                         struct bytes request,
+                        bool admin,
                         struct buffer *out,
-                        bool *ret_changed,
                         struct problem_words *ret_words);
 
 #endif

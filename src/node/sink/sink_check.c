@@ -68,6 +68,18 @@ void sink_check_suspect_node(struct sink_check *c,
     }
 }
 
+void sink_check_sent(struct sink_check *c, uint64_t now_ms)
+{
+    const struct event *event = sink_check_event(c);
+
+    c->state = SINK_CHECK_SENT;
+    c->empty = event == NULL;
+    c->sent_ms = now_ms;
+    if (event != NULL) {
+        c->sent = (struct vector_entry){event->origin, event->sequence};
+    }
+}
+
 void sink_check_end(struct sink_check *c,
                     const struct call *call,
                     bool accepted,

@@ -23,6 +23,8 @@ struct sink_check {
     struct event *ahead;  /* not NULL: this check looks ahead */
     bool empty;           /* the check in flight has no event */
     bool empty_accepted;
+    uint64_t sent_ms;
+    struct vector_entry sent; /* its event: `sample` may change meanwhile */
     unsigned unanswered; /* the sum of sink_blame_node() for recent failures */
     uint64_t reached_ms; /* until then, no status adds to it */
 };
@@ -46,6 +48,9 @@ void sink_check_suspect_node(struct sink_check *c,
                              const struct sink_batch *b,
                              const struct call *call,
                              uint64_t now_ms);
+
+/* The wanted check is sent now. */
+void sink_check_sent(struct sink_check *c, uint64_t now_ms);
 
 /* The check has its response, or is dropped if `call` is NULL. */
 void sink_check_end(struct sink_check *c,

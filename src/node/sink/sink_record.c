@@ -5,11 +5,12 @@
 
 #include "base/check.h"
 #include "base/cleanup.h"
+#include "base/hash.h"
 #include "base/larger.h"
 #include "proto/appsync/answer.h"
 #include "proto/appsync/cursor.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/sink/sink_event.h"
+#include "src/node/outcome/sink_event.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -122,25 +123,36 @@ bool sink_record_placed(const struct sink_record *r)
            sink_record_get(r, SINK_RECORD_CURSOR, "", NULL) != 0;
 }
 
-bool sink_record_cursor(const struct sink_record *r, struct sink_cursor *ret)
+/* The cursor as a worker wrote it, even if a rewind has outdated it. */
+static bool stored_cursor(const struct sink_record *r, struct sink_cursor *ret)
 {
-    CLEANUP(buffer_done) struct buffer begin = new_value();
     CLEANUP(buffer_done) struct buffer value = new_value();
     struct bytes rest;
     struct bytes at;
-    uint64_t from;
 
-    ret->begin = sink_record_get(r, SINK_RECORD_BEGIN, "", &begin);
-    ret->delivered = ret->gaps = 0;
+    ret->delivered = ret->gaps = ret->success_ms = ret->ledger = 0;
     (void)sink_record_get(r, SINK_RECORD_CURSOR, "", &value);
     rest = buffer_view(&value);
-    if (!bytes_take_u64(&rest, &from) ||
+    if (!bytes_take_u64(&rest, &ret->begin) ||
         !bytes_take_u64(&rest, &ret->delivered) ||
-        !bytes_take_u64(&rest, &ret->gaps) || !bytes_take_blob(&rest, &at) ||
-        from != ret->begin) {
-        at = buffer_view(&begin);
+        !bytes_take_u64(&rest, &ret->gaps) || !bytes_take_blob(&rest, &at)) {
+        return false;
     }
+    (void)(bytes_take_u64(&rest, &ret->success_ms) &&
+           bytes_take_u64(&rest, &ret->ledger));
     return cursor_parse(at, &ret->at) == 0;
+}
+
+bool sink_record_cursor(const struct sink_record *r, struct sink_cursor *ret)
+{
+    CLEANUP(buffer_done) struct buffer begin = new_value();
+    uint64_t version = sink_record_get(r, SINK_RECORD_BEGIN, "", &begin);
+
+    if (stored_cursor(r, ret) && ret->begin == version) {
+        return true;
+    }
+    ret->begin = version;
+    return cursor_parse(buffer_view(&begin), &ret->at) == 0;
 }
 
 void sink_record_put_cursor(const struct sink_record *r,
@@ -154,6 +166,8 @@ void sink_record_put_cursor(const struct sink_record *r,
     buffer_u64(&value, cursor->delivered);
     buffer_u64(&value, cursor->gaps);
     buffer_blob(&value, buffer_view(&at));
+    buffer_u64(&value, cursor->success_ms);
+    buffer_u64(&value, cursor->ledger);
     sink_record_put(r, SINK_RECORD_CURSOR, "", buffer_view(&value));
 }
 
@@ -163,6 +177,93 @@ void sink_record_put_begin(const struct sink_record *r, const struct vector *at)
 
     cursor_print(at, &value);
     sink_record_put(r, SINK_RECORD_BEGIN, "", buffer_view(&value));
+}
+
+static uint64_t hash_channels(const struct sink_options *o)
+{
+    struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
+    uint64_t hash = 0;
+
+    sink_options_patterns(o, patterns);
+    for (size_t i = 0; i < o->channels.count; i++) {
+        hash += hash_checksum(channel_name_view(&patterns[i]));
+    }
+    return hash;
+}
+
+void sink_record_ledger(const struct sink_record *r,
+                        const struct sink_options *options,
+                        const struct sink_cursor *cursor,
+                        struct sink_ledger *ret)
+{
+    CLEANUP(buffer_done) struct buffer value = new_value();
+    uint64_t version = sink_record_get(r, SINK_RECORD_LEDGER, "", &value);
+    uint64_t channels = hash_channels(options);
+    struct sink_cursor stored;
+    bool worked = stored_cursor(r, &stored);
+
+    if (!worked) {
+        sink_ledger_start(ret, &cursor->at);
+    } else if (version != stored.ledger ||
+               !vector_covers(&stored.at, &cursor->at) ||
+               !sink_ledger_parse(buffer_view(&value), ret) ||
+               ret->channels != channels) {
+        sink_ledger_forget(ret, &cursor->at);
+    }
+    ret->channels = channels;
+    sink_ledger_resume(ret,
+                       &cursor->at,
+                       worked && stored.begin != cursor->begin ? &stored.at
+                                                               : NULL);
+}
+
+uint64_t sink_record_put_ledger(const struct sink_record *r,
+                                struct sink_ledger *ledger,
+                                uint64_t version)
+{
+    CLEANUP(buffer_done) struct buffer value = new_value();
+
+    if (!ledger->changed &&
+        sink_record_get(r, SINK_RECORD_LEDGER, "", NULL) == version) {
+        return version;
+    }
+    ledger->changed = false;
+    sink_ledger_print(ledger, &value);
+    check(!value.overflowed);
+    sink_record_put(r, SINK_RECORD_LEDGER, "", buffer_view(&value));
+    return sink_record_get(r, SINK_RECORD_LEDGER, "", NULL);
+}
+
+void sink_record_totals(const struct sink_record *r, uint64_t ret[SINK_RESULTS])
+{
+    CLEANUP(buffer_done) struct buffer value = new_value();
+    struct bytes rest;
+
+    (void)sink_record_get(r, SINK_RECORD_TOTALS, "", &value);
+    rest = buffer_view(&value);
+    for (size_t i = 0; i < SINK_RESULTS; i++) {
+        if (!bytes_take_u64(&rest, &ret[i])) {
+            ret[i] = 0;
+        }
+    }
+}
+
+void sink_record_raise_totals(const struct sink_record *r,
+                              uint64_t totals[SINK_RESULTS])
+{
+    CLEANUP(buffer_done) struct buffer value = new_value();
+    uint64_t stored[SINK_RESULTS];
+    bool raised = false;
+
+    sink_record_totals(r, stored);
+    for (size_t i = 0; i < SINK_RESULTS; i++) {
+        raised |= totals[i] > stored[i];
+        totals[i] = larger(totals[i], stored[i]);
+        buffer_u64(&value, totals[i]);
+    }
+    if (raised) {
+        sink_record_put(r, SINK_RECORD_TOTALS, "", buffer_view(&value));
+    }
 }
 
 /* Into `size` bytes that are zero. */
@@ -208,6 +309,7 @@ uint64_t sink_record_lease(const struct sink_record *r, struct sink_lease *ret)
         bytes_take_u64(&rest, &ret->blocked_count) &&
         bytes_take_blob(&rest, &blockers)) {
         take_blockers(blockers, ret);
+        (void)bytes_take_u64(&rest, &ret->next_try_at_ms);
     }
     return version;
 }
@@ -231,6 +333,7 @@ void sink_record_put_lease(const struct sink_record *r,
     buffer_u64(&value, lease->next_try_ms);
     buffer_u64(&value, lease->blocked_count);
     buffer_blob(&value, buffer_view(&blockers));
+    buffer_u64(&value, lease->next_try_at_ms);
     sink_record_put(r, SINK_RECORD_LEASE, "", buffer_view(&value));
 }
 
@@ -245,30 +348,42 @@ void sink_record_id(const struct event *event, char ret[TEXT_UUID_LEN + 1])
 
 struct event *sink_record_parked(const struct sink_record *r,
                                  const char *id,
-                                 uint16_t *ret_status)
+                                 struct sink_parking *ret)
 {
     CLEANUP(buffer_done) struct buffer value = new_value();
+    struct event *event;
     struct bytes rest;
+    uint8_t skipped;
 
+    *ret = (struct sink_parking){0};
     (void)sink_record_get(r, SINK_RECORD_PARKED, id, &value);
     rest = buffer_view(&value);
-    return bytes_take_u16(&rest, ret_status) ? sink_event_parse(rest) : NULL;
+    event = bytes_take_u16(&rest, &ret->status) ? sink_event_take(&rest) : NULL;
+    if (event != NULL && bytes_take_u64(&rest, &ret->time_ms) &&
+        bytes_take_u8(&rest, &skipped)) {
+        ret->skipped = skipped != 0;
+        (void)take_text(&rest, ret->reason, sizeof(ret->reason));
+    }
+    return event;
 }
 
 void sink_record_put_parked(const struct sink_record *r,
                             const struct event *event,
-                            uint16_t status)
+                            const struct sink_parking *parking)
 {
     CLEANUP(buffer_done) struct buffer value = new_value();
     char id[TEXT_UUID_LEN + 1];
 
-    buffer_u16(&value, status);
+    buffer_u16(&value, parking->status);
     sink_event_print(&value,
                      &(struct answer_event){.content = event->content,
                                             .channel = event->channel,
                                             .origin = event->origin,
                                             .sequence = event->sequence,
                                             .time_ms = event->time_ms});
+    buffer_u64(&value, parking->time_ms);
+    buffer_u8(&value, parking->skipped);
+    buffer_blob(&value, bytes_text(parking->reason));
     check(!value.overflowed);
     sink_record_id(event, id);
     sink_record_put(r, SINK_RECORD_PARKED, id, buffer_view(&value));
@@ -281,6 +396,40 @@ bool sink_record_can_park(const struct sink_record *r,
     return sink_record_get(r, SINK_RECORD_PARKED, id, NULL) != 0 ||
            (sink_record_count(r, SINK_RECORD_PARKED) < count_max &&
             registry_bytes(r->shard->options.registry) < SINK_RECORD_BYTES_MAX);
+}
+
+/* Each entry is an identifier and a u64 time, the oldest first. */
+void sink_record_put_dropped(const struct sink_record *r, struct bytes ids)
+{
+    const size_t size_max =
+        SINK_RECORD_DROPPED_MAX * (TEXT_UUID_LEN + sizeof(uint64_t));
+    CLEANUP(buffer_done) struct buffer value = {.cap = SIZE_MAX};
+    struct bytes id;
+
+    (void)sink_record_get(r, SINK_RECORD_DROPPED, "", &value);
+    while (bytes_take(&ids, TEXT_UUID_LEN, &id)) {
+        buffer_append(&value, id);
+        buffer_u64(&value, r->shard->now.wall_ms);
+    }
+    buffer_consume(&value, value.len - smaller(value.len, size_max));
+    sink_record_put(r, SINK_RECORD_DROPPED, "", buffer_view(&value));
+}
+
+uint64_t sink_record_dropped(const struct sink_record *r, const char *id)
+{
+    CLEANUP(buffer_done) struct buffer value = new_value();
+    uint64_t found_ms = 0;
+    uint64_t time_ms;
+    struct bytes rest;
+    struct bytes own;
+
+    (void)sink_record_get(r, SINK_RECORD_DROPPED, "", &value);
+    rest = buffer_view(&value);
+    while (bytes_take(&rest, TEXT_UUID_LEN, &own) &&
+           bytes_take_u64(&rest, &time_ms)) {
+        found_ms = bytes_equal_text(own, id) ? time_ms : found_ms;
+    }
+    return found_ms;
 }
 
 void sink_record_unpark(const struct sink_record *r, const struct event *event)

@@ -4,10 +4,13 @@
  *     sink/NAME/        its definition, unless the catalog has it
  *     begin/NAME/       a cursor: where an operator has told it to begin
  *     cursor/NAME/      how far it has come from there
+ *     ledger/NAME/      what that cursor has passed without delivering it
  *     paused/NAME/      why it is
  *     rewound/NAME/     a cursor: the log at the last rewind (sink_call.h)
  *     parked/NAME/ID    an event that its backend would not take
  *     retry/NAME/ID     that is to be tried again
+ *     dropped/NAME/     the parked events that operators discarded last
+ *     ~totals/NAME/     the number of its requests, by result
  *     ~lease/NAME/      who works it, and how that goes
  *     ~resume/NAME/     an operator has ended its waits
  *     ~skip/NAME/ID     an operator wants that event parked, or "all" that
@@ -25,12 +28,17 @@
 #include "cluster/shared/registry.h"
 #include "src/node/common/call.h"
 #include "src/node/config/config_sink.h"
+#include "src/node/outcome/sink_attempts.h"
+#include "src/node/outcome/sink_ledger.h"
 
 struct shard;
 
 #define SINK_RECORD_DEFINITION "sink"
 #define SINK_RECORD_BEGIN "begin"
 #define SINK_RECORD_CURSOR "cursor"
+#define SINK_RECORD_LEDGER "ledger"
+#define SINK_RECORD_DROPPED "dropped"
+#define SINK_RECORD_TOTALS "~totals"
 #define SINK_RECORD_PAUSED "paused"
 #define SINK_RECORD_PARKED "parked"
 #define SINK_RECORD_RETRY "retry"
@@ -81,6 +89,10 @@ struct sink_cursor {
     uint64_t delivered;
     uint64_t gaps;
     struct vector at; /* all up to here is delivered, parked, or told lost */
+
+    /* Older nodes leave these zero, which voids the ledger. */
+    uint64_t success_ms; /* Unix time of the last delivery */
+    uint64_t ledger;     /* the version of the ledger that is true for it */
 };
 
 /* Whether it has a begin/ or cursor/ key. Only a removal deletes those. */
@@ -92,6 +104,27 @@ void sink_record_put_cursor(const struct sink_record *r,
                             const struct sink_cursor *cursor);
 void sink_record_put_begin(const struct sink_record *r,
                            const struct vector *at);
+
+/* The ledger that is true for `cursor`, from sink_record_cursor(), and for the
+ * channels of `options`. `ret` begins zeroed. */
+void sink_record_ledger(const struct sink_record *r,
+                        const struct sink_options *options,
+                        const struct sink_cursor *cursor,
+                        struct sink_ledger *ret);
+
+/* Store it, unless it is unchanged since this returned `version` and is still
+ * there. Returns its version. */
+uint64_t sink_record_put_ledger(const struct sink_record *r,
+                                struct sink_ledger *ledger,
+                                uint64_t version);
+
+/* The totals have their own key: if failures rewrote the cursor, that of a node
+ * without a network could win over one that has come further. Raising updates
+ * both the record and `totals` to the larger of each number. */
+void sink_record_totals(const struct sink_record *r,
+                        uint64_t ret[SINK_RESULTS]);
+void sink_record_raise_totals(const struct sink_record *r,
+                              uint64_t totals[SINK_RESULTS]);
 
 #define SINK_RECORD_BLOCKERS_MAX 10
 
@@ -114,6 +147,7 @@ struct sink_lease {
     uint64_t blocked_count;  /* of all blocking events */
     size_t blocker_count;
     struct sink_blocker blockers[SINK_RECORD_BLOCKERS_MAX]; /* the oldest */
+    uint64_t next_try_at_ms; /* Unix time; 0: no retry waits */
 };
 
 /* Returns what registry_get() does. */
@@ -124,19 +158,37 @@ void sink_record_put_lease(const struct sink_record *r,
 /* The id under which an event is parked: its identifier, with a NUL. */
 void sink_record_id(const struct event *event, char ret[TEXT_UUID_LEN + 1]);
 
-/* `status` is what its backend said last. The event is the caller's; NULL: none
- * is parked so. */
+/* Why an event is parked. */
+struct sink_parking {
+    uint16_t status; /* of the last response */
+
+    /* Older nodes leave the rest zero. */
+    uint64_t time_ms;
+    bool skipped;
+    char reason[CALL_FAILURE_BYTES_MAX];
+};
+
+/* The event is the caller's; NULL: none is parked with that id. */
 struct event *sink_record_parked(const struct sink_record *r,
                                  const char *id,
-                                 uint16_t *ret_status);
+                                 struct sink_parking *ret);
 void sink_record_put_parked(const struct sink_record *r,
                             const struct event *event,
-                            uint16_t status);
+                            const struct sink_parking *parking);
 
 /* Whether there is room to park that event, beside at most `count_max`. */
 bool sink_record_can_park(const struct sink_record *r,
                           const char *id,
                           size_t count_max);
+
+#define SINK_RECORD_DROPPED_MAX 256
+
+/* Note that an operator discards these parked events now: `ids` are their
+ * identifiers, without separators. Only the latest are remembered. */
+void sink_record_put_dropped(const struct sink_record *r, struct bytes ids);
+
+/* When that event was discarded, in Unix time; 0: it is not known to be. */
+uint64_t sink_record_dropped(const struct sink_record *r, const char *id);
 
 /* The event is delivered: it is not parked or to be retried any more. */
 void sink_record_unpark(const struct sink_record *r, const struct event *event);

@@ -9,7 +9,7 @@
 #include "src/node/fanout/format.h"
 #include "src/node/fanout/replay.h"
 #include "src/node/fanout/subscriber.h"
-#include "src/node/sink/sink_event.h"
+#include "src/node/outcome/sink_event.h"
 
 void sink_refill_init(struct sink_refill *r, struct sink_sender *sender)
 {
@@ -46,6 +46,8 @@ static bool gap(struct subscription *s,
 
     shard_count(shard, sink_gaps, 1);
     shard_tell(shard, SHARD_SINK_GAP, r->sender->record->name, gap->reason);
+    sink_ledger_gap(
+        &r->sender->ledger, &gap->from, &gap->to, r->lane->node.key);
     enqueue(s->client, sink_event_of_gap(gap, now.wall_ms));
     return true;
 }

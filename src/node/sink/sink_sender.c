@@ -12,6 +12,7 @@
 #include "src/node/config/shard_options.h"
 #include "src/node/sink/sink_blame.h"
 #include "src/node/sink/sink_call.h"
+#include "src/node/sink/sink_outcome.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -34,6 +35,8 @@ void sink_sender_init(struct sink_sender *s,
         .delivered = cursor->delivered,
         .gaps = cursor->gaps,
     };
+    sink_record_ledger(record, options, cursor, &s->ledger);
+    sink_record_totals(record, s->totals);
     sink_queue_init(&s->queue, &cursor->at, seed);
     sink_batch_init(&s->batches, &s->queue);
     sink_pace_init(
@@ -45,6 +48,7 @@ void sink_sender_done(struct sink_sender *s)
     sink_batch_done(&s->batches);
     sink_queue_done(&s->queue);
     sink_check_done(&s->check);
+    sink_ledger_done(&s->ledger);
     backend_unref(s->backend);
 }
 
@@ -84,6 +88,7 @@ static void deliver(struct sink_sender *s, struct sink_batch *b)
     bool any_parked = sink_record_any(s->record, SINK_RECORD_PARKED);
 
     for (size_t i = 0; i < b->count; i++) {
+        sink_ledger_delivered(&s->ledger, b->items[i]->event);
         if (any_parked || b->items[i]->number == 0) {
             sink_record_unpark(s->record, b->items[i]->event);
         }
@@ -94,6 +99,7 @@ static void deliver(struct sink_sender *s, struct sink_batch *b)
         event_unref(s->check.sample);
         s->check.sample = event_ref(last);
     }
+    s->success_ms = s->record->shard->now.wall_ms;
     s->parked_run = 0;
     s->check.unanswered = 0;
     finish(s, b);
@@ -131,7 +137,7 @@ static bool park(struct sink_sender *s, struct sink_batch *b)
     if (item->number == 0) {
         sink_record_remove(s->record, SINK_RECORD_RETRY, id);
     } else if (can_park(s, b)) {
-        sink_record_put_parked(s->record, item->event, b->past.status);
+        sink_outcome_parked(s, b);
         s->parked_run++;
     } else {
         (void)snprintf(s->failure,
@@ -247,6 +253,7 @@ static void on_answer(void *owner, const struct call *call)
     if (s->backend->options.engine != NULL && b->past.failures == 0) {
         sink_call_report(s->record, call);
     }
+    sink_outcome_batch(s, b, call);
     if (call_invoked(call, s->failure)) {
         take_success(s, b);
     } else {
@@ -274,6 +281,7 @@ static void on_checked(void *owner, const struct call *call)
     bool accepted = call_invoked(call, failure);
 
     s->call_count--;
+    sink_outcome_check(s, call);
     if (accepted) {
         s->accepted = s->check.empty ? s->accepted : s->requests;
         overtake(s, s->check.ahead);
@@ -346,8 +354,7 @@ static void send_check(struct sink_sender *s)
         sink_check_end(&s->check, NULL, false, now_of(s));
     } else if (s->call_count < s->options->backend.concurrency_max &&
                is_due(s, sink_pace_allowed_ms(&s->pace))) {
-        s->check.state = SINK_CHECK_SENT;
-        s->check.empty = event == NULL;
+        sink_check_sent(&s->check, now_of(s));
         send_events(
             s,
             call_new(&s->record->shard->calls, s->backend, on_checked, s),

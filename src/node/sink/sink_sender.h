@@ -42,6 +42,10 @@ struct sink_sender {
     unsigned parked_run; /* events parked since the last delivery */
     uint64_t delivered;
     uint64_t gaps;
+    uint64_t success_ms; /* Unix time */
+    uint64_t totals[SINK_RESULTS];
+    struct sink_ledger ledger;
+    struct sink_attempts *attempts;
     char failure[CALL_FAILURE_BYTES_MAX]; /* "": no batch has any */
 
     /* The log has a line for each failure that follows a recovery, so it is the
@@ -53,7 +57,8 @@ struct sink_sender {
     void (*answered)(struct sink_sender *sender); /* after each call */
 };
 
-/* `record` and `options` are borrowed; `answered` is the caller's to set. */
+/* `record` and `options` are borrowed. The caller sets `answered`, and lends
+ * `attempts`. */
 void sink_sender_init(struct sink_sender *s,
                       const struct sink_record *record,
                       const struct sink_options *options,

@@ -39,6 +39,7 @@ struct sink {
     uint64_t begin_ms; /* not before */
     struct sink_yield yield;
     struct sink_work *work;
+    struct sink_attempts attempts; /* they outlast the lease */
 };
 
 struct sinks {
@@ -64,6 +65,7 @@ void sink_table_begin(struct shard *shard)
 static void forget(struct sinks *table, struct sink *s)
 {
     sink_work_free(s->work);
+    sink_attempts_done(&s->attempts);
     map_remove(&table->by_name, &s->node);
     list_remove(&s->entry);
     config_sink_unref(s->config);
@@ -216,7 +218,7 @@ static void begin(struct sink *s)
     struct shard *shard = s->record.shard;
     struct why why;
 
-    s->work = sink_work_new(&s->record, s->config, &why);
+    s->work = sink_work_new(&s->record, s->config, &s->attempts, &why);
     if (s->work != NULL) {
         shard_tell(shard,
                    SHARD_SINK_BEGUN,
@@ -339,6 +341,23 @@ uint64_t sink_table_due_ms(const struct shard *shard)
         }
     }
     return due_ms;
+}
+
+bool sink_table_find(const struct shard *shard,
+                     const char *name,
+                     struct sink_table_view *ret)
+{
+    const struct sink *s =
+        shard->sinks != NULL
+            ? (void *)map_find(&shard->sinks->by_name, bytes_text(name))
+            : NULL;
+
+    if (s != NULL) {
+        ret->attempts = &s->attempts;
+        ret->hash = s->config->hash;
+        ret->sender = s->work != NULL ? sink_work_sender(s->work) : NULL;
+    }
+    return s != NULL;
 }
 
 bool sink_table_names_presence(const struct shard *shard)

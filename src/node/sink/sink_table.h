@@ -14,6 +14,8 @@
 #include <stdint.h>
 
 struct shard;
+struct sink_attempts;
+struct sink_sender;
 struct vector;
 
 #define SINK_TABLE_LEASE_MS 4000
@@ -25,6 +27,18 @@ void sink_table_free(struct shard *shard);
 /* At sink_table_due_ms(), and when the registry or the rules have changed. */
 void sink_table_tick(struct shard *shard);
 uint64_t sink_table_due_ms(const struct shard *shard);
+
+/* What only this node knows of a sink, valid until the shard's next step. */
+struct sink_table_view {
+    const struct sink_attempts *attempts;
+    const struct sink_sender *sender; /* NULL: it does not run the sink */
+    uint64_t hash;                    /* of the definition that it runs */
+};
+
+/* False: the shard has no table, or the table does not have that sink yet. */
+bool sink_table_find(const struct shard *shard,
+                     const char *name,
+                     struct sink_table_view *ret);
 
 /* Whether a sink names the channel of presence events. A wildcard does not
  * count, because its sink may expect only connection events. */

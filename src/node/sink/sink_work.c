@@ -23,8 +23,9 @@
 #include "src/node/fanout/replay_queue.h"
 #include "src/node/fanout/subscriber.h"
 #include "src/node/fanout/subscription.h"
+#include "src/node/outcome/sink_event.h"
 #include "src/node/sink/sink_blame.h"
-#include "src/node/sink/sink_event.h"
+#include "src/node/sink/sink_outcome.h"
 #include "src/node/sink/sink_queue.h"
 #include "src/node/sink/sink_refill.h"
 #include "src/node/sink/sink_sender.h"
@@ -47,6 +48,7 @@ struct sink_work {
     bool halted;                       /* and not gently */
     uint64_t begin;
     uint64_t resume; /* the version of that record that was seen last */
+    uint64_t ledger; /* the version that it wrote last */
     uint64_t quiet_ms;
     size_t counted_bytes; /* in the metric sink_queue_bytes */
 };
@@ -132,6 +134,7 @@ static bool gap(struct subscription *s,
     shard_count(s->client->shard, sink_gaps, 1);
     shard_tell(
         s->client->shard, SHARD_SINK_GAP, w->config->options.name, gap->reason);
+    sink_ledger_gap(&w->sender.ledger, &gap->from, &gap->to, bytes_of(NULL, 0));
     enqueue(s->client, sink_event_of_gap(gap, now.wall_ms), &gap->to);
     return true;
 }
@@ -191,7 +194,8 @@ void sink_work_forgotten(struct sink_work *w, const struct vector *ends)
 }
 
 /* Without a cursor it begins with what the windows hold: that is the same on
- * every node that may come to begin it, which "now" would not be. */
+ * every node that may come to begin it, which "now" would not be. Only that
+ * start is `only_retained`. */
 static int find_start(const struct sink_record *record,
                       const struct sink_options *options,
                       const struct channel_name *patterns,
@@ -220,12 +224,44 @@ static int find_start(const struct sink_record *record,
         return RC_IO;
     }
     vector_copy(&ret_cursor->at, &ret->at);
-    sink_record_put_cursor(record, ret_cursor);
     return 0;
+}
+
+/* The first reading skips what has expired by now without a gap, so the ledger
+ * makes no claim about the events that exist already. */
+static void put_first_cursor(struct sink_work *w, struct sink_cursor *cursor)
+{
+    const struct shard_lookup *lookup = &w->client->shard->options.lookup;
+    struct sink_sender *s = &w->sender;
+    struct vector present;
+
+    (void)lookup->vector(lookup->context, &present);
+    sink_ledger_forget(&s->ledger, &present);
+    w->ledger = sink_record_put_ledger(s->record, &s->ledger, 0);
+    cursor->ledger = w->ledger;
+    sink_record_put_cursor(s->record, cursor);
+}
+
+static struct sink_work *allocate(const struct sink_record *record,
+                                  struct config_sink *config,
+                                  const struct sink_cursor *cursor)
+{
+    struct sink_work *w = alloc_zero(sizeof(*w));
+
+    w->config = config_sink_ref(config);
+    w->begin = cursor->begin;
+    sink_sender_init(&w->sender, record, &config->options, cursor);
+    w->sender.answered = on_answered;
+    w->resume = sink_record_get(record, SINK_RECORD_RESUME, "", NULL);
+    sink_refill_init(&w->refill, &w->sender);
+    w->client = client_new(record->shard, 0, w);
+    w->client->state = CLIENT_STREAM;
+    return w;
 }
 
 struct sink_work *sink_work_new(const struct sink_record *record,
                                 struct config_sink *config,
+                                struct sink_attempts *attempts,
                                 struct why *why)
 {
     struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
@@ -247,15 +283,11 @@ struct sink_work *sink_work_new(const struct sink_record *record,
         (void)why_set(why, RC_IO, "the log cannot be read");
         return NULL;
     }
-    w = alloc_zero(sizeof(*w));
-    w->config = config_sink_ref(config);
-    w->begin = cursor.begin;
-    sink_sender_init(&w->sender, record, options, &cursor);
-    w->sender.answered = on_answered;
-    w->resume = sink_record_get(record, SINK_RECORD_RESUME, "", NULL);
-    sink_refill_init(&w->refill, &w->sender);
-    w->client = client_new(shard, 0, w);
-    w->client->state = CLIENT_STREAM;
+    w = allocate(record, config, &cursor);
+    w->sender.attempts = attempts;
+    if (start.only_retained) {
+        put_first_cursor(w, &cursor);
+    }
     w->subscription = subscriber_add(
         w->client,
         NULL,
@@ -289,11 +321,11 @@ static void take_retries(struct sink_work *w)
     struct sink_queue *q = &w->sender.queue;
     size_t bytes_max = q->bytes + AGAIN_BYTES_MAX;
     char id[REGISTRY_KEY_BYTES_MAX] = "";
-    uint16_t status;
+    struct sink_parking parking;
 
     while (q->bytes < bytes_max &&
            sink_record_next(record, SINK_RECORD_RETRY, id)) {
-        struct event *event = sink_record_parked(record, id, &status);
+        struct event *event = sink_record_parked(record, id, &parking);
 
         if (event != NULL) {
             sink_queue_add_again(q, event);
@@ -353,6 +385,9 @@ static void keep_cursor(struct sink_work *w)
     if (kept.begin != w->begin || !vector_covers(mine, &kept.at)) {
         sink_work_stop(w, false);
     }
+    if (kept.begin == w->begin) {
+        sink_record_raise_totals(s->record, s->totals);
+    }
     if (kept.begin != w->begin ||
         (!shrunk && s->delivered <= kept.delivered && s->gaps <= kept.gaps &&
          (vector_covers(&kept.at, mine) ||
@@ -361,10 +396,15 @@ static void keep_cursor(struct sink_work *w)
     }
     if (vector_covers(mine, &kept.at)) {
         kept.at.count = 0; /* with origins that the log has forgotten */
+    } else {
+        sink_ledger_forget(&s->ledger, &kept.at);
     }
     vector_merge(&kept.at, mine);
     kept.delivered = larger(kept.delivered, s->delivered);
     kept.gaps = larger(kept.gaps, s->gaps);
+    kept.success_ms = larger(kept.success_ms, s->success_ms);
+    w->ledger = sink_record_put_ledger(s->record, &s->ledger, w->ledger);
+    kept.ledger = w->ledger;
     sink_record_put_cursor(s->record, &kept);
     w->quiet_ms = now_ms + QUIET_MS;
 }
@@ -400,68 +440,15 @@ uint64_t sink_work_due_ms(const struct sink_work *w)
     return w->sender.due_ms;
 }
 
+const struct sink_sender *sink_work_sender(const struct sink_work *w)
+{
+    return w->subscription != NULL ? &w->sender : NULL;
+}
+
 bool sink_work_unreachable(const struct sink_work *w)
 {
     return !w->sender.paused &&
            w->sender.check.unanswered >= SINK_BLAME_NODE_MIN;
-}
-
-static struct sink_blocker blocker_of(const struct sink_batch *b)
-{
-    const struct event *event = b->items[0]->event;
-    struct sink_blocker blocker = {.status = b->past.status,
-                                   .failures = b->past.failures};
-
-    sink_record_id(event, blocker.id);
-    memcpy(blocker.channel,
-           event->channel.data,
-           smaller(event->channel.len, sizeof(blocker.channel) - 1));
-    return blocker;
-}
-
-/* Keep the oldest, in order: identifiers sort by time. */
-static void add_blocker(struct sink_lease *lease, struct sink_blocker blocker)
-{
-    size_t i = lease->blocker_count;
-
-    lease->blocked_count++;
-    lease->blocker_count = smaller(i + 1, SINK_RECORD_BLOCKERS_MAX);
-    for (; i > 0 && strcmp(blocker.id, lease->blockers[i - 1].id) < 0; i--) {
-        if (i < SINK_RECORD_BLOCKERS_MAX) {
-            lease->blockers[i] = lease->blockers[i - 1];
-        }
-    }
-    if (i < SINK_RECORD_BLOCKERS_MAX) {
-        lease->blockers[i] = blocker;
-    }
-}
-
-static void report_waits(const struct sink_sender *s, struct sink_lease *ret)
-{
-    const struct heap_node *next = heap_first(&s->batches.waiting);
-    uint64_t now_ms = s->record->shard->now.mono_ms;
-    uint64_t next_ms =
-        sink_pace_next_ms(&s->pace, SINK_PACE_RETRY, SINK_PACE_FAILED);
-    uint64_t hold_ms = s->pace.hold_ms;
-
-    if (s->batches.due.count == 0) {
-        next_ms = larger(next_ms, next != NULL ? next->due : MOMENT_NEVER);
-    }
-    if (next_ms != MOMENT_NEVER) {
-        ret->next_try_ms = next_ms - smaller(next_ms, now_ms);
-    }
-    list_each(node, &s->batches.failed)
-    {
-        const struct sink_batch *b = sink_batch_at(node);
-
-        if (b->count == 1) {
-            add_blocker(ret, blocker_of(b));
-        }
-        if (b->past.asked && !b->due && !sink_batch_in_flight(b)) {
-            hold_ms = larger(hold_ms, b->turn.due);
-        }
-    }
-    ret->retry_after_ms = hold_ms - smaller(hold_ms, now_ms);
 }
 
 void sink_work_report(const struct sink_work *w, struct sink_lease *ret)
@@ -478,5 +465,5 @@ void sink_work_report(const struct sink_work *w, struct sink_lease *ret)
                              now.mono_ms - oldest->read_ms);
     }
     memcpy(ret->failure, w->sender.failure, sizeof(ret->failure));
-    report_waits(&w->sender, ret);
+    sink_outcome_waits(&w->sender, ret);
 }

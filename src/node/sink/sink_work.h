@@ -8,12 +8,15 @@
 #include "base/why.h"
 #include "src/node/sink/sink_record.h"
 
+struct sink_sender;
 struct sink_work;
 
-/* Begin where the records say; `record` is borrowed, and the work takes a
- * reference to `config`. NULL: the definition or the log cannot be read. */
+/* Begin where the records say; `record` and `attempts` are borrowed, and the
+ * work takes a reference to `config`. NULL: the definition or the log cannot be
+ * read. */
 struct sink_work *sink_work_new(const struct sink_record *record,
                                 struct config_sink *config,
+                                struct sink_attempts *attempts,
                                 struct why *why);
 void sink_work_free(struct sink_work *w); /* accepts NULL */
 
@@ -35,6 +38,9 @@ uint64_t sink_work_due_ms(const struct sink_work *w);
 /* Whether its requests keep failing as if this node could not reach the
  * receiver. */
 bool sink_work_unreachable(const struct sink_work *w);
+
+/* NULL: it is stopping. */
+const struct sink_sender *sink_work_sender(const struct sink_work *w);
 
 /* Fill in how it goes. */
 void sink_work_report(const struct sink_work *w, struct sink_lease *ret);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* u64 origin, u64 sequence, blob channel, blob content, and for an engine's
  * event u64 time_ms. */
-#include "src/node/sink/sink_event.h"
+#include "src/node/outcome/sink_event.h"
 
 #include "base/cleanup.h"
 #include "base/hash.h"
@@ -19,17 +19,17 @@ void sink_event_print(struct buffer *out, const struct answer_event *event)
     }
 }
 
-struct event *sink_event_parse(struct bytes text)
+struct event *sink_event_take(struct bytes *rest)
 {
     struct answer_event read = {0};
     struct event *event;
 
-    if (!bytes_take_u64(&text, &read.origin) ||
-        !bytes_take_u64(&text, &read.sequence) ||
-        !bytes_take_blob(&text, &read.channel) ||
-        !bytes_take_blob(&text, &read.content) ||
+    if (!bytes_take_u64(rest, &read.origin) ||
+        !bytes_take_u64(rest, &read.sequence) ||
+        !bytes_take_blob(rest, &read.channel) ||
+        !bytes_take_blob(rest, &read.content) ||
         (event_is_engine(read.sequence) &&
-         !bytes_take_u64(&text, &read.time_ms)) ||
+         !bytes_take_u64(rest, &read.time_ms)) ||
         read.origin > EVENT_ORIGIN_MAX) {
         return NULL;
     }
@@ -38,6 +38,11 @@ struct event *sink_event_parse(struct bytes text)
     event->sequence = read.sequence;
     event->time_ms = read.time_ms;
     return event;
+}
+
+struct event *sink_event_parse(struct bytes text)
+{
+    return sink_event_take(&text);
 }
 
 struct event *sink_event_of_gap(const struct answer_gap *gap, uint64_t now_ms)

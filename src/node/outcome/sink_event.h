@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Events as sinks hold them. A gap is one too, without a channel (webhook.h),
  * so that it is sent, tried again and parked like any other. */
-#ifndef NODE_SINK_SINK_EVENT_H
-#define NODE_SINK_SINK_EVENT_H
+#ifndef NODE_OUTCOME_SINK_EVENT_H
+#define NODE_OUTCOME_SINK_EVENT_H
 
 #include "base/buffer.h"
 #include "base/event/event.h"
@@ -11,6 +11,9 @@
 /* As bytes, in a page of the log and when it is parked; and back, or NULL. */
 void sink_event_print(struct buffer *out, const struct answer_event *event);
 struct event *sink_event_parse(struct bytes text);
+
+/* The same from the front of `rest`, which keeps what follows. */
+struct event *sink_event_take(struct bytes *rest);
 
 /* Its name follows from what it says, and has the time of its end. An
  * engine's sequence has no time, so such a gap has `now_ms`. */

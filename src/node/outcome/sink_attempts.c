@@ -1,0 +1,186 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* An engine's response is binary, and its reason says all that it holds. */
+#include "src/node/outcome/sink_attempts.h"
+
+#include "base/alloc.h"
+#include "base/event/event.h"
+#include "base/larger.h"
+#include "proto/json/json_edit.h"
+#include "proto/json/json_value.h"
+#include "src/node/outcome/sink_redact.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+static void forget_oldest(struct sink_attempts_ring *ring)
+{
+    struct sink_attempt *a = ring->items[0];
+
+    ring->event_count -= a->count;
+    ring->count--;
+    for (size_t i = 0; i < ring->count; i++) {
+        ring->items[i] = ring->items[i + 1];
+    }
+    buffer_done(&a->body);
+    free(a->reason);
+    free(a);
+}
+
+void sink_attempts_done(struct sink_attempts *all)
+{
+    for (size_t i = 0; i < 2; i++) {
+        while (all->rings[i].count > 0) {
+            forget_oldest(&all->rings[i]);
+        }
+        free((void *)all->rings[i].items);
+    }
+}
+
+const char *sink_attempts_result_name(enum sink_result result)
+{
+    static const char *const names[] = {"success", "failure", "no_response"};
+
+    return names[result];
+}
+
+static void keep(struct sink_attempts_ring *ring, struct sink_attempt *a)
+{
+    if (ring->items == NULL) {
+        ring->items = (struct sink_attempt **)alloc_zero(
+            SINK_ATTEMPTS_MAX * sizeof(struct sink_attempt *));
+    }
+    while (ring->count == SINK_ATTEMPTS_MAX ||
+           (ring->count > 0 &&
+            ring->event_count + a->count > SINK_ATTEMPTS_EVENTS_MAX)) {
+        forget_oldest(ring);
+    }
+    ring->items[ring->count++] = a;
+    ring->event_count += a->count;
+}
+
+struct sink_attempt *sink_attempts_add(struct sink_attempts *all,
+                                       const struct call *call,
+                                       size_t count)
+{
+    struct sink_attempt *a =
+        alloc_zero(sizeof(*a) + count * sizeof(a->events[0]));
+    char reason[CALL_FAILURE_BYTES_MAX];
+
+    a->number = ++all->added;
+    a->status = call->status;
+    a->count = count;
+    if (!call_invoked(call, reason)) {
+        a->result =
+            call->status != 0 ? SINK_RESULT_FAILURE : SINK_RESULT_NO_RESPONSE;
+        a->reason = alloc_text(reason);
+    }
+    buffer_init(&a->body, CALL_EXCERPT_BYTES);
+    a->has_body = call->status != 0 && call->backend->options.engine == NULL;
+    if (a->has_body) {
+        buffer_append(&a->body,
+                      bytes_of(call->answer.data,
+                               smaller(call->answer.len, CALL_EXCERPT_BYTES)));
+    }
+    keep(&all->rings[a->result != SINK_RESULT_SUCCESS], a);
+    return a;
+}
+
+size_t sink_attempts_count(const struct sink_attempts *all)
+{
+    return all->rings[0].count + all->rings[1].count;
+}
+
+const struct sink_attempt *sink_attempts_at(const struct sink_attempts *all,
+                                            size_t index)
+{
+    return index < all->rings[0].count
+               ? all->rings[0].items[index]
+               : all->rings[1].items[index - all->rings[0].count];
+}
+
+bool sink_attempts_has(const struct sink_attempt *a, struct vector_entry event)
+{
+    for (size_t i = 0; i < a->count; i++) {
+        if (a->events[i].sequence == event.sequence &&
+            a->events[i].origin == event.origin) {
+            return true;
+        }
+    }
+    return false;
+}
+
+const struct sink_attempt *sink_attempts_last(const struct sink_attempts *all,
+                                              struct vector_entry event,
+                                              bool success)
+{
+    const struct sink_attempts_ring *ring = &all->rings[!success];
+
+    for (size_t i = ring->count; i-- > 0;) {
+        if (sink_attempts_has(ring->items[i], event)) {
+            return ring->items[i];
+        }
+    }
+    return NULL;
+}
+
+static void make_key(const struct sink_attempt *a,
+                     uint64_t node,
+                     char ret[SINK_ATTEMPTS_KEY_BYTES])
+{
+    (void)snprintf(ret,
+                   SINK_ATTEMPTS_KEY_BYTES,
+                   "%016" PRIx64 "%016" PRIx64 "%016" PRIx64,
+                   ~a->time_ms,
+                   node,
+                   ~a->number);
+}
+
+static void print_body(const struct buffer *body, struct buffer *out)
+{
+    size_t len = smaller(body->len, SINK_ATTEMPTS_BODY_BYTES_MAX);
+
+    /* Cut before a UTF-8 character, not within it. */
+    for (int i = 0; i < 3 && len < body->len && body->data[len] >> 6 == 2;
+         i++) {
+        len--;
+    }
+    buffer_text(out, ",\"body\":");
+    json_value_quote(bytes_of(body->data, len), out);
+    buffer_printf(
+        out, ",\"body_truncated\":%s", len < body->len ? "true" : "false");
+}
+
+void sink_attempts_print(const struct sink_attempt *a,
+                         uint64_t node,
+                         enum sink_attempts_detail detail,
+                         struct buffer *out)
+{
+    char key[SINK_ATTEMPTS_KEY_BYTES];
+    uint8_t id[16];
+
+    make_key(a, node, key);
+    buffer_printf(out, "{\"key\":\"%s\"", key);
+    json_edit_number(out, "time_ms", a->time_ms);
+    json_edit_number(out, "duration_ms", a->duration_ms);
+    buffer_printf(out, ",\"node\":\"%016" PRIx64 "\"", node);
+    json_edit_text(out, "result", sink_attempts_result_name(a->result));
+    json_edit_number(out, "status", (uint64_t)a->status);
+    json_edit_text(out, "kind", a->kind);
+    json_edit_number(out, "events", a->count);
+    if (a->count > 0) {
+        event_uuid(a->events[0].origin, a->events[0].sequence, id);
+        buffer_text(out, ",\"identifier\":\"");
+        buffer_uuid(out, id);
+        buffer_u8(out, '"');
+    }
+    if (a->reason != NULL) {
+        sink_redact_reason(
+            bytes_text(a->reason), detail != SINK_ATTEMPTS_REDACTED, out);
+    }
+    if (a->has_body && detail == SINK_ATTEMPTS_BODY) {
+        print_body(&a->body, out);
+    }
+    buffer_u8(out, '}');
+}
