@@ -378,6 +378,7 @@ static void stream_fault(struct ws_stream_busy *b, struct buffer *out)
     struct ws_stream *s = b->stream;
 
     s->closed = true;
+    s->faulted = true;
     s->close_code = b->fault;
     ws_stream_close(s, b->pool, b->fault, bytes_of(NULL, 0), out);
 }
@@ -394,6 +395,7 @@ static void stream_settle(struct ws_stream_busy *b, struct buffer *out)
     if (wslay_event_get_close_received(wslay)) {
         s->close_code = wslay_event_get_status_code_received(wslay);
     } else if (!wslay_event_get_read_enabled(wslay)) {
+        s->faulted = true;
         s->close_code = wslay_event_get_status_code_sent(wslay);
     } else {
         return;

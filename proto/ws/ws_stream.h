@@ -23,12 +23,13 @@ enum ws_stream_role {
 
 struct ws_stream {
     struct ws_stream_busy *busy; /* NULL while idle: see above */
-    bool deflate;    /* permessage-deflate was agreed on (ws_deflate.h) */
-    bool closed;     /* a close frame came, or a fault was answered by one */
-    bool close_sent; /* nothing may be sent any more */
-    bool dropped;    /* no message is kept or told any more */
-    bool renewed;    /* what is unfinished began within the last receive */
-    bool postponed;  /* a whole message waits for credit (ws_inflate.h) */
+    bool deflate;     /* permessage-deflate was agreed on (ws_deflate.h) */
+    bool closed;      /* a close frame came, or a fault was answered by one */
+    bool close_sent;  /* nothing may be sent any more */
+    bool dropped : 1; /* no message is kept or told any more */
+    bool faulted : 1; /* `closed` by the peer's fault, not by its close */
+    bool renewed;     /* what is unfinished began within the last receive */
+    bool postponed;   /* a whole message waits for credit (ws_inflate.h) */
     uint16_t
         close_code; /* of the peer's close or our fault; 1005: none given */
 };

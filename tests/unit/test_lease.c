@@ -58,6 +58,14 @@ TAP_CASE(those_that_hold_what_has_ended_are_named_once_clients_first)
     tap_equal(lease_next_ms(&t), 101000);
     lease_release(&t, &holders[2]);
     tap_check(lease_next_ms(&t) == MOMENT_NEVER);
+    for (int i = 0; i < 2; i++) {
+        uint8_t mode;
+
+        tap_check(lease_terms(&holders[i]) == NULL);
+        tap_equal_text(lease_user(&holders[i], &mode), ends.id);
+        lease_release(&t, &holders[i]);
+        tap_equal(lease_user(&holders[i], &mode).len, 0);
+    }
     lease_table_done(&t);
 }
 
@@ -126,6 +134,7 @@ static void revoke_name(struct lease_table *t,
     while ((h = lease_take_ended(t, at(1), &kind, &problem)) != NULL) {
         tap_equal(kind, (h - holders) % LEASE_KIND_COUNT);
         tap_equal(problem, PROBLEM_REVOKED);
+        lease_release(t, h);
         named--;
     }
     tap_equal(named, 0);

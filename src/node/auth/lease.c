@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/buffer.h"
 #include "base/check.h"
+#include "src/node/auth/grant_user.h"
 
 #include <stdlib.h>
 
@@ -22,6 +23,9 @@ struct lease {
     struct lease_doubt *doubt; /* may be NULL */
     enum problem problem;      /* of its end */
     uint32_t row;
+    uint32_t references; /* the table's, and one for each holder's `ended` */
+    uint8_t user_len;
+    char user[];
 };
 
 /* A search by name reads this dense array instead of every lease. An index
@@ -52,7 +56,7 @@ void lease_table_done(struct lease_table *t)
 
 void lease_holder_init(struct lease_holder *h)
 {
-    list_init(&h->node);
+    h->ended = NULL;
     h->lease = NULL;
 }
 
@@ -62,6 +66,26 @@ static struct lease *find(const struct lease_table *t,
     return (void *)map_find(&t->leases, bytes_of(terms, sizeof(*terms)));
 }
 
+static struct lease *lease_new(const struct grant *grant)
+{
+    char room[GRANT_USER_BYTES_MAX + 1];
+    struct bytes user = grant_user(grant, room);
+    struct lease *lease = alloc_zero(sizeof(*lease) + user.len);
+
+    lease->terms = grant->terms;
+    lease->references = 1;
+    lease->user_len = (uint8_t)user.len;
+    memcpy(lease->user, user.data, user.len);
+    return lease;
+}
+
+static void unref(struct lease *lease)
+{
+    if (lease != NULL && --lease->references == 0) {
+        free(lease);
+    }
+}
+
 static struct lease *lease_of(struct lease_table *t, const struct grant *grant)
 {
     struct lease *lease = find(t, &grant->terms);
@@ -69,8 +93,7 @@ static struct lease *lease_of(struct lease_table *t, const struct grant *grant)
     if (lease != NULL) {
         return lease;
     }
-    lease = alloc_zero(sizeof(*lease));
-    lease->terms = grant->terms;
+    lease = lease_new(grant);
     lease->problem = grant->terms.mode == AUTH_API_KEY ? PROBLEM_KEY_ENDED
                                                        : PROBLEM_TOKEN_ENDED;
     lease->row = (uint32_t)t->leases.count;
@@ -108,6 +131,8 @@ void lease_release(struct lease_table *t, struct lease_holder *h)
     bool held = false;
 
     if (lease == NULL) {
+        unref(h->ended);
+        h->ended = NULL;
         return;
     }
     for (int i = 0; i < LEASE_KIND_COUNT; i++) {
@@ -120,7 +145,7 @@ void lease_release(struct lease_table *t, struct lease_holder *h)
         held |= lease->first[i] != NULL;
     }
     list_remove(&h->node);
-    h->lease = NULL;
+    lease_holder_init(h);
     if (held) {
         return;
     }
@@ -133,7 +158,7 @@ void lease_release(struct lease_table *t, struct lease_holder *h)
     t->rows[lease->row] = t->rows[t->leases.count];
     t->rows[lease->row].lease->row = lease->row;
     heap_remove(&t->ends, &lease->end);
-    free(lease);
+    unref(lease);
 }
 
 void lease_hold(struct lease_table *t,
@@ -148,6 +173,7 @@ void lease_hold(struct lease_table *t,
     }
     lease_release(t, h);
     h->lease = lease;
+    list_init(&h->node);
     if (lease->first[kind] == NULL) {
         lease->first[kind] = h;
     } else {
@@ -158,6 +184,17 @@ void lease_hold(struct lease_table *t,
 const struct grant_terms *lease_terms(const struct lease_holder *h)
 {
     return h->lease != NULL ? &h->lease->terms : NULL;
+}
+
+struct bytes lease_user(const struct lease_holder *h, uint8_t *ret_mode)
+{
+    const struct lease *lease = h->lease != NULL ? h->lease : h->ended;
+
+    if (lease == NULL) {
+        return bytes_of(NULL, 0);
+    }
+    *ret_mode = (uint8_t)lease->terms.mode;
+    return bytes_of(lease->user, lease->user_len);
 }
 
 static uint64_t first_ms(const struct heap *heap)
@@ -245,6 +282,7 @@ struct lease_holder *lease_take_ended(struct lease_table *t,
     struct heap_node *first = heap_first(&t->ends);
     struct lease_holder *h;
     struct lease *lease;
+    bool remembers;
 
     if (first == NULL || first->due > now.wall_ms) {
         return NULL;
@@ -256,6 +294,9 @@ struct lease_holder *lease_take_ended(struct lease_table *t,
     }
     *ret_problem = lease->problem;
     h = lease->first[*ret_kind];
+    remembers = *ret_kind <= LEASE_SUBSCRIPTION;
+    lease->references += remembers;
     lease_release(t, h);
+    h->ended = remembers ? lease : NULL;
     return h;
 }

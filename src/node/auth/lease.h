@@ -19,7 +19,10 @@ struct subscription;
 
 /* One that holds a lease, or none; part of a client or a subscription. */
 struct lease_holder {
-    struct list node;
+    union {
+        struct list node;    /* with a lease */
+        struct lease *ended; /* without: see lease_user(); may be NULL */
+    };
     struct lease *lease; /* NULL: none */
 };
 
@@ -64,6 +67,11 @@ void lease_release(struct lease_table *t, struct lease_holder *h);
 
 /* While it holds them; NULL: it holds none. */
 const struct grant_terms *lease_terms(const struct lease_holder *h);
+
+/* The user (grant_user.h) and mode of its lease; empty if it has none. A client
+ * or subscription keeps them after lease_take_ended(), until lease_release().
+ */
+struct bytes lease_user(const struct lease_holder *h, uint8_t *ret_mode);
 
 /* When the next ends, or is in doubt, in wall time; MOMENT_NEVER. */
 uint64_t lease_next_ms(const struct lease_table *t);

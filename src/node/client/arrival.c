@@ -11,6 +11,7 @@
 #include "src/node/client/api_choice.h"
 #include "src/node/client/audit.h"
 #include "src/node/client/client.h"
+#include "src/node/client/client_record.h"
 #include "src/node/client/limit.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/common/limiter.h"
@@ -22,6 +23,16 @@
 /* Telling why costs a request, and perhaps a handshake. */
 #define TOLD_PER_S 100
 
+static enum problem record(const struct client *c, enum problem problem)
+{
+    return problem == PROBLEM_NONE
+               ? problem
+               : client_record_refusal(
+                     c,
+                     &(struct client_refusal){.right = RIGHT_CONNECT,
+                                              .problem = problem});
+}
+
 void arrival_open(struct client *client, const struct ip *address)
 {
     static const struct limiter_cost told = {.amount = 1, .per_s = TOLD_PER_S};
@@ -30,7 +41,8 @@ void arrival_open(struct client *client, const struct ip *address)
     limit_leave(client);
     client->address = *address;
     client->proxied = auth_rules_trust(shard->options.rules.auth, address);
-    client->refusal = client->proxied ? PROBLEM_NONE : limit_enter(client);
+    client->refusal =
+        client->proxied ? PROBLEM_NONE : record(client, limit_enter(client));
     client->unwelcome = client->refusal != PROBLEM_NONE;
     if (!client->unwelcome) {
         client_wait_start(client, CLIENT_WAIT_REQUEST, shard->now);
@@ -118,12 +130,12 @@ enum problem arrival_request(struct client *client)
     problem = api_choice_make(client);
     limited = client->proxied ? take_forwarded(client) : PROBLEM_NONE;
     if (problem == PROBLEM_NONE) {
-        return limited;
+        return record(client, limited);
     }
     audit(client,
           &(struct audit_entry){.kind = AUDIT_REFUSED,
                                 .reason = reason_of(problem)});
-    return problem;
+    return record(client, problem);
 }
 
 static enum arrival_origin among(const struct shard *shard,

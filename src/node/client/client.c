@@ -168,12 +168,17 @@ enum problem client_channel(const struct client *c,
                : PROBLEM_CHANNEL_TOO_LONG;
 }
 
-void client_uuid(const struct client *c, uint8_t ret[16])
+void client_uuid_of(const struct shard *shard, uint64_t id, uint8_t ret[16])
 {
     uint64_t state =
-        hash_seeded(bytes_of(&c->id, sizeof(c->id)), c->shard->options.seed);
+        hash_seeded(bytes_of(&id, sizeof(id)), shard->options.seed);
 
     splitmix_uuid(&state, ret);
+}
+
+void client_uuid(const struct client *c, uint8_t ret[16])
+{
+    client_uuid_of(c->shard, c->id, ret);
 }
 
 static void move_to(struct list *list, struct list *node)
@@ -217,6 +222,7 @@ void client_unblock(struct client *c)
     client_count_unsent(c, 0);
     if (c->rare != NULL) {
         list_remove(&c->rare->write_node);
+        c->rare->unblocked_ms = c->shard->now.mono_ms;
     }
     if (!c->aborted) {
         client_send(c);

@@ -25,6 +25,7 @@
 #include "src/node/auth/lease.h"
 #include "src/node/client/protocol.h"
 
+struct client_record;
 struct connection_note;
 struct history;
 struct http_route;
@@ -86,6 +87,9 @@ struct client_rare {
     /* The delayed message of a WebSocket (pace.h), or NULL. */
     uint32_t delayed_bytes;
     uint8_t *delayed;
+
+    uint64_t unblocked_ms;        /* when its full socket last took bytes */
+    struct client_record *record; /* once it ends: connection_record.h */
 };
 
 /* Bytes that came before they could be used: a buffer at rest. */
@@ -137,7 +141,8 @@ struct client {
     bool leaving : 1;     /* sent away, once it has its answers */
     bool ignores_close : 1; /* never answers a close frame (upgrade.c) */
     bool duplex : 1;        /* see protocol_duplex */
-    uint8_t delays;         /* of its current publish (pace.h) */
+    bool listed : 1; /* an accepted WebSocket or stream, with `opened_ms` */
+    uint8_t delays;  /* of its current publish (pace.h) */
     uint16_t publishes_in_flight;
     uint16_t subscription_count;
     uint16_t api; /* of its request, or its WebSocket: see apis.h */
@@ -165,7 +170,10 @@ struct client {
     const struct http_route *route; /* of a request judged by its head */
     struct list subscriptions;
     struct lease_holder lease; /* a WebSocket's: of the key it was opened by */
-    struct history *history;   /* while it asks for that */
+    union {
+        struct history *history; /* while it asks for that */
+        uint64_t opened_ms;      /* wall time, if it is `listed` */
+    };
     struct connection_note *note; /* connection_event.h; may be NULL */
     struct client_rare *rare;     /* may be NULL */
 };
@@ -214,6 +222,7 @@ enum problem client_channel(const struct client *c,
 
 /* What backends and other clients know it by: no other has it, anywhere. */
 void client_uuid(const struct client *c, uint8_t ret[16]);
+void client_uuid_of(const struct shard *shard, uint64_t id, uint8_t ret[16]);
 
 /* Have its output go out this turn. Once is enough, more often does no harm. */
 void client_send(struct client *c);

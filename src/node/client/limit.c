@@ -4,6 +4,7 @@
 
 #include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
+#include "src/node/client/client_record.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/namespace.h"
 #include "src/node/config/shard_options.h"
@@ -35,9 +36,14 @@ void limit_count_refusal(const struct client *c, enum problem problem)
 }
 
 /* A paced client is delayed by a rate, not refused (pace.h). */
+static bool is_delayed(const struct client *c, enum problem problem)
+{
+    return c->paced && limit_is_rate(problem);
+}
+
 static enum problem refuse(const struct client *c, enum problem problem)
 {
-    if (!c->paced || !limit_is_rate(problem)) {
+    if (!is_delayed(c, problem)) {
         limit_count_refusal(c, problem);
     }
     return problem;
@@ -162,16 +168,26 @@ enum problem limit_publish(struct client *client,
     const struct limiter_cost one = {
         .amount = 1,
         .per_s = shard_api_of(client)->limits->connection_publishes_per_s};
-    enum problem problem;
+    enum problem problem = PROBLEM_NONE;
 
     if (client->websocket && one.per_s > 0 &&
         !limiter_spend_own(&client->publishes_paid_ns, shard->now, &one)) {
-        return refuse(client, PROBLEM_LIMIT_CONNECTION_PUBLISHES);
+        problem = refuse(client, PROBLEM_LIMIT_CONNECTION_PUBLISHES);
+    } else if (use != LIMITER_OWE) {
+        problem = find_room(client, auth->rules, channel);
     }
-    problem = use == LIMITER_OWE ? PROBLEM_NONE
-                                 : find_room(client, auth->rules, channel);
-    return problem != PROBLEM_NONE ? problem
-                                   : pay_rates(client, auth, msg, use);
+    if (problem == PROBLEM_NONE) {
+        problem = pay_rates(client, auth, msg, use);
+    }
+    if (problem != PROBLEM_NONE && !is_delayed(client, problem)) {
+        (void)client_record_refusal(
+            client,
+            &(struct client_refusal){.right = RIGHT_PUBLISH,
+                                     .problem = problem,
+                                     .channel = channel,
+                                     .grant = auth->grant});
+    }
+    return problem;
 }
 
 enum problem limit_enter(struct client *client)

@@ -22,6 +22,7 @@ struct subscription *subscriber_add(struct client *client,
                                               params.after_place);
 
     s->format = params.format;
+    subscription_set_time(s, shard->now.wall_ms);
     replay_trace_begin(s);
     s->scope = scope_get(&shard->fanout->scopes,
                          shard->options.config,

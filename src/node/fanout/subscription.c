@@ -10,6 +10,11 @@
 
 #include <stdlib.h>
 
+/* The time stands behind subscription_begin(), where it needs no padding. Six
+ * bytes last until the year 10889. */
+#define TIME_BYTES 6
+
+_Static_assert(PROBLEM_COUNT <= UINT8_MAX, "ended_by holds a problem");
 _Static_assert(sizeof(struct subscription) <= 104 && sizeof(struct topic) <= 64,
                "every idle subscriber pays for these");
 _Static_assert(SUBSCRIPTION_PATTERNS_MAX * sizeof(struct topic_link) <=
@@ -150,7 +155,7 @@ struct subscription *subscription_new(struct subscription_table *t,
         answer_data_begin(&begin, id);
     }
     check(!begin.overflowed);
-    s = alloc_zero(sizeof(*s) + links_bytes + begin.len);
+    s = alloc_zero(sizeof(*s) + links_bytes + begin.len + TIME_BYTES);
     s->client = client;
     s->begin_at = (uint16_t)links_bytes;
     s->link_count = (uint8_t)pattern_count;
@@ -207,6 +212,26 @@ struct bytes subscription_id(const struct subscription *s)
 struct bytes subscription_begin(const struct subscription *s)
 {
     return bytes_of((const char *)s->links + s->begin_at, s->begin_len);
+}
+
+void subscription_set_time(struct subscription *s, uint64_t wall_ms)
+{
+    uint8_t *at = (uint8_t *)s->links + s->begin_at + s->begin_len;
+
+    for (size_t i = 0; i < TIME_BYTES; i++) {
+        at[i] = (uint8_t)(wall_ms >> 8 * i);
+    }
+}
+
+uint64_t subscription_time_ms(const struct subscription *s)
+{
+    const uint8_t *at = (const uint8_t *)s->links + s->begin_at + s->begin_len;
+    uint64_t wall_ms = 0;
+
+    for (size_t i = 0; i < TIME_BYTES; i++) {
+        wall_ms |= (uint64_t)at[i] << 8 * i;
+    }
+    return wall_ms;
 }
 
 void subscription_pattern(const struct subscription *s,

@@ -54,6 +54,7 @@ struct subscription {
     uint8_t begin_len;
     uint8_t more_rights; /* that it needs besides, a bit each */
     bool renewed;        /* along with something else (ws_renew.h) */
+    uint8_t ended_by;    /* enum problem: why the node is dropping it */
     struct topic_link links[];
 };
 
@@ -90,6 +91,10 @@ struct bytes subscription_id(const struct subscription *s);
 /* What each of its data frames begins with, up to where the shared suffix
  * follows; len 0 without an id. Valid as long as `s`. */
 struct bytes subscription_begin(const struct subscription *s);
+
+/* The wall time at which its client subscribed. */
+void subscription_set_time(struct subscription *s, uint64_t wall_ms);
+uint64_t subscription_time_ms(const struct subscription *s);
 
 /* What it was made with, of one that has one pattern. */
 void subscription_pattern(const struct subscription *s,

@@ -3,7 +3,9 @@
 #include "src/node/handler/handler_gate.h"
 
 #include "base/alloc.h"
+#include "src/node/auth/grant_user.h"
 #include "src/node/client/client.h"
+#include "src/node/client/client_record.h"
 #include "src/node/client/client_table.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/handler.h"
@@ -18,8 +20,22 @@ struct handler_gate {
     size_t awaited;
     enum problem problem;
     struct problem_words *words;
-    struct bytes message; /* behind this */
+
+    /* For the record of a refusal. */
+    struct channel_name channel; /* len 0: there are several */
+    uint8_t mode;
+    struct bytes user;    /* behind this */
+    struct bytes message; /* likewise */
 };
+
+/* The handler's own words may hold anything, so they are not recorded. */
+static const char *reason_of(enum problem problem)
+{
+    return problem == PROBLEM_BUSY ? NULL
+           : problem == PROBLEM_HANDLER_FAILED
+               ? "the onSubscribe handler failed"
+               : "the onSubscribe handler refused it";
+}
 
 static void open_gate(const struct handler_gate *gate)
 {
@@ -27,6 +43,15 @@ static void open_gate(const struct handler_gate *gate)
     struct client *c = client_table_find(&shard->clients, gate->client_id);
 
     if (c != NULL) {
+        (void)client_record_refusal(
+            c,
+            &(struct client_refusal){
+                .right = RIGHT_SUBSCRIBE,
+                .problem = gate->problem,
+                .channel = gate->channel.len > 0 ? &gate->channel : NULL,
+                .reason = reason_of(gate->problem),
+                .user = gate->user,
+                .mode = gate->mode});
         client_go_on(
             c, CLIENT_GATE_PASSING, gate->message, gate->problem, gate->words);
     }
@@ -52,13 +77,22 @@ static void on_verdict(void *owner, const struct handler_verdict *verdict)
     free(gate);
 }
 
-static struct handler_gate *close_gate(struct client *c, struct bytes message)
+static struct handler_gate *close_gate(struct client *c,
+                                       const struct grant *grant,
+                                       const struct channel_name *channel,
+                                       struct bytes message)
 {
-    struct handler_gate *gate = alloc_zero(sizeof(*gate) + message.len);
+    char room[GRANT_USER_BYTES_MAX + 1];
+    struct bytes user = grant_user(grant, room);
+    struct handler_gate *gate =
+        alloc_zero(sizeof(*gate) + user.len + message.len);
     uint8_t *behind = (uint8_t *)(gate + 1);
 
     gate->shard = c->shard;
     gate->client_id = c->id;
+    gate->channel = *channel;
+    gate->mode = (uint8_t)grant->terms.mode;
+    gate->user = bytes_keep(&behind, user);
     gate->message = bytes_keep(&behind, message);
     client_pause(c);
     return gate;
@@ -99,7 +133,11 @@ bool handler_gate(struct client *client,
         } else if (!waits) {
             handler_run_start(run, NULL, NULL);
         } else {
-            gate = gate != NULL ? gate : close_gate(client, message);
+            if (gate == NULL) {
+                gate = close_gate(client, grants[i], &patterns[i], message);
+            } else {
+                gate->channel.len = 0;
+            }
             gate->awaited++;
             handler_run_start(run, on_verdict, gate);
         }

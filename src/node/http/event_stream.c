@@ -23,6 +23,7 @@
 #include "src/node/http/http_query.h"
 #include "src/node/mode/mode.h"
 #include "src/node/presence/connection_event.h"
+#include "src/node/presence/connection_record.h"
 #include "src/node/presence/presence.h"
 
 /* A proxy that compresses or gathers would hold events back; nginx asks in
@@ -220,6 +221,7 @@ static void end(struct subscription *s, struct moment now, enum problem problem)
     if (problem != PROBLEM_STORAGE_READ && problem != PROBLEM_SOURCE_CHANGED) {
         answer_stream_end(delivery_output(c), problem);
     }
+    connection_record_problem(c, problem, 0);
     connection_event_goodbye(
         c, 1000, bytes_text(problem_message_http(problem)));
     client_leave(c, now);
@@ -234,6 +236,7 @@ static void dropped(struct subscription *s)
 {
     presence_leave(s);
     connection_event_subscription(s, "unsubscribed");
+    connection_record_dropped(s);
 }
 
 static const struct format format = {
@@ -267,15 +270,21 @@ static void keep_alive(struct client *client, struct moment now)
 static void leave(struct client *client, struct moment now)
 {
     connection_event_goodbye(
-        client, 1001, bytes_text("the node is shutting down"));
+        client, 1001, bytes_text(connection_record_leave(client)));
     http_answer_leave(client, now);
+}
+
+static void closed(struct client *client)
+{
+    connection_event_disconnected(client);
+    connection_record_close(client);
 }
 
 static const struct protocol protocol = {
     .receive = receive,
     .timer = keep_alive,
     .leave = leave,
-    .close = connection_event_disconnected,
+    .close = closed,
 };
 
 struct stream_errand {
@@ -334,6 +343,7 @@ static void begin(struct client *c,
                                    .after_place = start->place - 1});
 
     presence_attach(s, seats);
+    connection_record_open(c);
     connection_event_connected(c, request->grant);
     connection_event_subscription(s, "subscribed");
     http_request_free(c->request);
@@ -389,6 +399,19 @@ static bool must_retry(const struct client *c,
            http_request_field(c->request, "last-event-id").len > 0;
 }
 
+/* For the refusals that authorization has not recorded. */
+static enum problem refuse(const struct stream_request *request,
+                           enum problem problem)
+{
+    return client_record_refusal(
+        request->client,
+        &(struct client_refusal){
+            .right = RIGHT_SUBSCRIBE,
+            .problem = problem,
+            .channel = request->pattern_count == 1 ? request->patterns : NULL,
+            .grant = request->grant});
+}
+
 enum problem event_stream_open(struct client *client, struct moment now)
 {
     struct shard *shard = client->shard;
@@ -399,37 +422,36 @@ enum problem event_stream_open(struct client *client, struct moment now)
     if (problem == PROBLEM_NONE) {
         problem = read_last_event_id(client, &request);
     }
-    if (problem == PROBLEM_NONE) {
-        problem = admit(client, now, &request);
+    if (problem != PROBLEM_NONE) {
+        return refuse(&request, problem);
     }
+    problem = admit(client, now, &request);
     if (must_retry(client, &request, problem)) {
         shard_count(shard, http_requests, 1);
         answer_head(client, now);
         client_leave(client, now);
         return PROBLEM_NONE;
     }
-    if (problem == PROBLEM_NONE &&
-        (http_query_wrong_cell(
-             client, request.patterns, request.pattern_count) ||
-         !handler_gate(client,
-                       request.patterns,
-                       request.grants,
-                       request.pattern_count,
-                       NULL,
-                       &problem))) {
-        return problem;
-    }
-    if (problem == PROBLEM_NONE) {
-        problem = replay_find_scoped(shard,
-                                     request.patterns,
-                                     request.pattern_count,
-                                     &request.begin,
-                                     &start);
-    }
     if (problem != PROBLEM_NONE) {
         return problem;
     }
-    return http_answer_condition(client, now)
-               ? PROBLEM_NONE
-               : answer(client, now, &request, &start);
+    if (http_query_wrong_cell(
+            client, request.patterns, request.pattern_count)) {
+        (void)refuse(&request, PROBLEM_WRONG_CELL);
+        return PROBLEM_NONE;
+    }
+    if (!handler_gate(client,
+                      request.patterns,
+                      request.grants,
+                      request.pattern_count,
+                      NULL,
+                      &problem)) {
+        return refuse(&request, problem);
+    }
+    problem = replay_find_scoped(
+        shard, request.patterns, request.pattern_count, &request.begin, &start);
+    if (problem == PROBLEM_NONE && !http_answer_condition(client, now)) {
+        problem = answer(client, now, &request, &start);
+    }
+    return refuse(&request, problem);
 }

@@ -10,6 +10,7 @@
 #include "src/node/client/api_choice.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
+#include "src/node/client/client_record.h"
 #include "src/node/client/limit.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/mode/mode.h"
@@ -34,6 +35,16 @@ static struct bytes field_list(struct client *c, const char *name)
     return text->overflowed ? bytes_of(NULL, 0) : buffer_view(text);
 }
 
+static enum problem refuse(const struct client *c,
+                           enum problem problem,
+                           const struct grant *grant)
+{
+    return client_record_refusal(
+        c,
+        &(struct client_refusal){
+            .right = RIGHT_CONNECT, .problem = problem, .grant = grant});
+}
+
 /* What the credentials of an upgrade are worth. */
 static enum problem admit(struct client *c,
                           bool *ret_offered,
@@ -52,7 +63,7 @@ static enum problem admit(struct client *c,
                                 "not one base64url JSON object of strings");
     }
     if (!*ret_offered) {
-        return PROBLEM_SUBPROTOCOL;
+        return refuse(c, PROBLEM_SUBPROTOCOL, NULL);
     }
     api_choice_follow_key(c, ask.shown.api_key);
     return authorize_ask(c, &ask, auth);
@@ -103,7 +114,7 @@ enum problem upgrade_accept(struct client *c, struct moment now)
         return problem;
     }
     if (problem == PROBLEM_NONE && limit_websocket(c) != PROBLEM_NONE) {
-        return PROBLEM_LIMIT_WEBSOCKETS;
+        return refuse(c, PROBLEM_LIMIT_WEBSOCKETS, auth.grant);
     }
     ws_accept_reply(key, accept);
     out = client_output(c);

@@ -4,49 +4,20 @@
 #include "src/node/presence/presence_user.h"
 
 #include "base/cleanup.h"
-#include "base/hash.h"
-#include "base/text.h"
 #include "proto/json/json_value.h"
 #include "src/node/auth/grant.h"
-
-/* OpenID Connect limits a subject to 255 characters. */
-#define NAME_BYTES_MAX 255
+#include "src/node/auth/grant_user.h"
 
 static void print_name(const char *member,
                        const char *name,
                        const char *kind,
                        struct buffer *out)
 {
-    CLEANUP(buffer_done) struct buffer text;
-    char id[GRANT_ID_BYTES_MAX + 1];
+    char room[GRANT_USER_BYTES_MAX + 1];
 
-    buffer_init(&text, NAME_BYTES_MAX);
-    json_escape(bytes_text(name), &text);
     buffer_printf(out, ",\"%s\":\"", member);
-    buffer_append(out,
-                  text.overflowed || !text_utf8_valid(bytes_text(name))
-                      ? grant_id_of(kind, hash_name(bytes_text(name)), id)
-                      : buffer_view(&text));
+    json_escape(grant_user_shorten(name, kind, room), out);
     buffer_u8(out, '"');
-}
-
-/* The user that an authorizer's response names, for free(); or NULL. */
-static char *user_of_context(struct bytes context)
-{
-    static const char *const names[] = {
-        "sub", "userId", "user", "username", NULL};
-    struct bytes values[4];
-
-    (void)json_value_pick(context, names, values);
-    for (size_t i = 0; names[i] != NULL; i++) {
-        enum json_type type = json_value_type(values[i]);
-
-        if ((type == JSON_STRING || type == JSON_NUMBER) &&
-            !json_value_is(values[i], "")) {
-            return json_value_word(values[i]);
-        }
-    }
-    return NULL;
 }
 
 /* An authorizer's grant has the id of its token, which changes with each
@@ -68,25 +39,18 @@ static void print_key(const struct grant *grant,
 
 void presence_user_print(const struct grant *grant, struct buffer *out)
 {
-    enum { SUB, USERNAME, ISSUER, CONTEXT, COUNT };
-    static const char *const names[] = {
-        "sub", "username", "issuer", "handlerContext", NULL};
     CLEANUP(buffer_done) struct buffer identity;
-    AUTO_FREE char *user = NULL;
+    AUTO_FREE char *user = grant_user_named(grant);
     AUTO_FREE char *issuer = NULL;
     uint64_t warrant = grant->terms.names[GRANT_SUBJECT];
     char id[GRANT_ID_BYTES_MAX + 1];
-    struct bytes v[COUNT];
 
     buffer_init(&identity, grant->identity.len + 2);
     buffer_u8(&identity, '{');
     buffer_append(&identity, buffer_view(&grant->identity));
     buffer_u8(&identity, '}');
-    (void)json_value_pick(buffer_view(&identity), names, v);
-    user = v[CONTEXT].len > 0
-               ? user_of_context(v[CONTEXT])
-               : json_value_string(v[v[SUB].len > 0 ? SUB : USERNAME]);
-    issuer = json_value_string(v[ISSUER]);
+    issuer =
+        json_value_string(json_value_find(buffer_view(&identity), "issuer"));
     print_key(grant, user, out);
     print_name("user", user != NULL ? user : grant->id, "id", out);
     buffer_printf(out,

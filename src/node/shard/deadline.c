@@ -9,6 +9,7 @@
 #include "src/node/fanout/format.h"
 #include "src/node/fanout/subscription.h"
 #include "src/node/mode/modes.h"
+#include "src/node/presence/connection_record.h"
 #include "src/node/presence/presence.h"
 #include "src/node/shard/rules.h"
 
@@ -109,6 +110,7 @@ static void expire_write(struct client *c, struct moment now)
         return;
     }
     shard_count(shard, timeouts, 1);
+    connection_record_end(c, CONNECTION_END_STALLED, 0);
     client_abort(c);
 }
 

@@ -7,6 +7,7 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/client/unfinished.h"
 #include "src/node/fanout/delivery.h"
+#include "src/node/presence/connection_record.h"
 
 /* Use as many of the bytes as can be used now; returns how many. Behind an
  * upgrade, they are the next protocol's. */
@@ -30,8 +31,24 @@ static void keep(struct client *c, struct bytes bytes)
     buffer_append(&in, bytes);
     client_put_input(c, in);
     if (in.overflowed) {
+        connection_record_end(c, CONNECTION_END_FLOOD, 0);
         client_abort(c);
     }
+}
+
+static enum connection_end end_of(const struct client *c,
+                                  bool reset,
+                                  bool silent)
+{
+    if (reset) {
+        return silent ? CONNECTION_END_SILENCE : CONNECTION_END_NETWORK;
+    }
+    return c->websocket ? CONNECTION_END_VANISHED : CONNECTION_END_CLIENT;
+}
+
+void receive_record_end(struct client *client, bool reset, bool silent)
+{
+    connection_record_end(client, end_of(client, reset, silent), 0);
 }
 
 void receive_bytes(struct client *client, struct moment now, struct bytes in)

@@ -34,4 +34,7 @@ void receive_drained(struct client *client, struct moment now, size_t bytes);
 uint64_t receive_due_ms(const struct shard *shard);
 void receive_tick(struct shard *shard, struct moment now);
 
+/* The socket has ended (SHARD_INPUT_EOF): record why, for a listed client. */
+void receive_record_end(struct client *client, bool reset, bool silent);
+
 #endif

@@ -13,6 +13,7 @@
 #include "src/node/fanout/subscriber.h"
 #include "src/node/fanout/subscription.h"
 #include "src/node/presence/connection_event.h"
+#include "src/node/presence/connection_record.h"
 #include "src/node/resume/resume_session.h"
 #include "src/node/ws/ws_output.h"
 
@@ -32,6 +33,7 @@ void ws_end_connection(struct client *client,
         client->refusal = problem;
     }
     problem = client->refusal;
+    connection_record_problem(client, problem, 1000);
     if (client->publishes_in_flight > 0) {
         client->leaving = true;
         return;
@@ -65,6 +67,7 @@ void ws_end_subscription(struct subscription *s,
     delivery_render(c);
     resume_session_flush(c);
     report(s, problem);
+    s->ended_by = (uint8_t)problem;
     subscriber_drop(s);
 }
 

@@ -9,6 +9,7 @@
 #include "src/node/fanout/replay.h"
 #include "src/node/fanout/subscription.h"
 #include "src/node/presence/connection_event.h"
+#include "src/node/presence/connection_record.h"
 #include "src/node/presence/presence.h"
 #include "src/node/resume/resume.h"
 #include "src/node/resume/resume_session.h"
@@ -38,6 +39,15 @@ void ws_format_subscribed(struct subscription *s, const struct vector *at)
     ws_output_send(s->client);
 }
 
+/* Whether its socket has been full since it stopped being live. */
+static bool was_slow(const struct subscription *s, const struct answer_gap *gap)
+{
+    const struct client_rare *rare = s->client->rare;
+
+    return rare != NULL && rare->unblocked_ms >= s->replay->began_ms &&
+           strcmp(gap->reason, "corrupt") != 0;
+}
+
 static bool gap_plain(struct subscription *s,
                       struct moment now,
                       const struct answer_gap *gap)
@@ -52,6 +62,10 @@ static bool gap_plain(struct subscription *s,
     }
     shard_count(s->client->shard, gaps, 1);
     shard_count(s->client->shard, catchup_lost, 1);
+    connection_record_end(s->client,
+                          was_slow(s, gap) ? CONNECTION_END_SLOW
+                                           : CONNECTION_END_MISSED,
+                          1013);
     ws_output_close(s->client, now, 1013, "events were missed");
     return false;
 }
@@ -71,6 +85,7 @@ static void end(struct subscription *s, struct moment now, enum problem problem)
     struct client *c = s->client;
 
     if (problem == PROBLEM_STORAGE_READ) {
+        connection_record_problem(c, problem, 1011);
         ws_output_close(c, now, 1011, "the log cannot be read");
         return;
     }
@@ -88,6 +103,7 @@ static void dropped(struct subscription *s)
     resume_session_drop(s);
     presence_leave(s);
     connection_event_subscription(s, "unsubscribed");
+    connection_record_dropped(s);
 }
 
 const struct format ws_format_plain = {

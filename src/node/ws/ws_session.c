@@ -18,6 +18,7 @@
 #include "src/node/handler/handler_publish.h"
 #include "src/node/mode/mode.h"
 #include "src/node/presence/connection_event.h"
+#include "src/node/presence/connection_record.h"
 #include "src/node/resume/resume_session.h"
 #include "src/node/ws/ws_budget.h"
 #include "src/node/ws/ws_end.h"
@@ -59,11 +60,13 @@ static void refuse(struct client *c, struct moment now)
 
 static void leave(struct client *client, struct moment now)
 {
+    const char *message = connection_record_leave(client);
+
     client->leaving = true;
     if (client->refusal != PROBLEM_NONE) {
         refuse(client, now);
     } else if (client->publishes_in_flight == 0) {
-        ws_output_close(client, now, 1001, "the node is shutting down");
+        ws_output_close(client, now, 1001, message);
     }
 }
 
@@ -251,6 +254,11 @@ static bool on_message(void *context,
         problem = parse(c, message, &msg);
         if (problem == PROBLEM_NONE) {
             problem = act(c, now, &msg);
+        } else if (msg.type == CLIENT_MSG_SUBSCRIBE) {
+            (void)client_record_refusal(
+                c,
+                &(struct client_refusal){.right = RIGHT_SUBSCRIBE,
+                                         .problem = problem});
         }
     }
     tell(c, &msg, problem, NULL);
@@ -282,6 +290,15 @@ static void wait_for_rest(struct client *c, struct moment now)
     client_wait_start(c, CLIENT_WAIT_MESSAGE, now);
 }
 
+static enum connection_end end_of(const struct ws_stream *ws)
+{
+    if (!ws->faulted) {
+        return CONNECTION_END_CLIENT;
+    }
+    return ws->close_code == 1009 ? CONNECTION_END_TOO_LARGE
+                                  : CONNECTION_END_PROTOCOL;
+}
+
 static size_t read_stream(struct client *client,
                           struct moment now,
                           struct bytes in)
@@ -304,8 +321,11 @@ static size_t read_stream(struct client *client,
         buffer_append(delivery_output(client), buffer_view(&control));
     }
     if (control.overflowed) {
+        connection_record_end(client, CONNECTION_END_FLOOD, 0);
         client_abort(client);
     } else if (client->ws.closed && client->state == CLIENT_WS_OPEN) {
+        connection_record_end(
+            client, end_of(&client->ws), client->ws.close_code);
         connection_event_goodbye(client,
                                  client->ws.close_code,
                                  ws_frame_close_reason(buffer_view(&control)));
@@ -350,6 +370,7 @@ static void timeout(struct client *client, struct moment now)
         read_postponed(client, now);
     } else {
         shard_count(client->shard, timeouts, 1);
+        connection_record_end(client, CONNECTION_END_TIMEOUT, 1008);
         ws_output_close(client, now, 1008, "a message took too long to arrive");
     }
 }
@@ -373,6 +394,7 @@ static void answer(struct client *client,
 
 static void refuse_more(struct client *client, struct moment now)
 {
+    connection_record_end(client, CONNECTION_END_OVERLOADED, 1013);
     ws_output_close(client, now, 1013, "the server is busy: try again later");
 }
 
@@ -380,6 +402,7 @@ static void closed(struct client *client)
 {
     resume_session_end(client);
     connection_event_disconnected(client);
+    connection_record_close(client);
 }
 
 static const struct protocol protocol = {
@@ -419,5 +442,6 @@ void ws_session_begin(struct client *client,
     client_timer_start(client,
                        now.mono_ms + shard->options.rules.limits->keepalive_ms);
     ws_renew_connection(client, grant);
+    connection_record_open(client);
     connection_event_connected(client, grant);
 }

@@ -8,6 +8,7 @@
 #include "src/node/auth/grant.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
+#include "src/node/client/client_record.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/namespace.h"
 #include "src/node/fanout/delivery.h"
@@ -152,33 +153,20 @@ static enum problem renew(struct subscription *s,
     return PROBLEM_NONE;
 }
 
-enum problem ws_subscribe(struct client *c, const struct client_msg *msg)
+/* For an authorized subscribe; `s` has its id already, or is NULL. */
+static enum problem admit(struct client *c,
+                          const struct authorization *auth,
+                          const struct client_msg *msg,
+                          const struct channel_name *pattern,
+                          struct subscription *s)
 {
-    struct subscription *s = find_subscription(c, msg->id);
-    struct authorization auth;
-    struct channel_name pattern;
-    struct mode_ask ask = {
-        .right = RIGHT_SUBSCRIBE, .channel = &pattern, .msg = msg};
     struct problem_words words;
     enum problem problem;
 
-    if (s != NULL && !is_for(s, msg->channel)) {
-        return PROBLEM_SUBSCRIPTION_EXISTS;
-    }
-    problem = client_channel(c, msg->channel, true, &pattern);
-    if (problem != PROBLEM_NONE) {
-        return problem;
-    }
-    ask.more_rights = s != NULL ? s->more_rights
-                                : authorize_more(&msg->replay, msg->presence);
-    problem = authorize_ask(c, &ask, &auth);
-    if (problem != PROBLEM_NONE) {
-        return problem;
-    }
-    if (scope_wrong_cell(c->shard->options.config, &pattern, 1, &words)) {
+    if (scope_wrong_cell(c->shard->options.config, pattern, 1, &words)) {
         ws_output_error(
             c, "subscribe_error", msg->id, PROBLEM_WRONG_CELL, &words);
-        return PROBLEM_NONE;
+        return PROBLEM_WRONG_CELL;
     }
     if (s == NULL &&
         c->subscription_count >= shard_api_of(c)->limits->subscriptions_max) {
@@ -186,11 +174,45 @@ enum problem ws_subscribe(struct client *c, const struct client_msg *msg)
         shard_count_api(c, api_limited, 1);
         return PROBLEM_SUBSCRIPTIONS_TOO_MANY;
     }
-    if (!handler_gate(c, &pattern, &auth.grant, 1, msg, &problem)) {
+    if (!handler_gate(c, pattern, &auth->grant, 1, msg, &problem)) {
         return problem;
     }
-    return s != NULL ? renew(s, auth.grant, msg)
-                     : begin(c, &auth, msg, &pattern);
+    return s != NULL ? renew(s, auth->grant, msg)
+                     : begin(c, auth, msg, pattern);
+}
+
+enum problem ws_subscribe(struct client *c, const struct client_msg *msg)
+{
+    struct subscription *s = find_subscription(c, msg->id);
+    struct authorization auth;
+    struct channel_name pattern;
+    struct mode_ask ask = {
+        .right = RIGHT_SUBSCRIBE, .channel = &pattern, .msg = msg};
+    enum problem problem = client_channel(c, msg->channel, true, &pattern);
+    bool valid = problem == PROBLEM_NONE;
+
+    auth.grant = NULL;
+    if (s != NULL && !is_for(s, msg->channel)) {
+        problem = PROBLEM_SUBSCRIPTION_EXISTS;
+    } else if (valid) {
+        ask.more_rights = s != NULL
+                              ? s->more_rights
+                              : authorize_more(&msg->replay, msg->presence);
+        problem = authorize_ask(c, &ask, &auth);
+        if (problem != PROBLEM_NONE) {
+            return problem; /* which has recorded it */
+        }
+        problem = admit(c, &auth, msg, &pattern, s);
+    }
+    if (problem != PROBLEM_NONE) {
+        (void)client_record_refusal(
+            c,
+            &(struct client_refusal){.right = RIGHT_SUBSCRIBE,
+                                     .problem = problem,
+                                     .channel = valid ? &pattern : NULL,
+                                     .grant = auth.grant});
+    }
+    return problem == PROBLEM_WRONG_CELL ? PROBLEM_NONE : problem;
 }
 
 void ws_subscribe_end(struct client *c, const struct client_msg *msg)
