@@ -16,6 +16,7 @@
 #include "src/node/client/arrival.h"
 #include "src/node/client/audit.h"
 #include "src/node/client/client.h"
+#include "src/node/client/client_record.h"
 #include "src/node/client/client_table.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/client/unfinished.h"
@@ -306,28 +307,27 @@ static void count_failure(struct client *c, const struct mode_answer *a)
     }
 }
 
-static void tell_refused(const struct client *c,
-                         const struct mode_ask *ask,
-                         const struct grant *grant,
-                         const char *reason,
-                         bool identified)
+static enum problem tell_refused(const struct client *c,
+                                 struct client_refusal r,
+                                 bool identified)
 {
     const struct shard_options *options = &c->shard->options;
-    struct shard_refusal refusal = {.address = &c->address, .reason = reason};
+    struct shard_refusal refusal = {.address = &c->address, .reason = r.reason};
 
     shard_count_api(c, api_refusals, 1);
-    if (identified && ask->channel != NULL) {
-        refusal.channel = channel_name_view(ask->channel);
+    if (identified && r.channel != NULL) {
+        refusal.channel = channel_name_view(r.channel);
     }
     if (options->refused != NULL) {
         options->refused(&refusal);
     }
     audit(c,
           &(struct audit_entry){.kind = AUDIT_REFUSED,
-                                .operation = rights_name(ask->right),
-                                .grant = grant,
-                                .channel = ask->channel,
-                                .reason = reason});
+                                .operation = rights_name(r.right),
+                                .grant = r.grant,
+                                .channel = r.channel,
+                                .reason = r.reason});
+    return client_record_refusal(c, &r);
 }
 
 static void tell_granted(const struct client *c,
@@ -421,12 +421,15 @@ enum problem authorize_ask(struct client *client,
         return PROBLEM_NONE;
     }
     ret->reason = answer.reason;
-    tell_refused(client,
-                 ask,
-                 answer.grant,
-                 answer.log_reason != NULL ? answer.log_reason : answer.reason,
-                 identified);
-    return answer.problem;
+    return tell_refused(client,
+                        (struct client_refusal){ask->right,
+                                                answer.problem,
+                                                ask->channel,
+                                                answer.log_reason != NULL
+                                                    ? answer.log_reason
+                                                    : answer.reason,
+                                                .grant = answer.grant},
+                        identified);
 }
 
 enum problem authorize_refuse(struct client *client,
@@ -434,9 +437,10 @@ enum problem authorize_refuse(struct client *client,
                               enum problem problem,
                               const char *reason)
 {
-    tell_refused(
-        client, &(struct mode_ask){.right = right}, NULL, reason, false);
-    return problem;
+    return tell_refused(
+        client,
+        (struct client_refusal){right, problem, .reason = reason},
+        false);
 }
 
 enum problem authorize(struct client *client,
@@ -462,17 +466,19 @@ enum problem authorize_head(struct client *client,
         authorize_publishes(client, grant)) {
         return problem;
     }
-    tell_refused(client,
-                 &ask,
-                 grant,
-                 explain(client->shard,
-                         grant,
-                         right,
-                         NULL,
-                         "no publish permission in any existing namespace",
-                         auth.text),
-                 true);
-    return PROBLEM_FORBIDDEN;
+    return tell_refused(
+        client,
+        (struct client_refusal){
+            right,
+            PROBLEM_FORBIDDEN,
+            .grant = grant,
+            .reason = explain(client->shard,
+                              grant,
+                              right,
+                              NULL,
+                              "no publish permission in any existing namespace",
+                              auth.text)},
+        true);
 }
 
 bool authorize_publishes(const struct client *client, const struct grant *grant)
