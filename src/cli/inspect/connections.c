@@ -1,0 +1,226 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* weir connections, and its subcommands show and close. */
+#include "base/cleanup.h"
+#include "base/text.h"
+#include "proto/json/json_value.h"
+#include "src/cli/args/commands.h"
+#include "src/cli/args/say.h"
+#include "src/cli/inspect/connections_print.h"
+#include "src/cli/inspect/fetch.h"
+
+#define UNBOUNDED (SIZE_MAX / 4)
+
+static const struct options_entry list_entries[] = {
+    {"user", "USER", "Only this user's connections and subscriptions.", false},
+    {"channel",
+     "CHANNEL",
+     "Only subscriptions that cover this channel, or that this wildcard "
+     "covers.",
+     false},
+    {"api", "ID", "Only the clients of this API, or of \"default\".", false},
+    {"node", "NODE", "Only the clients of this node.", false},
+    {"address",
+     "ADDRESS",
+     "Only the clients at this IP address or network.",
+     false},
+    {"closed",
+     NULL,
+     "List closed connections, ended subscriptions and refusals instead.",
+     false},
+    {"refused", NULL, "List only refusals instead.", false},
+    FETCH_LIST_OPTIONS,
+};
+
+static const struct options_entry one_entries[] = {FETCH_OPTIONS};
+
+static int list(const struct options *o)
+{
+    static const char *const filters[] = {
+        "user", "channel", "api", "node", "address"};
+    const char *state = options_has(o, "refused")  ? "refused"
+                        : options_has(o, "closed") ? "ended"
+                                                   : NULL;
+    CLEANUP(fetch_done) struct fetch f;
+    int status;
+
+    fetch_init(&f, o, o->operands[0], "/connections");
+    for (size_t i = 0; i < sizeof(filters) / sizeof(filters[0]); i++) {
+        fetch_option(&f, filters[i]);
+    }
+    fetch_parameter(&f, "state", state);
+    status = fetch_list(&f);
+    if (status != 0 || fetch_print_json(&f)) {
+        return status;
+    }
+    if (state != NULL) {
+        connections_print_ended(o->command->name, buffer_view(&f.response));
+    } else {
+        connections_print_open(buffer_view(&f.response));
+    }
+    fetch_print_more(&f);
+    return 0;
+}
+
+/* Append the subscriptions of a response's connection to a JSON array that is
+ * open. Returns how many there were, or 0 if no more follow. */
+static size_t gather(struct bytes response, struct buffer *out)
+{
+    struct bytes connection = connections_print_find(response);
+    struct bytes item;
+    size_t count = 0;
+    struct json j;
+
+    if (!json_value_open(&j,
+                         json_value_find(connection, "subscriptions"),
+                         JSON_ARRAY_BEGIN)) {
+        return 0;
+    }
+    for (; json_value_item(&j, &item); count++) {
+        buffer_text(out, out->len > 1 ? "," : "");
+        buffer_append(out, item);
+    }
+    return bytes_equal_text(
+               json_value_find(connection, "subscriptions_omitted"), "0")
+               ? 0
+               : count;
+}
+
+/* All subscriptions of the connection that `first` has the first page of. */
+static int fetch_subscriptions(const struct fetch *first,
+                               const char *id,
+                               struct buffer *out)
+{
+    size_t count;
+    int status = 0;
+
+    buffer_u8(out, '[');
+    count = gather(buffer_view(&first->response), out);
+    for (size_t skip = count; count > 0; skip += count) {
+        CLEANUP(fetch_done) struct fetch f;
+        char number[24];
+
+        (void)snprintf(number, sizeof(number), "%zu", skip);
+        fetch_init(&f, first->options, first->url, "/connections?state=open");
+        f.quiet = true;
+        fetch_parameter(&f, "id", id);
+        fetch_parameter(&f, "skip", number);
+        status = fetch_one(&f, bytes_of(NULL, 0));
+        count = status == 0 ? gather(buffer_view(&f.response), out) : 0;
+    }
+    buffer_u8(out, ']');
+    return status;
+}
+
+static bool is_id(const struct options *o, const char *id)
+{
+    if (text_is_uuid(bytes_text(id))) {
+        return true;
+    }
+    (void)options_complain(
+        o->command,
+        "a connection's ID is a UUID, as weir connections lists it");
+    return false;
+}
+
+static int show(const struct options *o)
+{
+    CLEANUP(buffer_done) struct buffer subscriptions = {.cap = UNBOUNDED};
+    const char *id = o->operands[1];
+    CLEANUP(fetch_done) struct fetch f;
+    int status;
+
+    fetch_init(&f, o, o->operands[0], "/connections?limit=1000");
+    fetch_parameter(&f, "id", id);
+    status =
+        is_id(o, id) ? fetch_one(&f, bytes_of(NULL, 0)) : OPTIONS_EXIT_USAGE;
+    if (status != 0) {
+        return status;
+    }
+    if (bytes_equal_text(json_value_find(buffer_view(&f.response), "items"),
+                         "[]")) {
+        say_line(o->command->name,
+                 "no node that responded has or remembers this connection");
+        return 1;
+    }
+    if (fetch_print_json(&f)) {
+        return 0;
+    }
+    status = fetch_subscriptions(&f, id, &subscriptions);
+    connections_print_one(buffer_view(&f.response),
+                          buffer_view(&subscriptions));
+    return status;
+}
+
+static int close_one(const struct options *o)
+{
+    char body[TEXT_UUID_LEN + sizeof("{\"id\":\"\"}")];
+    const char *id = o->operands[1];
+    CLEANUP(fetch_done) struct fetch f;
+    int status;
+
+    fetch_init(&f, o, o->operands[0], "/connections/close");
+    if (!is_id(o, id)) {
+        return OPTIONS_EXIT_USAGE;
+    }
+    (void)snprintf(body, sizeof(body), "{\"id\":\"%.36s\"}", id);
+    status = fetch_one(&f, bytes_text(body));
+    if (status == 0 && !fetch_print_json(&f)) {
+        printf("closed %s on node ", id);
+        connections_print_node(buffer_view(&f.response));
+    }
+    return status;
+}
+
+const struct command connections_command = {
+    .name = "weir connections",
+    .brief = "List a cluster's connections, or close one.",
+    .summary = "List the WebSockets and event streams of all nodes, newest "
+               "first. It needs a monitor or admin key.",
+    .details = "  show   Show one connection with its subscriptions.\n"
+               "  close  Close one connection.\n"
+               "\n"
+               "UNSENT is the output that waits for the client's socket. "
+               "BEHIND is the most\n"
+               "records of the node's log that a listed subscription has yet "
+               "to pass.\n"
+               "\n"
+               "Examples:\n"
+               "  weir connections --channel '/chat/*'\n"
+               "  weir connections --closed --user alice\n",
+    .operands = "[URL]",
+    .operands_min = 1,
+    .operands_max = 1,
+    .url_operand = 1,
+    .entries = list_entries,
+    .entry_count = sizeof(list_entries) / sizeof(list_entries[0]),
+    .run = list,
+};
+
+const struct command connections_show_command = {
+    .name = "weir connections show",
+    .brief = "Show one connection.",
+    .summary = "Show an open or recently closed connection, with its "
+               "subscriptions and what was refused on it.",
+    .operands = "[URL] ID",
+    .operands_min = 2,
+    .operands_max = 2,
+    .url_operand = 1,
+    .entries = one_entries,
+    .entry_count = sizeof(one_entries) / sizeof(one_entries[0]),
+    .run = show,
+};
+
+const struct command connections_close_command = {
+    .name = "weir connections close",
+    .brief = "Close one connection.",
+    .summary =
+        "Close a connection on any node. It needs an admin key. The client may "
+        "connect again; to prevent that, use weir key revoke.",
+    .operands = "[URL] ID",
+    .operands_min = 2,
+    .operands_max = 2,
+    .url_operand = 1,
+    .entries = one_entries,
+    .entry_count = sizeof(one_entries) / sizeof(one_entries[0]),
+    .run = close_one,
+};

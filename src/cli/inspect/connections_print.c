@@ -1,0 +1,322 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Everything from the server reaches the terminal through table.h. */
+#include "src/cli/inspect/connections_print.h"
+
+#include "base/cleanup.h"
+#include "base/larger.h"
+#include "base/text.h"
+#include "proto/json/json_value.h"
+#include "src/cli/args/say.h"
+#include "src/cli/inspect/table.h"
+
+#include <inttypes.h>
+
+#define CHANNELS_SHOWN_MAX 2
+#define CELL_BYTES_MAX 8192
+
+static void open_array(struct json *j, struct bytes array)
+{
+    if (!json_value_open(j, array, JSON_ARRAY_BEGIN)) {
+        (void)json_value_open(j, bytes_text("[]"), JSON_ARRAY_BEGIN);
+    }
+}
+
+static uint64_t number_of(struct bytes object, const char *name)
+{
+    uint64_t number;
+
+    return text_decimal(json_value_find(object, name), &number) ? number : 0;
+}
+
+static void add(struct table *t, struct bytes object, const char *name)
+{
+    table_value(t, json_value_find(object, name));
+}
+
+static void finish(struct table *t)
+{
+    table_print(t, stdout);
+    table_free(t);
+}
+
+/* Its first channels, how many more it has, and its API unless the default. */
+static void add_channels(struct table *t, struct bytes item)
+{
+    CLEANUP(buffer_done) struct buffer text = {.cap = CELL_BYTES_MAX};
+    uint64_t more = number_of(item, "subscriptions_omitted");
+    struct bytes api = json_value_find(item, "api");
+    struct bytes s;
+    struct json j;
+
+    (void)json_value_text(json_value_find(item, "channel"), &text);
+    open_array(&j, json_value_find(item, "subscriptions"));
+    for (size_t i = 0; json_value_item(&j, &s); i++) {
+        if (i < CHANNELS_SHOWN_MAX) {
+            buffer_text(&text, i > 0 ? "," : "");
+            (void)json_value_text(json_value_find(s, "channel"), &text);
+        } else {
+            more++;
+        }
+    }
+    if (more > 0) {
+        buffer_printf(&text, " +%" PRIu64, more);
+    }
+    if (api.len > 0 && !json_value_is(api, "default")) {
+        buffer_text(&text, text.len > 0 ? " (API " : "(API ");
+        (void)json_value_text(api, &text);
+        buffer_u8(&text, ')');
+    }
+    table_text(t, buffer_view(&text));
+}
+
+/* The connection's user, and the first other one among its subscriptions. */
+static void add_user(struct table *t, struct bytes item)
+{
+    CLEANUP(buffer_done) struct buffer text = {.cap = CELL_BYTES_MAX};
+    struct bytes user = json_value_find(item, "user");
+    struct bytes s;
+    struct json j;
+
+    (void)json_value_text(user, &text);
+    open_array(&j, json_value_find(item, "subscriptions"));
+    while (json_value_item(&j, &s)) {
+        struct bytes other = json_value_find(s, "user");
+
+        if (other.len > 0 && !bytes_equal(other, user)) {
+            buffer_u8(&text, ',');
+            (void)json_value_text(other, &text);
+            break;
+        }
+    }
+    table_text(t, buffer_view(&text));
+}
+
+static void add_behind(struct table *t, struct bytes item)
+{
+    uint64_t behind = 0;
+    struct bytes s;
+    struct json j;
+
+    open_array(&j, json_value_find(item, "subscriptions"));
+    while (json_value_item(&j, &s)) {
+        behind = larger(behind, number_of(s, "behind"));
+    }
+    table_printf(t, "%" PRIu64, behind);
+}
+
+void connections_print_open(struct bytes response)
+{
+    static const char *const titles[] = {"ID",
+                                         "USER",
+                                         "ADDRESS",
+                                         "NODE",
+                                         "TRANSPORT",
+                                         ">AGE",
+                                         ">UNSENT",
+                                         ">BEHIND",
+                                         "CHANNELS",
+                                         NULL};
+    struct table *t = table_new(titles);
+    struct bytes item;
+    struct json j;
+
+    open_array(&j, json_value_find(response, "items"));
+    while (json_value_item(&j, &item)) {
+        add(t, item, "id");
+        add_user(t, item);
+        add(t, item, "address");
+        add(t, item, "node");
+        add(t,
+            item,
+            json_value_is(json_value_find(item, "state"), "open") ? "transport"
+                                                                  : "state");
+        table_duration(t, json_value_find(item, "age_ms"));
+        table_size(t, json_value_find(item, "unsent_bytes"));
+        add_behind(t, item);
+        add_channels(t, item);
+    }
+    finish(t);
+}
+
+/* "closed", or "refused subscribe x3". */
+static void add_what(struct table *t, struct bytes item)
+{
+    CLEANUP(buffer_done) struct buffer text = {.cap = CELL_BYTES_MAX};
+    struct bytes operation = json_value_find(item, "operation");
+
+    (void)json_value_text(json_value_find(item, "state"), &text);
+    buffer_text(&text, operation.len > 0 ? " " : "");
+    (void)json_value_text(operation, &text);
+    if (number_of(item, "count") > 1) {
+        buffer_printf(&text, " x%" PRIu64, number_of(item, "count"));
+    }
+    table_text(t, buffer_view(&text));
+}
+
+static void add_reason(struct table *t, struct bytes item)
+{
+    CLEANUP(buffer_done) struct buffer text = {.cap = CELL_BYTES_MAX};
+    struct bytes message = json_value_find(item, "message");
+
+    (void)json_value_text(json_value_find(item, "reason"), &text);
+    buffer_text(&text, message.len > 0 ? ": " : "");
+    (void)json_value_text(message, &text);
+    table_text(t, buffer_view(&text));
+}
+
+void connections_print_ended(const char *who, struct bytes response)
+{
+    static const char *const titles[] = {
+        "ID", "USER", "ADDRESS", ">AGO", "EVENT", "CHANNELS", "REASON", NULL};
+    uint64_t forgotten_ms = number_of(response, "forgotten_ms");
+    uint64_t now_ms = number_of(response, "now_ms");
+    struct table *t = table_new(titles);
+    char time[TEXT_TIME_LEN];
+    struct bytes item;
+    struct json j;
+
+    open_array(&j, json_value_find(response, "items"));
+    while (json_value_item(&j, &item)) {
+        add(t, item, "id");
+        add_user(t, item);
+        add(t, item, "address");
+        table_age(t, json_value_find(item, "ended_ms"), now_ms);
+        add_what(t, item);
+        add_channels(t, item);
+        add_reason(t, item);
+    }
+    finish(t);
+    if (forgotten_ms > 0) {
+        text_time(forgotten_ms, time);
+        (void)fflush(stdout);
+        say_line(who,
+                 "records up to %.*s may have been dropped",
+                 TEXT_TIME_LEN,
+                 time);
+    }
+}
+
+static bool is_connection(struct bytes item)
+{
+    struct bytes state = json_value_find(item, "state");
+
+    return !json_value_is(state, "refused") &&
+           !json_value_is(state, "unsubscribed");
+}
+
+struct bytes connections_print_find(struct bytes response)
+{
+    struct bytes item;
+    struct json j;
+
+    open_array(&j, json_value_find(response, "items"));
+    while (json_value_item(&j, &item)) {
+        if (is_connection(item)) {
+            return item;
+        }
+    }
+    return bytes_of(NULL, 0);
+}
+
+static void print_members(struct bytes item)
+{
+    static const struct {
+        const char *title;
+        const char *name;
+        void (*add)(struct table *t, struct bytes value);
+    } rows[] = {{"id", "id", table_value},
+                {"state", "state", table_value},
+                {"user", "user", table_value},
+                {"mode", "mode", table_value},
+                {"api", "api", table_value},
+                {"address", "address", table_value},
+                {"node", "node", table_value},
+                {"transport", "transport", table_value},
+                {"opened", "opened_ms", table_time},
+                {"age", "age_ms", table_duration},
+                {"expires", "expires_ms", table_time},
+                {"ended", "ended_ms", table_time},
+                {"reason", "reason", table_value},
+                {"message", "message", table_value},
+                {"code", "code", table_value},
+                {"unsent", "unsent_bytes", table_size},
+                {"subscriptions", "subscription_count", table_value}};
+    struct table *t = table_new((const char *[]){"", "", NULL});
+
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        struct bytes value = json_value_find(item, rows[i].name);
+
+        if (value.len > 0) {
+            table_text(t, bytes_text(rows[i].title));
+            rows[i].add(t, value);
+        }
+    }
+    finish(t);
+}
+
+static void print_subscriptions(struct bytes subscriptions)
+{
+    static const char *const titles[] = {"SUBSCRIPTION",
+                                         "CHANNEL",
+                                         "USER",
+                                         "SINCE",
+                                         "STATE",
+                                         ">POSITION",
+                                         ">BEHIND",
+                                         NULL};
+    struct table *t = table_new(titles);
+    struct bytes s;
+    struct json j;
+
+    for (open_array(&j, subscriptions); json_value_item(&j, &s);) {
+        add(t, s, "id");
+        add(t, s, "channel");
+        add(t, s, "user");
+        table_time(t, json_value_find(s, "subscribed_ms"));
+        add(t, s, "state");
+        add(t, s, "position");
+        add(t, s, "behind");
+    }
+    (void)putchar('\n');
+    finish(t);
+}
+
+void connections_print_one(struct bytes response, struct bytes subscriptions)
+{
+    static const char *const titles[] = {
+        "TIME", "EVENT", "USER", "CHANNEL", "REASON", NULL};
+    struct bytes connection = connections_print_find(response);
+    struct table *t = table_new(titles);
+    bool others = false;
+    struct bytes item;
+    struct json j;
+
+    print_members(connection);
+    if (!bytes_equal_text(subscriptions, "[]")) {
+        print_subscriptions(subscriptions);
+    }
+    open_array(&j, json_value_find(response, "items"));
+    while (json_value_item(&j, &item)) {
+        if (!is_connection(item)) {
+            table_time(t, json_value_find(item, "ended_ms"));
+            add_what(t, item);
+            add_user(t, item);
+            add_channels(t, item);
+            add_reason(t, item);
+            others = true;
+        }
+    }
+    if (others) {
+        (void)fputs(connection.len > 0 ? "\n" : "", stdout);
+        table_print(t, stdout);
+    }
+    table_free(t);
+}
+
+void connections_print_node(struct bytes response)
+{
+    struct table *t = table_new((const char *[]){"", NULL});
+
+    add(t, response, "node");
+    finish(t);
+}
