@@ -4,10 +4,28 @@
 
 #include "src/node/auth/lease.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/config/namespace_metrics.h"
 #include "src/node/fanout/fanout.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/replay.h"
 #include "src/node/fanout/replay_trace.h"
+
+/* A topic keeps the slot that it began with, so each gauge returns to 0. */
+static void count_topics(const struct subscription *s, int change)
+{
+    const struct shard_options *o = &s->client->shard->options;
+
+    for (size_t i = 0; i < s->link_count; i++) {
+        struct topic *topic = s->links[i].topic;
+
+        if (change > 0 && topic->count == 1) {
+            topic->metrics_slot =
+                namespace_metrics_find(o, event_namespace(topic->node.key));
+        }
+        namespace_metrics_add(
+            o, topic->metrics_slot, namespace_subscriptions_open, change);
+    }
+}
 
 struct subscription *subscriber_add(struct client *client,
                                     const struct grant *grant,
@@ -38,6 +56,7 @@ struct subscription *subscriber_add(struct client *client,
     client->subscription_count++;
     shard_count(shard, subscriptions_open, 1);
     shard_count_api(s->client, api_subscriptions_open, 1);
+    count_topics(s, 1);
     return s;
 }
 
@@ -90,6 +109,7 @@ void subscriber_drop(struct subscription *subscription)
     lease_release(&shard->leases, &subscription->lease);
     scope_unref(subscription->scope);
     subscription->scope = NULL;
+    count_topics(subscription, -1);
     subscription_end(&shard->fanout->subscriptions, subscription);
     list_push_back(&shard->fanout->ended_subscriptions,
                    &subscription->client_node);

@@ -26,6 +26,7 @@ struct topic {
     uint32_t count;
     uint32_t live_count;
     uint32_t capacity;
+    uint16_t metrics_slot;     /* see namespace_metrics.h */
     struct topic_link **links; /* otherwise in no order */
     struct topic_link *only;   /* `links` points here while one fits */
     char name[];

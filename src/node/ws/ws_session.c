@@ -14,6 +14,7 @@
 #include "src/node/client/pace.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/commit/publish.h"
+#include "src/node/config/namespace_metrics.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/handler/handler_publish.h"
 #include "src/node/mode/mode.h"
@@ -99,7 +100,7 @@ static enum problem publish(struct client *c, const struct client_msg *msg)
                           .right = RIGHT_PUBLISH, .channel = &name, .msg = msg},
                       &auth);
     if (problem != PROBLEM_NONE) {
-        return problem;
+        return namespace_metrics_outcome(&c->shard->options, &name, problem);
     }
     problem = limit_publish(c, &auth, &name, msg, LIMITER_TRY);
     if (problem == PROBLEM_NONE) {
@@ -108,7 +109,8 @@ static enum problem publish(struct client *c, const struct client_msg *msg)
     if (problem == PROBLEM_NONE) {
         c->publishes_in_flight++;
     }
-    return pace(c, msg, problem);
+    return namespace_metrics_outcome(
+        &c->shard->options, &name, pace(c, msg, problem));
 }
 
 static enum problem connection_init(struct client *c,
