@@ -80,6 +80,9 @@ libprogram_a_SOURCES = \
 	%D%/cli/command/sub_output.c \
 	%D%/cli/command/sub_output.h \
 	%D%/cli/inspect/channels.c \
+	%D%/cli/inspect/connections.c \
+	%D%/cli/inspect/connections_print.c \
+	%D%/cli/inspect/connections_print.h \
 	%D%/cli/inspect/fetch.c \
 	%D%/cli/inspect/fetch.h \
 	%D%/cli/inspect/table.c \

@@ -172,6 +172,20 @@ static const struct problem_row table[PROBLEM_COUNT] = {
               "This method is not allowed for this path: see the Allow header"),
     [PROBLEM_BUSY] =
         ALIKE(429, "LimitExceededError", "The server is busy: try again later"),
+    [PROBLEM_CONNECTION_MALFORMED] =
+        ALIKE(400,
+              "BadRequestException",
+              "The body must be a JSON object with one member, id: the UUID of "
+              "a connection"),
+    [PROBLEM_CONNECTION_UNKNOWN] =
+        ALIKE(404,
+              "NotFoundException",
+              "No node has an open connection with this ID"),
+    [PROBLEM_CONNECTION_UNREACHED] =
+        ALIKE(503,
+              "ServiceUnavailable",
+              "The connection was not found, but it may be on a node that did "
+              "not respond"),
     [PROBLEM_MEMBER_UNKNOWN] =
         ALIKE(404,
               "NotFoundException",

@@ -56,6 +56,9 @@ enum problem {
     PROBLEM_SUBPROTOCOL,     /* aws-appsync-event-ws was not offered */
     PROBLEM_MEMBER_UNKNOWN,  /* of the cluster */
     PROBLEM_MEMBER_LIVES,    /* who is in reach cannot be forgotten */
+    PROBLEM_CONNECTION_MALFORMED,
+    PROBLEM_CONNECTION_UNKNOWN,
+    PROBLEM_CONNECTION_UNREACHED, /* it may be on a node that is missing */
     PROBLEM_ROUTE_UNKNOWN,
     PROBLEM_CONDITION, /* If-Match */
     PROBLEM_METHOD,

@@ -34,6 +34,8 @@ libnode_a_SOURCES = \
 	%D%/auth/grant.h \
 	%D%/auth/grant_cache.c \
 	%D%/auth/grant_cache.h \
+	%D%/auth/grant_user.c \
+	%D%/auth/grant_user.h \
 	%D%/auth/lease.c \
 	%D%/auth/lease.h \
 	%D%/auth/permissions.c \
@@ -56,6 +58,8 @@ libnode_a_SOURCES = \
 	%D%/client/authorize.h \
 	%D%/client/client.c \
 	%D%/client/client.h \
+	%D%/client/client_record.c \
+	%D%/client/client_record.h \
 	%D%/client/client_table.c \
 	%D%/client/client_table.h \
 	%D%/client/errand.h \
@@ -206,6 +210,16 @@ libnode_a_SOURCES = \
 	%D%/inspect/channel_route.h \
 	%D%/inspect/channel_row.c \
 	%D%/inspect/channel_row.h \
+	%D%/inspect/connection_close.c \
+	%D%/inspect/connection_close.h \
+	%D%/inspect/connection_list.c \
+	%D%/inspect/connection_list.h \
+	%D%/inspect/connection_route.c \
+	%D%/inspect/connection_route.h \
+	%D%/inspect/connection_row.c \
+	%D%/inspect/connection_row.h \
+	%D%/inspect/connection_walk.c \
+	%D%/inspect/connection_walk.h \
 	%D%/mode/key_set.c \
 	%D%/mode/key_set.h \
 	%D%/mode/key_store.c \
@@ -236,6 +250,8 @@ libnode_a_SOURCES = \
 	%D%/inspect/sink_history.h \
 	%D%/presence/connection_event.c \
 	%D%/presence/connection_event.h \
+	%D%/presence/connection_record.c \
+	%D%/presence/connection_record.h \
 	%D%/presence/presence.c \
 	%D%/presence/presence.h \
 	%D%/presence/presence_event.c \

@@ -17,6 +17,7 @@
 #include "src/io/survey/survey_task.h"
 #include "src/node/config/auth_rules.h"
 
+#include <errno.h>
 #include <stdlib.h>
 
 /* What one client may say in a turn. */
@@ -112,7 +113,9 @@ static void on_ended(struct stream *s, int rc)
 {
     step_socket(socket_of(s),
                 &(struct shard_input){.kind = SHARD_INPUT_EOF,
-                                      .reset = rc != RC_CLOSED});
+                                      .reset = rc != RC_CLOSED,
+                                      .silent = rc == RC_EXPIRED ||
+                                                s->error == ETIMEDOUT});
 }
 
 static const struct stream_events socket_events = {
@@ -130,7 +133,7 @@ static void on_silent(struct socket *s)
     struct shard_loop *loop = stream_loop(&s->stream)->data;
 
     metrics_add(loop->options.shard.metrics, connections_silent, 1);
-    on_ended(&s->stream, RC_IO);
+    on_ended(&s->stream, RC_EXPIRED);
 }
 
 static void on_idle(uv_idle_t *handle)

@@ -24,6 +24,8 @@
 #include "src/node/http/http_answer.h"
 #include "src/node/http/upgrade.h"
 #include "src/node/inspect/channel_route.h"
+#include "src/node/inspect/connection_close.h"
+#include "src/node/inspect/connection_route.h"
 #include "src/node/inspect/sink_history.h"
 
 /* Of a request whose body is a few words. */
@@ -81,6 +83,11 @@ static const struct http_route routes[] = {
     {"/cluster/urls", RIGHT_ANY, 0, .act = cluster_api_urls},
     {"/catalog", RIGHT_MONITOR, 0, .act_as = control_api_catalog},
     {"/channels", RIGHT_MONITOR, 0, .act = channel_route_get},
+    {"/connections", RIGHT_MONITOR, 0, .act = connection_route_get},
+    {"/connections/close",
+     RIGHT_ADMIN,
+     SHORT_BODY_BYTES_MAX,
+     .act_as = connection_close_post},
     {"/event", RIGHT_PUBLISH, SIZE_MAX, .act = publish},
     {"/event", RIGHT_HISTORY, 0, .act = history_open},
     {"/event/can", RIGHT_NONE, 0, .act = auth_api_can},

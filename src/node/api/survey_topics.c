@@ -5,6 +5,8 @@
 #include "src/node/health/stats.h"
 #include "src/node/inspect/channel_list.h"
 #include "src/node/inspect/channel_rate.h"
+#include "src/node/inspect/connection_close.h"
+#include "src/node/inspect/connection_list.h"
 #include "src/node/inspect/sink_history.h"
 
 static const struct survey_topic *const topics[] = {
@@ -13,6 +15,8 @@ static const struct survey_topic *const topics[] = {
     &sink_history_topic,
     &channel_rate_topic,
     &channel_rate_rows_topic,
+    &connection_close_topic,
+    &connection_list_topic,
     NULL,
 };
 

@@ -160,7 +160,7 @@ static bool repeats(const struct client *c,
                     const struct client_record *r,
                     const struct client_record *old)
 {
-    return r->ended_ms - old->opened_ms < CLIENT_RECORD_REPEAT_MS &&
+    return r->ended_ms < old->opened_ms + CLIENT_RECORD_REPEAT_MS &&
            (!c->listed || r->client_id == old->client_id) &&
            r->problem == old->problem && r->mode == old->mode &&
            old->count < UINT32_MAX && bytes_equal(r->user, old->user) &&
@@ -189,7 +189,7 @@ static void add_refusal(const struct client *c, const struct client_record *r)
     old = ring_at(ring, *recent);
     if (old != NULL && repeats(c, r, old)) {
         old->count++;
-        old->ended_ms = r->ended_ms;
+        old->ended_ms = larger(old->ended_ms, r->ended_ms);
         return;
     }
     *recent = ring->end;

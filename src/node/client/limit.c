@@ -158,6 +158,14 @@ static enum problem find_room(const struct client *c,
                : PROBLEM_NONE;
 }
 
+/* Over HTTP, `paced` is provisional until the header has been looked at. */
+static bool is_final(const struct client *c, enum problem problem)
+{
+    return !is_delayed(c, problem) ||
+           (c->request != NULL &&
+            http_request_field(c->request, "weir-pace").len == 0);
+}
+
 enum problem limit_publish(struct client *client,
                            const struct authorization *auth,
                            const struct channel_name *channel,
@@ -179,7 +187,7 @@ enum problem limit_publish(struct client *client,
     if (problem == PROBLEM_NONE) {
         problem = pay_rates(client, auth, msg, use);
     }
-    if (problem != PROBLEM_NONE && !is_delayed(client, problem)) {
+    if (problem != PROBLEM_NONE && is_final(client, problem)) {
         (void)client_record_refusal(
             client,
             &(struct client_refusal){.right = RIGHT_PUBLISH,

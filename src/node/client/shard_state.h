@@ -30,7 +30,8 @@ struct shard {
 
     struct client_table clients;
     struct client_queues queues;
-    struct buffer *offered; /* to a socket, until shard_sent() */
+    struct client_records *records; /* client_record.h; may be NULL */
+    struct buffer *offered;         /* to a socket, until shard_sent() */
     struct ws_stream_pool *ws_pool;
     uint64_t inflate_paid; /* ws_budget.c */
     uint64_t inflate_reserve_paid;

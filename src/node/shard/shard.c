@@ -12,6 +12,7 @@
 #include "src/node/client/arrival.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
+#include "src/node/client/client_record.h"
 #include "src/node/client/client_table.h"
 #include "src/node/client/limit.h"
 #include "src/node/client/shard_state.h"
@@ -110,6 +111,7 @@ void shard_free(struct shard *shard)
     authorize_wake(shard, true);
     call_table_done(&shard->calls);
     client_table_done(&shard->clients);
+    client_record_done(shard);
     drain_free(shard->drain);
     walk_free(shard->walk);
     http_parser_pool_free(shard->parsers);
@@ -227,6 +229,7 @@ void shard_step(struct shard *shard, struct moment now, struct shard_input *in)
         receive_bytes(in->client, now, in->bytes);
         break;
     case SHARD_INPUT_EOF:
+        receive_record_end(in->client, in->reset, in->silent);
         end_of_input(in->client, in->reset);
         break;
     case SHARD_INPUT_WRITABLE:

@@ -68,7 +68,10 @@ struct shard_input {
         };                     /* OPENED */
         struct bytes bytes;    /* BYTES, ISSUERS (authority_trust_only()):
                                   borrowed */
-        bool reset;            /* EOF: nothing can be sent either */
+        struct {
+            bool reset;  /* nothing can be sent either */
+            bool silent; /* because the peer acknowledged nothing */
+        };               /* EOF */
         struct {
             struct batch *const *list; /* borrowed for the step */
             size_t count;
