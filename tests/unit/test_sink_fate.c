@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a sink says about an event, against what its receiver really got. */
 #include "src/node/inspect/sink_fate.h"
+#include "src/node/outcome/sink_event.h"
 #include "src/node/outcome/sink_redact.h"
 #include "src/node/sink/sink_status.h"
 #include "src/node/sink/sink_table.h"
@@ -373,6 +374,27 @@ TAP_CASE(a_monitor_sees_no_quoted_text_and_only_the_origin_of_a_url)
         tap_check(json_value_is(json_value_find(buffer_view(&out), "reason"),
                                 reasons[i % 3][1]));
     }
+}
+
+MODEL_CASE(an_event_that_an_older_release_parked_is_listed_without_a_time)
+{
+    CLEANUP(buffer_done) struct buffer value = {.cap = 4096};
+
+    buffer_u16(&value, 422);
+    sink_event_print(
+        &value,
+        &(struct answer_event){
+            .content = bytes_text("1"),
+            .channel = bytes_text("/abcdefghijklmnopqrstuvwxyz.chat/a"),
+            .origin = 8,
+            .sequence = 9});
+    sink_record_put(&m->record, SINK_RECORD_PARKED, "id", buffer_view(&value));
+    act(m, "\"action\":\"parked\",\"limit\":1");
+    tap_check(says(m,
+                   "\"status\":422,\"channel\":\"/chat/"
+                   "a\",\"retrying\":false,\"bytes\":1,\"event\":\"1\"}"));
+    tap_equal(model_admin(m, "\"action\":\"parked\",\"limit\":0"),
+              PROBLEM_SINK_MALFORMED);
 }
 
 /* A node without a network must not outdate the cursor of one that works. */

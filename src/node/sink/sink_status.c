@@ -54,6 +54,16 @@ static void print_state(const struct sink_record *r,
     buffer_printf(out, ",\"lag_ms\":%" PRIu64, lease.lag_ms);
 }
 
+/* As the clients of the sink's API know it; "" stands for a gap. */
+static void print_channel(struct bytes channel, struct buffer *out)
+{
+    CLEANUP(buffer_done) struct buffer name = {.cap = CHANNEL_NAME_BYTES_MAX};
+
+    channel_name_print(channel, &name);
+    json_edit_name(out, bytes_text("channel"));
+    json_value_quote(buffer_view(&name), out);
+}
+
 /* Why the sink waits, and the events that `weir sink skip` can park. */
 static void print_waits(const struct sink_record *r, struct buffer *out)
 {
@@ -76,7 +86,7 @@ static void print_waits(const struct sink_record *r, struct buffer *out)
 
         buffer_text(out, i > 0 ? ",{" : "{");
         json_edit_text(out, "identifier", b->id);
-        json_edit_text(out, "channel", b->channel);
+        print_channel(bytes_text(b->channel), out);
         json_edit_number(out, "status", b->status);
         json_edit_number(out, "failures", b->failures);
         buffer_u8(out, '}');
@@ -194,11 +204,9 @@ static void print_parked(const struct sink_record *r,
         return;
     }
     json_edit_next(out);
-    buffer_printf(out,
-                  "{\"identifier\":\"%s\",\"status\":%u,\"channel\":",
-                  id,
-                  parking.status);
-    json_value_quote(event->channel, out);
+    buffer_printf(
+        out, "{\"identifier\":\"%s\",\"status\":%u", id, parking.status);
+    print_channel(event->channel, out);
     if (parking.time_ms != 0) {
         json_edit_number(out, "time_ms", parking.time_ms);
         sink_redact_reason(bytes_text(parking.reason), admin, out);

@@ -57,6 +57,7 @@ def sinks(r):
     post(r.node, "/default/json", "poison")
     until(lambda: status_of(r.node, "json")["parked"], "a parked event")
     r.http("GET", "/sinks")
+    r.http("GET", "/sinks/attempts?name=json&limit=100")
     r.client("sink ls --json")
     r.client("sink show --json", "json")
     r.client("sink parked", "json")
