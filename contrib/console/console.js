@@ -8,11 +8,14 @@ import {errorText, request, session} from './kit/request.js';
 import {editor} from './editor/editor.js';
 import {pages as inspecting} from './inspect/pages.js';
 import {loginForm, resume, takeLinkKey} from './login.js';
+import {apis} from './overview/apis.js';
+import {cluster} from './overview/cluster.js';
+import {sources} from './overview/sources.js';
 
 /** @import {Page, View} from './kit/kit.js' */
 
 /** @type {Page[]} */
-const PAGES = [...inspecting, editor];
+const PAGES = [cluster, ...inspecting, sources, apis, editor];
 
 /** @type {Page} */
 const NOT_FOUND = {
@@ -93,8 +96,10 @@ function placeFocus(focusedId) {
 
     if (kept) {
         kept.focus();
-    } else if (lastTitle !== null) {
-        byId(byId('page').hidden ? 'editor' : 'page-title').focus();
+    } else if (!byId('page').hidden) {
+        byId('page-title').focus();
+    } else if (!byId('editor').contains(document.activeElement)) {
+        byId('editor').focus();
     }
     byId('page').scrollTop = 0;
     lastTitle = document.title;

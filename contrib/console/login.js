@@ -36,9 +36,9 @@ async function signIn(key) {
         throw new Error('This is not a key. A key is one word that starts ' +
             'with weir1_.');
     }
-    const {role} = await request(key, '/session');
+    const {role, now_ms: nowMs} = await request(key, '/session');
 
-    Object.assign(session, {key, role});
+    Object.assign(session, {key, role, clockOffsetMs: nowMs - Date.now()});
     sessionStorage.setItem(KEY, key);
     problemText = '';
 }

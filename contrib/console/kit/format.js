@@ -2,13 +2,14 @@
 // Numbers, sizes, durations and times, as the pages show them.
 
 import {el} from './dom.js';
+import {session} from './request.js';
 import {precise, short} from './times.js';
 
 const SIZE_UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
 
 /** @returns {HTMLElement} What stands for an absent value. */
 export function none() {
-    return el('span', 'soft', '–');
+    return el('span', 'soft none', '–');
 }
 
 /**
@@ -73,6 +74,11 @@ export function duration(ms) {
         : `${count(Math.round(s / 86400))} days`;
 }
 
+/** @returns {number} Now, by the node's clock: the browser's may be wrong. */
+export function nodeTime() {
+    return Date.now() + session.clockOffsetMs;
+}
+
 /**
  * @param {number | null | undefined} ms Unix time.
  * @param {(at: Date) => string} text
@@ -97,7 +103,7 @@ function time(ms, text) {
  */
 export function ago(ms) {
     return time(ms, (at) => {
-        const s = Math.round((Date.now() - at.getTime()) / 1000);
+        const s = Math.round((nodeTime() - at.getTime()) / 1000);
         const span = duration(Math.abs(s) * 1000);
 
         return s === 0 ? 'now' : s > 0 ? `${span} ago` : `in ${span}`;

@@ -32,7 +32,8 @@ export {address, go, link} from './address.js';
 export {confirm} from './confirm.js';
 export {button, copy, el, toast, withAttributes} from './dom.js';
 export {apiField, filters} from './filters.js';
-export {ago, bytes, count, duration, moment, none, plural} from './format.js';
+export {ago, bytes, count, duration, moment, nodeTime, none, plural}
+    from './format.js';
 export {live} from './live.js';
 export {badge, banner, card, code, copyable, empty, facts, missing, nodeName,
     pre, soft, tiles} from './parts.js';

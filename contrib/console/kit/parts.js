@@ -68,13 +68,15 @@ export function nodeName(id) {
 }
 
 /**
- * @param {{missing?: (string | {node: string, reason?: string})[]}} response
+ * @param {{missing?: {node: string, reason: string, message?: string}[]}}
+ *     response
  * @returns {HTMLElement | null} A warning, if any node did not respond.
  */
 export function missing({missing: absent = []}) {
-    const names = absent.map((one, i) => [i > 0 && ', ',
-        typeof one === 'string' ? nodeName(one)
-            : [nodeName(one.node), one.reason && ` (${one.reason})`]]);
+    const names = absent.map(({node, reason, message = ''}, i) => [
+        i > 0 && ', ', nodeName(node),
+        withAttributes(el('span', '', ` (${reason.replaceAll('_', ' ')})`),
+            {title: message})]);
 
     return absent.length === 0 ? null : banner('warn',
         el('strong', '', `${plural(absent.length, 'node')} did not respond: `),

@@ -11,6 +11,7 @@ const TIMEOUT_MS = 20000;
 export const session = {
     development: false,
     key: '',
+    clockOffsetMs: 0, // how far the node's clock is ahead of the browser's
     linkKey: '', // from the address, until the editor has taken it
     /** @type {'admin' | 'monitor' | null} Null until the key is accepted. */
     role: null,

@@ -37,6 +37,22 @@ function classes({title, numeric, wide}) {
 
 /**
  * @template Row
+ * @param {Column<Row>} column
+ * @param {Row} row
+ * @returns {HTMLElement}
+ */
+function cell(column, row) {
+    const made = el('td', classes(column), column.cell(row));
+
+    made.dataset.title = column.title;
+    // A card leaves out what has no value.
+    made.classList.toggle('absent', made.childNodes.length === 1 &&
+        made.firstElementChild?.matches('.none') === true);
+    return made;
+}
+
+/**
+ * @template Row
  * @param {object} options
  * @param {string} options.label
  * @param {Column<Row>[]} options.columns
@@ -53,9 +69,7 @@ export function table({label, columns, rows, key, empty}) {
         el('th', classes(column),
             column.title || el('span', 'unseen', 'Actions')), {scope: 'col'})));
     const body = rows.map((row, i) => withAttributes(
-        el('tr', '', columns.map((column) => withAttributes(
-            el('td', classes(column), column.cell(row)),
-            {'data-title': column.title}))),
+        el('tr', '', columns.map((column) => cell(column, row))),
         {'data-key': `${label} ${key ? key(row) : i}`}));
 
     // It may scroll sideways, which a keyboard can do only with the focus.

@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+// The pages for the cluster, the sources and the APIs: cases for
+// console_cluster.js.
+'use strict';
+
+const assert = require('assert');
+const tap = require('./tap');
+const {forgive} = require('./console_page');
+
+const STATS = '**/cluster/stats';
+
+function rows(page, name) {
+    return page.getByRole('table', {name}).locator('tbody tr');
+}
+
+// Runs in the page. Node a handles 30 events in 2 s, and node b restarts.
+async function arithmetic() {
+    const {between, percentile} = await import('/console/overview/samples.js');
+    const {axisTop} = await import('/console/overview/plot.js');
+    const node = (id, started, uptime, events, counts) => ({
+        node: id, responded: true, started_ms: started, uptime_ms: uptime,
+        counters: {events}, latency: {publish: {counts}}, peers: []});
+    const stats = (...nodes) => ({nodes, latency_bounds_ms: [10, 20]});
+    const step = between(
+        stats(node('a', 1, 1000, 10, [9, 0, 0]), node('b', 1, 9, 99, [9, 0, 0])),
+        stats(node('a', 1, 3000, 40, [9, 4, 0]), node('b', 2, 50, 1, [1, 0, 0])),
+        null);
+
+    return [step.rate('events'), step.percentile('publish', 0.5),
+        percentile([0, 0, 0], [10, 20], 0.5),
+        percentile([0, 0, 1], [10, 20], 0.99), [0, 7, 10, 11].map(axisTop)];
+}
+
+exports.healthy = {
+    async 'the cluster page shows nodes, links and live plots'(
+        {world, asMonitor, audit}) {
+        const page = await asMonitor('');
+
+        await page.getByText('3 of 3').waitFor();
+        await page.getByRole('img',
+            {name: /^Publishes per second.*accepted: between \S+ and [1-9]/})
+            .waitFor();
+        assert.strictEqual(await rows(page, 'Nodes').count(), 3);
+        assert.strictEqual(await rows(page, 'Links')
+            .getByText('open', {exact: true}).count(), 6);
+        await page.getByText('Latest values as a table').click();
+        const values = rows(page, 'Latest values');
+
+        // A poll keeps the table open and the focus where it is.
+        await values.nth(await values.count()).waitFor();
+        assert.strictEqual(await page.locator('summary:focus').count(), 1);
+        await audit(page, 'cluster');
+        await rows(page, 'Nodes').getByTitle(world.nodes[1].id).click();
+        await page.getByRole('button', {name: world.nodes[1].id}).waitFor();
+        await audit(page, 'node');
+        assert.deepStrictEqual(await page.evaluate(arithmetic),
+            [15, 15, null, 20, [2, 8, 10, 20]]);
+    },
+
+    async 'a page reports a failed request, recovers, and can stop polling'(
+        {asMonitor}) {
+        const page = await asMonitor('#/apis');
+        let requests = 0;
+
+        await page.clock.install();
+        await page.route(STATS, (route) => route.abort());
+        await page.getByRole('link', {name: 'Cluster', exact: true}).click();
+        await page.getByText('This page could not be loaded').waitFor();
+        await page.getByRole('button', {name: 'Pause'}).click();
+        await page.getByRole('button', {name: 'Try again'}).waitFor();
+        await page.unroute(STATS);
+        await page.getByRole('button', {name: 'Resume'}).click();
+        await page.getByText('3 of 3').waitFor();
+        await page.route(STATS, (route) => route.abort());
+        await page.getByText('This page shows the state at').waitFor();
+        await page.getByText('3 of 3').waitFor();
+
+        const hide = (value) => page.evaluate((hidden) => {
+            Object.defineProperty(document, 'hidden',
+                {value: hidden, configurable: true});
+            document.dispatchEvent(new Event('visibilitychange'));
+        }, value);
+
+        await hide(true);
+        await page.unroute(STATS);
+        await page.exposeFunction('counted', () => requests++);
+        await page.evaluate(() => {
+            const real = window.fetch;
+
+            window.fetch = (...args) =>
+                window.counted().then(() => real(...args));
+        });
+        await page.clock.runFor(10000);
+        assert.strictEqual(requests, 0);
+        await hide(false);
+        await tap.until(() => requests > 0, 'a poll');
+        await page.getByText('This page shows the state at')
+            .waitFor({state: 'hidden'});
+        forgive(page, /ERR_FAILED/);
+    },
+
+    async 'the sources page shows a source on each node'({asMonitor, audit}) {
+        const page = await asMonitor('#/sources');
+
+        await rows(page, 'Source stock').getByText('up', {exact: true}).nth(2)
+            .waitFor();
+        await page.getByRole('link', {name: '/stock/*'}).waitFor();
+        await audit(page, 'sources');
+    },
+
+    async 'the APIs page shows namespaces and keys, but no secret'(
+        {world, asMonitor, audit}) {
+        const page = await asMonitor('#/apis');
+
+        await rows(page, 'APIs').nth(1).waitFor();
+        await audit(page, 'apis');
+        await page.getByRole('link', {name: 'Mobile app'}).click();
+        await rows(page, 'Namespaces').getByText('chat').waitFor();
+        await rows(page, 'API keys').getByText(world.markup).waitFor();
+        assert.ok(!(await page.content()).includes(world.api.key));
+        await audit(page, 'api');
+        await page.goto(page.url().replace(world.api.id, `weir${'a'.repeat(22)}`));
+        await page.getByText('The cluster has no such API').waitFor();
+    },
+};
+
+exports.degraded = {
+    async 'the cluster page names a dead node and its lag'(
+        {world, asMonitor, audit}) {
+        const page = await asMonitor('#/cluster');
+        const dead = rows(page, 'Nodes')
+            .filter({has: page.getByTitle(world.nodes[2].id)});
+
+        await page.getByText('The cluster is unhealthy').waitFor();
+        await page.getByText('2 of 3').waitFor();
+        await page.getByText('1 node did not respond').waitFor();
+        await dead.getByText('dead').waitFor();
+        await dead.getByText(/s behind$/).waitFor();
+        await audit(page, 'cluster-degraded');
+    },
+};
