@@ -2,19 +2,25 @@
 // The channels that this browser has met, newest first, as suggestions.
 
 import {$, element} from './page.js';
+import {session} from '../kit/request.js';
 
 const CHANNELS_MAX = 50;
-const NAME = 'weir-channels';
+
+let storageName = null;
+let known = new Set();
+
+// Production channel names may identify users, so they end with the session.
+function storage() {
+    return session.development ? localStorage : sessionStorage;
+}
 
 function read() {
     try {
-        return JSON.parse(localStorage.getItem(NAME)) ?? [];
+        return JSON.parse(storage().getItem(storageName)) ?? [];
     } catch {
         return [];
     }
 }
-
-const known = new Set(read());
 
 // '/a/b/c' -> '/a/b/*', '/a/*'
 function above(channel) {
@@ -49,8 +55,12 @@ export function remember(channel) {
     for (const name of kept) {
         known.add(name);
     }
-    localStorage.setItem(NAME, JSON.stringify(kept));
+    storage().setItem(storageName, JSON.stringify(kept));
     draw();
 }
 
-draw();
+export function useChannelsOf(api) {
+    storageName = api === 'default' ? 'weir-channels' : `weir-channels-${api}`;
+    known = new Set(read());
+    draw();
+}

@@ -2,6 +2,7 @@
 // The connection to a server: its form, and what the head of the page says of it.
 
 import {$, changed, tellProblem, view, whenChanged} from './page.js';
+import {useChannelsOf} from './channels.js';
 import {explain} from './refusals.js';
 import {session} from '../kit/request.js';
 import {Weir} from '../weir.js';
@@ -21,9 +22,21 @@ export const connection = {
     attempt: 0,
     error: null, // why it waits
     retryAt: 0,
+    publicUrl: null, // in production, the API's address for applications
+    onOpened: () => {},
+    onOtherApi: () => {}, // what the editor shows belongs to the last one
 
     get url() {
         return $('url').value.trim().replace(/\/+$/, '');
+    },
+
+    get apiId() {
+        return /\/apis\/([^/]+)/.exec(this.url)?.[1] ?? 'default';
+    },
+
+    // Whether the server is the node that served this page.
+    get isHere() {
+        return `${this.url}/`.startsWith(`${location.origin}/`);
     },
 
     get host() {
@@ -34,6 +47,29 @@ export const connection = {
         }
     },
 };
+
+let target = null; // the host name and API that the editor's content is from
+
+function keyName() {
+    return `weir-key-${connection.apiId}`;
+}
+
+// Another port of the same host is taken for another node of the same cluster.
+function noteTarget() {
+    const now = `${connection.host.replace(/:\d+$/, '')} ${connection.apiId}`;
+
+    if (target !== null && target !== now) {
+        tellProblem($('connect-problem'), '');
+        connection.onOtherApi();
+    }
+    target = now;
+    useChannelsOf(connection.apiId);
+}
+
+function drawKeyHint() {
+    $('key').placeholder = session.development && connection.apiId === 'default'
+        ? 'DIR/dev/api-key' : 'API key or token';
+}
 
 // aws-amplify speaks TLS only: the server knows its address for that.
 async function findTls(client, url, key) {
@@ -59,8 +95,9 @@ function take(client, state, {error = null, retryMs = 0, attempt}) {
     }
     connection.state = state;
     if (state === 'open') {
-        if (!connection.opened) {
+        if (!connection.opened && session.development) {
             findTls(client, connection.url, $('key').value.trim());
+            connection.onOpened();
         }
         connection.opened = true;
         connection.attempt = 0;
@@ -91,7 +128,8 @@ export function connect() {
     const apiKey = $('key').value.trim();
 
     disconnect();
-    sessionStorage.setItem('weir-key', apiKey);
+    noteTarget();
+    sessionStorage.setItem(keyName(), apiKey);
     sessionStorage.setItem('weir-url', connection.url);
     tellProblem($('connect-problem'), '');
     try {
@@ -106,6 +144,22 @@ export function connect() {
     }
 }
 
+// To an API of the catalog. A key is never carried over to another API.
+export function aim({id, path, dns, tls}) {
+    if (id !== connection.apiId) {
+        disconnect();
+        $('url').value = location.origin + path;
+        $('key').value = sessionStorage.getItem(keyName()) ?? '';
+        sessionStorage.setItem('weir-url', connection.url);
+        noteTarget();
+        drawKeyHint();
+    }
+    if (!session.development) {
+        connection.publicUrl = `${tls ? 'https' : 'http'}://${dns}`;
+        connection.tlsUrl = tls ? connection.publicUrl : null;
+    }
+}
+
 // Before the first connection there is one thing to do, and one button that says
 // so.
 function draw() {
@@ -115,7 +169,7 @@ function draw() {
     $('state').dataset.state = state;
     $('state').textContent = opened || state === 'closed' ? STATES[state]
         : STATES.connecting;
-    $('host').textContent = connection.host;
+    $('host').textContent = connection.url.replace(/^\w+:\/\//, '');
     $('connect-button').textContent = client ? 'Cancel' : 'Connect';
     $('connect-button').classList.toggle('main', !client);
     for (const id of ['publish-button', 'subscribe-button']) {
@@ -130,8 +184,13 @@ export function begin() {
     const given = session.development ? session.linkKey : '';
 
     session.linkKey = '';
-    $('url').value = sessionStorage.getItem('weir-url') ?? location.origin;
-    $('key').value = given || (sessionStorage.getItem('weir-key') ?? '');
+    $('url').value = (!given && sessionStorage.getItem('weir-url')) ||
+        location.origin;
+    $('key').value = given || (sessionStorage.getItem(keyName()) ?? '');
+    // In production, the page may connect only to its own origin.
+    $('url').hidden = $('url-label').hidden = !session.development;
+    noteTarget();
+    drawKeyHint();
     view('events');
     if (!given) {
         $('key').focus();

@@ -6,10 +6,12 @@ import './away.js';
 import './keys.js';
 import './summary.js';
 import * as snippets from './snippets.js';
-import {$, button, copy, view, whenChanged} from './page.js';
+import {$, button, copy, tellProblem, view, whenChanged} from './page.js';
 import {begin, connect, connection, disconnect} from './connection.js';
-import {clear, filter, pause, toNewest} from './event_list.js';
+import {clear, discard, filter, pause, toNewest} from './event_list.js';
+import {pick} from './picker.js';
 import {publishAsked} from './publishing.js';
+import {resume} from '../login.js';
 import {session} from '../kit/request.js';
 import {subscribeAsked} from './subscribing.js';
 import {subscriptions} from './subscription.js';
@@ -43,8 +45,9 @@ function offer(place, programs, asked) {
             const form = asked();
 
             if (form) {
-                copy(write({url: connection.url, tlsUrl: connection.tlsUrl ??
-                    'https://HOST:8443', ...form}), name);
+                copy(write({url: connection.publicUrl ?? connection.url,
+                    tlsUrl: connection.tlsUrl ?? 'https://HOST:8443',
+                    ...form}), name);
             }
         }, 'quiet'));
     }
@@ -72,17 +75,48 @@ whenChanged(() => {
     }
 });
 
-let begun = false;
+let visit = null;
+
+// A development node needs no login, so there the picker appears once the editor
+// has a key that may read the catalog.
+async function drawPicker(offeredKey) {
+    const current = visit;
+
+    if (await resume(offeredKey) && !current.signal.aborted) {
+        await pick(current);
+    }
+}
+
+connection.onOpened = () => {
+    if (connection.isHere) {
+        visit.params.delete('api'); // the URL field may name another
+        drawPicker(connection.apiId === 'default' ? $('key').value.trim()
+            : undefined);
+    }
+};
+connection.onOtherApi = () => {
+    for (const subscription of subscriptions) {
+        subscription.end();
+    }
+    discard();
+    $('answers').replaceChildren();
+    tellProblem($('subscribe-problem'), '');
+    tellProblem($('publish-problem'), '');
+};
 
 /** @type {import('../kit/kit.js').Page} */
 export const editor = {
     path: 'pubsub',
     title: 'Pub/Sub',
     // It keeps its connection and its events while other pages are shown.
-    show() {
-        if ((!begun || session.linkKey) && begin()) {
+    show(next) {
+        if ((visit === null || session.linkKey) && begin()) {
             connectAll();
         }
-        begun = true;
+        visit = next;
+        toNewest();
+        if (connection.isHere || next.params.has('api')) {
+            drawPicker();
+        }
     },
 };

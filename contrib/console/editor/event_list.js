@@ -11,6 +11,7 @@ const HELD_MAX = 1000; // while paused
 const CHARS_MAX = 32 << 20; // of the events' texts, in either
 const FRAME_MS = 16;
 const NEAR_END_PX = 40;
+const IDENTIFIER_CHARS_MIN = 8; // fewer would match identifiers by chance
 
 const rows = $('events');
 const box = $('scroll');
@@ -56,7 +57,9 @@ function wanted() {
 function tellHidden(row, text = wanted()) {
     const matches = text === '' || (row.item
         ? row.item.channel.toLowerCase().includes(text) ||
-            row.item.text.toLowerCase().includes(text)
+            row.item.text.toLowerCase().includes(text) ||
+            (text.length >= IDENTIFIER_CHARS_MIN &&
+                row.item.identifier?.includes(text))
         : !row.matches('.fold, .live, .replay'));
 
     row.hidden = !matches || (row.fold !== undefined && !row.fold.isOpen);
@@ -269,6 +272,17 @@ export function clear() {
 
     row.undo = true;
     rows.append(row);
+}
+
+// Unlike clear(), also what is not shown yet, and for good.
+export function discard() {
+    waiting = [];
+    held = [];
+    heldChars = heldLost = 0;
+    list.paused = false;
+    list.lastAt = null;
+    rows.replaceChildren();
+    clear();
 }
 
 // To the event `step` further on, or with Infinity the newest.

@@ -3,6 +3,8 @@
 
 import {$, button, copy, element, toast, view} from './page.js';
 import {clock, precise} from '../kit/times.js';
+import {connection} from './connection.js';
+import {copyable, link} from '../kit/kit.js';
 import {indented} from './json_text.js';
 
 const PREVIEW_CHARS = 400;
@@ -75,6 +77,16 @@ function editAgain({channel, text}) {
     $('publish-events').focus();
 }
 
+// Only this page's own cluster can look the event up.
+function identifierLine({identifier}) {
+    const {apiId, isHere} = connection;
+
+    return identifier && element('p', 'identifier', 'Identifier',
+        copyable(identifier, 'Identifier'),
+        isHere && link('Look up this event', 'explain',
+            {identifier, api: apiId === 'default' ? null : apiId}));
+}
+
 function detail(row) {
     const {item} = row;
     const acts = element('div', 'acts',
@@ -89,6 +101,7 @@ function detail(row) {
     const when = item.time ? `Published ${precise(item.time)}, r` : 'R';
 
     return element('div', 'detail', pretty(item.text), acts,
+        identifierLine(item),
         element('p', '', `${when}eceived at ${precise(item.arrived)} via ` +
             through));
 }

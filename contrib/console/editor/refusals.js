@@ -2,6 +2,9 @@
 // Why something was refused and what helps, where the server's own words are
 // AppSync's, which say neither.
 
+import {$} from './page.js';
+import {session} from '../kit/request.js';
+
 const CHANNEL = 'A channel has 1 to 5 segments of letters, digits and "-", ' +
     'such as /default/room.';
 
@@ -12,11 +15,31 @@ function namespace(channel) {
 function notAllowed(error, act, channel) {
     const rights = `This key has no permission to ${act} ${channel}. ` +
         'Check it with "weir key can --url".';
+    const known = [...$('namespace').options].map(({value}) => value);
 
-    // Over HTTP the status tells the two apart.
+    // Over HTTP the status tells the two apart, and else the catalog may.
+    if (!session.development && known.length > 0) {
+        return known.includes(namespace(channel)) ? rights
+            : `This API has no namespace "${namespace(channel)}".`;
+    }
     return error.status === 403 ? rights
         : `There is no namespace "${namespace(channel)}", or this key has no ` +
             `permission to ${act} ${channel}. "weir key can --url" shows which.`;
+}
+
+function rejected() {
+    const url = $('url').value;
+    const picked = $('api').selectedOptions[0];
+
+    if (session.development && !url.includes('/apis/')) {
+        return 'The server rejected the API key. The development key is in ' +
+            'DIR/dev/api-key. For a key of another API, ' +
+            (picked ? 'choose that API first.'
+                : 'add /apis/ID to the server URL.');
+    }
+    return 'The server rejected the API key. A key works only for its own API' +
+        (picked && !session.development ? `, and this is "${picked.text}".`
+            : '.');
 }
 
 // `act` is what was tried, such as 'subscribe to', and `channel` with what; both
@@ -31,9 +54,7 @@ export function explain(error, act, channel) {
     }
     if (type === 'UnauthorizedException' &&
         (!act || /^You are not/.test(message))) {
-        return 'The server rejected the API key. The development key is in ' +
-            'DIR/dev/api-key. For a key of another API, add /apis/ID to the ' +
-            'server URL.';
+        return rejected();
     }
     if (type === 'UnauthorizedException') {
         return notAllowed(error, act, channel);
@@ -44,8 +65,9 @@ export function explain(error, act, channel) {
             : `${CHANNEL} You cannot publish to a wildcard.`;
     }
     if (type === 'ConnectionLost') {
-        return 'The server cannot be reached. Check that it is running and ' +
-            'that cors.allowed_origins includes this page.';
+        return 'The server cannot be reached. Check that it is running' +
+            (session.development
+                ? ' and that cors.allowed_origins includes this page.' : '.');
     }
     return message || type;
 }

@@ -5,6 +5,7 @@
 import {$, button, element, whenChanged} from './page.js';
 import {connection} from './connection.js';
 import {filter, heldCount, list, matching} from './event_list.js';
+import {howToConnect} from './credentials.js';
 import {short} from '../kit/times.js';
 import {subscriptions} from './subscription.js';
 
@@ -27,8 +28,7 @@ function whyEmpty(filtered) {
             button('Clear filter', clearFilter)];
     }
     if (!connection.opened) {
-        return ['Connect first', 'Open the link that weir serve --dev DIR ' +
-            'prints, or enter the API key from DIR/dev/api-key.'];
+        return howToConnect();
     }
     if (subscriptions.size === 0) {
         return ['Connected', 'Events from the channels you subscribe to ' +
@@ -55,7 +55,8 @@ function tellEmpty(filtered) {
     const said = `${title}\n${text}`;
 
     // The button stays the same one while the words do.
-    if (place.dataset.said !== said) {
+    if (place.dataset.said !== said ||
+        (!connection.opened && act && !act.isConnected)) {
         place.dataset.said = said;
         $('empty-words').replaceChildren(element('strong', '', title),
             element('p', '', text), ...act ? [act] : []);

@@ -310,7 +310,7 @@ async function main() {
     const node = await new Weir().start();
     const browser = await launch();
     const bodies = {
-        'only a development node has it, and by itself': isClosed,
+        'only a development node has it on a client port': isClosed,
         'requests without end do not end the node': outlastsGreed,
         'it publishes both ways and shows what comes': publishes,
         'it replays from a point': replays,

@@ -205,6 +205,31 @@ async function endsInCode(browser, node) {
     return page;
 }
 
+// The editor's key is also the key of the other pages.
+async function needsNoLogin(browser, node) {
+    const page = await open(browser, node);
+    const follow = (name) => page.getByRole('navigation', {name: 'Pages'})
+        .getByRole('link', {name}).click();
+
+    await follow('Sources');
+    await page.locator('#login', {hasText: 'DIR/dev/api-key'}).waitFor();
+    await follow('Pub/Sub');
+    await connect(page, node);
+    await page.getByLabel('API', {exact: true}).waitFor();
+    await follow('Sources');
+    await page.getByText('No sources').waitFor();
+
+    await page.evaluate(() => sessionStorage.clear());
+    await page.goto('about:blank');
+    await page.goto(`${node.url}/console#key=${node.key}`);
+    await page.locator('#state', {hasText: /^Connected$/}).waitFor();
+    assert.strictEqual(page.url(), `${node.url}/console`);
+    await follow('Cluster');
+    await page.getByText('1 of 1').waitFor();
+    assert.ok(!await page.getByRole('button', {name: 'Sign out'}).isVisible());
+    return page;
+}
+
 // How much lighter one colour is than another (WCAG 2, 1.4.3), 1 to 21.
 function contrast(one, other) {
     const [a, b] = [one, other].map((color) => {
@@ -274,5 +299,6 @@ module.exports = {
     'what is not shown is told, and a channel keeps its end': saysWhatIsHidden,
     'a finger is enough on a phone': servesFingers,
     'a form can be had as a program': endsInCode,
+    'a development node has every page without a login': needsNoLogin,
     'it can be read in light and dark': isReadable,
 };
