@@ -357,6 +357,7 @@ CONSOLE_FILES = \
 	contrib/console/editor/away.js \
 	contrib/console/editor/channels.js \
 	contrib/console/editor/connection.js \
+	contrib/console/editor/credentials.js \
 	contrib/console/editor/editor.js \
 	contrib/console/editor/event_list.js \
 	contrib/console/editor/event_row.js \
@@ -367,6 +368,7 @@ CONSOLE_FILES = \
 	contrib/console/editor/keys.js \
 	contrib/console/editor/narrow.css \
 	contrib/console/editor/page.js \
+	contrib/console/editor/picker.js \
 	contrib/console/editor/publishing.js \
 	contrib/console/editor/refusals.js \
 	contrib/console/editor/snippets.js \
@@ -390,6 +392,13 @@ CONSOLE_FILES = \
 	contrib/console/kit/table.js \
 	contrib/console/kit/times.js \
 	contrib/console/login.js \
+	contrib/console/overview/apis.js \
+	contrib/console/overview/cluster.js \
+	contrib/console/overview/nodes.js \
+	contrib/console/overview/overview.css \
+	contrib/console/overview/plot.js \
+	contrib/console/overview/samples.js \
+	contrib/console/overview/sources.js \
 	contrib/console/shell.css \
 	contrib/console/welcome.html \
 	contrib/js/weir.js

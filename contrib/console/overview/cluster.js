@@ -52,7 +52,7 @@ const NO_DATA = 'No data';
 /** @type {Plot[]} */
 const PLOTS = [
     {title: 'Publishes per second', format: amount, idle: NO_DATA, lines: [
-        {name: 'accepted', of: (step) => step.rate('publishes')},
+        {name: 'received', of: (step) => step.rate('publishes')},
         {name: 'refused', of: (step) => step.rate('publishes_refused')},
     ]},
     {title: 'Deliveries per second', format: amount, idle: NO_DATA,

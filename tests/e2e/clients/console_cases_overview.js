@@ -38,7 +38,7 @@ exports.healthy = {
 
         await page.getByText('3 of 3').waitFor();
         await page.getByRole('img',
-            {name: /^Publishes per second.*accepted: between \S+ and [1-9]/})
+            {name: /^Publishes per second.*received: between \S+ and [1-9]/})
             .waitFor();
         assert.strictEqual(await rows(page, 'Nodes').count(), 3);
         assert.strictEqual(await rows(page, 'Links')
