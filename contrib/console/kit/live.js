@@ -42,13 +42,12 @@ function pauseButton(view) {
     if (known) {
         return known;
     }
-    const made = button('Pause', () => {
+    const made = button('Pause updates', () => {
         const paused = made.classList.toggle('paused');
 
-        made.textContent = paused ? 'Resume' : 'Pause';
+        made.textContent = paused ? 'Resume updates' : 'Pause updates';
     }, 'pause');
 
-    made.title = 'Pause or resume the updates of this page';
     pauseButtons.set(view, made);
     view.actions.append(made);
     return made;
