@@ -83,6 +83,7 @@ libprogram_a_SOURCES = \
 	%D%/cli/inspect/connections.c \
 	%D%/cli/inspect/connections_print.c \
 	%D%/cli/inspect/connections_print.h \
+	%D%/cli/inspect/explain.c \
 	%D%/cli/inspect/fetch.c \
 	%D%/cli/inspect/fetch.h \
 	%D%/cli/inspect/table.c \

@@ -525,6 +525,7 @@ E2E_TESTS = \
 	%D%/e2e/publishers.test \
 	%D%/e2e/repair.test \
 	%D%/e2e/reload.test \
+	%D%/e2e/explain.test \
 	%D%/e2e/replay.test \
 	%D%/e2e/replay_protocol.test \
 	%D%/e2e/rfc_6455.test \

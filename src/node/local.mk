@@ -135,6 +135,24 @@ libnode_a_SOURCES = \
 	%D%/config/source_rules.h \
 	%D%/config/sink_options.c \
 	%D%/config/sink_options.h \
+	%D%/explain/explain_api.c \
+	%D%/explain/explain_api.h \
+	%D%/explain/explain_event.c \
+	%D%/explain/explain_event.h \
+	%D%/explain/explain_node.c \
+	%D%/explain/explain_node.h \
+	%D%/explain/explain_origin.c \
+	%D%/explain/explain_origin.h \
+	%D%/explain/explain_report.c \
+	%D%/explain/explain_report.h \
+	%D%/explain/explain_subscription.c \
+	%D%/explain/explain_subscription.h \
+	%D%/explain/explain_topic.c \
+	%D%/explain/explain_topic.h \
+	%D%/explain/explain_user.c \
+	%D%/explain/explain_user.h \
+	%D%/explain/explain_words.c \
+	%D%/explain/explain_words.h \
 	%D%/fanout/delivery.c \
 	%D%/fanout/delivery.h \
 	%D%/fanout/fanout.c \

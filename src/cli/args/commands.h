@@ -53,6 +53,7 @@ struct command {
     X(connections_show_command)  \
     X(connections_close_command) \
     X(channels_command)          \
+    X(explain_command)           \
     X(sink_command)              \
     X(sink_ls_command)           \
     X(sink_show_command)         \

@@ -18,6 +18,7 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/config/sink_options.h"
 #include "src/node/health/stats.h"
+#include "src/node/explain/explain_api.h"
 #include "src/node/http/console.h"
 #include "src/node/http/event_stream.h"
 #include "src/node/http/history.h"
@@ -95,6 +96,7 @@ static const struct http_route routes[] = {
     {"/event/realtime", RIGHT_CONNECT, 0, .act = realtime},
     {"/event/stream", RIGHT_SUBSCRIBE, 0, .act = event_stream_open},
     {"/event/token", RIGHT_ANY, SHORT_BODY_BYTES_MAX, .act_as = http_token},
+    {"/explain", RIGHT_MONITOR, 0, .act_as = explain_api},
     {"/healthz", RIGHT_NONE, 0, .act = http_admin_ready},
     {"/livez", RIGHT_NONE, 0, .act = http_admin_live},
     {"/metrics", RIGHT_MONITOR, 0, .act = http_admin_metrics},

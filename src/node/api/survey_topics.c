@@ -3,6 +3,7 @@
 #include "src/node/api/survey_topics.h"
 
 #include "src/node/health/stats.h"
+#include "src/node/explain/explain_topic.h"
 #include "src/node/inspect/channel_list.h"
 #include "src/node/inspect/channel_rate.h"
 #include "src/node/inspect/connection_close.h"
@@ -14,6 +15,7 @@ static const struct survey_topic *const topics[] = {
     &channel_list_topic,
     &sink_history_topic,
     &channel_rate_topic,
+    &explain_topic,
     &channel_rate_rows_topic,
     &connection_close_topic,
     &connection_list_topic,

@@ -1,0 +1,236 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* `weir explain`: the node words every verdict, and this only lays them out. */
+#include "base/cleanup.h"
+#include "base/text.h"
+#include "proto/json/json_value.h"
+#include "src/cli/args/commands.h"
+#include "src/cli/inspect/fetch.h"
+#include "src/cli/inspect/table.h"
+
+#include <string.h>
+
+static const struct options_entry entries[] = {
+    {"user", "USER", "Also show whether this user was sent the event.", false},
+    FETCH_OPTIONS,
+};
+
+static int run(const struct options *o);
+
+const struct command explain_command = {
+    .name = "weir explain",
+    .brief = "Show what became of an event.",
+    .operands = "[URL] IDENTIFIER",
+    .operands_min = 2,
+    .operands_max = 2,
+    .url_operand = 1,
+    .summary =
+        "Show where and when the cluster accepted the event with IDENTIFIER, "
+        "which nodes hold it, what a handler did to it, and whether each sink "
+        "has delivered it. Requires a monitor or admin key.",
+    .details =
+        "IDENTIFIER is the UUID in the response to a publish. USER is the\n"
+        "name that 'weir connections' shows. The first line is the\n"
+        "conclusion. The exit status is 0 whatever became of the event.\n",
+    .entries = entries,
+    .entry_count = sizeof(entries) / sizeof(entries[0]),
+    .run = run,
+};
+
+static void add_member(struct table *t, struct bytes object, const char *name)
+{
+    table_value(t, json_value_find(object, name));
+}
+
+static void add_fact(struct table *t,
+                     const char *title,
+                     struct bytes object,
+                     const char *name)
+{
+    if (json_value_given(json_value_find(object, name))) {
+        table_text(t, bytes_text(title));
+        add_member(t, object, name);
+    }
+}
+
+static void print_section(struct table *t)
+{
+    printf("\n");
+    table_print(t, stdout);
+    table_free(t);
+}
+
+static void print_event(struct bytes response)
+{
+    struct table *t = table_new((const char *const[]){"", "", NULL});
+    struct bytes event = json_value_find(response, "event");
+    struct bytes time = json_value_find(event, "time_ms");
+
+    add_fact(t, "identifier", response, "identifier");
+    add_fact(t, "api", event, "api");
+    add_fact(t, "channel", event, "channel");
+    add_fact(t, "bytes", event, "bytes");
+    if (time.len > 0) {
+        table_text(t, bytes_text("time"));
+        table_time(t, time);
+    }
+    if (!bytes_equal(json_value_find(event, "message"),
+                     json_value_at(response, "conclusion.message"))) {
+        add_fact(t, "event", event, "message");
+    }
+    add_fact(t, "handler", json_value_find(response, "handler"), "message");
+    print_section(t);
+}
+
+/* A table with a row for each item of `list`, unless it has none. */
+static void print_list(struct bytes list,
+                       const char *const *titles,
+                       void (*add)(struct table *t, struct bytes item))
+{
+    struct table *t = NULL;
+    struct bytes item;
+    struct json j;
+    bool any = json_value_open(&j, list, JSON_ARRAY_BEGIN);
+
+    while (any && json_value_item(&j, &item)) {
+        t = t != NULL ? t : table_new(titles);
+        add(t, item);
+    }
+    if (t != NULL) {
+        print_section(t);
+    }
+}
+
+static void add_verdict(struct table *t, struct bytes item)
+{
+    add_member(t, item, "code");
+    add_member(t, item, "message");
+}
+
+static void add_node(struct table *t, struct bytes node)
+{
+    add_member(t, node, "node");
+    add_verdict(t, node);
+}
+
+static void add_sink(struct table *t, struct bytes sink)
+{
+    add_member(t, sink, "name");
+    add_verdict(t, sink);
+}
+
+static void add_attempts(struct table *t, struct bytes sink)
+{
+    struct bytes attempt;
+    struct json j;
+    bool any = json_value_open(
+        &j, json_value_find(sink, "attempts"), JSON_ARRAY_BEGIN);
+
+    while (any && json_value_item(&j, &attempt)) {
+        add_member(t, sink, "name");
+        table_time(t, json_value_find(attempt, "time_ms"));
+        add_member(t, attempt, "result");
+        add_member(t, attempt, "status");
+        add_member(t, attempt, "reason");
+    }
+}
+
+static bool has_attempts(struct bytes sinks)
+{
+    struct bytes sink;
+    struct json j;
+    bool any = json_value_open(&j, sinks, JSON_ARRAY_BEGIN);
+
+    while (any && json_value_item(&j, &sink)) {
+        if (json_value_find(sink, "attempts").len > strlen("[]")) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A row for each matching subscription, or else for the connection. */
+static void add_connection(struct table *t, struct bytes connection)
+{
+    struct bytes subscription;
+    struct json j;
+    bool any = json_value_open(
+        &j, json_value_find(connection, "subscriptions"), JSON_ARRAY_BEGIN);
+    bool more = any && json_value_item(&j, &subscription);
+
+    if (!more) {
+        subscription = connection;
+    }
+    do {
+        add_member(t, connection, "id");
+        add_member(t, connection, "state");
+        add_member(t, subscription, "channel");
+        add_verdict(t, subscription);
+    } while (more && json_value_item(&j, &subscription));
+}
+
+static void print_omitted(struct bytes user)
+{
+    uint64_t total;
+    uint64_t listed = 0;
+    struct bytes item;
+    struct json j;
+    bool any = json_value_open(
+        &j, json_value_find(user, "connections"), JSON_ARRAY_BEGIN);
+
+    while (any && json_value_item(&j, &item)) {
+        listed++;
+    }
+    if (text_decimal(json_value_find(user, "total"), &total) &&
+        total > listed) {
+        printf("These are the most relevant %llu of %llu connections.\n",
+               (unsigned long long)listed,
+               (unsigned long long)total);
+    }
+}
+
+static void print(struct bytes response)
+{
+    static const char *const nodes[] = {"NODE", "VERDICT", "DETAIL", NULL};
+    static const char *const sinks[] = {"SINK", "VERDICT", "DETAIL", NULL};
+    static const char *const attempts[] = {
+        "SINK", "ATTEMPT", "RESULT", ">STATUS", "REASON", NULL};
+    static const char *const connections[] = {
+        "CONNECTION", "STATE", "SUBSCRIPTION", "VERDICT", "DETAIL", NULL};
+    struct table *t = table_new((const char *const[]){"", NULL});
+    struct bytes sink_list = json_value_find(response, "sinks");
+    struct bytes user = json_value_find(response, "user");
+
+    table_value(t, json_value_at(response, "conclusion.message"));
+    table_print(t, stdout);
+    table_free(t);
+    print_event(response);
+    print_list(json_value_find(response, "nodes"), nodes, add_node);
+    print_list(sink_list, sinks, add_sink);
+    if (has_attempts(sink_list)) {
+        print_list(sink_list, attempts, add_attempts);
+    }
+    print_list(
+        json_value_find(user, "connections"), connections, add_connection);
+    print_omitted(user);
+}
+
+static int run(const struct options *o)
+{
+    CLEANUP(fetch_done) struct fetch f;
+    int status;
+
+    fetch_init(&f, o, o->operands[0], "/explain");
+    if (!text_is_uuid(bytes_text(o->operands[1]))) {
+        return options_complain(o->command,
+                                "'%s' is not an event's identifier, which is "
+                                "the UUID in the response to a publish",
+                                o->operands[1]);
+    }
+    fetch_parameter(&f, "identifier", o->operands[1]);
+    fetch_option(&f, "user");
+    status = fetch_one(&f, bytes_of(NULL, 0));
+    if (status == 0 && !fetch_print_json(&f)) {
+        print(buffer_view(&f.response));
+    }
+    return status;
+}

@@ -1,0 +1,272 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* One connection that got the event settles the question for its user. That the
+ * user missed it holds only if no connection can have been overlooked. */
+#include "src/node/explain/explain_report.h"
+
+#include "base/cleanup.h"
+#include "proto/json/json_edit.h"
+#include "proto/json/json_value.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+static enum explain_level level_of_sink(struct bytes sink)
+{
+    static const struct {
+        const char *state;
+        enum explain_level level;
+    } levels[] = {
+        {"delivered", EXPLAIN_GOOD},
+        {"before_start", EXPLAIN_INFO},
+        {"pending", EXPLAIN_WAITING},
+        {"retrying", EXPLAIN_WAITING},
+        {"parked", EXPLAIN_BAD},
+        {"skipped", EXPLAIN_BAD},
+        {"dropped", EXPLAIN_BAD},
+        {"gap", EXPLAIN_BAD},
+    };
+    struct bytes state = json_value_find(sink, "state");
+
+    for (size_t i = 0; i < sizeof(levels) / sizeof(levels[0]); i++) {
+        if (json_value_is(state, levels[i].state)) {
+            return levels[i].level;
+        }
+    }
+    return EXPLAIN_UNKNOWN;
+}
+
+/* Whether a sink has that level; the verdict is then about the first. */
+static bool judge_sinks(struct bytes result,
+                        enum explain_level level,
+                        struct explain_verdict *v)
+{
+    struct bytes sink;
+    struct json j;
+
+    if (!json_value_open(
+            &j, json_value_find(result, "sinks"), JSON_ARRAY_BEGIN)) {
+        return false;
+    }
+    while (json_value_item(&j, &sink)) {
+        if (level_of_sink(sink) == level) {
+            struct bytes name = explain_words_plain(sink, "name");
+
+            explain_words_set(v,
+                              level == EXPLAIN_BAD ? "sink_failed"
+                                                   : "sink_pending",
+                              level,
+                              "The event was accepted, but sink %.*s has not "
+                              "delivered it.",
+                              (int)name.len,
+                              (const char *)name.data);
+            explain_words_add_json(v, json_value_find(sink, "message"));
+            return true;
+        }
+    }
+    return false;
+}
+
+static void write_list(struct bytes result,
+                       const char *name,
+                       bool sinks,
+                       struct buffer *out)
+{
+    static const char *const internal[] = {"rank", NULL};
+    struct bytes item;
+    struct json j;
+    bool any =
+        json_value_open(&j, json_value_find(result, name), JSON_ARRAY_BEGIN);
+
+    explain_words_open(out, name, '[');
+    while (any && json_value_item(&j, &item)) {
+        json_edit_next(out);
+        buffer_u8(out, '{');
+        json_edit_others(out, item, internal);
+        if (sinks) {
+            json_edit_value(out, "code", json_value_find(item, "state"));
+            json_edit_text(
+                out, "level", explain_words_level(level_of_sink(item)));
+        }
+        buffer_u8(out, '}');
+    }
+    buffer_u8(out, ']');
+}
+
+/* Why a connection that got the event may be unknown; NULL: none can be. */
+static const char *doubt_of(const struct explain_origin *o)
+{
+    uint64_t forgotten_ms =
+        explain_words_number(o->result, "connections_forgotten_ms");
+
+    if (o->incomplete) {
+        return "a node did not respond";
+    }
+    if (explain_words_number(o->result, "restarted") > 0) {
+        return "a node has restarted since and forgotten its connections";
+    }
+    return forgotten_ms > 0 &&
+                   forgotten_ms + EXPLAIN_ORIGIN_CLOCKS_MS >= o->time_ms
+               ? "records of closed connections have been overwritten since"
+               : NULL;
+}
+
+static void judge_missed(const struct explain_origin *o,
+                         const char *user,
+                         struct bytes best,
+                         struct explain_verdict *v)
+{
+    const char *doubt = doubt_of(o);
+
+    if (doubt != NULL) {
+        explain_words_set(v,
+                          "unknown",
+                          EXPLAIN_UNKNOWN,
+                          "No known connection of user %s got the event, but "
+                          "%s.",
+                          user,
+                          doubt);
+    } else if (explain_words_number(o->result, "present") > 0) {
+        explain_words_set(v,
+                          "missed",
+                          EXPLAIN_BAD,
+                          "The event was not sent to user %s.",
+                          user);
+    } else {
+        explain_words_set(v,
+                          "not_connected",
+                          EXPLAIN_BAD,
+                          "User %s was not connected at the time of the event.",
+                          user);
+    }
+    if (best.len == 0) {
+        explain_words_add(v,
+                          " No node knows a WebSocket or stream of that user, "
+                          "and history requests leave no record.");
+    }
+}
+
+static void judge_reached(const struct explain_origin *o,
+                          const char *user,
+                          bool confirmed,
+                          struct explain_verdict *v)
+{
+    uint64_t missed = explain_words_number(o->result, "missed");
+
+    explain_words_set(v,
+                      confirmed ? "confirmed" : "sent",
+                      EXPLAIN_GOOD,
+                      confirmed ? "A client of user %s confirmed the event."
+                                : "The event was sent to user %s.",
+                      user);
+    if (missed > 0) {
+        explain_words_add(v,
+                          " %" PRIu64 " other %s of the user missed it.",
+                          missed,
+                          missed == 1 ? "connection" : "connections");
+    }
+}
+
+static void judge_user(const struct explain_origin *o,
+                       const char *user,
+                       struct explain_verdict *v)
+{
+    struct bytes best = explain_words_first(o->result, "connections");
+    struct bytes level = json_value_find(best, "level");
+
+    if (json_value_is(level, "good")) {
+        bool confirmed =
+            json_value_is(json_value_find(best, "code"), "confirmed");
+
+        judge_reached(o, user, confirmed, v);
+        if (confirmed) {
+            return;
+        }
+    } else if (json_value_is(level, "waiting")) {
+        explain_words_set(v,
+                          "pending",
+                          EXPLAIN_WAITING,
+                          "The event is still on its way to user %s.",
+                          user);
+    } else if (json_value_is(level, "unknown")) {
+        explain_words_set(v,
+                          "unknown",
+                          EXPLAIN_UNKNOWN,
+                          "It is not known whether user %s got the event.",
+                          user);
+    } else {
+        judge_missed(o, user, best, v);
+    }
+    explain_words_add_json(v, json_value_find(best, "message"));
+}
+
+/* Of an event that no log has, so that no connection was looked at. */
+static void judge_user_without_event(const struct explain_origin *o,
+                                     struct explain_verdict *v)
+{
+    if (o->verdict.level == EXPLAIN_BAD && o->channel.len > 0) {
+        explain_words_set(
+            v, "missed", EXPLAIN_BAD, "The event was sent to nobody.");
+    } else {
+        explain_words_set(v,
+                          "unknown",
+                          EXPLAIN_UNKNOWN,
+                          "No subscription can be checked without the event.");
+    }
+}
+
+static void write_conclusion(const struct explain_origin *o,
+                             const struct explain_verdict *user,
+                             struct buffer *out)
+{
+    struct explain_verdict v = o->verdict;
+    char code[32];
+
+    if (user != NULL) {
+        v = *user;
+        (void)snprintf(code, sizeof(code), "user_%s", user->code);
+        v.code = code;
+    } else if (v.level != EXPLAIN_WAITING &&
+               !judge_sinks(o->result, EXPLAIN_BAD, &v)) {
+        (void)judge_sinks(o->result, EXPLAIN_WAITING, &v);
+    }
+    explain_words_open(out, "conclusion", '{');
+    explain_words_write(&v, out);
+    buffer_u8(out, '}');
+}
+
+void explain_report(const struct explain_origin *o,
+                    struct bytes question,
+                    struct buffer *out)
+{
+    AUTO_FREE char *name = json_value_string(json_value_find(question, "user"));
+    struct explain_verdict user;
+
+    if (name != NULL && o->recorded) {
+        judge_user(o, name, &user);
+    } else {
+        judge_user_without_event(o, &user);
+    }
+    buffer_text(out, "{\"identifier\":\"");
+    buffer_uuid(out, o->event.identifier);
+    buffer_u8(out, '"');
+    write_conclusion(o,
+                     name != NULL && o->recorded &&
+                             o->verdict.level != EXPLAIN_WAITING
+                         ? &user
+                         : NULL,
+                     out);
+    explain_origin_write(o, out);
+    write_list(o->result, "sinks", true, out);
+    if (name != NULL) {
+        explain_words_open(out, "user", '{');
+        explain_words_string(out, "name", bytes_text(name));
+        explain_words_write(&user, out);
+        json_edit_number(
+            out, "total", explain_words_number(o->result, "total"));
+        write_list(o->result, "connections", false, out);
+        buffer_u8(out, '}');
+    }
+    json_edit_value(out, "responded", json_value_find(o->result, "responded"));
+    json_edit_value(out, "missing", json_value_find(o->result, "missing"));
+    buffer_u8(out, '}');
+}

@@ -1,0 +1,364 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Many clients can share one key, and so one user. The list is therefore cut to
+ * its best items whenever it has grown to twice their size. */
+#include "src/node/explain/explain_user.h"
+
+#include "base/cleanup.h"
+#include "base/larger.h"
+#include "proto/json/json_edit.h"
+#include "proto/json/json_value.h"
+#include "src/node/client/client_record.h"
+#include "src/node/client/shard_state.h"
+#include "src/node/presence/connection_record.h"
+#include "src/node/survey/survey.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+/* The sinks need most of a part. */
+#define LIST_BYTES_MAX ((size_t)32 << 10)
+
+/* Of one connection: the matching ones that are listed, and the others that a
+ * message names. */
+#define SUBSCRIPTIONS_LISTED_MAX 8
+#define PATTERNS_NAMED_MAX 3
+
+/* A rank is a weight, and below it the nearness in milliseconds. */
+#define NEARNESS_BITS 40
+#define NEARNESS_MAX ((UINT64_C(1) << NEARNESS_BITS) - 1)
+
+struct ranked {
+    uint64_t rank;
+    struct bytes item;
+};
+
+/* `best` is sorted, and has room for one more than the maximum. */
+static size_t insert(struct ranked *best, size_t count, struct bytes item)
+{
+    struct ranked new = {explain_words_number(item, "rank"), item};
+    size_t at = count;
+
+    for (; at > 0 && best[at - 1].rank < new.rank; at--) {
+        best[at] = best[at - 1];
+    }
+    best[at] = new;
+    return smaller(count + 1, (size_t)EXPLAIN_USER_CONNECTIONS_MAX);
+}
+
+void explain_user_merge(const struct bytes *arrays,
+                        size_t count,
+                        struct buffer *out)
+{
+    struct ranked best[EXPLAIN_USER_CONNECTIONS_MAX + 1];
+    size_t best_count = 0;
+    size_t bytes = 0;
+
+    for (size_t i = 0; i < count; i++) {
+        struct bytes item;
+        struct json j;
+        bool any = json_value_open(&j, arrays[i], JSON_ARRAY_BEGIN);
+
+        while (any && json_value_item(&j, &item)) {
+            best_count = insert(best, best_count, item);
+        }
+    }
+    buffer_u8(out, '[');
+    for (size_t i = 0; i < best_count; i++) {
+        bytes += best[i].item.len;
+        if (bytes > LIST_BYTES_MAX) {
+            break;
+        }
+        json_edit_next(out);
+        buffer_append(out, best[i].item);
+    }
+    buffer_u8(out, ']');
+}
+
+static void cut(struct explain_user *user)
+{
+    CLEANUP(buffer_done) struct buffer all = user->items;
+    struct bytes array;
+
+    buffer_u8(&all, ']');
+    array = buffer_view(&all);
+    buffer_init(&user->items, SURVEY_PART_BYTES_MAX);
+    explain_user_merge(&array, 1, &user->items);
+    user->items.len--;
+}
+
+struct visit {
+    struct explain_user *user;
+    const struct explain_subject *subject;
+};
+
+static uint64_t rank_of(const struct explain_subject *subject,
+                        const struct explain_finding *f)
+{
+    uint64_t distance = larger(f->time_ms, subject->time_ms) -
+                        smaller(f->time_ms, subject->time_ms);
+
+    return (uint64_t)f->weight << NEARNESS_BITS |
+           (NEARNESS_MAX - smaller(distance, NEARNESS_MAX));
+}
+
+static bool matches(const struct explain_subject *subject, struct bytes pattern)
+{
+    struct channel_name name;
+
+    channel_name_of(pattern, &name);
+    return channel_name_covers(channel_name_view(&name),
+                               channel_name_view(subject->channel));
+}
+
+/* As its client wrote it. */
+static struct bytes shown(struct bytes pattern, struct channel_name *room)
+{
+    struct channel_name name;
+
+    channel_name_of(pattern, &name);
+    *room = *channel_name_unscoped(&name, room);
+    return channel_name_view(room);
+}
+
+static const char *api_of(const struct client_record *r)
+{
+    return r->api[0] != '\0' ? r->api : "default";
+}
+
+static bool was_open(const struct explain_subject *subject,
+                     const struct client_record *r)
+{
+    return (r->kind == CLIENT_RECORD_OPEN || r->kind == CLIENT_RECORD_CLOSED) &&
+           r->opened_ms <= subject->time_ms &&
+           (r->ended_ms == 0 || r->ended_ms >= subject->time_ms);
+}
+
+static void judge_unmatched(const struct explain_subject *subject,
+                            const struct connection_item *item,
+                            struct explain_finding *f)
+{
+    const struct client_record *r = item->record;
+    bool open = was_open(subject, r);
+    struct channel_name room;
+    struct bytes text = shown(channel_name_view(subject->channel), &room);
+
+    f->weight = open ? EXPLAIN_WEIGHT_NOT_SUBSCRIBED : EXPLAIN_WEIGHT_UNRELATED;
+    f->time_ms = r->opened_ms;
+    explain_words_set(&f->verdict,
+                      "no_subscription",
+                      open ? EXPLAIN_BAD : EXPLAIN_INFO,
+                      "The connection %s no subscription that matches %.*s.",
+                      r->kind == CLIENT_RECORD_OPEN ? "has" : "ended with",
+                      (int)text.len,
+                      (const char *)text.data);
+    if (!bytes_equal_text(
+            channel_name_api(channel_name_namespace(subject->channel)),
+            r->api)) {
+        explain_words_add(&f->verdict, " It uses another API: %s.", api_of(r));
+        return;
+    }
+    for (size_t i = 0; i < item->count && i < PATTERNS_NAMED_MAX; i++) {
+        text = shown(item->subscriptions[i].pattern, &room);
+        explain_words_add(&f->verdict,
+                          "%s%.*s",
+                          i == 0 ? " It subscribed to " : ", ",
+                          (int)text.len,
+                          (const char *)text.data);
+    }
+    if (item->count > 0) {
+        explain_words_add(
+            &f->verdict, item->count > PATTERNS_NAMED_MAX ? " and more." : ".");
+    }
+}
+
+static void judge_refusal(const struct explain_subject *subject,
+                          const struct client_record *r,
+                          struct explain_finding *f)
+{
+    f->weight = EXPLAIN_WEIGHT_NOT_SUBSCRIBED;
+    f->time_ms = larger(r->opened_ms, smaller(r->ended_ms, subject->time_ms));
+    explain_words_set(&f->verdict,
+                      "refused",
+                      EXPLAIN_BAD,
+                      "A request to %s was refused at %s (%s): %.*s.",
+                      r->operation,
+                      explain_words_time(r->ended_ms).text,
+                      r->reason,
+                      (int)r->message.len,
+                      r->message.len > 0 ? (const char *)r->message.data : "");
+}
+
+static void write_subscription(const struct connection_subscription *s,
+                               const struct explain_finding *f,
+                               struct buffer *out)
+{
+    struct channel_name room;
+
+    json_edit_next(out);
+    buffer_u8(out, '{');
+    if (s->id.len > 0) {
+        explain_words_string(out, "id", s->id);
+    }
+    explain_words_string(out, "channel", shown(s->pattern, &room));
+    explain_words_write(&f->verdict, out);
+    buffer_u8(out, '}');
+}
+
+/* Write the matching subscriptions. `best` gets the connection's finding. */
+static void judge_subscriptions(const struct explain_subject *subject,
+                                const struct connection_item *item,
+                                struct explain_finding *best,
+                                struct buffer *out)
+{
+    size_t matched = 0;
+
+    for (size_t i = 0; i < item->count; i++) {
+        const struct connection_subscription *s = &item->subscriptions[i];
+        struct explain_finding f;
+
+        if (!matches(subject, s->pattern)) {
+            continue;
+        }
+        explain_subscription(subject, item->record, s, &f);
+        if (matched == 0 || rank_of(subject, &f) > rank_of(subject, best)) {
+            *best = f;
+        }
+        if (matched++ < SUBSCRIPTIONS_LISTED_MAX) {
+            write_subscription(s, &f, out);
+        }
+    }
+    if (matched == 0) {
+        judge_unmatched(subject, item, best);
+    }
+    if (item->omitted > 0 && best->weight < EXPLAIN_WEIGHT_UNKNOWN) {
+        best->weight = EXPLAIN_WEIGHT_UNKNOWN;
+        explain_words_set(&best->verdict,
+                          "unknown",
+                          EXPLAIN_UNKNOWN,
+                          "The connection has more subscriptions than can be "
+                          "checked, and the first ones did not get the event.");
+    }
+}
+
+static void write_connection(const struct shard *shard,
+                             const struct client_record *r,
+                             struct buffer *out)
+{
+    uint8_t id[16];
+
+    client_uuid_of(shard, r->client_id, id);
+    buffer_text(out, "\"id\":\"");
+    buffer_uuid(out, id);
+    buffer_u8(out, '"');
+    json_edit_text(out, "node", explain_words_node(shard->options.node).text);
+    json_edit_text(out, "api", api_of(r));
+    json_edit_text(out,
+                   "state",
+                   r->kind == CLIENT_RECORD_OPEN      ? "open"
+                   : r->kind == CLIENT_RECORD_CLOSED  ? "closed"
+                   : r->kind == CLIENT_RECORD_REFUSED ? "refused"
+                                                      : "unsubscribed");
+    explain_words_flag(out, "open", r->kind == CLIENT_RECORD_OPEN);
+    if (r->kind != CLIENT_RECORD_REFUSED) {
+        json_edit_number(out, "opened_ms", r->opened_ms);
+    }
+    if (r->ended_ms != 0) {
+        json_edit_number(out, "ended_ms", r->ended_ms);
+    }
+}
+
+static bool concerns(const struct explain_subject *subject,
+                     const struct connection_item *item)
+{
+    const struct client_record *r = item->record;
+
+    if (r->kind == CLIENT_RECORD_UNSUBSCRIBED) {
+        for (size_t i = 0; i < item->count; i++) {
+            if (matches(subject, item->subscriptions[i].pattern)) {
+                return true;
+            }
+        }
+        return false;
+    }
+    return r->kind != CLIENT_RECORD_REFUSED ||
+           strcmp(r->operation, "connect") == 0 ||
+           (strcmp(r->operation, "subscribe") == 0 &&
+            (r->channel.len == 0 || matches(subject, r->channel)));
+}
+
+static void visit(void *context, const struct connection_item *item)
+{
+    const struct visit *v = context;
+    struct buffer *out = &v->user->items;
+    struct explain_finding f;
+
+    if (!concerns(v->subject, item)) {
+        return;
+    }
+    json_edit_next(out);
+    buffer_u8(out, '{');
+    write_connection(v->subject->shard, item->record, out);
+    explain_words_open(out, "subscriptions", '[');
+    if (item->record->kind == CLIENT_RECORD_REFUSED) {
+        judge_refusal(v->subject, item->record, &f);
+    } else {
+        judge_subscriptions(v->subject, item, &f, out);
+    }
+    buffer_u8(out, ']');
+    explain_words_write(&f.verdict, out);
+    json_edit_number(out, "rank", rank_of(v->subject, &f));
+    buffer_u8(out, '}');
+    v->user->total++;
+    v->user->present += was_open(v->subject, item->record);
+    v->user->missed += f.weight == EXPLAIN_WEIGHT_MISSED;
+    if (out->len > 2 * LIST_BYTES_MAX) {
+        cut(v->user);
+    }
+}
+
+bool explain_user_step(struct explain_user *user,
+                       struct bytes question,
+                       const struct explain_subject *subject,
+                       struct buffer *out)
+{
+    struct shard *shard = subject->shard;
+    struct connection_filter filter = {
+        .kinds = 1U << CLIENT_RECORD_OPEN | 1U << CLIENT_RECORD_CLOSED |
+                 1U << CLIENT_RECORD_UNSUBSCRIBED | 1U << CLIENT_RECORD_REFUSED,
+        .subscriptions_max = CONNECTION_RECORD_SUBSCRIPTIONS_MAX};
+
+    if (user->name == NULL) {
+        user->name = json_value_string(json_value_find(question, "user"));
+        buffer_init(&user->items, SURVEY_PART_BYTES_MAX);
+        buffer_u8(&user->items, '[');
+    }
+    if (user->name == NULL) {
+        return true;
+    }
+    filter.user = bytes_text(user->name);
+    if (!connection_walk_step(shard,
+                              &user->walk,
+                              &filter,
+                              visit,
+                              &(struct visit){user, subject})) {
+        return false;
+    }
+    cut(user);
+    buffer_u8(&user->items, ']');
+    json_edit_value(out, "connections", buffer_view(&user->items));
+    json_edit_number(out, "total", user->total);
+    json_edit_number(out, "present", user->present);
+    json_edit_number(out, "missed", user->missed);
+    json_edit_number(
+        out,
+        "connections_forgotten_ms",
+        larger(client_record_forgotten_ms(shard, CLIENT_RECORD_CLOSED),
+               client_record_forgotten_ms(shard, CLIENT_RECORD_UNSUBSCRIBED)));
+    return true;
+}
+
+void explain_user_done(struct explain_user *user)
+{
+    free(user->name);
+    buffer_done(&user->items);
+}

@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A user's connections in one shard, each with its verdict on the event. They
+ * become these members of the shard's part:
+ *
+ *     connections  by "rank", the highest first; those of least rank are left
+ *                  out when there are too many
+ *     total        how many there were
+ *     present      how many were open at the time of the event
+ *     missed       how many were subscribed, and did not get it
+ *     connections_forgotten_ms */
+#ifndef NODE_EXPLAIN_EXPLAIN_USER_H
+#define NODE_EXPLAIN_EXPLAIN_USER_H
+
+#include "src/node/explain/explain_subscription.h"
+#include "src/node/inspect/connection_walk.h"
+
+#define EXPLAIN_USER_CONNECTIONS_MAX 100
+
+/* Zeroed before the first step. */
+struct explain_user {
+    char *name;
+    struct connection_walk walk;
+    struct buffer items; /* a JSON array, without its last bracket */
+    uint64_t total;
+    uint64_t present;
+    uint64_t missed;
+};
+
+/* One short step. True: it has appended its members to `out`. */
+bool explain_user_step(struct explain_user *user,
+                       struct bytes question,
+                       const struct explain_subject *subject,
+                       struct buffer *out);
+void explain_user_done(struct explain_user *user);
+
+/* Append one array of connections for several. */
+void explain_user_merge(const struct bytes *arrays,
+                        size_t count,
+                        struct buffer *out);
+
+#endif
