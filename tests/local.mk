@@ -233,6 +233,7 @@ UNIT_NODE = \
 	%D%/unit/test_bad_keys \
 	%D%/unit/test_batch \
 	%D%/unit/test_catchup \
+	%D%/unit/test_connection_record \
 	%D%/unit/test_client_table \
 	%D%/unit/test_cluster_api \
 	%D%/unit/test_stats \
@@ -507,6 +508,7 @@ E2E_TESTS = \
 	%D%/e2e/lifecycle.test \
 	%D%/e2e/log.test \
 	%D%/e2e/channels.test \
+	%D%/e2e/connections.test \
 	%D%/e2e/log_format.test \
 	%D%/e2e/metrics.test \
 	%D%/e2e/monitor.test \

@@ -126,4 +126,18 @@ def connection_events(r):
                    SETTLE_S)
 
 
-PROBES = [http, websocket, gaps, presence, connection_events]
+def connections(r):
+    key = r.node.issue("--id", "listed", "--subscribe", "/default/a",
+                       "--expires", int(time.time()) + 3600)
+    with WebSocket(r.node, key, timeout_s=SETTLE_S).begin() as ws:
+        ws.subscribe("s", "/default/a")
+        ws.ask(type="subscribe", id="t", channel="/default/b",
+               authorization=ws.authorization())
+        item, = r.http("GET", "/connections?user=listed")["items"]
+        r.http("POST", "/connections/close", {"id": item["id"]})
+        r.http("GET", "/connections?user=listed&state=all&limit=1")
+        r.client("connections --json --refused --user listed")
+        r.http("GET", "/connections?user=listed&state=all")
+
+
+PROBES = [http, websocket, gaps, presence, connection_events, connections]
