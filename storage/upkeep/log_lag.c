@@ -44,7 +44,7 @@ static bool find_after(struct log *log,
     return any;
 }
 
-struct search {
+struct lag_search {
     const struct vector *due;
     const struct vector *after;
     uint64_t from; /* the places in [from, until) are still to be read */
@@ -54,7 +54,7 @@ struct search {
 
 static bool visit(uint64_t place, const struct record *record, void *context)
 {
-    struct search *s = context;
+    struct lag_search *s = context;
 
     s->from = place + 1;
     if (record->sequence > vector_get(s->after, record->origin) &&
@@ -73,7 +73,7 @@ static uint64_t since_ms(struct log *log, const struct log_lag *lag)
     return log_window_since(log, lag->place, lag->event.sequence);
 }
 
-static int find_first(struct log *log, struct search *s, struct why *why)
+static int find_first(struct log *log, struct lag_search *s, struct why *why)
 {
     uint64_t from = 0;
 
@@ -106,7 +106,7 @@ int log_lag_update(struct log *log,
 
     if (!vector_knows(due, lag->event.origin) ||
         !lacks(log, have, lag->event)) {
-        struct search s = {.due = due, .after = &after, .lag = lag};
+        struct lag_search s = {.due = due, .after = &after, .lag = lag};
 
         *lag = (struct log_lag){.place = 0};
         if (find_after(log, due, have, &after)) {

@@ -15,13 +15,13 @@
 
 #define UNBOUNDED (SIZE_MAX / 4)
 
-struct response {
+struct status_response {
     int status;
     struct buffer body;
     struct buffer failure;
 };
 
-static void response_done(struct response *r)
+static void response_done(struct status_response *r)
 {
     buffer_done(&r->body);
     buffer_done(&r->failure);
@@ -29,7 +29,7 @@ static void response_done(struct response *r)
 
 static void ask(const struct endpoint *endpoint,
                 const char *path,
-                struct response *ret)
+                struct status_response *ret)
 {
     ret->status =
         endpoint_ask_quietly(endpoint, path, &ret->body, &ret->failure);
@@ -38,7 +38,7 @@ static void ask(const struct endpoint *endpoint,
     }
 }
 
-static int fail(const struct options *o, const struct response *r)
+static int fail(const struct options *o, const struct status_response *r)
 {
     say_line(o->command->name,
              "%.*s",
@@ -92,8 +92,8 @@ static int print_verdict(const struct options *o, struct bytes stats)
 /* Such a release counts idle time as lag, so lag is not judged. */
 static int check_older(const struct options *o, const struct endpoint *endpoint)
 {
-    CLEANUP(response_done) struct response cluster = {0};
-    CLEANUP(response_done) struct response ready = {0};
+    CLEANUP(response_done) struct status_response cluster = {0};
+    CLEANUP(response_done) struct status_response ready = {0};
     CLEANUP(buffer_done) struct buffer result = {.cap = UNBOUNDED};
     CLEANUP(buffer_done) struct buffer stats = {.cap = UNBOUNDED};
 
@@ -132,7 +132,7 @@ int status_check_run(const struct options *o)
     struct endpoint_arguments arguments = endpoint_arguments(o, o->operands[0]);
     const char *behind = options_value(o, "behind-max");
     uint64_t behind_ms = STATS_BEHIND_MS_DEFAULT;
-    CLEANUP(response_done) struct response stats = {0};
+    CLEANUP(response_done) struct status_response stats = {0};
     CLEANUP(endpoint_done) struct endpoint endpoint = {0};
     char path[64];
     struct why why;

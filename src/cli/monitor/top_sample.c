@@ -29,7 +29,7 @@ static const char *const latency_names[] = {"publish", "copy", "deliver", NULL};
 #define LATENCIES (sizeof(latency_names) / sizeof(latency_names[0]) - 1)
 
 /* Of one node, or of all. */
-struct load {
+struct top_load {
     bool responded;
     uint64_t clients;
     uint64_t subscriptions;
@@ -38,7 +38,7 @@ struct load {
     uint64_t buckets[LATENCIES][BUCKETS_MAX];
 };
 
-struct source {
+struct top_source {
     struct bytes name_space;
     struct bytes worst; /* a node's entry */
     uint64_t lag_records;
@@ -47,11 +47,11 @@ struct source {
     double rate;
 };
 
-struct sample {
+struct top_sample {
     uint64_t bounds_ms[BUCKETS_MAX];
     size_t bound_count;
-    struct load total;
-    struct source sources[SOURCE_RULES_TAKEN_MAX];
+    struct top_load total;
+    struct top_source sources[SOURCE_RULES_TAKEN_MAX];
     size_t source_count;
 };
 
@@ -127,8 +127,8 @@ static size_t read_buckets(struct bytes node,
 
 static void measure(struct bytes before,
                     struct bytes now,
-                    struct load *load,
-                    struct load *total)
+                    struct top_load *load,
+                    struct top_load *total)
 {
     struct bytes counters_before = json_value_find(before, "counters");
     struct bytes counters = json_value_find(now, "counters");
@@ -164,7 +164,7 @@ static void write_rate(struct buffer *out, const char *name, double rate)
     buffer_printf(out, "%.1f", rate);
 }
 
-static void write_percentile(const struct sample *s,
+static void write_percentile(const struct top_sample *s,
                              const uint64_t *counts,
                              const char *name,
                              unsigned percent,
@@ -186,8 +186,8 @@ static void write_percentile(const struct sample *s,
     json_edit_value(out, name, bytes_text(all > 0 ? "null" : ""));
 }
 
-static void write_load(const struct sample *s,
-                       const struct load *load,
+static void write_load(const struct top_sample *s,
+                       const struct top_load *load,
                        struct buffer *out)
 {
     if (load->responded) {
@@ -219,13 +219,13 @@ static int badness(struct bytes source)
     return json_value_is(state, "stopped") ? 2 : json_value_is(state, "down");
 }
 
-static void add_source(struct sample *s,
+static void add_source(struct top_sample *s,
                        struct bytes before,
                        struct bytes now,
                        uint64_t span_ms)
 {
     struct bytes name = json_value_find(now, "namespace");
-    struct source *at = s->sources;
+    struct top_source *at = s->sources;
 
     while (at < s->sources + s->source_count &&
            !bytes_equal(at->name_space, name)) {
@@ -235,7 +235,7 @@ static void add_source(struct sample *s,
         return;
     }
     if (at == s->sources + s->source_count) {
-        *at = (struct source){.name_space = name, .worst = now};
+        *at = (struct top_source){.name_space = name, .worst = now};
         s->source_count++;
     }
     at->worst = badness(now) > badness(at->worst) ? now : at->worst;
@@ -273,14 +273,14 @@ static void write_behind(struct bytes node,
         out, "behind_events", json_value_find(worst, "behind_events"));
 }
 
-static void write_node(struct sample *s,
+static void write_node(struct top_sample *s,
                        struct bytes before,
                        struct bytes now,
                        struct buffer *out)
 {
     static const char *const copied[] = {
         "node", "state", "responded", "host", "version", "uptime_ms", NULL};
-    struct load load = {
+    struct top_load load = {
         .responded = json_value_given(json_value_find(now, "gauges")),
         .clients = status_nodes_clients(now),
         .subscriptions = number(now, "gauges.subscriptions_open"),
@@ -311,7 +311,7 @@ static void write_node(struct sample *s,
     write_load(s, &load, out);
 }
 
-static void write_nodes(struct sample *s,
+static void write_nodes(struct top_sample *s,
                         struct bytes before,
                         struct bytes now,
                         struct buffer *out)
@@ -334,10 +334,10 @@ static void write_nodes(struct sample *s,
     buffer_u8(out, ']');
 }
 
-static void write_sources(const struct sample *s, struct buffer *out)
+static void write_sources(const struct top_sample *s, struct buffer *out)
 {
     open_member(out, "sources", '[');
-    for (const struct source *at = s->sources;
+    for (const struct top_source *at = s->sources;
          at < s->sources + s->source_count;
          at++) {
         struct bytes name = json_value_find(at->worst, "name");
@@ -393,7 +393,7 @@ void top_sample_write(struct bytes before,
                       struct bytes channels,
                       struct buffer *out)
 {
-    AUTO_FREE struct sample *s = alloc_zero(sizeof(*s));
+    AUTO_FREE struct top_sample *s = alloc_zero(sizeof(*s));
 
     s->bound_count =
         read_numbers(json_value_find(now, "latency_bounds_ms"), s->bounds_ms);

@@ -18,20 +18,20 @@
 
 enum cell { NAME, TEXT, COUNT, RATE, SIZE, DURATION, LATENCY };
 
-struct column {
+struct top_column {
     const char *title;
     const char *path;
     enum cell cell;
     unsigned rank; /* the highest is left out first; 0: never */
 };
 
-static const struct column problem_columns[] = {
+static const struct top_column problem_columns[] = {
     {"", "severity", TEXT, 0},
     {"", "message", TEXT, 0},
     {NULL, NULL, TEXT, 0},
 };
 
-static const struct column node_columns[] = {
+static const struct top_column node_columns[] = {
     {"NODE", "node", TEXT, 0},
     {"HOST", "host", TEXT, 8},
     {"STATE", "state", TEXT, 1},
@@ -51,7 +51,7 @@ static const struct column node_columns[] = {
     {NULL, NULL, TEXT, 0},
 };
 
-static const struct column channel_columns[] = {
+static const struct top_column channel_columns[] = {
     {"CHANNEL", "channel", NAME, 0},
     {"API", "api", TEXT, 4},
     {">EVENTS/S", "events_per_second", RATE, 0},
@@ -61,7 +61,7 @@ static const struct column channel_columns[] = {
     {NULL, NULL, TEXT, 0},
 };
 
-static const struct column sink_columns[] = {
+static const struct top_column sink_columns[] = {
     {"SINK", "name", NAME, 0},
     {"STATE", "state", TEXT, 0},
     {">EVENTS/S", "events_per_second", RATE, 2},
@@ -71,7 +71,7 @@ static const struct column sink_columns[] = {
     {NULL, NULL, TEXT, 0},
 };
 
-static const struct column source_columns[] = {
+static const struct top_column source_columns[] = {
     {"SOURCE", "namespace", NAME, 0},
     {"STATE", "state", TEXT, 0},
     {">RECORDS/S", "records_per_second", RATE, 2},
@@ -81,9 +81,9 @@ static const struct column source_columns[] = {
     {NULL, NULL, TEXT, 0},
 };
 
-static const struct kind {
+static const struct top_kind {
     const char *path;
-    const struct column *columns;
+    const struct top_column *columns;
     const char *well; /* the state of a row without trouble; NULL: unsorted */
 } kinds[] = {
     {"nodes", node_columns, "alive"},
@@ -94,15 +94,15 @@ static const struct kind {
 };
 #define KINDS (sizeof(kinds) / sizeof(kinds[0]))
 
-struct row {
+struct top_row {
     struct bytes json;
     uint64_t trouble;
     size_t index;
 };
 
-struct section {
-    const struct kind *kind;
-    struct row *rows;
+struct top_section {
+    const struct top_kind *kind;
+    struct top_row *rows;
     size_t count;
     size_t lines; /* for its rows */
 };
@@ -158,7 +158,7 @@ static void add_name(struct table *t, struct bytes value, size_t bytes_max)
 }
 
 static void add_cell(struct table *t,
-                     const struct column *c,
+                     const struct top_column *c,
                      struct bytes row,
                      size_t width)
 {
@@ -175,22 +175,22 @@ static void add_cell(struct table *t,
 }
 
 /* If not all rows fit, the last line counts the rest. */
-static size_t rows_shown(const struct section *s)
+static size_t rows_shown(const struct top_section *s)
 {
     return s->lines - (s->lines < s->count && s->lines > 1);
 }
 
-static void render(const struct section *s,
+static void render(const struct top_section *s,
                    unsigned rank_max,
                    size_t width,
                    struct buffer *out)
 {
     const char *titles[TABLE_COLUMNS_MAX + 1] = {NULL};
-    const struct column *shown[TABLE_COLUMNS_MAX];
+    const struct top_column *shown[TABLE_COLUMNS_MAX];
     size_t count = 0;
     struct table *t;
 
-    for (const struct column *c = s->kind->columns; c->title != NULL; c++) {
+    for (const struct top_column *c = s->kind->columns; c->title != NULL; c++) {
         if (c->rank <= rank_max) {
             titles[count] = c->title;
             shown[count++] = c;
@@ -218,7 +218,7 @@ static size_t longest_line(struct bytes text)
     return longest;
 }
 
-static void write_section(const struct section *s,
+static void write_section(const struct top_section *s,
                           size_t width,
                           struct buffer *out)
 {
@@ -236,7 +236,7 @@ static void write_section(const struct section *s,
 }
 
 /* Lag counts in whole seconds, so that rows do not jump without a cause. */
-static uint64_t trouble_of(const struct kind *kind, struct bytes row)
+static uint64_t trouble_of(const struct top_kind *kind, struct bytes row)
 {
     double lag_ms = real(json_value_find(row, "lag_ms")) +
                     real(json_value_find(row, "behind_ms"));
@@ -251,8 +251,8 @@ static uint64_t trouble_of(const struct kind *kind, struct bytes row)
 
 static int compare_rows(const void *left, const void *right)
 {
-    const struct row *a = left;
-    const struct row *b = right;
+    const struct top_row *a = left;
+    const struct top_row *b = right;
 
     if (a->trouble != b->trouble) {
         return a->trouble > b->trouble ? -1 : 1;
@@ -260,9 +260,10 @@ static int compare_rows(const void *left, const void *right)
     return (a->index > b->index) - (a->index < b->index);
 }
 
-static struct section read_section(const struct kind *kind, struct bytes sample)
+static struct top_section read_section(const struct top_kind *kind,
+                                       struct bytes sample)
 {
-    struct section s = {.kind = kind};
+    struct top_section s = {.kind = kind};
     struct bytes row;
     struct json j;
     bool open = json_value_open(
@@ -270,18 +271,18 @@ static struct section read_section(const struct kind *kind, struct bytes sample)
 
     while (open && json_value_item(&j, &row)) {
         s.rows = alloc_resize(s.rows, (s.count + 1) * sizeof(s.rows[0]));
-        s.rows[s.count] = (struct row){row, trouble_of(kind, row), s.count};
+        s.rows[s.count] = (struct top_row){row, trouble_of(kind, row), s.count};
         s.count++;
     }
     return s;
 }
 
 /* One row to each table in turn. Its first also costs a gap and the titles. */
-static void share_rows(struct section *sections, size_t rows)
+static void share_rows(struct top_section *sections, size_t rows)
 {
     for (bool more = true; more;) {
         more = false;
-        for (struct section *s = sections; s < sections + KINDS; s++) {
+        for (struct top_section *s = sections; s < sections + KINDS; s++) {
             size_t head = s->kind->columns[0].title[0] != '\0' ? 2 : 1;
             size_t cost = 1 + (s->lines == 0 ? head : 0);
 
@@ -296,15 +297,12 @@ static void share_rows(struct section *sections, size_t rows)
 
 static void write_totals(struct bytes total, struct buffer *out)
 {
-    static const struct column parts[] = {
+    static const struct top_column parts[] = {
         {" events/s, ", "per_second.events", RATE, 0},
         {" deliveries/s, ", "per_second.deliveries", RATE, 0},
         {" refused/s, ", "per_second.publishes_refused", RATE, 0},
         {"/s in, ", "per_second.received_bytes", SIZE, 0},
-        {"/s out\nLatency: ack p50 ",
-         "per_second.sent_bytes",
-         SIZE,
-         0},
+        {"/s out\nLatency: ack p50 ", "per_second.sent_bytes", SIZE, 0},
         {" p99 ", "latency.publish.p50_ms", LATENCY, 0},
         {", copy p99 ", "latency.publish.p99_ms", LATENCY, 0},
         {", delivery p50 ", "latency.copy.p99_ms", LATENCY, 0},
@@ -375,13 +373,13 @@ void top_view_write(struct bytes sample,
 {
     CLEANUP(buffer_done) struct buffer text = {.cap = UNBOUNDED};
     size_t head = write_head(sample, notice, &text);
-    struct section sections[KINDS];
+    struct top_section sections[KINDS];
 
     for (size_t i = 0; i < KINDS; i++) {
         sections[i] = read_section(&kinds[i], sample);
     }
     share_rows(sections, size.rows - smaller(head, size.rows));
-    for (struct section *s = sections; s < sections + KINDS; s++) {
+    for (struct top_section *s = sections; s < sections + KINDS; s++) {
         if (s->lines < s->count) {
             qsort(s->rows, s->count, sizeof(s->rows[0]), compare_rows);
         }

@@ -113,8 +113,12 @@ static struct cluster_lag measure(const struct cluster_members *m,
     struct why why;
 
     for (size_t i = 0; i < m->lag_count; i++) {
-        if (m->lags[i].node == ret.node && m->lags[i].basis == ret.basis) {
-            ret.lag = m->lags[i].lag;
+        const struct cluster_lag *last = &m->lags[i];
+
+        /* A new link may show that the member lacks older events. */
+        if (last->node == ret.node &&
+            (last->basis == ret.basis || last->basis == CLUSTER_BASIS_LINK)) {
+            ret.lag = last->lag;
         }
     }
     if (ret.basis != CLUSTER_BASIS_NONE &&

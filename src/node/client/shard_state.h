@@ -32,6 +32,7 @@ struct shard {
     struct client_queues queues;
     struct client_records *records; /* client_record.h; may be NULL */
     struct buffer *offered;         /* to a socket, until shard_sent() */
+    uint64_t sent_bytes; /* copied to the metric after a run of writes */
     struct ws_stream_pool *ws_pool;
     uint64_t inflate_paid; /* ws_budget.c */
     uint64_t inflate_reserve_paid;

@@ -42,7 +42,7 @@ static const char *const field_names[] = {"node",
                                           "sources",
                                           NULL};
 
-struct node {
+struct health_node {
     struct bytes is[FIELDS];
     char name[128]; /* for messages */
     bool alive;
@@ -54,17 +54,17 @@ struct node {
 struct health {
     uint64_t behind_ms_max;
     uint64_t now_ms;
-    struct node nodes[NODES_MAX];
+    struct health_node nodes[NODES_MAX];
     size_t node_count;
     struct health_list list;
 };
 
-static uint64_t gauge(const struct node *n, const char *name)
+static uint64_t gauge(const struct health_node *n, const char *name)
 {
     return health_list_number(json_value_find(n->is[GAUGES], name));
 }
 
-static struct health_about about_node(const struct node *n)
+static struct health_about about_node(const struct health_node *n)
 {
     return (struct health_about){.node = n->is[NODE]};
 }
@@ -76,7 +76,7 @@ static void read_nodes(struct health *h, struct bytes nodes)
 
     (void)json_value_open(&j, nodes, JSON_ARRAY_BEGIN);
     while (h->node_count < NODES_MAX && json_value_item(&j, &json)) {
-        struct node *n = &h->nodes[h->node_count++];
+        struct health_node *n = &h->nodes[h->node_count++];
         struct bytes place;
 
         (void)json_value_pick(json, field_names, n->is);
@@ -92,7 +92,7 @@ static void read_nodes(struct health *h, struct bytes nodes)
     }
 }
 
-static void read_peers(struct health *h, struct node *n)
+static void read_peers(struct health *h, struct health_node *n)
 {
     struct bytes peer;
     struct json j;
@@ -105,7 +105,7 @@ static void read_peers(struct health *h, struct node *n)
         bool open = json_value_is(json_value_find(peer, "link"), "open");
 
         for (size_t i = 0; open && i < h->node_count; i++) {
-            struct node *other = &h->nodes[i];
+            struct health_node *other = &h->nodes[i];
 
             if (bytes_equal(other->is[NODE], id)) {
                 n->links |= UINT64_C(1) << i;
@@ -115,7 +115,7 @@ static void read_peers(struct health *h, struct node *n)
     }
 }
 
-static void check_state(struct health *h, const struct node *n)
+static void check_state(struct health *h, const struct health_node *n)
 {
     uint64_t seconds = health_list_number(n->is[SINCE]) / 1000;
 
@@ -159,7 +159,7 @@ static void check_state(struct health *h, const struct node *n)
 
 /* A missing link is reported as such. */
 static void check_missing(struct health *h,
-                          const struct node *n,
+                          const struct health_node *n,
                           struct bytes missing)
 {
     struct bytes entry;
@@ -194,17 +194,17 @@ static void check_missing(struct health *h,
     }
 }
 
-static bool lacks_link(const struct node *n, size_t other)
+static bool lacks_link(const struct health_node *n, size_t other)
 {
     return n->responded && (n->links >> other & 1) == 0;
 }
 
 static void check_links(struct health *h, size_t index)
 {
-    const struct node *a = &h->nodes[index];
+    const struct health_node *a = &h->nodes[index];
 
     for (size_t i = index + 1; a->alive && i < h->node_count; i++) {
-        const struct node *b = &h->nodes[i];
+        const struct health_node *b = &h->nodes[i];
 
         if (b->alive && (lacks_link(a, i) || lacks_link(b, index))) {
             health_list_add(
@@ -233,7 +233,7 @@ static const char *unready_cause(struct bytes status)
 }
 
 /* An older node has no gauges, but the status of its /readyz/publish. */
-static void check_service(struct health *h, const struct node *n)
+static void check_service(struct health *h, const struct health_node *n)
 {
     struct bytes status = n->is[READINESS];
     bool clock = json_value_is(status, "clock");
@@ -270,7 +270,7 @@ static void check_service(struct health *h, const struct node *n)
     }
 }
 
-static void check_disk(struct health *h, const struct node *n)
+static void check_disk(struct health *h, const struct health_node *n)
 {
     uint64_t size = gauge(n, "disk_size_bytes");
     uint64_t left = gauge(n, "disk_free_bytes");
@@ -316,7 +316,7 @@ static void check_disk(struct health *h, const struct node *n)
     }
 }
 
-static void check_certificate(struct health *h, const struct node *n)
+static void check_certificate(struct health *h, const struct health_node *n)
 {
     uint64_t expiry_s = gauge(n, "certificate_expiry_timestamp_seconds");
     uint64_t now_s = h->now_ms / 1000;
@@ -342,11 +342,12 @@ static void check_certificate(struct health *h, const struct node *n)
 
 static void check_shared(struct health *h)
 {
-    const struct node *first = NULL;
-    const struct node *different = NULL;
-    const struct node *faulty = NULL;
+    const struct health_node *first = NULL;
+    const struct health_node *different = NULL;
+    const struct health_node *faulty = NULL;
 
-    for (const struct node *n = h->nodes; n < h->nodes + h->node_count; n++) {
+    for (const struct health_node *n = h->nodes; n < h->nodes + h->node_count;
+         n++) {
         if (n->is[VERSION].len == 0) {
             continue;
         }

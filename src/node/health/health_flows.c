@@ -10,7 +10,7 @@
 
 #include <inttypes.h>
 
-struct source {
+struct health_source {
     struct bytes name;
     struct bytes stopped; /* the entry of a node that says so */
     struct bytes down;
@@ -18,15 +18,15 @@ struct source {
     uint64_t lag_ms;
 };
 
-struct sources {
-    struct source list[SOURCE_RULES_TAKEN_MAX];
+struct health_sources {
+    struct health_source list[SOURCE_RULES_TAKEN_MAX];
     size_t count;
 };
 
-static void read_source(struct sources *all, struct bytes json)
+static void read_source(struct health_sources *all, struct bytes json)
 {
     static const char *const names[] = {"namespace", "state", "lag_ms", NULL};
-    struct source *s = all->list;
+    struct health_source *s = all->list;
     struct bytes is[3];
 
     (void)json_value_pick(json, names, is);
@@ -48,7 +48,7 @@ static void read_source(struct sources *all, struct bytes json)
 }
 
 static void check_source(struct health_list *list,
-                         const struct source *s,
+                         const struct health_source *s,
                          size_t node_count,
                          uint64_t behind_ms_max)
 {
@@ -95,7 +95,7 @@ void health_flows_sources(struct health_list *list,
                           size_t node_count,
                           uint64_t behind_ms_max)
 {
-    AUTO_FREE struct sources *all = alloc_zero(sizeof(*all));
+    AUTO_FREE struct health_sources *all = alloc_zero(sizeof(*all));
     struct bytes item;
     struct json j;
 

@@ -27,39 +27,65 @@
 /* What follows the last source of a node. */
 #define TAIL_BYTES 48
 
-#define GAUGES(X)                                                              \
-    X(connections_open)                                                        \
-    X(connections_max)                                                         \
-    X(websockets_open)                                                         \
-    X(subscriptions_open) X(copies_needed) X(copies_in_reach) X(queue_bytes)   \
-        X(queue_bytes_max) X(unsent_bytes) X(log_events) X(log_window_bytes)   \
-            X(log_window_bytes_max) X(log_index_bytes) X(log_index_bytes_max)  \
-                X(log_write_failing) X(log_corrupt_records) X(disk_free_bytes) \
-                    X(disk_size_bytes) X(repairs_wanted) X(catalog_faults)     \
-                        X(cluster_clock_wrong)                                 \
-                            X(certificate_expiry_timestamp_seconds)            \
-                                X(process_resident_memory_bytes)
-
-#define COUNTERS(X)                                                     \
-    X(connections_opened)                                               \
-    X(connections_refused)                                              \
-    X(publishes)                                                        \
-    X(publishes_refused) X(events) X(peer_events) X(deliveries) X(gaps) \
-        X(keys_refused) X(received_bytes) X(sent_bytes) X(sink_events)  \
-            X(sink_failures) X(handler_invocations) X(handler_failures) \
-                X(log_failures) X(process_cpu_ms)
-
-struct named {
+struct stats_metric {
     const char *name;
     size_t offset; /* in struct metrics */
 };
 
-#define NAMED(name) {#name, offsetof(struct metrics, name)},
-static const struct named gauges[] = {GAUGES(NAMED){NULL, 0}};
-static const struct named counters[] = {COUNTERS(NAMED){NULL, 0}};
-#undef NAMED
+#define METRIC(m)                                         \
+    {                                                     \
+        .name = #m, .offset = offsetof(struct metrics, m) \
+    }
 
-static const struct named latencies[] = {
+static const struct stats_metric gauges[] = {
+    METRIC(connections_open),
+    METRIC(connections_max),
+    METRIC(websockets_open),
+    METRIC(subscriptions_open),
+    METRIC(copies_needed),
+    METRIC(copies_in_reach),
+    METRIC(queue_bytes),
+    METRIC(queue_bytes_max),
+    METRIC(unsent_bytes),
+    METRIC(log_events),
+    METRIC(log_window_bytes),
+    METRIC(log_window_bytes_max),
+    METRIC(log_index_bytes),
+    METRIC(log_index_bytes_max),
+    METRIC(log_write_failing),
+    METRIC(log_corrupt_records),
+    METRIC(disk_free_bytes),
+    METRIC(disk_size_bytes),
+    METRIC(repairs_wanted),
+    METRIC(catalog_faults),
+    METRIC(cluster_clock_wrong),
+    METRIC(certificate_expiry_timestamp_seconds),
+    METRIC(process_resident_memory_bytes),
+    {NULL, 0},
+};
+
+static const struct stats_metric counters[] = {
+    METRIC(connections_opened),
+    METRIC(connections_refused),
+    METRIC(publishes),
+    METRIC(publishes_refused),
+    METRIC(events),
+    METRIC(peer_events),
+    METRIC(deliveries),
+    METRIC(gaps),
+    METRIC(keys_refused),
+    METRIC(received_bytes),
+    METRIC(sent_bytes),
+    METRIC(sink_events),
+    METRIC(sink_failures),
+    METRIC(handler_invocations),
+    METRIC(handler_failures),
+    METRIC(log_failures),
+    METRIC(process_cpu_ms),
+    {NULL, 0},
+};
+
+static const struct stats_metric latencies[] = {
     {"publish", offsetof(struct metrics, publish_ms)},
     {"copy", offsetof(struct metrics, copy_ms)},
     {"deliver", offsetof(struct metrics, deliver_ms)},
@@ -110,7 +136,7 @@ static uint64_t sum(const struct shard_options *o, size_t offset)
 
 static void write_values(const struct shard_options *o,
                          const char *name,
-                         const struct named *list,
+                         const struct stats_metric *list,
                          struct buffer *out)
 {
     open_member(out, name, '{');
@@ -123,7 +149,7 @@ static void write_values(const struct shard_options *o,
 static void write_latencies(const struct shard_options *o, struct buffer *out)
 {
     open_member(out, "latency", '{');
-    for (const struct named *l = latencies; l->name != NULL; l++) {
+    for (const struct stats_metric *l = latencies; l->name != NULL; l++) {
         size_t total = l->offset + offsetof(struct metrics_times, sum_ms);
         size_t counts = l->offset + offsetof(struct metrics_times, counts);
 
@@ -285,7 +311,7 @@ static void merge(struct bytes question,
 const struct survey_topic stats_topic = {
     .name = "stats", .per_node = true, .step = step, .merge = merge};
 
-struct responses {
+struct stats_responses {
     struct {
         struct bytes node;
         struct bytes json;
@@ -293,7 +319,7 @@ struct responses {
     size_t count;
 };
 
-static void find_responses(struct bytes result, struct responses *ret)
+static void find_responses(struct bytes result, struct stats_responses *ret)
 {
     struct bytes json;
     struct json j;
@@ -308,7 +334,7 @@ static void find_responses(struct bytes result, struct responses *ret)
 }
 
 static void write_node(struct bytes member,
-                       const struct responses *responses,
+                       const struct stats_responses *responses,
                        struct buffer *out)
 {
     static const char *const none[] = {NULL};
@@ -332,7 +358,7 @@ static void write_node(struct bytes member,
 
 static void write_nodes(const struct stats_inputs *in, struct buffer *out)
 {
-    struct responses responses;
+    struct stats_responses responses;
     struct bytes member;
     struct json j;
 
@@ -366,7 +392,7 @@ void stats_write(const struct stats_inputs *in, struct buffer *out)
 {
     static const unsigned bounds_ms[] = {METRICS_TIMES_MS};
     static const char *const tally[] = {"responded", "missing", NULL};
-    CLEANUP(buffer_done) struct buffer health;
+    CLEANUP(buffer_done) struct buffer health = {.cap = JSON_BYTES_MAX};
 
     buffer_u8(out, '{');
     json_edit_value(out, "node", json_value_find(in->cluster, "node"));
@@ -384,7 +410,6 @@ void stats_write(const struct stats_inputs *in, struct buffer *out)
     if (out->overflowed) {
         return;
     }
-    buffer_init(&health, JSON_BYTES_MAX);
     health_write(buffer_view(out), in->behind_ms_max, &health);
     out->len--;
     json_edit_value(out, "health", buffer_view(&health));

@@ -349,6 +349,7 @@ bool shard_next_send(struct shard *shard,
         *ret_bytes = buffer_view(shard->offered);
         return true;
     }
+    metrics_set(shard->options.metrics, sent_bytes, shard->sent_bytes);
     return false;
 }
 
@@ -400,7 +401,7 @@ void shard_sent(struct shard *shard,
                 size_t taken)
 {
     shard->now = now;
-    shard_count(shard, sent_bytes, taken);
+    shard->sent_bytes += taken;
     sent(shard, now, client, taken);
     end_step(shard, now);
 }
