@@ -3,6 +3,22 @@
  * slots whose number is n modulo the first size. */
 #include "base/container/map_scan.h"
 
+/* A scan of a large map is all cache misses, and may hold a lock. */
+#define AHEAD_SLOTS 8
+
+static void prefetch(const struct map *m, size_t slot)
+{
+    if (slot + 2 * AHEAD_SLOTS < m->slot_count) {
+        const struct map_node *near = m->slots[slot + AHEAD_SLOTS];
+
+        __builtin_prefetch(m->slots[slot + 2 * AHEAD_SLOTS]);
+        if (near != NULL) {
+            __builtin_prefetch(near->key.data);
+            __builtin_prefetch(near->next);
+        }
+    }
+}
+
 bool map_scan_step(struct map_scan *scan,
                    const struct map *m,
                    size_t slots,
@@ -16,6 +32,7 @@ bool map_scan_step(struct map_scan *scan,
     }
     for (; scan->next < scan->slot_count && done < slots; scan->next++) {
         for (size_t i = scan->next; i < m->slot_count; i += scan->slot_count) {
+            prefetch(m, i);
             for (struct map_node *n = m->slots[i]; n != NULL; n = n->next) {
                 visit(n, context);
             }

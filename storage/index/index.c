@@ -8,7 +8,6 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/larger.h"
-#include "storage/hold.h"
 #include "storage/index/index_channel.h"
 #include "storage/index/index_prefix.h"
 
@@ -105,7 +104,7 @@ void index_window_set(struct index *i,
                       const struct index_change *changes,
                       size_t count)
 {
-    HOLD(&i->lock);
+    INDEX_HOLD(i);
     bool any_channel = false;
 
     i->revision++;
@@ -126,7 +125,7 @@ void index_expire_before(struct index *i,
                          struct bytes name_space,
                          uint64_t place)
 {
-    HOLD(&i->lock);
+    INDEX_HOLD(i);
     struct index_space *s = find_space(i, name_space);
 
     s->expired_before = larger(s->expired_before, place);
@@ -134,7 +133,7 @@ void index_expire_before(struct index *i,
 
 uint64_t index_expired_before(struct index *i, struct bytes name_space)
 {
-    HOLD(&i->lock);
+    INDEX_HOLD(i);
     const struct index_space *s = find_space(i, name_space);
 
     return index_channel_keeps_none(s) ? INDEX_UNLIMITED
@@ -204,7 +203,7 @@ void index_add(struct index *i,
                uint64_t place,
                uint64_t record_bytes)
 {
-    HOLD(&i->lock);
+    INDEX_HOLD(i);
     struct index_channel *c = look_up(i, channel);
 
     if (c == NULL) {
@@ -245,7 +244,7 @@ static void take_out(struct index *i,
                      uint64_t record_bytes,
                      bool alone)
 {
-    HOLD(&i->lock);
+    INDEX_HOLD(i);
     struct index_channel *c = find_channel(i, channel);
 
     if (c == NULL) {
@@ -268,7 +267,7 @@ void index_leave(struct index *i,
                  uint64_t origin,
                  uint64_t sequence)
 {
-    HOLD(&i->lock);
+    INDEX_HOLD(i);
     struct index_channel *c = find_channel(i, channel);
 
     if (c == NULL) {
@@ -292,7 +291,7 @@ void index_remove(struct index *i,
 
 struct index_gone index_gone(struct index *i, struct bytes channel)
 {
-    HOLD(&i->lock);
+    INDEX_HOLD(i);
     const struct index_channel *c = find_channel(i, channel);
 
     return c != NULL
@@ -336,7 +335,7 @@ size_t index_read(struct index *i,
                   size_t max,
                   struct index_lost *ret_lost)
 {
-    HOLD(&i->lock);
+    INDEX_HOLD(i);
     struct index_channel *c = find_channel(i, channel);
     uint32_t from;
     uint32_t head;
@@ -366,7 +365,7 @@ size_t index_on_disk(struct index *i,
                      uint64_t *ret_places,
                      size_t max)
 {
-    HOLD(&i->lock);
+    INDEX_HOLD(i);
     struct index_channel *c = find_channel(i, channel);
 
     return c == NULL
@@ -393,7 +392,7 @@ size_t index_last(struct index *i,
                   uint64_t *ret_places,
                   size_t max)
 {
-    HOLD(&i->lock);
+    INDEX_HOLD(i);
     struct index_channel *c = find_channel(i, channel);
 
     return c == NULL ? 0 : copy_places(c, last_from(c, max), ret_places, max);
@@ -401,7 +400,7 @@ size_t index_last(struct index *i,
 
 uint64_t index_nth_last(struct index *i, struct bytes channel, uint64_t n)
 {
-    HOLD(&i->lock);
+    INDEX_HOLD(i);
     struct index_channel *c = find_channel(i, channel);
 
     check(n > 0);
@@ -429,7 +428,7 @@ enum event_state index_state(struct index *i,
                              uint64_t place,
                              uint64_t since)
 {
-    HOLD(&i->lock);
+    INDEX_HOLD(i);
     struct index_channel *c = find_channel(i, channel);
 
     check(place > 0);
@@ -438,21 +437,21 @@ enum event_state index_state(struct index *i,
 
 uint64_t index_count(struct index *i)
 {
-    HOLD(&i->lock);
+    INDEX_HOLD(i);
 
     return i->count;
 }
 
 uint64_t index_bytes(struct index *i)
 {
-    HOLD(&i->lock);
+    INDEX_HOLD(i);
 
     return i->bytes;
 }
 
 uint64_t index_memory(struct index *i)
 {
-    HOLD(&i->lock);
+    INDEX_HOLD(i);
 
     return i->memory;
 }
@@ -486,7 +485,7 @@ void index_each(struct index *i,
                               void *context),
                 void *context)
 {
-    HOLD(&i->lock);
+    INDEX_HOLD(i);
     struct index_visit v = {.visit = visit, .context = context};
 
     map_each(&i->channels, visit_channel, &v);

@@ -13,6 +13,13 @@
 
 #include <stdlib.h>
 
+void index_channel_wait(struct index *i)
+{
+    atomic_fetch_add(&i->waiting, 1);
+    pthread_mutex_lock(&i->lock);
+    atomic_fetch_sub(&i->waiting, 1);
+}
+
 /* Words a slot is to have. */
 static uint32_t width_of(const struct index_space *space)
 {

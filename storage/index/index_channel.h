@@ -6,6 +6,7 @@
 #define STORAGE_INDEX_INDEX_CHANNEL_H
 
 #include "base/container/map.h"
+#include "storage/hold.h"
 #include "storage/index/index.h"
 #include "storage/index/key_table.h"
 
@@ -66,6 +67,7 @@ struct index_channel {
 
 struct index {
     pthread_mutex_t lock;
+    atomic_uint waiting; /* threads that wait for it */
     struct map channels;
     struct map spaces;
     struct map prefixes;     /* see index_prefix.h */
@@ -82,6 +84,23 @@ struct index {
     uint64_t gone_sequences[GONE_SLOTS];
     uint64_t *engine_gone_sequences; /* as many; NULL until one is needed */
 };
+
+/* A mutex is not fair: a scan that takes it again and again could keep it from
+ * the log thread. So a thread that has to wait says so, and scans pause. */
+void index_channel_wait(struct index *i);
+
+static inline pthread_mutex_t *index_channel_lock(struct index *i)
+{
+    if (pthread_mutex_trylock(&i->lock) != 0) {
+        index_channel_wait(i);
+    }
+    return &i->lock;
+}
+
+/* As HOLD(), of the index's lock. */
+#define INDEX_HOLD(i)    \
+    CLEANUP(hold_unlock) \
+    __attribute__((unused)) pthread_mutex_t *held = index_channel_lock(i)
 
 /* Without places yet; `base` is the first that will come. */
 struct index_channel *index_channel_new(struct index_space *space,

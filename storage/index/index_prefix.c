@@ -4,7 +4,6 @@
 
 #include "base/hash.h"
 #include "base/larger.h"
-#include "storage/hold.h"
 
 #include <stdlib.h>
 
@@ -250,7 +249,7 @@ uint64_t index_prefix_nearest(struct index *i,
                               uint64_t from,
                               bool back)
 {
-    HOLD(&i->lock);
+    INDEX_HOLD(i);
     const struct index_space *space =
         (void *)map_find(&i->spaces, event_namespace(pattern));
     struct search s = {

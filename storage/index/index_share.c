@@ -3,7 +3,6 @@
 #include "base/container/map.h"
 #include "base/event/event.h"
 #include "base/larger.h"
-#include "storage/hold.h"
 #include "storage/index/index.h"
 #include "storage/index/index_prefix.h"
 
@@ -112,7 +111,7 @@ static void weigh(struct map_node *node, void *context)
 
 struct index_heavy index_share_heaviest(struct index *i, bool in_memory)
 {
-    HOLD(&i->lock);
+    INDEX_HOLD(i);
     struct heaviest h = {.in_memory = in_memory};
 
     map_each(&i->spaces, weigh, &h);
@@ -126,7 +125,7 @@ void index_share_walked(struct index *i,
                         struct bytes name_space,
                         uint64_t place)
 {
-    HOLD(&i->lock);
+    INDEX_HOLD(i);
     struct map_node *node = map_find(&i->spaces, name_space);
 
     if (node != NULL) {
@@ -140,7 +139,7 @@ uint64_t index_share_held(struct index *i,
                           struct bytes channel,
                           uint64_t *ret_channels)
 {
-    HOLD(&i->lock);
+    INDEX_HOLD(i);
     const struct index_channel *c = (void *)map_find(&i->channels, channel);
     const struct index_space *s =
         c != NULL ? c->space

@@ -2,7 +2,6 @@
 /* Names are copied out, so that the caller's work on them holds no lock. */
 #include "storage/index/index_usage.h"
 
-#include "storage/hold.h"
 #include "storage/index/index_channel.h"
 
 static void copy_name(struct map_node *node, void *context)
@@ -14,7 +13,10 @@ bool index_usage_names(struct index *i,
                        struct map_scan *scan,
                        struct buffer *out)
 {
-    HOLD(&i->lock);
+    if (atomic_load(&i->waiting) > 0) {
+        return false;
+    }
+    INDEX_HOLD(i);
 
     return map_scan_step(
         scan, &i->channels, INDEX_USAGE_STEP_SLOTS, copy_name, out);
@@ -38,7 +40,7 @@ struct usage_channel index_usage_channel(struct index *i,
                                          struct bytes channel,
                                          uint64_t after)
 {
-    HOLD(&i->lock);
+    INDEX_HOLD(i);
     struct index_channel *c = (void *)map_find(&i->channels, channel);
     struct usage_channel u = {0};
 
@@ -73,7 +75,7 @@ static void visit_space(struct map_node *node, void *context)
 
 void index_usage_namespaces(struct index *i, usage_visit *visit, void *context)
 {
-    HOLD(&i->lock);
+    INDEX_HOLD(i);
 
     map_each(&i->spaces, visit_space, &(struct space_visit){visit, context});
 }

@@ -14,7 +14,8 @@ struct index;
 #define INDEX_USAGE_STEP_SLOTS 512
 
 /* One step through the channels that have events on disk: append their names as
- * blobs. True: the scan is complete. */
+ * blobs. It does nothing while another thread waits for the lock. True: the
+ * scan is complete. */
 bool index_usage_names(struct index *i,
                        struct map_scan *scan,
                        struct buffer *out);

@@ -7,6 +7,7 @@
 #include "src/node/config/usage_lookup.h"
 #include "src/node/inspect/channel_list.h"
 #include "src/node/inspect/channel_rate.h"
+#include "storage/index/index_channel.h"
 #include "storage/index/index_usage.h"
 #include "tests/lib/log_fixture.h"
 #include "tests/lib/shard_world.h"
@@ -119,6 +120,21 @@ TAP_CASE(many_channels_are_listed_in_many_steps)
            "{\"key\":\"/a/00043\",\"n\":[0,0,1,49,0,1,49,1700000000000]}]");
     expect("next", "\"/a/00043\"");
     expect("most.stored", "10000");
+    end();
+}
+
+TAP_CASE(a_scan_pauses_while_another_thread_waits_for_the_index)
+{
+    struct map_scan scan = {0};
+
+    begin(NULL);
+    append((struct traffic){"/a/", 1, 1, 1, T0});
+    log_index(the_log)->waiting = 1;
+    tap_check(!index_usage_names(log_index(the_log), &scan, &result));
+    tap_equal(result.len, 0);
+    log_index(the_log)->waiting = 0;
+    tap_check(index_usage_names(log_index(the_log), &scan, &result));
+    tap_check(bytes_ends_with(buffer_view(&result), bytes_text("/a/00000")));
     end();
 }
 

@@ -18,7 +18,7 @@
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/inspect/channel_row.h"
 
-#define TOPIC_STEP_SLOTS 512
+#define TOPIC_STEP_SLOTS 256
 
 static const char *const above_names[CHANNEL_NAME_SEGMENTS_MAX] = {
     "above1", "above2", "above3", "above4", "above5"};
@@ -50,14 +50,47 @@ static void offer(struct listing *l, struct bytes key)
     }
 }
 
+static bool is_stored(const struct listing *l, struct bytes key)
+{
+    const struct shard_lookup *log = &l->shard->options.lookup;
+
+    return log->usage != NULL &&
+           log->usage->channel(log->context, key, UINT64_MAX).disk_events > 0;
+}
+
+/* A single channel needs no scan, only its name in each API. */
+static void find_stored(struct listing *l, const struct channel_name *channel)
+{
+    const struct shard_options *o = &l->shard->options;
+
+    for (size_t i = 0; i < o->config->api_count; i++) {
+        struct channel_name name = *channel;
+        struct bytes key;
+
+        if (!channel_name_scope(&name, apis_at(o->config, i)->api.id)) {
+            continue;
+        }
+        key = channel_name_view(&name);
+        if (channel_row_selected(&l->filter, key) && is_stored(l, key)) {
+            l->stored++;
+            offer(l, key);
+        }
+    }
+}
+
 static bool scan_stored(struct listing *l)
 {
     const struct shard_lookup *log = &l->shard->options.lookup;
+    struct channel_name one;
     struct bytes rest;
     struct bytes key;
     bool done;
 
     if (l->shard->options.index != 0 || log->usage == NULL) {
+        return true;
+    }
+    if (channel_name_parse(l->filter.pattern, &one) == 0) {
+        find_stored(l, &one);
         return true;
     }
     buffer_clear(&l->names);
@@ -74,16 +107,13 @@ static bool scan_stored(struct listing *l)
 static void visit_topic(struct map_node *node, void *context)
 {
     struct listing *l = context;
-    const struct shard_lookup *log = &l->shard->options.lookup;
     struct channel_name name;
     struct bytes key;
 
     channel_name_of(node->key, &name);
     key = channel_name_view(&name);
     if (channel_row_selected(&l->filter, key)) {
-        l->unstored +=
-            name.wildcard || log->usage == NULL ||
-            log->usage->channel(log->context, key, UINT64_MAX).disk_events == 0;
+        l->unstored += name.wildcard || !is_stored(l, key);
         offer(l, key);
     }
 }
