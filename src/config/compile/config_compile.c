@@ -403,6 +403,13 @@ static void destroy(struct config_snapshot *s)
     free(result);
 }
 
+static bool has_namespace(const void *catalog,
+                          const char *api,
+                          const char *name)
+{
+    return catalog_find(catalog, RESOURCE_NAMESPACE, api, name) != NULL;
+}
+
 struct config_snapshot *config_compile(const struct catalog *catalog,
                                        const struct config_node *node,
                                        const struct config_snapshot *previous)
@@ -419,7 +426,8 @@ struct config_snapshot *config_compile(const struct catalog *catalog,
     size_t cursor = 1;
 
     split_by_kind(&run);
-    namespace_metrics_begin(&run.context.metrics_slots, previous);
+    namespace_metrics_begin(
+        &run.context.metrics_slots, previous, has_namespace, catalog);
     result->snapshot = (struct config_snapshot){
         .refs = 1,
         .destroy = destroy,

@@ -20,6 +20,7 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/commit/publish.h"
 #include "src/node/commit/publish_engine.h"
+#include "src/node/config/namespace_metrics.h"
 #include "src/node/handler/handler_publish.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/http/http_query.h"
@@ -206,12 +207,13 @@ static enum problem take(struct client *c,
             c, &auth, &name, &msg, index == NULL ? LIMITER_LOOK : LIMITER_OWE);
     }
     if (problem != PROBLEM_NONE || index == NULL) {
-        return problem;
+        return namespace_metrics_outcome(&c->shard->options, &name, problem);
     }
     cloudevent_key(&event, key);
     msg.id = bytes_of(index, sizeof(*index));
     msg.idempotency.keys[msg.idempotency.count++] = bytes_of(key, sizeof(key));
-    return handler_publish(c, &auth, &name, &msg);
+    problem = handler_publish(c, &auth, &name, &msg);
+    return namespace_metrics_outcome(&c->shard->options, &name, problem);
 }
 
 enum problem http_cloudevents(struct client *client, struct moment now)

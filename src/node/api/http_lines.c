@@ -7,20 +7,17 @@
 #include "base/input/plain_text.h"
 #include "base/larger.h"
 #include "proto/appsync/answer.h"
-#include "proto/appsync/channel_name.h"
 #include "proto/appsync/client_msg.h"
 #include "proto/http/http_body.h"
-#include "proto/http/http_head.h"
 #include "proto/http/http_request.h"
 #include "src/node/client/authorize.h"
-#include "src/node/client/client.h"
 #include "src/node/client/errand.h"
 #include "src/node/client/limit.h"
-#include "src/node/client/protocol.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/client/unfinished.h"
 #include "src/node/commit/publish.h"
 #include "src/node/common/intake.h"
+#include "src/node/config/namespace_metrics.h"
 #include "src/node/handler/handler_publish.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/http/http_query.h"
@@ -198,15 +195,16 @@ static void cut(struct client *c, enum problem problem, const char *reason)
     }
 }
 
-static enum problem publish_line(struct client *c, struct bytes line)
+static enum problem publish_line(struct client *c,
+                                 struct bytes line,
+                                 struct channel_name *name)
 {
     struct lines_errand *e = errand_of(c);
-    struct channel_name name = e->channel;
     struct authorization auth;
     enum problem problem = PROBLEM_NONE;
     struct client_msg msg;
 
-    if (name.len > 0) {
+    if (name->len > 0) {
         client_msg_clear(&msg);
         msg.events[msg.event_count++] = line;
     } else {
@@ -216,22 +214,22 @@ static enum problem publish_line(struct client *c, struct bytes line)
             &c->shard->scratch,
             &msg);
         if (problem == PROBLEM_NONE) {
-            problem = client_channel(c, msg.channel, false, &name);
+            problem = client_channel(c, msg.channel, false, name);
         }
     }
     if (problem == PROBLEM_NONE) {
         problem = authorize_ask(c,
                                 &(struct mode_ask){.right = RIGHT_PUBLISH,
-                                                   .channel = &name,
+                                                   .channel = name,
                                                    .streamed = true},
                                 &auth);
     }
     if (problem == PROBLEM_NONE) {
-        problem = limit_publish(c, &auth, &name, &msg, LIMITER_TRY);
+        problem = limit_publish(c, &auth, name, &msg, LIMITER_TRY);
     }
     msg.id = bytes_of(&e->read_count, sizeof(e->read_count));
     return problem != PROBLEM_NONE ? problem
-                                   : handler_publish(c, &auth, &name, &msg);
+                                   : handler_publish(c, &auth, name, &msg);
 }
 
 /* The body holds a whole line. An empty one only shows that its sender lives.
@@ -241,12 +239,13 @@ static void take_line(struct client *c, struct moment now)
     struct buffer *kept = &http_request_incoming(c->request)->kept;
     struct lines_errand *e = errand_of(c);
     struct bytes line = plain_text_trim(buffer_view(kept));
+    struct channel_name name = e->channel;
     enum problem problem = PROBLEM_NONE;
 
     if (line.len > 0) {
         problem = plain_text_encoding(buffer_view(kept)) != NULL
                       ? PROBLEM_LINE_ENCODING
-                      : publish_line(c, line);
+                      : publish_line(c, line, &name);
     }
     e->busy = problem == PROBLEM_BUSY || problem == PROBLEM_PENDING ||
               limit_is_rate(problem);
@@ -261,6 +260,7 @@ static void take_line(struct client *c, struct moment now)
         cut(c, problem, "the credential was refused");
     } else if (problem != PROBLEM_NONE) {
         shard_count(c->shard, publishes_refused, 1);
+        namespace_metrics_refused(&c->shard->options, &name);
         answer_http_error(next_slot(e, 0), problem, NULL);
     } else if (line.len > 0) {
         (void)next_slot(e, line.len);

@@ -8,6 +8,7 @@
 #include "src/node/client/limit.h"
 #include "src/node/client/pace.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/config/namespace_metrics.h"
 #include "src/node/handler/handler_publish.h"
 #include "src/node/http/http_answer.h"
 
@@ -91,14 +92,15 @@ enum problem http_publish(struct client *client, struct moment now)
     if (problem == PROBLEM_NONE) {
         problem = client_channel(client, msg.channel, false, &name);
     }
-    if (problem == PROBLEM_NONE) {
-        problem = authorize(client, RIGHT_PUBLISH, &name, &auth);
+    if (problem != PROBLEM_NONE) {
+        return problem;
     }
+    problem = authorize(client, RIGHT_PUBLISH, &name, &auth);
     if (problem == PROBLEM_NONE) {
         problem = submit(client, &auth, &name, &msg);
     }
     if (problem == PROBLEM_NONE) {
         http_answer_later(client);
     }
-    return problem;
+    return namespace_metrics_outcome(&shard->options, &name, problem);
 }

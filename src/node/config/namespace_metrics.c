@@ -11,15 +11,37 @@
 
 #define SLOTS (METRICS_NAMESPACES_MAX + 1)
 
-void namespace_metrics_begin(struct namespace_metrics_slots *slots,
-                             const struct config_snapshot *previous)
+static void unscoped_name(const struct namespace_rules *rules,
+                          char ret[CHANNEL_NAME_SEGMENT_BYTES_MAX + 1])
 {
+    struct bytes name = rules->window.name_space;
+
+    if (channel_name_api(name).len > 0) {
+        name = bytes_from(name, CHANNEL_NAME_SCOPE_LEN);
+    }
+    memcpy(ret, name.data, name.len);
+    ret[name.len] = '\0';
+}
+
+void namespace_metrics_begin(struct namespace_metrics_slots *slots,
+                             const struct config_snapshot *previous,
+                             namespace_metrics_stays *stays,
+                             const void *catalog)
+{
+    char name[CHANNEL_NAME_SEGMENT_BYTES_MAX + 1];
+
     *slots = (struct namespace_metrics_slots){.previous = previous};
     for (size_t i = 0; previous != NULL && i < previous->api_count; i++) {
         const struct namespace_table *t = previous->apis[i].namespaces;
 
         for (size_t k = 0; k < t->count; k++) {
-            slots->taken[t->items[k]->metrics_slot] = true;
+            uint16_t slot = t->items[k]->metrics_slot;
+
+            if (slot != 0) {
+                unscoped_name(t->items[k], name);
+                slots->taken[slot] =
+                    stays(catalog, api_shown_id(&previous->apis[i].api), name);
+            }
         }
     }
 }
@@ -102,24 +124,21 @@ static void label(struct scrape *all,
                   const struct namespace_rules *rules)
 {
     struct series *s = &all->slots[rules->metrics_slot];
-    struct bytes name = rules->window.name_space;
+    char name[CHANNEL_NAME_SEGMENT_BYTES_MAX + 1];
 
     if (rules->metrics_slot == 0) {
         all->unlabeled++;
         return;
     }
-    if (channel_name_api(name).len > 0) {
-        name = bytes_from(name, CHANNEL_NAME_SCOPE_LEN);
-    }
+    unscoped_name(rules, name);
     s->rules = rules;
     s->namespace_log_bytes_max = rules->log_bytes_max;
     s->namespace_channels_max = rules->channels_max;
     (void)snprintf(s->labels,
                    sizeof(s->labels),
-                   "api=\"%s\",namespace=\"%.*s\"",
+                   "api=\"%s\",namespace=\"%s\"",
                    api_shown_id(api),
-                   (int)name.len,
-                   (const char *)name.data);
+                   name);
 }
 
 static void add_shard(struct scrape *all, const struct metrics *metrics)

@@ -11,16 +11,22 @@
 #include "base/event/event.h"
 #include "src/node/config/shard_options.h"
 
-/* The slots that are in use while a snapshot is compiled. A slot of a deleted
- * namespace is free only for the snapshot after that. */
+/* The slots that are in use while a snapshot is compiled. */
 struct namespace_metrics_slots {
     const struct config_snapshot *previous;
     bool taken[METRICS_NAMESPACES_MAX + 1];
 };
 
+/* Whether the next snapshot's catalog has this namespace, as users name it. */
+typedef bool namespace_metrics_stays(const void *catalog,
+                                     const char *api,
+                                     const char *name);
+
 /* `previous` is borrowed, and may be NULL. */
 void namespace_metrics_begin(struct namespace_metrics_slots *slots,
-                             const struct config_snapshot *previous);
+                             const struct config_snapshot *previous,
+                             namespace_metrics_stays *stays,
+                             const void *catalog);
 
 /* The slot that the namespace had, else a free one, else 0. */
 uint16_t namespace_metrics_take(struct namespace_metrics_slots *slots,

@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/config/namespace_metrics.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/format.h"
 #include "src/node/fanout/replay.h"
@@ -176,20 +177,23 @@ static void fall_behind(struct shard *shard,
 }
 
 /* From the back, because one that falls behind changes places with the last
- * live one. */
-static void walk_topic(struct shard *shard,
-                       const struct topic *topic,
-                       struct walked *walked)
+ * live one. Returns how many got no note: counting those costs a delivery
+ * nothing. */
+static uint32_t walk_topic(struct shard *shard,
+                           const struct topic *topic,
+                           struct walked *walked)
 {
     struct fanout *f = shard->fanout;
     size_t send_buffer_max = shard->options.rules.limits->send_buffer_max;
+    uint32_t others = 0;
 
-    for (uint32_t i = topic->live_count; i-- > 0;) {
-        struct subscription *s = topic->links[i]->subscription;
+    for (size_t i = topic->live_count; i > 0; i--) {
+        struct subscription *s = topic->links[i - 1]->subscription;
         uint32_t suffix;
 
         if (walked->event->place <= s->after_place ||
             !client_subscribes(s->client)) {
+            others++;
             continue;
         }
         if (is_live(s, send_buffer_max) && suffix_of(f, walked, s, &suffix)) {
@@ -197,11 +201,14 @@ static void walk_topic(struct shard *shard,
             s->after_place = walked->event->place;
         } else if (s->format->take != NULL &&
                    s->format->take(s->client, walked->event)) {
+            others++;
             s->after_place = walked->event->place;
         } else {
+            others++;
             fall_behind(shard, s, walked);
         }
     }
+    return others;
 }
 
 /* Events of one origin that cannot be had. */
@@ -281,7 +288,12 @@ void fanout_walk(struct shard *shard, const struct event *event)
             ? 0
             : subscription_topics(&f->subscriptions, event->channel, topics);
     for (size_t i = 0; i < count; i++) {
-        walk_topic(shard, topics[i], &walked);
+        uint32_t noted = topics[i]->live_count;
+        uint16_t slot = topics[i]->metrics_slot;
+
+        noted -= walk_topic(shard, topics[i], &walked);
+        namespace_metrics_add(
+            &shard->options, slot, namespace_deliveries, noted);
     }
     f->place = event->place;
 }
