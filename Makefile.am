@@ -89,7 +89,7 @@ pages: weir
 bashcompletiondir = $(datadir)/bash-completion/completions
 bashcompletion_DATA = contrib/completion/weir
 exampledir = $(docdir)/examples
-example_DATA = contrib/weir.conf.sample \
+example_DATA = contrib/weir.conf.sample contrib/grafana/weir-dashboard.json \
 	contrib/prometheus/prometheus.yml contrib/prometheus/weir.rules.yml \
 	contrib/proxies/Caddyfile contrib/proxies/haproxy.cfg \
 	contrib/proxies/nginx.conf

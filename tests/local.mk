@@ -509,6 +509,7 @@ E2E_TESTS = \
 	%D%/e2e/log.test \
 	%D%/e2e/channels.test \
 	%D%/e2e/connections.test \
+	%D%/e2e/dashboard.test \
 	%D%/e2e/log_format.test \
 	%D%/e2e/metrics.test \
 	%D%/e2e/monitor.test \

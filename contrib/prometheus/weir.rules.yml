@@ -86,6 +86,47 @@ groups:
             The log is above 90% of log.bytes_max or log.index_bytes_max. Raise
             the limit or shorten the retention.
 
+      - alert: WeirDiskLow
+        expr: weir_disk_free_bytes < 0.05 * weir_disk_size_bytes
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }}'s disk is nearly full"
+          description: >-
+            Less than 5% of the file system of data_dir is free. Free some
+            space, or lower log.bytes_max.
+
+      - alert: WeirNamespaceNearBound
+        expr: >-
+          max by (job, api, namespace) (
+            weir_namespace_log_bytes / weir_namespace_log_bytes_max) > 0.9
+          or max by (job, api, namespace) (
+            weir_namespace_channels / weir_namespace_channels_max) > 0.9
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            The namespace {{ $labels.namespace }} of the API {{ $labels.api }}
+            will soon refuse publishes
+          description: >-
+            It is above 90% of its log_bytes_max or channels_max. Raise the
+            limit, or find the cause with `weir channels`.
+
+      - alert: WeirNamespaceRefusesPublishes
+        expr: >-
+          sum by (job, api, namespace) (
+            rate(weir_namespace_publishes_refused_total[5m]))
+          > sum by (job, api, namespace) (rate(weir_namespace_events_total[5m]))
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: >-
+            The namespace {{ $labels.namespace }} of the API {{ $labels.api }}
+            refuses most publishes
+          description: >-
+            It refuses more publishes than it accepts events. Check its
+            publishers' credentials, its limits and its handler.
+
       - alert: WeirEventsUnreadable
         expr: weir_repairs_wanted > 0
         for: 15m
@@ -148,6 +189,15 @@ groups:
           description: >-
             `weir sink ls` shows the reason. Fix it before the retention of the
             undelivered events ends.
+
+      - alert: WeirSinkFailing
+        expr: max by (sink) (weir_sink_failing) == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The sink {{ $labels.sink }} keeps failing'
+          description: >-
+            `weir sink show` lists the last attempts and their responses.
 
       - alert: WeirSinkMissedEvents
         expr: increase(weir_sink_gaps_total[10m]) > 0
