@@ -357,8 +357,8 @@ static const char *handler_doubt(const struct explain_origin *o)
     }
     return is_engine(o) ? "Records that others write to the engine pass no "
                           "handler."
-                        : "The handler is newer than the event, the node "
-                          "itself published it, or its publish still waits.";
+                        : "The event may be older than the handler or may "
+                          "have bypassed it, or its publish still waits.";
 }
 
 static void judge_handler(const struct explain_origin *o,

@@ -97,12 +97,17 @@ static const char *doubt_of(const struct explain_origin *o)
 {
     uint64_t forgotten_ms =
         explain_words_number(o->result, "connections_forgotten_ms");
+    struct bytes nodes = json_value_find(o->result, "nodes");
 
     if (o->incomplete) {
         return "a node did not respond";
     }
     if (explain_words_number(o->result, "restarted") > 0) {
         return "a node has restarted since and forgotten its connections";
+    }
+    if (explain_words_count(nodes, "code", "trimmed") > 0 ||
+        explain_words_count(nodes, "code", "evicted") > 0) {
+        return "a node has dropped the event and cannot check for a restart";
     }
     return forgotten_ms > 0 &&
                    forgotten_ms + EXPLAIN_ORIGIN_CLOCKS_MS >= o->time_ms

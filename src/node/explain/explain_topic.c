@@ -13,6 +13,8 @@
 #include "src/node/explain/explain_words.h"
 #include "src/node/inspect/sink_fate.h"
 
+#include <string.h>
+
 /* Of each of the short arrays; a cluster has fewer nodes. */
 #define ITEMS_MAX 64
 
@@ -139,12 +141,22 @@ static void join(const struct bytes *arrays, size_t count, struct buffer *out)
     buffer_u8(out, ']');
 }
 
+static void first(const struct bytes *arrays, size_t count, struct buffer *out)
+{
+    size_t i = 0;
+
+    while (i + 1 < count && arrays[i].len <= strlen("[]")) {
+        i++;
+    }
+    join(arrays + i, smaller(count, (size_t)1), out);
+}
+
 static const struct {
     const char *name;
     void (*merge)(const struct bytes *arrays, size_t count, struct buffer *out);
 } arrays[] = {
     {"nodes", join},
-    {"records", join},
+    {"records", first},
     {"handled", join},
     {"sinks", sink_fate_merge},
     {"connections", explain_user_merge},

@@ -3,7 +3,7 @@
  * these members, each of which may be absent:
  *
  *     nodes        a verdict of each node's log
- *     records      the event's channel, size and time, from those that have it
+ *     records      the event's channel, size and time, from a node that has it
  *     handled      what a handler did, from the shard that took the publish
  *     sinks        see sink_fate.h; only if the question has the channel
  *     connections  see explain_user.h; only with the channel and a user

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Many clients can share one key, and so one user. The list is therefore cut to
- * its best items whenever it has grown to twice their size. */
+/* Many clients can share one key, and so one user. All of them are judged, but
+ * only those that rank high enough for the list are rendered. */
 #include "src/node/explain/explain_user.h"
 
-#include "base/cleanup.h"
 #include "base/larger.h"
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
@@ -16,42 +15,73 @@
 #include <string.h>
 
 /* The sinks need most of a part. */
-#define LIST_BYTES_MAX ((size_t)32 << 10)
+#define LIST_BYTES_MAX ((size_t)28 << 10)
 
 /* Of one connection: the matching ones that are listed, and the others that a
  * message names. */
 #define SUBSCRIPTIONS_LISTED_MAX 8
 #define PATTERNS_NAMED_MAX 3
 
+/* A subscription that matches explains more than a connection without one,
+ * unless it is this much farther from the event. */
+#define UNMATCHED_FARTHER_MS UINT64_C(600000)
+
 /* A rank is a weight, and below it the nearness in milliseconds. */
 #define NEARNESS_BITS 40
 #define NEARNESS_MAX ((UINT64_C(1) << NEARNESS_BITS) - 1)
 
-struct ranked {
-    uint64_t rank;
-    struct bytes item;
-};
-
-/* `best` is sorted, and has room for one more than the maximum. */
-static size_t insert(struct ranked *best, size_t count, struct bytes item)
+static bool wants(const struct explain_user_list *list, uint64_t rank)
 {
-    struct ranked new = {explain_words_number(item, "rank"), item};
-    size_t at = count;
+    return list->count < EXPLAIN_USER_CONNECTIONS_MAX ||
+           list->items[list->count - 1].rank < rank;
+}
 
-    for (; at > 0 && best[at - 1].rank < new.rank; at--) {
-        best[at] = best[at - 1];
+/* The list wants the item, and copies it. */
+static void insert(struct explain_user_list *list,
+                   uint64_t rank,
+                   struct bytes item)
+{
+    size_t at;
+
+    if (list->count == EXPLAIN_USER_CONNECTIONS_MAX) {
+        buffer_done(&list->items[--list->count].json);
     }
-    best[at] = new;
-    return smaller(count + 1, (size_t)EXPLAIN_USER_CONNECTIONS_MAX);
+    for (at = list->count++; at > 0 && list->items[at - 1].rank < rank; at--) {
+        list->items[at] = list->items[at - 1];
+    }
+    list->items[at].rank = rank;
+    buffer_init(&list->items[at].json, item.len);
+    buffer_append(&list->items[at].json, item);
+}
+
+static void write_list(const struct explain_user_list *list, struct buffer *out)
+{
+    size_t bytes = 0;
+
+    buffer_u8(out, '[');
+    for (size_t i = 0; i < list->count; i++) {
+        bytes += list->items[i].json.len;
+        if (bytes > LIST_BYTES_MAX) {
+            break;
+        }
+        json_edit_next(out);
+        buffer_append(out, buffer_view(&list->items[i].json));
+    }
+    buffer_u8(out, ']');
+}
+
+static void empty(struct explain_user_list *list)
+{
+    while (list->count > 0) {
+        buffer_done(&list->items[--list->count].json);
+    }
 }
 
 void explain_user_merge(const struct bytes *arrays,
                         size_t count,
                         struct buffer *out)
 {
-    struct ranked best[EXPLAIN_USER_CONNECTIONS_MAX + 1];
-    size_t best_count = 0;
-    size_t bytes = 0;
+    struct explain_user_list list = {0};
 
     for (size_t i = 0; i < count; i++) {
         struct bytes item;
@@ -59,31 +89,15 @@ void explain_user_merge(const struct bytes *arrays,
         bool any = json_value_open(&j, arrays[i], JSON_ARRAY_BEGIN);
 
         while (any && json_value_item(&j, &item)) {
-            best_count = insert(best, best_count, item);
+            uint64_t rank = explain_words_number(item, "rank");
+
+            if (wants(&list, rank)) {
+                insert(&list, rank, item);
+            }
         }
     }
-    buffer_u8(out, '[');
-    for (size_t i = 0; i < best_count; i++) {
-        bytes += best[i].item.len;
-        if (bytes > LIST_BYTES_MAX) {
-            break;
-        }
-        json_edit_next(out);
-        buffer_append(out, best[i].item);
-    }
-    buffer_u8(out, ']');
-}
-
-static void cut(struct explain_user *user)
-{
-    CLEANUP(buffer_done) struct buffer all = user->items;
-    struct bytes array;
-
-    buffer_u8(&all, ']');
-    array = buffer_view(&all);
-    buffer_init(&user->items, SURVEY_PART_BYTES_MAX);
-    explain_user_merge(&array, 1, &user->items);
-    user->items.len--;
+    write_list(&list, out);
+    empty(&list);
 }
 
 struct visit {
@@ -143,7 +157,7 @@ static void judge_unmatched(const struct explain_subject *subject,
     struct bytes text = shown(channel_name_view(subject->channel), &room);
 
     f->weight = open ? EXPLAIN_WEIGHT_NOT_SUBSCRIBED : EXPLAIN_WEIGHT_UNRELATED;
-    f->time_ms = r->opened_ms;
+    f->time_ms = r->opened_ms - smaller(r->opened_ms, UNMATCHED_FARTHER_MS);
     explain_words_set(&f->verdict,
                       "no_subscription",
                       open ? EXPLAIN_BAD : EXPLAIN_INFO,
@@ -188,46 +202,54 @@ static void judge_refusal(const struct explain_subject *subject,
                       r->message.len > 0 ? (const char *)r->message.data : "");
 }
 
-static void write_subscription(const struct connection_subscription *s,
-                               const struct explain_finding *f,
-                               struct buffer *out)
-{
-    struct channel_name room;
-
-    json_edit_next(out);
-    buffer_u8(out, '{');
-    if (s->id.len > 0) {
-        explain_words_string(out, "id", s->id);
-    }
-    explain_words_string(out, "channel", shown(s->pattern, &room));
-    explain_words_write(&f->verdict, out);
-    buffer_u8(out, '}');
-}
-
-/* Write the matching subscriptions. `best` gets the connection's finding. */
-static void judge_subscriptions(const struct explain_subject *subject,
+static void write_subscriptions(const struct explain_subject *subject,
                                 const struct connection_item *item,
-                                struct explain_finding *best,
                                 struct buffer *out)
 {
-    size_t matched = 0;
+    size_t listed = 0;
+
+    for (size_t i = 0; i < item->count && listed < SUBSCRIPTIONS_LISTED_MAX;
+         i++) {
+        const struct connection_subscription *s = &item->subscriptions[i];
+        struct explain_finding f;
+        struct channel_name room;
+
+        if (!matches(subject, s->pattern)) {
+            continue;
+        }
+        listed++;
+        explain_subscription(subject, item->record, s, &f);
+        json_edit_next(out);
+        buffer_u8(out, '{');
+        if (s->id.len > 0) {
+            explain_words_string(out, "id", s->id);
+        }
+        explain_words_string(out, "channel", shown(s->pattern, &room));
+        explain_words_write(&f.verdict, out);
+        buffer_u8(out, '}');
+    }
+}
+
+/* A connection's finding is that of its best subscription. */
+static void judge_subscriptions(const struct explain_subject *subject,
+                                const struct connection_item *item,
+                                struct explain_finding *best)
+{
+    bool matched = false;
 
     for (size_t i = 0; i < item->count; i++) {
         const struct connection_subscription *s = &item->subscriptions[i];
         struct explain_finding f;
 
-        if (!matches(subject, s->pattern)) {
-            continue;
-        }
-        explain_subscription(subject, item->record, s, &f);
-        if (matched == 0 || rank_of(subject, &f) > rank_of(subject, best)) {
-            *best = f;
-        }
-        if (matched++ < SUBSCRIPTIONS_LISTED_MAX) {
-            write_subscription(s, &f, out);
+        if (matches(subject, s->pattern)) {
+            explain_subscription(subject, item->record, s, &f);
+            if (!matched || rank_of(subject, &f) > rank_of(subject, best)) {
+                *best = f;
+            }
+            matched = true;
         }
     }
-    if (matched == 0) {
+    if (!matched) {
         judge_unmatched(subject, item, best);
     }
     if (item->omitted > 0 && best->weight < EXPLAIN_WEIGHT_UNKNOWN) {
@@ -286,33 +308,42 @@ static bool concerns(const struct explain_subject *subject,
             (r->channel.len == 0 || matches(subject, r->channel)));
 }
 
+static void keep(const struct visit *v,
+                 const struct connection_item *item,
+                 const struct explain_finding *f)
+{
+    struct buffer *out = &v->user->text;
+    uint64_t rank = rank_of(v->subject, f);
+
+    buffer_clear(out);
+    buffer_u8(out, '{');
+    write_connection(v->subject->shard, item->record, out);
+    explain_words_write(&f->verdict, out);
+    json_edit_number(out, "rank", rank);
+    explain_words_open(out, "subscriptions", '[');
+    write_subscriptions(v->subject, item, out);
+    buffer_text(out, "]}");
+    insert(&v->user->list, rank, buffer_view(out));
+}
+
 static void visit(void *context, const struct connection_item *item)
 {
     const struct visit *v = context;
-    struct buffer *out = &v->user->items;
     struct explain_finding f;
 
     if (!concerns(v->subject, item)) {
         return;
     }
-    json_edit_next(out);
-    buffer_u8(out, '{');
-    write_connection(v->subject->shard, item->record, out);
-    explain_words_open(out, "subscriptions", '[');
     if (item->record->kind == CLIENT_RECORD_REFUSED) {
         judge_refusal(v->subject, item->record, &f);
     } else {
-        judge_subscriptions(v->subject, item, &f, out);
+        judge_subscriptions(v->subject, item, &f);
     }
-    buffer_u8(out, ']');
-    explain_words_write(&f.verdict, out);
-    json_edit_number(out, "rank", rank_of(v->subject, &f));
-    buffer_u8(out, '}');
     v->user->total++;
     v->user->present += was_open(v->subject, item->record);
     v->user->missed += f.weight == EXPLAIN_WEIGHT_MISSED;
-    if (out->len > 2 * LIST_BYTES_MAX) {
-        cut(v->user);
+    if (wants(&v->user->list, rank_of(v->subject, &f))) {
+        keep(v, item, &f);
     }
 }
 
@@ -329,8 +360,7 @@ bool explain_user_step(struct explain_user *user,
 
     if (user->name == NULL) {
         user->name = json_value_string(json_value_find(question, "user"));
-        buffer_init(&user->items, SURVEY_PART_BYTES_MAX);
-        buffer_u8(&user->items, '[');
+        buffer_init(&user->text, SURVEY_PART_BYTES_MAX);
     }
     if (user->name == NULL) {
         return true;
@@ -343,9 +373,8 @@ bool explain_user_step(struct explain_user *user,
                               &(struct visit){user, subject})) {
         return false;
     }
-    cut(user);
-    buffer_u8(&user->items, ']');
-    json_edit_value(out, "connections", buffer_view(&user->items));
+    json_edit_name(out, bytes_text("connections"));
+    write_list(&user->list, out);
     json_edit_number(out, "total", user->total);
     json_edit_number(out, "present", user->present);
     json_edit_number(out, "missed", user->missed);
@@ -360,5 +389,6 @@ bool explain_user_step(struct explain_user *user,
 void explain_user_done(struct explain_user *user)
 {
     free(user->name);
-    buffer_done(&user->items);
+    empty(&user->list);
+    buffer_done(&user->text);
 }

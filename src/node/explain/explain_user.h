@@ -16,11 +16,20 @@
 
 #define EXPLAIN_USER_CONNECTIONS_MAX 100
 
+struct explain_user_list {
+    size_t count;
+    struct {
+        uint64_t rank;
+        struct buffer json;
+    } items[EXPLAIN_USER_CONNECTIONS_MAX]; /* the highest rank first */
+};
+
 /* Zeroed before the first step. */
 struct explain_user {
     char *name;
     struct connection_walk walk;
-    struct buffer items; /* a JSON array, without its last bracket */
+    struct explain_user_list list;
+    struct buffer text; /* of one item, while it is made */
     uint64_t total;
     uint64_t present;
     uint64_t missed;
