@@ -267,6 +267,7 @@ UNIT_NODE = \
 	%D%/unit/test_replay_gap \
 	%D%/unit/test_replay_trace \
 	%D%/unit/test_handler_outcome \
+	%D%/unit/test_explain_report \
 	%D%/unit/test_scope \
 	%D%/unit/test_resume \
 	%D%/unit/test_resume_record \

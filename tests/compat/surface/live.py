@@ -11,11 +11,12 @@ from lib.cluster import Cluster
 from lib.control import administered
 from lib.node import ONE_SHARD, Node
 from surface import (backend_json, client_json, command_json, control_json,
-                     operations, routes)
+                     explain_json, operations, routes)
 from surface.recorder import Recorder
 
 PROBES = [*client_json.PROBES, *backend_json.PROBES, *control_json.PROBES,
-          *command_json.PROBES, *operations.PROBES, *routes.PROBES]
+          *command_json.PROBES, *explain_json.PROBES, *operations.PROBES,
+          *routes.PROBES]
 FAILURES = []
 
 
