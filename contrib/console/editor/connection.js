@@ -60,6 +60,7 @@ function noteTarget() {
 
     if (target !== null && target !== now) {
         tellProblem($('connect-problem'), '');
+        connection.tlsUrl = null;
         connection.onOtherApi();
     }
     target = now;
@@ -96,7 +97,9 @@ function take(client, state, {error = null, retryMs = 0, attempt}) {
     connection.state = state;
     if (state === 'open') {
         if (!connection.opened && session.development) {
-            findTls(client, connection.url, $('key').value.trim());
+            if (connection.apiId === 'default') {
+                findTls(client, connection.url, $('key').value.trim());
+            }
             connection.onOpened();
         }
         connection.opened = true;
@@ -156,7 +159,9 @@ export function aim({id, path, dns, tls}) {
     }
     if (!session.development) {
         connection.publicUrl = `${tls ? 'https' : 'http'}://${dns}`;
-        connection.tlsUrl = tls ? connection.publicUrl : null;
+    }
+    if (tls) {
+        connection.tlsUrl = `https://${dns}`;
     }
 }
 
@@ -169,7 +174,9 @@ function draw() {
     $('state').dataset.state = state;
     $('state').textContent = opened || state === 'closed' ? STATES[state]
         : STATES.connecting;
-    $('host').textContent = connection.url.replace(/^\w+:\/\//, '');
+    // Without the picker, only the path names the API.
+    $('host').textContent = $('picker').hidden
+        ? connection.url.replace(/^\w+:\/\//, '') : connection.host;
     $('connect-button').textContent = client ? 'Cancel' : 'Connect';
     $('connect-button').classList.toggle('main', !client);
     for (const id of ['publish-button', 'subscribe-button']) {

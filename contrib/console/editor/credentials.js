@@ -36,7 +36,8 @@ function connectWith(api, key) {
 function explainMissingRoute(error) {
     throw session.development && error instanceof RequestError &&
         error.status === 404 ? new Error('Only the admin listener serves ' +
-            'stored keys. Open the console there, or paste a key.') : error;
+            'stored keys. Paste a key, or open $WEIR_ADMIN_URL/console.')
+        : error;
 }
 
 /**
