@@ -76,22 +76,28 @@ whenChanged(() => {
 });
 
 let visit = null;
+let picking = 0;
 
 // A development node needs no login, so there the picker appears once the editor
 // has a key that may read the catalog.
-async function drawPicker(offeredKey) {
-    const current = visit;
+async function drawPicker(params, offeredKey) {
+    const {signal} = visit;
 
-    if (await resume(offeredKey) && !current.signal.aborted) {
-        await pick(current);
+    picking++;
+    try {
+        if (await resume(offeredKey) && !signal.aborted) {
+            await pick(params, signal);
+        }
+    } finally {
+        picking--;
     }
 }
 
+// The picker follows the server field, unless the user has just chosen an API.
 connection.onOpened = () => {
-    if (connection.isHere) {
-        visit.params.delete('api'); // the URL field may name another
-        drawPicker(connection.apiId === 'default' ? $('key').value.trim()
-            : undefined);
+    if (connection.isHere && picking === 0) {
+        drawPicker(new URLSearchParams(), connection.apiId === 'default'
+            ? $('key').value.trim() : undefined);
     }
 };
 connection.onOtherApi = () => {
@@ -116,7 +122,7 @@ export const editor = {
         visit = next;
         toNewest();
         if (connection.isHere || next.params.has('api')) {
-            drawPicker();
+            drawPicker(next.params);
         }
     },
 };

@@ -7,7 +7,6 @@ import {aim, connection} from './connection.js';
 import {offerKeys} from './credentials.js';
 import {$, tellProblem} from './page.js';
 
-/** @import {View} from '../kit/kit.js' */
 /** @import {Api} from '../overview/apis.js' */
 
 const apiSelect = /** @type {HTMLSelectElement} */ ($('api'));
@@ -57,9 +56,11 @@ function drawNamespaces({id, namespaces}, channel) {
 /**
  * Points the editor at the API that the address names. Without one it keeps its
  * API.
- * @param {View} view
+ * @param {URLSearchParams} params
+ * @param {AbortSignal} signal
  */
-export async function pick({params, signal}) {
+export async function pick(params, signal) {
+    const {hash} = location;
     /** @type {Api[]} */
     let apis;
 
@@ -71,6 +72,9 @@ export async function pick({params, signal}) {
                 `The list of APIs could not be loaded. ${errorText(error)}`);
         }
         return;
+    }
+    if (location.hash !== hash) {
+        return; // the next visit is about to begin
     }
     const id = params.get('api') ?? connection.apiId;
     const api = apis.find((one) => one.id === id);
