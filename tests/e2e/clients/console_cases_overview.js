@@ -41,13 +41,15 @@ exports.healthy = {
             {name: /^Publishes per second.*received: between \S+ and [1-9]/})
             .waitFor();
         assert.strictEqual(await rows(page, 'Nodes').count(), 3);
-        assert.strictEqual(await rows(page, 'Links')
-            .getByText('open', {exact: true}).count(), 6);
+        await rows(page, 'Links').getByText('open', {exact: true}).nth(5)
+            .waitFor();
         await page.getByText('Latest values as a table').click();
-        const values = rows(page, 'Latest values');
+        const newest = () => rows(page, 'Latest values').first()
+            .locator('time').getAttribute('datetime');
+        const before = await newest();
 
         // A poll keeps the table open and the focus where it is.
-        await values.nth(await values.count()).waitFor();
+        await tap.until(async () => await newest() !== before, 'a poll');
         assert.strictEqual(await page.locator('summary:focus').count(), 1);
         await audit(page, 'cluster');
         await rows(page, 'Nodes').getByTitle(world.nodes[1].id).click();
@@ -119,7 +121,8 @@ exports.healthy = {
         await rows(page, 'API keys').getByText(world.markup).waitFor();
         assert.ok(!(await page.content()).includes(world.api.key));
         await audit(page, 'api');
-        await page.goto(page.url().replace(world.api.id, `weir${'a'.repeat(22)}`));
+        await page.goto(
+            page.url().replace(world.api.id, `weir${'a'.repeat(22)}`));
         await page.getByText('The cluster has no such API').waitFor();
     },
 };
@@ -135,7 +138,7 @@ exports.degraded = {
         await page.getByText('2 of 3').waitFor();
         await page.getByText('1 node did not respond').waitFor();
         await dead.getByText('dead').waitFor();
-        await dead.getByText(/s behind$/).waitFor();
+        await dead.getByText(/\d \w+ behind$/).waitFor();
         await audit(page, 'cluster-degraded');
     },
 };
