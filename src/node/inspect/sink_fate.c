@@ -78,6 +78,8 @@ static struct fate parked(const struct inquiry *q)
         .message = has(q, SINK_RECORD_RETRY, q->id)
                        ? "The event is parked, and an operator has asked the "
                          "sink to send it again."
+                   : q->parking.time_ms == 0
+                       ? "The event is parked. weir sink retry sends it again."
                    : q->parking.skipped
                        ? "An operator skipped the event, so it is parked. "
                          "weir sink retry sends it again."

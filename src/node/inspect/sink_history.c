@@ -81,14 +81,14 @@ const struct survey_topic sink_history_topic = {
     .merge = merge,
 };
 
-struct request {
+struct history_query {
     struct sink_options sink; /* only its name */
     char after[SINK_ATTEMPTS_KEY_BYTES];
     uint64_t limit;
 };
 
 /* Returns NULL, or what is wrong with the parameter. */
-static const char *take(struct request *r,
+static const char *take(struct history_query *r,
                         struct bytes name,
                         struct bytes value)
 {
@@ -114,7 +114,7 @@ static const char *take(struct request *r,
 }
 
 static const char *read_query(struct client *client,
-                              struct request *r,
+                              struct history_query *r,
                               struct bytes *ret_name)
 {
     struct buffer *text = &client->shard->text;
@@ -160,7 +160,7 @@ enum problem sink_history_get(struct client *client,
 {
     CLEANUP(buffer_done)
     struct buffer question = {.cap = SURVEY_QUESTION_BYTES_MAX};
-    struct request r = {.limit = SURVEY_LIST_LIMIT_DEFAULT};
+    struct history_query r = {.limit = SURVEY_LIST_LIMIT_DEFAULT};
     struct problem_words words = {0};
     struct bytes name = {0};
     const char *wrong = read_query(client, &r, &name);
