@@ -394,8 +394,18 @@ CONSOLE_FILES = \
 	contrib/console/editor/subscription.js \
 	contrib/console/editor/summary.js \
 	contrib/console/index.html \
+	contrib/console/inspect/cells.js \
+	contrib/console/inspect/channels.js \
+	contrib/console/inspect/connection.js \
+	contrib/console/inspect/connection_cells.js \
+	contrib/console/inspect/connections.js \
+	contrib/console/inspect/explain.js \
 	contrib/console/inspect/inspect.css \
 	contrib/console/inspect/pages.js \
+	contrib/console/inspect/sink.js \
+	contrib/console/inspect/sink_actions.js \
+	contrib/console/inspect/sink_cells.js \
+	contrib/console/inspect/sinks.js \
 	contrib/console/kit/address.js \
 	contrib/console/kit/confirm.js \
 	contrib/console/kit/dom.js \

@@ -56,16 +56,16 @@ async function seriousViolations(colorsOnly) {
             nodes[0].failureSummary.replace(/\s+/g, ' '));
 }
 
-// Runs in the page. Finds what scrolls sideways or is cut off at the right.
+// Runs in the page. Finds what reaches beyond the window's right edge, whether
+// it scrolls or is cut off. A phone hides the heads of tables by clipping them.
 function overflows() {
-    const width = document.documentElement.clientWidth;
+    const {clientWidth: width, scrollWidth} = document.documentElement;
+    const wide = [...document.querySelectorAll('body *')].filter((node) =>
+        node.getBoundingClientRect().right > width + 1 &&
+        node.checkVisibility() && !node.closest('nav, svg, thead, .unseen') &&
+        getComputedStyle(node).display !== 'inline');
 
-    return [...document.querySelectorAll('html, body, body *')]
-        .filter((node) => node.checkVisibility() && !node.closest('nav, svg') &&
-            node.getBoundingClientRect().right > width + 1 &&
-            getComputedStyle(node).display !== 'inline' ||
-            node === document.documentElement && node.scrollWidth > width)
-        .slice(0, 3)
+    return [...wide, ...scrollWidth > width ? [document.body] : []].slice(0, 2)
         .map((node) => `too wide: ${node.outerHTML.slice(0, 120)}`);
 }
 
@@ -73,10 +73,12 @@ async function saveScreenshot(page, name) {
     const size = page.viewportSize();
     // The page scrolls inside the window, so the window has to grow.
     const hidden = await page.evaluate(() => Math.max(0,
-        ...[...document.querySelectorAll('html, body *')]
+        ...[...document.querySelectorAll(document.querySelector('dialog[open]')
+            ? 'dialog[open]' : 'html, body *')]
             .filter((node) => node.clientHeight > innerHeight / 2)
             .map((node) => node.scrollHeight - node.clientHeight)));
 
+    await page.mouse.move(0, 0);
     await page.setViewportSize(
         {...size, height: Math.min(size.height + hidden, 2400)});
     await page.screenshot(
@@ -84,30 +86,39 @@ async function saveScreenshot(page, name) {
     await page.setViewportSize(size);
 }
 
+async function inEachLook(page, name, act) {
+    for (const size of [PHONE, DESKTOP]) {
+        await page.setViewportSize(size);
+        for (const colorScheme of ['dark', 'light']) {
+            await page.emulateMedia({colorScheme});
+            await act(`${name}-${size.width}-${colorScheme}`, colorScheme);
+        }
+    }
+}
+
+// axe works in steps, and must not see a page that redraws between them.
+function togglePolling(page) {
+    return page.evaluate(() => document.querySelector('button.pause')?.click());
+}
+
 // Checks what the page shows now. With SCREENSHOTS in the environment, it also
 // saves NAME-WIDTH-SCHEME.png in that directory.
 async function audit(page, name) {
     const found = [];
 
+    await page.locator('[aria-busy=true]').first().waitFor({state: 'hidden'});
+    if (process.env.SCREENSHOTS) {
+        await inEachLook(page, name, (look) => saveScreenshot(page, look));
+    }
     if (!await page.evaluate(() => 'axe' in window)) {
         await page.evaluate(AXE); // the CSP would block a script element
     }
-    for (const size of [PHONE, DESKTOP]) {
-        await page.setViewportSize(size);
-        for (const colorScheme of ['dark', 'light']) {
-            const look = `${name}-${size.width}-${colorScheme}`;
-
-            await page.emulateMedia({colorScheme});
-            if (process.env.SCREENSHOTS) {
-                await saveScreenshot(page, look);
-            }
-            found.push(...[
-                ...await page.evaluate(seriousViolations,
-                    colorScheme === 'dark'),
-                ...await page.evaluate(overflows),
-            ].map((text) => `${look}: ${text}`));
-        }
-    }
+    await togglePolling(page);
+    await inEachLook(page, name, async (look, scheme) => found.push(...[
+        ...await page.evaluate(seriousViolations, scheme === 'dark'),
+        ...await page.evaluate(overflows),
+    ].map((text) => `${look}: ${text}`)));
+    await togglePolling(page);
     if (await page.locator('#planted').count() > 0) {
         found.push(`${name}: a user's text became markup`);
     }

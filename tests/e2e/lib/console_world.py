@@ -50,6 +50,11 @@ def moderate(request):
                        if "spam" not in event["payload"]]}
 
 
+def accept(request):
+    request.server.take(request)
+    return b"OK"
+
+
 def drain(connection):
     """Reads in the background, and closes when the node does."""
     def run():
@@ -81,7 +86,7 @@ class World:
         self.broken = {"billing", "crm"}
         self.backends = {"moderator": Backend(moderate),
                          "billing": Backend(self.billing),
-                         "crm": Backend(self.crm), "search": Backend()}
+                         "crm": Backend(self.crm), "search": Backend(accept)}
         engine.create("stock")
         engine.write("stock", [Record(b"%d" % n, b"berlin") for n in range(9)])
         keys = Node().start()
@@ -118,12 +123,12 @@ class World:
     def billing(self, request):
         if "billing" in self.broken and b"XXX" in request.body:
             return 422, f"Unknown currency XXX {MARKUP}".encode()
-        return self.backends["billing"].take(request)
+        return accept(request)
 
     def crm(self, request):
         if "crm" in self.broken:
             return 500, f"The database is read-only {MARKUP}".encode()
-        return self.backends["crm"].take(request)
+        return accept(request)
 
     def add_sinks(self):
         for name, channel, *settings in (

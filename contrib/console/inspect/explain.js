@@ -1,0 +1,214 @@
+// SPDX-License-Identifier: Apache-2.0
+// Event lookup: the conclusion of GET /explain, and then the event's way from
+// the handler to the user. The server words every verdict; this page colors it
+// by its level, so a verdict that a newer node adds needs no change here.
+
+import {badge, banner, bytes, code, el, empty, facts, filters, link, live,
+    missing, moment, nodeName, plural, soft, withAttributes}
+    from '../kit/kit.js';
+import {apiNote, channelLink, isolated, labelOf, nodeLink} from './cells.js';
+
+/** @import {Content, Page, Tone} from '../kit/kit.js' */
+/** @typedef {{code: string, level: string, message: string}} Verdict */
+/**
+ * @typedef {object} EventFacts
+ * @property {string} [node]
+ * @property {number} [time_ms]
+ * @property {string} [api]
+ * @property {string} [channel]
+ * @property {number} [bytes]
+ * @property {{engine: string, topic: string, partition: number,
+ *     record: string}} [source]
+ */
+/**
+ * @typedef {Verdict & {name: string,
+ *     attempts?: {time_ms: number, status: number}[]}} SinkVerdict
+ * @typedef {Verdict & {id: string, node: string, open: boolean,
+ *     opened_ms: number, subscriptions?: (Verdict & {channel: string})[]}}
+ *     ConnectionVerdict
+ * @typedef {Verdict & {name: string, total: number,
+ *     connections: ConnectionVerdict[]}} UserVerdict
+ */
+/**
+ * @typedef {object} Explanation
+ * @property {Verdict} conclusion
+ * @property {Verdict & EventFacts} event
+ * @property {(Verdict & {node: string})[]} nodes
+ * @property {Verdict} handler
+ * @property {SinkVerdict[]} sinks
+ * @property {UserVerdict} [user]
+ * @property {{node: string}[]} missing
+ */
+
+const POLL_MS = 5000;
+
+/** @type {Record<string, {tone: Tone, sign: string, word: string}>} */
+const LEVELS = {
+    good: {tone: 'good', sign: '✓', word: 'Good'},
+    info: {tone: 'info', sign: 'i', word: 'Note'},
+    waiting: {tone: 'warn', sign: '…', word: 'Waiting'},
+    bad: {tone: 'bad', sign: '!', word: 'Problem'},
+    unknown: {tone: 'plain', sign: '?', word: 'Unknown'},
+};
+
+/** @param {string} level */
+function lookOf(level) {
+    return LEVELS[level] ?? LEVELS.unknown;
+}
+
+/**
+ * @param {string} level
+ * @returns {HTMLElement} A sign, so that color is not the only cue.
+ */
+function mark(level) {
+    const {tone, sign, word} = lookOf(level);
+
+    return withAttributes(el('span', `mark tone-${tone}`, sign),
+        {'role': 'img', 'aria-label': word});
+}
+
+/**
+ * @param {Verdict[]} verdicts
+ * @returns {string} The level that most needs attention.
+ */
+function worst(verdicts) {
+    return ['bad', 'waiting', 'unknown', 'good'].find((level) =>
+        verdicts.some((one) => one.level === level)) ?? 'info';
+}
+
+/**
+ * @param {Content} title
+ * @param {string} level
+ * @param {...Content} content
+ * @returns {HTMLElement}
+ */
+function step(title, level, ...content) {
+    return el('li', '', mark(level), el('h3', '', title),
+        el('div', 'told', content));
+}
+
+/**
+ * @param {Content} subject
+ * @param {Verdict} verdict
+ * @param {...Content} more
+ * @returns {HTMLElement}
+ */
+function finding(subject, {code: name, level, message}, ...more) {
+    return el('li', '', el('div', 'subject', subject),
+        el('div', '', badge(labelOf(name), lookOf(level).tone)),
+        el('div', 'words', el('p', '', message), more));
+}
+
+/**
+ * @param {Explanation['event']} event
+ * @returns {HTMLElement}
+ */
+function eventStep(event) {
+    const {channel, api, source} = event;
+
+    return step('Event', event.level, el('p', '', event.message), facts([
+        ['Channel', channel && [channelLink(channel, api), ' ', apiNote(api)]],
+        event.time_ms !== undefined && ['Local time', moment(event.time_ms)],
+        event.bytes !== undefined && ['Size', bytes(event.bytes)],
+        source && ['Source', [link(source.engine, 'sources'), ', topic ',
+            code(source.topic), `, partition ${source.partition}, record `,
+            source.record]],
+    ]));
+}
+
+/**
+ * @param {SinkVerdict} sink
+ * @returns {HTMLElement}
+ */
+function sinkFinding(sink) {
+    const {name, attempts = []} = sink;
+
+    return finding(link(name, 'sinks', {name}), sink, attempts.length > 0 &&
+        el('small', 'names', attempts.map(({time_ms: time, status}) =>
+            el('span', '', moment(time),
+                status ? ` status ${status}` : ' no response'))));
+}
+
+/**
+ * @param {ConnectionVerdict} one
+ * @returns {HTMLElement}
+ */
+function connectionFinding(one) {
+    const {id, node, open, opened_ms: opened, subscriptions = []} = one;
+
+    return finding(
+        link(open ? 'Open connection' : 'Closed connection', 'connections',
+            {id}),
+        one,
+        el('small', '', 'Opened ', moment(opened), ' at node ', nodeName(node)),
+        subscriptions.map(({channel, message}) => el('small', '', code(channel),
+            message !== one.message && ` ${message}`)));
+}
+
+/**
+ * @param {UserVerdict} user
+ * @returns {HTMLElement}
+ */
+function userStep({name, level, message, total, connections}) {
+    const more = total - connections.length;
+
+    return step(['User ', isolated(name)], level, el('p', '', message),
+        connections.length > 0 &&
+            el('ul', 'findings', connections.map(connectionFinding)),
+        el('p', '', more > 0 && soft(`${plural(more, 'more connection')}. `),
+            link('All connections of this user', 'connections',
+                {user: name, state: 'all'})));
+}
+
+/**
+ * @param {Explanation} found
+ * @returns {Content}
+ */
+function draw(found) {
+    const {conclusion, event, handler, nodes, sinks, user} = found;
+
+    return [
+        withAttributes(
+            el('section', `conclusion tone-${lookOf(conclusion.level).tone}`,
+                mark(conclusion.level), el('p', '', conclusion.message)),
+            {'aria-label': 'Conclusion'}),
+        missing(found),
+        withAttributes(el('section', 'card', el('ol', 'story',
+            step('Handler', handler.level, el('p', '', handler.message)),
+            eventStep(event),
+            nodes.length > 0 && step('Copies', worst(nodes), el('ul',
+                'findings', nodes.map((one) =>
+                    finding(nodeLink(one.node), one)))),
+            sinks.length > 0 && step('Sinks', worst(sinks),
+                el('ul', 'findings', sinks.map(sinkFinding))),
+            user && userStep(user))), {'aria-label': 'The way of the event'}),
+        !user && event.channel && el('p', 'footnote',
+            'Enter a user to see whether that user received the event.'),
+    ];
+}
+
+/** @type {Page} */
+export const explain = {
+    path: 'explain',
+    title: 'Event lookup',
+    show(view) {
+        const identifier = view.params.get('identifier');
+        const user = view.params.get('user');
+
+        view.describe('What happened to an event, and who received it.');
+        view.root.append(filters(view, [
+            {name: 'identifier', label: 'Event identifier', mono: true,
+                wide: true, required: true},
+            {name: 'user', label: 'User (optional)',
+                placeholder: 'Subject or key ID'},
+        ], 'Look up'), identifier ? live(view, {
+            load: (get) => get('/explain', {identifier, user}),
+            draw,
+            failed: ({status, message}) => status === 400 &&
+                withAttributes(banner('bad', message), {role: 'alert'}),
+            everyMs: POLL_MS,
+        }) : el('div', 'table', empty('Enter an event’s identifier',
+            'A publisher gets it in the response to its publish. Webhook ' +
+            'requests and parked events carry it too.')));
+    },
+};

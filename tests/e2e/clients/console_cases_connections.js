@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+// The console's pages for connections: cases for console_cluster.js.
+'use strict';
+
+const assert = require('assert');
+const tap = require('./tap');
+const {forgive} = require('./console_page');
+const {expectUsers, fact, filter, follow, row} = require('./console_reading');
+
+exports.healthy = {
+    async 'connections of all nodes are listed and filtered'(
+        {world, asAdmin, audit}) {
+        const page = await asAdmin('#/connections');
+
+        await row(page, 'barbara', 'Event stream', '/orders/us/paid').waitFor();
+        await row(page, 'linus', world.nodes[2].id.slice(0, 8)).waitFor();
+        await row(page, world.markup).waitFor();
+        assert.strictEqual(await row(page, 'edsger').count(), 0);
+        await audit(page, 'connections');
+        await filter(page, {Channel: '/chat/lobby'});
+        await expectUsers(page, [world.markup, 'linus', 'ada']);
+        await follow(row(page, 'linus'), world.nodes[2].id.slice(0, 8));
+        await expectUsers(page, ['linus']);
+        await follow(page, 'Reset');
+        await filter(page, {User: world.markup});
+        await expectUsers(page, [world.markup]);
+        await follow(row(page, world.markup), world.markup);
+        await row(page, 'w'.repeat(128), 'Live').waitFor();
+        await audit(page, 'connection-long-names');
+    },
+
+    async 'connections that were closed or refused say why'(
+        {asMonitor, audit}) {
+        const page = await asMonitor('#/connections?user=edsger');
+
+        await page.getByText('No open connection matches').waitFor();
+        await follow(page, 'Include closed and refused connections');
+        await follow(row(page, 'Closed', 'Client closed'), 'edsger');
+        await fact(page, 'Close code', '1000').waitFor();
+        await row(page, '/orders/*', 'Was live').waitFor();
+        await page.goBack();
+        await follow(page, 'Reset');
+        await page.getByLabel('State').selectOption('Refused');
+        await row(page, 'Unidentified', 'Connect: unauthorized').waitFor();
+        await page.getByLabel('State').selectOption('All');
+        await row(page, 'edsger').waitFor();
+        await audit(page, 'connections-all');
+        await filter(page, {Address: 'nowhere'});
+        await page.getByRole('alert').getByText('address').waitFor();
+        forgive(page, /status of 400/);
+    },
+
+    async 'connections come in pages'({world, asMonitor}) {
+        const names = Array.from({length: 52}, (_, n) => `crowd${n}`);
+
+        for (const [n, name] of names.entries()) {
+            await world.call('connect', name, n % 3, {s: '/default/crowd'});
+        }
+        const page = await asMonitor('#/connections?channel=/default/crowd');
+        const shown = () => page.getByRole('link', {name: /^crowd/})
+            .allTextContents();
+
+        await page.getByText('50 of 52 connections').waitFor();
+        const first = await shown();
+
+        await page.getByRole('button', {name: 'Next'}).click();
+        await page.getByText('2 of 52 connections', {exact: true}).waitFor();
+        assert.deepStrictEqual([...first, ...await shown()].sort(),
+            [...names].sort());
+        for (const name of names) {
+            await world.call('disconnect', name);
+        }
+    },
+
+    async 'an admin closes a connection of another node, a monitor cannot'(
+        {world, asAdmin, asMonitor, audit}) {
+        await world.call('connect', 'dennis', 1,
+            {orders: '/orders/*', support: '/chat/support'});
+        const page = await asAdmin('#/connections?user=dennis');
+        const close = {name: 'Close connection'};
+
+        await follow(row(page, 'dennis'), 'dennis');
+        await row(page, '/chat/support', 'Live').waitFor();
+        await audit(page, 'connection');
+        const monitor = await asMonitor(new URL(page.url()).hash);
+
+        await row(monitor, '/chat/support', 'Live').waitFor();
+        assert.strictEqual(await monitor.getByRole('button', close).count(), 0);
+        await page.getByRole('button', close).press('Enter');
+        await page.getByRole('dialog').press('Escape');
+        assert.ok(await world.call('is_connected', 'dennis'));
+        await page.getByRole('button', close).click();
+        await page.getByRole('dialog').getByRole('button', close).click();
+        await tap.until(async () => !await world.call('is_connected', 'dennis'),
+            'the end of the connection');
+        await fact(page, 'Status', /Closed\s+Operator/).waitFor();
+    },
+};
+
+exports.degraded = {
+    async 'connections name the node that is missing'(
+        {world, asMonitor, audit}) {
+        const page = await asMonitor('#/connections');
+
+        await page.locator('.banner', {hasText: 'did not respond'})
+            .getByText(world.nodes[2].id.slice(0, 8)).waitFor();
+        await row(page, 'grace').waitFor();
+        assert.strictEqual(await row(page, 'linus').count(), 0);
+        await audit(page, 'connections-degraded');
+    },
+};

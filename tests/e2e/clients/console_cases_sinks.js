@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+// The console's pages for sinks: cases for console_cluster.js.
+'use strict';
+
+const assert = require('assert');
+const tap = require('./tap');
+const {forgive} = require('./console_page');
+const {expectColumn, fact, follow, row} = require('./console_reading');
+
+function press(scope, name) {
+    return scope.getByRole('button', {name, exact: true}).click();
+}
+
+// Presses a button, and then the one in the dialog that it opens.
+async function confirm(scope, name, action = name) {
+    const dialog = scope.locator('*').page().getByRole('dialog');
+
+    await press(scope, name);
+    await press(dialog, action);
+    await dialog.waitFor({state: 'detached'});
+}
+
+function delivered(world, sink, identifier, times) {
+    return tap.until(
+        async () => await world.call('deliveries', sink, identifier) >= times,
+        `delivery ${times} to ${sink}`);
+}
+
+exports.healthy = {
+    async 'sinks show their state, attempts and next retry'(
+        {world, asAdmin, audit}) {
+        const page = await asAdmin('#/sinks');
+
+        await row(page, 'search', 'Running', '/chat/*').waitFor();
+        await row(page, 'crm', 'Failing', 'status 500').waitFor();
+        await audit(page, 'sinks');
+        await follow(row(page, 'crm'), 'crm');
+        await fact(page, 'Lag', 'Next retry in').waitFor();
+        await row(page, '500', `read-only ${world.markup}`).first().waitFor();
+        await audit(page, 'sink-failing');
+        await press(page, 'Send test event');
+        await page.getByRole('status').getByText(/failed.*status 500/)
+            .waitFor();
+        await page.evaluate(() => location.assign('#/sinks?name=absent'));
+        await page.getByText('There is no such sink').waitFor();
+        forgive(page, /status of 404/);
+    },
+
+    async 'sinks show a monitor no data, response bodies or buttons'(
+        {world, asMonitor}) {
+        const page = await asMonitor('#/sinks?name=billing');
+
+        await expectColumn(page, 'Parked events', 'a', world.events.parked);
+        await page.getByText('Failed', {exact: true}).click();
+        await row(page.getByRole('table', {name: 'Latest attempts'}), '422')
+            .first().waitFor();
+        assert.doesNotMatch(await page.content(), /XXX|hooks\/billing/);
+        assert.deepStrictEqual(
+            await page.locator('.region button').allTextContents(), []);
+    },
+
+    async 'sinks pause, resume and rewind'({world, asAdmin, audit}) {
+        const page = await asAdmin('#/sinks?name=search');
+
+        await confirm(page, 'Pause delivery');
+        await fact(page, 'State', 'Paused').waitFor();
+        const identifier = await world.call('publish', '/chat/rewound', {n: 1});
+
+        await press(page, 'Resume delivery');
+        await delivered(world, 'search', identifier, 1);
+        await fact(page, 'State', 'Running').waitFor();
+        const before = await world.call('deliveries', 'search', identifier);
+
+        await press(page, 'Rewind…');
+        await audit(page, 'sink-rewind');
+        await press(page.getByRole('dialog'), 'Rewind');
+        await page.getByRole('status').getByText('The log has no older ones')
+            .waitFor();
+        await delivered(world, 'search', identifier, before + 1);
+    },
+};
+
+exports.degraded = {
+    // Last, because it uses up the parked events.
+    async 'sinks retry and discard parked events while a node is dead'(
+        {world, asAdmin, audit}) {
+        const page = await asAdmin('#/sinks?name=billing');
+        const [first, second, third] = world.events.parked;
+        const parked = page.getByRole('table', {name: 'Parked events'});
+
+        await expectColumn(page, 'Parked events', 'a', [first, second, third]);
+        await row(parked, first).getByText('Data', {exact: true}).click();
+        await row(parked, first).getByText('<img id=planted').waitFor();
+        await page.getByText('did not respond').waitFor();
+        await audit(page, 'sink-parked');
+        await confirm(row(parked, second), 'Discard');
+        await expectColumn(page, 'Parked events', 'a', [first, third]);
+        await world.call('repair', 'billing');
+        await press(row(parked, first), 'Retry');
+        await delivered(world, 'billing', first, 1);
+        await expectColumn(page, 'Parked events', 'a', [third]);
+        await press(page, 'Retry all');
+        await delivered(world, 'billing', third, 1);
+        await parked.waitFor({state: 'detached'});
+        assert.strictEqual(await world.call('deliveries', 'billing', second),
+            0);
+    },
+};
