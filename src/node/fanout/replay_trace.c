@@ -178,7 +178,7 @@ size_t replay_trace_bytes(const struct replay_trace *trace)
     }
     bytes = sizeof(*d) + bytes_of_vector(d->start) + bytes_of_vector(d->end) +
             bytes_of_vector(d->confirmed) +
-            (d->gaps != NULL ? REPLAY_TRACE_GAPS_MAX * sizeof(d->gaps[0]) : 0);
+            (d->gap_count > 0 ? REPLAY_TRACE_GAPS_MAX * sizeof(d->gaps[0]) : 0);
     for (size_t i = 0; i < d->gap_count; i++) {
         bytes += vector_bytes(d->gaps[i].from) + vector_bytes(d->gaps[i].to);
     }
