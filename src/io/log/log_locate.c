@@ -9,7 +9,7 @@
 /* log_seek() leads nearer than this, unless records are damaged. */
 #define RECORDS_MAX ((size_t)4 * LOG_SEEK_SLACK)
 
-struct search {
+struct locating {
     struct vector_entry name;
     struct event_location *location;
     uint64_t next_place;
@@ -19,7 +19,9 @@ struct search {
     size_t key_len;
 };
 
-static void take(struct search *s, uint64_t place, const struct record *record)
+static void take(struct locating *s,
+                 uint64_t place,
+                 const struct record *record)
 {
     struct event_location *l = s->location;
 
@@ -37,7 +39,7 @@ static void take(struct search *s, uint64_t place, const struct record *record)
 
 static bool visit(uint64_t place, const struct record *record, void *context)
 {
-    struct search *s = context;
+    struct locating *s = context;
 
     s->next_place = place + 1;
     if (record->origin != s->name.origin ||
@@ -55,7 +57,7 @@ static bool visit(uint64_t place, const struct record *record, void *context)
     return false;
 }
 
-static int search(struct log *log, struct search *s, struct why *why)
+static int search(struct log *log, struct locating *s, struct why *why)
 {
     struct vector before = {0};
     uint64_t from = 0;
@@ -72,7 +74,7 @@ static int search(struct log *log, struct search *s, struct why *why)
 }
 
 static enum event_location_state state_of(struct log *log,
-                                          const struct search *s,
+                                          const struct locating *s,
                                           struct bytes channel)
 {
     uint64_t place = s->location->place;
@@ -97,7 +99,7 @@ static enum event_location_state state_of(struct log *log,
                : EVENT_LOCATION_OUT_OF_WINDOW;
 }
 
-static void describe(struct log *log, const struct search *s)
+static void describe(struct log *log, const struct locating *s)
 {
     struct event_location *l = s->location;
     struct bytes channel = bytes_of(l->channel, l->channel_len);
@@ -121,7 +123,7 @@ void log_locate(void *context,
                 struct event_location *ret)
 {
     struct log *log = context;
-    struct search s = {.name = name, .location = ret};
+    struct locating s = {.name = name, .location = ret};
     struct vector low;
     struct why why;
 

@@ -2,8 +2,8 @@
 /* A row for each. */
 #include "src/node/api/survey_topics.h"
 
-#include "src/node/health/stats.h"
 #include "src/node/explain/explain_topic.h"
+#include "src/node/health/stats.h"
 #include "src/node/inspect/channel_list.h"
 #include "src/node/inspect/channel_rate.h"
 #include "src/node/inspect/connection_close.h"

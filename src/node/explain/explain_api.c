@@ -46,13 +46,13 @@ static enum problem on_result(struct client *client,
     return survey_ask(client, &explain_topic, buffer_view(&next), on_result);
 }
 
-struct request {
+struct explain_query {
     struct bytes identifier;
     struct bytes user;
 };
 
 /* Returns NULL, or what is wrong with the parameter. */
-static const char *take(struct request *r,
+static const char *take(struct explain_query *r,
                         struct bytes name,
                         struct bytes value)
 {
@@ -72,7 +72,7 @@ static const char *take(struct request *r,
 }
 
 static const char *read_query(struct client *client,
-                              struct request *r,
+                              struct explain_query *r,
                               struct bytes *ret_name)
 {
     struct buffer *text = &client->shard->text;
@@ -104,7 +104,7 @@ enum problem explain_api(struct client *client,
                          const struct grant *grant)
 {
     CLEANUP(buffer_done) struct buffer question;
-    struct request r = {0};
+    struct explain_query r = {0};
     struct bytes name = {0};
     const char *wrong = read_query(client, &r, &name);
 

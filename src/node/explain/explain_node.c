@@ -8,14 +8,14 @@
 #include "src/node/explain/explain_words.h"
 #include "src/node/handler/handler_state.h"
 
-struct row {
+struct verdict_row {
     const char *code;
     enum explain_level level;
     const char *message;
 };
 
 /* clang-format off */
-static const struct row locations[] = {
+static const struct verdict_row locations[] = {
     [EVENT_LOCATION_RETAINED] = {"held", EXPLAIN_GOOD,
         "The node holds the event, and readers can get it."},
     [EVENT_LOCATION_PENDING] = {"awaiting_copies", EXPLAIN_WAITING,
@@ -49,7 +49,7 @@ static const struct row locations[] = {
         "The node cannot read its log."},
 };
 
-static const struct row outcomes[] = {
+static const struct verdict_row outcomes[] = {
     [PUBLISH_PASSED] = {"passed", EXPLAIN_GOOD,
         "The onPublish handler passed the event on unchanged."},
     [PUBLISH_CHANGED] = {"changed", EXPLAIN_INFO,
@@ -109,7 +109,7 @@ void explain_node_log(const struct shard *shard,
                       const struct event_location *location,
                       struct buffer *out)
 {
-    const struct row *row = &locations[location->state];
+    const struct verdict_row *row = &locations[location->state];
     struct explain_verdict v;
 
     explain_words_set(&v, row->code, row->level, "%s", row->message);
@@ -142,7 +142,7 @@ void explain_node_handler(const struct shard *shard,
     const struct handlers *all = shard->handlers;
     const struct handler_outcome *r =
         handler_outcome_find(all, event->identifier);
-    const struct row *row;
+    const struct verdict_row *row;
     struct explain_verdict v;
 
     if (!event->named || event_is_engine(event->name.sequence) ||

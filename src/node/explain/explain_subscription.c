@@ -12,14 +12,14 @@
 
 #include <string.h>
 
-struct inquiry {
+struct judging {
     const struct explain_subject *subject;
     const struct client_record *record;
     const struct connection_subscription *subscription;
     struct explain_finding *finding;
 };
 
-static struct explain_verdict *find(const struct inquiry *q,
+static struct explain_verdict *find(const struct judging *q,
                                     const char *code,
                                     enum explain_weight weight,
                                     const char *message)
@@ -40,12 +40,12 @@ static struct explain_verdict *find(const struct inquiry *q,
     return &q->finding->verdict;
 }
 
-static void unknown(const struct inquiry *q, const char *message)
+static void unknown(const struct judging *q, const char *message)
 {
     (void)find(q, "unknown", EXPLAIN_WEIGHT_UNKNOWN, message);
 }
 
-static void add_end(const struct inquiry *q)
+static void add_end(const struct judging *q)
 {
     const struct client_record *r = q->record;
 
@@ -74,7 +74,7 @@ static bool source_changed(const struct explain_subject *s)
                                 s->event, s->shard->options.config, &partition);
 }
 
-static void judge_sent(const struct inquiry *q, bool confirmed)
+static void judge_sent(const struct judging *q, bool confirmed)
 {
     const struct client_record *r = q->record;
     bool closed = r->kind == CLIENT_RECORD_CLOSED;
@@ -112,7 +112,7 @@ static void judge_sent(const struct inquiry *q, bool confirmed)
     }
 }
 
-static void judge_ended(const struct inquiry *q)
+static void judge_ended(const struct judging *q)
 {
     const struct client_record *r = q->record;
     bool slow = r->reason != NULL && strcmp(r->reason, "slow_consumer") == 0;
@@ -129,7 +129,7 @@ static void judge_ended(const struct inquiry *q)
     add_end(q);
 }
 
-static void judge_ahead(const struct inquiry *q)
+static void judge_ahead(const struct judging *q)
 {
     enum event_location_state state = q->subject->location->state;
     const struct subscription *open = q->subscription->open;
@@ -154,7 +154,7 @@ static void judge_ahead(const struct inquiry *q)
     }
 }
 
-static void judge_gap(const struct inquiry *q, const char *reason)
+static void judge_gap(const struct judging *q, const char *reason)
 {
     (void)find(
         q,
@@ -171,7 +171,7 @@ static void judge_gap(const struct inquiry *q, const char *reason)
     add_end(q);
 }
 
-static void judge_before(const struct inquiry *q,
+static void judge_before(const struct judging *q,
                          const char *code,
                          const char *rest)
 {
@@ -183,7 +183,7 @@ static void judge_before(const struct inquiry *q,
         rest);
 }
 
-static void judge(const struct inquiry *q, struct replay_trace_verdict v)
+static void judge(const struct judging *q, struct replay_trace_verdict v)
 {
     switch (v.fate) {
     case REPLAY_TRACE_SENT:
@@ -242,7 +242,7 @@ void explain_subscription(const struct explain_subject *subject,
                           const struct connection_subscription *subscription,
                           struct explain_finding *ret)
 {
-    const struct inquiry q = {subject, record, subscription, ret};
+    const struct judging q = {subject, record, subscription, ret};
     const struct event_location *l = subject->location;
     const struct subscription *open = subscription->open;
     bool to_come = is_yet_to_come(l->state);
