@@ -38,7 +38,7 @@ struct fate {
     const char *reason; /* may be NULL */
 };
 
-struct inquiry {
+struct fate_query {
     struct sink_record record;
     const struct config_sink *config;
     struct sink_table_view view; /* zero if the table lacks the sink */
@@ -65,12 +65,12 @@ static bool covers(const struct vector *v, struct vector_entry event)
     return vector_get(v, event.origin) >= event.sequence;
 }
 
-static bool has(const struct inquiry *q, const char *kind, const char *id)
+static bool has(const struct fate_query *q, const char *kind, const char *id)
 {
     return sink_record_get(&q->record, kind, id, NULL) != 0;
 }
 
-static struct fate parked(const struct inquiry *q)
+static struct fate parked(const struct fate_query *q)
 {
     return (struct fate){
         .state = q->parking.skipped ? "skipped" : "parked",
@@ -90,7 +90,7 @@ static struct fate parked(const struct inquiry *q)
 }
 
 /* The sink has passed the event, and it is not parked now. */
-static struct fate passed(const struct inquiry *q,
+static struct fate passed(const struct fate_query *q,
                           const struct sink_ledger *ledger,
                           enum rank rank)
 {
@@ -130,14 +130,14 @@ static struct fate passed(const struct inquiry *q,
                    "do not reach back far enough to prove a delivery.");
 }
 
-static bool is_event(const struct inquiry *q, const struct sink_item *item)
+static bool is_event(const struct fate_query *q, const struct sink_item *item)
 {
     return item->event->sequence == q->name.sequence &&
            item->event->origin == q->name.origin;
 }
 
 /* A failed batch of the event's channel, or NULL. */
-static const struct sink_batch *failed_batch(const struct inquiry *q,
+static const struct sink_batch *failed_batch(const struct fate_query *q,
                                              const struct sink_lane *lane,
                                              bool *ret_has_event)
 {
@@ -155,7 +155,7 @@ static const struct sink_batch *failed_batch(const struct inquiry *q,
     return found;
 }
 
-static struct fate pending(const struct inquiry *q,
+static struct fate pending(const struct fate_query *q,
                            const struct sink_lane *lane)
 {
     const struct sink_sender *s = q->view.sender;
@@ -177,7 +177,7 @@ static struct fate pending(const struct inquiry *q,
     return f;
 }
 
-static bool lane_lacks(const struct inquiry *q, const struct sink_lane *lane)
+static bool lane_lacks(const struct fate_query *q, const struct sink_lane *lane)
 {
     if (lane->had != NULL && !covers(lane->had, q->name)) {
         return false;
@@ -193,7 +193,7 @@ static bool lane_lacks(const struct inquiry *q, const struct sink_lane *lane)
 
 /* A blocked channel holds the cursor back, but the queue knows what the other
  * channels have finished. */
-static struct fate by_sender(const struct inquiry *q)
+static struct fate by_sender(const struct fate_query *q)
 {
     const struct sink_sender *s = q->view.sender;
     const struct sink_lane *lane =
@@ -205,7 +205,7 @@ static struct fate by_sender(const struct inquiry *q)
                : pending(q, lane);
 }
 
-static struct fate by_cursor(const struct inquiry *q)
+static struct fate by_cursor(const struct fate_query *q)
 {
     CLEANUP(sink_ledger_done) struct sink_ledger ledger = {0};
     struct sink_cursor cursor;
@@ -231,7 +231,7 @@ static struct fate by_cursor(const struct inquiry *q)
                    "has not passed the event.");
 }
 
-static const struct sink_attempt *last_attempt(const struct inquiry *q,
+static const struct sink_attempt *last_attempt(const struct fate_query *q,
                                                bool success)
 {
     return q->view.attempts != NULL
@@ -239,7 +239,7 @@ static const struct sink_attempt *last_attempt(const struct inquiry *q,
                : NULL;
 }
 
-static struct fate judge(struct inquiry *q)
+static struct fate judge(struct fate_query *q)
 {
     struct event *event = sink_record_parked(&q->record, q->id, &q->parking);
     const struct sink_attempt *a = last_attempt(q, true);
@@ -273,7 +273,7 @@ static struct fate judge(struct inquiry *q)
     return f;
 }
 
-static void print_attempts(const struct inquiry *q,
+static void print_attempts(const struct fate_query *q,
                            bool admin,
                            struct buffer *out)
 {
@@ -307,7 +307,7 @@ static void print_attempts(const struct inquiry *q,
     buffer_u8(out, ']');
 }
 
-static void print_fate(struct inquiry *q, bool admin, struct buffer *out)
+static void print_fate(struct fate_query *q, bool admin, struct buffer *out)
 {
     struct fate f = judge(q);
 
@@ -351,8 +351,8 @@ bool sink_fate_next(struct shard *shard,
                     size_t *index,
                     struct buffer *out)
 {
-    struct inquiry q = {.name = {event->origin, event->sequence},
-                        .channel = event->channel};
+    struct fate_query q = {.name = {event->origin, event->sequence},
+                           .channel = event->channel};
     uint8_t id[16];
 
     if (shard->sinks == NULL || event->channel.len == 0) {
