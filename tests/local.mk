@@ -556,6 +556,7 @@ E2E_TESTS = \
 	%D%/e2e/slow.test \
 	%D%/e2e/status.test \
 	%D%/e2e/top.test \
+	%D%/e2e/troubleshooting.test \
 	%D%/e2e/supervisor.test \
 	%D%/e2e/unfinished.test \
 	%D%/e2e/websockets.test
