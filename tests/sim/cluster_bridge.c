@@ -288,7 +288,7 @@ static size_t subscribers(const struct shard *shard, const char *channel)
         const struct client *c = shard->clients.slots[i];
         bool there = false;
 
-        if (c == NULL || c->history != NULL) {
+        if (c == NULL || (!c->listed && c->history != NULL)) {
             continue;
         }
         list_each(node, &c->subscriptions)
