@@ -18,7 +18,7 @@
 
 #define NAME_SHOWN_BYTES_MAX 40
 
-struct request {
+struct channel_query {
     struct channel_name pattern; /* namespace_len 0: all */
     struct bytes api;
     struct bytes after;
@@ -27,7 +27,7 @@ struct request {
 };
 
 /* Returns NULL, or what is wrong with the parameter. */
-static const char *take(struct request *r,
+static const char *take(struct channel_query *r,
                         struct bytes name,
                         struct bytes value)
 {
@@ -64,7 +64,7 @@ static const char *take(struct request *r,
 }
 
 static const char *read_query(struct client *client,
-                              struct request *r,
+                              struct channel_query *r,
                               struct bytes *ret_name)
 {
     struct buffer *text = &client->shard->text;
@@ -109,7 +109,7 @@ static void write_text(struct buffer *out, const char *name, struct bytes text)
 enum problem channel_route_get(struct client *client, struct moment now)
 {
     CLEANUP(buffer_done) struct buffer question;
-    struct request r = {0};
+    struct channel_query r = {0};
     struct bytes name = {0};
     const char *wrong = read_query(client, &r, &name);
 
