@@ -96,7 +96,7 @@ const struct survey_topic connection_close_topic = {
 /* Returns how many nodes are missing. */
 static size_t name_missing(struct bytes result, struct problem_words *words)
 {
-    CLEANUP(buffer_done) struct buffer names;
+    CLEANUP(buffer_done) struct buffer names = {.cap = sizeof(words->message)};
     struct bytes item;
     size_t count = 0;
     struct json j;
@@ -105,7 +105,6 @@ static size_t name_missing(struct bytes result, struct problem_words *words)
             &j, json_value_find(result, "missing"), JSON_ARRAY_BEGIN)) {
         return 0;
     }
-    buffer_init(&names, sizeof(words->message));
     for (; json_value_item(&j, &item); count++) {
         if (count < NODES_NAMED_MAX) {
             buffer_text(&names, count > 0 ? ", " : "");
