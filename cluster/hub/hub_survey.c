@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Surveys over the links. They wait behind no event, only behind output that is
- * already queued, and they never take the room that acknowledgements need. */
+/* Surveys over the links. They do not wait for a peer's backlog of events, and
+ * they never take the room that acknowledgements need. */
 #include "base/check.h"
 #include "cluster/hub/hub_state.h"
 

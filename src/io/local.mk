@@ -169,6 +169,8 @@ libio_a_SOURCES = \
 	%D%/server/server_shared.h \
 	%D%/server/server_supervisor.c \
 	%D%/server/server_supervisor.h \
+	%D%/server/shard_listen.c \
+	%D%/server/shard_listen.h \
 	%D%/server/shard_loop.c \
 	%D%/server/shard_loop.h \
 	%D%/server/shard_mail.c \

@@ -11,6 +11,7 @@
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/machine.h"
+#include "src/io/server/shard_listen.h"
 #include "src/io/server/shard_mail.h"
 #include "src/io/server/shard_time.h"
 #include "src/io/server/shard_turn.h"
@@ -25,13 +26,6 @@
 
 /* How long clients may take to leave once the last was sent away. */
 #define LEAVE_TIMEOUT_MS 5000
-
-/* To one connection too many; over TLS it would take a handshake to say so. */
-#define BUSY                               \
-    "HTTP/1.1 503 Service Unavailable\r\n" \
-    "Retry-After: 1\r\n"                   \
-    "Content-Length: 0\r\n"                \
-    "Connection: close\r\n\r\n"
 
 struct shard_loop {
     struct shard_loop_options options;
@@ -51,7 +45,7 @@ struct shard_loop {
     uint64_t wall_offset_ms;
     struct log_page page; /* while the shard is given it */
     struct shard_time time;
-    struct list tasks; /* of surveys */
+    struct survey_task_queue surveys;
     bool draining;
 };
 
@@ -185,11 +179,11 @@ static void end_turn(struct shard_loop *loop, uint64_t gap_ms)
                                     .now = now(loop),
                                     .gap_ms = gap_ms};
 
-    if (!list_empty(&loop->tasks)) {
+    if (survey_task_waits(&loop->surveys)) {
         survey_task_work(
-            &loop->tasks, loop->shard, turn.now, loop->options.server);
+            &loop->surveys, loop->shard, turn.now, loop->options.server);
     }
-    if (shard_turn_end(&turn) || !list_empty(&loop->tasks)) {
+    if (shard_turn_end(&turn) || survey_task_waits(&loop->surveys)) {
         uv_idle_start(&loop->again, on_idle);
     } else {
         uv_idle_stop(&loop->again);
@@ -259,42 +253,15 @@ static void begin_drain(struct shard_loop *loop)
     step(loop, &in);
 }
 
-static bool is_secure(const struct shard_loop *loop, size_t port)
-{
-    return port == SERVER_TLS ||
-           (port == SERVER_ADMIN && loop->options.admin_tls);
-}
-
-static struct socket_limits bounds_of(const struct shard_loop *loop)
-{
-    const struct shard_limits *l = loop->options.config->apis->limits;
-
-    return (struct socket_limits){
-        l->send_buffer_max, l->receive_buffer_max, l->silence_timeout_ms};
-}
-
-/* Connections inherit their options, which saves eight system calls each. */
-static void configure_listeners(struct shard_loop *loop)
-{
-    const struct socket_limits bounds = bounds_of(loop);
-
-    for (size_t port = 0; port < SERVER_PORTS; port++) {
-        if (loop->acceptors[port].fd >= 0) {
-            socket_configure(loop->acceptors[port].fd, &bounds);
-            acceptor_changed(&loop->acceptors[port]);
-        }
-    }
-}
-
 static void on_accepted(void *context, struct acceptor *acceptor, int fd)
 {
     struct shard_loop *loop = context;
     struct shard_input in = {.kind = SHARD_INPUT_OPENED};
     const struct auth_rules *auth = loop->options.config->apis->auth;
     const struct shard_limits *limits = loop->options.config->apis->limits;
-    const struct socket_limits bounds = bounds_of(loop);
+    const struct socket_limits bounds = shard_listen_bounds(&loop->options);
     size_t port = (size_t)(acceptor - loop->acceptors);
-    bool tls = is_secure(loop, port);
+    bool tls = shard_listen_is_secure(&loop->options, port);
     struct socket *s;
 
     if (atomic_fetch_add(loop->options.connections, 1) >=
@@ -347,10 +314,10 @@ static void begin_listening(struct shard_loop *loop,
 
         acceptor_start(a, &loop->uv, ports->fds[port], on_accepted, loop);
         a->on_refused = on_refused;
-        a->farewell = bytes_text(is_secure(loop, port) ? "" : BUSY);
+        a->farewell = shard_listen_farewell(&loop->options, port);
     }
     free(ports);
-    configure_listeners(loop);
+    shard_listen_configure(&loop->options, loop->acceptors);
     if (loop->options.shard.index == SHARD_LOOP_OF_SINKS) {
         step(loop, &(struct shard_input){.kind = SHARD_INPUT_SINKS});
     }
@@ -371,7 +338,7 @@ static void take_config(struct shard_loop *loop, struct config_snapshot *config)
 
     loop->options.config = config;
     loop->watch.silence_ms = config->apis->limits->silence_timeout_ms;
-    configure_listeners(loop);
+    shard_listen_configure(&loop->options, loop->acceptors);
     step(loop,
          &(struct shard_input){.kind = SHARD_INPUT_RULES, .config = config});
     config_snapshot_unref(before);
@@ -399,7 +366,7 @@ static void take_mail(struct shard_loop *loop, const struct mail *mail)
         mailbox_post(loop->options.server, mail, 1);
         break;
     case MAIL_TASK:
-        survey_task_add(&loop->tasks, mail->content);
+        survey_task_add(&loop->surveys, mail->content);
         break;
     case MAIL_DRAIN:
         begin_drain(loop);
@@ -459,7 +426,7 @@ struct shard_loop *shard_loop_start(const struct shard_loop_options *options)
     loop->options.shard.config = options->config;
     loop->timer_at_ms = MOMENT_NEVER;
     log_page_init(&loop->page);
-    list_init(&loop->tasks);
+    list_init(&loop->surveys.tasks);
     check(uv_loop_init(&loop->uv) == 0);
     loop->uv.data = loop;
     loop->poller = poller_hold(&loop->uv);

@@ -17,14 +17,26 @@ struct survey_task {
     struct survey_job *job;
 };
 
-static inline void survey_task_add(struct list *tasks, struct survey_task *task)
+/* Those of one shard, in its thread. */
+struct survey_task_queue {
+    struct list tasks;
+    uint64_t worked_ns; /* when survey_task_work() last ended */
+};
+
+static inline void survey_task_add(struct survey_task_queue *queue,
+                                   struct survey_task *task)
 {
-    list_push_back(tasks, &task->node);
+    list_push_back(&queue->tasks, &task->node);
 }
 
-/* In the shard's thread: work on its tasks in turn, for about a millisecond,
- * and post the complete ones to `server`. */
-void survey_task_work(struct list *tasks,
+static inline bool survey_task_waits(const struct survey_task_queue *queue)
+{
+    return !list_empty(&queue->tasks);
+}
+
+/* If a task waits: work on them in turn, for at most about a millisecond, and
+ * post the complete ones to `server`. */
+void survey_task_work(struct survey_task_queue *queue,
                       struct shard *shard,
                       struct moment now,
                       struct mailbox *server);

@@ -14,7 +14,7 @@
 
 #define SUMS_MAX 16
 
-struct item {
+struct list_item {
     uint8_t *owned;
     struct bytes json;
     struct bytes key; /* in `json`, without quotes */
@@ -25,7 +25,7 @@ struct survey_list {
     const struct survey_list_kind *kind;
     struct bytes after; /* data NULL: the first page */
     size_t limit;
-    struct item *items; /* room for two pages */
+    struct list_item *items; /* room for two pages */
     size_t count;
     size_t bytes;
     size_t arrivals;
@@ -87,10 +87,10 @@ static void end_at(struct survey_list *list, struct bytes key)
     list->more = true;
 }
 
-static struct item item_of(struct survey_list *list, struct bytes json)
+static struct list_item item_of(struct survey_list *list, struct bytes json)
 {
-    struct item item = {.owned = alloc_raw(json.len),
-                        .arrival = list->arrivals++};
+    struct list_item item = {.owned = alloc_raw(json.len),
+                             .arrival = list->arrivals++};
 
     memcpy(item.owned, json.data, json.len);
     item.json = bytes_of(item.owned, json.len);
@@ -100,15 +100,17 @@ static struct item item_of(struct survey_list *list, struct bytes json)
 
 static int compare(const void *left, const void *right)
 {
-    const struct item *a = left;
-    const struct item *b = right;
+    const struct list_item *a = left;
+    const struct list_item *b = right;
     int order = bytes_compare(a->key, b->key);
 
     return order != 0 ? order
                       : (a->arrival > b->arrival) - (a->arrival < b->arrival);
 }
 
-static void combine(struct survey_list *list, struct item *into, struct item b)
+static void combine(struct survey_list *list,
+                    struct list_item *into,
+                    struct list_item b)
 {
     if (list->kind->combine != NULL) {
         CLEANUP(buffer_done) struct buffer both;
@@ -142,7 +144,7 @@ static void settle(struct survey_list *list)
         }
     }
     for (list->bytes = 0; kept < distinct; kept++) {
-        const struct item *item = &list->items[kept];
+        const struct list_item *item = &list->items[kept];
 
         if (!survey_list_wants(list, item->key)) {
             break;
@@ -162,7 +164,7 @@ static void settle(struct survey_list *list)
 
 void survey_list_add(struct survey_list *list, struct bytes json)
 {
-    struct item item = item_of(list, json);
+    struct list_item item = item_of(list, json);
 
     if (item.key.data == NULL || !survey_list_wants(list, item.key)) {
         free(item.owned);
