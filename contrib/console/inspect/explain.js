@@ -124,9 +124,10 @@ function sinkFinding(sink) {
     const {name, attempts = []} = sink;
 
     return finding(link(name, 'sinks', {name}), sink, attempts.length > 0 &&
-        el('small', 'names', attempts.map(({time_ms: time, status}) =>
-            el('span', '', moment(time),
-                status ? ` status ${status}` : ' no response'))));
+        el('small', 'names', el('span', '', 'Recorded attempts:'),
+            attempts.map(({time_ms: time, status}) => el('span', '',
+                el('strong', '', status || 'No response'), ' at ',
+                moment(time)))));
 }
 
 /**
@@ -141,23 +142,52 @@ function connectionFinding(one) {
             {id}),
         one,
         el('small', '', 'Opened ', moment(opened), ' at node ', nodeName(node)),
-        subscriptions.map(({channel, message}) => el('small', '', code(channel),
-            message !== one.message && ` ${message}`)));
+        subscriptions.map(({channel, message}) => el('small', '',
+            'Subscription to ', code(channel),
+            message !== one.message && `: ${message}`)));
 }
 
 /**
  * @param {UserVerdict} user
+ * @param {Verdict} conclusion Its message is not repeated.
  * @returns {HTMLElement}
  */
-function userStep({name, level, message, total, connections}) {
+function userStep({name, level, message, total, connections}, conclusion) {
     const more = total - connections.length;
 
-    return step(['User ', isolated(name)], level, el('p', '', message),
+    return step(['User ', isolated(name)], level,
+        message !== conclusion.message && el('p', '', message),
         connections.length > 0 &&
             el('ul', 'findings', connections.map(connectionFinding)),
         el('p', '', more > 0 && soft(`${plural(more, 'more connection')}. `),
             link('All connections of this user', 'connections',
                 {user: name, state: 'all'})));
+}
+
+/**
+ * @param {Explanation['nodes']} nodes
+ * @returns {HTMLElement} With one line for the nodes that say the same.
+ */
+function copiesStep(nodes) {
+    const lines = [...new Set(nodes.map((one) => one.message))]
+        .map((message) => nodes.filter((one) => one.message === message));
+
+    return step('Copies', worst(nodes), el('ul', 'findings', lines.map((same) =>
+        finding(plural(same.length, 'node'), same[0],
+            el('small', 'names', same.map(({node}) => nodeLink(node)))))));
+}
+
+/**
+ * @param {Verdict} conclusion
+ * @returns {HTMLElement} Its first sentence is the headline.
+ */
+function headline({level, message}) {
+    const [first, ...rest] = message.split(/(?<=\.) (?=[A-Z])/);
+
+    return withAttributes(
+        el('section', `conclusion tone-${lookOf(level).tone}`, mark(level),
+            el('p', '', el('strong', '', first), ' ', rest.join(' '))),
+        {'aria-label': 'Conclusion'});
 }
 
 /**
@@ -168,20 +198,16 @@ function draw(found) {
     const {conclusion, event, handler, nodes, sinks, user} = found;
 
     return [
-        withAttributes(
-            el('section', `conclusion tone-${lookOf(conclusion.level).tone}`,
-                mark(conclusion.level), el('p', '', conclusion.message)),
-            {'aria-label': 'Conclusion'}),
+        headline(conclusion),
         missing(found),
         withAttributes(el('section', 'card', el('ol', 'story',
             step('Handler', handler.level, el('p', '', handler.message)),
             eventStep(event),
-            nodes.length > 0 && step('Copies', worst(nodes), el('ul',
-                'findings', nodes.map((one) =>
-                    finding(nodeLink(one.node), one)))),
+            nodes.length > 0 && copiesStep(nodes),
             sinks.length > 0 && step('Sinks', worst(sinks),
                 el('ul', 'findings', sinks.map(sinkFinding))),
-            user && userStep(user))), {'aria-label': 'The way of the event'}),
+            user && userStep(user, conclusion))),
+        {'aria-label': 'The way of the event'}),
         !user && event.channel && el('p', 'footnote',
             'Enter a user to see whether that user received the event.'),
     ];

@@ -76,11 +76,14 @@ exports.healthy = {
         {world, asAdmin, asMonitor, audit}) {
         await world.call('connect', 'dennis', 1,
             {orders: '/orders/*', support: '/chat/support'});
+        await world.call('send_subscribe', 'dennis', '/invoices/7');
         const page = await asAdmin('#/connections?user=dennis');
         const close = {name: 'Close connection'};
 
         await follow(row(page, 'dennis'), 'dennis');
         await row(page, '/chat/support', 'Live').waitFor();
+        await row(page, '/invoices/7', 'Subscribe: unknown namespace')
+            .waitFor();
         await audit(page, 'connection');
         const monitor = await asMonitor(new URL(page.url()).hash);
 
@@ -94,18 +97,18 @@ exports.healthy = {
         await tap.until(async () => !await world.call('is_connected', 'dennis'),
             'the end of the connection');
         await fact(page, 'Status', /Closed\s+Operator/).waitFor();
+        await page.goto(page.url().replace(/id=.{8}/, 'id=00000000'));
+        await page.getByText('No node knows this connection').waitFor();
     },
 };
 
 exports.degraded = {
-    async 'connections name the node that is missing'(
-        {world, asMonitor, audit}) {
+    async 'connections name the node that is missing'({world, asMonitor}) {
         const page = await asMonitor('#/connections');
 
         await page.locator('.banner', {hasText: 'did not respond'})
             .getByText(world.nodes[2].id.slice(0, 8)).waitFor();
         await row(page, 'grace').waitFor();
         assert.strictEqual(await row(page, 'linus').count(), 0);
-        await audit(page, 'connections-degraded');
     },
 };

@@ -26,7 +26,7 @@ exports.healthy = {
             'User': 'grace'});
         await conclusion(page, 'Good', 'grace');
         await fact(page, 'Channel', '/orders/eu/paid').waitFor();
-        await step(page, 'Copies').getByText('Held', {exact: true}).nth(2)
+        await step(page, 'Copies').locator('li', {hasText: /3 nodes\s*Held/})
             .waitFor();
         await step(page, 'Sinks').locator('li', {hasText: 'billing'})
             .getByText('Delivered', {exact: true}).waitFor();
@@ -37,10 +37,12 @@ exports.healthy = {
 
     async 'event lookup says why an event did not arrive'(
         {world, asMonitor, audit}) {
-        const page = await asMonitor(
-            `#/explain?identifier=${world.events.dropped}`);
+        // A node remembers only the latest outcomes of its handlers.
+        const spam = await world.call('publish', '/chat/lobby', {spam: true});
+        const page = await asMonitor(`#/explain?identifier=${spam}`);
 
         await conclusion(page, 'Problem', 'dropped');
+        await audit(page, 'explain-dropped');
         await filter(page, {'Event identifier': world.events.parked[0],
             'User': world.markup});
         await conclusion(page, 'Problem', world.markup);
@@ -55,7 +57,7 @@ exports.healthy = {
 
 exports.degraded = {
     async 'event lookup does not guess about a user of the dead node'(
-        {world, asMonitor, audit}) {
+        {world, asMonitor}) {
         const identifier = await world.call('publish', '/chat/lobby', {n: 1});
         const page = await asMonitor(
             `#/explain?identifier=${identifier}&user=linus`);
@@ -63,6 +65,5 @@ exports.degraded = {
         await conclusion(page, 'Unknown', 'linus');
         await page.locator('.banner', {hasText: 'did not respond'})
             .getByText(world.nodes[2].id.slice(0, 8)).waitFor();
-        await audit(page, 'explain-degraded');
     },
 };

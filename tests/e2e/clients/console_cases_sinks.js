@@ -72,6 +72,7 @@ exports.healthy = {
         const before = await world.call('deliveries', 'search', identifier);
 
         await press(page, 'Rewind…');
+        await page.getByLabel('Resend since').fill('2020-01-01T00:00');
         await audit(page, 'sink-rewind');
         await press(page.getByRole('dialog'), 'Rewind');
         await page.getByRole('status').getByText('The log has no older ones')
@@ -81,7 +82,7 @@ exports.healthy = {
 };
 
 exports.degraded = {
-    // Last, because it uses up the parked events.
+    // These come last, because they change the parked events for good.
     async 'sinks retry and discard parked events while a node is dead'(
         {world, asAdmin, audit}) {
         const page = await asAdmin('#/sinks?name=billing');
@@ -104,5 +105,31 @@ exports.degraded = {
         await parked.waitFor({state: 'detached'});
         assert.strictEqual(await world.call('deliveries', 'billing', second),
             0);
+    },
+
+    async 'sinks park a blocking event, and list parked events in pages'(
+        {world, asAdmin}) {
+        const page = await asAdmin('#/sinks?name=crm');
+        const blocking = page.getByRole('table', {name: 'Events that block'});
+        const rows = row(page.getByRole('table', {name: 'Parked events'}));
+
+        await confirm(row(blocking, world.events.delivered), 'Park',
+            'Park event');
+        await rows.filter({hasText: world.events.delivered})
+            .getByText('Parked by an admin').waitFor();
+        await press(page, 'Retry now');
+        await page.locator('#toast', {hasText: 'Retrying'})
+            .waitFor({state: 'attached'});
+        await world.call('break_again', 'billing');
+        for (let n = await world.call('parked', 'billing'); n < 11; n++) {
+            await world.call('publish', `/orders/xx/${n}`, {currency: 'XXX'});
+        }
+        await page.goto(page.url().replace('crm', 'billing'));
+        await page.getByText('10 of 11 events').waitFor();
+        await press(page, 'Next');
+        await page.getByText('1 of 11 events').waitFor();
+        assert.strictEqual(await rows.count(), 1);
+        await confirm(page, 'Discard all', 'Discard');
+        await fact(page, 'Parked', /^0$/).waitFor();
     },
 };

@@ -156,14 +156,15 @@ class World:
 
     def add_events(self):
         tap.equal(self.api.publish(), 200)
+        delivered = self.publish("/orders/eu/paid", {"total": 12})
+        until(lambda: self.deliveries("billing", delivered), "a delivery")
         events = {
-            "delivered": self.publish("/orders/eu/paid", {"total": 12}),
+            "delivered": delivered,
             "dropped": self.publish("/chat/lobby", {"spam": MARKUP}),
             "parked": [self.publish("/orders/us/paid", {
                 "currency": "XXX", "note": MARKUP, "total": n})
                 for n in range(3)]}
-        until(lambda: status_of(self.cluster[0], "billing").get("parked") == 3,
-              "three parked events")
+        until(lambda: self.parked("billing") == 3, "three parked events")
         return events
 
     def flow(self):
@@ -198,6 +199,12 @@ class World:
             tap.equal(reply, {"type": "subscribe_success", "id": name})
         self.connections[user] = drain(socket)
 
+    def send_subscribe(self, user, channel):
+        """On the user's connection, without a look at the response."""
+        self.connections[user].send_message(
+            type="subscribe", id="more", channel=channel,
+            authorization=token_of(user).pairs())
+
     def disconnect(self, user):
         self.connections.pop(user).send_frame(8, b"\x03\xe8")
 
@@ -214,6 +221,12 @@ class World:
     def repair(self, name):
         """From now on, the endpoint of that sink accepts everything."""
         self.broken.discard(name)
+
+    def break_again(self, name):
+        self.broken.add(name)
+
+    def parked(self, name):
+        return status_of(self.cluster[0], name).get("parked")
 
     def deliveries(self, name, identifier):
         return sum(item["identifier"] == identifier
