@@ -84,5 +84,5 @@ export function eventLink(identifier) {
  * @returns {HTMLElement}
  */
 export function nodeLink(node) {
-    return link(nodeName(node), 'cluster');
+    return link(nodeName(node), 'cluster', {node});
 }

@@ -30,7 +30,7 @@ import {PAGE_ITEMS, apiNote, noted, paramsOf} from './cells.js';
  * @property {boolean} total_exact
  * @property {number} [window_ms]
  * @property {boolean} [sampled]
- * @property {{node: string}[]} missing
+ * @property {{node: string, reason: string}[]} missing
  */
 
 // A page by name makes every node scan all its channels.

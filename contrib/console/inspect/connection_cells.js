@@ -48,7 +48,7 @@ import {capitalized, isolated, labelOf, noted} from './cells.js';
  * @property {string} [next]
  * @property {number} total
  * @property {number} [forgotten_ms]
- * @property {{node: string}[]} missing
+ * @property {{node: string, reason: string}[]} missing
  */
 
 /** @type {Record<string, string>} */

@@ -37,7 +37,7 @@ import {apiNote, channelLink, isolated, labelOf, nodeLink} from './cells.js';
  * @property {Verdict} handler
  * @property {SinkVerdict[]} sinks
  * @property {UserVerdict} [user]
- * @property {{node: string}[]} missing
+ * @property {{node: string, reason: string}[]} missing
  */
 
 const POLL_MS = 5000;
@@ -101,12 +101,14 @@ function finding(subject, {code: name, level, message}, ...more) {
 
 /**
  * @param {Explanation['event']} event
+ * @param {Verdict} handler Its message is not repeated.
  * @returns {HTMLElement}
  */
-function eventStep(event) {
+function eventStep(event, handler) {
     const {channel, api, source} = event;
+    const message = event.message.replace(` ${handler.message}`, '');
 
-    return step('Event', event.level, el('p', '', event.message), facts([
+    return step('Event', event.level, el('p', '', message), facts([
         ['Channel', channel && [channelLink(channel, api), ' ', apiNote(api)]],
         event.time_ms !== undefined && ['Local time', moment(event.time_ms)],
         event.bytes !== undefined && ['Size', bytes(event.bytes)],
@@ -182,11 +184,12 @@ function copiesStep(nodes) {
  * @returns {HTMLElement} Its first sentence is the headline.
  */
 function headline({level, message}) {
-    const [first, ...rest] = message.split(/(?<=\.) (?=[A-Z])/);
+    const [, first = message, rest] =
+        /^(.*?\.) ([A-Z].*)$/s.exec(message) ?? [];
 
     return withAttributes(
         el('section', `conclusion tone-${lookOf(level).tone}`, mark(level),
-            el('p', '', el('strong', '', first), ' ', rest.join(' '))),
+            el('p', '', el('strong', '', first), ' ', rest)),
         {'aria-label': 'Conclusion'});
 }
 
@@ -202,13 +205,13 @@ function draw(found) {
         missing(found),
         withAttributes(el('section', 'card', el('ol', 'story',
             step('Handler', handler.level, el('p', '', handler.message)),
-            eventStep(event),
+            eventStep(event, handler),
             nodes.length > 0 && copiesStep(nodes),
             sinks.length > 0 && step('Sinks', worst(sinks),
                 el('ul', 'findings', sinks.map(sinkFinding))),
             user && userStep(user, conclusion))),
         {'aria-label': 'The way of the event'}),
-        !user && event.channel && el('p', 'footnote',
+        !user && nodes.length > 0 && el('p', 'footnote',
             'Enter a user to see whether that user received the event.'),
     ];
 }

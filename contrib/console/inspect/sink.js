@@ -38,7 +38,7 @@ import {channelsOf, lag, toneOf} from './sink_cells.js';
  * @property {number} [body_bytes]
  */
 /**
- * @typedef {{items: Attempt[], total: number, missing: {node: string}[]}}
+ * @typedef {{items: Attempt[], missing: {node: string, reason: string}[]}}
  *     Attempts
  * @typedef {{sink: Sink, parked: Parked[], attempts: Attempts}} Details
  */
