@@ -102,12 +102,12 @@ function togglePolling(page) {
 }
 
 // Checks what the page shows now. With SCREENSHOTS in the environment, it also
-// saves NAME-WIDTH-SCHEME.png in that directory.
+// saves NAME-WIDTH-SCHEME.png in that directory, unless `name` is empty.
 async function audit(page, name) {
     const found = [];
 
     await page.locator('[aria-busy=true]').first().waitFor({state: 'hidden'});
-    if (process.env.SCREENSHOTS) {
+    if (process.env.SCREENSHOTS && name) {
         await inEachLook(page, name, (look) => saveScreenshot(page, look));
     }
     if (!await page.evaluate(() => 'axe' in window)) {
