@@ -6,6 +6,8 @@
 #include "proto/json/json_string.h"
 #include "proto/json/json_value.h"
 
+#include <inttypes.h>
+
 void json_edit_next(struct buffer *out)
 {
     uint8_t last = out->len > 0 ? out->data[out->len - 1] : '[';
@@ -30,10 +32,32 @@ void json_edit_value(struct buffer *out, const char *name, struct bytes value)
     }
 }
 
-void json_edit_text(struct buffer *out, const char *name, const char *text)
+void json_edit_string(struct buffer *out, const char *name, struct bytes text)
 {
     json_edit_name(out, bytes_text(name));
-    json_value_quote(bytes_text(text), out);
+    json_value_quote(text, out);
+}
+
+void json_edit_text(struct buffer *out, const char *name, const char *text)
+{
+    json_edit_string(out, name, bytes_text(text));
+}
+
+void json_edit_flag(struct buffer *out, const char *name, bool value)
+{
+    json_edit_value(out, name, bytes_text(value ? "true" : "false"));
+}
+
+void json_edit_hex(struct buffer *out, const char *name, uint64_t number)
+{
+    json_edit_name(out, bytes_text(name));
+    buffer_printf(out, "\"%016" PRIx64 "\"", number);
+}
+
+void json_edit_open(struct buffer *out, const char *name, char bracket)
+{
+    json_edit_name(out, bytes_text(name));
+    buffer_u8(out, (uint8_t)bracket);
 }
 
 void json_edit_number(struct buffer *out, const char *name, uint64_t number)

@@ -16,6 +16,14 @@ void json_edit_name(struct buffer *out, struct bytes name);
 void json_edit_value(struct buffer *out, const char *name, struct bytes value);
 void json_edit_text(struct buffer *out, const char *name, const char *text);
 void json_edit_number(struct buffer *out, const char *name, uint64_t number);
+void json_edit_string(struct buffer *out, const char *name, struct bytes text);
+void json_edit_flag(struct buffer *out, const char *name, bool value);
+
+/* A string of 16 hexadecimal digits, such as a node's ID. */
+void json_edit_hex(struct buffer *out, const char *name, uint64_t number);
+
+/* Begin a member that is an object or an array, with '{' or '['. */
+void json_edit_open(struct buffer *out, const char *name, char bracket);
 
 /* A list of texts, as a value. */
 void json_edit_texts(struct buffer *out, const struct texts *list);

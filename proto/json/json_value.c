@@ -27,10 +27,41 @@ bool json_value_given(struct bytes value)
     return value.len > 0 && !bytes_equal_text(value, "null");
 }
 
+bool json_value_true(struct bytes value)
+{
+    return json_value_type(value) == JSON_TRUE;
+}
+
+uint64_t json_value_number(struct bytes value)
+{
+    uint64_t number;
+
+    return text_decimal(value, &number) ? number : 0;
+}
+
+uint64_t json_value_number_at(struct bytes object, const char *path)
+{
+    return json_value_number(json_value_at(object, path));
+}
+
+struct bytes json_value_inside(struct bytes value)
+{
+    struct json_token token = first_token(value);
+
+    return token.type == JSON_STRING ? token.raw : bytes_text("");
+}
+
 bool json_value_open(struct json *j, struct bytes value, enum json_type type)
 {
     json_init(j, value);
     return json_next(j).type == type;
+}
+
+void json_value_items(struct json *j, struct bytes array)
+{
+    if (!json_value_open(j, array, JSON_ARRAY_BEGIN)) {
+        json_init(j, bytes_text(""));
+    }
 }
 
 bool json_value_item(struct json *j, struct bytes *ret)

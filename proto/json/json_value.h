@@ -17,8 +17,23 @@ enum json_type json_value_type(struct bytes value);
 /* Whether it is there, and not null. */
 bool json_value_given(struct bytes value);
 
+/* Whether it is `true`. */
+bool json_value_true(struct bytes value);
+
+/* A whole number that is not negative; 0 for any other value. The second finds
+ * the value as json_value_at() does. */
+uint64_t json_value_number(struct bytes value);
+uint64_t json_value_number_at(struct bytes object, const char *path);
+
+/* A string without its quotes, and with its escapes as they are. It is empty
+ * for any other value, and its data is never NULL. */
+struct bytes json_value_inside(struct bytes value);
+
 /* Begin to go through an object or an array; false: it is not of `type`. */
 bool json_value_open(struct json *j, struct bytes value, enum json_type type);
+
+/* The same for an array, where any other value counts as an empty one. */
+void json_value_items(struct json *j, struct bytes array);
 
 /* The next member of the object, or item of the array; false at the end. */
 bool json_value_member(struct json *j,

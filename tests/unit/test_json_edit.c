@@ -49,4 +49,17 @@ TAP_CASE(white_space_comes_and_goes_but_not_within_texts)
     tap_equal_text(buffer_view(&again), plain);
 }
 
+TAP_CASE(members_of_each_type_are_separated_by_commas)
+{
+    CLEANUP(buffer_done) struct buffer out = {.cap = 128};
+
+    json_edit_open(&out, "o", '{');
+    json_edit_flag(&out, "f", false);
+    json_edit_hex(&out, "h", 0xab);
+    json_edit_string(&out, "s", bytes_of("\"\0", 2));
+    tap_equal_text(buffer_view(&out),
+                   "\"o\":{\"f\":false,\"h\":\"00000000000000ab\","
+                   "\"s\":\"\\\"\\u0000\"");
+}
+
 TAP_MAIN()

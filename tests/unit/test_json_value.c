@@ -65,4 +65,26 @@ TAP_CASE(only_a_string_in_base64_is_decoded)
     tap_equal_text(buffer_view(&out), "???");
 }
 
+TAP_CASE(a_value_of_another_type_reads_as_nothing)
+{
+    static const char *const others[] = {
+        "", "null", "false", "-1", "1.5", "1e3", "{\"a\":[1]}"};
+    struct bytes item;
+    struct json j;
+
+    for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++) {
+        struct bytes value = bytes_text(others[i]);
+
+        json_value_items(&j, value);
+        tap_check(!json_value_item(&j, &item));
+        tap_check(!json_value_true(value));
+        tap_equal(json_value_number(value), 0);
+        tap_equal_text(json_value_inside(value), "");
+    }
+    json_value_items(&j, bytes_text("[true]"));
+    tap_check(json_value_item(&j, &item) && json_value_true(item));
+    tap_equal(json_value_number_at(bytes_text("{\"a\":{\"b\":7}}"), "a.b"), 7);
+    tap_equal_text(json_value_inside(bytes_text("\"a\\n\"")), "a\\n");
+}
+
 TAP_MAIN()
