@@ -54,7 +54,7 @@ exports.healthy = {
         await page.getByText('Failed', {exact: true}).click();
         await row(page.getByRole('table', {name: 'Latest attempts'}), '422')
             .first().waitFor();
-        assert.doesNotMatch(await page.content(), /XXX|hooks\/billing/);
+        assert.doesNotMatch(await page.content(), /DOUBLOON|hooks\/billing/);
         assert.deepStrictEqual(
             await page.locator('.region button').allTextContents(), []);
     },
@@ -122,7 +122,8 @@ exports.degraded = {
             .waitFor({state: 'attached'});
         await world.call('break_again', 'billing');
         for (let n = await world.call('parked', 'billing'); n < 11; n++) {
-            await world.call('publish', `/orders/xx/${n}`, {currency: 'XXX'});
+            await world.call('publish', `/orders/xx/${n}`,
+                {currency: 'DOUBLOON'});
         }
         await page.goto(page.url().replace('crm', 'billing'));
         await page.getByText('10 of 11 events').waitFor();

@@ -121,8 +121,8 @@ class World:
                 channel = "/stock/{{key}}" }} }}"""
 
     def billing(self, request):
-        if "billing" in self.broken and b"XXX" in request.body:
-            return 422, f"Unknown currency XXX {MARKUP}".encode()
+        if "billing" in self.broken and b"DOUBLOON" in request.body:
+            return 422, f"Unknown currency DOUBLOON {MARKUP}".encode()
         return accept(request)
 
     def crm(self, request):
@@ -162,7 +162,7 @@ class World:
             "delivered": delivered,
             "dropped": self.publish("/chat/lobby", {"spam": MARKUP}),
             "parked": [self.publish("/orders/us/paid", {
-                "currency": "XXX", "note": MARKUP, "total": n})
+                "currency": "DOUBLOON", "note": MARKUP, "total": n})
                 for n in range(3)]}
         until(lambda: self.parked("billing") == 3, "three parked events")
         return events
