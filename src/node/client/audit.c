@@ -9,6 +9,7 @@
 #include "base/texts.h"
 #include "proto/json/json_value.h"
 #include "proto/key/api_key.h"
+#include "proto/key/rights.h"
 #include "proto/proxy/ip.h"
 #include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
@@ -32,6 +33,20 @@ static void print_text(const char *name, const char *value, struct buffer *out)
     }
 }
 
+/* Queries of the audit log know a request for metrics or status as "admin". So
+ * "monitor" stands only for a credential that has no more than that role. */
+static const char *operation_of(const struct audit_entry *entry)
+{
+    const struct grant *g = entry->grant;
+
+    if (entry->operation != NULL &&
+        strcmp(entry->operation, rights_name(RIGHT_MONITOR)) == 0 &&
+        (g == NULL || g->admin || !g->monitor)) {
+        return rights_name(RIGHT_ADMIN);
+    }
+    return entry->operation;
+}
+
 void audit(const struct client *client, const struct audit_entry *entry)
 {
     static const char *const kinds[] = {
@@ -51,7 +66,7 @@ void audit(const struct client *client, const struct audit_entry *entry)
     buffer_init(&out, LINE_BYTES_MAX);
     buffer_printf(&out, "{\"time\":\"%.*s\"", TEXT_TIME_LEN, time);
     print_text("event", kinds[entry->kind], &out);
-    print_text("operation", entry->operation, &out);
+    print_text("operation", operation_of(entry), &out);
     if (entry->grant != NULL) {
         print_text(
             "mode",
