@@ -461,6 +461,7 @@ E2E_TESTS = \
 	%D%/compat/newer_data.test \
 	%D%/compat/old_config.test \
 	%D%/compat/old_defaults.test \
+	%D%/compat/old_output.test \
 	%D%/compat/pacing.test \
 	%D%/compat/surface.test \
 	%D%/e2e/amplify.test \

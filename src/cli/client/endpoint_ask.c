@@ -2,6 +2,7 @@
 /* On a loop that ends with the answer. */
 #include "src/cli/client/endpoint_ask.h"
 
+#include "base/alloc.h"
 #include "base/check.h"
 #include "base/cleanup.h"
 #include "base/larger.h"
@@ -15,6 +16,8 @@
 #include "src/cli/client/endpoint.h"
 #include "src/io/net/http_client.h"
 
+#include <stdlib.h>
+
 #define REFUSAL_BYTES_MAX 4096
 /* A node that hangs is one of the things to be seen. */
 #define TIMEOUT_MS 10000
@@ -25,6 +28,7 @@ struct endpoint_request {
     struct http_client *http;
     uv_timer_t timeout;
     uint64_t timeout_ms;
+    const char *path;
     struct buffer *answer;
     int status;             /* HTTP; 0: no response came */
     struct buffer *failure; /* a sentence, unless the status is 200 */
@@ -58,13 +62,24 @@ void endpoint_ask_refusal(int status, struct bytes body, struct buffer *out)
     }
 }
 
+static bool is_unknown_route(int status, struct bytes body)
+{
+    return status == 404 && bytes_contain_text(body, "\"Unknown path: ");
+}
+
 static void on_answer(void *context, int status, struct bytes body)
 {
     struct endpoint_request *r = context;
 
     r->status = status;
     buffer_append(r->answer, body);
-    if (status != 200) {
+    if (is_unknown_route(status, body)) {
+        buffer_printf(r->failure,
+                      "the node has no route %.*s. It probably runs an older "
+                      "release: ask an upgraded node",
+                      (int)strcspn(r->path, "?"),
+                      r->path);
+    } else if (status != 200) {
         endpoint_ask_refusal(status, body, r->failure);
     }
     end(r);
@@ -84,8 +99,8 @@ static void on_timeout(uv_timer_t *timer)
     struct endpoint_request *r = timer->data;
 
     buffer_printf(r->failure,
-                  "no response within %d seconds",
-                  (int)(r->timeout_ms / 1000));
+                  "no response within %g seconds",
+                  (double)r->timeout_ms / 1000);
     end(r);
 }
 
@@ -104,6 +119,7 @@ static int request(const struct endpoint *endpoint,
     bool control = bytes_starts_with(bytes_text(path), bytes_text("/control/"));
     struct endpoint_request r = {.timeout_ms =
                                      control ? CONTROL_TIMEOUT_MS : timeout_ms,
+                                 .path = path,
                                  .answer = ret,
                                  .failure = ret_failure};
     struct http_client_options options = endpoint_http_options(endpoint);
@@ -146,6 +162,23 @@ static void warn(const char *who, struct bytes body)
     }
 }
 
+static int report(const struct command *command,
+                  int status,
+                  struct bytes failure,
+                  struct buffer *response)
+{
+    if (status != 200) {
+        say_line(command->name,
+                 "%.*s",
+                 (int)failure.len,
+                 failure.len > 0 ? (const char *)failure.data : "");
+        buffer_clear(response);
+        return 1;
+    }
+    warn(command->name, buffer_view(response));
+    return 0;
+}
+
 int endpoint_ask_as(const struct command *command,
                     const struct endpoint_arguments *arguments,
                     const char *path,
@@ -168,15 +201,41 @@ int endpoint_ask_as(const struct command *command,
                      ret,
                      &failure);
     endpoint_done(&endpoint);
-    if (status != 200) {
-        say_line(command->name,
-                 "%.*s",
-                 (int)failure.len,
-                 failure.len > 0 ? (const char *)failure.data : "");
-        buffer_clear(ret);
-        return 1;
+    return report(command, status, buffer_view(&failure), ret);
+}
+
+/* A process runs one command, whose requests share one endpoint: --key-file and
+ * --ca may name pipes, which can be read only once. */
+static struct endpoint shared;
+static char *shared_url;
+
+static void release_shared(void)
+{
+    endpoint_done(&shared);
+    free(shared_url);
+    shared_url = NULL;
+}
+
+/* Returns 0, or the exit status after it has printed why. */
+static int prepare_shared(const struct options *o, const char *url)
+{
+    struct endpoint_arguments arguments;
+    bool first = shared_url == NULL;
+    struct why why;
+
+    if (!first && strcmp(url, shared_url) == 0) {
+        return 0;
     }
-    warn(command->name, buffer_view(ret));
+    release_shared();
+    shared_url = alloc_text(url);
+    arguments = endpoint_arguments(o, shared_url);
+    if (endpoint_init(&shared, &arguments, &why) != 0) {
+        release_shared();
+        return options_complain(o->command, "%s", why.text);
+    }
+
+    /* After the TLS library's own handler, so that this one runs first. */
+    check(!first || atexit(release_shared) == 0);
     return 0;
 }
 
@@ -186,9 +245,29 @@ int endpoint_ask(const struct options *o,
                  struct bytes body,
                  struct buffer *ret)
 {
-    struct endpoint_arguments arguments = endpoint_arguments(o, url);
+    CLEANUP(buffer_done) struct buffer failure = {0};
+    int status = prepare_shared(o, url);
 
-    return endpoint_ask_as(o->command, &arguments, path, body, ret);
+    if (status != 0) {
+        buffer_init(ret, HTTP_CLIENT_ANSWER_BYTES_MAX);
+        return status;
+    }
+    status = request(&shared, path, body, TIMEOUT_MS, ret, &failure);
+    return report(o->command, status, buffer_view(&failure), ret);
+}
+
+int endpoint_ask_again(const char *path,
+                       uint64_t timeout_ms,
+                       struct buffer *ret,
+                       struct buffer *ret_failure)
+{
+    check(shared_url != NULL);
+    return request(&shared,
+                   path,
+                   bytes_of(NULL, 0),
+                   smaller(timeout_ms, TIMEOUT_MS),
+                   ret,
+                   ret_failure);
 }
 
 void endpoint_ask_can_path(enum right right,

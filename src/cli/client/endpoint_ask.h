@@ -34,6 +34,13 @@ int endpoint_ask_quietly(const struct endpoint *endpoint,
                          struct buffer *ret,
                          struct buffer *ret_failure);
 
+/* The same, at the node that endpoint_ask() has asked last, and with a shorter
+ * timeout. */
+int endpoint_ask_again(const char *path,
+                       uint64_t timeout_ms,
+                       struct buffer *ret,
+                       struct buffer *ret_failure);
+
 /* Append the sentence for a response whose status is not 200. */
 void endpoint_ask_refusal(int status, struct bytes body, struct buffer *out);
 

@@ -11,6 +11,7 @@
 #include "src/cli/client/status_short.h"
 #include "src/cli/monitor/status_check.h"
 #include "src/cli/monitor/status_nodes.h"
+#include "src/io/os/clock.h"
 
 #include <stdio.h>
 
@@ -99,14 +100,17 @@ static int print_short(struct bytes json)
 }
 
 /* Without the other nodes' reports, the asked node's own view is printed. */
-static int print_full(const struct options *o, struct bytes own)
+static int print_full(const struct options *o,
+                      struct bytes own,
+                      uint64_t request_ms)
 {
     CLEANUP(buffer_done) struct buffer stats = {0};
     CLEANUP(buffer_done) struct buffer cluster = {0};
     CLEANUP(buffer_done) struct buffer joined = {.cap = SIZE_MAX / 4};
     bool json = options_has(o, "json");
 
-    if (!status_nodes_fetch(o, &stats)) {
+    if (!status_nodes_fetch(o, request_ms, &stats) ||
+        (json && stats.len == 0)) {
         print_body(json, own);
         return 0;
     }
@@ -117,7 +121,8 @@ static int print_full(const struct options *o, struct bytes own)
     }
     if (endpoint_ask(
             o, o->operands[0], "/cluster", bytes_of(NULL, 0), &cluster) != 0) {
-        return 1;
+        print_body(false, own);
+        return 0;
     }
     status_nodes_join(buffer_view(&cluster), buffer_view(&stats), &joined);
     status_nodes_print(buffer_view(&joined), own);
@@ -130,6 +135,7 @@ static int run_status(const struct options *o)
     bool json = options_has(o, "json");
     bool brief = options_has(o, "short");
     bool checks = options_has(o, "check");
+    uint64_t began_ms = clock_now().mono_ms;
     int status;
 
     if (brief && (json || checks)) {
@@ -153,7 +159,8 @@ static int run_status(const struct options *o)
         return status;
     }
     return brief ? print_short(buffer_view(&answer))
-                 : print_full(o, buffer_view(&answer));
+                 : print_full(
+                       o, buffer_view(&answer), clock_now().mono_ms - began_ms);
 }
 
 static int run_cluster(const struct options *o)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Scripts search this output for " dead " and take the node's ID from the start
- * of the line, so only a member's own line may name its state. */
+/* Scripts read the columns of /cluster.txt by position, so the new ones follow
+ * them. They also search for " dead " and take the node's ID from the start of
+ * the line, so only a member's own line may name its state. */
 #include "src/cli/monitor/status_nodes.h"
 
 #include "base/cleanup.h"
@@ -13,25 +14,23 @@
 
 #define NODE_ID_LEN 16
 
-bool status_nodes_fetch(const struct options *o, struct buffer *ret)
+/* A frozen peer holds a survey up for longer than an operator should wait. */
+#define WAIT_MS 1000
+
+bool status_nodes_fetch(const struct options *o,
+                        uint64_t request_ms,
+                        struct buffer *ret)
 {
-    struct endpoint_arguments arguments = endpoint_arguments(o, o->operands[0]);
     CLEANUP(buffer_done) struct buffer failure = {0};
     const char *reason = "the response is not a list of nodes";
-    struct endpoint endpoint;
-    struct why why;
-    int status;
+    int status = endpoint_ask_again(
+        "/cluster/stats", WAIT_MS + 2 * request_ms, ret, &failure);
 
-    if (endpoint_init(&endpoint, &arguments, &why) != 0) {
-        say_line(o->command->name, "warning: %s", why.text);
-        return false;
-    }
-    status = endpoint_ask_quietly(&endpoint, "/cluster/stats", ret, &failure);
-    endpoint_done(&endpoint);
     if (status == 200 && json_valid(buffer_view(ret)) &&
         json_value_given(json_value_find(buffer_view(ret), "nodes"))) {
         return true;
     }
+    buffer_clear(ret);
     buffer_u8(&failure, 0);
     if (status == 404) {
         reason = "the node runs an older release";
@@ -39,9 +38,11 @@ bool status_nodes_fetch(const struct options *o, struct buffer *ret)
         reason = (const char *)failure.data;
     }
     say_line(o->command->name,
-             "warning: versions and clients are not shown: %s",
-             reason);
-    return false;
+             "warning: versions and clients are not shown: %s%s",
+             reason,
+             status == 0 ? ". 'weir status --check' names a node that is slow"
+                         : "");
+    return status != 200 && status != 404;
 }
 
 struct bytes status_nodes_find(struct bytes array,
@@ -125,94 +126,63 @@ static struct bytes expected(struct bytes member, const char *name, bool should)
     return value.len == 0 && should ? bytes_text("\"?\"") : value;
 }
 
-static void add_clock(struct table *t, struct bytes member, bool alive)
+static void add_cells(struct table *t, struct bytes members, struct bytes id)
 {
-    AUTO_FREE char *ms = json_value_word(json_value_find(member, "clock_ms"));
+    char quoted[NODE_ID_LEN + 3];
+    struct bytes member;
+    bool alive;
+    bool self;
 
-    if (ms != NULL) {
-        table_printf(t, "%s%sms", ms[0] == '-' ? "" : "+", ms);
-    } else {
-        table_text(t, bytes_text(alive ? "?" : ""));
-    }
-}
-
-static void add_urls(struct table *t, struct bytes urls)
-{
-    CLEANUP(buffer_done) struct buffer text = {.cap = urls.len};
-    struct bytes url;
-    struct json j;
-
-    (void)json_value_open(&j, urls, JSON_ARRAY_BEGIN);
-    while (json_value_item(&j, &url)) {
-        buffer_text(&text, text.len > 0 ? " " : "");
-        (void)json_value_text(url, &text);
-    }
-    table_text(t, buffer_view(&text));
-}
-
-static void add_row(struct table *t, struct bytes member)
-{
-    bool self = bytes_equal_text(json_value_find(member, "self"), "true");
-    bool alive = json_value_is(json_value_find(member, "state"), "alive");
-    struct bytes link = json_value_find(member, "link");
-
-    table_value(t, json_value_find(member, "node"));
-    table_value(t, json_value_find(member, "state"));
-    table_duration(t, json_value_find(member, "since_ms"));
-    table_value(t, self ? bytes_text("\"self\"") : link);
-    table_duration(t,
-                   json_value_is(link, "open")
-                       ? json_value_find(member, "lag_ms")
-                       : bytes_of(NULL, 0));
-    table_duration(t, expected(member, "behind_ms", alive && !self));
+    (void)snprintf(
+        quoted, sizeof(quoted), "\"%.*s\"", NODE_ID_LEN, (const char *)id.data);
+    member = status_nodes_find(members, "node", bytes_text(quoted));
+    self = bytes_equal_text(json_value_find(member, "self"), "true");
+    alive = json_value_is(json_value_find(member, "state"), "alive");
     table_value(t, expected(member, "behind_events", alive && !self));
-    add_clock(t, member, alive && !self);
     table_value(t, expected(member, "version", alive));
     table_value(t, expected(member, "clients", alive));
     table_value(t, expected(member, "host", alive));
-    table_value(t, json_value_find(member, "address"));
-    add_urls(t, json_value_find(member, "urls"));
 }
 
-static bool is_in_table(struct bytes line)
+/* False: the line is neither the heading nor a member's. */
+static bool add_row(struct table *t, struct bytes members, struct bytes line)
 {
+    static const char *const titles[] = {
+        "backlog", "version", "clients", "host"};
     uint64_t node;
 
-    return bytes_starts_with(line, bytes_text("node ")) ||
-           (line.len > NODE_ID_LEN &&
-            text_hex_u64(bytes_of(line.data, NODE_ID_LEN), &node));
+    if (bytes_starts_with(line, bytes_text("node "))) {
+        table_text(t, line);
+        for (size_t i = 0; i < sizeof(titles) / sizeof(titles[0]); i++) {
+            table_text(t, bytes_text(titles[i]));
+        }
+        return true;
+    }
+    if (line.len <= NODE_ID_LEN ||
+        !text_hex_u64(bytes_of(line.data, NODE_ID_LEN), &node)) {
+        return false;
+    }
+    table_text(t, line);
+    add_cells(t, members, line);
+    return true;
 }
 
 void status_nodes_print(struct bytes joined, struct bytes text)
 {
-    static const char *const titles[] = {"node",
-                                         "state",
-                                         ">for",
-                                         "link",
-                                         ">lag",
-                                         ">behind",
-                                         ">backlog",
-                                         ">clock",
-                                         "version",
-                                         ">clients",
-                                         "host",
-                                         "address",
-                                         "urls",
-                                         NULL};
-    struct table *t = table_new(titles);
-    struct bytes item;
-    struct json j;
+    static const char *const columns[] = {"", ">", "", ">", "", NULL};
+    struct bytes members = json_value_find(joined, "members");
+    struct table *t = table_new(columns);
+    struct bytes rest = text;
+    struct bytes line;
 
-    (void)json_value_open(
-        &j, json_value_find(joined, "members"), JSON_ARRAY_BEGIN);
-    while (json_value_item(&j, &item)) {
-        add_row(t, item);
+    while (bytes_split(&rest, '\n', &line) && add_row(t, members, line)) {
+        text = rest;
     }
     table_print(t, stdout);
     table_free(t);
-    while (bytes_split(&text, '\n', &item)) {
-        if (item.len > 0 && !is_in_table(item)) {
-            say_text(stdout, item);
+    while (bytes_split(&text, '\n', &line)) {
+        if (line.len > 0) {
+            say_text(stdout, line);
             printf("\n");
         }
     }

@@ -6,9 +6,12 @@
 #include "base/buffer.h"
 #include "src/cli/args/options.h"
 
-/* `ret` is a new buffer. False: the node gave no statistics, and a warning says
- * why. */
-bool status_nodes_fetch(const struct options *o, struct buffer *ret);
+/* After an endpoint_ask() that took `request_ms`. `ret` is a new buffer; it
+ * stays empty if the statistics do not come soon, and a warning says why.
+ * False: the node has no statistics at all. */
+bool status_nodes_fetch(const struct options *o,
+                        uint64_t request_ms,
+                        struct buffer *ret);
 
 /* Append GET /cluster with "health", and with "host", "version", "uptime_ms",
  * "clients" and "subscriptions" for each member that responded. */
@@ -16,7 +19,7 @@ void status_nodes_join(struct bytes cluster,
                        struct bytes stats,
                        struct buffer *out);
 
-/* Print that as a table, followed by what /cluster.txt has below its own. */
+/* Print the `text` of /cluster.txt, with more columns from `joined`. */
 void status_nodes_print(struct bytes joined, struct bytes text);
 
 /* The connections of an entry of "nodes", without the one that asked. */

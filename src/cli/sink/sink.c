@@ -31,6 +31,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#define PROBE_MS 5000
+
 /* Begin a request about the sink that the operands name. */
 static struct buffer begin(const struct options *o)
 {
@@ -175,12 +177,26 @@ static bool add_time(struct bytes text, struct buffer *request)
     return true;
 }
 
+/* Such a node's refusal does not name the cause. */
+static void explain_older_node(const struct options *o)
+{
+    CLEANUP(buffer_done) struct buffer response = {0};
+    CLEANUP(buffer_done) struct buffer failure = {0};
+
+    if (endpoint_ask_again("/session", PROBE_MS, &response, &failure) == 404) {
+        say_line(o->command->name,
+                 "the node runs an older release, which accepts no absolute "
+                 "time: give a duration, such as --to 15min");
+    }
+}
+
 static int run_rewind(const struct options *o)
 {
     CLEANUP(buffer_done) struct buffer request = begin(o);
     CLEANUP(buffer_done) struct buffer answer = {0};
     const char *to = options_value(o, "to");
     uint64_t seconds = 0;
+    uint64_t time_ms;
     int status;
 
     if (!option_number(o, "seconds", 1, REPLAY_SECONDS_MAX, &seconds)) {
@@ -201,6 +217,9 @@ static int run_rewind(const struct options *o)
     status = ask(o, &request, &answer);
     if (status == 0) {
         sink_print_rewind(o->operands[1], buffer_view(&answer));
+    } else if (status == 1 && to != NULL &&
+               text_time_parse(bytes_text(to), &time_ms)) {
+        explain_older_node(o);
     }
     return status;
 }

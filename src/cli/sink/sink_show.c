@@ -234,6 +234,12 @@ int sink_show_run(const struct options *o)
     open_array(&j, member(&s.status, "sinks"));
     recent =
         json_value_item(&j, &sink) && json_value_find(sink, "requests").len > 0;
+
+    /* The attempts may have to wait for a frozen node. */
+    if (!options_has(o, "json")) {
+        sink_print_one(buffer_view(&s.status.response));
+        (void)fflush(stdout);
+    }
     if (recent) {
         uint64_t parked = number_of(json_value_find(sink, "parked"));
 
@@ -243,7 +249,6 @@ int sink_show_run(const struct options *o)
         status = status != 0 ? status : fetch_list(&s.attempts);
     }
     if (!options_has(o, "json")) {
-        sink_print_one(buffer_view(&s.status.response));
         if (recent && status == 0) {
             print_parked(&s, number_of(json_value_find(sink, "parked")));
             print_attempts(&s);
