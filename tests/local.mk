@@ -551,6 +551,7 @@ E2E_TESTS = \
 	%D%/e2e/refusals.test \
 	%D%/e2e/limits.test \
 	%D%/e2e/modes.test \
+	%D%/e2e/monitor_query.test \
 	%D%/e2e/monitor_role.test \
 	%D%/e2e/privilege.test \
 	%D%/e2e/sigv4.test \

@@ -351,6 +351,8 @@ libnode_a_SOURCES = \
 	%D%/survey/survey_ask.h \
 	%D%/survey/survey_list.c \
 	%D%/survey/survey_list.h \
+	%D%/survey/survey_query.c \
+	%D%/survey/survey_query.h \
 	%D%/survey/survey_tally.c \
 	%D%/survey/survey_tally.h \
 	%D%/ws/ws_budget.c \

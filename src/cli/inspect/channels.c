@@ -93,7 +93,7 @@ static void print(struct bytes response, bool rates)
     struct table *t;
     struct json j;
 
-    (void)json_value_open(&j, items, JSON_ARRAY_BEGIN);
+    json_value_items(&j, items);
     while (json_value_item(&j, &item)) {
         any = true;
         columns.api |=
@@ -105,7 +105,7 @@ static void print(struct bytes response, bool rates)
         return;
     }
     t = new_table(columns);
-    (void)json_value_open(&j, items, JSON_ARRAY_BEGIN);
+    json_value_items(&j, items);
     while (json_value_item(&j, &item)) {
         add_row(t, columns, item, now_ms);
     }

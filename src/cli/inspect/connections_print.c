@@ -14,20 +14,6 @@
 #define CHANNELS_SHOWN_MAX 2
 #define CELL_BYTES_MAX 8192
 
-static void open_array(struct json *j, struct bytes array)
-{
-    if (!json_value_open(j, array, JSON_ARRAY_BEGIN)) {
-        (void)json_value_open(j, bytes_text("[]"), JSON_ARRAY_BEGIN);
-    }
-}
-
-static uint64_t number_of(struct bytes object, const char *name)
-{
-    uint64_t number;
-
-    return text_decimal(json_value_find(object, name), &number) ? number : 0;
-}
-
 static void add(struct table *t, struct bytes object, const char *name)
 {
     table_value(t, json_value_find(object, name));
@@ -43,13 +29,13 @@ static void finish(struct table *t)
 static void add_channels(struct table *t, struct bytes item)
 {
     CLEANUP(buffer_done) struct buffer text = {.cap = CELL_BYTES_MAX};
-    uint64_t more = number_of(item, "subscriptions_omitted");
+    uint64_t more = json_value_number_at(item, "subscriptions_omitted");
     struct bytes api = json_value_find(item, "api");
     struct bytes s;
     struct json j;
 
     (void)json_value_text(json_value_find(item, "channel"), &text);
-    open_array(&j, json_value_find(item, "subscriptions"));
+    json_value_items(&j, json_value_find(item, "subscriptions"));
     for (size_t i = 0; json_value_item(&j, &s); i++) {
         if (i < CHANNELS_SHOWN_MAX) {
             buffer_text(&text, i > 0 ? "," : "");
@@ -78,7 +64,7 @@ static void add_user(struct table *t, struct bytes item)
     struct json j;
 
     (void)json_value_text(user, &text);
-    open_array(&j, json_value_find(item, "subscriptions"));
+    json_value_items(&j, json_value_find(item, "subscriptions"));
     while (json_value_item(&j, &s)) {
         struct bytes other = json_value_find(s, "user");
 
@@ -97,9 +83,9 @@ static void add_behind(struct table *t, struct bytes item)
     struct bytes s;
     struct json j;
 
-    open_array(&j, json_value_find(item, "subscriptions"));
+    json_value_items(&j, json_value_find(item, "subscriptions"));
     while (json_value_item(&j, &s)) {
-        behind = larger(behind, number_of(s, "behind"));
+        behind = larger(behind, json_value_number_at(s, "behind"));
     }
     table_printf(t, "%" PRIu64, behind);
 }
@@ -120,7 +106,7 @@ void connections_print_open(struct bytes response)
     struct bytes item;
     struct json j;
 
-    open_array(&j, json_value_find(response, "items"));
+    json_value_items(&j, json_value_find(response, "items"));
     while (json_value_item(&j, &item)) {
         add(t, item, "id");
         add_user(t, item);
@@ -147,8 +133,8 @@ static void add_what(struct table *t, struct bytes item)
     (void)json_value_text(json_value_find(item, "state"), &text);
     buffer_text(&text, operation.len > 0 ? " " : "");
     (void)json_value_text(operation, &text);
-    if (number_of(item, "count") > 1) {
-        buffer_printf(&text, " x%" PRIu64, number_of(item, "count"));
+    if (json_value_number_at(item, "count") > 1) {
+        buffer_printf(&text, " x%" PRIu64, json_value_number_at(item, "count"));
     }
     table_text(t, buffer_view(&text));
 }
@@ -168,14 +154,14 @@ void connections_print_ended(const char *who, struct bytes response)
 {
     static const char *const titles[] = {
         "ID", "USER", "ADDRESS", ">AGO", "EVENT", "CHANNELS", "REASON", NULL};
-    uint64_t forgotten_ms = number_of(response, "forgotten_ms");
-    uint64_t now_ms = number_of(response, "now_ms");
+    uint64_t forgotten_ms = json_value_number_at(response, "forgotten_ms");
+    uint64_t now_ms = json_value_number_at(response, "now_ms");
     struct table *t = table_new(titles);
     char time[TEXT_TIME_LEN];
     struct bytes item;
     struct json j;
 
-    open_array(&j, json_value_find(response, "items"));
+    json_value_items(&j, json_value_find(response, "items"));
     while (json_value_item(&j, &item)) {
         add(t, item, "id");
         add_user(t, item);
@@ -209,7 +195,7 @@ struct bytes connections_print_find(struct bytes response)
     struct bytes item;
     struct json j;
 
-    open_array(&j, json_value_find(response, "items"));
+    json_value_items(&j, json_value_find(response, "items"));
     while (json_value_item(&j, &item)) {
         if (is_connection(item)) {
             return item;
@@ -268,7 +254,7 @@ static void print_subscriptions(struct bytes subscriptions)
     struct bytes s;
     struct json j;
 
-    for (open_array(&j, subscriptions); json_value_item(&j, &s);) {
+    for (json_value_items(&j, subscriptions); json_value_item(&j, &s);) {
         add(t, s, "id");
         add(t, s, "channel");
         add(t, s, "user");
@@ -295,7 +281,7 @@ void connections_print_one(struct bytes response, struct bytes subscriptions)
     if (!bytes_equal_text(subscriptions, "[]")) {
         print_subscriptions(subscriptions);
     }
-    open_array(&j, json_value_find(response, "items"));
+    json_value_items(&j, json_value_find(response, "items"));
     while (json_value_item(&j, &item)) {
         if (!is_connection(item)) {
             table_time(t, json_value_find(item, "ended_ms"));

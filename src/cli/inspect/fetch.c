@@ -85,21 +85,12 @@ static int request(struct fetch *f, struct bytes body)
     return status;
 }
 
-static void open_array(struct json *j, struct bytes object, const char *name)
-{
-    struct bytes array = json_value_find(object, name);
-
-    if (!json_value_open(j, array, JSON_ARRAY_BEGIN)) {
-        (void)json_value_open(j, bytes_text("[]"), JSON_ARRAY_BEGIN);
-    }
-}
-
 static void warn_of_missing(const struct fetch *f)
 {
     struct bytes item;
     struct json j;
 
-    open_array(&j, buffer_view(&f->response), "missing");
+    json_value_items(&j, json_value_find(buffer_view(&f->response), "missing"));
     while (!f->quiet && json_value_item(&j, &item)) {
         AUTO_FREE char *node = json_value_string(json_value_find(item, "node"));
         AUTO_FREE char *message =
@@ -156,11 +147,13 @@ static bool add_page(struct fetch_pages *pages, struct bytes page)
     if (before == 0) {
         add_others(pages, page);
     }
-    for (open_array(&j, page, "items"); json_value_item(&j, &item);) {
+    for (json_value_items(&j, json_value_find(page, "items"));
+         json_value_item(&j, &item);) {
         add_item(&pages->items, item);
         pages->count++;
     }
-    for (open_array(&j, page, "missing"); json_value_item(&j, &item);) {
+    for (json_value_items(&j, json_value_find(page, "missing"));
+         json_value_item(&j, &item);) {
         AUTO_FREE char *node = json_value_string(json_value_find(item, "node"));
 
         if (node == NULL ||

@@ -5,7 +5,6 @@
 #include "base/alloc.h"
 #include "base/cleanup.h"
 #include "base/larger.h"
-#include "base/text.h"
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
 #include "src/cli/monitor/status_nodes.h"
@@ -55,25 +54,6 @@ struct top_sample {
     size_t source_count;
 };
 
-static uint64_t whole(struct bytes value)
-{
-    uint64_t ret;
-
-    return text_decimal(value, &ret) ? ret : 0;
-}
-
-static uint64_t number(struct bytes object, const char *path)
-{
-    return whole(json_value_at(object, path));
-}
-
-static void open_array(struct json *j, struct bytes array)
-{
-    if (!json_value_open(j, array, JSON_ARRAY_BEGIN)) {
-        json_init(j, bytes_text(""));
-    }
-}
-
 static size_t read_numbers(struct bytes array, uint64_t ret[BUCKETS_MAX])
 {
     size_t count = 0;
@@ -81,9 +61,9 @@ static size_t read_numbers(struct bytes array, uint64_t ret[BUCKETS_MAX])
     struct json j;
 
     memset(ret, 0, BUCKETS_MAX * sizeof(ret[0]));
-    for (open_array(&j, array);
+    for (json_value_items(&j, array);
          count < BUCKETS_MAX && json_value_item(&j, &item);) {
-        ret[count++] = whole(item);
+        ret[count++] = json_value_number(item);
     }
     return count;
 }
@@ -98,8 +78,9 @@ static double rate_of(struct bytes before,
                       const char *name,
                       uint64_t span_ms)
 {
-    return (double)growth(number(before, name), number(now, name)) * 1000 /
-           (double)span_ms;
+    return (double)growth(json_value_number_at(before, name),
+                          json_value_number_at(now, name)) *
+           1000 / (double)span_ms;
 }
 
 /* `before` becomes empty after a restart: all counters began at zero. */
@@ -113,7 +94,8 @@ static uint64_t find_span_ms(struct bytes *before, struct bytes now)
     if (!bytes_equal(started, json_value_find(now, "started_ms"))) {
         *before = bytes_of(NULL, 0);
     }
-    return growth(number(*before, "uptime_ms"), number(now, "uptime_ms"));
+    return growth(json_value_number_at(*before, "uptime_ms"),
+                  json_value_number_at(now, "uptime_ms"));
 }
 
 static size_t read_buckets(struct bytes node,
@@ -150,12 +132,6 @@ static void measure(struct bytes before,
             total->buckets[i][k] += counts[k];
         }
     }
-}
-
-static void open_member(struct buffer *out, const char *name, char bracket)
-{
-    json_edit_name(out, bytes_text(name));
-    buffer_u8(out, (uint8_t)bracket);
 }
 
 static void write_rate(struct buffer *out, const char *name, double rate)
@@ -197,14 +173,14 @@ static void write_load(const struct top_sample *s,
     if (load->span_ms == 0) {
         return;
     }
-    open_member(out, "per_second", '{');
+    json_edit_open(out, "per_second", '{');
     for (size_t i = 0; i < RATES; i++) {
         write_rate(out, rate_names[i], load->rates[i]);
     }
     buffer_u8(out, '}');
-    open_member(out, "latency", '{');
+    json_edit_open(out, "latency", '{');
     for (size_t i = 0; i < LATENCIES; i++) {
-        open_member(out, latency_names[i], '{');
+        json_edit_open(out, latency_names[i], '{');
         write_percentile(s, load->buckets[i], "p50_ms", 50, out);
         write_percentile(s, load->buckets[i], "p99_ms", 99, out);
         buffer_u8(out, '}');
@@ -239,8 +215,9 @@ static void add_source(struct top_sample *s,
         s->source_count++;
     }
     at->worst = badness(now) > badness(at->worst) ? now : at->worst;
-    at->lag_records = larger(at->lag_records, number(now, "lag_records"));
-    at->lag_ms = larger(at->lag_ms, number(now, "lag_ms"));
+    at->lag_records =
+        larger(at->lag_records, json_value_number_at(now, "lag_records"));
+    at->lag_ms = larger(at->lag_ms, json_value_number_at(now, "lag_ms"));
     before = status_nodes_find(before, "namespace", name);
     if (span_ms > 0 && before.len > 0) {
         at->measured = true;
@@ -258,13 +235,14 @@ static void write_behind(struct bytes node,
     struct bytes other;
     struct json j;
 
-    for (open_array(&j, nodes); json_value_item(&j, &other);) {
+    for (json_value_items(&j, nodes); json_value_item(&j, &other);) {
         struct bytes view =
             status_nodes_find(json_value_find(other, "peers"), "node", id);
 
         if (json_value_is(json_value_find(view, "link"), "open") &&
             json_value_given(json_value_find(view, "behind_ms")) &&
-            number(view, "behind_ms") >= number(worst, "behind_ms")) {
+            json_value_number_at(view, "behind_ms") >=
+                json_value_number_at(worst, "behind_ms")) {
             worst = view;
         }
     }
@@ -283,7 +261,7 @@ static void write_node(struct top_sample *s,
     struct top_load load = {
         .responded = json_value_given(json_value_find(now, "gauges")),
         .clients = status_nodes_clients(now),
-        .subscriptions = number(now, "gauges.subscriptions_open"),
+        .subscriptions = json_value_number_at(now, "gauges.subscriptions_open"),
         .span_ms = find_span_ms(&before, now),
     };
     struct bytes sources = json_value_find(before, "sources");
@@ -296,7 +274,7 @@ static void write_node(struct top_sample *s,
     if (load.span_ms > 0) {
         measure(before, now, &load, &s->total);
     }
-    for (open_array(&j, json_value_find(now, "sources"));
+    for (json_value_items(&j, json_value_find(now, "sources"));
          json_value_item(&j, &source);) {
         add_source(s, sources, source, load.span_ms);
     }
@@ -319,8 +297,8 @@ static void write_nodes(struct top_sample *s,
     struct bytes node;
     struct json j;
 
-    open_member(out, "nodes", '[');
-    for (open_array(&j, now); json_value_item(&j, &node);) {
+    json_edit_open(out, "nodes", '[');
+    for (json_value_items(&j, now); json_value_item(&j, &node);) {
         json_edit_next(out);
         buffer_u8(out, '{');
         write_node(
@@ -336,7 +314,7 @@ static void write_nodes(struct top_sample *s,
 
 static void write_sources(const struct top_sample *s, struct buffer *out)
 {
-    open_member(out, "sources", '[');
+    json_edit_open(out, "sources", '[');
     for (const struct top_source *at = s->sources;
          at < s->sources + s->source_count;
          at++) {
@@ -363,14 +341,14 @@ static void write_sinks(struct bytes before,
                         struct buffer *out)
 {
     static const char *const none[] = {NULL};
-    uint64_t span_ms =
-        growth(number(before, "time_ms"), number(now, "time_ms"));
+    uint64_t span_ms = growth(json_value_number_at(before, "time_ms"),
+                              json_value_number_at(now, "time_ms"));
     struct bytes sinks = json_value_find(before, "sinks");
     struct bytes sink;
     struct json j;
 
-    open_member(out, "sinks", '[');
-    for (open_array(&j, json_value_find(now, "sinks"));
+    json_edit_open(out, "sinks", '[');
+    for (json_value_items(&j, json_value_find(now, "sinks"));
          json_value_item(&j, &sink);) {
         struct bytes earlier =
             status_nodes_find(sinks, "name", json_value_find(sink, "name"));
@@ -404,7 +382,7 @@ void top_sample_write(struct bytes before,
                 json_value_find(before, "nodes"),
                 json_value_find(now, "nodes"),
                 out);
-    open_member(out, "total", '{');
+    json_edit_open(out, "total", '{');
     write_load(s, &s->total, out);
     buffer_u8(out, '}');
     json_edit_value(out, "channels", json_value_find(channels, "items"));

@@ -3,9 +3,6 @@
 #include "src/config/control_plane/plane_catalog.h"
 
 #include "base/cleanup.h"
-#include "base/text.h"
-#include "proto/appsync/answer.h"
-#include "proto/appsync/query.h"
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
 #include "proto/key/api_key.h"
@@ -17,8 +14,6 @@
 
 #include <stdio.h>
 
-#define LIMIT_DEFAULT 100
-#define LIMIT_MAX 1000
 #define FAULTS_MAX 100
 
 /* A page ends with the API that takes it beyond this. */
@@ -26,17 +21,6 @@
 
 /* Of a key's end, which is a part of its signature. */
 #define HINT_LEN 4
-
-struct plane_catalog_query {
-    uint64_t limit;
-    char after[API_ID_LEN + 1]; /* "": from the start */
-    char api[API_ID_LEN + 1];   /* "": all */
-};
-
-static void print_bool(struct buffer *out, const char *name, bool value)
-{
-    json_edit_value(out, name, bytes_text(value ? "true" : "false"));
-}
 
 static void print_text(struct buffer *out, const char *name, const char *text)
 {
@@ -58,7 +42,7 @@ static void print_limit(struct buffer *out, const char *name, uint64_t limit)
 
 static void print_modes(struct buffer *out, const char *name, unsigned modes)
 {
-    json_edit_value(out, name, bytes_text("["));
+    json_edit_open(out, name, '[');
     for (enum auth_mode mode = 0; mode < AUTH_MODE_COUNT; mode++) {
         if ((modes & AUTH_BIT(mode)) != 0) {
             json_edit_next(out);
@@ -89,10 +73,10 @@ static void print_source(const struct source_rules *source, struct buffer *out)
         print_text(out, "source", NULL);
         return;
     }
-    json_edit_value(out, "source", bytes_text("{"));
+    json_edit_open(out, "source", '{');
     print_text(out, "engine", source->options.engine);
     print_text(out, "topic", source->options.topic);
-    print_bool(out, "publish", source->options.publish);
+    json_edit_flag(out, "publish", source->options.publish);
     buffer_u8(out, '}');
 }
 
@@ -106,18 +90,17 @@ static void print_namespace(const struct shard_rules *api,
     size_t scope_len = api->api.id[0] != '\0' ? API_ID_LEN + 1 : 0;
 
     begin_item(out);
-    json_edit_name(out, bytes_text("name"));
-    json_value_quote(bytes_from(n->window.name_space, scope_len), out);
+    json_edit_string(out, "name", bytes_from(n->window.name_space, scope_len));
     json_edit_text(out, "durability", durabilities[n->durability]);
     json_edit_number(out, "copies", namespace_copies(n));
-    print_bool(out, "history", n->history);
+    json_edit_flag(out, "history", n->history);
     print_limit(out, "events_max", n->window.channel.events_max);
     print_limit(out, "bytes_max", n->window.channel.bytes_max);
     print_limit(out, "age_max_ms", n->window.age_max_ms);
     json_edit_number(out, "resume_ms", n->resume_ms);
     json_edit_number(out, "replay_ms", n->replay_ms);
-    print_bool(out, "presence", n->presence);
-    print_bool(out, "wildcard", n->wildcard == NAMESPACE_ALLOW);
+    json_edit_flag(out, "presence", n->presence);
+    json_edit_flag(out, "wildcard", n->wildcard == NAMESPACE_ALLOW);
     print_modes(out, "publish_modes", modes_allowed(api, RIGHT_PUBLISH, n));
     print_modes(out, "subscribe_modes", modes_allowed(api, RIGHT_SUBSCRIBE, n));
     print_text(out, "on_publish", kind_of(n->handler, HANDLER_PUBLISH));
@@ -155,7 +138,7 @@ static void print_auth(const struct auth_rules *auth, struct buffer *out)
     print_modes(out, "connect_modes", auth->options.connect_modes);
     print_modes(out, "publish_modes", auth->options.publish_modes);
     print_modes(out, "subscribe_modes", auth->options.subscribe_modes);
-    json_edit_value(out, "providers", bytes_text("["));
+    json_edit_open(out, "providers", '[');
     for (size_t i = 0; i < auth->provider_count; i++) {
         const struct auth_provider *p = &auth->providers[i];
 
@@ -184,14 +167,13 @@ static void print_api(const struct plane_catalog *view,
                   ",\"path\":\"%s%s\"",
                   api->id[0] != '\0' ? API_ID_PATH : "",
                   api->id);
-    json_edit_name(out, bytes_text("dns"));
-    json_value_quote(buffer_view(&dns), out);
-    print_bool(out, "tls", view->tls);
+    json_edit_string(out, "dns", buffer_view(&dns));
+    json_edit_flag(out, "tls", view->tls);
     json_edit_name(out, bytes_text("domains"));
     json_edit_texts(out, &api->domains);
     print_auth(rules->auth, out);
-    print_bool(out, "any_namespace", rules->namespaces->any);
-    json_edit_value(out, "namespaces", bytes_text("["));
+    json_edit_flag(out, "any_namespace", rules->namespaces->any);
+    json_edit_open(out, "namespaces", '[');
     for (size_t i = 0; i < rules->namespaces->count; i++) {
         print_namespace(rules, rules->namespaces->items[i], out);
     }
@@ -205,27 +187,30 @@ static void print_api(const struct plane_catalog *view,
 
 /* "default" sorts before every other ID, as it does in the snapshot. */
 static void print_apis(const struct plane_catalog *view,
-                       const struct plane_catalog_query *q,
+                       struct bytes question,
                        struct buffer *out)
 {
+    struct bytes api = json_value_inside(json_value_find(question, "api"));
+    struct bytes after = json_value_inside(json_value_find(question, "after"));
+    uint64_t limit = json_value_number_at(question, "limit");
     const char *last = NULL;
     uint64_t total = 0;
     uint64_t shown = 0;
     bool more = false;
 
-    json_edit_value(out, "items", bytes_text("["));
+    json_edit_open(out, "items", '[');
     for (size_t i = 0; i < view->config->api_count; i++) {
         const struct shard_rules *rules = apis_at(view->config, i);
         const char *id = api_shown_id(&rules->api);
 
-        if (q->api[0] != '\0' && strcmp(q->api, id) != 0) {
+        if (api.len > 0 && !bytes_equal_text(api, id)) {
             continue;
         }
         total++;
-        if (strcmp(id, q->after) <= 0) {
+        if (bytes_compare(bytes_text(id), after) <= 0) {
             continue;
         }
-        more = shown == q->limit || out->len > PAGE_BYTES;
+        more = shown == limit || out->len > PAGE_BYTES;
         if (!more) {
             print_api(view, rules, out);
             last = id;
@@ -243,7 +228,7 @@ static void print_issuers(struct bytes issuers, struct buffer *out)
 {
     char text[ISSUER_PUBLIC_TEXT_BYTES];
 
-    json_edit_value(out, "issuers", bytes_text("["));
+    json_edit_open(out, "issuers", '[');
     for (struct bytes key; bytes_take(&issuers, ISSUER_PUBLIC_BYTES, &key);) {
         issuer_print(key.data, text);
         json_edit_next(out);
@@ -260,7 +245,7 @@ static void print_faults(const struct config_snapshot *config,
 {
     uint64_t total = 0;
 
-    json_edit_value(out, "faults", bytes_text("["));
+    json_edit_open(out, "faults", '[');
     for (size_t i = 0; i < config->error_count; i++) {
         const struct config_error *e = config->errors[i];
         const struct resource *r = e->resource;
@@ -273,7 +258,7 @@ static void print_faults(const struct config_snapshot *config,
         json_edit_text(out, "kind", resource_types[r->kind].word);
         print_text(out, "api", r->api[0] != '\0' ? r->api : NULL);
         json_edit_text(out, "name", hidden ? "(a URL)" : r->name);
-        print_bool(out, "served", e->tolerated);
+        json_edit_flag(out, "served", e->tolerated);
         print_text(out, "reason", admin ? e->why.text : NULL);
         buffer_u8(out, '}');
     }
@@ -281,88 +266,18 @@ static void print_faults(const struct config_snapshot *config,
     json_edit_number(out, "faults_total", total);
 }
 
-/* These two return NULL, or what is wrong with the parameter. */
-static const char *take_id(struct bytes value, char ret[API_ID_LEN + 1])
-{
-    if (!api_id_valid(value) && !bytes_equal_text(value, API_ID_DEFAULT)) {
-        return "must be an API ID or default";
-    }
-    memcpy(ret, value.data, value.len);
-    ret[value.len] = '\0';
-    return NULL;
-}
-
-static const char *take(struct bytes name,
-                        struct bytes value,
-                        struct plane_catalog_query *q)
-{
-    if (bytes_equal_text(name, "limit")) {
-        return text_decimal(value, &q->limit) && q->limit >= 1 &&
-                       q->limit <= LIMIT_MAX
-                   ? NULL
-                   : "must be a number from 1 to 1000";
-    }
-    if (bytes_equal_text(name, "after")) {
-        return take_id(value, q->after);
-    }
-    return bytes_equal_text(name, "api")
-               ? take_id(value, q->api)
-               : "is unknown; use api, limit or after";
-}
-
-static bool read_query(struct bytes query,
-                       struct plane_catalog_query *ret,
-                       struct problem_words *words)
-{
-    CLEANUP(buffer_done) struct buffer room = {.cap = query.len + 1};
-    struct bytes name;
-    struct bytes value;
-    int rc;
-
-    (void)buffer_reserve(&room, room.cap); /* so that it does not move */
-    while ((rc = query_next(&query, &room, &name, &value)) == 0) {
-        const char *wrong = take(name, value, ret);
-
-        if (wrong != NULL) {
-            name = name.len <= 64 && text_utf8_valid(name) ? name
-                                                           : bytes_text("?");
-            (void)snprintf(words->message,
-                           sizeof(words->message),
-                           "The query parameter '%.*s' %s",
-                           (int)name.len,
-                           (const char *)name.data,
-                           wrong);
-            return false;
-        }
-    }
-    return rc == RC_NOT_FOUND;
-}
-
 void plane_catalog_answer(const struct plane_catalog *view,
-                          struct bytes query,
+                          struct bytes question,
                           struct call *call)
 {
-    struct plane_catalog_query q = {.limit = LIMIT_DEFAULT};
-    struct bytes issuers = buffer_view(&call->body);
     struct buffer *out = &call->answer;
-    struct problem_words words = {0};
-    uint8_t admin = 0;
 
     call->read_only = true;
-    if (!read_query(query, &q, &words)) {
-        call->status = problem_status(PROBLEM_QUERY_MALFORMED);
-        (void)snprintf(call->failure,
-                       sizeof(call->failure),
-                       "%s",
-                       problem_name_http(PROBLEM_QUERY_MALFORMED));
-        answer_http_error(out, PROBLEM_QUERY_MALFORMED, &words);
-        return;
-    }
-    (void)bytes_take_u8(&issuers, &admin);
     call->status = 200;
     buffer_u8(out, '{');
-    print_apis(view, &q, out);
-    print_issuers(issuers, out);
-    print_faults(view->config, admin != 0, out);
+    print_apis(view, question, out);
+    print_issuers(buffer_view(&call->body), out);
+    print_faults(
+        view->config, json_value_true(json_value_find(question, "admin")), out);
     buffer_u8(out, '}');
 }

@@ -15,9 +15,10 @@ struct plane_catalog {
     bool tls; /* whether those endpoints use it */
 };
 
-/* Fill in the response to a call of control_api_catalog(). */
+/* Fill in the response to a call of control_api_catalog(), which has checked
+ * the query and made it a JSON object. */
 void plane_catalog_answer(const struct plane_catalog *view,
-                          struct bytes query,
+                          struct bytes question,
                           struct call *call);
 
 #endif

@@ -210,10 +210,9 @@ enum problem auth_api_session(struct client *client,
     } else {
         json_edit_number(out, "expires_ms", grant->terms.end_ms);
     }
-    buffer_printf(out, ",\"node\":\"%016" PRIx64 "\"", o->node);
+    json_edit_hex(out, "node", o->node);
     json_edit_text(out, "version", PACKAGE_VERSION);
-    json_edit_value(
-        out, "development", bytes_text(o->development ? "true" : "false"));
+    json_edit_flag(out, "development", o->development);
     json_edit_number(out, "now_ms", now.wall_ms);
     buffer_u8(out, '}');
     http_answer(client, now, 200, "application/json", buffer_view(out));

@@ -3,6 +3,7 @@
 #include "src/node/api/control_api.h"
 
 #include "base/alloc.h"
+#include "base/cleanup.h"
 #include "base/texts.h"
 #include "proto/appsync/answer.h"
 #include "proto/http/http_reply.h"
@@ -15,6 +16,7 @@
 #include "src/node/common/call.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/http/http_parser.h"
+#include "src/node/survey/survey_query.h"
 
 /* Of a shard, at once. Other calls must not keep a revocation out. */
 #define CALLS_MAX 64
@@ -141,9 +143,11 @@ static struct control_errand *begin(struct client *client)
     return e;
 }
 
-static void pass_fields(const struct http_request *request, struct call *call)
+static void pass_fields(const struct http_request *request,
+                        struct bytes query,
+                        struct call *call)
 {
-    buffer_append(&call->fields, http_request_query(request));
+    buffer_append(&call->fields, query);
     buffer_u8(&call->fields, '\n');
     buffer_append(&call->fields, http_request_field(request, "host"));
 }
@@ -171,28 +175,40 @@ enum problem control_api(struct client *client,
     call = e->call;
     call->method = alloc_text(http_request_method_name(request));
     call->path = texts_string(http_request_path(request));
-    pass_fields(request, call);
+    pass_fields(request, http_request_query(request), call);
     buffer_append(&call->body, http_request_body(request));
     http_answer_later(client);
     return PROBLEM_NONE;
 }
 
+static const struct survey_query_parameter catalog_parameters[] = {
+    {"api", .type = SURVEY_QUERY_API},
+    SURVEY_QUERY_LIMIT,
+    {"after", .type = SURVEY_QUERY_API},
+    {0},
+};
+
 enum problem control_api_catalog(struct client *client,
                                  struct moment now,
                                  const struct grant *grant)
 {
+    CLEANUP(buffer_done) struct buffer question = {0};
     struct shard *shard = client->shard;
     struct call *call;
 
     (void)now;
+    if (!survey_query_read(client, catalog_parameters, &question)) {
+        return PROBLEM_NONE;
+    }
+    survey_query_add(&question, "limit", "%d", SURVEY_LIST_LIMIT_DEFAULT);
+    survey_query_add(&question, "admin", "%s", grant->admin ? "true" : "false");
     if (shard->control_calls >= MONITOR_CALLS_MAX || shard->draining) {
         return PROBLEM_BUSY;
     }
     call = begin(client)->call;
     call->method = alloc_text("GET");
     call->path = alloc_text(CONTROL_API_CATALOG);
-    pass_fields(client->request, call);
-    buffer_u8(&call->body, grant->admin);
+    pass_fields(client->request, buffer_view(&question), call);
     buffer_append(&call->body, authority_issuers(shard->options.authority));
     http_answer_later(client);
     return PROBLEM_NONE;

@@ -34,8 +34,8 @@ enum problem control_api(struct client *client,
                          struct moment now,
                          const struct grant *grant);
 
-/* GET /catalog, for monitors and on every port. The call's body is a byte, 1
- * for an admin, and then the public keys of the trusted issuers. */
+/* GET /catalog, for monitors and on every port. The call's query is a JSON
+ * object, and its body has the public keys of the trusted issuers. */
 enum problem control_api_catalog(struct client *client,
                                  struct moment now,
                                  const struct grant *grant);

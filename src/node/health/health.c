@@ -61,7 +61,7 @@ struct health {
 
 static uint64_t gauge(const struct health_node *n, const char *name)
 {
-    return health_list_number(json_value_find(n->is[GAUGES], name));
+    return json_value_number_at(n->is[GAUGES], name);
 }
 
 static struct health_about about_node(const struct health_node *n)
@@ -74,7 +74,7 @@ static void read_nodes(struct health *h, struct bytes nodes)
     struct bytes json;
     struct json j;
 
-    (void)json_value_open(&j, nodes, JSON_ARRAY_BEGIN);
+    json_value_items(&j, nodes);
     while (h->node_count < NODES_MAX && json_value_item(&j, &json)) {
         struct health_node *n = &h->nodes[h->node_count++];
         struct bytes place;
@@ -82,8 +82,8 @@ static void read_nodes(struct health *h, struct bytes nodes)
         (void)json_value_pick(json, field_names, n->is);
         n->alive = json_value_is(n->is[STATE], "alive");
         n->responded = n->is[PEERS].len > 0;
-        place = health_list_name(n->is[ADDRESS]).len > 0 ? n->is[ADDRESS]
-                                                         : n->is[HOST];
+        place = json_value_inside(n->is[ADDRESS]).len > 0 ? n->is[ADDRESS]
+                                                          : n->is[HOST];
         (void)snprintf(n->name,
                        sizeof(n->name),
                        "%.*s (%.*s)",
@@ -97,11 +97,10 @@ static void read_peers(struct health *h, struct health_node *n)
     struct bytes peer;
     struct json j;
 
-    (void)json_value_open(&j, n->is[PEERS], JSON_ARRAY_BEGIN);
+    json_value_items(&j, n->is[PEERS]);
     while (json_value_item(&j, &peer)) {
         struct bytes id = json_value_find(peer, "node");
-        uint64_t behind_ms =
-            health_list_number(json_value_find(peer, "behind_ms"));
+        uint64_t behind_ms = json_value_number_at(peer, "behind_ms");
         bool open = json_value_is(json_value_find(peer, "link"), "open");
 
         for (size_t i = 0; open && i < h->node_count; i++) {
@@ -117,7 +116,7 @@ static void read_peers(struct health *h, struct health_node *n)
 
 static void check_state(struct health *h, const struct health_node *n)
 {
-    uint64_t seconds = health_list_number(n->is[SINCE]) / 1000;
+    uint64_t seconds = json_value_number(n->is[SINCE]) / 1000;
 
     if (json_value_is(n->is[STATE], "dead")) {
         health_list_add(
@@ -165,7 +164,7 @@ static void check_missing(struct health *h,
     struct bytes entry;
     struct json j;
 
-    (void)json_value_open(&j, missing, JSON_ARRAY_BEGIN);
+    json_value_items(&j, missing);
     while (n->alive && json_value_item(&j, &entry)) {
         struct bytes reason = json_value_find(entry, "reason");
         struct bytes message = json_value_find(entry, "message");
@@ -392,7 +391,7 @@ void health_write(struct bytes stats,
     (void)json_value_pick(stats, names, is);
     health_list_init(&h->list);
     h->behind_ms_max = behind_ms_max;
-    h->now_ms = health_list_number(is[0]);
+    h->now_ms = json_value_number(is[0]);
     read_nodes(h, is[1]);
     for (size_t i = 0; i < h->node_count; i++) {
         if (h->nodes[i].responded) {

@@ -38,7 +38,7 @@ static void read_source(struct health_sources *all, struct bytes json)
     }
     all->count += s == all->list + all->count;
     s->name = is[0];
-    s->lag_ms = larger(s->lag_ms, health_list_number(is[2]));
+    s->lag_ms = larger(s->lag_ms, json_value_number(is[2]));
     if (json_value_is(is[1], "stopped")) {
         s->stopped = json;
     } else if (json_value_is(is[1], "down")) {
@@ -100,7 +100,7 @@ void health_flows_sources(struct health_list *list,
     struct json j;
 
     for (size_t i = 0; i < node_count; i++) {
-        (void)json_value_open(&j, arrays[i], JSON_ARRAY_BEGIN);
+        json_value_items(&j, arrays[i]);
         while (json_value_item(&j, &item)) {
             read_source(all, item);
         }
@@ -116,8 +116,8 @@ static void check_sink(struct health_list *list,
 {
     const struct health_about about = {.sink = json_value_find(json, "name")};
     struct bytes state = json_value_find(json, "state");
-    uint64_t lag_ms = health_list_number(json_value_find(json, "lag_ms"));
-    uint64_t parked = health_list_number(json_value_find(json, "parked"));
+    uint64_t lag_ms = json_value_number_at(json, "lag_ms");
+    uint64_t parked = json_value_number_at(json, "parked");
 
     if (json_value_is(state, "failing")) {
         health_list_add(
@@ -161,7 +161,7 @@ void health_flows_sinks(struct health_list *list,
     struct bytes item;
     struct json j;
 
-    (void)json_value_open(&j, sinks, JSON_ARRAY_BEGIN);
+    json_value_items(&j, sinks);
     while (json_value_item(&j, &item)) {
         check_sink(list, item, behind_ms_max);
     }

@@ -3,9 +3,7 @@
 #include "src/node/health/health_list.h"
 
 #include "base/larger.h"
-#include "base/text.h"
 #include "proto/json/json_edit.h"
-#include "proto/json/json_value.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -73,18 +71,4 @@ void health_list_end(struct health_list *list, struct buffer *out)
         json_edit_number(out, "problems_omitted", omitted);
     }
     buffer_u8(out, '}');
-}
-
-struct bytes health_list_name(struct bytes value)
-{
-    return json_value_type(value) == JSON_STRING
-               ? bytes_of(value.data + 1, value.len - 2)
-               : bytes_text("");
-}
-
-uint64_t health_list_number(struct bytes value)
-{
-    uint64_t ret;
-
-    return text_decimal(value, &ret) ? ret : 0;
 }

@@ -4,6 +4,7 @@
 #define NODE_HEALTH_HEALTH_LIST_H
 
 #include "base/buffer.h"
+#include "proto/json/json_value.h"
 
 /* Problems of one severity beyond this number are only counted. */
 #define HEALTH_LIST_MAX 100
@@ -36,14 +37,9 @@ void health_list_add(struct health_list *list,
 /* Append the verdict, and free the list. */
 void health_list_end(struct health_list *list, struct buffer *out);
 
-/* A JSON string without its quotes; empty for any other value. */
-struct bytes health_list_name(struct bytes value);
-
-/* The same as the arguments of "%.*s". */
-#define HEALTH_NAME(value) \
-    (int)health_list_name(value).len, (const char *)health_list_name(value).data
-
-/* 0 if the JSON value is not a whole number. */
-uint64_t health_list_number(struct bytes value);
+/* A JSON string without its quotes, as the arguments of "%.*s". */
+#define HEALTH_NAME(value)             \
+    (int)json_value_inside(value).len, \
+        (const char *)json_value_inside(value).data
 
 #endif

@@ -4,19 +4,15 @@
 #include "src/node/health/stats.h"
 
 #include "base/cleanup.h"
-#include "base/larger.h"
-#include "base/text.h"
-#include "proto/appsync/query.h"
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
 #include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/health/health.h"
-#include "src/node/http/http_answer.h"
 #include "src/node/sink/sink_status.h"
+#include "src/node/survey/survey_query.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 
 #define JSON_BYTES_MAX ((size_t)2 << 20)
 #define NODES_MAX 32
@@ -93,19 +89,6 @@ static const struct stats_metric latencies[] = {
     {NULL, 0},
 };
 
-static void open_member(struct buffer *out, const char *name, char bracket)
-{
-    json_edit_name(out, bytes_text(name));
-    buffer_u8(out, (uint8_t)bracket);
-}
-
-static void open_array(struct json *j, struct bytes object, const char *name)
-{
-    if (!json_value_open(j, json_value_find(object, name), JSON_ARRAY_BEGIN)) {
-        json_init(j, bytes_text(""));
-    }
-}
-
 /* Those that `names` lists, up to its NULL. */
 static void copy_members(struct bytes object,
                          const char *const *names,
@@ -139,7 +122,7 @@ static void write_values(const struct shard_options *o,
                          const struct stats_metric *list,
                          struct buffer *out)
 {
-    open_member(out, name, '{');
+    json_edit_open(out, name, '{');
     for (; list->name != NULL; list++) {
         json_edit_number(out, list->name, sum(o, list->offset));
     }
@@ -148,14 +131,14 @@ static void write_values(const struct shard_options *o,
 
 static void write_latencies(const struct shard_options *o, struct buffer *out)
 {
-    open_member(out, "latency", '{');
+    json_edit_open(out, "latency", '{');
     for (const struct stats_metric *l = latencies; l->name != NULL; l++) {
         size_t total = l->offset + offsetof(struct metrics_times, sum_ms);
         size_t counts = l->offset + offsetof(struct metrics_times, counts);
 
-        open_member(out, l->name, '{');
+        json_edit_open(out, l->name, '{');
         json_edit_number(out, "sum_ms", sum(o, total));
-        open_member(out, "counts", '[');
+        json_edit_open(out, "counts", '[');
         for (size_t i = 0; i <= METRICS_TIMES_COUNT; i++) {
             json_edit_next(out);
             buffer_decimal(out,
@@ -186,8 +169,9 @@ static void write_peers(struct bytes cluster, struct buffer *out)
     struct bytes member;
     struct json j;
 
-    open_member(out, "peers", '[');
-    for (open_array(&j, cluster, "members"); json_value_item(&j, &member);) {
+    json_edit_open(out, "peers", '[');
+    for (json_value_items(&j, json_value_find(cluster, "members"));
+         json_value_item(&j, &member);) {
         struct bytes state = json_value_find(member, "state");
 
         if (json_value_given(json_value_find(member, "link")) &&
@@ -209,7 +193,7 @@ static uint64_t write_sources(struct bytes sources,
     struct bytes source;
     struct json j;
 
-    (void)json_value_open(&j, sources, JSON_ARRAY_BEGIN);
+    json_value_items(&j, sources);
     while (json_value_item(&j, &source)) {
         if (json_value_is(json_value_find(source, "state"), "up") != up) {
             continue;
@@ -235,22 +219,13 @@ void stats_write_view(struct bytes cluster,
 
     copy_members(cluster, names, out);
     write_peers(cluster, out);
-    open_member(out, "sources", '[');
+    json_edit_open(out, "sources", '[');
     omitted = write_sources(sources, false, bytes_max, out);
     omitted += write_sources(sources, true, bytes_max, out);
     buffer_u8(out, ']');
     if (omitted > 0) {
         json_edit_number(out, "sources_omitted", omitted);
     }
-}
-
-static uint64_t number_of(struct bytes object,
-                          const char *name,
-                          uint64_t absent)
-{
-    uint64_t ret;
-
-    return text_decimal(json_value_find(object, name), &ret) ? ret : absent;
 }
 
 static void read_cluster(const struct shard *shard, struct buffer *ret)
@@ -265,10 +240,10 @@ static void read_cluster(const struct shard *shard, struct buffer *ret)
  * node that has joined since the question was written. */
 static size_t share_bytes(struct bytes question)
 {
-    uint64_t asked = number_of(question, "nodes", NODES_MAX);
+    uint64_t asked = json_value_number_at(question, "nodes");
 
     return (SURVEY_PART_BYTES_MAX - TALLY_BYTES) /
-           (smaller(asked, NODES_MAX - 1) + 1);
+           (asked > 0 && asked < NODES_MAX ? asked + 1 : NODES_MAX);
 }
 
 static bool step(struct shard *shard, struct survey_part *part)
@@ -300,7 +275,8 @@ static void merge(struct bytes question,
     (void)question;
     buffer_text(out, "{\"nodes\":[");
     for (size_t i = 0; i < count; i++) {
-        for (open_array(&j, parts[i], "nodes"); json_value_item(&j, &node);) {
+        for (json_value_items(&j, json_value_find(parts[i], "nodes"));
+             json_value_item(&j, &node);) {
             json_edit_next(out);
             buffer_append(out, node);
         }
@@ -325,7 +301,7 @@ static void find_responses(struct bytes result, struct stats_responses *ret)
     struct json j;
 
     ret->count = 0;
-    open_array(&j, result, "nodes");
+    json_value_items(&j, json_value_find(result, "nodes"));
     while (ret->count < sizeof(ret->list) / sizeof(ret->list[0]) &&
            json_value_item(&j, &json)) {
         ret->list[ret->count].node = json_value_find(json, "node");
@@ -350,8 +326,7 @@ static void write_node(struct bytes member,
     json_edit_next(out);
     buffer_u8(out, '{');
     json_edit_others(out, member, none);
-    json_edit_value(
-        out, "responded", bytes_text(own.len > 0 ? "true" : "false"));
+    json_edit_flag(out, "responded", own.len > 0);
     json_edit_others(out, own, repeated);
     buffer_u8(out, '}');
 }
@@ -363,8 +338,8 @@ static void write_nodes(const struct stats_inputs *in, struct buffer *out)
     struct json j;
 
     find_responses(in->result, &responses);
-    open_member(out, "nodes", '[');
-    for (open_array(&j, in->cluster, "members");
+    json_edit_open(out, "nodes", '[');
+    for (json_value_items(&j, json_value_find(in->cluster, "members"));
          json_value_item(&j, &member);) {
         if (!json_value_is(json_value_find(member, "state"), "forgotten")) {
             write_node(member, &responses, out);
@@ -381,8 +356,9 @@ static void write_sinks(struct bytes sinks, struct buffer *out)
     struct bytes sink;
     struct json j;
 
-    open_member(out, "sinks", '[');
-    for (open_array(&j, sinks, "sinks"); json_value_item(&j, &sink);) {
+    json_edit_open(out, "sinks", '[');
+    for (json_value_items(&j, json_value_find(sinks, "sinks"));
+         json_value_item(&j, &sink);) {
         copy_item(sink, names, out);
     }
     buffer_u8(out, ']');
@@ -397,7 +373,7 @@ void stats_write(const struct stats_inputs *in, struct buffer *out)
     buffer_u8(out, '{');
     json_edit_value(out, "node", json_value_find(in->cluster, "node"));
     json_edit_number(out, "time_ms", in->now_ms);
-    open_member(out, "latency_bounds_ms", '[');
+    json_edit_open(out, "latency_bounds_ms", '[');
     for (size_t i = 0; i < METRICS_TIMES_COUNT; i++) {
         json_edit_next(out);
         buffer_decimal(out, bounds_ms[i]);
@@ -431,62 +407,34 @@ static enum problem respond(struct client *client,
                                        .result = result,
                                        .sinks = buffer_view(&sinks),
                                        .now_ms = client->shard->now.wall_ms,
-                                       .behind_ms_max = number_of(
-                                           question, "behind_ms_max", 0)},
+                                       .behind_ms_max = json_value_number_at(
+                                           question, "behind_ms_max")},
                 out);
     return PROBLEM_NONE;
 }
 
-static bool read_query(struct bytes query,
-                       uint64_t *behind_ms_max,
-                       struct problem_words *ret)
-{
-    CLEANUP(buffer_done) struct buffer decoded;
-    struct bytes name;
-    struct bytes value;
-    int rc;
-
-    buffer_init(&decoded, query.len);
-    while ((rc = query_next(&query, &decoded, &name, &value)) == 0) {
-        if (!bytes_equal_text(name, "behind_ms_max")) {
-            name = text_is_word(name, "_-") ? name : bytes_text("?");
-            (void)snprintf(ret->message,
-                           sizeof(ret->message),
-                           "Unknown query parameter '%.*s'",
-                           (int)smaller(name.len, 64),
-                           (const char *)name.data);
-            return false;
-        }
-        if (!text_decimal(value, behind_ms_max) || *behind_ms_max == 0 ||
-            *behind_ms_max > STATS_BEHIND_MS_MAX) {
-            break;
-        }
-    }
-    (void)snprintf(ret->message,
-                   sizeof(ret->message),
-                   "The query parameter 'behind_ms_max' must be a number from "
-                   "1 to %" PRIu64,
-                   STATS_BEHIND_MS_MAX);
-    return rc == RC_NOT_FOUND;
-}
+static const struct survey_query_parameter parameters[] = {
+    {"behind_ms_max",
+     SURVEY_QUERY_NUMBER,
+     .min = 1,
+     .max = STATS_BEHIND_MS_MAX},
+    {0},
+};
 
 enum problem stats_route(struct client *client, struct moment now)
 {
+    CLEANUP(buffer_done) struct buffer question = {0};
     CLEANUP(buffer_done) struct buffer cluster = {0};
-    uint64_t behind_ms_max = STATS_BEHIND_MS_DEFAULT;
-    struct problem_words words = {.name = ""};
-    char question[80];
 
-    if (!read_query(
-            http_request_query(client->request), &behind_ms_max, &words)) {
-        http_answer_problem(client, now, PROBLEM_QUERY_MALFORMED, &words, NULL);
+    (void)now;
+    if (!survey_query_read(client, parameters, &question)) {
         return PROBLEM_NONE;
     }
     read_cluster(client->shard, &cluster);
-    (void)snprintf(question,
-                   sizeof(question),
-                   "{\"nodes\":%" PRIu64 ",\"behind_ms_max\":%" PRIu64 "}",
-                   number_of(buffer_view(&cluster), "size", NODES_MAX),
-                   behind_ms_max);
-    return survey_ask(client, &stats_topic, bytes_text(question), respond);
+    survey_query_add(&question, "behind_ms_max", "%d", STATS_BEHIND_MS_DEFAULT);
+    survey_query_add(&question,
+                     "nodes",
+                     "%" PRIu64,
+                     json_value_number_at(buffer_view(&cluster), "size"));
+    return survey_ask(client, &stats_topic, buffer_view(&question), respond);
 }

@@ -137,9 +137,8 @@ static void begin_rows(struct listing *l, struct buffer *out)
     buffer_u8(&l->names, '{');
     survey_list_write(l->keys, &l->names);
     buffer_u8(&l->names, '}');
-    (void)json_value_open(&l->page,
-                          json_value_find(buffer_view(&l->names), "items"),
-                          JSON_ARRAY_BEGIN);
+    json_value_items(&l->page,
+                     json_value_find(buffer_view(&l->names), "items"));
     buffer_text(out, "{\"items\":[");
 }
 
@@ -184,7 +183,7 @@ static void write_most(uint64_t stored, uint64_t unstored, struct buffer *out)
 
 static struct bytes after_of(struct bytes question)
 {
-    return channel_row_text(json_value_find(question, "after"));
+    return json_value_inside(json_value_find(question, "after"));
 }
 
 static void end_rows(struct listing *l, struct survey_part *part, bool full)
@@ -193,8 +192,7 @@ static void end_rows(struct listing *l, struct survey_part *part, bool full)
 
     buffer_u8(out, ']');
     if (full || json_value_find(buffer_view(&l->names), "next").len > 0) {
-        json_edit_name(out, bytes_text("next"));
-        json_value_quote(l->last, out);
+        json_edit_string(out, "next", l->last);
     }
     write_above(l, after_of(part->question), out);
     json_edit_number(out, "unstored", l->unstored);
@@ -213,7 +211,7 @@ static bool add_rows(struct listing *l, struct survey_part *part)
             end_rows(l, part, more);
             return true;
         }
-        l->last = channel_row_text(json_value_find(item, "key"));
+        l->last = json_value_inside(json_value_find(item, "key"));
         row = channel_row_find(l->shard, l->last, &cost);
         json_edit_next(&part->out);
         channel_row_write(&row, &part->out);
@@ -254,11 +252,6 @@ static void release(void *state)
     buffer_done(&l->item);
 }
 
-static uint64_t number_at(struct bytes object, const char *path)
-{
-    return channel_row_number(json_value_at(object, path));
-}
-
 static void merge(struct bytes question,
                   const struct bytes *parts,
                   size_t count,
@@ -270,8 +263,8 @@ static void merge(struct bytes question,
     for (size_t i = 0; i < count; i++) {
         struct bytes most = json_value_find(parts[i], "most");
 
-        stored = larger(stored, number_at(most, "stored"));
-        unstored = larger(unstored, number_at(most, "unstored"));
+        stored = larger(stored, json_value_number_at(most, "stored"));
+        unstored = larger(unstored, json_value_number_at(most, "unstored"));
     }
     survey_list_merge(&channel_row_kind, question, parts, count, out);
     if (!out->overflowed) {
@@ -334,10 +327,9 @@ static uint64_t show_rows(struct bytes after,
                          (end = next_prefix(after, end)) > 0;) {
         push(&covering,
              bytes_of(after.data, end),
-             number_at(result, above_names[covering.count]));
+             json_value_number_at(result, above_names[covering.count]));
     }
-    (void)json_value_open(
-        &j, json_value_find(result, "items"), JSON_ARRAY_BEGIN);
+    json_value_items(&j, json_value_find(result, "items"));
     while (json_value_item(&j, &item)) {
         if (channel_row_read(item, &row) &&
             (row.subscribers > 0 || row.usage.disk_events > 0)) {
@@ -372,13 +364,14 @@ enum problem channel_list_show(struct client *client,
     total = show_rows(after, result, out);
     buffer_u8(out, ']');
     if (after.len > 0 || found[NEXT].len > 0) {
-        unstored = number_at(found[MOST], "unstored");
-        total = larger(total, number_at(found[MOST], "stored") + unstored);
-        exact = unstored == channel_row_number(found[UNSTORED]);
+        unstored = json_value_number_at(found[MOST], "unstored");
+        total = larger(total,
+                       json_value_number_at(found[MOST], "stored") + unstored);
+        exact = unstored == json_value_number(found[UNSTORED]);
     }
     json_edit_value(out, "next", found[NEXT]);
     json_edit_number(out, "total", total);
-    json_edit_value(out, "total_exact", bytes_text(exact ? "true" : "false"));
+    json_edit_flag(out, "total_exact", exact);
     json_edit_value(out, "responded", found[RESPONDED]);
     json_edit_value(out, "missing", found[MISSING]);
     buffer_u8(out, '}');

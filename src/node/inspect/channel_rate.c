@@ -44,7 +44,7 @@ struct ranking {
 
 static void ranking_init(struct ranking *r, struct bytes question)
 {
-    uint64_t limit = channel_row_number(json_value_find(question, "limit"));
+    uint64_t limit = json_value_number_at(question, "limit");
 
     *r = (struct ranking){.limit = limit > 0
                                        ? smaller(limit, CHANNEL_RATE_LIMIT_MAX)
@@ -79,7 +79,7 @@ static void write_summary(const struct ranking *r, struct buffer *out)
 {
     json_edit_number(out, "total", larger(r->total, r->count));
     json_edit_number(out, "window_ms", r->window_ms);
-    json_edit_value(out, "sampled", bytes_text(r->sampled ? "true" : "false"));
+    json_edit_flag(out, "sampled", r->sampled);
 }
 
 static void write_ranking(const struct ranking *r, struct buffer *out)
@@ -103,20 +103,15 @@ static void write_ranking(const struct ranking *r, struct buffer *out)
 
 static void add_part(struct ranking *r, struct bytes part)
 {
-    uint64_t window_ms = channel_row_number(json_value_find(part, "window_ms"));
+    uint64_t window_ms = json_value_number_at(part, "window_ms");
     struct bytes item;
     struct json all;
 
-    r->total =
-        larger(r->total, channel_row_number(json_value_find(part, "total")));
+    r->total = larger(r->total, json_value_number_at(part, "total"));
     r->window_ms =
         window_ms > 0 ? smaller(r->window_ms, window_ms) : r->window_ms;
-    r->sampled |=
-        json_value_type(json_value_find(part, "sampled")) == JSON_TRUE;
-    if (!json_value_open(
-            &all, json_value_find(part, "rates"), JSON_ARRAY_BEGIN)) {
-        return;
-    }
+    r->sampled |= json_value_true(json_value_find(part, "sampled"));
+    json_value_items(&all, json_value_find(part, "rates"));
     while (json_value_item(&all, &item)) {
         struct bytes v[3];
         struct json j;
@@ -124,11 +119,11 @@ static void add_part(struct ranking *r, struct bytes part)
         if (json_value_open(&j, item, JSON_ARRAY_BEGIN) &&
             json_value_item(&j, &v[0]) && json_value_item(&j, &v[1]) &&
             json_value_item(&j, &v[2]) &&
-            channel_row_is_key(channel_row_text(v[0]))) {
+            channel_row_is_key(json_value_inside(v[0]))) {
             rank(r,
-                 (struct rate){channel_row_text(v[0]),
-                               channel_row_number(v[1]),
-                               channel_row_number(v[2])});
+                 (struct rate){json_value_inside(v[0]),
+                               json_value_number(v[1]),
+                               json_value_number(v[2])});
         }
     }
 }
@@ -367,7 +362,7 @@ static void show_rate(const struct rate *rate,
     struct bytes item;
     struct json j;
 
-    (void)json_value_open(&j, items, JSON_ARRAY_BEGIN);
+    json_value_items(&j, items);
     while (json_value_item(&j, &item)) {
         if (channel_row_read(item, &found) && bytes_equal(found.key, row.key)) {
             row = found;
@@ -403,8 +398,7 @@ static enum problem show(struct client *client,
     }
     buffer_u8(out, ']');
     write_summary(&r, out);
-    json_edit_value(
-        out, "total_exact", bytes_text(r.sampled ? "false" : "true"));
+    json_edit_flag(out, "total_exact", !r.sampled);
     json_edit_value(out, "responded", json_value_find(rows, "responded"));
     json_edit_value(out, "missing", json_value_find(rows, "missing"));
     buffer_u8(out, '}');

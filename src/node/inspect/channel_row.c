@@ -23,32 +23,18 @@ enum {
     NUMBER_COUNT,
 };
 
-uint64_t channel_row_number(struct bytes value)
-{
-    uint64_t number;
-
-    return text_decimal(value, &number) ? number : 0;
-}
-
-struct bytes channel_row_text(struct bytes value)
-{
-    return json_value_type(value) == JSON_STRING &&
-                   memchr(value.data, '\\', value.len) == NULL
-               ? bytes_of(value.data + 1, value.len - 2)
-               : bytes_of(NULL, 0);
-}
-
 bool channel_row_is_key(struct bytes text)
 {
     return text.len > 1 && text.len <= CHANNEL_NAME_BYTES_MAX &&
-           text.data[0] == '/' && text_is_word(text, "/-.*");
+           text.data[0] == '/' && text.data[text.len - 1] != '/' &&
+           text_is_word(text, "/-.*");
 }
 
 struct channel_row_filter channel_row_filter_of(struct bytes question)
 {
     return (struct channel_row_filter){
-        .api = channel_row_text(json_value_find(question, "api")),
-        .pattern = channel_row_text(json_value_find(question, "channel"))};
+        .api = json_value_inside(json_value_find(question, "api")),
+        .pattern = json_value_inside(json_value_find(question, "channel"))};
 }
 
 /* Returns the API as people see it. `ret_path` lacks the first slash. */
@@ -140,10 +126,10 @@ bool channel_row_read(struct bytes item, struct channel_row *ret)
     if (json_value_open(&j, found[1], JSON_ARRAY_BEGIN)) {
         for (size_t i = 0; i < NUMBER_COUNT && json_value_item(&j, &value);
              i++) {
-            n[i] = channel_row_number(value);
+            n[i] = json_value_number(value);
         }
     }
-    *ret = (struct channel_row){.key = channel_row_text(found[0]),
+    *ret = (struct channel_row){.key = json_value_inside(found[0]),
                                 .subscribers = n[SUBSCRIBERS],
                                 .wildcard_subscribers = n[WILDCARD_SUBSCRIBERS],
                                 .usage = {.events = n[EVENTS],
@@ -194,9 +180,7 @@ void channel_row_show(const struct channel_row *row, struct buffer *out)
     json_edit_number(out, "wildcard_subscribers", row->wildcard_subscribers);
     json_edit_number(out, "events", row->usage.events);
     json_edit_number(out, "bytes", row->usage.bytes);
-    json_edit_value(out,
-                    "bytes_exact",
-                    bytes_text(row->usage.estimated ? "false" : "true"));
+    json_edit_flag(out, "bytes_exact", !row->usage.estimated);
     json_edit_number(out, "disk_events", row->usage.disk_events);
     json_edit_number(out, "disk_bytes", row->usage.disk_bytes);
     if (row->last_ms > 0) {

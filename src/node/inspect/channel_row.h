@@ -29,11 +29,6 @@ struct channel_row_filter {
 /* Adds up subscribers, and takes the events of the node that has most. */
 extern const struct survey_list_kind channel_row_kind;
 
-/* Of a JSON value: a whole number, else 0; a string that needs no escapes, else
- * nothing. */
-uint64_t channel_row_number(struct bytes value);
-struct bytes channel_row_text(struct bytes value);
-
 /* Whether this text, which may come from a peer, is safe to use as a key. */
 bool channel_row_is_key(struct bytes text);
 

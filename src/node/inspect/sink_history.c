@@ -3,24 +3,16 @@
 #include "src/node/inspect/sink_history.h"
 
 #include "base/cleanup.h"
-#include "base/larger.h"
-#include "base/text.h"
-#include "proto/appsync/query.h"
-#include "proto/http/http_request.h"
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
 #include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/http/http_answer.h"
 #include "src/node/sink/sink_record.h"
 #include "src/node/sink/sink_table.h"
 #include "src/node/survey/survey_ask.h"
-#include "src/node/survey/survey_list.h"
+#include "src/node/survey/survey_query.h"
 
-#include <stdio.h>
 #include <string.h>
-
-#define NAME_SHOWN_BYTES_MAX 40
 
 static const struct survey_list_kind kind = {.key = "key"};
 
@@ -31,8 +23,7 @@ static void list_attempts(const struct sink_attempts *all,
 {
     CLEANUP(buffer_done) struct buffer item = {.cap = SURVEY_LIST_BYTES_MAX};
     struct survey_list *list = survey_list_new(&kind, question);
-    bool admin =
-        json_value_type(json_value_find(question, "admin")) == JSON_TRUE;
+    bool admin = json_value_true(json_value_find(question, "admin"));
     size_t count = sink_attempts_count(all);
 
     for (size_t i = 0; i < count; i++) {
@@ -81,74 +72,32 @@ const struct survey_topic sink_history_topic = {
     .merge = merge,
 };
 
-struct history_query {
-    struct sink_options sink; /* only its name */
-    char after[SINK_ATTEMPTS_KEY_BYTES];
-    uint64_t limit;
+static bool is_name(struct bytes value)
+{
+    return sink_options_name(&(struct sink_options){0}, value, NULL) == 0;
+}
+
+static const struct survey_query_parameter parameters[] = {
+    {"name",
+     .required = true,
+     .valid = is_name,
+     .wanted = "the name of a sink"},
+    SURVEY_QUERY_LIMIT,
+    {"after",
+     SURVEY_QUERY_HEX,
+     .max = SINK_ATTEMPTS_KEY_BYTES - 1,
+     .wanted = SURVEY_QUERY_NEXT},
+    {0},
 };
 
-/* Returns NULL, or what is wrong with the parameter. */
-static const char *take(struct history_query *r,
-                        struct bytes name,
-                        struct bytes value)
-{
-    if (bytes_equal_text(name, "name")) {
-        return sink_options_name(&r->sink, value, NULL) == 0
-                   ? NULL
-                   : "must be the name of a sink";
-    }
-    if (bytes_equal_text(name, "limit")) {
-        return text_decimal(value, &r->limit) && r->limit > 0 &&
-                       r->limit <= SURVEY_LIST_LIMIT_MAX
-                   ? NULL
-                   : "must be a number from 1 to 1000";
-    }
-    if (!bytes_equal_text(name, "after")) {
-        return "is unknown: use name, limit or after";
-    }
-    if (value.len != sizeof(r->after) - 1 || !text_is_word(value, "")) {
-        return "must be the value of next in the previous page";
-    }
-    memcpy(r->after, value.data, value.len);
-    return NULL;
-}
-
-static const char *read_query(struct client *client,
-                              struct history_query *r,
-                              struct bytes *ret_name)
-{
-    struct buffer *text = &client->shard->text;
-    struct bytes rest = http_request_query(client->request);
-    const char *wrong = NULL;
-    struct bytes value;
-
-    while (wrong == NULL) {
-        struct bytes raw = rest;
-        int rc;
-
-        buffer_clear(text);
-        (void)buffer_reserve(text, rest.len + 1); /* so that nothing moves */
-        rc = query_next(&rest, text, ret_name, &value);
-        if (rc == RC_NOT_FOUND) {
-            *ret_name = bytes_text("name");
-            return r->sink.name[0] != '\0' ? NULL : "is missing";
-        }
-        if (rc != 0) {
-            (void)bytes_split(&raw, '=', ret_name);
-            return "has an invalid percent escape";
-        }
-        wrong = take(r, *ret_name, value);
-    }
-    return wrong;
-}
-
 /* The rules follow the registry with a short delay. */
-static bool exists(struct shard *shard, const struct sink_options *named)
+static bool exists(struct shard *shard, struct bytes question)
 {
+    struct bytes name = json_value_inside(json_value_find(question, "name"));
     struct sink_record record = {.shard = shard};
     const struct config_sink *config;
 
-    memcpy(record.name, named->name, sizeof(record.name));
+    memcpy(record.name, name.data, name.len);
     config = sink_record_config(&record);
     return (config != NULL && !config->added) ||
            sink_record_get(&record, SINK_RECORD_DEFINITION, "", NULL) != 0;
@@ -158,34 +107,16 @@ enum problem sink_history_get(struct client *client,
                               struct moment now,
                               const struct grant *grant)
 {
-    CLEANUP(buffer_done)
-    struct buffer question = {.cap = SURVEY_QUESTION_BYTES_MAX};
-    struct history_query r = {.limit = SURVEY_LIST_LIMIT_DEFAULT};
-    struct problem_words words = {0};
-    struct bytes name = {0};
-    const char *wrong = read_query(client, &r, &name);
+    CLEANUP(buffer_done) struct buffer question = {0};
 
-    if (wrong != NULL) {
-        name = text_is_word(name, "_-") ? name : bytes_text("?");
-        (void)snprintf(words.message,
-                       sizeof(words.message),
-                       "The parameter '%.*s' %s",
-                       (int)smaller(name.len, NAME_SHOWN_BYTES_MAX),
-                       (const char *)name.data,
-                       wrong);
-        http_answer_problem(client, now, PROBLEM_QUERY_MALFORMED, &words, NULL);
+    (void)now;
+    if (!survey_query_read(client, parameters, &question)) {
         return PROBLEM_NONE;
     }
-    if (!exists(client->shard, &r.sink)) {
+    if (!exists(client->shard, buffer_view(&question))) {
         return PROBLEM_SINK_UNKNOWN;
     }
-    buffer_printf(&question, "{\"admin\":%s", grant->admin ? "true" : "false");
-    json_edit_text(&question, "name", r.sink.name);
-    json_edit_number(&question, "limit", r.limit);
-    if (r.after[0] != '\0') {
-        json_edit_text(&question, "after", r.after);
-    }
-    buffer_u8(&question, '}');
+    survey_query_add(&question, "admin", "%s", grant->admin ? "true" : "false");
     return survey_ask(
         client, &sink_history_topic, buffer_view(&question), NULL);
 }

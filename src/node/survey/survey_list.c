@@ -23,7 +23,7 @@ struct list_item {
 
 struct survey_list {
     const struct survey_list_kind *kind;
-    struct bytes after; /* data NULL: the first page */
+    struct bytes after; /* empty: the first page */
     size_t limit;
     struct list_item *items; /* room for two pages */
     size_t count;
@@ -33,25 +33,17 @@ struct survey_list {
     struct buffer last; /* with `more`: the greatest key that can be listed */
 };
 
-static struct bytes unquoted(struct bytes value)
-{
-    return json_value_type(value) == JSON_STRING
-               ? bytes_of(value.data + 1, value.len - 2)
-               : bytes_of(NULL, 0);
-}
-
 struct survey_list *survey_list_new(const struct survey_list_kind *kind,
                                     struct bytes question)
 {
     struct survey_list *list = alloc_zero(sizeof(*list));
-    uint64_t limit;
+    uint64_t limit = json_value_number_at(question, "limit");
 
-    if (!text_decimal(json_value_find(question, "limit"), &limit) ||
-        limit == 0) {
+    if (limit == 0) {
         limit = SURVEY_LIST_LIMIT_DEFAULT;
     }
     list->kind = kind;
-    list->after = unquoted(json_value_find(question, "after"));
+    list->after = json_value_inside(json_value_find(question, "after"));
     list->limit = smaller(limit, SURVEY_LIST_LIMIT_MAX);
     list->items = alloc_zero(2 * list->limit * sizeof(*list->items));
     buffer_init(&list->last, SURVEY_PART_BYTES_MAX);
@@ -73,7 +65,7 @@ void survey_list_free(struct survey_list *list)
 
 bool survey_list_wants(struct survey_list *list, struct bytes key)
 {
-    return (list->after.data == NULL || bytes_compare(key, list->after) > 0) &&
+    return bytes_compare(key, list->after) > 0 &&
            (!list->more || bytes_compare(key, buffer_view(&list->last)) <= 0);
 }
 
@@ -94,7 +86,7 @@ static struct list_item item_of(struct survey_list *list, struct bytes json)
 
     memcpy(item.owned, json.data, json.len);
     item.json = bytes_of(item.owned, json.len);
-    item.key = unquoted(json_value_find(item.json, list->kind->key));
+    item.key = json_value_inside(json_value_find(item.json, list->kind->key));
     return item;
 }
 
@@ -166,7 +158,7 @@ void survey_list_add(struct survey_list *list, struct bytes json)
 {
     struct list_item item = item_of(list, json);
 
-    if (item.key.data == NULL || !survey_list_wants(list, item.key)) {
+    if (!survey_list_wants(list, item.key)) {
         free(item.owned);
         return;
     }
@@ -181,8 +173,7 @@ void survey_list_add(struct survey_list *list, struct bytes json)
 void survey_list_write(struct survey_list *list, struct buffer *out)
 {
     settle(list);
-    json_edit_name(out, bytes_text("items"));
-    buffer_u8(out, '[');
+    json_edit_open(out, "items", '[');
     for (size_t i = 0; i < list->count; i++) {
         json_edit_next(out);
         buffer_append(out, list->items[i].json);
@@ -236,7 +227,7 @@ static void add_items(struct survey_list *list, struct bytes part)
 
     (void)json_value_pick(part, names, found);
     if (json_value_type(found[1]) == JSON_STRING) {
-        end_at(list, unquoted(found[1]));
+        end_at(list, json_value_inside(found[1]));
     }
     if (json_value_open(&j, found[0], JSON_ARRAY_BEGIN)) {
         while (json_value_item(&j, &item)) {

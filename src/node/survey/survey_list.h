@@ -4,10 +4,11 @@
  *     question  {"limit": 100, "after": KEY, ...}
  *     part      {"items": [...], "next": KEY, "total": 12, ...}
  *
- * Each item is an object with a string as its key. Items are in the byte order
- * of their keys as JSON spells them, and begin behind "after". "next" is the
- * last item's key, and is present only if more items follow. A merge adds up
- * all other members of the parts that are whole numbers, such as "total". */
+ * Each item is an object whose key is a string that is not empty. Items are in
+ * the byte order of their keys as JSON spells them, and begin behind "after".
+ * "next" is the last item's key, and is present only if more items follow. A
+ * merge adds up all other members of the parts that are whole numbers, such as
+ * "total". */
 #ifndef NODE_SURVEY_SURVEY_LIST_H
 #define NODE_SURVEY_SURVEY_LIST_H
 

@@ -4,7 +4,6 @@
 
 #include "base/alloc.h"
 #include "proto/json/json_edit.h"
-#include "proto/json/json_value.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -81,8 +80,7 @@ bool survey_tally_complete(const struct survey_tally *t)
 
 static void write_nodes(const struct survey_tally *t, struct buffer *out)
 {
-    json_edit_name(out, bytes_text("responded"));
-    buffer_u8(out, '[');
+    json_edit_open(out, "responded", '[');
     for (size_t i = 0; i < t->count; i++) {
         if (t->nodes[i].outcome == PEER_OUTCOME_RESPONDED) {
             json_edit_next(out);
