@@ -13,7 +13,8 @@
 #include <sodium.h>
 #include <stdlib.h>
 
-/* For this node's clients, and as many for its peers. */
+/* Of each topic, so that polls which wait for a frozen peer leave room for an
+ * admin's close and a health check. As many again run for this node's peers. */
 #define JOBS_MAX 32
 
 /* Commands wait ten seconds, and `weir explain` needs two surveys. */
@@ -100,14 +101,18 @@ static void on_timer(uv_timer_t *timer)
     }
 }
 
-static bool is_full(const struct survey_runner *r, bool for_peers)
+static bool is_full(const struct survey_runner *r,
+                    const struct survey_topic *topic,
+                    bool for_peers)
 {
     size_t count = 0;
 
     list_each(node, &r->jobs)
     {
-        count +=
-            (list_entry(node, struct survey_job, node)->peer != 0) == for_peers;
+        const struct survey_job *job =
+            list_entry(node, struct survey_job, node);
+
+        count += job->topic == topic && (job->peer != 0) == for_peers;
     }
     return count >= JOBS_MAX;
 }
@@ -157,7 +162,7 @@ void survey_runner_call(struct survey_runner *r, struct call *call)
 {
     struct survey_job *job;
 
-    if (is_full(r, false)) {
+    if (is_full(r, call->survey, false)) {
         return_call(r, call, 429);
         return;
     }
@@ -209,6 +214,18 @@ static bool merge_tasks(const struct survey_job *job, struct buffer *out)
     return good && !out->overflowed;
 }
 
+/* This node's part goes to whoever asked. */
+static void give_part(struct survey_runner *r,
+                      struct survey_job *job,
+                      const struct peer_survey *part)
+{
+    if (job->peer != 0) {
+        post_to_cluster(r, SURVEY_MAIL_PART, job->peer, part);
+    }
+    survey_tally_take(&job->tally, r->options.node, part->outcome, part->json);
+    advance(r, job);
+}
+
 static void take_task(struct survey_runner *r, const struct survey_task *task)
 {
     struct survey_job *job = task->job;
@@ -224,11 +241,7 @@ static void take_task(struct survey_runner *r, const struct survey_task *task)
         part.outcome = PEER_OUTCOME_RESPONDED;
         part.json = buffer_view(&merged);
     }
-    if (job->peer != 0) {
-        post_to_cluster(r, SURVEY_MAIL_PART, job->peer, &part);
-    }
-    survey_tally_take(&job->tally, r->options.node, part.outcome, part.json);
-    advance(r, job);
+    give_part(r, job, &part);
 }
 
 static void take_question(struct survey_runner *r,
@@ -246,7 +259,7 @@ static void take_question(struct survey_runner *r,
         refusal.outcome = PEER_OUTCOME_FAILED;
     } else if (r->stopping) {
         refusal.outcome = PEER_OUTCOME_STOPPING;
-    } else if (is_full(r, true)) {
+    } else if (is_full(r, topic, true)) {
         refusal.outcome = PEER_OUTCOME_BUSY;
     } else {
         struct survey_job *job = start_job(r, topic, question);
@@ -312,6 +325,25 @@ void survey_runner_init(struct survey_runner *r,
     r->timer.data = r;
     /* A late part for an earlier process must not match. */
     randombytes_buf(&r->number, sizeof(r->number));
+}
+
+void survey_runner_stop(struct survey_runner *r)
+{
+    if (r->stopping) {
+        return;
+    }
+    r->stopping = true;
+    list_each_safe(node, &r->jobs)
+    {
+        struct survey_job *job = list_entry(node, struct survey_job, node);
+
+        if (job->tasks_out > 0) {
+            give_part(r,
+                      job,
+                      &(struct peer_survey){.number = job->number,
+                                            .outcome = PEER_OUTCOME_STOPPING});
+        }
+    }
 }
 
 void survey_runner_close(struct survey_runner *r)

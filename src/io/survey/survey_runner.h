@@ -19,7 +19,7 @@ struct survey_runner_options {
 struct survey_runner {
     struct survey_runner_options options; /* set before the first survey */
     struct survey_mail_inbox inbox;
-    bool stopping; /* a shard has ended, so this node's part would not return */
+    bool stopping;
     uv_timer_t timer;
     struct list jobs; /* oldest first */
     uint64_t number;  /* of the last */
@@ -30,12 +30,16 @@ void survey_runner_init(struct survey_runner *r,
                         uv_loop_t *loop,
                         struct mailbox *mailbox);
 
+/* A shard has ended, so its tasks may never return. Surveys that run, and later
+ * ones, report this node as stopping. */
+void survey_runner_stop(struct survey_runner *r);
+
 /* Let the loop end. survey_runner_done() follows once the shards have ended. */
 void survey_runner_close(struct survey_runner *r);
 void survey_runner_done(struct survey_runner *r);
 
 /* A shard's call with a `survey`. It goes back with the status 200, 429 if too
- * many surveys run, or 500 if the result is too large. */
+ * many of its topic run, or 500 if the result is too large. */
 void survey_runner_call(struct survey_runner *r, struct call *call);
 
 /* MAIL_TASK from a shard, or MAIL_SURVEY from the cluster's thread. */

@@ -9,6 +9,23 @@
 
 #define SLICE_NS_MAX 1000000
 
+void survey_task_add(struct survey_task_queue *queue, struct survey_task *task)
+{
+    list_each(node, &queue->tasks)
+    {
+        struct survey_task *last = list_entry(node, struct survey_task, node);
+
+        if (last->part.topic == task->part.topic) {
+            while (last->next != NULL) {
+                last = last->next;
+            }
+            last->next = task;
+            return;
+        }
+    }
+    list_push_back(&queue->tasks, &task->node);
+}
+
 void survey_task_work(struct survey_task_queue *queue,
                       struct shard *shard,
                       struct moment now,
@@ -22,10 +39,13 @@ void survey_task_work(struct survey_task_queue *queue,
             list_entry(list_pop_front(&queue->tasks), struct survey_task, node);
 
         if (shard_survey(shard, now, &task->part)) {
-            mailbox_post(
-                server, &(struct mail){.kind = MAIL_TASK, .content = task}, 1);
-        } else {
-            survey_task_add(queue, task);
+            const struct mail mail = {.kind = MAIL_TASK, .content = task};
+
+            task = task->next; /* before the main thread may free it */
+            mailbox_post(server, &mail, 1);
+        }
+        if (task != NULL) {
+            list_push_back(&queue->tasks, &task->node);
         }
         queue->worked_ns = uv_hrtime();
     } while (survey_task_waits(queue) && queue->worked_ns - from_ns < slice_ns);

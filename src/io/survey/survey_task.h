@@ -12,22 +12,21 @@
 struct survey_job;
 
 struct survey_task {
-    struct list node; /* the shard's */
+    struct list node;         /* the shard's */
+    struct survey_task *next; /* of its topic, which waits for this one */
     struct survey_part part;
     struct survey_job *job;
 };
 
-/* Those of one shard, in its thread. */
+/* Those of one shard, in its thread. Topics take turns, so many lists do not
+ * starve a close. The tasks of one topic run in order, so that under overload
+ * the first ones still end before their timeout. */
 struct survey_task_queue {
-    struct list tasks;
+    struct list tasks;  /* the first of each topic */
     uint64_t worked_ns; /* when survey_task_work() last ended */
 };
 
-static inline void survey_task_add(struct survey_task_queue *queue,
-                                   struct survey_task *task)
-{
-    list_push_back(&queue->tasks, &task->node);
-}
+void survey_task_add(struct survey_task_queue *queue, struct survey_task *task);
 
 static inline bool survey_task_waits(const struct survey_task_queue *queue)
 {

@@ -9,8 +9,9 @@
 #include "src/node/common/call.h"
 #include "src/node/http/http_answer.h"
 
-/* Calls also wait for a busy main thread, and outlive their clients. */
-#define CALLS_MAX 64
+/* Calls also wait for a busy main thread, and outlive their clients. This is
+ * more than it runs of all topics together, so one cannot exclude another. */
+#define CALLS_MAX 512
 
 struct survey_errand {
     struct errand errand;

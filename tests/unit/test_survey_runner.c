@@ -1,0 +1,166 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The bounds of surveys, their order in a shard, and their end when the node
+ * stops. The test plays the threads of the shard and the cluster. */
+#include "src/io/survey/survey_runner.h"
+
+#include "src/node/common/call.h"
+#include "src/node/inspect/connection_close.h"
+#include "src/node/inspect/connection_list.h"
+#include "tests/lib/shard_world.h"
+
+#include <stdlib.h>
+
+#define BOUND 32
+#define PEER 2
+
+static uv_loop_t loop;
+static struct mailbox main_box, shard_box, cluster_box;
+static struct mailbox *const shards[] = {&shard_box};
+static struct mailbox *const boxes[] = {&main_box, &shard_box, &cluster_box};
+static struct survey_runner runner;
+static struct call_table calls;
+
+static void begin(struct mailbox *cluster)
+{
+    tap_equal(uv_loop_init(&loop), 0);
+    for (size_t i = 0; i < 3; i++) {
+        tap_equal(mailbox_init(boxes[i], &loop, NULL, NULL), 0);
+    }
+    call_table_init(&calls, 0);
+    survey_runner_init(&runner, &loop, &main_box);
+    runner.options = (struct survey_runner_options){1, shards, 1, cluster};
+}
+
+static void end(void)
+{
+    survey_runner_close(&runner);
+    for (size_t i = 0; i < 3; i++) {
+        mailbox_close(boxes[i]);
+    }
+    uv_run(&loop, UV_RUN_DEFAULT);
+    for (size_t i = 0; i < 3; i++) {
+        survey_mail_drop(boxes[i]);
+        mailbox_done(boxes[i]);
+    }
+    survey_runner_done(&runner);
+    call_table_done(&calls);
+    tap_equal(uv_loop_close(&loop), 0);
+}
+
+/* Its status is 0 while the survey runs. */
+static struct call *client_asks(const struct survey_topic *topic)
+{
+    struct call *call = call_new(&calls, NULL, NULL, NULL);
+
+    call->survey = topic;
+    buffer_text(&call->body, "{}");
+    survey_runner_call(&runner, call);
+    return call;
+}
+
+static void peer_asks(const struct survey_topic *topic)
+{
+    struct peer_survey survey = {.topic = bytes_text(topic->name),
+                                 .json = bytes_text("{}")};
+    struct mail mail = survey_mail_new(SURVEY_MAIL_ASK, PEER, &survey);
+
+    survey_runner_take(&runner, &mail);
+}
+
+static enum peer_outcome peer_hears(void)
+{
+    enum peer_outcome outcome = PEER_OUTCOME_AWAITED;
+    const struct mail *mail;
+    size_t count = mailbox_take(&cluster_box, &mail);
+
+    tap_check(count <= 1);
+    if (count == 1) {
+        outcome = ((struct survey_mail *)mail->content)->survey.outcome;
+        free(mail->content);
+    }
+    return outcome;
+}
+
+TAP_CASE(each_topic_has_its_own_bound_for_clients)
+{
+    begin(NULL);
+    for (int i = 0; i < BOUND; i++) {
+        tap_equal(client_asks(&connection_list_topic)->status, 0);
+    }
+    tap_equal(client_asks(&connection_list_topic)->status, 429);
+    tap_equal(client_asks(&connection_close_topic)->status, 0);
+    end();
+}
+
+TAP_CASE(each_topic_has_its_own_bound_for_peers)
+{
+    begin(&cluster_box);
+    for (int i = 0; i < BOUND; i++) {
+        peer_asks(&connection_list_topic);
+    }
+    tap_equal(peer_hears(), PEER_OUTCOME_AWAITED);
+    peer_asks(&connection_list_topic);
+    tap_equal(peer_hears(), PEER_OUTCOME_BUSY);
+    peer_asks(&connection_close_topic);
+    tap_equal(peer_hears(), PEER_OUTCOME_AWAITED);
+    end();
+}
+
+TAP_CASE(a_client_does_not_wait_for_a_shard_that_has_ended)
+{
+    struct call *call;
+
+    begin(NULL);
+    call = client_asks(&connection_list_topic);
+    survey_runner_stop(&runner);
+    tap_equal(call->status, 200);
+    tap_check(bytes_contain_text(buffer_view(&call->answer), "\"stopping\""));
+    end();
+}
+
+TAP_CASE(a_peer_does_not_wait_for_a_shard_that_has_ended)
+{
+    begin(&cluster_box);
+    peer_asks(&connection_list_topic);
+    survey_runner_stop(&runner);
+    survey_runner_stop(&runner);
+    tap_equal(peer_hears(), PEER_OUTCOME_STOPPING);
+    end();
+}
+
+static char steps[16];
+
+/* It takes two steps, and writes its question for each. */
+static bool step(struct shard *shard, struct survey_part *part)
+{
+    bool again = strchr(steps, part->question.data[0]) != NULL;
+
+    (void)shard;
+    steps[strlen(steps)] = (char)part->question.data[0];
+    return again;
+}
+
+SHARD_CASE(topics_take_turns_and_the_surveys_of_one_run_in_order)
+{
+    static const struct survey_topic busy = {.step = step};
+    static const struct survey_topic rare = {.step = step};
+    struct survey_task tasks[4] = {0};
+    struct survey_task_queue queue = {0};
+    const struct mail *mail;
+
+    begin(NULL);
+    list_init(&queue.tasks);
+    for (size_t i = 0; i < 4; i++) {
+        tasks[i].part.topic = i < 3 ? &busy : &rare;
+        tasks[i].part.question = bytes_of(&"abcX"[i], 1);
+        survey_task_add(&queue, &tasks[i]);
+    }
+    while (survey_task_waits(&queue)) {
+        survey_task_work(&queue, w->shard, w->now, &main_box);
+    }
+    tap_equal_text(bytes_text(steps), "aXaXbbcc");
+    tap_equal(mailbox_take(&main_box, &mail), 4);
+    end();
+}
+
+TAP_MAIN()
