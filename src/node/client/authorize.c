@@ -308,14 +308,13 @@ static void count_failure(struct client *c, const struct mode_answer *a)
 }
 
 static enum problem tell_refused(const struct client *c,
-                                 struct client_refusal r,
-                                 bool identified)
+                                 struct client_refusal r)
 {
     const struct shard_options *options = &c->shard->options;
     struct shard_refusal refusal = {.address = &c->address, .reason = r.reason};
 
     shard_count_api(c, api_refusals, 1);
-    if (identified && r.channel != NULL) {
+    if (!r.rejected && r.channel != NULL) {
         refusal.channel = channel_name_view(r.channel);
     }
     if (options->refused != NULL) {
@@ -428,8 +427,8 @@ enum problem authorize_ask(struct client *client,
                                                 answer.log_reason != NULL
                                                     ? answer.log_reason
                                                     : answer.reason,
-                                                .grant = answer.grant},
-                        identified);
+                                                .grant = answer.grant,
+                                                .rejected = !identified});
 }
 
 enum problem authorize_refuse(struct client *client,
@@ -439,8 +438,8 @@ enum problem authorize_refuse(struct client *client,
 {
     return tell_refused(
         client,
-        (struct client_refusal){right, problem, .reason = reason},
-        false);
+        (struct client_refusal){
+            right, problem, .reason = reason, .rejected = true});
 }
 
 enum problem authorize(struct client *client,
@@ -477,8 +476,7 @@ enum problem authorize_head(struct client *client,
                               right,
                               NULL,
                               "no publish permission in any existing namespace",
-                              auth.text)},
-        true);
+                              auth.text)});
 }
 
 bool authorize_publishes(const struct client *client, const struct grant *grant)

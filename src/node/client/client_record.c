@@ -3,6 +3,7 @@
 #include "src/node/client/client_record.h"
 
 #include "base/alloc.h"
+#include "base/cleanup.h"
 #include "base/hash.h"
 #include "base/larger.h"
 #include "src/node/auth/grant_user.h"
@@ -139,12 +140,24 @@ static bool asks_for(const struct client *c, const char *path)
     return c->request != NULL && bytes_equal_text(client_path(c), path);
 }
 
+/* Anybody can invent a token that an authorizer denies. Its grant has an id,
+ * but stands for a user only if the authorizer has named one. */
+static bool has_user(const struct client_refusal *refusal)
+{
+    const struct grant *g = refusal->grant;
+    bool denied =
+        g != NULL && refusal->rejected && g->terms.mode == AUTH_AWS_LAMBDA;
+    AUTO_FREE char *named = denied ? grant_user_named(g) : NULL;
+
+    return denied ? named != NULL : g != NULL;
+}
+
 static void identify(const struct client *c,
                      const struct client_refusal *refusal,
                      char room[GRANT_USER_BYTES_MAX + 1],
                      struct client_record *r)
 {
-    if (refusal->grant != NULL) {
+    if (has_user(refusal)) {
         r->user = grant_user(refusal->grant, room);
         r->mode = (uint8_t)refusal->grant->terms.mode;
     } else if (refusal->user.len > 0) {

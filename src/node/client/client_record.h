@@ -84,6 +84,7 @@ struct client_refusal {
     const struct grant *grant;
     struct bytes user;
     uint8_t mode;
+    bool rejected; /* the credential itself, not only what it asked for */
 };
 
 /* Does nothing for PROBLEM_NONE and PROBLEM_PENDING. Returns the problem. */
