@@ -323,6 +323,7 @@ UNIT_IO = \
 	%D%/unit/test_server_supervisor \
 	%D%/unit/test_signals \
 	%D%/unit/test_stream \
+	%D%/unit/test_survey_runner \
 	%D%/unit/test_tls \
 	%D%/unit/test_tls_record \
 	%D%/unit/test_token_secret \
@@ -398,6 +399,7 @@ FUZZ_TARGETS = \
 	%D%/fuzz/fuzz_settings \
 	%D%/fuzz/fuzz_shard \
 	%D%/fuzz/fuzz_shared \
+	%D%/fuzz/fuzz_survey \
 	%D%/fuzz/fuzz_tls_record \
 	%D%/fuzz/fuzz_ws_deflate \
 	%D%/fuzz/fuzz_ws_stream
@@ -511,6 +513,7 @@ E2E_TESTS = \
 	%D%/e2e/log.test \
 	%D%/e2e/channels.test \
 	%D%/e2e/connections.test \
+	%D%/e2e/surveys.test \
 	%D%/e2e/dashboard.test \
 	%D%/e2e/log_format.test \
 	%D%/e2e/metrics.test \
@@ -694,7 +697,7 @@ $(FUZZ_RUNS): %.run: %
 # fuzz-fixed depends neither on the machine's speed, nor on compared addresses
 # (-use_cmp), nor on the order of a directory. A few targets still vary slightly
 # between runs.
-FUZZ_INPUTS = $(if $(filter %_bridge %_shard %_tls_record,$*),1000,$(if \
+FUZZ_INPUTS = $(if $(filter %_bridge %_shard %_survey %_tls_record,$*),1000,$(if \
 	$(filter %_control %_gossip %_handshake %_settings \
 	%_ws_stream,$*),8000,100000))
 fuzz-fixed: $(FUZZ_FIXED)

@@ -186,7 +186,7 @@ static void take_stopped(struct server *server, const void *who)
 {
     struct cluster_loop *cluster = server->threads.cluster;
 
-    server->surveys.stopping = true;
+    survey_runner_stop(&server->surveys);
     if (who != cluster && --server->shards_running > 0) {
         return;
     }
