@@ -5,12 +5,18 @@
 #include "proto/appsync/api_id.h"
 #include "proto/json/json_value.h"
 #include "src/cli/args/commands.h"
+#include "src/cli/args/option_number.h"
 #include "src/cli/inspect/fetch.h"
 #include "src/cli/inspect/table.h"
 #include "src/io/os/clock.h"
 
+#define BUSIEST_MAX 50
+
 static const struct options_entry entries[] = {
-    {"api", "ID", "List only the channels of this API.", false},
+    {"api",
+     "ID",
+     "List only the channels of this API, or of \"default\".",
+     false},
     {"busiest",
      NULL,
      "List the busiest channels of the last 10 seconds, with their rates "
@@ -44,21 +50,21 @@ static void add_row(struct table *t,
                     uint64_t now_ms)
 {
     if (columns.api) {
-        table_value(t, json_value_find(item, "api"));
+        table_member(t, item, "api");
     }
-    table_value(t, json_value_find(item, "channel"));
+    table_member(t, item, "channel");
     if (columns.rates) {
         struct bytes rate = json_value_find(item, "bytes_per_second");
         struct bytes whole = {0};
 
         (void)bytes_split(&rate, '.', &whole);
-        table_value(t, json_value_find(item, "events_per_second"));
+        table_member(t, item, "events_per_second");
         table_size(t, whole);
     }
-    table_value(t, json_value_find(item, "events"));
+    table_member(t, item, "events");
     add_bytes(t, item);
-    table_value(t, json_value_find(item, "subscribers"));
-    table_value(t, json_value_find(item, "wildcard_subscribers"));
+    table_member(t, item, "subscribers");
+    table_member(t, item, "wildcard_subscribers");
     table_age(t, json_value_find(item, "last_event_ms"), now_ms);
 }
 
@@ -68,18 +74,18 @@ static struct table *new_table(struct columns columns)
     size_t n = 0;
 
     if (columns.api) {
-        titles[n++] = "api";
+        titles[n++] = "API";
     }
-    titles[n++] = "channel";
+    titles[n++] = "CHANNEL";
     if (columns.rates) {
-        titles[n++] = ">events/s";
-        titles[n++] = ">bytes/s";
+        titles[n++] = ">EVENTS/S";
+        titles[n++] = ">BYTES/S";
     }
-    titles[n++] = ">events";
-    titles[n++] = ">bytes";
-    titles[n++] = ">subscribers";
-    titles[n++] = ">by wildcard";
-    titles[n] = ">last event";
+    titles[n++] = ">EVENTS";
+    titles[n++] = ">BYTES";
+    titles[n++] = ">SUBSCRIBERS";
+    titles[n++] = ">BY WILDCARD";
+    titles[n] = ">LAST EVENT";
     return table_new(titles);
 }
 
@@ -88,29 +94,40 @@ static void print(struct bytes response, bool rates)
     struct bytes items = json_value_find(response, "items");
     struct columns columns = {.rates = rates};
     uint64_t now_ms = clock_now().wall_ms;
-    bool any = false;
     struct bytes item;
     struct table *t;
     struct json j;
 
     json_value_items(&j, items);
     while (json_value_item(&j, &item)) {
-        any = true;
         columns.api |=
             !json_value_is(json_value_find(item, "api"), API_ID_DEFAULT);
-    }
-    if (!any) {
-        (void)puts(rates ? "no matching channel has recent events"
-                         : "no matching channel has events or subscribers");
-        return;
     }
     t = new_table(columns);
     json_value_items(&j, items);
     while (json_value_item(&j, &item)) {
         add_row(t, columns, item, now_ms);
     }
-    table_print(t, stdout);
-    table_free(t);
+    table_end(t,
+              rates ? "No matching channel has recent events."
+                    : "No matching channel has events or subscribers.");
+}
+
+/* The order of rates has one page. */
+static int fetch_busiest(struct fetch *f)
+{
+    uint64_t limit = 0;
+
+    if (options_has(f->options, "after")) {
+        return options_complain(f->options->command,
+                                "--after cannot be used with --busiest");
+    }
+    if (!option_number(f->options, "limit", 1, BUSIEST_MAX, &limit)) {
+        return OPTIONS_EXIT_USAGE;
+    }
+    fetch_parameter(f, "order", "rate");
+    fetch_option(f, "limit");
+    return fetch_one(f, bytes_of(NULL, 0));
 }
 
 static int run(const struct options *o)
@@ -123,12 +140,7 @@ static int run(const struct options *o)
     fetch_parameter(
         &f, "channel", o->operand_count > 1 ? o->operands[1] : NULL);
     fetch_option(&f, "api");
-    if (busiest) {
-        fetch_parameter(&f, "order", "rate");
-        fetch_option(&f, "limit");
-        fetch_option(&f, "after");
-    }
-    status = busiest ? fetch_one(&f, bytes_of(NULL, 0)) : fetch_list(&f);
+    status = busiest ? fetch_busiest(&f) : fetch_list(&f);
     if (status == 0 && !fetch_print_json(&f)) {
         print(buffer_view(&f.response), busiest);
         fetch_print_more(&f);
@@ -143,10 +155,9 @@ const struct command channels_command = {
                "log or subscribers. PATTERN is a channel, or a wildcard such "
                "as '/chat/*'. Requires a monitor or admin key.",
     .details =
-        "The columns events and bytes show what a replay can still get; ~ "
-        "marks an\nestimate. A wildcard with subscribers has a row of its own, "
-        "and they also\ncount under \"by wildcard\" for each channel that it "
-        "covers.\n",
+        "EVENTS and BYTES are what a replay can still get; ~ marks an "
+        "estimate. A\nwildcard with subscribers has a row of its own, and they "
+        "also count under\nBY WILDCARD for each channel that it covers.\n",
     .operands = "[URL] [PATTERN]",
     .operands_min = 1,
     .operands_max = 2,

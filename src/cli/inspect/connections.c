@@ -2,6 +2,7 @@
 /* weir connections, and its subcommands show and close. */
 #include "base/cleanup.h"
 #include "base/text.h"
+#include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
 #include "src/cli/args/commands.h"
 #include "src/cli/args/say.h"
@@ -11,17 +12,23 @@
 #define UNBOUNDED (SIZE_MAX / 4)
 
 static const struct options_entry list_entries[] = {
-    {"user", "USER", "Only this user's connections and subscriptions.", false},
+    {"user",
+     "USER",
+     "List only this user's connections and subscriptions.",
+     false},
     {"channel",
      "CHANNEL",
-     "Only subscriptions that cover this channel, or that this wildcard "
+     "List only subscriptions that cover this channel, or that this wildcard "
      "covers.",
      false},
-    {"api", "ID", "Only the clients of this API, or of \"default\".", false},
-    {"node", "NODE", "Only the clients of this node.", false},
+    {"api",
+     "ID",
+     "List only the clients of this API, or of \"default\".",
+     false},
+    {"node", "NODE", "List only the clients of this node.", false},
     {"address",
      "ADDRESS",
-     "Only the clients at this IP address or network.",
+     "List only the clients at this IP address or network.",
      false},
     {"closed",
      NULL,
@@ -70,19 +77,13 @@ static size_t gather(struct bytes response, struct buffer *out)
     size_t count = 0;
     struct json j;
 
-    if (!json_value_open(&j,
-                         json_value_find(connection, "subscriptions"),
-                         JSON_ARRAY_BEGIN)) {
-        return 0;
-    }
+    json_value_items(&j, json_value_find(connection, "subscriptions"));
     for (; json_value_item(&j, &item); count++) {
-        buffer_text(out, out->len > 1 ? "," : "");
+        json_edit_next(out);
         buffer_append(out, item);
     }
-    return bytes_equal_text(
-               json_value_find(connection, "subscriptions_omitted"), "0")
-               ? 0
-               : count;
+    return json_value_number_at(connection, "subscriptions_omitted") > 0 ? count
+                                                                         : 0;
 }
 
 /* All subscriptions of the connection that `first` has the first page of. */
@@ -116,9 +117,10 @@ static bool is_id(const struct options *o, const char *id)
     if (text_is_uuid(bytes_text(id))) {
         return true;
     }
-    (void)options_complain(
-        o->command,
-        "a connection's ID is a UUID, as weir connections lists it");
+    (void)options_complain(o->command,
+                           "'%s' is not a connection's ID, which is a UUID "
+                           "that 'weir connections' lists",
+                           id);
     return false;
 }
 
@@ -175,7 +177,7 @@ const struct command connections_command = {
     .name = "weir connections",
     .brief = "List a cluster's connections, or close one.",
     .summary = "List the WebSockets and event streams of all nodes, newest "
-               "first. It needs a monitor or admin key.",
+               "first. Requires a monitor or admin key.",
     .details = "  show   Show one connection with its subscriptions.\n"
                "  close  Close one connection.\n"
                "\n"
@@ -200,7 +202,8 @@ const struct command connections_show_command = {
     .name = "weir connections show",
     .brief = "Show one connection.",
     .summary = "Show an open or recently closed connection, with its "
-               "subscriptions and what was refused on it.",
+               "subscriptions and what was refused on it. Requires a monitor "
+               "or admin key.",
     .operands = "[URL] ID",
     .operands_min = 2,
     .operands_max = 2,
@@ -213,9 +216,8 @@ const struct command connections_show_command = {
 const struct command connections_close_command = {
     .name = "weir connections close",
     .brief = "Close one connection.",
-    .summary =
-        "Close a connection on any node. It needs an admin key. The client may "
-        "connect again; to prevent that, use weir key revoke.",
+    .summary = "Close a connection on any node. The client may connect again; "
+               "to prevent that, use 'weir key revoke'. Requires an admin key.",
     .operands = "[URL] ID",
     .operands_min = 2,
     .operands_max = 2,

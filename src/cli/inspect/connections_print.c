@@ -5,6 +5,7 @@
 #include "base/cleanup.h"
 #include "base/larger.h"
 #include "base/text.h"
+#include "proto/appsync/api_id.h"
 #include "proto/json/json_value.h"
 #include "src/cli/args/say.h"
 #include "src/cli/inspect/table.h"
@@ -13,17 +14,6 @@
 
 #define CHANNELS_SHOWN_MAX 2
 #define CELL_BYTES_MAX 8192
-
-static void add(struct table *t, struct bytes object, const char *name)
-{
-    table_value(t, json_value_find(object, name));
-}
-
-static void finish(struct table *t)
-{
-    table_print(t, stdout);
-    table_free(t);
-}
 
 /* Its first channels, how many more it has, and its API unless the default. */
 static void add_channels(struct table *t, struct bytes item)
@@ -47,7 +37,7 @@ static void add_channels(struct table *t, struct bytes item)
     if (more > 0) {
         buffer_printf(&text, " +%" PRIu64, more);
     }
-    if (api.len > 0 && !json_value_is(api, "default")) {
+    if (api.len > 0 && !json_value_is(api, API_ID_DEFAULT)) {
         buffer_text(&text, text.len > 0 ? " (API " : "(API ");
         (void)json_value_text(api, &text);
         buffer_u8(&text, ')');
@@ -108,20 +98,21 @@ void connections_print_open(struct bytes response)
 
     json_value_items(&j, json_value_find(response, "items"));
     while (json_value_item(&j, &item)) {
-        add(t, item, "id");
+        table_member(t, item, "id");
         add_user(t, item);
-        add(t, item, "address");
-        add(t, item, "node");
-        add(t,
-            item,
-            json_value_is(json_value_find(item, "state"), "open") ? "transport"
-                                                                  : "state");
+        table_member(t, item, "address");
+        table_member(t, item, "node");
+        table_member(t,
+                     item,
+                     json_value_is(json_value_find(item, "state"), "open")
+                         ? "transport"
+                         : "state");
         table_duration(t, json_value_find(item, "age_ms"));
         table_size(t, json_value_find(item, "unsent_bytes"));
         add_behind(t, item);
         add_channels(t, item);
     }
-    finish(t);
+    table_end(t, "No open connections match.");
 }
 
 /* "closed", or "refused subscribe x3". */
@@ -163,20 +154,20 @@ void connections_print_ended(const char *who, struct bytes response)
 
     json_value_items(&j, json_value_find(response, "items"));
     while (json_value_item(&j, &item)) {
-        add(t, item, "id");
+        table_member(t, item, "id");
         add_user(t, item);
-        add(t, item, "address");
+        table_member(t, item, "address");
         table_age(t, json_value_find(item, "ended_ms"), now_ms);
         add_what(t, item);
         add_channels(t, item);
         add_reason(t, item);
     }
-    finish(t);
+    table_end(t, "No records match.");
     if (forgotten_ms > 0) {
         text_time(forgotten_ms, time);
         (void)fflush(stdout);
         say_line(who,
-                 "records up to %.*s may have been dropped",
+                 "warning: records up to %.*s may have been dropped",
                  TEXT_TIME_LEN,
                  time);
     }
@@ -237,7 +228,7 @@ static void print_members(struct bytes item)
             rows[i].add(t, value);
         }
     }
-    finish(t);
+    table_end(t, NULL);
 }
 
 static void print_subscriptions(struct bytes subscriptions)
@@ -255,16 +246,15 @@ static void print_subscriptions(struct bytes subscriptions)
     struct json j;
 
     for (json_value_items(&j, subscriptions); json_value_item(&j, &s);) {
-        add(t, s, "id");
-        add(t, s, "channel");
-        add(t, s, "user");
+        table_member(t, s, "id");
+        table_member(t, s, "channel");
+        table_member(t, s, "user");
         table_time(t, json_value_find(s, "subscribed_ms"));
-        add(t, s, "state");
-        add(t, s, "position");
-        add(t, s, "behind");
+        table_member(t, s, "state");
+        table_member(t, s, "position");
+        table_member(t, s, "behind");
     }
-    (void)putchar('\n');
-    finish(t);
+    table_end_section(t);
 }
 
 void connections_print_one(struct bytes response, struct bytes subscriptions)
@@ -273,14 +263,11 @@ void connections_print_one(struct bytes response, struct bytes subscriptions)
         "TIME", "EVENT", "USER", "CHANNEL", "REASON", NULL};
     struct bytes connection = connections_print_find(response);
     struct table *t = table_new(titles);
-    bool others = false;
     struct bytes item;
     struct json j;
 
     print_members(connection);
-    if (!bytes_equal_text(subscriptions, "[]")) {
-        print_subscriptions(subscriptions);
-    }
+    print_subscriptions(subscriptions);
     json_value_items(&j, json_value_find(response, "items"));
     while (json_value_item(&j, &item)) {
         if (!is_connection(item)) {
@@ -289,20 +276,19 @@ void connections_print_one(struct bytes response, struct bytes subscriptions)
             add_user(t, item);
             add_channels(t, item);
             add_reason(t, item);
-            others = true;
         }
     }
-    if (others) {
-        (void)fputs(connection.len > 0 ? "\n" : "", stdout);
-        table_print(t, stdout);
+    if (connection.len > 0) {
+        table_end_section(t);
+    } else {
+        table_end(t, NULL);
     }
-    table_free(t);
 }
 
 void connections_print_node(struct bytes response)
 {
     struct table *t = table_new((const char *[]){"", NULL});
 
-    add(t, response, "node");
-    finish(t);
+    table_member(t, response, "node");
+    table_end(t, NULL);
 }

@@ -7,7 +7,7 @@
 #include "src/cli/inspect/fetch.h"
 #include "src/cli/inspect/table.h"
 
-#include <string.h>
+#include <inttypes.h>
 
 static const struct options_entry entries[] = {
     {"user", "USER", "Also show whether this user was sent the event.", false},
@@ -36,11 +36,6 @@ const struct command explain_command = {
     .run = run,
 };
 
-static void add_member(struct table *t, struct bytes object, const char *name)
-{
-    table_value(t, json_value_find(object, name));
-}
-
 static void add_fact(struct table *t,
                      const char *title,
                      struct bytes object,
@@ -48,15 +43,8 @@ static void add_fact(struct table *t,
 {
     if (json_value_given(json_value_find(object, name))) {
         table_text(t, bytes_text(title));
-        add_member(t, object, name);
+        table_member(t, object, name);
     }
-}
-
-static void print_section(struct table *t)
-{
-    printf("\n");
-    table_print(t, stdout);
-    table_free(t);
 }
 
 static void print_event(struct bytes response)
@@ -78,43 +66,39 @@ static void print_event(struct bytes response)
         add_fact(t, "event", event, "message");
     }
     add_fact(t, "handler", json_value_find(response, "handler"), "message");
-    print_section(t);
+    table_end_section(t);
 }
 
-/* A table with a row for each item of `list`, unless it has none. */
+/* `add` makes the rows of one item. */
 static void print_list(struct bytes list,
                        const char *const *titles,
                        void (*add)(struct table *t, struct bytes item))
 {
-    struct table *t = NULL;
+    struct table *t = table_new(titles);
     struct bytes item;
     struct json j;
-    bool any = json_value_open(&j, list, JSON_ARRAY_BEGIN);
 
-    while (any && json_value_item(&j, &item)) {
-        t = t != NULL ? t : table_new(titles);
+    for (json_value_items(&j, list); json_value_item(&j, &item);) {
         add(t, item);
     }
-    if (t != NULL) {
-        print_section(t);
-    }
+    table_end_section(t);
 }
 
 static void add_verdict(struct table *t, struct bytes item)
 {
-    add_member(t, item, "code");
-    add_member(t, item, "message");
+    table_member(t, item, "code");
+    table_member(t, item, "message");
 }
 
 static void add_node(struct table *t, struct bytes node)
 {
-    add_member(t, node, "node");
+    table_member(t, node, "node");
     add_verdict(t, node);
 }
 
 static void add_sink(struct table *t, struct bytes sink)
 {
-    add_member(t, sink, "name");
+    table_member(t, sink, "name");
     add_verdict(t, sink);
 }
 
@@ -122,30 +106,15 @@ static void add_attempts(struct table *t, struct bytes sink)
 {
     struct bytes attempt;
     struct json j;
-    bool any = json_value_open(
-        &j, json_value_find(sink, "attempts"), JSON_ARRAY_BEGIN);
 
-    while (any && json_value_item(&j, &attempt)) {
-        add_member(t, sink, "name");
+    json_value_items(&j, json_value_find(sink, "attempts"));
+    while (json_value_item(&j, &attempt)) {
+        table_member(t, sink, "name");
         table_time(t, json_value_find(attempt, "time_ms"));
-        add_member(t, attempt, "result");
-        add_member(t, attempt, "status");
-        add_member(t, attempt, "reason");
+        table_member(t, attempt, "result");
+        table_member(t, attempt, "status");
+        table_member(t, attempt, "reason");
     }
-}
-
-static bool has_attempts(struct bytes sinks)
-{
-    struct bytes sink;
-    struct json j;
-    bool any = json_value_open(&j, sinks, JSON_ARRAY_BEGIN);
-
-    while (any && json_value_item(&j, &sink)) {
-        if (json_value_find(sink, "attempts").len > strlen("[]")) {
-            return true;
-        }
-    }
-    return false;
 }
 
 /* A row for each matching subscription, or else for the connection. */
@@ -153,38 +122,37 @@ static void add_connection(struct table *t, struct bytes connection)
 {
     struct bytes subscription;
     struct json j;
-    bool any = json_value_open(
-        &j, json_value_find(connection, "subscriptions"), JSON_ARRAY_BEGIN);
-    bool more = any && json_value_item(&j, &subscription);
+    bool more;
 
+    json_value_items(&j, json_value_find(connection, "subscriptions"));
+    more = json_value_item(&j, &subscription);
     if (!more) {
         subscription = connection;
     }
     do {
-        add_member(t, connection, "id");
-        add_member(t, connection, "state");
-        add_member(t, subscription, "channel");
+        table_member(t, connection, "id");
+        table_member(t, connection, "state");
+        table_member(t, subscription, "channel");
         add_verdict(t, subscription);
     } while (more && json_value_item(&j, &subscription));
 }
 
 static void print_omitted(struct bytes user)
 {
-    uint64_t total;
+    uint64_t total = json_value_number_at(user, "total");
     uint64_t listed = 0;
     struct bytes item;
     struct json j;
-    bool any = json_value_open(
-        &j, json_value_find(user, "connections"), JSON_ARRAY_BEGIN);
 
-    while (any && json_value_item(&j, &item)) {
+    json_value_items(&j, json_value_find(user, "connections"));
+    while (json_value_item(&j, &item)) {
         listed++;
     }
-    if (text_decimal(json_value_find(user, "total"), &total) &&
-        total > listed) {
-        printf("These are the most relevant %llu of %llu connections.\n",
-               (unsigned long long)listed,
-               (unsigned long long)total);
+    if (total > listed) {
+        printf("These are the most relevant %" PRIu64 " of %" PRIu64
+               " connections.\n",
+               listed,
+               total);
     }
 }
 
@@ -201,14 +169,11 @@ static void print(struct bytes response)
     struct bytes user = json_value_find(response, "user");
 
     table_value(t, json_value_at(response, "conclusion.message"));
-    table_print(t, stdout);
-    table_free(t);
+    table_end(t, NULL);
     print_event(response);
     print_list(json_value_find(response, "nodes"), nodes, add_node);
     print_list(sink_list, sinks, add_sink);
-    if (has_attempts(sink_list)) {
-        print_list(sink_list, attempts, add_attempts);
-    }
+    print_list(sink_list, attempts, add_attempts);
     print_list(
         json_value_find(user, "connections"), connections, add_connection);
     print_omitted(user);

@@ -6,6 +6,7 @@
 #include "base/cleanup.h"
 #include "base/larger.h"
 #include "proto/appsync/query.h"
+#include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
 #include "src/cli/args/option_number.h"
 #include "src/cli/args/say.h"
@@ -113,43 +114,21 @@ int fetch_one(struct fetch *f, struct bytes body)
     return status;
 }
 
-static void add_item(struct buffer *list, struct bytes item)
-{
-    buffer_text(list, list->len > 0 ? "," : "");
-    buffer_append(list, item);
-}
-
-static void add_others(struct fetch_pages *pages, struct bytes page)
-{
-    struct json_token name;
-    struct bytes value;
-    struct json j;
-
-    (void)json_value_open(&j, page, JSON_OBJECT_BEGIN);
-    while (json_value_member(&j, &name, &value)) {
-        if (!json_equal_text(name, "items") && !json_equal_text(name, "next") &&
-            !json_equal_text(name, "missing")) {
-            buffer_text(&pages->others, ",\"");
-            buffer_append(&pages->others, name.raw);
-            buffer_text(&pages->others, "\":");
-            buffer_append(&pages->others, value);
-        }
-    }
-}
-
 /* False: the page is empty, so another request would not make progress. */
 static bool add_page(struct fetch_pages *pages, struct bytes page)
 {
+    static const char *const joined[] = {"items", "next", "missing", NULL};
     uint64_t before = pages->count;
     struct bytes item;
     struct json j;
 
     if (before == 0) {
-        add_others(pages, page);
+        json_edit_others(&pages->others, page, joined);
     }
     for (json_value_items(&j, json_value_find(page, "items"));
          json_value_item(&j, &item);) {
-        add_item(&pages->items, item);
+        json_edit_next(&pages->items);
+        buffer_append(&pages->items, item);
         pages->count++;
     }
     for (json_value_items(&j, json_value_find(page, "missing"));
@@ -158,7 +137,8 @@ static bool add_page(struct fetch_pages *pages, struct bytes page)
 
         if (node == NULL ||
             !bytes_contain_text(buffer_view(&pages->missing), node)) {
-            add_item(&pages->missing, item);
+            json_edit_next(&pages->missing);
+            buffer_append(&pages->missing, item);
         }
     }
     free(pages->next);
@@ -174,9 +154,9 @@ static void join(const struct fetch_pages *pages, struct buffer *out)
     buffer_append(out, buffer_view(&pages->items));
     buffer_u8(out, ']');
     if (pages->next != NULL) {
-        buffer_text(out, ",\"next\":");
-        json_value_quote(bytes_text(pages->next), out);
+        json_edit_text(out, "next", pages->next);
     }
+    buffer_text(out, pages->others.len > 0 ? "," : "");
     buffer_append(out, buffer_view(&pages->others));
     buffer_text(out, ",\"missing\":[");
     buffer_append(out, buffer_view(&pages->missing));

@@ -24,6 +24,7 @@ struct table {
     size_t widths[TABLE_COLUMNS_MAX];
     bool right[TABLE_COLUMNS_MAX];
     struct buffer cells;
+    size_t titles_len; /* in `cells` */
 };
 
 /* The columns that a code point takes in most terminals (UAX #11, in short). */
@@ -74,6 +75,7 @@ struct table *table_new(const char *const *titles)
     for (size_t i = 0; titled && i < t->column_count; i++) {
         table_text(t, bytes_text(titles[i] + t->right[i]));
     }
+    t->titles_len = t->cells.len;
     return t;
 }
 
@@ -127,6 +129,11 @@ void table_value(struct table *t, struct bytes value)
         }
     }
     table_text(t, buffer_view(&text));
+}
+
+void table_member(struct table *t, struct bytes object, const char *name)
+{
+    table_value(t, json_value_find(object, name));
 }
 
 const char *table_size_text(uint64_t bytes, char room[TABLE_WORD_BYTES])
@@ -279,4 +286,22 @@ void table_print(const struct table *t, FILE *to)
     if (out.len > 0) {
         (void)fwrite(out.data, 1, out.len, to);
     }
+}
+
+void table_end(struct table *t, const char *empty)
+{
+    if (t->cells.len > t->titles_len) {
+        table_print(t, stdout);
+    } else if (empty != NULL) {
+        (void)puts(empty);
+    }
+    table_free(t);
+}
+
+void table_end_section(struct table *t)
+{
+    if (t->cells.len > t->titles_len) {
+        (void)putchar('\n');
+    }
+    table_end(t, NULL);
 }

@@ -32,9 +32,19 @@ void table_duration(struct table *t, struct bytes ms);
 void table_time(struct table *t, struct bytes unix_ms);
 void table_age(struct table *t, struct bytes unix_ms, uint64_t now_ms);
 
+/* table_value() of a member of a JSON object. */
+void table_member(struct table *t, struct bytes object, const char *name);
+
 /* Append the table, with a line break after each row. */
 void table_render(const struct table *t, struct buffer *out);
 void table_print(const struct table *t, FILE *to);
+
+/* Print the table on standard output, and free it. If it has no rows, print the
+ * line `empty` instead, unless that is NULL. */
+void table_end(struct table *t, const char *empty);
+
+/* The same after a blank line; a table without rows prints nothing. */
+void table_end_section(struct table *t);
 
 /* For sentences: "512B", "1.5K", "20M"; "250ms", "1.2s", "3m05s", "2d04h". Both
  * return `room`. */

@@ -60,13 +60,13 @@ struct top {
 };
 
 static const struct options_entry entries[] = {
-    ENDPOINT_OPTIONS,
     {"interval",
      "DURATION",
      "The time between two samples (default 2s).",
      false},
     {"count", "N", "Print N samples, one below the other, and exit.", false},
     {"json", NULL, "Print each sample as one line of JSON.", false},
+    ENDPOINT_OPTIONS,
 };
 
 static int run(const struct options *o);

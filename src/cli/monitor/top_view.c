@@ -266,10 +266,9 @@ static struct top_section read_section(const struct top_kind *kind,
     struct top_section s = {.kind = kind};
     struct bytes row;
     struct json j;
-    bool open = json_value_open(
-        &j, json_value_at(sample, kind->path), JSON_ARRAY_BEGIN);
 
-    while (open && json_value_item(&j, &row)) {
+    json_value_items(&j, json_value_at(sample, kind->path));
+    while (json_value_item(&j, &row)) {
         s.rows = alloc_resize(s.rows, (s.count + 1) * sizeof(s.rows[0]));
         s.rows[s.count] = (struct top_row){row, trouble_of(kind, row), s.count};
         s.count++;
