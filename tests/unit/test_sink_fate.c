@@ -163,25 +163,41 @@ MODEL_CASE(more_dropped_events_than_the_ledger_holds_are_never_delivered)
     }
 }
 
-MODEL_CASE(an_expired_event_is_in_a_gap)
+MODEL_CASE(an_event_that_expires_while_the_sink_is_full_is_in_a_gap)
 {
+    size_t lost = 0;
+
     deliver_many(m, 0);
-    settle_and_stop(m);
-    sink_table_free(m->w->shard);
-    m->w->shard->sinks = NULL;
-    for (int i = 0; i < 3; i++) {
-        (void)model_publish(m, 0, MODEL_WELL, 0);
+    for (size_t i = 0; i < 60; i++) {
+        (void)model_publish(m, 1, MODEL_WELL, 200 << 10);
     }
     shard_world_trim(m->w, m->count);
-    sink_table_begin(m->w->shard);
+    deliver_many(m, 0);
+    model_run(m, MINUTE);
     restart(m);
-    model_run(m, SECOND);
     deliver_many(m, 0);
     settle_and_stop(m);
-    tap_equal(m->gaps, 1);
     for (size_t n = 1; n <= m->count; n++) {
         tap_check(is(m, n, m->events[n].taken > 0 ? "delivered" : "gap"));
+        lost += m->events[n].taken == 0;
     }
+    tap_check(lost > 0);
+}
+
+/* The blocked channel holds the cursor back, so the next run reads again. */
+MODEL_CASE(a_delivery_ahead_of_the_cursor_is_no_loss_after_a_restart)
+{
+    deliver_many(m, 0);
+    (void)model_publish(m, 0, 403, 0);
+    deliver_many(m, 1);
+    settle_and_stop(m);
+    shard_world_trim(m->w, m->count);
+    model_run(m, SECOND);
+    restart(m);
+    model_run(m, 10 * SECOND);
+    tap_equal(m->gaps, 1);
+    tap_check(m->events[m->count - 1].taken > 0);
+    tap_check(is(m, m->count - 1, "unknown") && says(m, "within a gap"));
 }
 
 MODEL_CASE(a_cursor_that_an_older_node_wrote_proves_nothing)
@@ -267,7 +283,8 @@ static void check_claims(struct model *m)
         struct bytes state = json_value_find(fate(m, n), "state");
 
         tap_check(!json_value_is(state, "delivered") || m->events[n].taken > 0);
-        tap_check(!json_value_is(state, "gap") || n < m->w->first_place);
+        tap_check(!json_value_is(state, "gap") ||
+                  (n < m->w->first_place && m->events[n].taken == 0));
         tap_check(!json_value_is(state, "before_start"));
         tap_check(model_parked(m, n) == (json_value_is(state, "parked") ||
                                          json_value_is(state, "skipped")));
@@ -415,6 +432,56 @@ MODEL_CASE(failures_are_counted_without_a_new_cursor)
     tap_check(says(m, "{sink=\"s\",result=\"success\"} 0\n"));
     tap_check(!says(m, "{sink=\"s\",result=\"no_response\"} 0\n"));
     tap_check(!says(m, "timestamp_seconds{"));
+}
+
+/* An older node removes only the keys that it knows. */
+MODEL_CASE(no_record_outlasts_a_sink_that_an_older_node_removed)
+{
+    struct config_sink *config = m->w->catalog_sink;
+    struct registry *registry = m->w->shard->options.registry;
+
+    (void)model_publish(m, 0, 422, 0);
+    model_run(m, MINUTE);
+    act(m, "\"action\":\"drop\",\"all\":true");
+    tap_equal(registry_count(registry, SINK_RECORD_DROPPED "/"), 1);
+
+    /* Without its definition, a sink keeps its place for a later one. */
+    config->added = true;
+    model_run(m, SECOND);
+    tap_equal(registry_count(registry, SINK_RECORD_LEDGER "/"), 1);
+    config->added = false;
+    model_run(m, SECOND);
+
+    config->added = true;
+    sink_record_remove(&m->record, SINK_RECORD_CURSOR, "");
+    model_run(m, SECOND);
+    tap_equal(registry_count(registry, ""), 0);
+    config->added = false;
+}
+
+/* The ledger shares the registry's room with the parked events. */
+TAP_CASE(a_ledger_keeps_fewer_gaps_if_the_log_has_many_origins)
+{
+    CLEANUP(sink_ledger_done) struct sink_ledger ledger = {0};
+    CLEANUP(buffer_done) struct buffer out = {.cap = SIZE_MAX / 4};
+    struct vector from = {0};
+    struct vector to = {0};
+
+    for (uint64_t gap = 1; gap <= SINK_LEDGER_GAPS_MAX; gap++) {
+        for (uint64_t origin = 1; origin < VECTOR_ORIGINS_MAX; origin++) {
+            (void)vector_raise(&from, 8 * origin, 10 * gap);
+            (void)vector_raise(&to, 8 * origin, 10 * gap + 5);
+        }
+        sink_ledger_gap(&ledger, &from, &to, bytes_text(""));
+    }
+    sink_ledger_print(&ledger, &out);
+    tap_check(out.len < 36 << 10);
+    tap_equal(
+        sink_ledger_find(&ledger, (struct vector_entry){8, 81}, bytes_text("")),
+        SINK_LEDGER_GAP);
+    tap_equal(
+        sink_ledger_find(&ledger, (struct vector_entry){8, 11}, bytes_text("")),
+        SINK_LEDGER_FORGOTTEN);
 }
 
 TAP_MAIN()

@@ -117,8 +117,10 @@ static struct fate passed(const struct fate_query *q,
                        "it, so the endpoint gets a gap instead. No earlier "
                        "delivery is recorded.");
     case SINK_LEDGER_GAP_UNSURE:
-        return unknown("The event lies within a gap of the sink, but the sink "
-                       "may have delivered it in another pass.");
+        return unknown(
+            "The event lies within a gap that the sink reported. It "
+            "is lost unless the sink delivered it earlier, as before "
+            "a restart, a rewind or a move to another node.");
     case SINK_LEDGER_PARKED:
         return unknown("The event was parked and no longer is. No record "
                        "shows a delivery, so it was probably dropped.");

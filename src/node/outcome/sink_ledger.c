@@ -1,16 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Stored as: u64 channels, the vectors start, since and rewound, u16 count and
- * that many gaps, u16 count and that many parked events. A vector is a blob
- * with a cursor's text. */
+/* Stored as: u64 channels, the vectors start and since, u16 count and that many
+ * gaps, u16 count and that many parked events. A vector is a blob with a
+ * cursor's text. */
 #include "src/node/outcome/sink_ledger.h"
 
 #include "base/alloc.h"
 #include "base/cleanup.h"
 #include "base/hash.h"
+#include "base/larger.h"
 #include "proto/appsync/cursor.h"
 
 #include <stdlib.h>
 #include <string.h>
+
+/* Of the vectors of all gaps. It is what one gap has at most, and keeps the
+ * ledger below 48 KB. */
+#define GAP_ENTRIES_MAX ((size_t)2 * VECTOR_ORIGINS_MAX)
 
 static bool covers(const struct vector *v, struct vector_entry event)
 {
@@ -83,7 +88,7 @@ void sink_ledger_done(struct sink_ledger *l)
     }
     free(l->start);
     free(l->since);
-    free(l->rewound);
+    free(l->earlier);
     free(l->listed);
     free(l->parked);
     *l = (struct sink_ledger){0};
@@ -101,13 +106,13 @@ void sink_ledger_forget(struct sink_ledger *l, const struct vector *at)
     l->changed = true;
 }
 
-void sink_ledger_resume(struct sink_ledger *l,
-                        const struct vector *at,
-                        const struct vector *reached)
+void sink_ledger_follow(struct sink_ledger *l, const struct vector *present)
 {
-    if (reached != NULL) {
-        include(&l->rewound, reached);
-    }
+    replace(&l->earlier, present);
+}
+
+void sink_ledger_resume(struct sink_ledger *l, const struct vector *at)
+{
     if (is_full(l->since)) {
         replace(&l->since, at);
     }
@@ -127,6 +132,16 @@ static void forget_oldest_gap(struct sink_ledger *l)
     memmove(l->gaps, l->gaps + 1, --l->gap_count * sizeof(l->gaps[0]));
 }
 
+static size_t gap_entries(const struct sink_ledger *l)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < l->gap_count; i++) {
+        count += l->gaps[i].from->count + l->gaps[i].to->count;
+    }
+    return count;
+}
+
 static void add_gap(struct sink_ledger *l, struct sink_ledger_gap gap)
 {
     if (l->gap_count == SINK_LEDGER_GAPS_MAX) {
@@ -134,6 +149,25 @@ static void add_gap(struct sink_ledger *l, struct sink_ledger_gap gap)
     }
     l->gaps[l->gap_count++] = gap;
     include(&l->listed, gap.to);
+    while (gap_entries(l) > GAP_ENTRIES_MAX) {
+        forget_oldest_gap(l);
+    }
+}
+
+/* Whether an earlier run may have delivered an event of the gap. */
+static bool was_reachable(const struct sink_ledger *l,
+                          const struct vector *from,
+                          const struct vector *to)
+{
+    for (size_t i = 0; l->earlier != NULL && i < to->count; i++) {
+        struct vector_entry e = to->entries[i];
+
+        if (vector_get(from, e.origin) <
+            smaller(e.sequence, vector_get(l->earlier, e.origin))) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void sink_ledger_gap(struct sink_ledger *l,
@@ -143,7 +177,8 @@ void sink_ledger_gap(struct sink_ledger *l,
 {
     struct sink_ledger_gap gap = {.from = vector_compact(from),
                                   .to = vector_compact(to),
-                                  .channel = hash_of(channel)};
+                                  .channel = hash_of(channel),
+                                  .unsure = was_reachable(l, from, to)};
 
     add_gap(l, gap);
     l->changed = true;
@@ -233,9 +268,7 @@ enum sink_ledger_entry sink_ledger_find(const struct sink_ledger *l,
     }
     for (size_t i = l->gap_count; i-- > 0;) {
         if (in_gap(&l->gaps[i], event, channel)) {
-            return l->gaps[i].unsure || covers(l->rewound, event)
-                       ? SINK_LEDGER_GAP_UNSURE
-                       : SINK_LEDGER_GAP;
+            return l->gaps[i].unsure ? SINK_LEDGER_GAP_UNSURE : SINK_LEDGER_GAP;
         }
     }
     return covers(l->since, event) || is_full(l->since) ? SINK_LEDGER_FORGOTTEN
@@ -257,7 +290,6 @@ void sink_ledger_print(const struct sink_ledger *l, struct buffer *out)
     buffer_u64(out, l->channels);
     print_vector(l->start, out);
     print_vector(l->since, out);
-    print_vector(l->rewound, out);
     buffer_u16(out, (uint16_t)l->gap_count);
     for (size_t i = 0; i < l->gap_count; i++) {
         print_vector(l->gaps[i].from, out);
@@ -332,8 +364,7 @@ bool sink_ledger_parse(struct bytes text, struct sink_ledger *ret)
     bool whole =
         bytes_take_u64(&text, &ret->channels) &&
         take_vector(&text, &ret->start) && take_vector(&text, &ret->since) &&
-        take_vector(&text, &ret->rewound) && take_list(&text, ret, take_gap) &&
-        take_list(&text, ret, take_parked);
+        take_list(&text, ret, take_gap) && take_list(&text, ret, take_parked);
 
     if (!whole) {
         sink_ledger_done(ret);

@@ -20,7 +20,7 @@ enum sink_ledger_entry {
     SINK_LEDGER_DELIVERED,
     SINK_LEDGER_PARKED, /* and not delivered since */
     SINK_LEDGER_GAP,
-    SINK_LEDGER_GAP_UNSURE, /* some events of the gap were delivered */
+    SINK_LEDGER_GAP_UNSURE, /* some of its events may have been delivered */
     SINK_LEDGER_BEFORE_START,
     SINK_LEDGER_FORGOTTEN,
 };
@@ -30,7 +30,7 @@ struct sink_ledger {
     uint64_t channels;      /* a hash of the patterns that it is true for */
     struct vector *start;   /* the sink began behind these events */
     struct vector *since;   /* it makes no claim about these */
-    struct vector *rewound; /* the cursor had passed these before a rewind */
+    struct vector *earlier; /* they existed before this run; not stored */
     struct vector *listed;  /* covers all parked events and gaps */
     struct sink_ledger_gap {
         struct vector *from;
@@ -52,11 +52,13 @@ void sink_ledger_start(struct sink_ledger *l, const struct vector *at);
 /* Make no claim about the events up to `at`. */
 void sink_ledger_forget(struct sink_ledger *l, const struct vector *at);
 
-/* The sink continues from `at`, so it handles all later events again. Before a
- * rewind its cursor was at `reached`; otherwise that is NULL. */
-void sink_ledger_resume(struct sink_ledger *l,
-                        const struct vector *at,
-                        const struct vector *reached);
+/* The sink continues from `at`, so it handles all later events again. */
+void sink_ledger_resume(struct sink_ledger *l, const struct vector *at);
+
+/* A run of the sink starts while the log is at `present`. An earlier run may
+ * have delivered any of these events: the cursor may have been rewound, held
+ * back by a blocked channel, or not saved before a crash. */
+void sink_ledger_follow(struct sink_ledger *l, const struct vector *present);
 
 /* `channel` is empty for a gap in all of the sink's channels. */
 void sink_ledger_gap(struct sink_ledger *l,

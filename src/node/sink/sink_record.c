@@ -211,10 +211,7 @@ void sink_record_ledger(const struct sink_record *r,
         sink_ledger_forget(ret, &cursor->at);
     }
     ret->channels = channels;
-    sink_ledger_resume(ret,
-                       &cursor->at,
-                       worked && stored.begin != cursor->begin ? &stored.at
-                                                               : NULL);
+    sink_ledger_resume(ret, &cursor->at);
 }
 
 uint64_t sink_record_put_ledger(const struct sink_record *r,

@@ -231,6 +231,21 @@ static void begin(struct sink *s)
     hand_back(s);
 }
 
+/* An older node does not remove these with the sink, and the node that ran the
+ * sink may have written them just after the removal. */
+static void remove_leftovers(const struct sink_record *r)
+{
+    static const char *const kinds[] = {
+        SINK_RECORD_LEDGER, SINK_RECORD_DROPPED, SINK_RECORD_TOTALS};
+
+    for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
+        if (!sink_record_placed(r) &&
+            sink_record_get(r, kinds[i], "", NULL) != 0) {
+            sink_record_remove(r, kinds[i], "");
+        }
+    }
+}
+
 static void tend(struct sinks *table, struct sink *s)
 {
     const struct shard *shard = s->record.shard;
@@ -254,6 +269,7 @@ static void tend(struct sinks *table, struct sink *s)
         begin(s);
     }
     if (!s->defined) {
+        remove_leftovers(&s->record);
         forget(table, s);
     }
 }

@@ -227,19 +227,24 @@ static int find_start(const struct sink_record *record,
     return 0;
 }
 
-/* The first reading skips what has expired by now without a gap, so the ledger
- * makes no claim about the events that exist already. */
-static void put_first_cursor(struct sink_work *w, struct sink_cursor *cursor)
+/* The very first reading skips what has expired by now without a gap, so the
+ * ledger makes no claim about the events that exist already. */
+static void open_ledger(struct sink_work *w,
+                        struct sink_cursor *cursor,
+                        bool first)
 {
     const struct shard_lookup *lookup = &w->client->shard->options.lookup;
     struct sink_sender *s = &w->sender;
     struct vector present;
 
     (void)lookup->vector(lookup->context, &present);
-    sink_ledger_forget(&s->ledger, &present);
-    w->ledger = sink_record_put_ledger(s->record, &s->ledger, 0);
-    cursor->ledger = w->ledger;
-    sink_record_put_cursor(s->record, cursor);
+    sink_ledger_follow(&s->ledger, &present);
+    if (first) {
+        sink_ledger_forget(&s->ledger, &present);
+        w->ledger = sink_record_put_ledger(s->record, &s->ledger, 0);
+        cursor->ledger = w->ledger;
+        sink_record_put_cursor(s->record, cursor);
+    }
 }
 
 static struct sink_work *allocate(const struct sink_record *record,
@@ -285,9 +290,7 @@ struct sink_work *sink_work_new(const struct sink_record *record,
     }
     w = allocate(record, config, &cursor);
     w->sender.attempts = attempts;
-    if (start.only_retained) {
-        put_first_cursor(w, &cursor);
-    }
+    open_ledger(w, &cursor, start.only_retained);
     w->subscription = subscriber_add(
         w->client,
         NULL,
