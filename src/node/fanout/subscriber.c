@@ -10,7 +10,7 @@
 #include "src/node/fanout/replay.h"
 #include "src/node/fanout/replay_trace.h"
 
-/* A topic keeps the slot that it began with, so each gauge returns to 0. */
+/* A topic remembers its slot, so each gauge returns to 0. */
 static void count_topics(const struct subscription *s, int change)
 {
     const struct shard_options *o = &s->client->shard->options;
@@ -24,6 +24,27 @@ static void count_topics(const struct subscription *s, int change)
         }
         namespace_metrics_add(
             o, topic->metrics_slot, namespace_subscriptions_open, change);
+    }
+}
+
+/* A reload can give a namespace a slot, or give its slot to another. */
+static void move_topics(const struct subscription *s)
+{
+    const struct shard_options *o = &s->client->shard->options;
+
+    for (size_t i = 0; i < s->link_count; i++) {
+        struct topic *topic = s->links[i].topic;
+        uint16_t from = topic->metrics_slot;
+        uint16_t to =
+            namespace_metrics_find(o, event_namespace(topic->node.key));
+
+        if (to != from) {
+            namespace_metrics_add(
+                o, from, namespace_subscriptions_open, -(int64_t)topic->count);
+            namespace_metrics_add(
+                o, to, namespace_subscriptions_open, topic->count);
+            topic->metrics_slot = to;
+        }
     }
 }
 
@@ -79,6 +100,7 @@ enum problem subscriber_review(const struct subscription *subscription)
     size_t count;
     bool same;
 
+    move_topics(subscription);
     if (subscription->scope == NULL && config->source_count == 0) {
         return PROBLEM_NONE;
     }
