@@ -173,6 +173,7 @@ TAP_CASE(members_of_an_unexpected_type_are_skipped)
     expect_merge("{\"limit\":\"x\",\"after\":3}",
                  "{\"items\":[1,{\"k\":2},{\"k\":\"a\"}],\"next\":[],\"x\":-1}",
                  "{\"items\":[{\"k\":\"a\"}]}");
+    expect_merge("{}", "{\"items\":7,\"next\":1}", "{\"items\":[]}");
     expect_merge("{}", "{\"items\":null}", "{\"items\":[]}");
 }
 

@@ -203,7 +203,8 @@ static void add_numbers(struct sums *sums, struct bytes part)
     while (json_value_member(&j, &token, &value)) {
         size_t i = 0;
 
-        if (!text_decimal(value, &number)) {
+        if (!text_decimal(value, &number) || json_equal_text(token, "items") ||
+            json_equal_text(token, "next")) {
             continue;
         }
         while (i < sums->count && !json_equal_text(token, sums->names[i])) {
@@ -229,10 +230,8 @@ static void add_items(struct survey_list *list, struct bytes part)
     if (json_value_type(found[1]) == JSON_STRING) {
         end_at(list, json_value_inside(found[1]));
     }
-    if (json_value_open(&j, found[0], JSON_ARRAY_BEGIN)) {
-        while (json_value_item(&j, &item)) {
-            survey_list_add(list, item);
-        }
+    for (json_value_items(&j, found[0]); json_value_item(&j, &item);) {
+        survey_list_add(list, item);
     }
 }
 
