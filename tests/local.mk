@@ -414,6 +414,7 @@ LINT_TESTS = \
 	%D%/lint/links.test \
 	%D%/lint/listed.test \
 	%D%/lint/license.test \
+	%D%/lint/log_fields.test \
 	%D%/lint/manual.test \
 	%D%/lint/names.test \
 	%D%/lint/pages.test \

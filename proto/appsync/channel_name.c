@@ -171,6 +171,13 @@ struct bytes channel_name_api(struct bytes name_space)
     return bytes_of(name_space.data, scoped ? API_ID_LEN : 0);
 }
 
+struct bytes channel_name_without_api(struct bytes name_space)
+{
+    bool scoped = channel_name_api(name_space).len > 0;
+
+    return bytes_from(name_space, scoped ? CHANNEL_NAME_SCOPE_LEN : 0);
+}
+
 const struct channel_name *channel_name_unscoped(
     const struct channel_name *name, struct channel_name *room)
 {

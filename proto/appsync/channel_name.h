@@ -67,6 +67,9 @@ bool channel_name_scope(struct channel_name *name, const char *api);
 /* The id in front of a namespace; len 0: it is not scoped. */
 struct bytes channel_name_api(struct bytes name_space);
 
+/* What follows that id and its dot; all of it if it is not scoped. */
+struct bytes channel_name_without_api(struct bytes name_space);
+
 /* As its clients call it: `name` itself, or `room`. */
 const struct channel_name *channel_name_unscoped(
     const struct channel_name *name, struct channel_name *room);

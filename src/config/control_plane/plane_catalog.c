@@ -87,10 +87,10 @@ static void print_namespace(const struct shard_rules *api,
     static const char *const durabilities[] = {[NAMESPACE_QUORUM] = "quorum",
                                                [NAMESPACE_DISK] = "disk",
                                                [NAMESPACE_MEMORY] = "memory"};
-    size_t scope_len = api->api.id[0] != '\0' ? API_ID_LEN + 1 : 0;
 
     begin_item(out);
-    json_edit_string(out, "name", bytes_from(n->window.name_space, scope_len));
+    json_edit_string(
+        out, "name", channel_name_without_api(n->window.name_space));
     json_edit_text(out, "durability", durabilities[n->durability]);
     json_edit_number(out, "copies", namespace_copies(n));
     json_edit_flag(out, "history", n->history);

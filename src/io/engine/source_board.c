@@ -4,7 +4,6 @@
 
 #include "base/check.h"
 #include "proto/json/json_edit.h"
-#include "proto/json/json_value.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -140,9 +139,9 @@ static void show_names(const char *name_space, struct buffer *out)
 
     json_edit_text(out, "namespace", name_space);
     if (api.len > 0) {
-        json_edit_name(out, bytes_text("api"));
-        json_value_quote(api, out);
-        json_edit_text(out, "name", name_space + api.len + 1);
+        json_edit_string(out, "api", api);
+        json_edit_string(
+            out, "name", channel_name_without_api(bytes_text(name_space)));
     }
 }
 

@@ -14,11 +14,8 @@
 static void unscoped_name(const struct namespace_rules *rules,
                           char ret[CHANNEL_NAME_SEGMENT_BYTES_MAX + 1])
 {
-    struct bytes name = rules->window.name_space;
+    struct bytes name = channel_name_without_api(rules->window.name_space);
 
-    if (channel_name_api(name).len > 0) {
-        name = bytes_from(name, CHANNEL_NAME_SCOPE_LEN);
-    }
     memcpy(ret, name.data, name.len);
     ret[name.len] = '\0';
 }

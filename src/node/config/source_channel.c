@@ -98,13 +98,6 @@ static struct part next_part(const char **rest)
     return placeholder(bytes_of(at + 1, len - 1));
 }
 
-static struct bytes unscoped(struct bytes name_space)
-{
-    return channel_name_api(name_space).len > 0
-               ? bytes_from(name_space, CHANNEL_NAME_SCOPE_LEN)
-               : name_space;
-}
-
 /* Whether the text before the first placeholder leaves the namespace possible.
  */
 static bool may_be_in(const char *pattern, struct bytes name)
@@ -120,7 +113,7 @@ int source_channel_check(const char *pattern,
                          struct bytes name_space,
                          struct why *why)
 {
-    struct bytes name = unscoped(name_space);
+    struct bytes name = channel_name_without_api(name_space);
     struct draft sample = {0};
     struct channel_name channel;
 

@@ -42,8 +42,7 @@ static struct bytes split(struct bytes key, struct bytes *ret_path)
 {
     struct bytes api = channel_name_api(bytes_from(key, 1));
 
-    /* A dot stands nowhere but behind an API's ID. */
-    *ret_path = bytes_from(key, api.len > 0 ? 1 + CHANNEL_NAME_SCOPE_LEN : 1);
+    *ret_path = channel_name_without_api(bytes_from(key, 1));
     return api.len > 0 ? api : bytes_text(API_ID_DEFAULT);
 }
 
@@ -123,11 +122,9 @@ bool channel_row_read(struct bytes item, struct channel_row *ret)
     struct json j;
 
     (void)json_value_pick(item, names, found);
-    if (json_value_open(&j, found[1], JSON_ARRAY_BEGIN)) {
-        for (size_t i = 0; i < NUMBER_COUNT && json_value_item(&j, &value);
-             i++) {
-            n[i] = json_value_number(value);
-        }
+    json_value_items(&j, found[1]);
+    for (size_t i = 0; i < NUMBER_COUNT && json_value_item(&j, &value); i++) {
+        n[i] = json_value_number(value);
     }
     *ret = (struct channel_row){.key = json_value_inside(found[0]),
                                 .subscribers = n[SUBSCRIBERS],
@@ -171,8 +168,8 @@ void channel_row_show(const struct channel_row *row, struct buffer *out)
     buffer_append(out, split(row->key, &path));
     buffer_text(out, "\",\"channel\":\"/");
     buffer_append(out, path);
-    buffer_text(out,
-                wildcard ? "\",\"wildcard\":true" : "\",\"wildcard\":false");
+    buffer_u8(out, '"');
+    json_edit_flag(out, "wildcard", wildcard);
     json_edit_number(out, "subscribers", row->subscribers);
     if (wildcard) {
         return;
