@@ -67,8 +67,7 @@ static int print_verdict(const struct options *o, struct bytes stats)
         say_json(stdout, health);
     } else {
         t = table_new(titles);
-        (void)json_value_open(
-            &j, json_value_find(health, "problems"), JSON_ARRAY_BEGIN);
+        json_value_items(&j, json_value_find(health, "problems"));
         while (json_value_item(&j, &problem)) {
             table_value(t, json_value_find(problem, "severity"));
             table_value(t, json_value_find(problem, "code"));

@@ -108,8 +108,7 @@ void status_nodes_join(struct bytes cluster,
 
     buffer_u8(out, '{');
     json_edit_others(out, cluster, members);
-    json_edit_name(out, bytes_text("members"));
-    buffer_u8(out, '[');
+    json_edit_open(out, "members", '[');
     while (open && json_value_item(&j, &member)) {
         join_member(member, nodes, out);
     }

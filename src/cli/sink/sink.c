@@ -301,8 +301,8 @@ static int run_test(const struct options *o)
     if (status != 0) {
         return status;
     }
-    delivered = json_value_type(json_value_find(buffer_view(&result),
-                                                "delivered")) == JSON_TRUE;
+    delivered =
+        json_value_true(json_value_find(buffer_view(&result), "delivered"));
     if (options_has(o, "json")) {
         say_json(stdout, buffer_view(&result));
     } else {

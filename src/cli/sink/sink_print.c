@@ -39,11 +39,6 @@ static void print_cell(struct bytes value, size_t width)
            width > 0 ? "" : "\n");
 }
 
-static void open_array(struct json *j, struct bytes answer, const char *name)
-{
-    (void)json_value_open(j, json_value_find(answer, name), JSON_ARRAY_BEGIN);
-}
-
 void sink_print_table(struct bytes answer)
 {
     struct bytes cells[COLUMNS];
@@ -53,7 +48,8 @@ void sink_print_table(struct bytes answer)
 
     for (size_t i = 0; i < COLUMNS - 1; i++) {
         widths[i] = strlen(titles[i]) + 2;
-        for (open_array(&j, answer, "sinks"); json_value_item(&j, &sink);) {
+        for (json_value_items(&j, json_value_find(answer, "sinks"));
+             json_value_item(&j, &sink);) {
             widths[i] =
                 larger(widths[i], json_value_find(sink, members[i]).len + 1);
         }
@@ -61,7 +57,8 @@ void sink_print_table(struct bytes answer)
     for (size_t i = 0; i < COLUMNS; i++) {
         print_cell(bytes_text(titles[i]), widths[i]);
     }
-    for (open_array(&j, answer, "sinks"); json_value_item(&j, &sink);) {
+    for (json_value_items(&j, json_value_find(answer, "sinks"));
+         json_value_item(&j, &sink);) {
         (void)json_value_pick(sink, members, cells);
         for (size_t i = 0; i < COLUMNS; i++) {
             print_cell(cells[i], widths[i]);
@@ -74,7 +71,7 @@ static void print_each(struct bytes name, struct bytes array)
     struct bytes item;
     struct json j;
 
-    (void)json_value_open(&j, array, JSON_ARRAY_BEGIN);
+    json_value_items(&j, array);
     while (json_value_item(&j, &item)) {
         print_cell(name, NAME_WIDTH);
         print_cell(item, 0);
@@ -144,7 +141,8 @@ void sink_print_one(struct bytes answer)
     struct bytes sink;
     struct json j;
 
-    for (open_array(&j, answer, "sinks"); json_value_item(&j, &sink);) {
+    for (json_value_items(&j, json_value_find(answer, "sinks"));
+         json_value_item(&j, &sink);) {
         print_members(sink, is_summary);
         print_members(json_value_find(sink, "definition"), is_name);
     }
@@ -156,7 +154,8 @@ bool sink_print_parked(struct bytes answer, char after[TEXT_UUID_LEN + 1])
     bool more = false;
     struct json j;
 
-    for (open_array(&j, answer, "parked"); json_value_item(&j, &event);) {
+    for (json_value_items(&j, json_value_find(answer, "parked"));
+         json_value_item(&j, &event);) {
         AUTO_FREE char *id =
             json_value_string(json_value_find(event, "identifier"));
 

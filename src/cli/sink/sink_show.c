@@ -50,20 +50,6 @@ static struct bytes member(const struct fetch *f, const char *name)
     return json_value_find(buffer_view(&f->response), name);
 }
 
-static void open_array(struct json *j, struct bytes array)
-{
-    if (!json_value_open(j, array, JSON_ARRAY_BEGIN)) {
-        (void)json_value_open(j, bytes_text("[]"), JSON_ARRAY_BEGIN);
-    }
-}
-
-static uint64_t number_of(struct bytes value)
-{
-    uint64_t number;
-
-    return text_decimal(value, &number) ? number : 0;
-}
-
 static void print_json(const struct shown *s, struct bytes sink)
 {
     static const char *const none[] = {NULL};
@@ -74,8 +60,8 @@ static void print_json(const struct shown *s, struct bytes sink)
 
     buffer_text(&out, "{\"sinks\":[{");
     json_edit_others(&out, sink, none);
-    json_edit_value(&out, "parked_events", bytes_text("["));
-    for (open_array(&j, member(&s->parked, "parked"));
+    json_edit_open(&out, "parked_events", '[');
+    for (json_value_items(&j, member(&s->parked, "parked"));
          json_value_item(&j, &event);) {
         json_edit_next(&out);
         buffer_u8(&out, '{');
@@ -99,7 +85,7 @@ static void add_status(struct table *t, struct bytes item)
 {
     struct bytes status = json_value_find(item, "status");
 
-    table_value(t, number_of(status) != 0 ? status : bytes_of(NULL, 0));
+    table_value(t, json_value_number(status) != 0 ? status : bytes_of(NULL, 0));
 }
 
 static void print_parked(const struct shown *s, uint64_t total)
@@ -111,12 +97,12 @@ static void print_parked(const struct shown *s, uint64_t total)
     struct bytes e;
     struct json j;
 
-    for (open_array(&j, member(&s->parked, "parked")); json_value_item(&j, &e);
+    for (json_value_items(&j, member(&s->parked, "parked"));
+         json_value_item(&j, &e);
          count++) {
         AUTO_FREE char *reason =
             json_value_string(json_value_find(e, "reason"));
-        bool skipped =
-            json_value_type(json_value_find(e, "skipped")) == JSON_TRUE;
+        bool skipped = json_value_true(json_value_find(e, "skipped"));
 
         table_time(t, json_value_find(e, "time_ms"));
         table_value(t, json_value_find(e, "identifier"));
@@ -172,8 +158,7 @@ static void add_attempt(struct table *t, struct bytes a)
     table_duration(t, json_value_find(a, "duration_ms"));
     if (!json_value_text(body, &text) || text.len == 0) {
         (void)json_value_text(json_value_find(a, "reason"), &text);
-    } else if (json_value_type(json_value_find(a, "body_truncated")) ==
-               JSON_TRUE) {
+    } else if (json_value_true(json_value_find(a, "body_truncated"))) {
         buffer_text(&text, "...");
     }
     table_text(t, bytes_chomp(buffer_view(&text)));
@@ -197,7 +182,8 @@ static void print_attempts(const struct shown *s)
     struct bytes a;
     struct json j;
 
-    for (open_array(&j, member(&s->attempts, "items")); json_value_item(&j, &a);
+    for (json_value_items(&j, member(&s->attempts, "items"));
+         json_value_item(&j, &a);
          count++) {
         if (has_room(groups, a)) {
             add_attempt(t, a);
@@ -231,7 +217,7 @@ int sink_show_run(const struct options *o)
     if (status != 0) {
         return status;
     }
-    open_array(&j, member(&s.status, "sinks"));
+    json_value_items(&j, member(&s.status, "sinks"));
     recent =
         json_value_item(&j, &sink) && json_value_find(sink, "requests").len > 0;
 
@@ -241,7 +227,7 @@ int sink_show_run(const struct options *o)
         (void)fflush(stdout);
     }
     if (recent) {
-        uint64_t parked = number_of(json_value_find(sink, "parked"));
+        uint64_t parked = json_value_number(json_value_find(sink, "parked"));
 
         fetch_init(&s.attempts, o, o->operands[0], "/sinks/attempts");
         fetch_parameter(&s.attempts, "name", o->operands[1]);
@@ -250,7 +236,8 @@ int sink_show_run(const struct options *o)
     }
     if (!options_has(o, "json")) {
         if (recent && status == 0) {
-            print_parked(&s, number_of(json_value_find(sink, "parked")));
+            print_parked(&s,
+                         json_value_number(json_value_find(sink, "parked")));
             print_attempts(&s);
             fetch_print_more(&s.attempts);
         }

@@ -388,13 +388,6 @@ struct merged {
     size_t listed;
 };
 
-static uint64_t number_of(struct bytes object, const char *name)
-{
-    uint64_t number;
-
-    return text_decimal(json_value_find(object, name), &number) ? number : 0;
-}
-
 static void merge_attempt(struct merged *m, struct bytes attempt)
 {
     struct bytes key = json_value_find(attempt, "key");
@@ -411,7 +404,7 @@ static void merge_attempt(struct merged *m, struct bytes attempt)
 
 static void merge_sink(struct merged *m, struct bytes sink)
 {
-    uint64_t rank = number_of(sink, "rank");
+    uint64_t rank = json_value_number_at(sink, "rank");
     struct bytes attempt;
     struct json j;
 
@@ -419,7 +412,7 @@ static void merge_sink(struct merged *m, struct bytes sink)
         m->best = sink;
         m->rank = rank;
     }
-    m->attempt_count += number_of(sink, "attempt_count");
+    m->attempt_count += json_value_number_at(sink, "attempt_count");
     if (json_value_open(
             &j, json_value_find(sink, "attempts"), JSON_ARRAY_BEGIN)) {
         while (json_value_item(&j, &attempt)) {

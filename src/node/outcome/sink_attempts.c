@@ -148,8 +148,7 @@ static void print_body(const struct buffer *body, struct buffer *out)
     }
     buffer_text(out, ",\"body\":");
     json_value_quote(bytes_of(body->data, len), out);
-    buffer_printf(
-        out, ",\"body_truncated\":%s", len < body->len ? "true" : "false");
+    json_edit_flag(out, "body_truncated", len < body->len);
 }
 
 void sink_attempts_print(const struct sink_attempt *a,
@@ -164,7 +163,7 @@ void sink_attempts_print(const struct sink_attempt *a,
     buffer_printf(out, "{\"key\":\"%s\"", key);
     json_edit_number(out, "time_ms", a->time_ms);
     json_edit_number(out, "duration_ms", a->duration_ms);
-    buffer_printf(out, ",\"node\":\"%016" PRIx64 "\"", node);
+    json_edit_hex(out, "node", node);
     json_edit_text(out, "result", sink_attempts_result_name(a->result));
     json_edit_number(out, "status", (uint64_t)a->status);
     json_edit_text(out, "kind", a->kind);

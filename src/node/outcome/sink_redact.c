@@ -29,8 +29,7 @@ void sink_redact_reason(struct bytes reason, bool admin, struct buffer *out)
         buffer_text(&shown, ": (hidden)");
         reason = buffer_view(&shown);
     }
-    json_edit_name(out, bytes_text("reason"));
-    json_value_quote(reason, out);
+    json_edit_string(out, "reason", reason);
 }
 
 /* If an '@' follows a colon and a slash, the text before that slash may be

@@ -13,7 +13,6 @@
 #include "proto/appsync/channel_name.h"
 #include "proto/appsync/replay_request.h"
 #include "proto/json/json.h"
-#include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/sink_loop.h"
@@ -102,8 +101,7 @@ static enum problem admit(const struct sink_request *r,
 {
     struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
     const struct shard *shard = r->record.shard;
-    bool replaces =
-        json_value_type(json_value_find(r->json, "replace")) == JSON_TRUE;
+    bool replaces = json_value_true(json_value_find(r->json, "replace"));
 
     sink_options_patterns(o, patterns);
     for (size_t i = 0; i < o->channels.count; i++) {
@@ -305,7 +303,7 @@ static enum problem mark(const struct sink_request *r,
                          struct buffer *ids)
 {
     struct bytes wanted = json_value_find(r->json, "identifier");
-    bool all = json_value_type(json_value_find(r->json, "all")) == JSON_TRUE;
+    bool all = json_value_true(json_value_find(r->json, "all"));
     char id[REGISTRY_KEY_BYTES_MAX] = "";
     size_t count = 0;
 
@@ -360,7 +358,7 @@ static const char *find_blocker(const struct sink_lease *lease,
 static enum problem skip(const struct sink_request *r)
 {
     struct bytes wanted = json_value_find(r->json, "identifier");
-    bool all = json_value_type(json_value_find(r->json, "all")) == JSON_TRUE;
+    bool all = json_value_true(json_value_find(r->json, "all"));
     struct sink_lease lease;
     const char *id;
 

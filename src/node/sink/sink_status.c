@@ -49,7 +49,7 @@ static void print_state(const struct sink_record *r,
                        admin,
                        out);
     if (lease.node != 0) {
-        buffer_printf(out, ",\"node\":\"%016" PRIx64 "\"", lease.node);
+        json_edit_hex(out, "node", lease.node);
     }
     buffer_printf(out, ",\"lag_ms\":%" PRIu64, lease.lag_ms);
 }
@@ -60,8 +60,7 @@ static void print_channel(struct bytes channel, struct buffer *out)
     CLEANUP(buffer_done) struct buffer name = {.cap = CHANNEL_NAME_BYTES_MAX};
 
     channel_name_print(channel, &name);
-    json_edit_name(out, bytes_text("channel"));
-    json_value_quote(buffer_view(&name), out);
+    json_edit_string(out, "channel", buffer_view(&name));
 }
 
 /* Why the sink waits, and the events that `weir sink skip` can park. */
@@ -210,10 +209,9 @@ static void print_parked(const struct sink_record *r,
     if (parking.time_ms != 0) {
         json_edit_number(out, "time_ms", parking.time_ms);
         sink_redact_reason(bytes_text(parking.reason), admin, out);
-        buffer_printf(
-            out, ",\"skipped\":%s", parking.skipped ? "true" : "false");
+        json_edit_flag(out, "skipped", parking.skipped);
     }
-    buffer_printf(out, ",\"retrying\":%s", retrying ? "true" : "false");
+    json_edit_flag(out, "retrying", retrying);
     json_edit_number(out, "bytes", event->content.len);
     if (admin || event->channel.len == 0) {
         buffer_text(out, event->channel.len > 0 ? ",\"event\":" : ",\"gap\":");
@@ -282,8 +280,7 @@ void sink_status_reach(const struct shard *shard,
     }
     oldest_ms = time_at(log, place);
     if (oldest_ms != 0) {
-        buffer_printf(
-            out, ",\"reaches\":%s", oldest_ms <= time_ms ? "true" : "false");
+        json_edit_flag(out, "reaches", oldest_ms <= time_ms);
         json_edit_number(out, "oldest_ms", oldest_ms);
     }
 }
