@@ -99,8 +99,9 @@ static void on_timeout(uv_timer_t *timer)
     struct endpoint_request *r = timer->data;
 
     buffer_printf(r->failure,
-                  "no response within %g seconds",
-                  (double)r->timeout_ms / 1000);
+                  "no response within %d second%s",
+                  (int)(r->timeout_ms / 1000),
+                  r->timeout_ms / 1000 == 1 ? "" : "s");
     end(r);
 }
 
