@@ -7,6 +7,7 @@
 #include "base/hash.h"
 #include "base/larger.h"
 #include "src/node/auth/grant_user.h"
+#include "src/node/client/client_forgotten.h"
 #include "src/node/client/shard_state.h"
 
 #include <stdlib.h>
@@ -25,17 +26,22 @@ struct client_ring {
 
 struct client_records {
     struct client_ring rings[CLIENT_RECORD_OPEN];
+    struct client_forgotten forgotten;
 };
+
+static struct client_records *records_of(struct shard *shard)
+{
+    if (shard->records == NULL) {
+        shard->records = alloc_zero(sizeof(*shard->records));
+    }
+    return shard->records;
+}
 
 static struct client_ring *ring_of(struct shard *shard,
                                    enum client_record_kind kind)
 {
-    struct client_ring *ring;
+    struct client_ring *ring = &records_of(shard)->rings[kind];
 
-    if (shard->records == NULL) {
-        shard->records = alloc_zero(sizeof(*shard->records));
-    }
-    ring = &shard->records->rings[kind];
     if (ring->slots == NULL) {
         ring->slots =
             alloc_raw(CLIENT_RECORD_COUNT_MAX * sizeof(struct client_record *));
@@ -51,7 +57,8 @@ static struct client_record *ring_at(const struct client_ring *ring,
                : NULL;
 }
 
-static void drop_oldest(struct client_ring *ring)
+/* `shard` is NULL when it ends. */
+static void drop_oldest(struct shard *shard, struct client_ring *ring)
 {
     struct client_record *r =
         ring->slots[ring->first++ % CLIENT_RECORD_COUNT_MAX];
@@ -59,7 +66,7 @@ static void drop_oldest(struct client_ring *ring)
     ring->bytes -= r->bytes;
     ring->forgotten_ms = larger(ring->forgotten_ms, r->ended_ms);
     if (r->release != NULL) {
-        r->release(r);
+        r->release(shard, r);
     }
     free(r);
 }
@@ -99,7 +106,7 @@ void client_record_add(struct shard *shard, struct client_record *record)
     while (ring->first < ring->end &&
            (ring->end - ring->first == CLIENT_RECORD_COUNT_MAX ||
             ring->bytes > bytes_max)) {
-        drop_oldest(ring);
+        drop_oldest(shard, ring);
     }
     record->number = ring->end++;
     ring->slots[record->number % CLIENT_RECORD_COUNT_MAX] = record;
@@ -266,13 +273,33 @@ uint64_t client_record_forgotten_ms(const struct shard *shard,
                : 0;
 }
 
+void client_record_forget(struct shard *shard, struct bytes user, uint64_t ms)
+{
+    client_forgotten_note(&records_of(shard)->forgotten,
+                          hash_seeded(user, shard->options.seed),
+                          ms);
+}
+
+uint64_t client_record_user_forgotten_ms(const struct shard *shard,
+                                         struct bytes user)
+{
+    return shard->records != NULL
+               ? client_forgotten_ms(&shard->records->forgotten,
+                                     hash_seeded(user, shard->options.seed))
+               : 0;
+}
+
 void client_record_done(struct shard *shard)
 {
-    for (int i = 0; shard->records != NULL && i < CLIENT_RECORD_OPEN; i++) {
+    if (shard->records == NULL) {
+        return;
+    }
+    client_forgotten_done(&shard->records->forgotten);
+    for (int i = 0; i < CLIENT_RECORD_OPEN; i++) {
         struct client_ring *ring = &shard->records->rings[i];
 
         while (ring->first < ring->end) {
-            drop_oldest(ring);
+            drop_oldest(NULL, ring);
         }
         free(ring->slots);
         free(ring->recent);

@@ -54,7 +54,10 @@ struct client_record {
 
     /* Of a connection (connection_record.h). */
     struct connection_subscription *subscriptions;
-    void (*release)(struct client_record *record); /* frees those; or NULL */
+
+    /* Frees those, and notes their users with client_record_forget() unless
+     * `shard` is NULL. May be NULL. */
+    void (*release)(struct shard *shard, struct client_record *record);
     uint32_t unsent_bytes;
     uint16_t code; /* of the WebSocket close; 0: there was none */
 
@@ -103,6 +106,12 @@ const struct client_record *client_record_at(const struct shard *shard,
 /* The latest ended_ms of the records that were dropped; 0: none was. */
 uint64_t client_record_forgotten_ms(const struct shard *shard,
                                     enum client_record_kind kind);
+
+/* The user had a connection or a subscription until `ms`, and no record says so
+ * any more. The query errs only towards a later time; 0: there was none. */
+void client_record_forget(struct shard *shard, struct bytes user, uint64_t ms);
+uint64_t client_record_user_forgotten_ms(const struct shard *shard,
+                                         struct bytes user);
 
 /* Free all of the shard's records. */
 void client_record_done(struct shard *shard);

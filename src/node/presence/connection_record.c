@@ -102,11 +102,17 @@ void connection_record_view_subscription(const struct subscription *s,
     }
 }
 
-static void release(struct client_record *r)
+static void release(struct shard *shard, struct client_record *r)
 {
+    if (shard != NULL) {
+        client_record_forget(shard, r->user, r->ended_ms);
+    }
     while (r->subscriptions != NULL) {
         struct connection_subscription *s = r->subscriptions;
 
+        if (shard != NULL && !bytes_equal(s->user, r->user)) {
+            client_record_forget(shard, s->user, r->ended_ms);
+        }
         r->subscriptions = s->next;
         replay_trace_done(&s->trace);
         free(s);

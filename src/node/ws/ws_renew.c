@@ -6,9 +6,11 @@
 #include "proto/appsync/channel_name.h"
 #include "proto/key/rights.h"
 #include "src/node/auth/grant.h"
+#include "src/node/auth/grant_user.h"
 #include "src/node/auth/lease.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
+#include "src/node/client/client_record.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/auth_rules.h"
 #include "src/node/config/handler.h"
@@ -52,6 +54,29 @@ static bool allows(const struct subscription *s, const struct grant *g)
             !handler_has(rules->handler, HANDLER_SUBSCRIBE));
 }
 
+/* Records name only the last user, so the one before loses its record. */
+static void note_user(struct shard *shard,
+                      const struct lease_holder *h,
+                      const struct grant *g)
+{
+    char room[GRANT_USER_BYTES_MAX + 1];
+    uint8_t mode;
+    struct bytes user = lease_user(h, &mode);
+
+    if (!bytes_equal(user, grant_user(g, room))) {
+        client_record_forget(shard, user, shard->now.wall_ms);
+    }
+}
+
+static void hold_subscription(struct subscription *s, const struct grant *g)
+{
+    struct shard *shard = s->client->shard;
+
+    note_user(shard, &s->lease, g);
+    lease_hold(&shard->leases, &s->lease, LEASE_SUBSCRIPTION, g);
+    presence_renew(s, g);
+}
+
 static void renew_subscriptions(struct client *c,
                                 const struct grant *g,
                                 bool own_only)
@@ -64,14 +89,14 @@ static void renew_subscriptions(struct client *c,
         if (outlasts(g, &s->lease) && (!own_only || is_own(&s->lease, g)) &&
             allows(s, g)) {
             s->renewed = true;
-            lease_hold(&c->shard->leases, &s->lease, LEASE_SUBSCRIPTION, g);
-            presence_renew(s, g);
+            hold_subscription(s, g);
         }
     }
 }
 
 static void hold(struct client *c, const struct grant *g)
 {
+    note_user(c->shard, &c->lease, g);
     lease_hold(&c->shard->leases, &c->lease, LEASE_CLIENT, g);
     c->publisher = authorize_publishes(c, g);
 }
@@ -93,7 +118,6 @@ void ws_renew_own(struct client *client, const struct grant *g)
 bool ws_renew_subscription(struct subscription *s, const struct grant *g)
 {
     struct client *c = s->client;
-    struct shard *shard = c->shard;
 
     if (memcmp(lease_terms(&s->lease), &g->terms, sizeof(g->terms)) == 0) {
         return s->renewed;
@@ -102,7 +126,6 @@ bool ws_renew_subscription(struct subscription *s, const struct grant *g)
         lease_terms(&c->lease)->mode == g->terms.mode) {
         hold(c, g);
     }
-    lease_hold(&shard->leases, &s->lease, LEASE_SUBSCRIPTION, g);
-    presence_renew(s, g);
+    hold_subscription(s, g);
     return true;
 }
