@@ -233,6 +233,7 @@ UNIT_NODE = \
 	%D%/unit/test_bad_keys \
 	%D%/unit/test_batch \
 	%D%/unit/test_catchup \
+	%D%/unit/test_client_forgotten \
 	%D%/unit/test_connection_record \
 	%D%/unit/test_client_table \
 	%D%/unit/test_cluster_api \
@@ -535,6 +536,7 @@ E2E_TESTS = \
 	%D%/e2e/repair.test \
 	%D%/e2e/reload.test \
 	%D%/e2e/explain.test \
+	%D%/e2e/explain_random.test \
 	%D%/e2e/replay.test \
 	%D%/e2e/replay_protocol.test \
 	%D%/e2e/rfc_6455.test \

@@ -32,7 +32,8 @@ struct event_location {
     uint64_t time_ms; /* see event_time_ms() */
     size_t bytes;     /* of its content */
     bool keyed;       /* it has an idempotency key */
-    bool duplicate;   /* of an earlier event with that key, and so hidden */
+    bool repeated;    /* another event has that key too */
+    bool duplicate;   /* that one is earlier here, so this one is hidden */
     struct vector_entry first; /* that event; origin 0: not known */
     uint8_t channel_len;
     char channel[UINT8_MAX];

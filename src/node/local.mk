@@ -58,6 +58,8 @@ libnode_a_SOURCES = \
 	%D%/client/authorize.h \
 	%D%/client/client.c \
 	%D%/client/client.h \
+	%D%/client/client_forgotten.c \
+	%D%/client/client_forgotten.h \
 	%D%/client/client_record.c \
 	%D%/client/client_record.h \
 	%D%/client/client_table.c \
@@ -137,6 +139,8 @@ libnode_a_SOURCES = \
 	%D%/config/sink_options.h \
 	%D%/explain/explain_api.c \
 	%D%/explain/explain_api.h \
+	%D%/explain/explain_doubt.c \
+	%D%/explain/explain_doubt.h \
 	%D%/explain/explain_event.c \
 	%D%/explain/explain_event.h \
 	%D%/explain/explain_node.c \

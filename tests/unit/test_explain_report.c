@@ -5,6 +5,7 @@
 #include "base/cleanup.h"
 #include "base/event/event.h"
 #include "proto/json/json_value.h"
+#include "src/node/explain/explain_doubt.h"
 #include "src/node/explain/explain_topic.h"
 #include "tests/lib/shard_world.h"
 
@@ -53,7 +54,7 @@ SHARD_CASE(one_record_outweighs_the_nodes_without_it)
 
     expect(w, members, "event.code", "stored");
     expect(w, members, "event.message", "1 node has not received it so far");
-    expect(w, members, "user.code", "unknown");
+    expect(w, members, "user.code", "not_connected");
 }
 
 SHARD_CASE(without_a_record_only_proof_says_never_stored)
@@ -75,21 +76,50 @@ SHARD_CASE(without_a_record_only_proof_says_never_stored)
     }
 }
 
-SHARD_CASE(a_user_has_missed_it_only_if_no_record_of_that_time_is_gone)
+#define ABSENT(node, reason) \
+    ",\"missing\":[{\"node\":\"" node "\",\"reason\":\"" reason "\"}]"
+#define GONE(node, before) \
+    ",\"gone\":[{\"node\":\"" node "\",\"before\":" before "}]"
+#define OWN "0000000000000018"
+
+SHARD_CASE(a_user_has_missed_it_only_if_no_node_can_have_sent_it)
 {
-    expect(w,
-           STORED ",\"connections_forgotten_ms\":997999",
-           "user.code",
-           "not_connected");
-    expect(w,
-           STORED ",\"connections_forgotten_ms\":998000",
-           "user.message",
-           "overwritten");
+    static const char *const cases[][2] = {
+        {STORED ABSENT("c", "left") GONE("c", "true"), "not_connected"},
+        {STORED ABSENT("c", "left") GONE("c", "false"), "unknown"},
+        {STORED ABSENT("c", "left") GONE("d", "true"), "unknown"},
+        {STORED ABSENT("c", "dead") GONE("c", "true"), "missed"},
+        {STORED ABSENT("c", "timeout") GONE("c", "true"), "unknown"},
+        {STORED ABSENT(OWN, "dead") GONE(OWN, "true"), "unknown"},
+        {STORED GONE("c", "true"), "not_connected"},
+        {STORED GONE("c", "false"), "unknown"},
+        {STORED ",\"lost\":[{\"node\":\"c\"}]", "unknown"},
+    };
+
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        expect(w, cases[i][0], "user.code", cases[i][1]);
+    }
     expect(w,
            STORED "," MISSING ",\"missed\":2,"
                   "\"connections\":[{\"code\":\"sent\",\"level\":\"good\"}]",
            "conclusion.message",
            "sent to user a\". 2 other connections");
+}
+
+TAP_CASE(one_witness_of_a_departure_suffices_unless_another_has_a_link)
+{
+    const struct bytes parts[] = {
+        BYTES_LITERAL("[{\"node\":\"a\"},{\"node\":\"b\",\"before\":true}]"),
+        BYTES_LITERAL("[{\"node\":\"b\",\"linked\":true}]"),
+        BYTES_LITERAL("[{\"node\":\"a\",\"before\":true}]"),
+    };
+    CLEANUP(buffer_done) struct buffer out;
+
+    buffer_init(&out, SURVEY_PART_BYTES_MAX);
+    explain_doubt_merge(parts, 3, &out);
+    tap_check(bytes_equal_text(buffer_view(&out),
+                               "[{\"node\":\"a\",\"before\":true},"
+                               "{\"node\":\"b\",\"linked\":true}]"));
 }
 
 SHARD_CASE(members_of_the_wrong_type_are_passed_over)

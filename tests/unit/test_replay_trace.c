@@ -7,7 +7,7 @@
 #include "src/node/fanout/subscription.h"
 #include "tests/lib/replay_told.h"
 
-enum { EVENTS = 64 };
+enum { EVENTS = 200 };
 
 static struct subscription *subscription_of(const struct shard_peer *p)
 {
@@ -23,7 +23,8 @@ static struct replay_trace_event event_of(const struct shard_world *w, int n)
         .origin = w->log[n]->origin,
         .sequence = w->log[n]->sequence,
         .place = w->log[n]->place,
-        .expired = w->states != NULL && w->states[n] != EVENT_RETAINED};
+        .expired = w->states != NULL && w->states[n] != EVENT_RETAINED,
+        .apis_hash = w->config.apis_hash};
 }
 
 static enum replay_trace_fate fate(const struct shard_peer *p, int n)
@@ -103,10 +104,8 @@ REPLAY_CASE(a_trace_that_has_ended_keeps_its_replay_and_confirmation)
 }
 
 /* Counts each fate, after comparing it with what the client got. */
-static void compare(struct shard_peer *p, size_t *fates)
+static void compare(struct shard_peer *p, const char *lines, size_t *fates)
 {
-    const char *lines = shard_peer_lines(p);
-
     for (int n = 0; n < EVENTS; n++) {
         enum replay_trace_fate f = fate(p, n);
         char text[32];
@@ -128,16 +127,18 @@ static void replay_with_losses(uint64_t random, size_t *fates)
     struct shard_peer *p = subscriber(w, "/default/a", REPLAY_CURSORS);
     uint8_t states[EVENTS];
     char cursor[1024];
+    const char *lines;
 
     replay_publish(w, "/default/a", 0, before);
     replay_last_cursor(shard_peer_lines(p), "cursor", cursor);
     replay_publish(w, "/default/a", before, EVENTS - before);
     for (size_t i = 0; i < EVENTS; i++) {
-        states[i] = splitmix_below(&random, 8) > 0 ? EVENT_RETAINED
+        states[i] = splitmix_below(&random, 3) > 0 ? EVENT_RETAINED
                     : start != NULL                ? EVENT_EXPIRED_BEFORE
                                                    : EVENT_EXPIRED;
     }
     w->states = states;
+    w->config.apis_hash = 1;
     p = shard_world_websocket(w);
     if (start != NULL) {
         replay_subscribe(p, "/default/*", start);
@@ -145,7 +146,11 @@ static void replay_with_losses(uint64_t random, size_t *fates)
         replay_after(p, "/default/*", cursor);
     }
     shard_world_settle(w);
-    compare(p, fates);
+    lines = shard_peer_lines(p);
+    compare(p, lines, fates);
+    w->states = NULL; /* a larger window has regained all */
+    w->config.apis_hash++;
+    compare(p, lines, fates);
     shard_world_free(w);
 }
 
@@ -158,6 +163,7 @@ TAP_CASE(whatever_a_replay_loses_no_verdict_is_wrong)
     }
     tap_check(fates[REPLAY_TRACE_SENT] > 0);
     tap_check(fates[REPLAY_TRACE_BEFORE_REPLAY] > 0);
+    tap_check(fates[REPLAY_TRACE_PASSED] > 0);
     tap_check(fates[REPLAY_TRACE_GAP] > 0);
     tap_check(fates[REPLAY_TRACE_MAYBE_GAP] > 0);
     tap_check(fates[REPLAY_TRACE_MAYBE_EXPIRED] > 0);

@@ -103,9 +103,12 @@ static void describe(struct log *log, const struct locating *s)
 {
     struct event_location *l = s->location;
     struct bytes channel = bytes_of(l->channel, l->channel_len);
+    struct vector all = {0};
 
+    (void)vector_set(&all, VECTOR_FLOOR, UINT64_MAX);
     l->state = state_of(log, s, channel);
-    l->duplicate = l->keyed && l->state != EVENT_LOCATION_PENDING &&
+    l->repeated = l->keyed && log_find_is_duplicate(log, l->place, &all);
+    l->duplicate = l->repeated && l->state != EVENT_LOCATION_PENDING &&
                    log_find_is_duplicate(log, l->place, NULL);
     if (l->duplicate && (log_find_key(log,
                                       channel,

@@ -103,6 +103,7 @@ static int open_log(struct server_common *c, struct why *why)
     options.on_migration = on_migration;
     rc = log_open(&c->log, &options, why);
     if (rc == 0) {
+        log_seek_vector(c->log, &c->inherited);
         tell_opened(c->log);
     }
     return rc;

@@ -23,6 +23,7 @@ struct server_common {
         *in_force; /* for the main thread, as the next */
     unsigned shard_count;
     struct log *log;                /* NULL until it is open */
+    struct vector inherited;        /* what it had then */
     struct config_snapshot *config; /* in effect; for the main thread */
     struct cluster_status status;
     struct cluster_issuers issuers;

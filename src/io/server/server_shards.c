@@ -113,6 +113,7 @@ static void complete(struct shard_options *o,
     o->seed = server_common_random();
     o->random_seed = server_common_random();
     o->last_place = visible.place;
+    o->inherited = &common->inherited;
     o->lookup = log_view_lookup(common->log);
     o->lookup.locate = log_locate;
     o->refused = tell_refused;

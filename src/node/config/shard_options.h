@@ -192,6 +192,9 @@ struct shard_options {
     uint64_t seed;        /* of its maps */
     uint64_t random_seed; /* of what need not be secret */
     uint64_t last_place;  /* of the log, when the shard starts */
+
+    /* What the log had when the node started, visible or not; may be NULL. */
+    const struct vector *inherited;
     struct shard_lookup lookup;
     struct shard_cluster cluster;
     void (*refused)(const struct shard_refusal *refusal); /* NULL: not told */

@@ -3,7 +3,7 @@
 #include "src/node/explain/explain_event.h"
 
 #include "base/event/event.h"
-#include "src/node/config/config_snapshot.h"
+#include "src/node/config/shard_options.h"
 #include "src/node/config/source_rules.h"
 #include "src/node/explain/explain_words.h"
 
@@ -39,6 +39,14 @@ bool explain_event_channel(struct bytes object, struct channel_name *ret)
     }
     channel_name_of(text, ret);
     return true;
+}
+
+bool explain_event_inherited(const struct explain_event *event,
+                             const struct shard_options *options)
+{
+    return options->inherited != NULL &&
+           vector_get(options->inherited, event->name.origin) >=
+               event->name.sequence;
 }
 
 const struct source_rules *explain_event_source(

@@ -13,6 +13,7 @@
 #include "proto/appsync/channel_name.h"
 
 struct config_snapshot;
+struct shard_options;
 struct source_rules;
 
 struct explain_event {
@@ -26,6 +27,11 @@ bool explain_event_read(struct bytes question, struct explain_event *ret);
 
 /* The member "channel" of a question or a part. False: it has no valid one. */
 bool explain_event_channel(struct bytes object, struct channel_name *ret);
+
+/* Whether this node's log had come as far as the event when the node started.
+ */
+bool explain_event_inherited(const struct explain_event *event,
+                             const struct shard_options *options);
 
 /* The source whose partition is the event's origin; NULL: none is configured.
  */

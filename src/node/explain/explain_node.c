@@ -19,8 +19,8 @@ static const struct verdict_row locations[] = {
     [EVENT_LOCATION_RETAINED] = {"held", EXPLAIN_GOOD,
         "The node holds the event, and readers can get it."},
     [EVENT_LOCATION_PENDING] = {"awaiting_copies", EXPLAIN_WAITING,
-        "The node has the event on disk, but hides it until enough nodes "
-        "have it and the events before it."},
+        "The node has the event on disk, but holds it back until it and the "
+        "events before it have enough copies."},
     [EVENT_LOCATION_UNRETAINED] = {"not_retained", EXPLAIN_INFO,
         "The event's namespace keeps no history, so only live subscribers "
         "could get it."},
@@ -31,15 +31,16 @@ static const struct verdict_row locations[] = {
         "The event has expired, because it is older than the namespace's "
         "age_max."},
     [EVENT_LOCATION_EVICTED] = {"evicted", EXPLAIN_INFO,
-        "The events around this one were evicted, because a log was over its "
-        "budget and their namespace held the most for its log_share."},
+        "The log reached log.bytes_max, and the event's namespace lost its "
+        "oldest events because it held the most for its log_share."},
     [EVENT_LOCATION_TRIMMED] = {"trimmed", EXPLAIN_INFO,
         "The node's log no longer reaches back to the event. Logs are trimmed "
         "to log.age_max and log.bytes_max."},
     [EVENT_LOCATION_DAMAGED] = {"damaged", EXPLAIN_BAD,
         "The node's log has no readable record where the event would be."},
     [EVENT_LOCATION_ABSENT] = {"never_stored", EXPLAIN_BAD,
-        "The node's log goes on past this identifier without it."},
+        "The node has later events from the same node or partition, but not "
+        "this one."},
     [EVENT_LOCATION_AHEAD] = {"lacking", EXPLAIN_WAITING,
         "The node has not received the event so far."},
     [EVENT_LOCATION_FOREIGN] = {"unknown_origin", EXPLAIN_UNKNOWN,
@@ -77,12 +78,12 @@ static const struct verdict_row outcomes[] = {
 
 static void write_record(const struct event_location *l, struct buffer *out)
 {
-    explain_words_open(out, "records", '[');
+    json_edit_open(out, "records", '[');
     buffer_u8(out, '{');
-    explain_words_string(out, "channel", bytes_of(l->channel, l->channel_len));
+    json_edit_string(out, "channel", bytes_of(l->channel, l->channel_len));
     json_edit_number(out, "bytes", l->bytes);
     json_edit_number(out, "time_ms", l->time_ms);
-    explain_words_flag(out, "idempotent", l->keyed);
+    json_edit_flag(out, "idempotent", l->keyed);
     buffer_text(out, "}]");
 }
 
@@ -116,7 +117,7 @@ void explain_node_log(const struct shard *shard,
     if (location->duplicate && location->state == EVENT_LOCATION_RETAINED) {
         set_duplicate(&v, location);
     }
-    explain_words_open(out, "nodes", '[');
+    json_edit_open(out, "nodes", '[');
     buffer_u8(out, '{');
     json_edit_text(out, "node", explain_words_node(shard->options.node).text);
     explain_words_write(&v, out);
@@ -125,8 +126,7 @@ void explain_node_log(const struct shard *shard,
         return;
     }
     write_record(location, out);
-    if (location->place <= shard->options.last_place) {
-        json_edit_number(out, "restarted", 1);
+    if (explain_event_inherited(event, &shard->options)) {
         json_edit_number(out,
                          "origin_restarted",
                          event_is_engine(event->name.sequence) ||
@@ -161,7 +161,7 @@ void explain_node_handler(const struct shard *shard,
         explain_words_add(
             &v, " It was published with %u bytes.", (unsigned)r->bytes);
     }
-    explain_words_open(out, "handled", '[');
+    json_edit_open(out, "handled", '[');
     buffer_u8(out, '{');
     explain_words_write(&v, out);
     json_edit_text(out, "node", explain_words_node(shard->options.node).text);

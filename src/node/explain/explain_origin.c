@@ -108,7 +108,7 @@ static void judge_recorded(struct explain_origin *o)
                !as_a_node_says(o, "expired_window", "expired")) {
         set_accepted(o, "awaiting_copies", EXPLAIN_WAITING);
         explain_words_add(v,
-                          " It is on the disk of %zu %s, and stays hidden "
+                          " It is on the disk of %zu %s, but nobody gets it "
                           "until it and the events before it have enough "
                           "copies.",
                           waiting,
@@ -120,7 +120,7 @@ static void judge_recorded(struct explain_origin *o)
                           lacking,
                           lacking == 1 ? "node has" : "nodes have");
     }
-    if (json_value_type(json_value_find(o->facts, "idempotent")) == JSON_TRUE) {
+    if (json_value_true(json_value_find(o->facts, "idempotent"))) {
         explain_words_add(v,
                           " It has an idempotency key, so a publish that "
                           "repeated the key was not delivered again.");
@@ -157,7 +157,7 @@ static void set_foreign(struct explain_origin *o)
 static void judge_random(struct explain_origin *o)
 {
     uint64_t forgotten_ms =
-        explain_words_number(o->result, "handler_forgotten_ms");
+        json_value_number_at(o->result, "handler_forgotten_ms");
 
     explain_words_set(
         &o->verdict,
@@ -264,7 +264,7 @@ void explain_origin_judge(struct explain_origin *o)
     o->recorded = o->event.named && o->channel.len > 0;
     o->time_ms = o->event.named && !is_engine(o)
                      ? event_sequence_ms(o->event.name.sequence)
-                     : explain_words_number(o->facts, "time_ms");
+                     : json_value_number_at(o->facts, "time_ms");
     if (o->recorded) {
         judge_recorded(o);
     } else if (o->event.named) {
@@ -293,7 +293,7 @@ static void write_source(const struct explain_origin *o, struct buffer *out)
         return;
     }
     dot = strchr(source->name_space, '.');
-    explain_words_open(out, "source", '{');
+    json_edit_open(out, "source", '{');
     json_edit_text(
         out, "namespace", dot != NULL ? dot + 1 : source->name_space);
     json_edit_text(out, "engine", source->options.engine);
@@ -307,12 +307,12 @@ static void write_facts(const struct explain_origin *o, struct buffer *out)
     struct bytes api = channel_name_api(channel_name_namespace(&o->channel));
     struct channel_name room;
 
-    explain_words_string(out, "api", api.len > 0 ? api : bytes_text("default"));
-    explain_words_string(
+    json_edit_string(out, "api", api.len > 0 ? api : bytes_text("default"));
+    json_edit_string(
         out,
         "channel",
         channel_name_view(channel_name_unscoped(&o->channel, &room)));
-    json_edit_number(out, "bytes", explain_words_number(o->facts, "bytes"));
+    json_edit_number(out, "bytes", json_value_number_at(o->facts, "bytes"));
     json_edit_value(out, "idempotent", json_value_find(o->facts, "idempotent"));
     json_edit_value(out, "node", json_value_find(o->facts, "node"));
 }
@@ -322,7 +322,7 @@ static void write_event(const struct explain_origin *o, struct buffer *out)
     bool issued = strcmp(o->verdict.code, "foreign") != 0 &&
                   strcmp(o->verdict.code, "never_stored") != 0;
 
-    explain_words_open(out, "event", '{');
+    json_edit_open(out, "event", '{');
     explain_words_write(&o->verdict, out);
     if (o->channel.len > 0) {
         write_facts(o, out);
@@ -343,12 +343,12 @@ static void write_event(const struct explain_origin *o, struct buffer *out)
 static const char *handler_doubt(const struct explain_origin *o)
 {
     uint64_t forgotten_ms =
-        explain_words_number(o->result, "handler_forgotten_ms");
+        json_value_number_at(o->result, "handler_forgotten_ms");
 
     if (is_engine(o) ? o->incomplete : !origin_responded(o)) {
         return "The node that would know has not responded.";
     }
-    if (explain_words_number(o->result, "origin_restarted") > 0) {
+    if (json_value_number_at(o->result, "origin_restarted") > 0) {
         return "A restart has cleared the node's records since.";
     }
     if (forgotten_ms > 0 &&
@@ -391,7 +391,7 @@ void explain_origin_write(const struct explain_origin *o, struct buffer *out)
 
     write_event(o, out);
     json_edit_value(out, "nodes", json_value_find(o->result, "nodes"));
-    explain_words_open(out, "handler", '{');
+    json_edit_open(out, "handler", '{');
     if (handled.len > 0) {
         json_edit_others(out, handled, internal);
     } else {

@@ -6,6 +6,7 @@
 #include "base/cleanup.h"
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
+#include "src/node/explain/explain_doubt.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -77,7 +78,7 @@ static void write_list(struct bytes result,
     bool any =
         json_value_open(&j, json_value_find(result, name), JSON_ARRAY_BEGIN);
 
-    explain_words_open(out, name, '[');
+    json_edit_open(out, name, '[');
     while (any && json_value_item(&j, &item)) {
         json_edit_next(out);
         buffer_u8(out, '{');
@@ -92,27 +93,13 @@ static void write_list(struct bytes result,
     buffer_u8(out, ']');
 }
 
-/* Why a connection that got the event may be unknown; NULL: none can be. */
-static const char *doubt_of(const struct explain_origin *o)
+static void set_unknown(const char *user, struct explain_verdict *v)
 {
-    uint64_t forgotten_ms =
-        explain_words_number(o->result, "connections_forgotten_ms");
-    struct bytes nodes = json_value_find(o->result, "nodes");
-
-    if (o->incomplete) {
-        return "a node did not respond";
-    }
-    if (explain_words_number(o->result, "restarted") > 0) {
-        return "a node has restarted since and forgotten its connections";
-    }
-    if (explain_words_count(nodes, "code", "trimmed") > 0 ||
-        explain_words_count(nodes, "code", "evicted") > 0) {
-        return "a node has dropped the event and cannot check for a restart";
-    }
-    return forgotten_ms > 0 &&
-                   forgotten_ms + EXPLAIN_ORIGIN_CLOCKS_MS >= o->time_ms
-               ? "records of closed connections have been overwritten since"
-               : NULL;
+    explain_words_set(v,
+                      "unknown",
+                      EXPLAIN_UNKNOWN,
+                      "It is not known whether user %s got the event.",
+                      user);
 }
 
 static void judge_missed(const struct explain_origin *o,
@@ -120,17 +107,17 @@ static void judge_missed(const struct explain_origin *o,
                          struct bytes best,
                          struct explain_verdict *v)
 {
-    const char *doubt = doubt_of(o);
+    struct explain_verdict why = {0};
+    enum explain_doubt doubt = explain_doubt_judge(o, &why);
 
-    if (doubt != NULL) {
-        explain_words_set(v,
-                          "unknown",
-                          EXPLAIN_UNKNOWN,
-                          "No known connection of user %s got the event, but "
-                          "%s.",
-                          user,
-                          doubt);
-    } else if (explain_words_number(o->result, "present") > 0) {
+    if (doubt == EXPLAIN_DOUBT_SENT) {
+        set_unknown(user, v);
+        explain_words_add(v, "%s", why.message);
+        if (best.len > 0) {
+            explain_words_add(v, " No known connection got it.");
+        }
+    } else if (doubt == EXPLAIN_DOUBT_CONNECTED ||
+               json_value_number_at(o->result, "present") > 0) {
         explain_words_set(v,
                           "missed",
                           EXPLAIN_BAD,
@@ -145,17 +132,23 @@ static void judge_missed(const struct explain_origin *o,
     }
     if (best.len == 0) {
         explain_words_add(v,
-                          " No node knows a WebSocket or stream of that user, "
-                          "and history requests leave no record.");
+                          " No node has a record of this user: check the name "
+                          "with 'weir connections'. History requests are not "
+                          "recorded.");
+    }
+    explain_words_add_json(v, json_value_find(best, "message"));
+    if (doubt == EXPLAIN_DOUBT_CONNECTED) {
+        explain_words_add(v, "%s", why.message);
     }
 }
 
 static void judge_reached(const struct explain_origin *o,
                           const char *user,
-                          bool confirmed,
+                          struct bytes best,
                           struct explain_verdict *v)
 {
-    uint64_t missed = explain_words_number(o->result, "missed");
+    uint64_t missed = json_value_number_at(o->result, "missed");
+    bool confirmed = json_value_is(json_value_find(best, "code"), "confirmed");
 
     explain_words_set(v,
                       confirmed ? "confirmed" : "sent",
@@ -163,6 +156,9 @@ static void judge_reached(const struct explain_origin *o,
                       confirmed ? "A client of user %s confirmed the event."
                                 : "The event was sent to user %s.",
                       user);
+    if (!confirmed) {
+        explain_words_add_json(v, json_value_find(best, "message"));
+    }
     if (missed > 0) {
         explain_words_add(v,
                           " %" PRIu64 " other %s of the user missed it.",
@@ -179,29 +175,20 @@ static void judge_user(const struct explain_origin *o,
     struct bytes level = json_value_find(best, "level");
 
     if (json_value_is(level, "good")) {
-        bool confirmed =
-            json_value_is(json_value_find(best, "code"), "confirmed");
-
-        judge_reached(o, user, confirmed, v);
-        if (confirmed) {
-            return;
-        }
+        judge_reached(o, user, best, v);
     } else if (json_value_is(level, "waiting")) {
         explain_words_set(v,
                           "pending",
                           EXPLAIN_WAITING,
                           "The event is still on its way to user %s.",
                           user);
+        explain_words_add_json(v, json_value_find(best, "message"));
     } else if (json_value_is(level, "unknown")) {
-        explain_words_set(v,
-                          "unknown",
-                          EXPLAIN_UNKNOWN,
-                          "It is not known whether user %s got the event.",
-                          user);
+        set_unknown(user, v);
+        explain_words_add_json(v, json_value_find(best, "message"));
     } else {
         judge_missed(o, user, best, v);
     }
-    explain_words_add_json(v, json_value_find(best, "message"));
 }
 
 /* Of an event that no log has, so that no connection was looked at. */
@@ -234,7 +221,7 @@ static void write_conclusion(const struct explain_origin *o,
                !judge_sinks(o->result, EXPLAIN_BAD, &v)) {
         (void)judge_sinks(o->result, EXPLAIN_WAITING, &v);
     }
-    explain_words_open(out, "conclusion", '{');
+    json_edit_open(out, "conclusion", '{');
     explain_words_write(&v, out);
     buffer_u8(out, '}');
 }
@@ -263,11 +250,11 @@ void explain_report(const struct explain_origin *o,
     explain_origin_write(o, out);
     write_list(o->result, "sinks", true, out);
     if (name != NULL) {
-        explain_words_open(out, "user", '{');
-        explain_words_string(out, "name", bytes_text(name));
+        json_edit_open(out, "user", '{');
+        json_edit_string(out, "name", bytes_text(name));
         explain_words_write(&user, out);
         json_edit_number(
-            out, "total", explain_words_number(o->result, "total"));
+            out, "total", json_value_number_at(o->result, "total"));
         write_list(o->result, "connections", false, out);
         buffer_u8(out, '}');
     }

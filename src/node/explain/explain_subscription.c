@@ -45,19 +45,22 @@ static void unknown(const struct judging *q, const char *message)
     (void)find(q, "unknown", EXPLAIN_WEIGHT_UNKNOWN, message);
 }
 
-static void add_end(const struct judging *q)
+/* `when` relates the end to the event, and may be empty. */
+static void add_end(const struct judging *q, const char *when)
 {
     const struct client_record *r = q->record;
+    struct explain_verdict *v = &q->finding->verdict;
 
     if (r->ended_ms == 0) {
         return;
     }
-    explain_words_add(&q->finding->verdict,
-                      " The %s ended at %s (%s)%s%.*s.",
+    explain_words_add(v,
+                      "%sThe %s ended at %s%s%s%.*s.",
+                      v->message[0] != '\0' ? " " : "",
                       r->kind == CLIENT_RECORD_UNSUBSCRIBED ? "subscription"
                                                             : "connection",
                       explain_words_time(r->ended_ms).text,
-                      r->reason != NULL ? r->reason : "unknown",
+                      when,
                       r->message.len > 0 ? ": " : "",
                       (int)r->message.len,
                       r->message.len > 0 ? (const char *)r->message.data : "");
@@ -74,41 +77,48 @@ static bool source_changed(const struct explain_subject *s)
                                 s->event, s->shard->options.config, &partition);
 }
 
-static void judge_sent(const struct judging *q, bool confirmed)
+static void judge_unsent(const struct judging *q)
 {
     const struct client_record *r = q->record;
-    bool closed = r->kind == CLIENT_RECORD_CLOSED;
+    bool open = r->kind == CLIENT_RECORD_OPEN;
 
+    explain_words_add(
+        find(q,
+             open ? "buffered" : "unknown",
+             open ? EXPLAIN_WEIGHT_PENDING : EXPLAIN_WEIGHT_UNKNOWN,
+             "It was either sent, or"),
+        open ? " is among the %u bytes that wait for the client to read."
+             : " was among the %u bytes that still waited for the client.",
+        (unsigned)r->unsent_bytes);
+    add_end(q, "");
+}
+
+static void judge_sent(const struct judging *q, struct replay_trace_verdict v)
+{
     if (source_changed(q->subject)) {
         unknown(q,
-                "The subscription is past the event, but the namespace's "
-                "source has changed, and a replay skips earlier events.");
-    } else if (confirmed) {
+                "The namespace's source has changed since the event, so a "
+                "replay may have skipped it.");
+    } else if (q->subject->location->repeated && v.replayed) {
+        (void)find(q,
+                   "duplicate",
+                   EXPLAIN_WEIGHT_UNKNOWN,
+                   "Another event has the same idempotency key, and the "
+                   "subscription may have got that one instead.");
+    } else if (v.fate == REPLAY_TRACE_CONFIRMED) {
         (void)find(q,
                    "confirmed",
                    EXPLAIN_WEIGHT_CONFIRMED,
-                   "The event was sent, and the client confirmed it by "
-                   "responding to a later ping.");
-    } else if (r->unsent_bytes == 0) {
+                   "The client confirmed it by responding to a later ping.");
+    } else if (q->record->unsent_bytes > 0) {
+        judge_unsent(q);
+    } else {
         (void)find(q,
                    "sent",
                    EXPLAIN_WEIGHT_SENT,
-                   "The event was written to the connection's socket, which "
-                   "does not prove that the client read it.");
-        add_end(q);
-    } else {
-        explain_words_add(
-            find(q,
-                 r->kind == CLIENT_RECORD_OPEN ? "buffered" : "unknown",
-                 r->kind == CLIENT_RECORD_OPEN ? EXPLAIN_WEIGHT_PENDING
-                                               : EXPLAIN_WEIGHT_UNKNOWN,
-                 "The event was put into the connection's send buffer."),
-            " It may be among the %u bytes that the client %s.",
-            (unsigned)r->unsent_bytes,
-            closed                          ? "never took"
-            : r->kind == CLIENT_RECORD_OPEN ? "has not taken yet"
-                                            : "had not taken at the end");
-        add_end(q);
+                   "It was written to the socket, which does not prove that "
+                   "the client read it.");
+        add_end(q, "");
     }
 }
 
@@ -123,64 +133,75 @@ static void judge_ended(const struct judging *q)
                : r->kind == CLIENT_RECORD_UNSUBSCRIBED ? "ended_before"
                                                        : "closed_before",
                earlier ? EXPLAIN_WEIGHT_NOT_SUBSCRIBED : EXPLAIN_WEIGHT_MISSED,
-               earlier ? "The event came after the subscription had ended."
-                       : "The subscription had not reached the event yet.");
+               "");
     q->finding->time_ms = r->ended_ms;
-    add_end(q);
+    add_end(
+        q, earlier ? ", before the event" : ", before the event could be sent");
 }
 
 static void judge_ahead(const struct judging *q)
 {
     enum event_location_state state = q->subject->location->state;
     const struct subscription *open = q->subscription->open;
+    const char *message = "The client is behind, and is being sent earlier "
+                          "events as fast as it reads them.";
 
     if (open == NULL || !client_subscribes(open->client)) {
         judge_ended(q);
+        return;
+    }
+    if (open->replay == NULL) {
+        message = "The node is about to send it.";
     } else if (state == EVENT_LOCATION_OUT_OF_WINDOW ||
                state == EVENT_LOCATION_TOO_OLD) {
         (void)find(q,
-                   "queued",
-                   EXPLAIN_WEIGHT_PENDING,
-                   "The subscription has not reached the event, which has "
-                   "expired meanwhile. A replay will report it as a gap.");
-    } else {
-        (void)find(q,
-                   "queued",
-                   EXPLAIN_WEIGHT_PENDING,
-                   open->replay != NULL
-                       ? "The subscription is catching up from the log as fast "
-                         "as its client reads, and has not reached the event."
-                       : "The node is about to deliver the event.");
+                   "gap",
+                   EXPLAIN_WEIGHT_MISSED,
+                   "The client is behind, and the event expired "
+                   "before it could be sent.");
+        return;
     }
+    (void)find(q, "queued", EXPLAIN_WEIGHT_PENDING, message);
 }
 
 static void judge_gap(const struct judging *q, const char *reason)
 {
-    (void)find(
-        q,
-        "gap",
-        EXPLAIN_WEIGHT_MISSED,
-        strcmp(reason, "slow") == 0
-            ? "The event fell into a gap: the client read too slowly, and "
-              "the namespace keeps no history."
-        : strcmp(reason, "corrupt") == 0
-            ? "The event fell into a gap: its record was damaged or missing "
-              "on this node."
-            : "The event fell into a gap: it was no longer retained when the "
-              "subscription reached it.");
-    add_end(q);
+    (void)find(q,
+               "gap",
+               EXPLAIN_WEIGHT_MISSED,
+               strcmp(reason, "slow") == 0
+                   ? "The client read too slowly, and the namespace keeps no "
+                     "history from which to catch up."
+               : strcmp(reason, "corrupt") == 0
+                   ? "The node's copy of it was damaged or missing."
+                   : "It was no longer retained when the subscription reached "
+                     "it.");
+    add_end(q, "");
 }
 
-static void judge_before(const struct judging *q,
-                         const char *code,
-                         const char *rest)
+static void judge_before(const struct judging *q, enum replay_trace_fate fate)
 {
+    const char *code = "before_replay";
+    const char *rest = " with a replay that started after the event.";
+
+    if (fate == REPLAY_TRACE_BEFORE_LIVE) {
+        code = "subscribed_later";
+        rest = ", after the event, and asked for no replay.";
+    } else if (fate == REPLAY_TRACE_BEFORE_RESUME) {
+        code = "before_resume";
+        rest = ", and resumed an earlier one from a point after the event.";
+    } else if (fate == REPLAY_TRACE_PASSED) {
+        rest = ", and its replay skipped the event, which was no longer "
+               "retained.";
+    } else if (q->subject->location->state != EVENT_LOCATION_RETAINED) {
+        rest = ". Its replay did not go back far enough, or the event was no "
+               "longer retained.";
+    }
     q->finding->time_ms = q->subscription->began_ms;
-    explain_words_add(
-        find(q, code, EXPLAIN_WEIGHT_NOT_SUBSCRIBED, "The subscription began"),
-        " at %s, %s",
-        explain_words_time(q->subscription->began_ms).text,
-        rest);
+    explain_words_add(find(q, code, EXPLAIN_WEIGHT_NOT_SUBSCRIBED, ""),
+                      "The subscription began at %s%s",
+                      explain_words_time(q->subscription->began_ms).text,
+                      rest);
 }
 
 static void judge(const struct judging *q, struct replay_trace_verdict v)
@@ -188,44 +209,34 @@ static void judge(const struct judging *q, struct replay_trace_verdict v)
     switch (v.fate) {
     case REPLAY_TRACE_SENT:
     case REPLAY_TRACE_CONFIRMED:
-        judge_sent(q, v.fate == REPLAY_TRACE_CONFIRMED);
+        judge_sent(q, v);
         return;
     case REPLAY_TRACE_AHEAD:
         judge_ahead(q);
         return;
     case REPLAY_TRACE_BEFORE_LIVE:
-        judge_before(
-            q, "subscribed_later", "after the event, and asked for no replay.");
-        return;
     case REPLAY_TRACE_BEFORE_REPLAY:
-        judge_before(q,
-                     "before_replay",
-                     "with a replay that did not include the event. Its cursor "
-                     "covered the event, or it did not ask far enough back.");
-        return;
     case REPLAY_TRACE_BEFORE_RESUME:
-        judge_before(q,
-                     "before_resume",
-                     "and resumed after the event. Its predecessor had "
-                     "confirmed the event, or had begun after it.");
+    case REPLAY_TRACE_PASSED:
+        judge_before(q, v.fate);
         return;
     case REPLAY_TRACE_GAP:
         judge_gap(q, v.gap_reason);
         return;
     case REPLAY_TRACE_MAYBE_GAP:
         unknown(q,
-                "The subscription had more gaps than are remembered, and "
-                "the event is in or between the older ones.");
+                "The subscription lost events around that time, too often "
+                "for the node to remember which.");
         return;
     case REPLAY_TRACE_MAYBE_EXPIRED:
         unknown(q,
-                "The subscription's replay has passed the event, which has "
-                "expired and may have done so before the replay.");
+                "The subscription's replay skipped expired events of that "
+                "time, and this may have been one of them.");
         return;
     case REPLAY_TRACE_PLACELESS:
         unknown(q,
-                "The node's log no longer has the event, so it cannot be "
-                "compared with the subscription's position.");
+                "The subscription's node no longer has the event, and cannot "
+                "tell whether it sent it.");
         return;
     }
     check_unreachable();
@@ -250,7 +261,8 @@ void explain_subscription(const struct explain_subject *subject,
         .origin = subject->event->name.origin,
         .sequence = subject->event->name.sequence,
         .place = to_come ? 0 : l->place,
-        .expired = l->state != EVENT_LOCATION_RETAINED};
+        .expired = l->state != EVENT_LOCATION_RETAINED,
+        .apis_hash = subject->shard->options.config->apis_hash};
     struct replay_trace_verdict v =
         open != NULL ? replay_trace_judge_open(
                            open, resume_session_confirmed(open), &event)
@@ -258,21 +270,23 @@ void explain_subscription(const struct explain_subject *subject,
     bool due = v.fate == REPLAY_TRACE_AHEAD || v.fate == REPLAY_TRACE_PLACELESS;
 
     ret->time_ms = subject->time_ms;
-    if (l->duplicate) {
+    if (l->duplicate && !v.replayed && v.fate != REPLAY_TRACE_BEFORE_LIVE) {
         (void)find(&q,
                    "duplicate",
-                   EXPLAIN_WEIGHT_UNKNOWN,
-                   "The node delivers an earlier event with the same "
-                   "idempotency key in place of this one.");
+                   EXPLAIN_WEIGHT_MISSED,
+                   "An earlier event has the same idempotency key, and the "
+                   "node sends only that one.");
     } else if (!to_come || !due) {
         judge(&q, v);
     } else if (record->ended_ms != 0) {
         judge_ended(&q);
     } else {
-        (void)find(&q,
-                   "awaiting_node",
-                   EXPLAIN_WEIGHT_PENDING,
-                   "The subscription matches, but its node cannot deliver the "
-                   "event yet: it lacks the event, or waits for copies.");
+        (void)find(
+            &q,
+            "awaiting_node",
+            EXPLAIN_WEIGHT_PENDING,
+            l->state == EVENT_LOCATION_PENDING
+                ? "The subscription's node is waiting for enough copies of it."
+                : "The subscription's node has not received it yet.");
     }
 }

@@ -8,6 +8,7 @@
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/explain/explain_doubt.h"
 #include "src/node/explain/explain_node.h"
 #include "src/node/explain/explain_user.h"
 #include "src/node/explain/explain_words.h"
@@ -63,8 +64,7 @@ static bool next_sink(struct shard *shard, struct survey_part *part)
         .origin = s->event.name.origin,
         .sequence = s->event.name.sequence,
         .channel = channel_name_view(&s->channel),
-        .admin = json_value_type(json_value_find(part->question, "admin")) ==
-                 JSON_TRUE};
+        .admin = json_value_true(json_value_find(part->question, "admin"))};
 
     return !s->location.duplicate &&
            sink_fate_next(shard, &event, &s->sink_index, &part->out);
@@ -88,7 +88,7 @@ static bool step_user(struct shard *shard, struct survey_part *part)
             .event = &s->event,
             .location = &s->location,
             .channel = &s->channel,
-            .time_ms = explain_words_number(part->question, "time_ms")},
+            .time_ms = json_value_number_at(part->question, "time_ms")},
         &part->out);
 }
 
@@ -100,7 +100,7 @@ static bool step(struct shard *shard, struct survey_part *part)
     if (s->stage == STAGE_EVENT) {
         done = !begin(shard, part);
         if (!done) {
-            explain_words_open(&part->out, "sinks", '[');
+            json_edit_open(&part->out, "sinks", '[');
         }
         s->stage = STAGE_SINKS;
     } else if (s->stage == STAGE_USER) {
@@ -160,19 +160,19 @@ static const struct {
     {"handled", join},
     {"sinks", sink_fate_merge},
     {"connections", explain_user_merge},
+    {"lost", first},
+    {"gone", explain_doubt_merge},
 };
 
 static const struct {
     const char *name;
     bool latest; /* rather than the sum */
 } numbers[] = {
-    {"restarted", false},
     {"origin_restarted", false},
     {"total", false},
     {"present", false},
     {"missed", false},
     {"handler_forgotten_ms", true},
-    {"connections_forgotten_ms", true},
 };
 
 static void merge(struct bytes question,
@@ -195,7 +195,7 @@ static void merge(struct bytes question,
         uint64_t all = 0;
 
         for (size_t i = 0; i < count; i++) {
-            uint64_t one = explain_words_number(parts[i], numbers[n].name);
+            uint64_t one = json_value_number_at(parts[i], numbers[n].name);
 
             all = numbers[n].latest ? larger(all, one) : all + one;
         }

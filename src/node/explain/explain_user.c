@@ -8,6 +8,7 @@
 #include "proto/json/json_value.h"
 #include "src/node/client/client_record.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/explain/explain_doubt.h"
 #include "src/node/presence/connection_record.h"
 #include "src/node/survey/survey.h"
 
@@ -89,7 +90,7 @@ void explain_user_merge(const struct bytes *arrays,
         bool any = json_value_open(&j, arrays[i], JSON_ARRAY_BEGIN);
 
         while (any && json_value_item(&j, &item)) {
-            uint64_t rank = explain_words_number(item, "rank");
+            uint64_t rank = json_value_number_at(item, "rank");
 
             if (wants(&list, rank)) {
                 insert(&list, rank, item);
@@ -194,10 +195,9 @@ static void judge_refusal(const struct explain_subject *subject,
     explain_words_set(&f->verdict,
                       "refused",
                       EXPLAIN_BAD,
-                      "A request to %s was refused at %s (%s): %.*s.",
+                      "The node refused a request to %s at %s: %.*s.",
                       r->operation,
                       explain_words_time(r->ended_ms).text,
-                      r->reason,
                       (int)r->message.len,
                       r->message.len > 0 ? (const char *)r->message.data : "");
 }
@@ -222,9 +222,9 @@ static void write_subscriptions(const struct explain_subject *subject,
         json_edit_next(out);
         buffer_u8(out, '{');
         if (s->id.len > 0) {
-            explain_words_string(out, "id", s->id);
+            json_edit_string(out, "id", s->id);
         }
-        explain_words_string(out, "channel", shown(s->pattern, &room));
+        json_edit_string(out, "channel", shown(s->pattern, &room));
         explain_words_write(&f.verdict, out);
         buffer_u8(out, '}');
     }
@@ -257,8 +257,9 @@ static void judge_subscriptions(const struct explain_subject *subject,
         explain_words_set(&best->verdict,
                           "unknown",
                           EXPLAIN_UNKNOWN,
-                          "The connection has more subscriptions than can be "
-                          "checked, and the first ones did not get the event.");
+                          "Only %d of the connection's subscriptions can be "
+                          "checked, and those did not get it.",
+                          CONNECTION_RECORD_SUBSCRIPTIONS_MAX);
     }
 }
 
@@ -280,7 +281,7 @@ static void write_connection(const struct shard *shard,
                    : r->kind == CLIENT_RECORD_CLOSED  ? "closed"
                    : r->kind == CLIENT_RECORD_REFUSED ? "refused"
                                                       : "unsubscribed");
-    explain_words_flag(out, "open", r->kind == CLIENT_RECORD_OPEN);
+    json_edit_flag(out, "open", r->kind == CLIENT_RECORD_OPEN);
     if (r->kind != CLIENT_RECORD_REFUSED) {
         json_edit_number(out, "opened_ms", r->opened_ms);
     }
@@ -320,20 +321,51 @@ static void keep(const struct visit *v,
     write_connection(v->subject->shard, item->record, out);
     explain_words_write(&f->verdict, out);
     json_edit_number(out, "rank", rank);
-    explain_words_open(out, "subscriptions", '[');
+    json_edit_open(out, "subscriptions", '[');
     write_subscriptions(v->subject, item, out);
     buffer_text(out, "]}");
     insert(&v->user->list, rank, buffer_view(out));
 }
 
-static void visit(void *context, const struct connection_item *item)
+static bool has_drained(const struct explain_user *user,
+                        const struct client_record *r)
+{
+    size_t count =
+        smaller(user->drained_count, (size_t)EXPLAIN_USER_CONNECTIONS_MAX);
+
+    for (size_t i = 0; i < count; i++) {
+        if (user->drained[i] == r->client_id) {
+            return r->ended_ms < user->began_ms;
+        }
+    }
+    return false;
+}
+
+/* The walk visits a connection before the subscriptions that it has ended. */
+static void follow_output(struct explain_user *user, struct client_record *r)
+{
+    if (r->kind == CLIENT_RECORD_UNSUBSCRIBED && has_drained(user, r)) {
+        r->unsent_bytes = 0;
+    } else if (r->unsent_bytes == 0 && (r->kind == CLIENT_RECORD_OPEN ||
+                                        r->kind == CLIENT_RECORD_CLOSED)) {
+        user->drained[user->drained_count++ % EXPLAIN_USER_CONNECTIONS_MAX] =
+            r->client_id;
+    }
+}
+
+static void visit(void *context, const struct connection_item *visited)
 {
     const struct visit *v = context;
+    struct client_record record = *visited->record;
+    struct connection_item copy = *visited;
+    const struct connection_item *item = &copy;
     struct explain_finding f;
 
     if (!concerns(v->subject, item)) {
         return;
     }
+    follow_output(v->user, &record);
+    copy.record = &record;
     if (item->record->kind == CLIENT_RECORD_REFUSED) {
         judge_refusal(v->subject, item->record, &f);
     } else {
@@ -360,6 +392,7 @@ bool explain_user_step(struct explain_user *user,
 
     if (user->name == NULL) {
         user->name = json_value_string(json_value_find(question, "user"));
+        user->began_ms = shard->now.wall_ms;
         buffer_init(&user->text, SURVEY_PART_BYTES_MAX);
     }
     if (user->name == NULL) {
@@ -378,11 +411,7 @@ bool explain_user_step(struct explain_user *user,
     json_edit_number(out, "total", user->total);
     json_edit_number(out, "present", user->present);
     json_edit_number(out, "missed", user->missed);
-    json_edit_number(
-        out,
-        "connections_forgotten_ms",
-        larger(client_record_forgotten_ms(shard, CLIENT_RECORD_CLOSED),
-               client_record_forgotten_ms(shard, CLIENT_RECORD_UNSUBSCRIBED)));
+    explain_doubt_write(subject, filter.user, out);
     return true;
 }
 

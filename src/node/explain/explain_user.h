@@ -7,7 +7,8 @@
  *     total        how many there were
  *     present      how many were open at the time of the event
  *     missed       how many were subscribed, and did not get it
- *     connections_forgotten_ms */
+ *
+ * and those of explain_doubt.h. */
 #ifndef NODE_EXPLAIN_EXPLAIN_USER_H
 #define NODE_EXPLAIN_EXPLAIN_USER_H
 
@@ -33,6 +34,12 @@ struct explain_user {
     uint64_t total;
     uint64_t present;
     uint64_t missed;
+
+    /* The last connections that had no unsent bytes, so they have sent all of
+     * the subscriptions that ended before `began_ms`. */
+    uint64_t began_ms;
+    uint64_t drained[EXPLAIN_USER_CONNECTIONS_MAX];
+    size_t drained_count;
 };
 
 /* One short step. True: it has appended its members to `out`. */

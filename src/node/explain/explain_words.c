@@ -63,7 +63,7 @@ void explain_words_write(const struct explain_verdict *v, struct buffer *out)
 {
     json_edit_text(out, "code", v->code);
     json_edit_text(out, "level", explain_words_level(v->level));
-    explain_words_string(out, "message", bytes_text(v->message));
+    json_edit_string(out, "message", bytes_text(v->message));
 }
 
 struct explain_text explain_words_time(uint64_t ms)
@@ -80,32 +80,6 @@ struct explain_text explain_words_node(uint64_t node)
 
     (void)snprintf(t.text, sizeof(t.text), "%016" PRIx64, node);
     return t;
-}
-
-void explain_words_open(struct buffer *out, const char *name, char bracket)
-{
-    json_edit_name(out, bytes_text(name));
-    buffer_u8(out, (uint8_t)bracket);
-}
-
-void explain_words_string(struct buffer *out,
-                          const char *name,
-                          struct bytes text)
-{
-    json_edit_name(out, bytes_text(name));
-    json_value_quote(text, out);
-}
-
-void explain_words_flag(struct buffer *out, const char *name, bool value)
-{
-    json_edit_value(out, name, bytes_text(value ? "true" : "false"));
-}
-
-uint64_t explain_words_number(struct bytes object, const char *name)
-{
-    uint64_t number;
-
-    return text_decimal(json_value_find(object, name), &number) ? number : 0;
 }
 
 struct bytes explain_words_plain(struct bytes object, const char *name)

@@ -45,16 +45,8 @@ struct explain_text {
 struct explain_text explain_words_time(uint64_t ms);
 struct explain_text explain_words_node(uint64_t node);
 
-/* Begin a member that is an object or an array, with '{' or '['. */
-void explain_words_open(struct buffer *out, const char *name, char bracket);
-void explain_words_string(struct buffer *out,
-                          const char *name,
-                          struct bytes text);
-void explain_words_flag(struct buffer *out, const char *name, bool value);
-
-/* A member of an object: 0 unless it is a whole number; empty unless it is a
- * string, whose escapes stay as they are; an array's first item, or empty. */
-uint64_t explain_words_number(struct bytes object, const char *name);
+/* A member of an object: empty unless it is a string, whose escapes stay as
+ * they are; an array's first item, or empty. */
 struct bytes explain_words_plain(struct bytes object, const char *name);
 struct bytes explain_words_first(struct bytes object, const char *name);
 

@@ -77,6 +77,9 @@ static void give_one(struct replay *replay,
         }
         shard_count(shard, gaps, 1);
     }
+    if (page->passes.count > 0 && s->format->live) {
+        replay_trace_pass(s, &page->passes);
+    }
     delivery_page_give(s, page->mark);
     if (s->format->lags != NULL && s->format->lags(s)) {
         live = present = false;

@@ -34,6 +34,7 @@ static void begin(struct shard *shard,
     page->gapped = false;
     page->ended = false;
     page->corrupt = false;
+    page->passes.count = 0;
     if (!page->back) {
         replay_gap_begin(shard, page);
     }
@@ -84,6 +85,18 @@ static bool is_past(const struct replay *replay, uint64_t place)
            place <= replay->since_place;
 }
 
+static void note_passed(struct replay_page *page, uint64_t from, uint64_t to)
+{
+    struct replay_trace_passes *p = &page->passes;
+
+    if (p->count > 0 && page->passed_count == page->count) {
+        p->runs[p->count - 1].to = to;
+    } else {
+        replay_trace_add_run(p, (struct replay_trace_run){from, to, false});
+    }
+    page->passed_count = page->count;
+}
+
 /* What left the window of the page's channel. */
 static void add_window_gap(const struct shard *shard,
                            struct replay_page *page,
@@ -98,6 +111,7 @@ static void add_window_gap(const struct shard *shard,
     }
     if (is_past(replay, missed->place)) {
         replay_gap_pass(page, &missed->to);
+        note_passed(page, page->next_place, missed->place);
     } else {
         replay_gap_add(page, &missed->to, reason_of(replay));
         page->gap.counted = missed->exact;
@@ -207,6 +221,8 @@ static bool add_record(struct shard *shard,
                                    .time_ms = record->time_ms,
                                    .cursor = &page->at});
         page->count++;
+    } else if (record->state != EVENT_OTHER) {
+        note_passed(page, record->place, record->place);
     }
     return true;
 }

@@ -11,6 +11,7 @@
 #include "proto/appsync/answer.h"
 #include "src/node/fanout/delivery.h"
 #include "src/node/fanout/log_page.h"
+#include "src/node/fanout/replay_trace.h"
 
 struct replay;
 struct replay_group;
@@ -36,6 +37,9 @@ struct replay_page {
     bool ended;           /* what comes next is not for this page */
     bool corrupt;         /* something was, behind what it has */
     struct answer_gap gap;
+
+    struct replay_trace_passes passes;
+    uint64_t passed_count; /* `count` at the last of those */
 };
 
 /* Say what page is to be read next; false when nobody wants one. It is fanout's

@@ -3,7 +3,8 @@
 #include "src/node/fanout/replay_trace.h"
 
 #include "base/alloc.h"
-#include "src/node/fanout/format.h"
+#include "proto/appsync/answer.h"
+#include "src/node/client/shard_state.h"
 #include "src/node/fanout/replay.h"
 #include "src/node/fanout/subscription.h"
 
@@ -20,7 +21,12 @@ struct gap {
 /* Its vectors are compact, and each may be NULL. */
 struct replay_trace_detail {
     uint64_t first_place;
-    uint64_t quiet_place; /* up to here, expired events cause no gap */
+
+    /* An event in a mixed run was sent if it is still retained, unless its
+     * window has grown and regained it. */
+    struct replay_trace_passes *passes; /* may be NULL */
+    uint64_t passed_apis_hash; /* 0: not known, or it changed meanwhile */
+
     struct vector *start; /* NULL: it began in the present */
     struct vector *end;   /* of the replay that it had when it ended */
     struct vector *confirmed;
@@ -75,9 +81,6 @@ void replay_trace_start(struct subscription *s,
     replay_trace_found(s, start->place, &start->at);
     d->searching = start->last > 0;
     d->resumed = start->resumed;
-    if (start->only_retained || !s->format->cursors) {
-        d->quiet_place = start->since_place;
-    }
 }
 
 void replay_trace_found(struct subscription *s,
@@ -105,10 +108,11 @@ void replay_trace_gap(struct subscription *s, const struct answer_gap *gap)
 {
     struct replay_trace_detail *d = detail_of(s);
 
-    if (d->gaps == NULL) {
-        d->gaps = alloc_zero(REPLAY_TRACE_GAPS_MAX * sizeof(d->gaps[0]));
-    } else if (d->gap_count == REPLAY_TRACE_GAPS_MAX) {
+    if (d->gap_count == REPLAY_TRACE_GAPS_MAX) {
         join_oldest_gaps(d);
+    } else {
+        d->gaps =
+            alloc_resize(d->gaps, (d->gap_count + 1U) * sizeof(d->gaps[0]));
     }
     d->gaps[d->gap_count++] = (struct gap){.from = vector_compact(&gap->from),
                                            .to = vector_compact(&gap->to),
@@ -120,6 +124,36 @@ void replay_trace_gap(struct subscription *s, const struct answer_gap *gap)
         vector_copy(&start, d->start);
         vector_limit(&start, &gap->to);
         replace(&d->start, &start);
+    }
+}
+
+void replay_trace_add_run(struct replay_trace_passes *passes,
+                          struct replay_trace_run run)
+{
+    struct replay_trace_run *runs = passes->runs;
+
+    if (passes->count == REPLAY_TRACE_RUNS_MAX) {
+        runs[1].from = runs[0].from;
+        runs[1].mixed = true;
+        memmove(runs, runs + 1, --passes->count * sizeof(runs[0]));
+    }
+    runs[passes->count++] = run;
+}
+
+void replay_trace_pass(struct subscription *s,
+                       const struct replay_trace_passes *passes)
+{
+    struct replay_trace_detail *d = detail_of(s);
+    uint64_t apis_hash = s->client->shard->options.config->apis_hash;
+
+    if (d->passes == NULL) {
+        d->passes = alloc_zero(sizeof(*d->passes));
+        d->passed_apis_hash = apis_hash;
+    } else if (d->passed_apis_hash != apis_hash) {
+        d->passed_apis_hash = 0;
+    }
+    for (size_t i = 0; i < passes->count; i++) {
+        replay_trace_add_run(d->passes, passes->runs[i]);
     }
 }
 
@@ -156,6 +190,7 @@ void replay_trace_done(struct replay_trace *trace)
         free(d->gaps[i].to);
     }
     free(d->gaps);
+    free(d->passes);
     free(d->start);
     free(d->end);
     free(d->confirmed);
@@ -177,8 +212,8 @@ size_t replay_trace_bytes(const struct replay_trace *trace)
         return 0;
     }
     bytes = sizeof(*d) + bytes_of_vector(d->start) + bytes_of_vector(d->end) +
-            bytes_of_vector(d->confirmed) +
-            (d->gap_count > 0 ? REPLAY_TRACE_GAPS_MAX * sizeof(d->gaps[0]) : 0);
+            bytes_of_vector(d->confirmed) + d->gap_count * sizeof(d->gaps[0]) +
+            (d->passes != NULL ? sizeof(*d->passes) : 0);
     for (size_t i = 0; i < d->gap_count; i++) {
         bytes += vector_bytes(d->gaps[i].from) + vector_bytes(d->gaps[i].to);
     }
@@ -199,6 +234,27 @@ static const struct gap *gap_of(const struct replay_trace_detail *d,
         }
     }
     return NULL;
+}
+
+/* Of an event that the subscription has left behind, without a gap. */
+static enum replay_trace_fate fate_behind(const struct replay_trace_detail *d,
+                                          const struct replay_trace_event *e)
+{
+    for (size_t i = 0; d->passes != NULL && i < d->passes->count; i++) {
+        const struct replay_trace_run *run = &d->passes->runs[i];
+
+        if (e->place < run->from || e->place > run->to) {
+            continue;
+        }
+        if (!run->mixed) {
+            return REPLAY_TRACE_PASSED;
+        }
+        if (e->expired || e->apis_hash == 0 ||
+            e->apis_hash != d->passed_apis_hash) {
+            return REPLAY_TRACE_MAYBE_EXPIRED;
+        }
+    }
+    return REPLAY_TRACE_SENT;
 }
 
 /* `at` is the position of its replay; NULL: it is live. */
@@ -226,8 +282,7 @@ static enum replay_trace_fate fate_of(const struct replay_trace *t,
     if (e->place == 0) {
         return REPLAY_TRACE_PLACELESS;
     }
-    return e->expired && e->place <= d->quiet_place ? REPLAY_TRACE_MAYBE_EXPIRED
-                                                    : REPLAY_TRACE_SENT;
+    return fate_behind(d, e);
 }
 
 static struct replay_trace_verdict judge(struct replay_trace t,
@@ -242,6 +297,7 @@ static struct replay_trace_verdict judge(struct replay_trace t,
         t.detail = &none;
     }
     v.fate = fate_of(&t, at, e);
+    v.replayed = t.detail->start != NULL;
     if (v.fate == REPLAY_TRACE_GAP) {
         v.gap_reason = gap_of(t.detail, e)->reason;
     } else if (v.fate == REPLAY_TRACE_SENT && covers(confirmed, e)) {

@@ -16,8 +16,9 @@ struct replay_start;
 struct replay_trace_detail;
 struct subscription;
 
-/* Beyond this many gaps, the oldest two become one that is not exact. */
-#define REPLAY_TRACE_GAPS_MAX 4
+/* Beyond this many, the oldest two become one that is not exact. */
+#define REPLAY_TRACE_GAPS_MAX 16
+#define REPLAY_TRACE_RUNS_MAX 32
 
 /* Of a subscription that has ended. Zeroed, it holds no memory. */
 struct replay_trace {
@@ -39,6 +40,24 @@ void replay_trace_found(struct subscription *s,
 /* It misses these events, whether its client is told or closed. */
 void replay_trace_gap(struct subscription *s, const struct answer_gap *gap);
 
+/* Places that a replay has passed without a gap and without sending anything,
+ * because their events had expired before it began. */
+struct replay_trace_run {
+    uint64_t from;
+    uint64_t to;
+    bool mixed; /* several runs, and what was sent between them */
+};
+
+struct replay_trace_passes {
+    size_t count;
+    struct replay_trace_run runs[REPLAY_TRACE_RUNS_MAX]; /* oldest first */
+};
+
+void replay_trace_add_run(struct replay_trace_passes *passes,
+                          struct replay_trace_run run);
+void replay_trace_pass(struct subscription *s,
+                       const struct replay_trace_passes *passes);
+
 /* It is about to end, and its client has confirmed what `at` covers. */
 void replay_trace_confirm(struct subscription *s, const struct vector *at);
 
@@ -54,8 +73,9 @@ size_t replay_trace_bytes(const struct replay_trace *trace);
 struct replay_trace_event {
     uint64_t origin;
     uint64_t sequence;
-    uint64_t place; /* 0: the log does not have it, or it is not visible */
-    bool expired;   /* it has left its channel's window by now */
+    uint64_t place;     /* 0: the log does not have it, or it is not visible */
+    bool expired;       /* it has left its channel's window by now */
+    uint64_t apis_hash; /* of the present configuration, which has the window */
 };
 
 enum replay_trace_fate {
@@ -65,6 +85,7 @@ enum replay_trace_fate {
     REPLAY_TRACE_BEFORE_LIVE,   /* it began later, without a replay */
     REPLAY_TRACE_BEFORE_REPLAY, /* its replay began behind the event */
     REPLAY_TRACE_BEFORE_RESUME, /* likewise, from a confirmed position */
+    REPLAY_TRACE_PASSED,        /* it had expired before the replay began */
     REPLAY_TRACE_GAP,
     REPLAY_TRACE_MAYBE_GAP,     /* between gaps that were joined */
     REPLAY_TRACE_MAYBE_EXPIRED, /* a replay may have passed it silently */
@@ -74,6 +95,7 @@ enum replay_trace_fate {
 struct replay_trace_verdict {
     enum replay_trace_fate fate;
     const char *gap_reason; /* with REPLAY_TRACE_GAP, as the protocol has it */
+    bool replayed;          /* it began in the past */
 };
 
 /* For one that has ended, and for one that has not. `confirmed` is what its
