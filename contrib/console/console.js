@@ -26,9 +26,29 @@ const NOT_FOUND = {
         link(`Go to ${PAGES[0].title}`, PAGES[0].path)))),
 };
 
+const SCROLLS_MAX = 100;
+
+/** @type {Map<number, number>} Scroll positions, by entry of the history. */
+const scrolls = new Map();
+let entry = 0;
 let visit = new AbortController();
 /** @type {string | null} The heading of the last visit. */
 let lastTitle = null;
+
+/**
+ * The browser cannot restore a position for Back, because the content comes
+ * later. So each entry of the history gets a number.
+ */
+function rememberScroll() {
+    scrolls.set(entry, byId('page').scrollTop);
+    if (scrolls.size > SCROLLS_MAX) {
+        scrolls.delete([...scrolls.keys()][0]);
+    }
+    if (history.state === null) {
+        history.replaceState(Math.random(), '');
+    }
+    entry = history.state;
+}
 
 /** @param {boolean} open */
 function showMenu(open) {
@@ -82,6 +102,9 @@ function newView(page, params) {
                 byId('page-about').replaceChildren(...nodes(content));
             }
         },
+        loaded() {
+            byId('page').scrollTop ||= scrolls.get(entry) ?? 0;
+        },
     };
 }
 
@@ -96,6 +119,9 @@ function placeFocus(focusedId) {
 
     if (kept) {
         kept.focus();
+        if (kept instanceof HTMLInputElement) {
+            kept.selectionStart = kept.value.length;
+        }
     } else if (!byId('page').hidden) {
         byId('page-title').focus();
     } else if (!byId('editor').contains(document.activeElement)) {
@@ -111,6 +137,7 @@ async function show() {
     const {signal} = visit;
 
     takeLinkKey();
+    rememberScroll();
     const {path, params} = here();
     const home = session.development ? editor : PAGES[0];
     const page = path === '' ? home

@@ -3,13 +3,16 @@
 // and one origin, and it is never left in the address.
 
 import {byId, el, withAttributes} from './kit/dom.js';
+import {nodeTime} from './kit/format.js';
 import {code} from './kit/parts.js';
 import {RequestError, errorText, request, session} from './kit/request.js';
 
 const KEY = 'weir-session';
 const REASON = 'weir-signed-out';
+const CLOCK_ERROR_MS = 5000;
 
 let problemText = sessionStorage.getItem(REASON) ?? '';
+let keyExpiresMs = Infinity;
 
 sessionStorage.removeItem(REASON);
 
@@ -24,9 +27,8 @@ function whyRefused(error) {
     if (error.lacksPermission) {
         return 'This key is valid, but it is not an admin or monitor key.';
     }
-    return /expired/.test(error.message) ? 'The key has expired.'
-        : 'The node rejected the key. It may be incomplete, revoked, or from ' +
-            'another cluster.';
+    return 'The node rejected the key. It may be incomplete, expired, ' +
+        'revoked, or from another cluster.';
 }
 
 /** @param {string} key */
@@ -36,9 +38,11 @@ async function signIn(key) {
         throw new Error('This is not a key. A key is one word that starts ' +
             'with weir1_.');
     }
-    const {role, now_ms: nowMs} = await request(key, '/session');
+    const {role, now_ms: nowMs, expires_ms: expiresMs} =
+        await request(key, '/session');
 
     Object.assign(session, {key, role, clockOffsetMs: nowMs - Date.now()});
+    keyExpiresMs = expiresMs || Infinity;
     sessionStorage.setItem(KEY, key);
     problemText = '';
 }
@@ -53,12 +57,17 @@ function signOut(reason) {
     location.reload();
 }
 
-/** Moves the key of a link (#key=KEY) out of the address. */
+/**
+ * Moves the key of a link (#key=KEY) out of the address. Only a development node
+ * accepts it, because the browser's history keeps the link.
+ */
 export function takeLinkKey() {
     const key = new URLSearchParams(location.hash.slice(1)).get('key');
 
     if (key !== null) {
         history.replaceState(null, '', location.pathname);
+    }
+    if (key !== null && session.development) {
         sessionStorage.setItem(KEY, key);
         Object.assign(session, {key: '', role: null, linkKey: key});
     }
@@ -103,7 +112,8 @@ export function loginForm(done) {
         problem, el('button', 'main', 'Sign in'),
         el('small', '', session.development
             ? ['The development key is in ', code('DIR/dev/api-key'), '.']
-            : [code('weir key issue --monitor'), ' creates a read-only key.'],
+            : [code('weir key issue --issuer FILE --monitor'),
+                ' creates a read-only key.'],
         ' The browser keeps your key for this tab only.'));
 
     problem.hidden = problemText === '';
@@ -123,6 +133,8 @@ export function loginForm(done) {
     return el('section', '', form);
 }
 
-session.onRejected = (error) =>
-    signOut(`You were signed out. ${whyRefused(error)}`);
+// A 401 does not say why. The offset of the node's clock is only an estimate.
+session.onRejected = () => signOut(`You were signed out. ${
+    nodeTime() + CLOCK_ERROR_MS >= keyExpiresMs ? 'The key has expired.'
+        : 'The key was revoked, or its issuer is no longer trusted.'}`);
 byId('sign-out').addEventListener('click', () => signOut(''));

@@ -70,7 +70,9 @@ async function secretOf(api, {hint, description}) {
  * @returns {HTMLElement}
  */
 function storedKey(api, key) {
-    return button(`Use key ${key.description || key.hint}`, async () => {
+    const text = `Use key …${key.hint.slice(-4)} ${key.description}`;
+
+    return button(text.trim(), async () => {
         try {
             connectWith(api, await secretOf(api, key));
         } catch (error) {

@@ -80,7 +80,7 @@ export async function pick(params, signal) {
     const api = apis.find((one) => one.id === id);
 
     apiSelect.replaceChildren(
-        ...apis.map((one) => new Option(one.name || one.id, one.id)));
+        ...apis.map((one) => new Option(one.label, one.id)));
     apiSelect.value = api ? id : connection.apiId;
     $('picker').hidden = false;
     if (!api) {

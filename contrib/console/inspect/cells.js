@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Pieces that several of these pages show, and the links between the pages.
 
-import {code, el, link, nodeName, withAttributes} from '../kit/kit.js';
+import {code, el, link, withAttributes} from '../kit/kit.js';
 
 /** @import {Content, View} from '../kit/kit.js' */
 
@@ -15,22 +15,6 @@ export const PAGE_ITEMS = 50;
 export function paramsOf(view, names) {
     return Object.fromEntries(
         names.map((name) => [name, view.params.get(name)]));
-}
-
-/**
- * @param {string} text
- * @returns {string}
- */
-export function capitalized(text) {
-    return text.charAt(0).toUpperCase() + text.slice(1);
-}
-
-/**
- * @param {string} name A value such as "slow_consumer".
- * @returns {string} "Slow consumer".
- */
-export function labelOf(name) {
-    return capitalized(name.replaceAll('_', ' '));
 }
 
 /**
@@ -77,12 +61,4 @@ export function channelLink(channel, api = 'default') {
 export function eventLink(identifier) {
     return withAttributes(link(code(identifier), 'explain', {identifier}),
         {title: 'Look up this event'});
-}
-
-/**
- * @param {string} node
- * @returns {HTMLElement}
- */
-export function nodeLink(node) {
-    return link(nodeName(node), 'cluster', {node});
 }

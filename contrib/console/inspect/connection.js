@@ -3,11 +3,10 @@
 // button that closes it.
 
 import {adminOnly, ago, badge, button, bytes, card, code, confirm, copyable,
-    count, duration, el, empty, facts, link, live, missing, moment, none, post,
-    table, toast} from '../kit/kit.js';
-import {PAGE_ITEMS, channelLink, isolated, labelOf, nodeLink, noted}
-    from './cells.js';
-import {nameOf, status, userName} from './connection_cells.js';
+    count, duration, el, empty, facts, labelOf, link, live, missing, moment,
+    nameOf, nodeLink, none, post, table, toast} from '../kit/kit.js';
+import {PAGE_ITEMS, channelLink, isolated, noted} from './cells.js';
+import {status, userName} from './connection_cells.js';
 
 /** @import {Content, View} from '../kit/kit.js' */
 /** @import {Connection, Connections, Subscription}
@@ -173,7 +172,7 @@ function draw(view, [open, ended], refresh) {
     }
     return [
         !item && missing(open),
-        el('div', 'halves', clientCard(item ?? others[0]),
+        el('div', 'pair', clientCard(item ?? others[0]),
             item && connectionCard(item)),
         el('div', 'row spread',
             user && link('Look up an event for this user', 'explain', {user}),

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The items of GET /connections, and what the list and the details both show.
 
-import {badge, bytes, el, plural, soft} from '../kit/kit.js';
-import {capitalized, isolated, labelOf, noted} from './cells.js';
+import {badge, bytes, capitalized, el, labelOf, plural, soft}
+    from '../kit/kit.js';
+import {isolated, noted} from './cells.js';
 
 /** @import {Content, Tone} from '../kit/kit.js' */
 /**
@@ -51,22 +52,7 @@ import {capitalized, isolated, labelOf, noted} from './cells.js';
  * @property {{node: string, reason: string}[]} missing
  */
 
-/** @type {Record<string, string>} */
-const NAMES = {
-    websocket: 'WebSocket', sse: 'Event stream', http: 'HTTP',
-    API_KEY: 'API key', AWS_IAM: 'IAM', OPENID_CONNECT: 'OpenID Connect',
-    AMAZON_COGNITO_USER_POOLS: 'Cognito', AWS_LAMBDA: 'Authorizer',
-    CLIENT_CERTIFICATE: 'Certificate',
-};
 const ORDINARY_ENDS = ['client_closed', 'unsubscribed', 'operator', 'shutdown'];
-
-/**
- * @param {string} value A transport or an authorization mode.
- * @returns {string}
- */
-export function nameOf(value) {
-    return NAMES[value] ?? value;
-}
 
 /**
  * @param {Connection} item

@@ -2,10 +2,10 @@
 // The list of the cluster's connections: open, closed and refused.
 
 import {ago, apiField, code, count, el, empty, filters, link, live, missing,
-    moment, nodeName, none, paging, soft, table} from '../kit/kit.js';
+    moment, nameOf, nodeName, none, paging, soft, table} from '../kit/kit.js';
 import {PAGE_ITEMS, apiNote, channelLink, noted, paramsOf} from './cells.js';
 import {showConnection} from './connection.js';
-import {nameOf, status, userName} from './connection_cells.js';
+import {status, userName} from './connection_cells.js';
 
 /** @import {Column, Content, Field, Page, View} from '../kit/kit.js' */
 /** @import {Connection, Connections} from './connection_cells.js' */
@@ -131,7 +131,7 @@ export const connections = {
             showConnection(view, id);
             return;
         }
-        view.describe('The clients of all nodes, newest first.');
+        view.describe('WebSockets and event streams on all nodes, newest first.');
         view.root.append(filters(view, fields(view)), live(view, {
             load: (get) => get('/connections', {state, limit: PAGE_ITEMS,
                 ...paramsOf(view, [...FILTERS, 'after'])}),

@@ -3,10 +3,10 @@
 // the handler to the user. The server words every verdict; this page colors it
 // by its level, so a verdict that a newer node adds needs no change here.
 
-import {badge, banner, bytes, code, el, empty, facts, filters, link, live,
-    missing, moment, nodeName, plural, soft, withAttributes}
+import {badge, banner, bytes, code, el, empty, facts, filters, labelOf, link,
+    live, missing, moment, nodeLink, nodeName, plural, soft, withAttributes}
     from '../kit/kit.js';
-import {apiNote, channelLink, isolated, labelOf, nodeLink} from './cells.js';
+import {apiNote, channelLink, isolated} from './cells.js';
 
 /** @import {Content, Page, Tone} from '../kit/kit.js' */
 /** @typedef {{code: string, level: string, message: string}} Verdict */

@@ -2,11 +2,10 @@
 // One sink: its state, the events that it cannot deliver, its latest attempts
 // and its settings.
 
-import {ago, badge, banner, bytes, card, code, count, duration, el, empty,
-    facts, isAdmin, link, live, missing, moment, none, paging, plural, post,
-    pre, soft, table, tiles} from '../kit/kit.js';
-import {capitalized, channelLink, eventLink, labelOf, nodeLink, noted}
-    from './cells.js';
+import {ago, badge, banner, bytes, capitalized, card, code, count, duration, el,
+    empty, facts, isAdmin, labelOf, link, live, missing, moment, nodeLink, none,
+    paging, plural, post, pre, soft, table, tiles} from '../kit/kit.js';
+import {channelLink, eventLink, noted} from './cells.js';
 import {SinkActions} from './sink_actions.js';
 import {channelsOf, lag, toneOf} from './sink_cells.js';
 

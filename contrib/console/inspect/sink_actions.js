@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // The buttons that change a sink. A monitor gets none of them.
 
-import {adminOnly, banner, button, confirm, duration, el, moment, plural, post,
-    toast, withAttributes} from '../kit/kit.js';
+import {adminOnly, banner, button, capitalized, confirm, duration, el, moment,
+    plural, post, toast, withAttributes} from '../kit/kit.js';
 import {errorText} from '../kit/request.js';
 import {fieldValue} from '../kit/times.js';
-import {capitalized} from './cells.js';
 
 /** @import {Content, Tone} from '../kit/kit.js' */
 /** @import {Sink} from './sink_cells.js' */

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // A sink as /sinks describes it, and what the list and the details both show.
 
-import {badge, duration, el, none} from '../kit/kit.js';
-import {apiNote, channelLink, labelOf, noted} from './cells.js';
+import {badge, duration, el, labelOf, none} from '../kit/kit.js';
+import {apiNote, channelLink, noted} from './cells.js';
 
 /** @import {Content, Tone} from '../kit/kit.js' */
 /**

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The list of sinks.
 
-import {ago, badge, code, count, empty, link, live, none, table}
-    from '../kit/kit.js';
-import {capitalized, nodeLink, noted} from './cells.js';
+import {ago, badge, capitalized, code, count, empty, link, live, nodeLink, none,
+    table} from '../kit/kit.js';
+import {noted} from './cells.js';
 import {showSink} from './sink.js';
 import {channelsOf, lag, stateBadge} from './sink_cells.js';
 

@@ -32,11 +32,11 @@ export function apiField(anyText = 'All APIs') {
         label: 'API',
         options: [['', anyText], ...knownApis],
         async load(signal) {
-            /** @type {{items: {id: string, name?: string}[]}} */
+            /** @type {{items: {id: string, label: string}[]}} */
             const {items: apis} = await catalog(signal);
 
             knownApis = apis.length < 2 ? []
-                : apis.map(({id, name}) => [id, name || id]);
+                : apis.map(({id, label}) => [id, label]);
             return [['', anyText], ...knownApis];
         },
     };

@@ -1,11 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-// Numbers, sizes, durations and times, as the pages show them.
+// Numbers, sizes, durations, times and names, as the pages show them.
 
 import {el} from './dom.js';
 import {session} from './request.js';
 import {precise, short} from './times.js';
 
 const SIZE_UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
+
+/** @type {Record<string, string>} */
+const NAMES = {
+    websocket: 'WebSocket', sse: 'Event stream', http: 'HTTP',
+    API_KEY: 'API key', AWS_IAM: 'IAM', OPENID_CONNECT: 'OpenID Connect',
+    AMAZON_COGNITO_USER_POOLS: 'Cognito', AWS_LAMBDA: 'Authorizer',
+    CLIENT_CERTIFICATE: 'Client certificate',
+};
 
 /** @returns {HTMLElement} What stands for an absent value. */
 export function none() {
@@ -116,4 +124,28 @@ export function ago(ms) {
  */
 export function moment(ms) {
     return time(ms, short);
+}
+
+/**
+ * @param {string} text
+ * @returns {string}
+ */
+export function capitalized(text) {
+    return text.charAt(0).toUpperCase() + text.slice(1);
+}
+
+/**
+ * @param {string} name A value such as "slow_consumer".
+ * @returns {string} "Slow consumer".
+ */
+export function labelOf(name) {
+    return capitalized(name.replaceAll('_', ' '));
+}
+
+/**
+ * @param {string} value A transport or an authorization mode.
+ * @returns {string}
+ */
+export function nameOf(value) {
+    return NAMES[value] ?? value;
 }

@@ -20,6 +20,7 @@
  * @property {(text: string, parent?: boolean) => void} setTitle With `parent`,
  *     a link leads back to the page without parameters.
  * @property {(...content: Content[]) => void} describe A line below the heading.
+ * @property {() => void} loaded Call it when the content has arrived.
  */
 /**
  * @typedef {object} Page
@@ -32,11 +33,11 @@ export {address, go, link} from './address.js';
 export {confirm} from './confirm.js';
 export {button, copy, el, toast, withAttributes} from './dom.js';
 export {apiField, filters} from './filters.js';
-export {ago, bytes, count, duration, moment, nodeTime, none, plural}
-    from './format.js';
+export {ago, bytes, capitalized, count, duration, labelOf, moment, nameOf,
+    nodeTime, none, plural} from './format.js';
 export {live} from './live.js';
-export {badge, banner, card, code, copyable, empty, facts, missing, nodeName,
-    pre, soft, tiles} from './parts.js';
+export {badge, banner, card, code, copyable, empty, facts, missing, nodeLink,
+    nodeName, pre, soft, tiles} from './parts.js';
 export {RequestError, adminOnly, catalog, get, isAdmin, post}
     from './request.js';
 export {paging, table} from './table.js';

@@ -130,6 +130,9 @@ class Region {
             this.notice.replaceChildren();
             if (!(polled && this.shownAt && inUse(this.body))) {
                 redraw(this.body, draw(data, () => this.refresh()));
+                if (!this.shownAt) {
+                    this.view.loaded();
+                }
                 this.shownAt = new Date();
             }
         } catch (error) {

@@ -1,11 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 // The small parts that pages are made of.
 
+import {link} from './address.js';
 import {button, copy, el, withAttributes} from './dom.js';
 import {plural} from './format.js';
 
 /** @import {Content} from './dom.js' */
 /** @typedef {'good' | 'warn' | 'bad' | 'info' | 'plain'} Tone */
+
+/** @type {Record<string, string>} The reasons that are unclear by themselves. */
+const ABSENCES = {unsupported: 'older release', unlinked: 'no link',
+    left: 'shut down'};
 
 /**
  * @param {Content} text
@@ -68,14 +73,22 @@ export function nodeName(id) {
 }
 
 /**
+ * @param {string} id
+ * @returns {HTMLElement}
+ */
+export function nodeLink(id) {
+    return link(nodeName(id), 'cluster', {node: id});
+}
+
+/**
  * @param {{missing?: {node: string, reason: string, message?: string}[]}}
  *     response
  * @returns {HTMLElement | null} A warning, if any node did not respond.
  */
 export function missing({missing: absent = []}) {
     const names = absent.map(({node, reason, message = ''}, i) => [
-        i > 0 && ', ', nodeName(node),
-        withAttributes(el('span', '', ` (${reason.replaceAll('_', ' ')})`),
+        i > 0 && ', ', nodeLink(node),
+        withAttributes(el('span', '', ` (${ABSENCES[reason] ?? reason})`),
             {title: message})]);
 
     return absent.length === 0 ? null : banner('warn',

@@ -15,7 +15,7 @@ export const session = {
     linkKey: '', // from the address, until the editor has taken it
     /** @type {'admin' | 'monitor' | null} Null until the key is accepted. */
     role: null,
-    /** @type {(error: RequestError) => void} Called after a 401. */
+    /** @type {() => void} Called after a 401. */
     onRejected: () => {},
 };
 
@@ -123,7 +123,7 @@ async function inSession(target, options) {
     } catch (error) {
         if (error instanceof RequestError && error.status === 401 &&
             !error.lacksPermission && key === session.key) {
-            session.onRejected(error);
+            session.onRejected();
         }
         throw error;
     }
@@ -151,7 +151,8 @@ export function post(path, body, params) {
 
 /**
  * @param {AbortSignal} [signal]
- * @returns {Promise<any>} GET /catalog, with the APIs of all its pages.
+ * @returns {Promise<any>} GET /catalog, with the APIs of all its pages: the
+ *     default one, and then the others by name. Each gets a unique `label`.
  */
 export async function catalog(signal) {
     const all = await get('/catalog', {}, signal);
@@ -162,6 +163,17 @@ export async function catalog(signal) {
         all.items.push(...page.items);
         after = page.next;
     }
+    /** @type {{id: string, name: string, label: string}[]} */
+    const apis = all.items;
+
+    for (const api of apis) {
+        const {id, name} = api;
+
+        api.label = apis.some((one) => one !== api && one.name === name)
+            ? `${name} (${id})` : name || id;
+    }
+    apis.sort((a, b) => Number(b.id === 'default') - Number(a.id === 'default') ||
+        a.label.localeCompare(b.label, 'en', {numeric: true}));
     return all;
 }
 

@@ -21,10 +21,13 @@ const TRAIL_MAX = 1000;
 
 /**
  * The server pages forward only. This maps a page's `after` to that of the page
- * before it.
- * @type {Map<string, string>}
+ * before it, and to the number of items on all pages before it.
+ * @type {Map<string, {before: string, skipped?: number}>}
  */
 const trail = new Map();
+
+/** The button that led to the page that is loading. It gets the focus again. */
+let pressed = '';
 
 /**
  * @param {{title: string, numeric?: boolean, wide?: boolean}} column
@@ -80,6 +83,28 @@ export function table({label, columns, rows, key, empty}) {
 
 /**
  * @param {View} view
+ * @param {string} text
+ * @param {string | null | undefined} after Absent if there is no such page.
+ * @returns {HTMLElement}
+ */
+function step(view, text, after) {
+    const made = button(text, () => {
+        pressed = text;
+        go(view.path, {...Object.fromEntries(view.params), after});
+    });
+
+    made.disabled = typeof after !== 'string';
+    if (pressed === text) {
+        pressed = '';
+        // The button is not in the document yet.
+        queueMicrotask(() =>
+            document.activeElement?.id === 'page-title' && made.focus());
+    }
+    return made;
+}
+
+/**
+ * @param {View} view
  * @param {{items: unknown[], next?: string | null, total?: number}} list
  * @param {string} [noun] In the singular.
  * @returns {HTMLElement | null}
@@ -87,26 +112,26 @@ export function table({label, columns, rows, key, empty}) {
 export function paging(view, {items, next, total = items.length},
     noun = 'item') {
     const after = view.params.get('after') ?? '';
-    /**
-     * @param {string} text
-     * @param {string | null | undefined} target
-     */
-    const step = (text, target) => Object.assign(button(text, () => {
-        if (target === next && next) {
-            trail.set(next, after);
-        }
-        if (trail.size > TRAIL_MAX) {
-            trail.delete([...trail.keys()][0]);
-        }
-        go(view.path, {...Object.fromEntries(view.params), after: target});
-    }), {disabled: typeof target !== 'string'});
+    const skipped = after ? trail.get(after)?.skipped : 0;
 
     if (!after && !next) {
         return items.length === 0 ? null
             : el('div', 'paging', plural(total, noun));
     }
-    return el('div', 'paging',
-        el('span', '', `${count(items.length)} of ${plural(total, noun)}`),
-        step('First', after ? '' : null), step('Previous', trail.get(after)),
-        step('Next', next || null));
+    if (next) {
+        trail.set(next, {before: after,
+            skipped: skipped === undefined ? skipped : skipped + items.length});
+    }
+    if (trail.size > TRAIL_MAX) {
+        trail.delete([...trail.keys()][0]);
+    }
+    const shown = skipped === undefined || items.length === 0
+        ? count(items.length)
+        : `${count(skipped + 1)}–${count(skipped + items.length)}`;
+
+    return el('div', 'paging steps',
+        el('span', '', `${shown} of ${plural(total, noun)}`),
+        step(view, 'First', after ? '' : null),
+        step(view, 'Previous', trail.get(after)?.before),
+        step(view, 'Next', next || null));
 }

@@ -2,9 +2,9 @@
 // The APIs page: all APIs, or with the parameter `api` one API with its
 // namespaces and keys. The catalog has no secrets, so both roles see the same.
 
-import {ago, badge, banner, bytes, card, catalog, code, copyable, count,
-    duration, el, empty, facts, link, live, moment, nodeTime, none, plural,
-    soft, table} from '../kit/kit.js';
+import {ago, badge, banner, bytes, capitalized, card, catalog, code, copyable,
+    count, duration, el, empty, facts, link, live, moment, nameOf, nodeTime,
+    none, plural, soft, table} from '../kit/kit.js';
 
 /** @import {Column, Content, Page, View} from '../kit/kit.js' */
 /**
@@ -38,6 +38,7 @@ import {ago, badge, banner, bytes, card, catalog, code, copyable, count,
  * @typedef {object} Api
  * @property {string} id
  * @property {string} name
+ * @property {string} label The name, made unique. Only catalog() adds it.
  * @property {string} path
  * @property {string} dns
  * @property {boolean} tls
@@ -65,22 +66,12 @@ import {ago, badge, banner, bytes, card, catalog, code, copyable, count,
 
 const EXPIRES_SOON_MS = 3 * 86400000;
 
-/** @type {Record<string, string>} */
-const MODES = {
-    API_KEY: 'API key',
-    AWS_IAM: 'IAM',
-    OPENID_CONNECT: 'OpenID Connect',
-    AMAZON_COGNITO_USER_POOLS: 'Cognito',
-    AWS_LAMBDA: 'Authorizer',
-    CLIENT_CERTIFICATE: 'Client certificate',
-};
-
 /**
  * @param {string[]} all
  * @returns {Content}
  */
 function modes(all) {
-    return all.map((mode) => MODES[mode] ?? mode).join(', ') || none();
+    return all.map(nameOf).join(', ') || none();
 }
 
 /**
@@ -93,10 +84,12 @@ function faults(all, total = all.length) {
         el('strong', '', `The catalog has ${plural(total, 'fault')}.`),
         all.some(({reason}) => reason === null) &&
             ' Only an admin key can read the reasons.',
-        el('ul', 'problems', all.map(({kind, name, served, reason}) =>
+        el('ul', 'problems', all.map(({kind, api, name, served, reason}) =>
             el('li', '', served ? badge('served', 'warn')
                 : badge('not served', 'bad'),
-            el('span', '', `${kind} `, code(name), reason && `: ${reason}`)))));
+            el('span', '', `${capitalized(kind)} `, code(name),
+                api && [' of API ', link(api, 'apis', {api})],
+                reason && `: ${reason}`)))));
 }
 
 /**
@@ -117,8 +110,8 @@ function retention({history, events_max, bytes_max, age_max_ms}) {
  */
 function features(one) {
     const all = [
-        one.on_publish && 'onPublish handler',
-        one.on_subscribe && 'onSubscribe handler',
+        one.on_publish && 'publish handler',
+        one.on_subscribe && 'subscribe handler',
         one.source && 'source',
         one.presence && 'presence',
         one.resume_ms > 0 && `resume ${duration(one.resume_ms)}`,
@@ -265,6 +258,8 @@ export const apis = {
 
         if (api) {
             view.setTitle('API', true);
+        } else {
+            view.describe('Each API has its own namespaces, keys and channels.');
         }
         view.root.append(live(view, {
             load: (get) => api ? get('/catalog', {api}) : catalog(view.signal),

@@ -2,9 +2,10 @@
 // The cluster page: health, totals, nodes, plots and links. With the parameter
 // `node`, the same for one node.
 
-import {badge, banner, count, duration, el, empty, link, live, missing, none,
-    plural, tiles} from '../kit/kit.js';
-import {linkTable, nodeDetail, nodeTable} from './nodes.js';
+import {badge, banner, count, duration, el, empty, link, live, none, plural,
+    tiles} from '../kit/kit.js';
+import {isOlder, latencyText, linkTable, nodeDetail, nodeTable}
+    from './nodes.js';
 import {plots} from './plot.js';
 import {POLL_MS, record, reporters, steps} from './samples.js';
 
@@ -37,11 +38,7 @@ function timeAxis(ms) {
  * @returns {Plot}
  */
 function latency(title, name, idle) {
-    // The histograms resolve nothing outside of these bounds.
-    const format = (/** @type {number} */ ms) => ms < 1 ? '< 1 ms'
-        : ms >= 5000 ? '> 5 s' : duration(ms);
-
-    return {title, idle, format, axis: timeAxis, lines: [
+    return {title, idle, format: latencyText, axis: timeAxis, lines: [
         {name: 'median', of: (step) => step.percentile(name, 0.5)},
         {name: 'p99', of: (step) => step.percentile(name, 0.99)},
     ]};
@@ -121,12 +118,15 @@ function totals(stats, step) {
     return tiles([
         {label: 'Nodes alive', value: `${alive} of ${members.length}`,
             tone: alive < members.length ? 'bad' : 'plain',
-            note: `version ${versions.sort().join(', ')}`},
+            note: [`Version ${versions.sort().join(', ')}`,
+                members.some((one) => isOlder(stats, one)) && ' and older']},
         {label: 'Connections', value: count(gauge('connections_open')),
-            note: plural(gauge('websockets_open'), 'WebSocket')},
-        {label: 'Events/s', value: events, note: 'accepted'},
-        {label: 'Deliveries/s', value: deliveries,
-            note: `to ${plural(gauge('subscriptions_open'), 'subscription')}`},
+            note: `${count(gauge('websockets_open'))} WebSocket, ${count(
+                Math.max(0, gauge('connections_open') -
+                    gauge('websockets_open')))} HTTP`},
+        {label: 'Events per second', value: events, note: 'Accepted'},
+        {label: 'Deliveries per second', value: deliveries,
+            note: `To ${plural(gauge('subscriptions_open'), 'subscription')}`},
     ]);
 }
 
@@ -137,7 +137,10 @@ function totals(stats, step) {
 function drawCluster(stats) {
     const all = steps(null);
 
-    return [health(stats), missing(stats), totals(stats, all[all.length - 1]),
+    // The problems already name the nodes that are missing.
+    return [health(stats), totals(stats, all[all.length - 1]),
+        stats.missing.length > 0 && el('p', 'footnote', 'The totals leave out ' +
+            `${plural(stats.missing.length, 'node')} that did not respond.`),
         nodeTable(stats), plots(PLOTS, all), linkTable(stats, null)];
 }
 
@@ -173,6 +176,8 @@ export const cluster = {
 
         if (id) {
             view.setTitle(`Node ${id.slice(0, 8)}`, true);
+        } else {
+            view.describe('The health and the load of all nodes.');
         }
         view.root.append(live(view, {
             async load(get) {

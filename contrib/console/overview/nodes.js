@@ -2,8 +2,8 @@
 // The cluster's nodes: as a table, their links as a matrix, and one in detail.
 
 import {badge, bytes, card, code, copyable, count, duration, el, facts, link,
-    moment, nodeName, none, plural, soft, table} from '../kit/kit.js';
-import {behind, reporters} from './samples.js';
+    moment, nodeLink, none, plural, soft, table} from '../kit/kit.js';
+import {behind, recent, reporters} from './samples.js';
 
 /** @import {Column, Content, Tone} from '../kit/kit.js' */
 /** @import {Member, Reporter, Stats} from './samples.js' */
@@ -12,20 +12,32 @@ import {behind, reporters} from './samples.js';
 const TONES = {alive: 'good', suspect: 'warn', dead: 'bad'};
 
 /**
- * @param {string} id
- * @returns {HTMLElement}
+ * @param {number} ms A percentile.
+ * @returns {string} The histograms resolve nothing outside of these bounds.
  */
-export function nodeLink(id) {
-    return link(nodeName(id), 'cluster', {node: id});
+export function latencyText(ms) {
+    return ms < 1 ? '< 1 ms' : ms >= 5000 ? '> 5 s' : duration(ms);
 }
 
 /**
+ * @param {Stats} stats
+ * @param {Member} member
+ * @returns {boolean} Whether its release cannot report.
+ */
+export function isOlder({missing}, member) {
+    return missing.some(({node, reason}) =>
+        node === member.node && reason === 'unsupported');
+}
+
+/**
+ * @param {Stats} stats
  * @param {Member} member
  * @returns {Content}
  */
-function state(member) {
+function state(stats, member) {
     const trouble = member.responded ? member.readiness !== 'ok' && 'not ready'
-        : member.state === 'alive' && 'no response';
+        : member.state === 'alive' &&
+            (isOlder(stats, member) ? 'older release' : 'no response');
 
     return [badge(member.state, TONES[member.state]), ' ',
         trouble && badge(trouble, 'warn'),
@@ -81,7 +93,7 @@ export function nodeTable(stats) {
                 one.self && badge('this node'),
                 el('small', 'below', [one.responded && one.host, one.address]
                     .filter(Boolean).join(' · '))]},
-            {title: 'State', cell: state},
+            {title: 'State', cell: (one) => state(stats, one)},
             {title: 'Replication', cell: (one) => lagText(behind(stats, one))},
             reported('Version', ({version}) => version, false),
             reported('Uptime', (one) => duration(one.uptime_ms)),
@@ -89,6 +101,11 @@ export function nodeTable(stats) {
                 link(count(gauges.connections_open), 'connections', {node})),
             reported('Subscriptions',
                 ({gauges}) => count(gauges.subscriptions_open)),
+            reported('Publish p99', ({node}) => {
+                const ms = recent(node).percentile('publish', 0.99);
+
+                return ms === null ? none() : latencyText(ms);
+            }),
             reported('Memory',
                 ({gauges}) => bytes(gauges.process_resident_memory_bytes)),
             reported('Free disk', ({gauges}) => bytes(gauges.disk_free_bytes)),
@@ -172,7 +189,7 @@ export function nodeDetail(stats, one) {
 
     return el('div', 'pair', card('Node', facts([
         ['ID', copyable(one.node, 'Node ID')],
-        ['State', state(one)],
+        ['State', state(stats, one)],
         ['Replication', lagText(behind(stats, one))],
         one.responded && ['Host', one.host],
         one.responded && ['Version', one.version],

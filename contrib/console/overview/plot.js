@@ -139,7 +139,8 @@ export function plots(all, steps) {
     })));
 
     return [
-        el('div', 'plots', all.map((plot) => figure(plot, inView, windowMs))),
+        el('div', 'pair plots',
+            all.map((plot) => figure(plot, inView, windowMs))),
         withAttributes(el('details', 'values',
             el('summary', '', 'Latest values as a table'),
             table({

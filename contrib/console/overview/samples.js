@@ -73,6 +73,7 @@
 
 export const POLL_MS = 2000;
 const KEPT_MS = 5 * 60000;
+const RECENT_STEPS = 5;
 
 /** A longer interval had a pause or an outage in it, and is not plotted. */
 const INTERVAL_MS_MAX = 5 * POLL_MS;
@@ -187,4 +188,14 @@ export function steps(id) {
         return {at, joined,
             ...between(joined ? samples[i - 1].stats : stats, stats, id)};
     });
+}
+
+/**
+ * @param {string} id Of a node.
+ * @returns {Omit<Step, 'at' | 'joined'>} Its last few steps as one.
+ */
+export function recent(id) {
+    const last = samples.slice(-1 - RECENT_STEPS);
+
+    return between(last[0].stats, last[last.length - 1].stats, id);
 }

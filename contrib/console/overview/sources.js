@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // The sources page: each namespace that an engine feeds, as every node sees it.
 
-import {badge, banner, card, catalog, code, count, duration, el, empty, link,
-    live, missing, plural, soft, table} from '../kit/kit.js';
-import {nodeLink} from './nodes.js';
+import {badge, banner, capitalized, card, catalog, code, count, duration, el,
+    empty, link, live, missing, nodeLink, plural, soft, table}
+    from '../kit/kit.js';
 import {reporters, sum} from './samples.js';
 
 /** @import {Column, Content, Page} from '../kit/kit.js' */
@@ -17,7 +17,8 @@ const POLL_MS = 5000;
 const COLUMNS = [
     {title: 'Node', cell: ({node}) => nodeLink(node)},
     {title: 'State', wide: true, cell: ({state, reason}) =>
-        [badge(state, state === 'up' ? 'good' : 'bad'), ' ', reason]},
+        [badge(state, state === 'up' ? 'good' : 'bad'), ' ',
+            reason && capitalized(reason)]},
     {title: 'Partitions read here', numeric: true, cell: (row) => [
         `${count(row.reading)} of ${count(row.partitions)}`,
         row.stopped > 0 &&
@@ -91,6 +92,7 @@ export const sources = {
         /** @type {Api[] | undefined} */
         let apis;
 
+        view.describe('Namespaces that Kafka, NATS or PostgreSQL feeds.');
         view.root.append(live(view, {
             async load(get) {
                 apis ??= (await catalog(view.signal)).items;

@@ -5,7 +5,8 @@
 const assert = require('assert');
 const tap = require('./tap');
 const {forgive} = require('./console_page');
-const {expectUsers, fact, filter, follow, row} = require('./console_reading');
+const {expectUsers, fact, filter, follow, leave, row} =
+    require('./console_reading');
 
 exports.healthy = {
     async 'connections of all nodes are listed and filtered'(
@@ -24,6 +25,9 @@ exports.healthy = {
         await follow(page, 'Reset');
         await filter(page, {User: world.markup});
         await expectUsers(page, [world.markup]);
+        await page.keyboard.type('!');
+        assert.strictEqual(await page.getByLabel('User').inputValue(),
+            `${world.markup}!`);
         await follow(row(page, world.markup), world.markup);
         await row(page, 'w'.repeat(128), 'Live').waitFor();
         await audit(page, 'connection-long-names');
@@ -38,7 +42,7 @@ exports.healthy = {
         await follow(row(page, 'Closed', 'Client closed'), 'edsger');
         await fact(page, 'Close code', '1000').waitFor();
         await row(page, '/orders/*', 'Was live').waitFor();
-        await page.goBack();
+        await leave(page, () => page.goBack());
         await follow(page, 'Reset');
         await page.getByLabel('State').selectOption('Refused');
         await row(page, 'Unidentified', 'Connect: unauthorized').waitFor();
@@ -50,7 +54,8 @@ exports.healthy = {
         forgive(page, /status of 400/);
     },
 
-    async 'connections come in pages'({world, asMonitor}) {
+    async 'connections come in pages, and Back keeps the position'(
+        {world, asMonitor}) {
         const names = Array.from({length: 52}, (_, n) => `crowd${n}`);
 
         for (const [n, name] of names.entries()) {
@@ -60,13 +65,22 @@ exports.healthy = {
         const shown = () => page.getByRole('link', {name: /^crowd/})
             .allTextContents();
 
-        await page.getByText('50 of 52 connections').waitFor();
+        await page.getByText('1–50 of 52 connections').waitFor();
         const first = await shown();
 
-        await page.getByRole('button', {name: 'Next'}).click();
-        await page.getByText('2 of 52 connections', {exact: true}).waitFor();
+        await page.getByRole('button', {name: 'Next'}).press('Enter');
+        await page.getByText('51–52 of 52 connections').waitFor();
         assert.deepStrictEqual([...first, ...await shown()].sort(),
             [...names].sort());
+        await page.getByRole('button', {name: 'Previous'}).press('Enter');
+        await page.getByText('1–50 of 52 connections').waitFor();
+        await follow(page, first[40]);
+        await page.goBack();
+        await page.getByText('1–50 of 52 connections').waitFor();
+        const {y} = await tap.until(() => page.getByRole('link',
+            {name: first[40], exact: true}).boundingBox(), 'the row');
+
+        assert.ok(y > 0 && y < page.viewportSize().height, `it is at ${y}`);
         for (const name of names) {
             await world.call('disconnect', name);
         }

@@ -6,11 +6,26 @@
 const assert = require('assert');
 const tap = require('./tap');
 const {forgive} = require('./console_page');
+const {follow} = require('./console_reading');
 
 const STATS = '**/cluster/stats';
 
 function rows(page, name) {
     return page.getByRole('table', {name}).locator('tbody tr');
+}
+
+// Lets `change` edit the node's responses, for states that are slow to set up.
+function alter(page, pattern, change) {
+    return page.route(pattern, async (route) => {
+        // The page may have left or closed meanwhile.
+        const json = await route.fetch().then((got) => got.json())
+            .catch(() => null);
+
+        if (json) {
+            change(json);
+            await route.fulfill({json}).catch(() => {});
+        }
+    });
 }
 
 // Runs in the page. Node a handles 30 events in 2 s, and node b restarts.
@@ -42,6 +57,9 @@ exports.healthy = {
             .waitFor();
         assert.strictEqual(await rows(page, 'Nodes').count(), 3);
         await rows(page, 'Links').getByText('open', {exact: true}).nth(5)
+            .waitFor();
+        await rows(page, 'Nodes').filter({hasText: 'this node'})
+            .locator('[data-title="Publish p99"]', {hasText: /\d m?s/})
             .waitFor();
         await page.getByText('Latest values as a table').click();
         const newest = () => rows(page, 'Latest values').first()
@@ -101,6 +119,40 @@ exports.healthy = {
         forgive(page, /ERR_FAILED/);
     },
 
+    async 'a node of an older release is called that'({world, asMonitor}) {
+        const page = await asMonitor('#/apis');
+        const {id} = world.nodes[1];
+
+        await alter(page, STATS, (stats) => {
+            stats.nodes.find(({node}) => node === id).responded = false;
+            stats.missing = [{node: id, reason: 'unsupported'}];
+        });
+        await follow(page.locator('#pages'), 'Cluster');
+        await rows(page, 'Nodes').getByText('older release').waitFor();
+        await page.getByText(/^Version .* and older$/).waitFor();
+        await follow(page.locator('#pages'), 'Sources');
+        await page.getByText(`${id.slice(0, 8)} (older release)`).waitFor();
+    },
+
+    async 'APIs are sorted by name, and equal names are told apart'(
+        {world, asMonitor, audit}) {
+        const page = await asMonitor('#/sources');
+        const long = 'W'.repeat(50);
+
+        await alter(page, '**/catalog', ({items}) => {
+            items.push(...['v10', 'v9', 'v9', 'a'].map((name, i) =>
+                ({...items[1], id: `id${i}`, name})));
+            items[1].name = long;
+        });
+        await page.goto(page.url().replace('sources', 'pubsub?api=') +
+            world.api.id);
+        await page.locator('#empty', {hasText: long}).waitFor();
+        assert.deepStrictEqual(
+            await page.locator('#api option').allTextContents(),
+            ['default', 'a', 'v9 (id1)', 'v9 (id2)', 'v10', long]);
+        await audit(page, 'editor-long-names');
+    },
+
     async 'the sources page shows a source on each node'({asMonitor, audit}) {
         const page = await asMonitor('#/sources');
 
@@ -136,7 +188,7 @@ exports.degraded = {
 
         await page.getByText('The cluster is unhealthy').waitFor();
         await page.getByText('2 of 3').waitFor();
-        await page.getByText('1 node did not respond').waitFor();
+        await page.getByText('leave out 1 node that did not respond').waitFor();
         await dead.getByText('dead').waitFor();
         await dead.getByText(/\d \w+ behind$/).waitFor();
         await audit(page, 'cluster-degraded');

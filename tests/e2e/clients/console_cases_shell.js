@@ -50,20 +50,28 @@ exports.healthy = {
         forgive(page, /status of 401/);
     },
 
-    async 'a key leaves the address, and its revocation ends the session'(
-        {world, open}) {
+    async 'a key in the address is dropped, and a revocation ends the session'(
+        {world, open, signIn}) {
         const key = await world.call('issue', '--monitor');
         const page = await open(`#key=${key}`);
 
-        await title(page, 'Cluster');
-        assert.ok(!page.url().includes('weir1_'));
+        await page.getByRole('button', {name: 'Sign in'}).waitFor();
+        assert.ok(!(page.url() + await stored(page)).includes('weir1_'));
+        await signIn(page, key);
         const response = await fetch(`${world.nodes[0].admin}/revocations`, {
             method: 'POST', headers: {'x-api-key': world.adminKey},
             body: JSON.stringify({credential: key})});
 
         assert.strictEqual(response.status, 200, await response.text());
-        await alert(page, 'You were signed out');
+        await alert(page, 'You were signed out. The key was revoked');
         assert.ok(!(await stored(page)).includes(key));
+
+        // The browser's clock passes the expiry, and the node rejects the key.
+        await signIn(page, await world.call('issue', '--monitor', '--valid=1d'));
+        await page.clock.setSystemTime(Date.now() + 2 * 86400000);
+        await page.route('**/cluster/stats', (route) =>
+            route.continue({headers: {'x-api-key': key}}));
+        await alert(page, 'You were signed out. The key has expired.');
         forgive(page, /status of 401/);
     },
 
@@ -150,10 +158,16 @@ exports.healthy = {
         await arrive(page, ['1']);
     },
 
-    async 'the editor offers a monitor no keys'({world, asMonitor}) {
-        const page = await asMonitor(`#/pubsub?api=${world.api.id}`);
+    async 'the editor offers a monitor no keys but its own'(
+        {world, open, signIn}) {
+        const page = await open(`#/pubsub?api=${world.api.id}`);
 
+        await signIn(page,
+            await world.call('issue', '--monitor', '--subscribe', '*'));
         await page.locator('#empty', {hasText: 'of Mobile app'}).waitFor();
         assert.strictEqual(await page.locator('#empty button').count(), 0);
+        await page.getByLabel('API', {exact: true}).selectOption('default');
+        await page.getByRole('button', {name: 'Use the key I signed'}).click();
+        await isConnected(page);
     },
 };

@@ -126,9 +126,9 @@ exports.degraded = {
                 {currency: 'DOUBLOON'});
         }
         await page.goto(page.url().replace('crm', 'billing'));
-        await page.getByText('10 of 11 events').waitFor();
+        await page.getByText('1–10 of 11 events').waitFor();
         await press(page, 'Next');
-        await page.getByText('1 of 11 events').waitFor();
+        await page.getByText('11–11 of 11 events').waitFor();
         assert.strictEqual(await rows.count(), 1);
         await confirm(page, 'Discard all', 'Discard');
         await fact(page, 'Parked', /^0$/).waitFor();

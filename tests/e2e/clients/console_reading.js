@@ -18,14 +18,21 @@ function fact(page, name, hasText) {
         {hasText});
 }
 
-// Clicks a link, and waits until the page that it was on is gone.
-async function follow(scope, name) {
-    const link = scope.getByRole('link', {name, exact: true});
-    const page = link.page();
-    const old = await page.locator('.region').first().elementHandle();
+// Waits until `act` has replaced the page's content. Otherwise the next step
+// could still find the old form.
+async function leave(page, act) {
+    await page.evaluate(() => {
+        window.oldContent = document.querySelector('#page-body > :last-child');
+    });
+    await act();
+    await tap.until(() => page.evaluate(() => !window.oldContent.isConnected),
+        'the next page');
+}
 
-    await link.click();
-    await old.waitForElementState('hidden');
+function follow(scope, name) {
+    const link = scope.getByRole('link', {name, exact: true});
+
+    return leave(link.page(), () => link.click());
 }
 
 // Fills fields of the page's form by their labels, and submits it.
@@ -33,7 +40,7 @@ async function filter(page, values) {
     for (const [label, value] of Object.entries(values)) {
         await page.getByRole('search').getByLabel(label).fill(value);
     }
-    await page.keyboard.press('Enter');
+    await leave(page, () => page.keyboard.press('Enter'));
 }
 
 async function eventually(read, expected) {
@@ -61,4 +68,4 @@ function expectUsers(page, expected) {
         [...expected].sort());
 }
 
-module.exports = {expectColumn, expectUsers, fact, filter, follow, row};
+module.exports = {expectColumn, expectUsers, fact, filter, follow, leave, row};
