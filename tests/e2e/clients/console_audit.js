@@ -14,6 +14,11 @@ const AXE = fs.readFileSync(client.resolve('axe-core/axe.min.js'), 'utf8');
 const DESKTOP = {width: 1440, height: 900};
 const PHONE = {width: 390, height: 844};
 
+// The width changes only the layout and the scheme only the colors, so two looks
+// cover both.
+const AUDITED = [[PHONE, 'dark'], [DESKTOP, 'light']];
+const PICTURED = [[PHONE, 'light'], [DESKTOP, 'dark'], ...AUDITED];
+
 // A page at the admin address of the first node, which is never killed. Its
 // `complaints` collect errors, CSP violations and requests to other origins.
 async function openPage(browser, world, hash = '') {
@@ -30,6 +35,7 @@ async function openPage(browser, world, hash = '') {
 
     page.setDefaultTimeout(tap.SETTLE_MS);
     page.complaints = [];
+    page.forgiven = [];
     page.on('pageerror', (error) => page.complaints.push(error.stack));
     page.on('console', (message) => page.complaints.push(message.text()));
     page.on('request', (request) => checkOrigin(request.url()));
@@ -41,14 +47,10 @@ async function openPage(browser, world, hash = '') {
     return page;
 }
 
-// Runs in the page. Only colors change with the scheme, so the dark one needs
-// only the rules about color.
-async function seriousViolations(colorsOnly) {
-    const {violations} = await window.axe.run(document, {
-        resultTypes: ['violations'],
-        preload: false,
-        ...colorsOnly && {runOnly: ['color-contrast', 'link-in-text-block']},
-    });
+// Runs in the page.
+async function seriousViolations() {
+    const {violations} = await window.axe.run(document,
+        {resultTypes: ['violations'], preload: false});
 
     return violations
         .filter(({impact}) => ['serious', 'critical'].includes(impact))
@@ -86,13 +88,11 @@ async function saveScreenshot(page, name) {
     await page.setViewportSize(size);
 }
 
-async function inEachLook(page, name, act) {
-    for (const size of [PHONE, DESKTOP]) {
+async function inEachLook(page, name, looks, act) {
+    for (const [size, colorScheme] of looks) {
         await page.setViewportSize(size);
-        for (const colorScheme of ['dark', 'light']) {
-            await page.emulateMedia({colorScheme});
-            await act(`${name}-${size.width}-${colorScheme}`, colorScheme);
-        }
+        await page.emulateMedia({colorScheme});
+        await act(`${name}-${size.width}-${colorScheme}`);
     }
 }
 
@@ -108,14 +108,15 @@ async function audit(page, name) {
 
     await page.locator('[aria-busy=true]').first().waitFor({state: 'hidden'});
     if (process.env.SCREENSHOTS && name) {
-        await inEachLook(page, name, (look) => saveScreenshot(page, look));
+        await inEachLook(page, name, PICTURED,
+            (look) => saveScreenshot(page, look));
     }
     if (!await page.evaluate(() => 'axe' in window)) {
         await page.evaluate(AXE); // the CSP would block a script element
     }
     await togglePolling(page);
-    await inEachLook(page, name, async (look, scheme) => found.push(...[
-        ...await page.evaluate(seriousViolations, scheme === 'dark'),
+    await inEachLook(page, name, AUDITED, async (look) => found.push(...[
+        ...await page.evaluate(seriousViolations),
         ...await page.evaluate(overflows),
     ].map((text) => `${look}: ${text}`)));
     await togglePolling(page);

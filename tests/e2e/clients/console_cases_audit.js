@@ -4,6 +4,7 @@
 
 const assert = require('assert');
 const tap = require('./tap');
+const {forgive} = require('./console_page');
 
 // Runs in the page.
 function plant() {
@@ -25,14 +26,13 @@ exports.healthy = {
         await page.evaluate(plant);
         const {message} = await audit(page, '').catch((error) => error);
 
-        assert.match(message, /390-light: too wide: <p id="planted"/);
+        assert.match(message, /390-dark: too wide: <p id="planted"/);
         assert.match(message, /1440-light: button-name/);
-        assert.match(message, /1440-dark: color-contrast: <p id="planted"/);
+        assert.match(message, /390-dark: color-contrast: <p id="planted"/);
         assert.doesNotMatch(message, /light: color-con|1440-\w+: too wide/);
         assert.match(message, /became markup/);
         await tap.until(() => page.complaints.some(
             (text) => text.startsWith('CSP: script-src')), 'a CSP violation');
-        page.complaints = page.complaints.filter(
-            (text) => !/script-src/.test(text));
+        forgive(page, /script-src/);
     },
 };

@@ -31,7 +31,7 @@ exports.healthy = {
         await filter(page, {'Channel or wildcard': world.markup});
         await page.getByRole('alert').getByText('channel').waitFor();
         forgive(page, /status of 400/);
-        await page.getByRole('link', {name: 'Reset'}).click();
+        await follow(page, 'Reset');
         await page.getByRole('combobox', {name: 'API'})
             .selectOption('Mobile app');
         await channels(page, ['/chat/a']);

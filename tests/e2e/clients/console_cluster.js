@@ -3,8 +3,9 @@
 //
 // Each file console_cases_*.js exports `healthy`, `degraded` or both: objects
 // that map a sentence to a case. The third node is killed between the two.
-// Arguments select the cases whose sentence contains one of them. With --keep,
-// no case runs, and the cluster stays up until standard input ends.
+// The first argument, `inspect` or `others`, chooses the files. More arguments
+// select the cases whose sentence contains one of them. With --keep, no case
+// runs, and the cluster stays up until standard input ends.
 'use strict';
 
 const assert = require('assert');
@@ -14,13 +15,17 @@ const chromium = require('./browser');
 const tap = require('./tap');
 const {audit, openPage} = require('./console_audit');
 const {launch} = require('./console_page');
+const {leave} = require('./console_reading');
 const {startWorld} = require('./console_world');
 
-const words = process.argv.slice(2);
+const INSPECT = /_(channels|connections|explain|sinks)\.js$/;
+
+const [part, ...words] = process.argv.slice(2);
 
 function casesOf(phase) {
     return fs.readdirSync(__dirname).sort()
         .filter((name) => /^console_cases_.*\.js$/.test(name))
+        .filter((name) => INSPECT.test(name) === (part === 'inspect'))
         .flatMap((name) => Object.entries(require(`./${name}`)[phase] ?? {}))
         .filter(([sentence]) => words.length === 0 ||
             words.some((word) => sentence.includes(word)));
@@ -34,6 +39,31 @@ async function signIn(page, key) {
     await page.getByRole('button', {name: 'Sign out'}).waitFor();
 }
 
+// Loading the console costs more than most cases do, so a signed-in tab waits
+// here, by its key, for the next case.
+const idle = new Map();
+
+function visit(page, hash) {
+    return leave(page, () => page.evaluate((to) => location.assign(to), hash));
+}
+
+// Keeps the tab, unless it has used the editor or expects errors.
+async function release(page) {
+    if (page.key && !idle.has(page.key) && page.forgiven.length === 0 &&
+        await page.locator('#picker').evaluate((picker) => picker.hidden)) {
+        await visit(page, '#/idle');
+        await page.unrouteAll({behavior: 'ignoreErrors'});
+        idle.set(page.key, page);
+    } else {
+        await page.context().close();
+    }
+}
+
+function complaintsOf(pages) {
+    return pages.flatMap(({complaints, forgiven}) => complaints.splice(0)
+        .filter((text) => !forgiven.some((words) => words.test(text))));
+}
+
 // Gives the case its tools, and fails it if one of its pages complained.
 async function runCase(browser, world, body) {
     const pages = [];
@@ -42,10 +72,15 @@ async function runCase(browser, world, body) {
         return pages.at(-1);
     };
     const signedIn = (key) => async (hash) => {
-        const page = await open(hash);
+        const page = idle.get(key) ?? await open(hash);
 
-        await signIn(page, key);
-        return page;
+        if (idle.delete(key)) {
+            pages.push(page);
+            await visit(page, hash || '#');
+        } else {
+            await signIn(page, key);
+        }
+        return Object.assign(page, {key});
     };
 
     try {
@@ -53,14 +88,16 @@ async function runCase(browser, world, body) {
             asAdmin: signedIn(world.adminKey),
             asMonitor: signedIn(world.monitorKey)});
     } catch (error) {
-        for (const text of pages.flatMap((page) => page.complaints)) {
+        for (const text of complaintsOf(pages)) {
             console.log(`# ${text.replace(/\s+/g, ' ').slice(0, 500)}`);
         }
-        throw error;
-    } finally {
         await Promise.all(pages.map((page) => page.context().close()));
+        throw error;
     }
-    assert.deepStrictEqual(pages.flatMap((page) => page.complaints), []);
+    for (const page of pages) {
+        await release(page);
+    }
+    assert.deepStrictEqual(complaintsOf(pages), []);
 }
 
 async function runCases(world) {

@@ -42,8 +42,10 @@ async function open(browser, node, options = {}) {
     return page;
 }
 
-// A browser says of itself what its page was refused.
+// The browser logs each refused request. A page that polls may repeat the request
+// later, so a page with a list `forgiven` also keeps the pattern.
 function forgive(page, words) {
+    page.forgiven?.push(words);
     page.complaints = page.complaints.filter((text) => !words.test(text));
 }
 
