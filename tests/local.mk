@@ -457,6 +457,7 @@ E2E_TESTS = \
 	%D%/e2e/vanished.test \
 	%D%/e2e/console.test \
 	%D%/e2e/console_cluster.test \
+	%D%/e2e/console_inspect.test \
 	%D%/e2e/replay_checker.test \
 	%D%/compat/config_errors.test \
 	%D%/compat/dev_ca.test \
