@@ -435,9 +435,11 @@ enum problem event_stream_open(struct client *client, struct moment now)
     if (problem != PROBLEM_NONE) {
         return problem;
     }
-    if (http_query_wrong_cell(
-            client, request.patterns, request.pattern_count)) {
-        (void)refuse(&request, PROBLEM_WRONG_CELL);
+    if (http_query_wrong_cell(client,
+                              RIGHT_SUBSCRIBE,
+                              request.grant,
+                              request.patterns,
+                              request.pattern_count)) {
         return PROBLEM_NONE;
     }
     if (!handler_gate(client,

@@ -286,7 +286,8 @@ enum problem history_open(struct client *client, struct moment now)
         problem = authorize(client, RIGHT_HISTORY, &request.pattern, &auth);
     }
     if (problem == PROBLEM_NONE &&
-        (http_query_wrong_cell(client, &request.pattern, 1) ||
+        (http_query_wrong_cell(
+             client, RIGHT_HISTORY, auth.grant, &request.pattern, 1) ||
          !handler_gate(
              client, &request.pattern, &auth.grant, 1, NULL, &problem))) {
         return problem;

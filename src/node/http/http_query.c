@@ -5,6 +5,7 @@
 #include "base/rc.h"
 #include "proto/appsync/query.h"
 #include "src/node/client/client.h"
+#include "src/node/client/client_record.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/scope.h"
 #include "src/node/http/http_answer.h"
@@ -69,6 +70,8 @@ enum problem http_query_channel(struct client *client, struct channel_name *ret)
 }
 
 bool http_query_wrong_cell(struct client *client,
+                           enum right right,
+                           const struct grant *grant,
                            const struct channel_name *patterns,
                            size_t pattern_count)
 {
@@ -79,6 +82,14 @@ bool http_query_wrong_cell(struct client *client,
             shard->options.config, patterns, pattern_count, &words)) {
         return false;
     }
+    /* First, because the response ends the request that the record reads. */
+    (void)client_record_refusal(
+        client,
+        &(struct client_refusal){.right = right,
+                                 .problem = PROBLEM_WRONG_CELL,
+                                 .channel =
+                                     pattern_count == 1 ? patterns : NULL,
+                                 .grant = grant});
     http_answer_problem(client, shard->now, PROBLEM_WRONG_CELL, &words, NULL);
     return true;
 }

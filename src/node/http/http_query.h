@@ -8,9 +8,11 @@
 #include "proto/appsync/channel_name.h"
 #include "proto/appsync/problem.h"
 #include "proto/appsync/replay_request.h"
+#include "proto/key/rights.h"
 
 struct channel_name;
 struct client;
+struct grant;
 
 /* Read the query of the client's request: what says where to begin goes into
  * `begin`, every other parameter to `take`, which passes over those that it
@@ -29,8 +31,11 @@ enum problem http_query_channel(struct client *client,
                                 struct channel_name *ret);
 
 /* Respond with WrongCellError if a pattern can meet a partition that this cell
- * does not take. Returns whether it has. */
+ * does not take. Returns whether it has. `right` and `grant` are for the
+ * record of the refusal. */
 bool http_query_wrong_cell(struct client *client,
+                           enum right right,
+                           const struct grant *grant,
                            const struct channel_name *patterns,
                            size_t pattern_count);
 
