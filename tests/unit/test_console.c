@@ -22,7 +22,7 @@ TAP_CASE(each_file_is_found)
         {"/console/console.js",
          "text/javascript; charset=utf-8",
          LICENSE "// The c"},
-        {"/console/page.js",
+        {"/console/editor/page.js",
          "text/javascript; charset=utf-8",
          LICENSE "// What every part"},
         {"/console/weir.js",
