@@ -3,6 +3,7 @@
 #include "src/node/explain/explain_subscription.h"
 
 #include "base/check.h"
+#include "base/event/event.h"
 #include "src/node/client/client_record.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/replay_trace.h"
@@ -71,10 +72,11 @@ static bool source_changed(const struct explain_subject *s)
 {
     const struct namespace_rules *rules = shard_rules_of(s->shard, s->channel);
     size_t partition;
+    const struct source_rules *source =
+        explain_event_source(s->event, s->shard->options.config, &partition);
 
-    return rules != NULL &&
-           rules->source != explain_event_source(
-                                s->event, s->shard->options.config, &partition);
+    return (source == NULL && event_is_engine(s->event->name.sequence)) ||
+           (rules != NULL && rules->source != source);
 }
 
 static void judge_unsent(const struct judging *q)
@@ -95,7 +97,7 @@ static void judge_unsent(const struct judging *q)
 
 static void judge_sent(const struct judging *q, struct replay_trace_verdict v)
 {
-    if (source_changed(q->subject)) {
+    if (v.replayed && source_changed(q->subject)) {
         unknown(q,
                 "The namespace's source has changed since the event, so a "
                 "replay may have skipped it.");
