@@ -74,8 +74,9 @@ struct hub_options {
     /* `len` random bytes that nobody can guess: keys and nonces are made of
      * them. */
     void (*entropy)(void *context, void *ret, size_t len);
-    /* A SURVEY or PART frame has arrived from `node`. NULL: peers are told that
-     * this node responds to no survey. */
+    /* A SURVEY or PART frame has arrived from `node`. When its link ends, a
+     * PART with PEER_OUTCOME_UNLINKED stands for all that are awaited. NULL:
+     * peers are told that this node responds to no survey. */
     void (*on_survey)(void *context,
                       uint64_t node,
                       const struct peer_frame *frame);

@@ -51,6 +51,7 @@ static void end_link(struct hub *h, struct moment now, struct hub_link *l)
         replication_close(h->replication, now.mono_ms, l->peer);
         l->peer = NULL;
         hub_share_unlinked(h, now.mono_ms, l->member);
+        hub_survey_unlinked(h, l->member);
         h->dirty = true;
         /* It may have what we lack, and be back at once. */
         h->waits_from_ms = now.mono_ms;

@@ -120,6 +120,9 @@ void hub_share_send(struct hub *h, struct hub_link *l);
 void hub_share_unlinked(struct hub *h, uint64_t now_ms, uint64_t node);
 void hub_share_member(struct hub *h, uint64_t now_ms, uint64_t node);
 
+/* hub_survey.c: a node's link has ended. */
+void hub_survey_unlinked(struct hub *h, uint64_t node);
+
 /* hub_copies.c. hub_copies_send() must directly follow the link's registry
  * updates; hub_copies_frame() takes SYNC and SYNCED. */
 void hub_copies_send(struct hub *h, struct hub_link *l);

@@ -56,3 +56,13 @@ void hub_survey_respond(struct hub *h,
 {
     (void)send_to(h, node, PEER_PART, part);
 }
+
+void hub_survey_unlinked(struct hub *h, uint64_t node)
+{
+    const struct peer_frame lost = {.kind = PEER_PART,
+                                    .survey.outcome = PEER_OUTCOME_UNLINKED};
+
+    if (h->options.on_survey != NULL) {
+        h->options.on_survey(h->options.context, node, &lost);
+    }
+}

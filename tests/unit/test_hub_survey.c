@@ -106,6 +106,17 @@ TAP_CASE(a_dead_node_and_one_that_has_left_are_named)
     end(&w);
 }
 
+TAP_CASE(the_end_of_a_link_stands_for_the_parts_that_it_would_have_brought)
+{
+    begin_mixed();
+    tap_equal(ask(1), PEER_OUTCOME_AWAITED);
+    w.nodes[1].deaf = true;
+    pass(&w, 60000);
+    tap_check(heard[0].from == id(1) && heard[0].kind == PEER_PART);
+    tap_equal(heard[0].outcome, PEER_OUTCOME_UNLINKED);
+    end(&w);
+}
+
 TAP_CASE(parts_for_a_peer_that_does_not_read_are_bounded)
 {
     static uint8_t large[LARGE];

@@ -38,11 +38,11 @@ static void end(void)
         mailbox_close(boxes[i]);
     }
     uv_run(&loop, UV_RUN_DEFAULT);
+    survey_runner_done(&runner);
+    survey_mail_drop(&cluster_box);
     for (size_t i = 0; i < 3; i++) {
-        survey_mail_drop(boxes[i]);
         mailbox_done(boxes[i]);
     }
-    survey_runner_done(&runner);
     call_table_done(&calls);
     tap_equal(uv_loop_close(&loop), 0);
 }
@@ -125,6 +125,42 @@ TAP_CASE(a_peer_does_not_wait_for_a_shard_that_has_ended)
     survey_runner_stop(&runner);
     survey_runner_stop(&runner);
     tap_equal(peer_hears(), PEER_OUTCOME_STOPPING);
+    end();
+}
+
+/* Play the cluster's thread for the question that was posted to it. */
+static void link_takes_question(void)
+{
+    const struct mail *mail;
+    struct survey_mail *asked;
+
+    tap_equal(mailbox_take(&cluster_box, &mail), 1);
+    asked = mail->content;
+    asked->kind = SURVEY_MAIL_MEMBERS;
+    asked->members[asked->member_count++] =
+        (struct hub_asked){PEER, PEER_OUTCOME_AWAITED};
+    survey_runner_take(&runner, mail);
+}
+
+TAP_CASE(no_survey_waits_for_a_peer_whose_link_has_ended)
+{
+    struct peer_survey lost = {.outcome = PEER_OUTCOME_UNLINKED};
+    struct mail mail = survey_mail_new(SURVEY_MAIL_PART, PEER, &lost);
+    struct call *asked[2];
+
+    begin(&cluster_box);
+    survey_runner_stop(&runner); /* so that only the peer is awaited */
+    for (size_t i = 0; i < 2; i++) {
+        asked[i] = client_asks(&connection_list_topic);
+        link_takes_question();
+        tap_equal(asked[i]->status, 0);
+    }
+    survey_runner_take(&runner, &mail);
+    for (size_t i = 0; i < 2; i++) {
+        tap_equal(asked[i]->status, 200);
+        tap_check(
+            bytes_contain_text(buffer_view(&asked[i]->answer), "\"unlinked\""));
+    }
     end();
 }
 

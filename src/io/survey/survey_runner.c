@@ -271,15 +271,18 @@ static void take_question(struct survey_runner *r,
     post_to_cluster(r, SURVEY_MAIL_PART, mail->node, &refusal);
 }
 
-/* A response to a survey that has timed out finds no job. */
+/* A response to a survey that has timed out finds no job. The end of a link
+ * concerns all. */
 static void take_response(struct survey_runner *r,
                           const struct survey_mail *mail)
 {
-    list_each(node, &r->jobs)
+    bool all = mail->survey.outcome == PEER_OUTCOME_UNLINKED;
+
+    list_each_safe(node, &r->jobs)
     {
         struct survey_job *job = list_entry(node, struct survey_job, node);
 
-        if (job->call == NULL || job->number != mail->survey.number) {
+        if (job->call == NULL || (!all && job->number != mail->survey.number)) {
             continue;
         }
         for (size_t i = 0; i < mail->member_count; i++) {
@@ -295,7 +298,6 @@ static void take_response(struct survey_runner *r,
                               mail->survey.json);
         }
         advance(r, job);
-        return;
     }
 }
 
@@ -353,6 +355,7 @@ void survey_runner_close(struct survey_runner *r)
 
 void survey_runner_done(struct survey_runner *r)
 {
+    survey_mail_drop(r->inbox.mailbox);
     list_each_safe(node, &r->jobs)
     {
         free_job(list_entry(node, struct survey_job, node));
