@@ -5,7 +5,6 @@
 #include "base/hash.h"
 #include "base/larger.h"
 #include "proto/json/json_edit.h"
-#include "proto/json/json_value.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/subscription.h"
 
@@ -40,8 +39,7 @@ void connection_row_order(const struct shard *shard,
 static void print_text(const char *name, struct bytes text, struct buffer *out)
 {
     if (text.len > 0) {
-        json_edit_name(out, bytes_text(name));
-        json_value_quote(text, out);
+        json_edit_string(out, name, text);
     }
 }
 
