@@ -56,31 +56,36 @@ exports.healthy = {
 
     async 'connections come in pages, and Back keeps the position'(
         {world, asMonitor}) {
-        const names = Array.from({length: 52}, (_, n) => `crowd${n}`);
+        const names = Array.from({length: 42}, (_, n) => `crowd${n}`);
 
         for (const [n, name] of names.entries()) {
             await world.call('connect', name, n % 3, {s: '/default/crowd'});
         }
-        const page = await asMonitor('#/connections?channel=/default/crowd');
-        const shown = () => page.getByRole('link', {name: /^crowd/})
-            .allTextContents();
+        const page = await asMonitor('#/connections?user=nobody');
+        const seen = [];
+        const showing = (range) =>
+            page.getByText(`${range} of 42 connections`).waitFor();
+        const scrollTop = () =>
+            page.locator('#page').evaluate((node) => node.scrollTop);
 
-        await page.getByText('1–50 of 52 connections').waitFor();
-        const first = await shown();
-
-        await page.getByRole('button', {name: 'Next'}).press('Enter');
-        await page.getByText('51–52 of 52 connections').waitFor();
-        assert.deepStrictEqual([...first, ...await shown()].sort(),
-            [...names].sort());
-        await page.getByRole('button', {name: 'Previous'}).press('Enter');
-        await page.getByText('1–50 of 52 connections').waitFor();
-        await follow(page, first[40]);
+        await page.route(/\/connections\?/, (route) => route.continue(
+            {url: route.request().url().replace('limit=50', 'limit=20')}));
+        await filter(page, {User: '', Channel: '/default/crowd'});
+        await page.getByRole('button', {name: 'Next'}).focus();
+        for (const range of ['1–20', '21–40', '41–42']) {
+            await showing(range);
+            assert.strictEqual(await scrollTop(), 0);
+            seen.push(...await page.locator('td a', {hasText: /^crowd/})
+                .allTextContents());
+            await page.keyboard.press('Enter'); // Next has kept the focus
+        }
+        assert.deepStrictEqual([...seen].sort(), [...names].sort());
+        await page.getByRole('button', {name: 'Previous'}).click();
+        await showing('21–40');
+        await follow(page, seen[39]);
         await page.goBack();
-        await page.getByText('1–50 of 52 connections').waitFor();
-        const {y} = await tap.until(() => page.getByRole('link',
-            {name: first[40], exact: true}).boundingBox(), 'the row');
-
-        assert.ok(y > 0 && y < page.viewportSize().height, `it is at ${y}`);
+        await showing('21–40');
+        assert.ok(await scrollTop() > 0);
         for (const name of names) {
             await world.call('disconnect', name);
         }
