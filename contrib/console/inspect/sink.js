@@ -184,9 +184,9 @@ const ATTEMPT_COLUMNS = [
     {title: 'Time', cell: (row) => moment(row.time_ms)},
     {title: 'Response', wide: true, cell: response},
     {title: 'Request', wide: true, cell: ({kind, events, identifier}) => [
-        `${KINDS[kind] ?? labelOf(kind)}, `, identifier && events > 0
+        KINDS[kind] ?? labelOf(kind), events > 0 && [', ', identifier
             ? link(plural(events, 'event'), 'explain', {identifier})
-            : plural(events, 'event')]},
+            : plural(events, 'event')]]},
     {title: 'Node', cell: (row) => nodeLink(row.node)},
     {title: 'Duration', numeric: true,
         cell: (row) => duration(row.duration_ms)},

@@ -171,6 +171,10 @@ export function between(before, after, id) {
 export function record(stats) {
     const at = Date.now();
 
+    // A change of page polls at once, and so short a step would plot a spike.
+    if (at - (samples.at(-1)?.at ?? 0) < POLL_MS / 2) {
+        samples.pop();
+    }
     samples.push({at, stats});
     while (samples[0].at < at - KEPT_MS) {
         samples.shift();

@@ -30,7 +30,9 @@ function alter(page, pattern, change) {
 
 // Runs in the page. Node a handles 30 events in 2 s, and node b restarts.
 async function arithmetic() {
-    const {between, percentile} = await import('/console/overview/samples.js');
+    // The query makes it a second instance, without the page's samples.
+    const {between, percentile, record, steps} =
+        await import('/console/overview/samples.js?empty');
     const {axisTop} = await import('/console/overview/plot.js');
     const node = (id, started, uptime, events, counts) => ({
         node: id, responded: true, started_ms: started, uptime_ms: uptime,
@@ -41,7 +43,15 @@ async function arithmetic() {
         stats(node('a', 1, 3000, 40, [9, 4, 0]), node('b', 2, 50, 1, [1, 0, 0])),
         null);
 
-    return [step.rate('events'), step.percentile('publish', 0.5),
+    const realNow = Date.now;
+
+    for (const now of [10000, 12000, 12100]) {
+        Date.now = () => now;
+        record(stats());
+    }
+    Date.now = realNow;
+    return [steps(null).map(({at}) => at),
+        step.rate('events'), step.percentile('publish', 0.5),
         percentile([0, 0, 0], [10, 20], 0.5),
         percentile([0, 0, 1], [10, 20], 0.99), [0, 7, 10, 11].map(axisTop)];
 }
@@ -74,7 +84,7 @@ exports.healthy = {
         await page.getByRole('button', {name: world.nodes[1].id}).waitFor();
         await audit(page, 'node');
         assert.deepStrictEqual(await page.evaluate(arithmetic),
-            [15, 15, null, 20, [2, 8, 10, 20]]);
+            [[10000, 12100], 15, 15, null, 20, [2, 8, 10, 20]]);
     },
 
     async 'a page reports a failed request, recovers, and can stop polling'(

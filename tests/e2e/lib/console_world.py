@@ -160,7 +160,6 @@ class World:
         until(lambda: self.deliveries("billing", delivered), "a delivery")
         events = {
             "delivered": delivered,
-            "dropped": self.publish("/chat/lobby", {"spam": MARKUP}),
             "parked": [self.publish("/orders/us/paid", {
                 "currency": "DOUBLOON", "note": MARKUP, "total": n})
                 for n in range(3)]}
@@ -172,8 +171,8 @@ class World:
         for n in range(TRAFFIC_ROUNDS_MAX):
             if not self.flowing:
                 return
-            # The nodes that live may refuse while they miss the third.
-            with contextlib.suppress(AssertionError):
+            # The nodes that live may refuse or wait while they miss the third.
+            with contextlib.suppress(AssertionError, OSError, Closed):
                 self.publish(next(channels), {"n": n}, n % 2)
             time.sleep(TRAFFIC_PAUSE_S)
 
