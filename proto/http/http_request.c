@@ -374,6 +374,11 @@ static bool head_stands(const struct http_request *r)
     return r->phase != PHASE_HEAD && r->phase != PHASE_FAILED;
 }
 
+bool http_request_has_head(const struct http_request *r)
+{
+    return head_stands(r);
+}
+
 enum http_request_method http_request_method(const struct http_request *r)
 {
     uint8_t method = r->parser.method;

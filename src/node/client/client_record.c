@@ -144,7 +144,8 @@ static const char *reason_of(enum problem problem)
 
 static bool asks_for(const struct client *c, const char *path)
 {
-    return c->request != NULL && bytes_equal_text(client_path(c), path);
+    return c->request != NULL && http_request_has_head(c->request) &&
+           bytes_equal_text(client_path(c), path);
 }
 
 /* Anybody can invent a token that an authorizer denies. Its grant has an id,
