@@ -70,6 +70,8 @@ libnode_a_SOURCES = \
 	%D%/client/pace.c \
 	%D%/client/pace.h \
 	%D%/client/protocol.h \
+	%D%/client/publish_refusal.c \
+	%D%/client/publish_refusal.h \
 	%D%/client/shard_state.h \
 	%D%/client/unfinished.c \
 	%D%/client/unfinished.h \

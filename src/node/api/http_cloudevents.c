@@ -17,10 +17,10 @@
 #include "src/node/client/client.h"
 #include "src/node/client/errand.h"
 #include "src/node/client/limit.h"
+#include "src/node/client/publish_refusal.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/commit/publish.h"
 #include "src/node/commit/publish_engine.h"
-#include "src/node/config/namespace_metrics.h"
 #include "src/node/handler/handler_publish.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/http/http_query.h"
@@ -182,10 +182,10 @@ static enum problem take(struct client *c,
     enum problem problem;
 
     if (!cloudevent_read(json, &event)) {
-        return PROBLEM_CLOUDEVENT;
+        return publish_refusal_malformed(c, PROBLEM_CLOUDEVENT);
     }
     if (json.len > CLIENT_MSG_EVENT_BYTES_MAX) {
-        return PROBLEM_EVENT_TOO_LARGE;
+        return publish_refusal_malformed(c, PROBLEM_EVENT_TOO_LARGE);
     }
     if (name.len == 0) {
         AUTO_FREE char *own = json_value_string(
@@ -193,7 +193,7 @@ static enum problem take(struct client *c,
 
         if (own == NULL ||
             client_channel(c, bytes_text(own), false, &name) != PROBLEM_NONE) {
-            return PROBLEM_CLOUDEVENT_CHANNEL;
+            return publish_refusal_malformed(c, PROBLEM_CLOUDEVENT_CHANNEL);
         }
     }
     client_msg_clear(&msg);
@@ -207,13 +207,13 @@ static enum problem take(struct client *c,
             c, &auth, &name, &msg, index == NULL ? LIMITER_LOOK : LIMITER_OWE);
     }
     if (problem != PROBLEM_NONE || index == NULL) {
-        return namespace_metrics_outcome(&c->shard->options, &name, problem);
+        return publish_refusal_outcome(c, auth.grant, &name, problem);
     }
     cloudevent_key(&event, key);
     msg.id = bytes_of(index, sizeof(*index));
     msg.idempotency.keys[msg.idempotency.count++] = bytes_of(key, sizeof(key));
     problem = handler_publish(c, &auth, &name, &msg);
-    return namespace_metrics_outcome(&c->shard->options, &name, problem);
+    return publish_refusal_outcome(c, auth.grant, &name, problem);
 }
 
 enum problem http_cloudevents(struct client *client, struct moment now)
@@ -228,16 +228,19 @@ enum problem http_cloudevents(struct client *client, struct moment now)
     if (problem == PROBLEM_NONE) {
         problem = split(client, events, &count);
     }
-    if (problem == PROBLEM_NONE && count == 0) {
+    if (problem != PROBLEM_NONE) {
+        return publish_refusal_malformed(client, problem);
+    }
+    if (count == 0) {
         struct authorization auth;
 
         problem = authorize(client, RIGHT_ANY, NULL, &auth);
     }
     for (size_t i = 0; problem == PROBLEM_NONE && i < count; i++) {
         problem = cloudevent_check(events[i]);
-        if (problem == PROBLEM_NONE) {
-            problem = take(client, &ask, name, events[i], NULL);
-        }
+        problem = problem == PROBLEM_NONE
+                      ? take(client, &ask, name, events[i], NULL)
+                      : publish_refusal_malformed(client, problem);
     }
     if (problem != PROBLEM_NONE) {
         return problem;

@@ -13,11 +13,11 @@
 #include "src/node/client/authorize.h"
 #include "src/node/client/errand.h"
 #include "src/node/client/limit.h"
+#include "src/node/client/publish_refusal.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/client/unfinished.h"
 #include "src/node/commit/publish.h"
 #include "src/node/common/intake.h"
-#include "src/node/config/namespace_metrics.h"
 #include "src/node/handler/handler_publish.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/http/http_query.h"
@@ -197,10 +197,10 @@ static void cut(struct client *c, enum problem problem, const char *reason)
 
 static enum problem publish_line(struct client *c,
                                  struct bytes line,
-                                 struct channel_name *name)
+                                 struct channel_name *name,
+                                 struct authorization *auth)
 {
     struct lines_errand *e = errand_of(c);
-    struct authorization auth;
     enum problem problem = PROBLEM_NONE;
     struct client_msg msg;
 
@@ -217,19 +217,20 @@ static enum problem publish_line(struct client *c,
             problem = client_channel(c, msg.channel, false, name);
         }
     }
-    if (problem == PROBLEM_NONE) {
-        problem = authorize_ask(c,
-                                &(struct mode_ask){.right = RIGHT_PUBLISH,
-                                                   .channel = name,
-                                                   .streamed = true},
-                                &auth);
+    if (problem != PROBLEM_NONE) {
+        return publish_refusal_malformed(c, problem);
     }
+    problem = authorize_ask(c,
+                            &(struct mode_ask){.right = RIGHT_PUBLISH,
+                                               .channel = name,
+                                               .streamed = true},
+                            auth);
     if (problem == PROBLEM_NONE) {
-        problem = limit_publish(c, &auth, name, &msg, LIMITER_TRY);
+        problem = limit_publish(c, auth, name, &msg, LIMITER_TRY);
     }
     msg.id = bytes_of(&e->read_count, sizeof(e->read_count));
     return problem != PROBLEM_NONE ? problem
-                                   : handler_publish(c, &auth, name, &msg);
+                                   : handler_publish(c, auth, name, &msg);
 }
 
 /* The body holds a whole line. An empty one only shows that its sender lives.
@@ -240,12 +241,14 @@ static void take_line(struct client *c, struct moment now)
     struct lines_errand *e = errand_of(c);
     struct bytes line = plain_text_trim(buffer_view(kept));
     struct channel_name name = e->channel;
+    struct authorization auth;
     enum problem problem = PROBLEM_NONE;
 
+    auth.grant = NULL;
     if (line.len > 0) {
         problem = plain_text_encoding(buffer_view(kept)) != NULL
-                      ? PROBLEM_LINE_ENCODING
-                      : publish_line(c, line, &name);
+                      ? publish_refusal_malformed(c, PROBLEM_LINE_ENCODING)
+                      : publish_line(c, line, &name, &auth);
     }
     e->busy = problem == PROBLEM_BUSY || problem == PROBLEM_PENDING ||
               limit_is_rate(problem);
@@ -260,7 +263,7 @@ static void take_line(struct client *c, struct moment now)
         cut(c, problem, "the credential was refused");
     } else if (problem != PROBLEM_NONE) {
         shard_count(c->shard, publishes_refused, 1);
-        namespace_metrics_refused(&c->shard->options, &name);
+        publish_refusal_add(c, auth.grant, &name, problem);
         answer_http_error(next_slot(e, 0), problem, NULL);
     } else if (line.len > 0) {
         (void)next_slot(e, line.len);
@@ -472,7 +475,10 @@ enum problem http_lines(struct client *client, struct moment now)
     struct lines_errand *e;
     enum problem problem = http_query_channel(client, &channel);
 
-    if (problem == PROBLEM_NONE && channel.len > 0) {
+    if (problem != PROBLEM_NONE) {
+        return publish_refusal_malformed(client, problem);
+    }
+    if (channel.len > 0) {
         problem = authorize_ask(client,
                                 &(struct mode_ask){.right = RIGHT_PUBLISH,
                                                    .channel = &channel,

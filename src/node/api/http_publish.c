@@ -7,8 +7,8 @@
 #include "src/node/client/authorize.h"
 #include "src/node/client/limit.h"
 #include "src/node/client/pace.h"
+#include "src/node/client/publish_refusal.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/config/namespace_metrics.h"
 #include "src/node/handler/handler_publish.h"
 #include "src/node/http/http_answer.h"
 
@@ -93,7 +93,7 @@ enum problem http_publish(struct client *client, struct moment now)
         problem = client_channel(client, msg.channel, false, &name);
     }
     if (problem != PROBLEM_NONE) {
-        return problem;
+        return publish_refusal_malformed(client, problem);
     }
     problem = authorize(client, RIGHT_PUBLISH, &name, &auth);
     if (problem == PROBLEM_NONE) {
@@ -102,5 +102,5 @@ enum problem http_publish(struct client *client, struct moment now)
     if (problem == PROBLEM_NONE) {
         http_answer_later(client);
     }
-    return namespace_metrics_outcome(&shard->options, &name, problem);
+    return publish_refusal_outcome(client, auth.grant, &name, problem);
 }

@@ -241,9 +241,8 @@ enum problem client_record_refusal(const struct client *c,
         .operation = rights_name(refusal->right)};
     client_record_describe(c, &r);
     identify(c, refusal, room, &r);
-    if (refusal->channel != NULL) {
-        r.channel = channel_name_view(refusal->channel);
-    }
+    r.channel = refusal->channel != NULL ? channel_name_view(refusal->channel)
+                                         : refusal->channel_text;
     if (asks_for(c, "/event/realtime")) {
         r.transport = "websocket";
     } else if (asks_for(c, "/event/stream")) {

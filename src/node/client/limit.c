@@ -4,7 +4,6 @@
 
 #include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
-#include "src/node/client/client_record.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/namespace.h"
 #include "src/node/config/shard_options.h"
@@ -158,14 +157,6 @@ static enum problem find_room(const struct client *c,
                : PROBLEM_NONE;
 }
 
-/* Over HTTP, `paced` is provisional until the header has been looked at. */
-static bool is_final(const struct client *c, enum problem problem)
-{
-    return !is_delayed(c, problem) ||
-           (c->request != NULL &&
-            http_request_field(c->request, "weir-pace").len == 0);
-}
-
 enum problem limit_publish(struct client *client,
                            const struct authorization *auth,
                            const struct channel_name *channel,
@@ -186,14 +177,6 @@ enum problem limit_publish(struct client *client,
     }
     if (problem == PROBLEM_NONE) {
         problem = pay_rates(client, auth, msg, use);
-    }
-    if (problem != PROBLEM_NONE && is_final(client, problem)) {
-        (void)client_record_refusal(
-            client,
-            &(struct client_refusal){.right = RIGHT_PUBLISH,
-                                     .problem = problem,
-                                     .channel = channel,
-                                     .grant = auth->grant});
     }
     return problem;
 }

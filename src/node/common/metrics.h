@@ -29,7 +29,7 @@
       "counter",                                                               \
       "Connections closed because the client stopped acknowledging data")      \
     X(websockets_open, "gauge", "Open WebSocket connections")                  \
-    X(subscriptions_open, "gauge", "Open subscriptions")                       \
+    X(subscriptions_open, "gauge", "Open subscriptions, including sinks")      \
     X(received_bytes, "counter", "Bytes received from clients, after TLS")     \
     X(sent_bytes, "counter", "Bytes sent to clients, before TLS")              \
     X(http_requests, "counter", "HTTP requests served")                        \

@@ -64,19 +64,6 @@ void namespace_metrics_accepted(const struct shard_options *options,
 void namespace_metrics_refused(const struct shard_options *options,
                                const struct channel_name *channel);
 
-/* Returns `problem`, and counts a refusal unless it is none or still pending.
- */
-static inline enum problem namespace_metrics_outcome(
-    const struct shard_options *options,
-    const struct channel_name *channel,
-    enum problem problem)
-{
-    if (problem != PROBLEM_NONE && problem != PROBLEM_PENDING) {
-        namespace_metrics_refused(options, channel);
-    }
-    return problem;
-}
-
 /* Append the metrics of all shards as Prometheus text. */
 void namespace_metrics_print(const struct shard_options *options,
                              struct buffer *out);

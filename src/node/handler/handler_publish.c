@@ -7,8 +7,11 @@
 #include "proto/appsync/answer.h"
 #include "proto/bridge/invocation.h"
 #include "proto/json/json_edit.h"
+#include "src/node/auth/grant.h"
+#include "src/node/auth/grant_user.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
+#include "src/node/client/client_record.h"
 #include "src/node/client/client_table.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/commit/publish.h"
@@ -38,6 +41,8 @@ struct handler_held {
     struct handler *handler; /* which it is charged to once it is decided */
     size_t charged;
     bool decided;
+    uint8_t mode;
+    struct bytes user; /* behind this */
 };
 
 /* A handler that returns an event as it came may still respace its JSON. */
@@ -131,10 +136,55 @@ static void take_verdict(struct shard *shard,
     }
 }
 
+/* The handler's own words may hold anything, so they are not recorded. */
+static const char *reason_of(enum problem problem)
+{
+    return problem == PROBLEM_HANDLER_FAILED ? "the onPublish handler failed"
+           : problem == PROBLEM_HANDLER_REFUSED ||
+                   problem == PROBLEM_HANDLER_DENIED
+               ? "the onPublish handler refused it"
+               : NULL;
+}
+
+static void record(const struct handler_held *held, enum problem problem)
+{
+    const struct client *client = client_table_find(&held->lane->shard->clients,
+                                                    held->publish->client_id);
+
+    if (client != NULL) {
+        (void)client_record_refusal(
+            client,
+            &(struct client_refusal){
+                .right = RIGHT_PUBLISH,
+                .problem = problem,
+                .channel_text =
+                    bytes_from(held->lane->node.key, sizeof(client->id)),
+                .reason = reason_of(problem),
+                .user = held->user,
+                .mode = held->mode});
+    }
+}
+
+/* Record the first event that the handler refused or made too large. */
+static void record_events(const struct handler_held *held)
+{
+    const struct publish *p = held->publish;
+
+    for (size_t i = 0; p->problem == PROBLEM_NONE && i < p->count; i++) {
+        if (p->items[i].handled == PUBLISH_REJECTED ||
+            p->items[i].handled == PUBLISH_OVERSIZED) {
+            record(held, p->items[i].outcome.problem);
+            return;
+        }
+    }
+}
+
 /* To the log or the engine or, with nothing for them, straight back to its
  * client. The namespace may have gained or lost its source meanwhile. */
-static void pass_on(struct shard *shard, struct publish *p)
+static void pass_on(const struct handler_held *held)
 {
+    struct shard *shard = held->lane->shard;
+    struct publish *p = held->publish;
     struct client *client = client_table_find(&shard->clients, p->client_id);
 
     if (p->problem == PROBLEM_NONE && publish_event_count(p) > 0) {
@@ -153,6 +203,7 @@ static void pass_on(struct shard *shard, struct publish *p)
                           p->metrics_slot,
                           namespace_publishes_refused,
                           p->problem != PROBLEM_NONE);
+    record(held, p->problem);
     if (client != NULL) {
         client->protocol->answer(client, shard->now, p);
         client_resume(client);
@@ -172,7 +223,7 @@ static void release(struct handler_lane *lane, bool shard_ends)
         if (shard_ends) {
             publish_free(held->publish);
         } else {
-            pass_on(lane->shard, held->publish);
+            pass_on(held);
         }
         if (held->handler != NULL) {
             intake_release(&held->handler->waiting, held->charged);
@@ -191,6 +242,7 @@ static void on_verdict(void *owner, const struct handler_verdict *verdict)
 
     if (verdict != NULL) {
         take_verdict(held->lane->shard, held->publish, verdict);
+        record_events(held);
     }
     held->decided = true;
     held->charged = held->publish->bytes;
@@ -222,10 +274,16 @@ static struct handler_lane *lane_of(const struct client *client,
 /* Without a handler it waits only for those before it. */
 static struct handler_held *hold(struct handler_lane *lane,
                                  struct publish *p,
-                                 struct handler *handler)
+                                 struct handler *handler,
+                                 const struct grant *grant)
 {
-    struct handler_held *held = alloc_zero(sizeof(*held));
+    char room[GRANT_USER_BYTES_MAX + 1];
+    struct bytes user = grant_user(grant, room);
+    struct handler_held *held = alloc_zero(sizeof(*held) + user.len);
+    uint8_t *behind = (uint8_t *)(held + 1);
 
+    held->mode = (uint8_t)grant->terms.mode;
+    held->user = bytes_keep(&behind, user);
     held->lane = lane;
     held->publish = p;
     held->handler = handler_ref(handler);
@@ -236,6 +294,7 @@ static struct handler_held *hold(struct handler_lane *lane,
 
 /* Others may still be with a handler that the namespace had before. */
 static enum problem pass_by(struct client *client,
+                            const struct grant *grant,
                             const struct channel_name *name,
                             struct publish *p)
 {
@@ -246,7 +305,7 @@ static enum problem pass_by(struct client *client,
     if (lane == NULL) {
         return publish_accept_queue(shard->publishes, p);
     }
-    (void)hold(lane, p, NULL);
+    (void)hold(lane, p, NULL, grant);
     return PROBLEM_NONE;
 }
 
@@ -275,15 +334,17 @@ static enum problem invoke(struct client *client,
         }
     }
     if (!handler_run_admit(run, waits ? p->bytes : 0)) {
-        return waits ? PROBLEM_BUSY : pass_by(client, name, p);
+        return waits ? PROBLEM_BUSY : pass_by(client, auth->grant, name, p);
     }
     p->handled = true;
     if (waits) {
         handler_run_start(
-            run, on_verdict, hold(lane_of(client, name, true), p, handler));
+            run,
+            on_verdict,
+            hold(lane_of(client, name, true), p, handler, auth->grant));
         return PROBLEM_NONE;
     }
-    problem = pass_by(client, name, p);
+    problem = pass_by(client, auth->grant, name, p);
     if (problem == PROBLEM_NONE) {
         handler_run_start(run, NULL, NULL);
     } else {
@@ -302,17 +363,27 @@ enum problem handler_publish(struct client *client,
     struct publish *p = NULL;
     enum problem problem =
         publish_accept_make(shard->publishes, shard->now, name, rules, msg, &p);
+    size_t stored;
 
-    if (problem == PROBLEM_NONE) {
-        p->client_id = client->id;
-        problem = handler_has(rules->handler, HANDLER_PUBLISH) &&
-                          publish_event_count(p) > 0
-                      ? invoke(client, auth, name, msg->authorization.text, p)
-                      : pass_by(client, name, p);
+    if (problem != PROBLEM_NONE) {
+        return problem;
     }
+    p->client_id = client->id;
+    stored = publish_event_count(p);
+    problem = handler_has(rules->handler, HANDLER_PUBLISH) && stored > 0
+                  ? invoke(client, auth, name, msg->authorization.text, p)
+                  : pass_by(client, auth->grant, name, p);
     if (problem != PROBLEM_NONE) {
         publish_free(p);
         return problem;
+    }
+    if (stored < msg->event_count) {
+        (void)client_record_refusal(
+            client,
+            &(struct client_refusal){.right = RIGHT_PUBLISH,
+                                     .problem = PROBLEM_EVENT_TOO_LARGE,
+                                     .channel = name,
+                                     .grant = auth->grant});
     }
     shard_count_api(client, api_events, msg->event_count);
     return PROBLEM_NONE;

@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/larger.h"
 #include "src/node/client/client.h"
+#include "src/node/client/client_record.h"
 #include "src/node/client/client_table.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/commit/batch.h"
@@ -136,6 +137,16 @@ static struct client *publisher_of(struct shard *shard,
                : client_table_find(&shard->clients, publish->client_id);
 }
 
+/* A publish does not keep its user, which would cost every one a copy. */
+static void record_failure(const struct client *c, const struct publish *p)
+{
+    (void)client_record_refusal(
+        c,
+        &(struct client_refusal){.right = RIGHT_PUBLISH,
+                                 .problem = p->problem,
+                                 .channel_text = publish_channel(p)});
+}
+
 static void answer(struct shard *shard,
                    struct moment now,
                    struct publish *publish,
@@ -148,6 +159,9 @@ static void answer(struct shard *shard,
     if (publish->done != NULL) {
         publish->done(publish->owner, publish);
     } else if (c != NULL) {
+        if (publish->problem != PROBLEM_NONE) {
+            record_failure(c, publish);
+        }
         c->protocol->answer(c, now, publish);
         client_resume(c);
     }

@@ -12,9 +12,9 @@
 #include "src/node/client/client.h"
 #include "src/node/client/limit.h"
 #include "src/node/client/pace.h"
+#include "src/node/client/publish_refusal.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/commit/publish.h"
-#include "src/node/config/namespace_metrics.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/handler/handler_publish.h"
 #include "src/node/mode/mode.h"
@@ -92,7 +92,7 @@ static enum problem publish(struct client *c, const struct client_msg *msg)
     enum problem problem = client_channel(c, msg->channel, false, &name);
 
     if (problem != PROBLEM_NONE) {
-        return problem;
+        return publish_refusal_malformed(c, problem);
     }
     problem =
         authorize_ask(c,
@@ -100,7 +100,7 @@ static enum problem publish(struct client *c, const struct client_msg *msg)
                           .right = RIGHT_PUBLISH, .channel = &name, .msg = msg},
                       &auth);
     if (problem != PROBLEM_NONE) {
-        return namespace_metrics_outcome(&c->shard->options, &name, problem);
+        return publish_refusal_outcome(c, NULL, &name, problem);
     }
     problem = limit_publish(c, &auth, &name, msg, LIMITER_TRY);
     if (problem == PROBLEM_NONE) {
@@ -109,8 +109,7 @@ static enum problem publish(struct client *c, const struct client_msg *msg)
     if (problem == PROBLEM_NONE) {
         c->publishes_in_flight++;
     }
-    return namespace_metrics_outcome(
-        &c->shard->options, &name, pace(c, msg, problem));
+    return publish_refusal_outcome(c, auth.grant, &name, pace(c, msg, problem));
 }
 
 static enum problem connection_init(struct client *c,
@@ -261,6 +260,8 @@ static bool on_message(void *context,
                 c,
                 &(struct client_refusal){.right = RIGHT_SUBSCRIBE,
                                          .problem = problem});
+        } else if (msg.type == CLIENT_MSG_PUBLISH) {
+            (void)publish_refusal_malformed(c, problem);
         }
     }
     tell(c, &msg, problem, NULL);
