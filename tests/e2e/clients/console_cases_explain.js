@@ -58,7 +58,7 @@ exports.healthy = {
 exports.degraded = {
     async 'event lookup does not guess about a user of the dead node'(
         {world, asMonitor}) {
-        const identifier = await world.call('publish', '/chat/lobby', {n: 1});
+        const identifier = await world.call('event_before_kill');
         const page = await asMonitor(
             `#/explain?identifier=${identifier}&user=linus`);
 

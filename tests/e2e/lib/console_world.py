@@ -233,8 +233,13 @@ class World:
 
     def kill(self):
         """Kills the third node, and waits until the others know it."""
+        self.last_event = self.publish("/chat/lobby", {"text": "bye"})
         self.cluster[2].kill()
         self.cluster.await_belief(self.cluster[2], "died")
+
+    def event_before_kill(self):
+        """An event that the third node may have sent to its clients."""
+        return self.last_event
 
     def end(self):
         self.flowing = False
