@@ -56,6 +56,25 @@ def wait_while_rising(condition, count, about, still_s=SETTLE_S):
         time.sleep(0.01)
 
 
+def before_deadline(action):
+    """Call `action(deadline)`, which must finish before that Unix second, such
+    as the expiry of a key that it issues. If the machine is too slow for that,
+    call it again with more time. Returns the deadline and the result."""
+    allowed_s = 3
+    while allowed_s < 2 * SETTLE_S:
+        deadline = int(time.time()) + allowed_s
+        try:
+            result = action(deadline)
+        except Exception:
+            if time.time() < deadline:
+                raise
+        else:
+            if time.time() < deadline:
+                return deadline, result
+        allowed_s *= 2
+    raise AssertionError(f"the action never finished within {allowed_s // 2} s")
+
+
 def say(text):
     for line in text.rstrip().split("\n"):
         print("# " + line[:500])
