@@ -7,9 +7,9 @@
 #include "base/input/plain_text.h"
 #include "base/larger.h"
 #include "proto/appsync/answer.h"
-#include "proto/appsync/client_msg.h"
 #include "proto/http/http_body.h"
 #include "proto/http/http_request.h"
+#include "src/node/api/http_publish.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/errand.h"
 #include "src/node/client/limit.h"
@@ -18,7 +18,6 @@
 #include "src/node/client/unfinished.h"
 #include "src/node/commit/publish.h"
 #include "src/node/common/intake.h"
-#include "src/node/handler/handler_publish.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/http/http_query.h"
 #include "src/node/http/line_request.h"
@@ -195,44 +194,6 @@ static void cut(struct client *c, enum problem problem, const char *reason)
     }
 }
 
-static enum problem publish_line(struct client *c,
-                                 struct bytes line,
-                                 struct channel_name *name,
-                                 struct authorization *auth)
-{
-    struct lines_errand *e = errand_of(c);
-    enum problem problem = PROBLEM_NONE;
-    struct client_msg msg;
-
-    if (name->len > 0) {
-        client_msg_clear(&msg);
-        msg.events[msg.event_count++] = line;
-    } else {
-        problem = client_msg_parse_publish(
-            line,
-            shard_api_of(c)->limits->publish_events_max,
-            &c->shard->scratch,
-            &msg);
-        if (problem == PROBLEM_NONE) {
-            problem = client_channel(c, msg.channel, false, name);
-        }
-    }
-    if (problem != PROBLEM_NONE) {
-        return publish_refusal_malformed(c, problem);
-    }
-    problem = authorize_ask(c,
-                            &(struct mode_ask){.right = RIGHT_PUBLISH,
-                                               .channel = name,
-                                               .streamed = true},
-                            auth);
-    if (problem == PROBLEM_NONE) {
-        problem = limit_publish(c, auth, name, &msg, LIMITER_TRY);
-    }
-    msg.id = bytes_of(&e->read_count, sizeof(e->read_count));
-    return problem != PROBLEM_NONE ? problem
-                                   : handler_publish(c, auth, name, &msg);
-}
-
 /* The body holds a whole line. An empty one only shows that its sender lives.
  */
 static void take_line(struct client *c, struct moment now)
@@ -240,6 +201,7 @@ static void take_line(struct client *c, struct moment now)
     struct buffer *kept = &http_request_incoming(c->request)->kept;
     struct lines_errand *e = errand_of(c);
     struct bytes line = plain_text_trim(buffer_view(kept));
+    struct bytes id = bytes_of(&e->read_count, sizeof(e->read_count));
     struct channel_name name = e->channel;
     struct authorization auth;
     enum problem problem = PROBLEM_NONE;
@@ -248,7 +210,7 @@ static void take_line(struct client *c, struct moment now)
     if (line.len > 0) {
         problem = plain_text_encoding(buffer_view(kept)) != NULL
                       ? publish_refusal_malformed(c, PROBLEM_LINE_ENCODING)
-                      : publish_line(c, line, &name, &auth);
+                      : http_publish_line(c, line, id, &name, &auth);
     }
     e->busy = problem == PROBLEM_BUSY || problem == PROBLEM_PENDING ||
               limit_is_rate(problem);
@@ -473,12 +435,10 @@ enum problem http_lines(struct client *client, struct moment now)
     struct authorization auth;
     struct channel_name channel;
     struct lines_errand *e;
-    enum problem problem = http_query_channel(client, &channel);
+    enum problem problem =
+        publish_refusal_malformed(client, http_query_channel(client, &channel));
 
-    if (problem != PROBLEM_NONE) {
-        return publish_refusal_malformed(client, problem);
-    }
-    if (channel.len > 0) {
+    if (problem == PROBLEM_NONE && channel.len > 0) {
         problem = authorize_ask(client,
                                 &(struct mode_ask){.right = RIGHT_PUBLISH,
                                                    .channel = &channel,

@@ -11,6 +11,7 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/handler/handler_publish.h"
 #include "src/node/http/http_answer.h"
+#include "src/node/mode/mode.h"
 
 /* Put what the field says into the message, which has said nothing of it. */
 static enum problem take_key(struct client *c, struct client_msg *msg)
@@ -103,4 +104,42 @@ enum problem http_publish(struct client *client, struct moment now)
         http_answer_later(client);
     }
     return publish_refusal_outcome(client, auth.grant, &name, problem);
+}
+
+enum problem http_publish_line(struct client *c,
+                               struct bytes line,
+                               struct bytes id,
+                               struct channel_name *name,
+                               struct authorization *auth)
+{
+    enum problem problem = PROBLEM_NONE;
+    struct client_msg msg;
+
+    if (name->len > 0) {
+        client_msg_clear(&msg);
+        msg.events[msg.event_count++] = line;
+    } else {
+        problem = client_msg_parse_publish(
+            line,
+            shard_api_of(c)->limits->publish_events_max,
+            &c->shard->scratch,
+            &msg);
+        if (problem == PROBLEM_NONE) {
+            problem = client_channel(c, msg.channel, false, name);
+        }
+    }
+    if (problem != PROBLEM_NONE) {
+        return publish_refusal_malformed(c, problem);
+    }
+    problem = authorize_ask(c,
+                            &(struct mode_ask){.right = RIGHT_PUBLISH,
+                                               .channel = name,
+                                               .streamed = true},
+                            auth);
+    if (problem == PROBLEM_NONE) {
+        problem = limit_publish(c, auth, name, &msg, LIMITER_TRY);
+    }
+    msg.id = id;
+    return problem != PROBLEM_NONE ? problem
+                                   : handler_publish(c, auth, name, &msg);
 }

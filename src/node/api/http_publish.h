@@ -5,8 +5,10 @@
 #define NODE_API_HTTP_PUBLISH_H
 
 #include "base/moment.h"
+#include "proto/appsync/channel_name.h"
 #include "proto/appsync/problem.h"
 
+struct authorization;
 struct client;
 
 /* Queue what the client's request publishes; the client waits then, and is
@@ -14,5 +16,14 @@ struct client;
  * body, the key or the Idempotency-Key is returned (http_api.h), and so is
  * PROBLEM_BUSY. PROBLEM_PENDING: the publish is delayed (pace.h). */
 enum problem http_publish(struct client *client, struct moment now);
+
+/* The same for one line of an NDJSON request, whose response carries `id`. If
+ * `name` is empty, the line is a whole request and sets it; otherwise the line
+ * is one event. `auth` is set once the line is well formed. */
+enum problem http_publish_line(struct client *c,
+                               struct bytes line,
+                               struct bytes id,
+                               struct channel_name *name,
+                               struct authorization *auth);
 
 #endif

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Transports call this after pacing, so a delayed publish is not a refusal. */
 #include "src/node/client/publish_refusal.h"
 
 #include "src/node/client/client.h"

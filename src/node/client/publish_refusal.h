@@ -11,7 +11,7 @@ struct client;
 struct grant;
 
 /* Record a request that failed before its authorization, so that neither its
- * channel nor its credential is known. Returns `problem`. */
+ * channel nor its credential is known. Returns `problem`, which may be none. */
 enum problem publish_refusal_malformed(const struct client *c,
                                        enum problem problem);
 
