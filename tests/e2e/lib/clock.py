@@ -5,6 +5,10 @@ import glob
 from lib.node import SANITIZED, directory
 from lib.tap import Skip
 
+# How far a node's time may be from time.time(). A shard adds an offset to its
+# monotonic clock; both are rounded, and the offset comes from two readings.
+NODE_ERROR_MS = 50
+
 
 class Clock:
     """Wall time as one program sees it; what measures how long something takes
