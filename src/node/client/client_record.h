@@ -88,7 +88,7 @@ struct client_refusal {
     struct bytes user;
     uint8_t mode;
     bool rejected; /* the credential itself, not only what it asked for */
-    struct bytes channel_text; /* canonical; counts if `channel` is NULL */
+    struct bytes channel_text; /* canonical; used if `channel` is NULL */
 };
 
 /* Does nothing for PROBLEM_NONE and PROBLEM_PENDING. Returns the problem. */

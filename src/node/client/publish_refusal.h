@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Counts and records refused publishes, alike for every transport. authorize.h
- * records the refusals that it decides, and this module all others. */
+/* Counts and records the publishes that a transport refuses at once.
+ * authorize.h records its own refusals. handler_publish.c and walk.c record
+ * what fails later, in a handler, the log or an engine. */
 #ifndef NODE_CLIENT_PUBLISH_REFUSAL_H
 #define NODE_CLIENT_PUBLISH_REFUSAL_H
 

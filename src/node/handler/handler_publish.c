@@ -42,7 +42,7 @@ struct handler_held {
     size_t charged;
     bool decided;
     uint8_t mode;
-    struct bytes user; /* behind this */
+    struct bytes user; /* stored after this struct */
 };
 
 /* A handler that returns an event as it came may still respace its JSON. */
@@ -136,12 +136,11 @@ static void take_verdict(struct shard *shard,
     }
 }
 
-/* The handler's own words may hold anything, so they are not recorded. */
+/* A handler's error text may contain event data, so it is not recorded. */
 static const char *reason_of(enum problem problem)
 {
     return problem == PROBLEM_HANDLER_FAILED ? "the onPublish handler failed"
-           : problem == PROBLEM_HANDLER_REFUSED ||
-                   problem == PROBLEM_HANDLER_DENIED
+           : problem == PROBLEM_HANDLER_REFUSED
                ? "the onPublish handler refused it"
                : NULL;
 }

@@ -137,7 +137,8 @@ static struct client *publisher_of(struct shard *shard,
                : client_table_find(&shard->clients, publish->client_id);
 }
 
-/* A publish does not keep its user, which would cost every one a copy. */
+/* The record names the connection's user: keeping the publisher's would add a
+ * copy to every publish. */
 static void record_failure(const struct client *c, const struct publish *p)
 {
     (void)client_record_refusal(
