@@ -374,10 +374,11 @@ static void judge_handler(const struct explain_origin *o,
             v, "none", EXPLAIN_INFO, "The namespace has no onPublish handler.");
         return;
     }
-    explain_words_set(v,
-                      "unknown",
-                      EXPLAIN_UNKNOWN,
-                      "No node has a record that a handler saw the event.");
+    explain_words_set(
+        v,
+        "unknown",
+        EXPLAIN_UNKNOWN,
+        "No available record shows that a handler saw the event.");
     if (o->recorded) {
         explain_words_add(v, " %s", handler_doubt(o));
     }

@@ -132,9 +132,11 @@ static void judge_missed(const struct explain_origin *o,
     }
     if (best.len == 0) {
         explain_words_add(v,
-                          " No node has a record of this user: check the name "
-                          "with 'weir connections'. History requests are not "
-                          "recorded.");
+                          " %s History requests are not recorded.",
+                          doubt == EXPLAIN_DOUBT_NONE
+                              ? "No node has a record of this user: check the "
+                                "name with 'weir connections'."
+                              : "The available records do not name this user.");
     }
     explain_words_add_json(v, json_value_find(best, "message"));
     if (doubt == EXPLAIN_DOUBT_CONNECTED) {
