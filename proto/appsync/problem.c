@@ -367,6 +367,11 @@ static const struct problem_row table[PROBLEM_COUNT] = {
               "NotFoundException",
               "The control plane is not served on this port: use the address "
               "in admin.listen"),
+    [PROBLEM_CONSOLE_ELSEWHERE] =
+        ALIKE(404,
+              "NotFoundException",
+              "The console is not served on this port: set admin.listen, and "
+              "open /console at that address"),
     [PROBLEM_REVOCATIONS_TOO_MANY] =
         ALIKE(409,
               "ConflictException",

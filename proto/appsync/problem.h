@@ -107,6 +107,7 @@ enum problem {
     PROBLEM_HOST_REPLACED,
     PROBLEM_CHANNEL_TOO_LONG, /* with its scope (channel_name.h) */
     PROBLEM_CONTROL_ELSEWHERE,
+    PROBLEM_CONSOLE_ELSEWHERE,
 #define X(name, setting) PROBLEM_LIMIT_##name,
     PROBLEM_LIMIT_MAP(X)
 #undef X

@@ -101,6 +101,8 @@ static void route(struct client *c, struct moment now, bool whole)
         problem = PROBLEM_NONE;
     } else if ((allow = http_route_methods(c)) != NULL) {
         problem = PROBLEM_METHOD;
+    } else if (console_is_elsewhere(c)) {
+        problem = PROBLEM_CONSOLE_ELSEWHERE;
     }
     if (problem != PROBLEM_NONE && problem != PROBLEM_PENDING) {
         shard_count(c->shard, publishes_refused, post && !c->controls);

@@ -8,6 +8,8 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/http/http_answer.h"
 
+#define PAGE "/console"
+
 /* A browser may keep a file, but asks each time whether it is the newest. */
 #define CACHE "no-cache"
 
@@ -40,6 +42,16 @@ bool console_find(struct bytes path,
     return false;
 }
 
+static bool is_served_here(const struct client *c)
+{
+    return c->shard->options.development || c->at_admin;
+}
+
+static bool is_page(struct bytes path)
+{
+    return bytes_equal_text(path, PAGE) || bytes_equal_text(path, PAGE "/");
+}
+
 static bool find(const struct client *c,
                  const char **ret_content_type,
                  struct bytes *ret_body)
@@ -47,7 +59,7 @@ static bool find(const struct client *c,
     bool development = c->shard->options.development;
     struct bytes path = http_request_path(c->request);
 
-    if (c->api != 0 || (!development && !c->at_admin)) {
+    if (c->api != 0 || !is_served_here(c)) {
         return false;
     }
     /* What the page must know before a login. */
@@ -57,7 +69,14 @@ static bool find(const struct client *c,
                                            : "{\"development\":false}");
         return true;
     }
-    return console_find(path, ret_content_type, ret_body);
+    return console_find(
+        is_page(path) ? bytes_text(PAGE) : path, ret_content_type, ret_body);
+}
+
+bool console_is_elsewhere(const struct client *client)
+{
+    return !is_served_here(client) &&
+           is_page(http_request_path(client->request));
 }
 
 bool console_has(const struct client *client)
@@ -88,6 +107,7 @@ static void print_fields(bool development, struct buffer *out)
 bool console_serve(struct client *client, struct moment now)
 {
     const struct shard_options *o = &client->shard->options;
+    struct bytes path = http_request_path(client->request);
     size_t waiting = client_output(client)->len;
     const char *content_type;
     struct bytes body;
@@ -96,10 +116,10 @@ bool console_serve(struct client *client, struct moment now)
     if (!find(client, &content_type, &body)) {
         return false;
     }
-    if (!o->development &&
-        bytes_equal_text(http_request_path(client->request), "/")) {
+    if (bytes_equal_text(path, PAGE "/") ||
+        (!o->development && bytes_equal_text(path, "/"))) {
         out = http_answer_begin(client, now, 302, CACHE);
-        http_reply_field(out, "location", bytes_text("/console"));
+        http_reply_field(out, "location", bytes_text(PAGE));
         http_answer_end(client, now, bytes_text(""));
         return true;
     }

@@ -24,4 +24,7 @@ bool console_has(const struct client *client);
 /* The same for a GET or HEAD request, which then has its response. */
 bool console_serve(struct client *client, struct moment now);
 
+/* Whether the client asks for the page on a port that does not serve it. */
+bool console_is_elsewhere(const struct client *client);
+
 #endif

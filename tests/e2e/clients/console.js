@@ -23,7 +23,8 @@ async function isClosed(browser, node) {
     assert.doesNotMatch(policy, /unsafe/);
     assert.strictEqual(response.headers.get('x-content-type-options'),
         'nosniff');
-    assert.strictEqual((await fetch(`${node.url}/console/`)).status, 404);
+    assert.strictEqual((await fetch(`${node.url}/console/`)).url, response.url);
+    assert.strictEqual((await fetch(`${node.url}/console/none`)).status, 404);
     assert.strictEqual((await fetch(`${node.url}/console`,
         {method: 'POST'})).status, 405);
     const library = await (await fetch(`${node.url}/console/weir.js`)).text();
