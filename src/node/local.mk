@@ -143,26 +143,6 @@ libnode_a_SOURCES = \
 	%D%/config/source_rules.h \
 	%D%/config/sink_options.c \
 	%D%/config/sink_options.h \
-	%D%/explain/explain_api.c \
-	%D%/explain/explain_api.h \
-	%D%/explain/explain_doubt.c \
-	%D%/explain/explain_doubt.h \
-	%D%/explain/explain_event.c \
-	%D%/explain/explain_event.h \
-	%D%/explain/explain_node.c \
-	%D%/explain/explain_node.h \
-	%D%/explain/explain_origin.c \
-	%D%/explain/explain_origin.h \
-	%D%/explain/explain_report.c \
-	%D%/explain/explain_report.h \
-	%D%/explain/explain_subscription.c \
-	%D%/explain/explain_subscription.h \
-	%D%/explain/explain_topic.c \
-	%D%/explain/explain_topic.h \
-	%D%/explain/explain_user.c \
-	%D%/explain/explain_user.h \
-	%D%/explain/explain_words.c \
-	%D%/explain/explain_words.h \
 	%D%/fanout/delivery.c \
 	%D%/fanout/delivery.h \
 	%D%/fanout/fanout.c \
@@ -202,14 +182,6 @@ libnode_a_SOURCES = \
 	%D%/handler/handler_source.c \
 	%D%/handler/handler_source.h \
 	%D%/handler/handler_state.h \
-	%D%/health/health.c \
-	%D%/health/health.h \
-	%D%/health/health_flows.c \
-	%D%/health/health_flows.h \
-	%D%/health/health_list.c \
-	%D%/health/health_list.h \
-	%D%/health/stats.c \
-	%D%/health/stats.h \
 	%D%/http/console.c \
 	%D%/http/console.h \
 	%D%/http/event_stream.c \
@@ -230,24 +202,6 @@ libnode_a_SOURCES = \
 	%D%/http/line_response.h \
 	%D%/http/upgrade.c \
 	%D%/http/upgrade.h \
-	%D%/inspect/channel_list.c \
-	%D%/inspect/channel_list.h \
-	%D%/inspect/channel_rate.c \
-	%D%/inspect/channel_rate.h \
-	%D%/inspect/channel_route.c \
-	%D%/inspect/channel_route.h \
-	%D%/inspect/channel_row.c \
-	%D%/inspect/channel_row.h \
-	%D%/inspect/connection_close.c \
-	%D%/inspect/connection_close.h \
-	%D%/inspect/connection_list.c \
-	%D%/inspect/connection_list.h \
-	%D%/inspect/connection_route.c \
-	%D%/inspect/connection_route.h \
-	%D%/inspect/connection_row.c \
-	%D%/inspect/connection_row.h \
-	%D%/inspect/connection_walk.c \
-	%D%/inspect/connection_walk.h \
 	%D%/mode/key_set.c \
 	%D%/mode/key_set.h \
 	%D%/mode/key_store.c \
@@ -266,6 +220,65 @@ libnode_a_SOURCES = \
 	%D%/mode/unrecognized.h \
 	%D%/mode/user_pool.c \
 	%D%/mode/user_pool.h \
+	%D%/monitor/explain/explain_api.c \
+	%D%/monitor/explain/explain_api.h \
+	%D%/monitor/explain/explain_doubt.c \
+	%D%/monitor/explain/explain_doubt.h \
+	%D%/monitor/explain/explain_event.c \
+	%D%/monitor/explain/explain_event.h \
+	%D%/monitor/explain/explain_node.c \
+	%D%/monitor/explain/explain_node.h \
+	%D%/monitor/explain/explain_origin.c \
+	%D%/monitor/explain/explain_origin.h \
+	%D%/monitor/explain/explain_report.c \
+	%D%/monitor/explain/explain_report.h \
+	%D%/monitor/explain/explain_subscription.c \
+	%D%/monitor/explain/explain_subscription.h \
+	%D%/monitor/explain/explain_topic.c \
+	%D%/monitor/explain/explain_topic.h \
+	%D%/monitor/explain/explain_user.c \
+	%D%/monitor/explain/explain_user.h \
+	%D%/monitor/explain/explain_words.c \
+	%D%/monitor/explain/explain_words.h \
+	%D%/monitor/health/health.c \
+	%D%/monitor/health/health.h \
+	%D%/monitor/health/health_flows.c \
+	%D%/monitor/health/health_flows.h \
+	%D%/monitor/health/health_list.c \
+	%D%/monitor/health/health_list.h \
+	%D%/monitor/health/stats.c \
+	%D%/monitor/health/stats.h \
+	%D%/monitor/inspect/channel_list.c \
+	%D%/monitor/inspect/channel_list.h \
+	%D%/monitor/inspect/channel_rate.c \
+	%D%/monitor/inspect/channel_rate.h \
+	%D%/monitor/inspect/channel_route.c \
+	%D%/monitor/inspect/channel_route.h \
+	%D%/monitor/inspect/channel_row.c \
+	%D%/monitor/inspect/channel_row.h \
+	%D%/monitor/inspect/connection_close.c \
+	%D%/monitor/inspect/connection_close.h \
+	%D%/monitor/inspect/connection_list.c \
+	%D%/monitor/inspect/connection_list.h \
+	%D%/monitor/inspect/connection_route.c \
+	%D%/monitor/inspect/connection_route.h \
+	%D%/monitor/inspect/connection_row.c \
+	%D%/monitor/inspect/connection_row.h \
+	%D%/monitor/inspect/connection_walk.c \
+	%D%/monitor/inspect/connection_walk.h \
+	%D%/monitor/inspect/sink_fate.c \
+	%D%/monitor/inspect/sink_fate.h \
+	%D%/monitor/inspect/sink_history.c \
+	%D%/monitor/inspect/sink_history.h \
+	%D%/monitor/survey/survey.h \
+	%D%/monitor/survey/survey_ask.c \
+	%D%/monitor/survey/survey_ask.h \
+	%D%/monitor/survey/survey_list.c \
+	%D%/monitor/survey/survey_list.h \
+	%D%/monitor/survey/survey_query.c \
+	%D%/monitor/survey/survey_query.h \
+	%D%/monitor/survey/survey_tally.c \
+	%D%/monitor/survey/survey_tally.h \
 	%D%/outcome/sink_attempts.c \
 	%D%/outcome/sink_attempts.h \
 	%D%/outcome/sink_event.c \
@@ -274,10 +287,6 @@ libnode_a_SOURCES = \
 	%D%/outcome/sink_ledger.h \
 	%D%/outcome/sink_redact.c \
 	%D%/outcome/sink_redact.h \
-	%D%/inspect/sink_fate.c \
-	%D%/inspect/sink_fate.h \
-	%D%/inspect/sink_history.c \
-	%D%/inspect/sink_history.h \
 	%D%/presence/connection_event.c \
 	%D%/presence/connection_event.h \
 	%D%/presence/connection_record.c \
@@ -358,15 +367,6 @@ libnode_a_SOURCES = \
 	%D%/source/source_record.c \
 	%D%/source/source_record.h \
 	%D%/source/source_state.h \
-	%D%/survey/survey.h \
-	%D%/survey/survey_ask.c \
-	%D%/survey/survey_ask.h \
-	%D%/survey/survey_list.c \
-	%D%/survey/survey_list.h \
-	%D%/survey/survey_query.c \
-	%D%/survey/survey_query.h \
-	%D%/survey/survey_tally.c \
-	%D%/survey/survey_tally.h \
 	%D%/ws/ws_budget.c \
 	%D%/ws/ws_budget.h \
 	%D%/ws/ws_end.c \

@@ -3,7 +3,7 @@
 #include "src/node/presence/connection_record.h"
 
 #include "src/node/client/shard_state.h"
-#include "src/node/inspect/connection_walk.h"
+#include "src/node/monitor/inspect/connection_walk.h"
 #include "tests/lib/replay_world.h"
 
 #define NOW_S (SHARD_WORLD_WALL_MS / 1000)

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Conclusions from results that a live cluster rarely gives. */
-#include "src/node/explain/explain_report.h"
+#include "src/node/monitor/explain/explain_report.h"
 
 #include "base/cleanup.h"
 #include "base/event/event.h"
 #include "proto/json/json_value.h"
-#include "src/node/explain/explain_doubt.h"
-#include "src/node/explain/explain_topic.h"
+#include "src/node/monitor/explain/explain_doubt.h"
+#include "src/node/monitor/explain/explain_topic.h"
 #include "tests/lib/shard_world.h"
 
 #include <stdio.h>

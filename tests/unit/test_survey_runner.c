@@ -4,8 +4,8 @@
 #include "src/io/survey/survey_runner.h"
 
 #include "src/node/common/call.h"
-#include "src/node/inspect/connection_close.h"
-#include "src/node/inspect/connection_list.h"
+#include "src/node/monitor/inspect/connection_close.h"
+#include "src/node/monitor/inspect/connection_list.h"
 #include "tests/lib/shard_world.h"
 
 #include <stdlib.h>

@@ -9,7 +9,7 @@
 #include "src/cli/args/say.h"
 #include "src/cli/client/endpoint_ask.h"
 #include "src/cli/inspect/table.h"
-#include "src/node/health/stats.h"
+#include "src/node/monitor/health/stats.h"
 
 #include <inttypes.h>
 

@@ -17,17 +17,17 @@
 #include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/sink_options.h"
-#include "src/node/explain/explain_api.h"
-#include "src/node/health/stats.h"
 #include "src/node/http/console.h"
 #include "src/node/http/event_stream.h"
 #include "src/node/http/history.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/http/upgrade.h"
-#include "src/node/inspect/channel_route.h"
-#include "src/node/inspect/connection_close.h"
-#include "src/node/inspect/connection_route.h"
-#include "src/node/inspect/sink_history.h"
+#include "src/node/monitor/explain/explain_api.h"
+#include "src/node/monitor/health/stats.h"
+#include "src/node/monitor/inspect/channel_route.h"
+#include "src/node/monitor/inspect/connection_close.h"
+#include "src/node/monitor/inspect/connection_route.h"
+#include "src/node/monitor/inspect/sink_history.h"
 
 /* Of a request whose body is a few words. */
 #define SHORT_BODY_BYTES_MAX ((size_t)4 * 1024)

@@ -2,13 +2,13 @@
 /* A row for each. */
 #include "src/node/api/survey_topics.h"
 
-#include "src/node/explain/explain_topic.h"
-#include "src/node/health/stats.h"
-#include "src/node/inspect/channel_list.h"
-#include "src/node/inspect/channel_rate.h"
-#include "src/node/inspect/connection_close.h"
-#include "src/node/inspect/connection_list.h"
-#include "src/node/inspect/sink_history.h"
+#include "src/node/monitor/explain/explain_topic.h"
+#include "src/node/monitor/health/stats.h"
+#include "src/node/monitor/inspect/channel_list.h"
+#include "src/node/monitor/inspect/channel_rate.h"
+#include "src/node/monitor/inspect/connection_close.h"
+#include "src/node/monitor/inspect/connection_list.h"
+#include "src/node/monitor/inspect/sink_history.h"
 
 static const struct survey_topic *const topics[] = {
     &stats_topic,

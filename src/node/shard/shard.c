@@ -25,6 +25,7 @@
 #include "src/node/handler/handler_run.h"
 #include "src/node/http/http_parser.h"
 #include "src/node/mode/modes.h"
+#include "src/node/monitor/survey/survey.h"
 #include "src/node/presence/presence.h"
 #include "src/node/presence/presence_event.h"
 #include "src/node/presence/presence_text.h"
@@ -35,7 +36,6 @@
 #include "src/node/shard/rules.h"
 #include "src/node/shard/walk.h"
 #include "src/node/sink/sink_table.h"
-#include "src/node/survey/survey.h"
 
 #include <stdlib.h>
 

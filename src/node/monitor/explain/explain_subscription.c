@@ -1,0 +1,294 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Positions decide whether an event was sent. Times only choose the words. */
+#include "src/node/monitor/explain/explain_subscription.h"
+
+#include "base/check.h"
+#include "base/event/event.h"
+#include "src/node/client/client_record.h"
+#include "src/node/client/shard_state.h"
+#include "src/node/fanout/replay_trace.h"
+#include "src/node/fanout/subscription.h"
+#include "src/node/presence/connection_record.h"
+#include "src/node/resume/resume_session.h"
+
+#include <string.h>
+
+struct judging {
+    const struct explain_subject *subject;
+    const struct client_record *record;
+    const struct connection_subscription *subscription;
+    struct explain_finding *finding;
+};
+
+static struct explain_verdict *find(const struct judging *q,
+                                    const char *code,
+                                    enum explain_weight weight,
+                                    const char *message)
+{
+    static const enum explain_level levels[] = {
+        [EXPLAIN_WEIGHT_UNRELATED] = EXPLAIN_INFO,
+        [EXPLAIN_WEIGHT_NOT_SUBSCRIBED] = EXPLAIN_BAD,
+        [EXPLAIN_WEIGHT_MISSED] = EXPLAIN_BAD,
+        [EXPLAIN_WEIGHT_UNKNOWN] = EXPLAIN_UNKNOWN,
+        [EXPLAIN_WEIGHT_PENDING] = EXPLAIN_WAITING,
+        [EXPLAIN_WEIGHT_SENT] = EXPLAIN_GOOD,
+        [EXPLAIN_WEIGHT_CONFIRMED] = EXPLAIN_GOOD,
+    };
+
+    q->finding->weight = weight;
+    explain_words_set(
+        &q->finding->verdict, code, levels[weight], "%s", message);
+    return &q->finding->verdict;
+}
+
+static void unknown(const struct judging *q, const char *message)
+{
+    (void)find(q, "unknown", EXPLAIN_WEIGHT_UNKNOWN, message);
+}
+
+/* `when` relates the end to the event, and may be empty. */
+static void add_end(const struct judging *q, const char *when)
+{
+    const struct client_record *r = q->record;
+    struct explain_verdict *v = &q->finding->verdict;
+
+    if (r->ended_ms == 0) {
+        return;
+    }
+    explain_words_add(v,
+                      "%sThe %s ended at %s%s%s%.*s.",
+                      v->message[0] != '\0' ? " " : "",
+                      r->kind == CLIENT_RECORD_UNSUBSCRIBED ? "subscription"
+                                                            : "connection",
+                      explain_words_time(r->ended_ms).text,
+                      when,
+                      r->message.len > 0 ? ": " : "",
+                      (int)r->message.len,
+                      r->message.len > 0 ? (const char *)r->message.data : "");
+}
+
+/* A replay reads only what the namespace's present source has. */
+static bool source_changed(const struct explain_subject *s)
+{
+    const struct namespace_rules *rules = shard_rules_of(s->shard, s->channel);
+    size_t partition;
+    const struct source_rules *source =
+        explain_event_source(s->event, s->shard->options.config, &partition);
+
+    return (source == NULL && event_is_engine(s->event->name.sequence)) ||
+           (rules != NULL && rules->source != source);
+}
+
+static void judge_unsent(const struct judging *q)
+{
+    const struct client_record *r = q->record;
+    bool open = r->kind == CLIENT_RECORD_OPEN;
+
+    explain_words_add(
+        find(q,
+             open ? "buffered" : "unknown",
+             open ? EXPLAIN_WEIGHT_PENDING : EXPLAIN_WEIGHT_UNKNOWN,
+             "It was either sent, or"),
+        open ? " is among the %u bytes that wait for the client to read."
+             : " was among the %u bytes that still waited for the client.",
+        (unsigned)r->unsent_bytes);
+    add_end(q, "");
+}
+
+static void judge_sent(const struct judging *q, struct replay_trace_verdict v)
+{
+    if (v.replayed && source_changed(q->subject)) {
+        unknown(q,
+                "The namespace's source has changed since the event, so a "
+                "replay may have skipped it.");
+    } else if (q->subject->location->repeated && v.replayed) {
+        (void)find(q,
+                   "duplicate",
+                   EXPLAIN_WEIGHT_UNKNOWN,
+                   "Another event has the same idempotency key, and the "
+                   "subscription may have got that one instead.");
+    } else if (v.fate == REPLAY_TRACE_CONFIRMED) {
+        (void)find(q,
+                   "confirmed",
+                   EXPLAIN_WEIGHT_CONFIRMED,
+                   "The client confirmed it by responding to a later ping.");
+    } else if (q->record->unsent_bytes > 0) {
+        judge_unsent(q);
+    } else {
+        (void)find(q,
+                   "sent",
+                   EXPLAIN_WEIGHT_SENT,
+                   "It was written to the socket, which does not prove that "
+                   "the client read it.");
+        add_end(q, "");
+    }
+}
+
+static void judge_ended(const struct judging *q)
+{
+    const struct client_record *r = q->record;
+    bool slow = r->reason != NULL && strcmp(r->reason, "slow_consumer") == 0;
+    bool earlier = r->ended_ms < q->subject->time_ms;
+
+    (void)find(q,
+               slow                                    ? "slow_consumer"
+               : r->kind == CLIENT_RECORD_UNSUBSCRIBED ? "ended_before"
+                                                       : "closed_before",
+               earlier ? EXPLAIN_WEIGHT_NOT_SUBSCRIBED : EXPLAIN_WEIGHT_MISSED,
+               "");
+    q->finding->time_ms = r->ended_ms;
+    add_end(
+        q, earlier ? ", before the event" : ", before the event could be sent");
+}
+
+static void judge_ahead(const struct judging *q)
+{
+    enum event_location_state state = q->subject->location->state;
+    const struct subscription *open = q->subscription->open;
+    const char *message = "The client is behind, and is being sent earlier "
+                          "events as fast as it reads them.";
+
+    if (open == NULL || !client_subscribes(open->client)) {
+        judge_ended(q);
+        return;
+    }
+    if (open->replay == NULL) {
+        message = "The node is about to send it.";
+    } else if (state == EVENT_LOCATION_OUT_OF_WINDOW ||
+               state == EVENT_LOCATION_TOO_OLD) {
+        (void)find(q,
+                   "gap",
+                   EXPLAIN_WEIGHT_MISSED,
+                   "The client is behind, and the event expired "
+                   "before it could be sent.");
+        return;
+    }
+    (void)find(q, "queued", EXPLAIN_WEIGHT_PENDING, message);
+}
+
+static void judge_gap(const struct judging *q, const char *reason)
+{
+    (void)find(q,
+               "gap",
+               EXPLAIN_WEIGHT_MISSED,
+               strcmp(reason, "slow") == 0
+                   ? "The client read too slowly, and the namespace keeps no "
+                     "history from which to catch up."
+               : strcmp(reason, "corrupt") == 0
+                   ? "The node's copy of it was damaged or missing."
+                   : "It was no longer retained when the subscription reached "
+                     "it.");
+    add_end(q, "");
+}
+
+static void judge_before(const struct judging *q, enum replay_trace_fate fate)
+{
+    const char *code = "before_replay";
+    const char *rest = " with a replay that started after the event.";
+
+    if (fate == REPLAY_TRACE_BEFORE_LIVE) {
+        code = "subscribed_later";
+        rest = ", after the event, and asked for no replay.";
+    } else if (fate == REPLAY_TRACE_BEFORE_RESUME) {
+        code = "before_resume";
+        rest = ", and resumed an earlier one from a point after the event.";
+    } else if (fate == REPLAY_TRACE_PASSED) {
+        rest = ", and its replay skipped the event, which was no longer "
+               "retained.";
+    } else if (q->subject->location->state != EVENT_LOCATION_RETAINED) {
+        rest = ". Its replay did not go back far enough, or the event was no "
+               "longer retained.";
+    }
+    q->finding->time_ms = q->subscription->began_ms;
+    explain_words_add(find(q, code, EXPLAIN_WEIGHT_NOT_SUBSCRIBED, ""),
+                      "The subscription began at %s%s",
+                      explain_words_time(q->subscription->began_ms).text,
+                      rest);
+}
+
+static void judge(const struct judging *q, struct replay_trace_verdict v)
+{
+    switch (v.fate) {
+    case REPLAY_TRACE_SENT:
+    case REPLAY_TRACE_CONFIRMED:
+        judge_sent(q, v);
+        return;
+    case REPLAY_TRACE_AHEAD:
+        judge_ahead(q);
+        return;
+    case REPLAY_TRACE_BEFORE_LIVE:
+    case REPLAY_TRACE_BEFORE_REPLAY:
+    case REPLAY_TRACE_BEFORE_RESUME:
+    case REPLAY_TRACE_PASSED:
+        judge_before(q, v.fate);
+        return;
+    case REPLAY_TRACE_GAP:
+        judge_gap(q, v.gap_reason);
+        return;
+    case REPLAY_TRACE_MAYBE_GAP:
+        unknown(q,
+                "The subscription lost events around that time, too often "
+                "for the node to remember which.");
+        return;
+    case REPLAY_TRACE_MAYBE_EXPIRED:
+        unknown(q,
+                "The subscription's replay skipped expired events of that "
+                "time, and this may have been one of them.");
+        return;
+    case REPLAY_TRACE_PLACELESS:
+        unknown(q,
+                "The subscription's node no longer has the event, and cannot "
+                "tell whether it sent it.");
+        return;
+    }
+    check_unreachable();
+}
+
+static bool is_yet_to_come(enum event_location_state state)
+{
+    return state == EVENT_LOCATION_PENDING || state == EVENT_LOCATION_AHEAD ||
+           state == EVENT_LOCATION_FOREIGN;
+}
+
+void explain_subscription(const struct explain_subject *subject,
+                          const struct client_record *record,
+                          const struct connection_subscription *subscription,
+                          struct explain_finding *ret)
+{
+    const struct judging q = {subject, record, subscription, ret};
+    const struct event_location *l = subject->location;
+    const struct subscription *open = subscription->open;
+    bool to_come = is_yet_to_come(l->state);
+    const struct replay_trace_event event = {
+        .origin = subject->event->name.origin,
+        .sequence = subject->event->name.sequence,
+        .place = to_come ? 0 : l->place,
+        .expired = l->state != EVENT_LOCATION_RETAINED,
+        .apis_hash = subject->shard->options.config->apis_hash};
+    struct replay_trace_verdict v =
+        open != NULL ? replay_trace_judge_open(
+                           open, resume_session_confirmed(open), &event)
+                     : replay_trace_judge(&subscription->trace, &event);
+    bool due = v.fate == REPLAY_TRACE_AHEAD || v.fate == REPLAY_TRACE_PLACELESS;
+
+    ret->time_ms = subject->time_ms;
+    if (l->duplicate && !v.replayed && v.fate != REPLAY_TRACE_BEFORE_LIVE) {
+        (void)find(&q,
+                   "duplicate",
+                   EXPLAIN_WEIGHT_MISSED,
+                   "An earlier event has the same idempotency key, and the "
+                   "node sends only that one.");
+    } else if (!to_come || !due) {
+        judge(&q, v);
+    } else if (record->ended_ms != 0) {
+        judge_ended(&q);
+    } else {
+        (void)find(
+            &q,
+            "awaiting_node",
+            EXPLAIN_WEIGHT_PENDING,
+            l->state == EVENT_LOCATION_PENDING
+                ? "The subscription's node is waiting for enough copies of it."
+                : "The subscription's node has not received it yet.");
+    }
+}

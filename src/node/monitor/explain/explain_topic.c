@@ -1,0 +1,213 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A shard's part is written in stages, of which the later ones take steps. */
+#include "src/node/monitor/explain/explain_topic.h"
+
+#include "base/alloc.h"
+#include "base/cleanup.h"
+#include "base/larger.h"
+#include "proto/json/json_edit.h"
+#include "proto/json/json_value.h"
+#include "src/node/client/shard_state.h"
+#include "src/node/monitor/explain/explain_doubt.h"
+#include "src/node/monitor/explain/explain_node.h"
+#include "src/node/monitor/explain/explain_user.h"
+#include "src/node/monitor/explain/explain_words.h"
+#include "src/node/monitor/inspect/sink_fate.h"
+
+#include <string.h>
+
+/* Of each of the short arrays; a cluster has fewer nodes. */
+#define ITEMS_MAX 64
+
+enum stage { STAGE_EVENT, STAGE_SINKS, STAGE_USER };
+
+struct state {
+    enum stage stage;
+    struct explain_event event;
+    struct event_location location;
+    struct channel_name channel;
+    size_t sink_index;
+    struct explain_user user;
+};
+
+static void locate(const struct shard *shard, struct state *s)
+{
+    const struct shard_lookup *lookup = &shard->options.lookup;
+
+    s->location.state = EVENT_LOCATION_UNREADABLE;
+    if (lookup->locate != NULL) {
+        lookup->locate(lookup->context, s->event.name, &s->location);
+    }
+}
+
+/* False: there is no more to do. */
+static bool begin(const struct shard *shard, struct survey_part *part)
+{
+    struct state *s = part->state;
+
+    buffer_u8(&part->out, '{');
+    if (!explain_event_read(part->question, &s->event)) {
+        return false;
+    }
+    explain_node_handler(shard, &s->event, &part->out);
+    if (s->event.named && shard->options.index == 0) {
+        locate(shard, s);
+        explain_node_log(shard, &s->event, &s->location, &part->out);
+    }
+    return s->event.named && explain_event_channel(part->question, &s->channel);
+}
+
+static bool next_sink(struct shard *shard, struct survey_part *part)
+{
+    struct state *s = part->state;
+    const struct sink_fate_event event = {
+        .origin = s->event.name.origin,
+        .sequence = s->event.name.sequence,
+        .channel = channel_name_view(&s->channel),
+        .admin = json_value_true(json_value_find(part->question, "admin"))};
+
+    return !s->location.duplicate &&
+           sink_fate_next(shard, &event, &s->sink_index, &part->out);
+}
+
+/* An event may arrive, and be sent, between two steps. */
+static bool step_user(struct shard *shard, struct survey_part *part)
+{
+    struct state *s = part->state;
+    enum event_location_state state = s->location.state;
+
+    if (s->user.name == NULL || state == EVENT_LOCATION_AHEAD ||
+        state == EVENT_LOCATION_PENDING || state == EVENT_LOCATION_FOREIGN) {
+        locate(shard, s);
+    }
+    return explain_user_step(
+        &s->user,
+        part->question,
+        &(struct explain_subject){
+            .shard = shard,
+            .event = &s->event,
+            .location = &s->location,
+            .channel = &s->channel,
+            .time_ms = json_value_number_at(part->question, "time_ms")},
+        &part->out);
+}
+
+static bool step(struct shard *shard, struct survey_part *part)
+{
+    struct state *s = part->state;
+    bool done = false;
+
+    if (s->stage == STAGE_EVENT) {
+        done = !begin(shard, part);
+        if (!done) {
+            json_edit_open(&part->out, "sinks", '[');
+        }
+        s->stage = STAGE_SINKS;
+    } else if (s->stage == STAGE_USER) {
+        done = step_user(shard, part);
+    } else if (!next_sink(shard, part)) {
+        buffer_u8(&part->out, ']');
+        done = explain_words_plain(part->question, "user").len == 0;
+        s->stage = STAGE_USER;
+    }
+    if (done) {
+        buffer_u8(&part->out, '}');
+    }
+    return done;
+}
+
+static void release(void *state)
+{
+    explain_user_done(&((struct state *)state)->user);
+}
+
+static void join(const struct bytes *arrays, size_t count, struct buffer *out)
+{
+    size_t joined = 0;
+
+    buffer_u8(out, '[');
+    for (size_t i = 0; i < count; i++) {
+        struct bytes item;
+        struct json j;
+
+        if (!json_value_open(&j, arrays[i], JSON_ARRAY_BEGIN)) {
+            continue;
+        }
+        while (json_value_item(&j, &item) && joined++ < ITEMS_MAX) {
+            json_edit_next(out);
+            buffer_append(out, item);
+        }
+    }
+    buffer_u8(out, ']');
+}
+
+static void first(const struct bytes *arrays, size_t count, struct buffer *out)
+{
+    size_t i = 0;
+
+    while (i + 1 < count && arrays[i].len <= strlen("[]")) {
+        i++;
+    }
+    join(arrays + i, smaller(count, (size_t)1), out);
+}
+
+static const struct {
+    const char *name;
+    void (*merge)(const struct bytes *arrays, size_t count, struct buffer *out);
+} arrays[] = {
+    {"nodes", join},
+    {"records", first},
+    {"handled", join},
+    {"sinks", sink_fate_merge},
+    {"connections", explain_user_merge},
+    {"lost", first},
+    {"gone", explain_doubt_merge},
+};
+
+static const struct {
+    const char *name;
+    bool latest; /* rather than the sum */
+} numbers[] = {
+    {"origin_restarted", false},
+    {"total", false},
+    {"present", false},
+    {"missed", false},
+    {"handler_forgotten_ms", true},
+};
+
+static void merge(struct bytes question,
+                  const struct bytes *parts,
+                  size_t count,
+                  struct buffer *out)
+{
+    AUTO_FREE struct bytes *values = alloc_zero((count + 1) * sizeof(*values));
+
+    (void)question;
+    buffer_u8(out, '{');
+    for (size_t n = 0; n < sizeof(arrays) / sizeof(arrays[0]); n++) {
+        for (size_t i = 0; i < count; i++) {
+            values[i] = json_value_find(parts[i], arrays[n].name);
+        }
+        json_edit_name(out, bytes_text(arrays[n].name));
+        arrays[n].merge(values, count, out);
+    }
+    for (size_t n = 0; n < sizeof(numbers) / sizeof(numbers[0]); n++) {
+        uint64_t all = 0;
+
+        for (size_t i = 0; i < count; i++) {
+            uint64_t one = json_value_number_at(parts[i], numbers[n].name);
+
+            all = numbers[n].latest ? larger(all, one) : all + one;
+        }
+        json_edit_number(out, numbers[n].name, all);
+    }
+    buffer_u8(out, '}');
+}
+
+const struct survey_topic explain_topic = {
+    .name = "explain",
+    .state_bytes = sizeof(struct state),
+    .step = step,
+    .release = release,
+    .merge = merge,
+};

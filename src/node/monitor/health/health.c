@@ -1,0 +1,414 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* One cause gives one problem: a dead node is not also unlinked and behind, and
+ * what many nodes report of a peer or a source is listed once. */
+#include "src/node/monitor/health/health.h"
+
+#include "base/alloc.h"
+#include "base/cleanup.h"
+#include "base/larger.h"
+#include "proto/json/json_value.h"
+#include "src/node/monitor/health/health_flows.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#define NODES_MAX 64
+#define DISK_FULL_BYTES ((uint64_t)1 << 20)
+#define CERTIFICATE_WARNING_S (UINT64_C(14) * 86400)
+
+enum field {
+    NODE,
+    STATE,
+    SINCE,
+    ADDRESS,
+    HOST,
+    VERSION,
+    READINESS,
+    GAUGES,
+    PEERS,
+    SOURCES,
+    FIELDS
+};
+
+static const char *const field_names[] = {"node",
+                                          "state",
+                                          "since_ms",
+                                          "address",
+                                          "host",
+                                          "version",
+                                          "readiness",
+                                          "gauges",
+                                          "peers",
+                                          "sources",
+                                          NULL};
+
+struct health_node {
+    struct bytes is[FIELDS];
+    char name[128]; /* for messages */
+    bool alive;
+    bool responded;
+    uint64_t links;     /* a bit for each node to which it has a link */
+    uint64_t behind_ms; /* the most that a linked node reports */
+};
+
+struct health {
+    uint64_t behind_ms_max;
+    uint64_t now_ms;
+    struct health_node nodes[NODES_MAX];
+    size_t node_count;
+    struct health_list list;
+};
+
+static uint64_t gauge(const struct health_node *n, const char *name)
+{
+    return json_value_number_at(n->is[GAUGES], name);
+}
+
+static struct health_about about_node(const struct health_node *n)
+{
+    return (struct health_about){.node = n->is[NODE]};
+}
+
+static void read_nodes(struct health *h, struct bytes nodes)
+{
+    struct bytes json;
+    struct json j;
+
+    json_value_items(&j, nodes);
+    while (h->node_count < NODES_MAX && json_value_item(&j, &json)) {
+        struct health_node *n = &h->nodes[h->node_count++];
+        struct bytes place;
+
+        (void)json_value_pick(json, field_names, n->is);
+        n->alive = json_value_is(n->is[STATE], "alive");
+        n->responded = n->is[PEERS].len > 0;
+        place = json_value_inside(n->is[ADDRESS]).len > 0 ? n->is[ADDRESS]
+                                                          : n->is[HOST];
+        (void)snprintf(n->name,
+                       sizeof(n->name),
+                       "%.*s (%.*s)",
+                       HEALTH_NAME(n->is[NODE]),
+                       HEALTH_NAME(place));
+    }
+}
+
+static void read_peers(struct health *h, struct health_node *n)
+{
+    struct bytes peer;
+    struct json j;
+
+    json_value_items(&j, n->is[PEERS]);
+    while (json_value_item(&j, &peer)) {
+        struct bytes id = json_value_find(peer, "node");
+        uint64_t behind_ms = json_value_number_at(peer, "behind_ms");
+        bool open = json_value_is(json_value_find(peer, "link"), "open");
+
+        for (size_t i = 0; open && i < h->node_count; i++) {
+            struct health_node *other = &h->nodes[i];
+
+            if (bytes_equal(other->is[NODE], id)) {
+                n->links |= UINT64_C(1) << i;
+                other->behind_ms = larger(other->behind_ms, behind_ms);
+            }
+        }
+    }
+}
+
+static void check_state(struct health *h, const struct health_node *n)
+{
+    uint64_t seconds = json_value_number(n->is[SINCE]) / 1000;
+
+    if (json_value_is(n->is[STATE], "dead")) {
+        health_list_add(
+            &h->list,
+            HEALTH_ERROR,
+            "node_dead",
+            about_node(n),
+            "Node %s has been dead for %" PRIu64
+            " s. Start it, or remove it with 'weir cluster forget'.",
+            n->name,
+            seconds);
+    } else if (json_value_is(n->is[STATE], "suspect")) {
+        health_list_add(&h->list,
+                        HEALTH_ERROR,
+                        "node_suspect",
+                        about_node(n),
+                        "Node %s does not respond to probes.",
+                        n->name);
+    } else if (json_value_is(n->is[STATE], "left")) {
+        health_list_add(
+            &h->list,
+            HEALTH_WARNING,
+            "node_left",
+            about_node(n),
+            "Node %s was stopped %" PRIu64
+            " s ago. Start it, or remove it with 'weir cluster forget'.",
+            n->name,
+            seconds);
+    } else if (n->behind_ms > h->behind_ms_max) {
+        health_list_add(&h->list,
+                        HEALTH_ERROR,
+                        "node_behind",
+                        about_node(n),
+                        "Node %s lacks an event that is %.1f s old.",
+                        n->name,
+                        (double)n->behind_ms / 1000);
+    }
+}
+
+/* A missing link is reported as such. */
+static void check_missing(struct health *h,
+                          const struct health_node *n,
+                          struct bytes missing)
+{
+    struct bytes entry;
+    struct json j;
+
+    json_value_items(&j, missing);
+    while (n->alive && json_value_item(&j, &entry)) {
+        struct bytes reason = json_value_find(entry, "reason");
+        struct bytes message = json_value_find(entry, "message");
+
+        if (!bytes_equal(json_value_find(entry, "node"), n->is[NODE])) {
+            continue;
+        }
+        if (json_value_is(reason, "unsupported")) {
+            health_list_add(
+                &h->list,
+                HEALTH_WARNING,
+                "node_outdated",
+                about_node(n),
+                "Node %s runs an older release, so only its links and its "
+                "lag were checked.",
+                n->name);
+        } else if (!json_value_is(reason, "unlinked")) {
+            health_list_add(&h->list,
+                            HEALTH_ERROR,
+                            "node_unresponsive",
+                            about_node(n),
+                            "Node %s did not report its state: %.*s.",
+                            n->name,
+                            HEALTH_NAME(message));
+        }
+    }
+}
+
+static bool lacks_link(const struct health_node *n, size_t other)
+{
+    return n->responded && (n->links >> other & 1) == 0;
+}
+
+static void check_links(struct health *h, size_t index)
+{
+    const struct health_node *a = &h->nodes[index];
+
+    for (size_t i = index + 1; a->alive && i < h->node_count; i++) {
+        const struct health_node *b = &h->nodes[i];
+
+        if (b->alive && (lacks_link(a, i) || lacks_link(b, index))) {
+            health_list_add(
+                &h->list,
+                HEALTH_ERROR,
+                "link_missing",
+                (struct health_about){.node = a->is[NODE], .peer = b->is[NODE]},
+                "Nodes %s and %s have no link.",
+                a->name,
+                b->name);
+        }
+    }
+}
+
+static const char *unready_cause(struct bytes status)
+{
+    if (json_value_is(status, "alone")) {
+        return "it has not reached any member of its cluster";
+    }
+    if (json_value_is(status, "version")) {
+        return "its peers run an incompatible release";
+    }
+    return json_value_is(status, "javascript")
+               ? "a namespace has JavaScript handlers, and weir-js is missing"
+               : "see its /readyz";
+}
+
+/* An older node has no gauges, but the status of its /readyz/publish. */
+static void check_service(struct health *h, const struct health_node *n)
+{
+    struct bytes status = n->is[READINESS];
+    bool clock = json_value_is(status, "clock");
+    bool copies = json_value_is(status, "copies");
+
+    if (status.len > 0 && !json_value_is(status, "ok") && !clock && !copies) {
+        health_list_add(&h->list,
+                        HEALTH_ERROR,
+                        "not_ready",
+                        about_node(n),
+                        "Node %s is not ready: %s.",
+                        n->name,
+                        unready_cause(status));
+    }
+    if (clock || gauge(n, "cluster_clock_wrong") > 0) {
+        health_list_add(
+            &h->list,
+            HEALTH_ERROR,
+            "clock_wrong",
+            about_node(n),
+            "Node %s refuses publishes: its clock differs from the other "
+            "nodes.",
+            n->name);
+    }
+    if (copies || gauge(n, "copies_in_reach") < gauge(n, "copies_needed")) {
+        health_list_add(
+            &h->list,
+            HEALTH_ERROR,
+            "too_few_copies",
+            about_node(n),
+            "Node %s refuses publishes: it reaches too few nodes for the "
+            "required copies.",
+            n->name);
+    }
+}
+
+static void check_disk(struct health *h, const struct health_node *n)
+{
+    uint64_t size = gauge(n, "disk_size_bytes");
+    uint64_t left = gauge(n, "disk_free_bytes");
+    uint64_t corrupt = gauge(n, "log_corrupt_records");
+
+    if (gauge(n, "log_write_failing") > 0) {
+        health_list_add(
+            &h->list,
+            HEALTH_ERROR,
+            "disk_full",
+            about_node(n),
+            "Node %s could not write its last events: its disk is full or "
+            "failing.",
+            n->name);
+    } else if (size > 0 && left < DISK_FULL_BYTES) {
+        health_list_add(&h->list,
+                        HEALTH_ERROR,
+                        "disk_full",
+                        about_node(n),
+                        "The disk of node %s is full.",
+                        n->name);
+    } else if (left < size / 10 && gauge(n, "log_window_bytes") + left <
+                                       gauge(n, "log_window_bytes_max")) {
+        health_list_add(
+            &h->list,
+            HEALTH_WARNING,
+            "disk_low",
+            about_node(n),
+            "The disk of node %s has %" PRIu64
+            " MB free, and will be full before the log reaches log.bytes_max.",
+            n->name,
+            left >> 20);
+    }
+    if (corrupt > 0) {
+        health_list_add(&h->list,
+                        HEALTH_WARNING,
+                        "log_corrupt",
+                        about_node(n),
+                        "The log of node %s has corrupt records (%" PRIu64
+                        "). List them with 'weir log --check'.",
+                        n->name,
+                        corrupt);
+    }
+}
+
+static void check_certificate(struct health *h, const struct health_node *n)
+{
+    uint64_t expiry_s = gauge(n, "certificate_expiry_timestamp_seconds");
+    uint64_t now_s = h->now_ms / 1000;
+
+    if (expiry_s > 0 && expiry_s <= now_s) {
+        health_list_add(&h->list,
+                        HEALTH_ERROR,
+                        "certificate_expiring",
+                        about_node(n),
+                        "The TLS certificate of node %s has expired.",
+                        n->name);
+    } else if (expiry_s > 0 && expiry_s - now_s < CERTIFICATE_WARNING_S) {
+        health_list_add(&h->list,
+                        HEALTH_WARNING,
+                        "certificate_expiring",
+                        about_node(n),
+                        "The TLS certificate of node %s expires in %" PRIu64
+                        " hours.",
+                        n->name,
+                        (expiry_s - now_s) / 3600);
+    }
+}
+
+static void check_shared(struct health *h)
+{
+    const struct health_node *first = NULL;
+    const struct health_node *different = NULL;
+    const struct health_node *faulty = NULL;
+
+    for (const struct health_node *n = h->nodes; n < h->nodes + h->node_count;
+         n++) {
+        if (n->is[VERSION].len == 0) {
+            continue;
+        }
+        first = first != NULL ? first : n;
+        different =
+            bytes_equal(n->is[VERSION], first->is[VERSION]) ? different : n;
+        faulty = gauge(n, "catalog_faults") > 0 ? n : faulty;
+    }
+    if (different != NULL) {
+        health_list_add(&h->list,
+                        HEALTH_WARNING,
+                        "versions_differ",
+                        about_node(different),
+                        "Node %s runs version %.*s, and node %s runs %.*s.",
+                        different->name,
+                        HEALTH_NAME(different->is[VERSION]),
+                        first->name,
+                        HEALTH_NAME(first->is[VERSION]));
+    }
+    if (faulty != NULL) {
+        health_list_add(&h->list,
+                        HEALTH_WARNING,
+                        "catalog_fault",
+                        about_node(faulty),
+                        "Node %s cannot use some configured resources. See "
+                        "catalog.fault in its log.",
+                        faulty->name);
+    }
+}
+
+void health_write(struct bytes stats,
+                  uint64_t behind_ms_max,
+                  struct buffer *out)
+{
+    static const char *const names[] = {
+        "time_ms", "nodes", "missing", "sinks", NULL};
+    AUTO_FREE struct health *h = alloc_zero(sizeof(*h));
+    struct bytes sources[NODES_MAX] = {{0}};
+    size_t responded = 0;
+    struct bytes is[4];
+
+    (void)json_value_pick(stats, names, is);
+    health_list_init(&h->list);
+    h->behind_ms_max = behind_ms_max;
+    h->now_ms = json_value_number(is[0]);
+    read_nodes(h, is[1]);
+    for (size_t i = 0; i < h->node_count; i++) {
+        if (h->nodes[i].responded) {
+            read_peers(h, &h->nodes[i]);
+            sources[responded++] = h->nodes[i].is[SOURCES];
+        }
+    }
+    for (size_t i = 0; i < h->node_count; i++) {
+        check_state(h, &h->nodes[i]);
+        check_missing(h, &h->nodes[i], is[2]);
+        check_service(h, &h->nodes[i]);
+        check_disk(h, &h->nodes[i]);
+        check_certificate(h, &h->nodes[i]);
+        check_links(h, i);
+    }
+    check_shared(h);
+    health_flows_sources(&h->list, sources, responded, behind_ms_max);
+    health_flows_sinks(&h->list, is[3], behind_ms_max);
+    health_list_end(&h->list, out);
+}

@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* POST /connections/close. A connection's ID does not name its node, so a
+ * survey looks for it, and the shard that has it closes it as in a shutdown. */
+#ifndef NODE_MONITOR_INSPECT_CONNECTION_CLOSE_H
+#define NODE_MONITOR_INSPECT_CONNECTION_CLOSE_H
+
+#include "base/moment.h"
+#include "src/node/monitor/survey/survey_ask.h"
+
+struct grant;
+
+extern const struct survey_topic connection_close_topic;
+
+enum problem connection_close_post(struct client *client,
+                                   struct moment now,
+                                   const struct grant *grant);
+
+#endif

@@ -1,0 +1,478 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A cursor that has passed an event proves no delivery without the ledger. */
+#include "src/node/monitor/inspect/sink_fate.h"
+
+#include "base/alloc.h"
+#include "base/cleanup.h"
+#include "base/text.h"
+#include "proto/json/json_edit.h"
+#include "proto/json/json_value.h"
+#include "src/node/client/shard_state.h"
+#include "src/node/fanout/fanout_state.h"
+#include "src/node/outcome/sink_redact.h"
+#include "src/node/sink/sink_outcome.h"
+#include "src/node/sink/sink_table.h"
+
+#include <string.h>
+
+/* Beyond this much output, sinks are listed without attempts and reasons. So
+ * SINK_COUNT_MAX of them fit the part of a survey. */
+#define DETAIL_BYTES_MAX ((size_t)96 << 10)
+
+enum rank {
+    RANK_NOTHING,
+    RANK_UNKNOWN,
+    RANK_UNWORKED,
+    RANK_STORED,   /* by the registry, which may lag */
+    RANK_LIVE,     /* by the node that runs the sink */
+    RANK_ACCEPTED, /* by a successful request, on whichever node */
+    RANK_PARKED,   /* a later delivery would have unparked it */
+};
+
+struct fate {
+    const char *state;
+    enum rank rank;
+    const char *message;
+    uint64_t time_ms;
+    uint64_t next_try_at_ms;
+    const char *reason; /* may be NULL */
+};
+
+struct fate_query {
+    struct sink_record record;
+    const struct config_sink *config;
+    struct sink_table_view view; /* zero if the table lacks the sink */
+    struct vector_entry name;
+    struct bytes channel;
+    char id[TEXT_UUID_LEN + 1];
+    struct sink_parking parking;
+};
+
+static struct fate fate_of(const char *state,
+                           enum rank rank,
+                           const char *message)
+{
+    return (struct fate){.state = state, .rank = rank, .message = message};
+}
+
+static struct fate unknown(const char *message)
+{
+    return fate_of("unknown", RANK_UNKNOWN, message);
+}
+
+static bool covers(const struct vector *v, struct vector_entry event)
+{
+    return vector_get(v, event.origin) >= event.sequence;
+}
+
+static bool has(const struct fate_query *q, const char *kind, const char *id)
+{
+    return sink_record_get(&q->record, kind, id, NULL) != 0;
+}
+
+static struct fate parked(const struct fate_query *q)
+{
+    return (struct fate){
+        .state = q->parking.skipped ? "skipped" : "parked",
+        .rank = q->view.sender != NULL ? RANK_PARKED : RANK_STORED,
+        .message = has(q, SINK_RECORD_RETRY, q->id)
+                       ? "The event is parked, and an operator has asked the "
+                         "sink to send it again."
+                   : q->parking.time_ms == 0
+                       ? "The event is parked. weir sink retry sends it again."
+                   : q->parking.skipped
+                       ? "An operator skipped the event, so it is parked. "
+                         "weir sink retry sends it again."
+                       : "The endpoint rejected the event, so it is parked. "
+                         "weir sink retry sends it again.",
+        .time_ms = q->parking.time_ms,
+        .reason = q->parking.reason[0] != '\0' ? q->parking.reason : NULL};
+}
+
+/* The sink has passed the event, and it is not parked now. */
+static struct fate passed(const struct fate_query *q,
+                          const struct sink_ledger *ledger,
+                          enum rank rank)
+{
+    enum sink_ledger_entry entry =
+        sink_ledger_find(ledger, q->name, q->channel);
+    struct fate f = fate_of(
+        "dropped", rank, "An operator dropped the event while it was parked.");
+
+    if (entry == SINK_LEDGER_DELIVERED) {
+        return fate_of("delivered", rank, "The sink delivered the event.");
+    }
+    f.time_ms = sink_record_dropped(&q->record, q->id);
+    if (f.time_ms != 0 && entry != SINK_LEDGER_FORGOTTEN) {
+        return f;
+    }
+    switch (entry) {
+    case SINK_LEDGER_BEFORE_START:
+        return fate_of(
+            "before_start", rank, "The event precedes the sink's start.");
+    case SINK_LEDGER_GAP:
+        return fate_of("gap",
+                       rank,
+                       "The log no longer had the event when the sink read "
+                       "it, so the endpoint gets a gap instead. No earlier "
+                       "delivery is recorded.");
+    case SINK_LEDGER_GAP_UNSURE:
+        return unknown(
+            "The event lies within a gap that the sink reported. It "
+            "is lost unless the sink delivered it earlier, as before "
+            "a restart, a rewind or a move to another node.");
+    case SINK_LEDGER_PARKED:
+        return unknown("The event was parked and no longer is. No record "
+                       "shows a delivery, so it was probably dropped.");
+    case SINK_LEDGER_DELIVERED:
+    case SINK_LEDGER_FORGOTTEN:
+        break;
+    }
+    return unknown("The sink's cursor has passed the event, but its records "
+                   "do not reach back far enough to prove a delivery.");
+}
+
+static bool is_event(const struct fate_query *q, const struct sink_item *item)
+{
+    return item->event->sequence == q->name.sequence &&
+           item->event->origin == q->name.origin;
+}
+
+/* A failed batch of the event's channel, or NULL. */
+static const struct sink_batch *failed_batch(const struct fate_query *q,
+                                             const struct sink_lane *lane,
+                                             bool *ret_has_event)
+{
+    const struct sink_batch *found = NULL;
+
+    list_each(node, &q->view.sender->batches.failed)
+    {
+        const struct sink_batch *b = sink_batch_at(node);
+
+        for (size_t i = 0; i < b->count; i++) {
+            found = b->items[i]->lane == lane ? b : found;
+            *ret_has_event |= is_event(q, b->items[i]);
+        }
+    }
+    return found;
+}
+
+static struct fate pending(const struct fate_query *q,
+                           const struct sink_lane *lane)
+{
+    const struct sink_sender *s = q->view.sender;
+    bool failed = false;
+    const struct sink_batch *b = failed_batch(q, lane, &failed);
+    struct fate f = fate_of(
+        failed ? "retrying" : "pending",
+        RANK_LIVE,
+        s->paused   ? "The sink is paused. weir sink resume lets it send the "
+                      "event."
+        : failed    ? "The last request with this event failed, and the sink "
+                      "will send it again."
+        : b != NULL ? "The event waits for a failed request of its channel to "
+                      "be retried."
+                    : "The event waits in the sink's queue, or its request "
+                      "has no response yet.");
+
+    f.next_try_at_ms = b != NULL ? sink_outcome_retry_ms(s, b) : 0;
+    return f;
+}
+
+static bool lane_lacks(const struct fate_query *q, const struct sink_lane *lane)
+{
+    if (lane->had != NULL && !covers(lane->had, q->name)) {
+        return false;
+    }
+    list_each(node, &lane->items)
+    {
+        if (is_event(q, list_entry(node, struct sink_item, in_lane))) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* A blocked channel holds the cursor back, but the queue knows what the other
+ * channels have finished. */
+static struct fate by_sender(const struct fate_query *q)
+{
+    const struct sink_sender *s = q->view.sender;
+    const struct sink_lane *lane =
+        (void *)map_find(&s->queue.lanes, q->channel);
+
+    return covers(&s->queue.read, q->name) &&
+                   (lane == NULL || lane_lacks(q, lane))
+               ? passed(q, &s->ledger, RANK_LIVE)
+               : pending(q, lane);
+}
+
+static struct fate by_cursor(const struct fate_query *q)
+{
+    CLEANUP(sink_ledger_done) struct sink_ledger ledger = {0};
+    struct sink_cursor cursor;
+    struct sink_lease lease;
+
+    if (!sink_record_cursor(&q->record, &cursor)) {
+        return unknown("The sink has not started yet.");
+    }
+    if (covers(&cursor.at, q->name)) {
+        sink_record_ledger(&q->record, &q->config->options, &cursor, &ledger);
+        return passed(q, &ledger, RANK_STORED);
+    }
+    (void)sink_record_lease(&q->record, &lease);
+    if (lease.node != 0 && lease.node != q->record.shard->options.node) {
+        return fate_of("unknown",
+                       RANK_NOTHING,
+                       "The sink's saved cursor has not passed the event, and "
+                       "the node that runs the sink did not report on it.");
+    }
+    return fate_of("pending",
+                   RANK_UNWORKED,
+                   "No node runs the sink at the moment, and its saved cursor "
+                   "has not passed the event.");
+}
+
+static const struct sink_attempt *last_attempt(const struct fate_query *q,
+                                               bool success)
+{
+    return q->view.attempts != NULL
+               ? sink_attempts_last(q->view.attempts, q->name, success)
+               : NULL;
+}
+
+static struct fate judge(struct fate_query *q)
+{
+    struct event *event = sink_record_parked(&q->record, q->id, &q->parking);
+    const struct sink_attempt *a = last_attempt(q, true);
+    struct fate f;
+
+    if (event != NULL) {
+        event_unref(event);
+        return parked(q);
+    }
+    if (a != NULL) {
+        f = fate_of(
+            "delivered", RANK_ACCEPTED, "The sink delivered the event.");
+        f.time_ms = a->time_ms + a->duration_ms;
+        return f;
+    }
+    if (q->config->error != NULL) {
+        return fate_of("unknown",
+                       RANK_NOTHING,
+                       "This release cannot read the sink's definition.");
+    }
+    if (event_is_engine(q->name.sequence) &&
+        !vector_knows(&q->record.shard->fanout->vector, q->name.origin)) {
+        return unknown("The log does not list the event's partition, so the "
+                       "sink's cursor says nothing about it.");
+    }
+    f = q->view.sender != NULL ? by_sender(q) : by_cursor(q);
+    a = last_attempt(q, false);
+    if (a != NULL && strcmp(f.state, "retrying") == 0) {
+        f.reason = a->reason;
+    }
+    return f;
+}
+
+static void print_attempts(const struct fate_query *q,
+                           bool admin,
+                           struct buffer *out)
+{
+    const struct sink_attempt *found[2 * SINK_ATTEMPTS_MAX];
+    const struct sink_attempts *all = q->view.attempts;
+    size_t count = 0;
+
+    for (size_t i = 0; all != NULL && i < sink_attempts_count(all); i++) {
+        const struct sink_attempt *a = sink_attempts_at(all, i);
+        size_t k = count;
+
+        if (sink_attempts_has(a, q->name)) {
+            for (count++; k > 0 && found[k - 1]->number < a->number; k--) {
+                found[k] = found[k - 1];
+            }
+            found[k] = a;
+        }
+    }
+    json_edit_number(out, "attempt_count", count);
+    buffer_text(out, ",\"attempts\":[");
+    for (size_t i = 0;
+         i < count && i < SINK_FATE_ATTEMPTS_MAX && out->len < DETAIL_BYTES_MAX;
+         i++) {
+        json_edit_next(out);
+        sink_attempts_print(found[i],
+                            q->record.shard->options.node,
+                            admin ? SINK_ATTEMPTS_REASON
+                                  : SINK_ATTEMPTS_REDACTED,
+                            out);
+    }
+    buffer_u8(out, ']');
+}
+
+static void print_fate(struct fate_query *q, bool admin, struct buffer *out)
+{
+    struct fate f = judge(q);
+
+    json_edit_next(out);
+    buffer_printf(out, "{\"name\":\"%s\"", q->record.name);
+    json_edit_text(out, "state", f.state);
+    json_edit_text(out, "message", f.message);
+    json_edit_number(out, "rank", f.rank);
+    if (f.time_ms != 0) {
+        json_edit_number(out, "time_ms", f.time_ms);
+    }
+    if (f.next_try_at_ms != 0) {
+        json_edit_number(out, "next_try_at_ms", f.next_try_at_ms);
+    }
+    if (f.reason != NULL && out->len < DETAIL_BYTES_MAX) {
+        sink_redact_reason(bytes_text(f.reason), admin, out);
+    }
+    print_attempts(q, admin, out);
+    buffer_u8(out, '}');
+}
+
+/* A definition that cannot be read may match. */
+static bool matches(const struct config_sink *config, struct bytes channel)
+{
+    struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
+
+    if (config->error != NULL) {
+        return true;
+    }
+    sink_options_patterns(&config->options, patterns);
+    for (size_t i = 0; i < config->options.channels.count; i++) {
+        if (channel_name_covers(channel_name_view(&patterns[i]), channel)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool sink_fate_next(struct shard *shard,
+                    const struct sink_fate_event *event,
+                    size_t *index,
+                    struct buffer *out)
+{
+    struct fate_query q = {.name = {event->origin, event->sequence},
+                           .channel = event->channel};
+    uint8_t id[16];
+
+    if (shard->sinks == NULL || event->channel.len == 0) {
+        return false;
+    }
+    do {
+        q.config = sink_record_each(shard, index, &q.record);
+    } while (q.config != NULL && !matches(q.config, event->channel));
+    if (q.config == NULL) {
+        return false;
+    }
+    event_uuid(event->origin, event->sequence, id);
+    text_uuid(id, q.id);
+    (void)sink_table_find(shard, q.record.name, &q.view);
+
+    /* A sender with another definition is about to be replaced. */
+    if (q.view.hash != q.config->hash) {
+        q.view.sender = NULL;
+    }
+    print_fate(&q, event->admin, out);
+    return true;
+}
+
+/* What all nodes say about one sink. */
+struct merged {
+    struct bytes name;
+    struct bytes best;
+    uint64_t rank;
+    uint64_t attempt_count;
+    struct bytes attempts[SINK_FATE_ATTEMPTS_MAX + 1]; /* the newest first */
+    size_t listed;
+};
+
+static void merge_attempt(struct merged *m, struct bytes attempt)
+{
+    struct bytes key = json_value_find(attempt, "key");
+    size_t i = m->listed;
+
+    for (; i > 0 &&
+           bytes_compare(key, json_value_find(m->attempts[i - 1], "key")) < 0;
+         i--) {
+        m->attempts[i] = m->attempts[i - 1];
+    }
+    m->attempts[i] = attempt;
+    m->listed += m->listed < SINK_FATE_ATTEMPTS_MAX;
+}
+
+static void merge_sink(struct merged *m, struct bytes sink)
+{
+    uint64_t rank = json_value_number_at(sink, "rank");
+    struct bytes attempt;
+    struct json j;
+
+    if (m->best.len == 0 || rank > m->rank) {
+        m->best = sink;
+        m->rank = rank;
+    }
+    m->attempt_count += json_value_number_at(sink, "attempt_count");
+    if (json_value_open(
+            &j, json_value_find(sink, "attempts"), JSON_ARRAY_BEGIN)) {
+        while (json_value_item(&j, &attempt)) {
+            merge_attempt(m, attempt);
+        }
+    }
+}
+
+static void print_merged(const struct merged *m, struct buffer *out)
+{
+    static const char *const own[] = {
+        "attempt_count", "attempts", "reason", NULL};
+
+    json_edit_next(out);
+    buffer_u8(out, '{');
+    json_edit_others(out, m->best, own);
+    if (out->len < DETAIL_BYTES_MAX) {
+        json_edit_value(out, "reason", json_value_find(m->best, "reason"));
+    }
+    json_edit_number(out, "attempt_count", m->attempt_count);
+    buffer_text(out, ",\"attempts\":[");
+    for (size_t i = 0; i < m->listed && out->len < DETAIL_BYTES_MAX; i++) {
+        json_edit_next(out);
+        buffer_append(out, m->attempts[i]);
+    }
+    buffer_text(out, "]}");
+}
+
+/* Nodes may differ in their sinks for a moment, so there is room to spare. */
+#define MERGED_MAX ((size_t)2 * SINK_COUNT_MAX)
+
+void sink_fate_merge(const struct bytes *arrays,
+                     size_t count,
+                     struct buffer *out)
+{
+    AUTO_FREE struct merged *all = alloc_zero(MERGED_MAX * sizeof(*all));
+    size_t known = 0;
+
+    for (size_t i = 0; i < count; i++) {
+        struct json j;
+        struct bytes sink;
+        bool open = json_value_open(&j, arrays[i], JSON_ARRAY_BEGIN);
+
+        while (open && json_value_item(&j, &sink)) {
+            struct bytes name = json_value_find(sink, "name");
+            size_t k = 0;
+
+            while (k < known && !bytes_equal(all[k].name, name)) {
+                k++;
+            }
+            if (name.len > 0 && k < MERGED_MAX) {
+                known += k == known;
+                all[k].name = name;
+                merge_sink(&all[k], sink);
+            }
+        }
+    }
+    buffer_u8(out, '[');
+    for (size_t k = 0; k < known; k++) {
+        print_merged(&all[k], out);
+    }
+    buffer_u8(out, ']');
+}
