@@ -322,6 +322,8 @@ libnode_a_SOURCES = \
 	%D%/shard/rules.h \
 	%D%/shard/shard.c \
 	%D%/shard/shard.h \
+	%D%/shard/timers.c \
+	%D%/shard/timers.h \
 	%D%/shard/walk.c \
 	%D%/shard/walk.h \
 	%D%/sink/sink_admin.c \

@@ -8,7 +8,6 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/format.h"
 #include "src/node/fanout/subscription.h"
-#include "src/node/mode/modes.h"
 #include "src/node/presence/connection_record.h"
 #include "src/node/presence/presence.h"
 #include "src/node/shard/rules.h"
@@ -150,7 +149,7 @@ void deadline_expire(struct shard *shard, struct moment now)
 
 uint64_t deadline_next_ms(const struct shard *shard)
 {
-    uint64_t deadline_ms = modes_due_ms(&shard->modes);
+    uint64_t deadline_ms = MOMENT_NEVER;
     uint64_t lease_ms =
         moment_mono_ms(shard->now, lease_next_ms(&shard->leases));
     const struct heap_node *timer = heap_first(&shard->queues.timers);

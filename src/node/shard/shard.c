@@ -34,6 +34,7 @@
 #include "src/node/shard/drain.h"
 #include "src/node/shard/receive.h"
 #include "src/node/shard/rules.h"
+#include "src/node/shard/timers.h"
 #include "src/node/shard/walk.h"
 #include "src/node/sink/sink_table.h"
 
@@ -171,47 +172,25 @@ static void end_of_input(struct client *c, bool reset)
     }
 }
 
+/* A round of fan-out needs no tick: the caller runs it with shard_walk(). */
 uint64_t shard_deadline_ms(const struct shard *shard)
 {
-    uint64_t due_ms = smaller(drain_next_ms(shard), deadline_next_ms(shard));
-
     if (shard->fanout->tick_waits) {
         return MOMENT_NEVER;
     }
-    if (!shard_walk_pending(shard)) {
-        due_ms = smaller(due_ms, walk_due_ms(shard->walk));
-    }
-    due_ms = smaller(due_ms, receive_due_ms(shard));
-    due_ms = smaller(due_ms, replay_queue_due_ms(shard));
-    due_ms = smaller(due_ms, presence_event_due_ms(shard));
-    return smaller(smaller(due_ms, shard->resume_due_ms),
-                   smaller(presence_due_ms(shard), sink_table_due_ms(shard)));
-}
-
-static void tick_sinks(struct shard *shard)
-{
-    sink_table_tick(shard);
-    presence_event_named(shard, sink_table_names_presence(shard));
+    return smaller(timers_due_ms(shard),
+                   shard_walk_pending(shard) ? MOMENT_NEVER
+                                             : walk_due_ms(shard->walk));
 }
 
 /* A tick may write to every client, which would render all notes at once. So it
  * waits for the end of the chunk. */
-static void tick(struct shard *shard, struct moment now)
+static void tick(struct shard *shard)
 {
     shard->fanout->tick_waits = !list_empty(&shard->fanout->deliveries.clients);
-    if (shard->fanout->tick_waits) {
-        return;
+    if (!shard->fanout->tick_waits) {
+        timers_tick(shard);
     }
-    drain_on(shard, now);
-    receive_tick(shard, now);
-    modes_tick(&shard->modes);
-    authorize_wake(shard, false);
-    deadline_expire(shard, now);
-    presence_tick(shard);
-    presence_event_tick(shard);
-    replay_queue_tick(shard);
-    resume_table_tick(shard);
-    tick_sinks(shard);
 }
 
 void shard_step(struct shard *shard, struct moment now, struct shard_input *in)
@@ -239,7 +218,7 @@ void shard_step(struct shard *shard, struct moment now, struct shard_input *in)
         walk_add(shard, in->batches.list, in->batches.count);
         break;
     case SHARD_INPUT_TICK:
-        tick(shard, now);
+        tick(shard);
         break;
     case SHARD_INPUT_ISSUERS:
         authority_trust_only(shard->options.authority, in->bytes);
@@ -250,7 +229,7 @@ void shard_step(struct shard *shard, struct moment now, struct shard_input *in)
         rules_change(shard, in->config);
         sink_table_review(shard);
         presence_event_review(shard);
-        tick_sinks(shard);
+        timers_tick_sinks(shard);
         break;
     case SHARD_INPUT_CALL:
         call_end(in->call);
@@ -260,7 +239,7 @@ void shard_step(struct shard *shard, struct moment now, struct shard_input *in)
     case SHARD_INPUT_SINKS:
         presence_event_begin(shard);
         sink_table_begin(shard);
-        tick_sinks(shard);
+        timers_tick_sinks(shard);
         break;
     case SHARD_INPUT_DRAIN:
         drain_begin(shard, now, in->drain_ms);
@@ -296,7 +275,7 @@ bool shard_walk(struct shard *shard, struct moment now)
     shard->now = now;
     delivery_arena_clear(&shard->fanout->deliveries);
     if (shard->fanout->tick_waits) {
-        tick(shard, now);
+        tick(shard);
     } else if (drain_next_ms(shard) <= now.mono_ms) {
         drain_on(shard, now);
     } else if (!walk_chunk(shard, now)) {

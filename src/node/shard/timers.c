@@ -1,0 +1,86 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Adapts each part's own functions to the two signatures of the table. */
+#include "src/node/shard/timers.h"
+
+#include "base/larger.h"
+#include "src/node/client/authorize.h"
+#include "src/node/client/shard_state.h"
+#include "src/node/fanout/replay_queue.h"
+#include "src/node/mode/modes.h"
+#include "src/node/presence/presence.h"
+#include "src/node/presence/presence_event.h"
+#include "src/node/resume/resume_table.h"
+#include "src/node/shard/deadline.h"
+#include "src/node/shard/drain.h"
+#include "src/node/shard/receive.h"
+#include "src/node/sink/sink_table.h"
+
+static void tick_drain(struct shard *shard)
+{
+    drain_on(shard, shard->now);
+}
+
+static void tick_receive(struct shard *shard)
+{
+    receive_tick(shard, shard->now);
+}
+
+static uint64_t due_modes(const struct shard *shard)
+{
+    return modes_due_ms(&shard->modes);
+}
+
+static void tick_modes(struct shard *shard)
+{
+    modes_tick(&shard->modes);
+    authorize_wake(shard, false);
+}
+
+static void tick_deadlines(struct shard *shard)
+{
+    deadline_expire(shard, shard->now);
+}
+
+static uint64_t due_resume(const struct shard *shard)
+{
+    return shard->resume_due_ms;
+}
+
+void timers_tick_sinks(struct shard *shard)
+{
+    sink_table_tick(shard);
+    presence_event_named(shard, sink_table_names_presence(shard));
+}
+
+/* A tick runs every row, in this order. */
+static const struct {
+    uint64_t (*due_ms)(const struct shard *shard);
+    void (*tick)(struct shard *shard);
+} timers[] = {
+    {drain_next_ms, tick_drain},
+    {receive_due_ms, tick_receive},
+    {due_modes, tick_modes},
+    {deadline_next_ms, tick_deadlines},
+    {presence_due_ms, presence_tick},
+    {presence_event_due_ms, presence_event_tick},
+    {replay_queue_due_ms, replay_queue_tick},
+    {due_resume, resume_table_tick},
+    {sink_table_due_ms, timers_tick_sinks},
+};
+
+uint64_t timers_due_ms(const struct shard *shard)
+{
+    uint64_t due_ms = MOMENT_NEVER;
+
+    for (size_t i = 0; i < sizeof(timers) / sizeof(*timers); i++) {
+        due_ms = smaller(due_ms, timers[i].due_ms(shard));
+    }
+    return due_ms;
+}
+
+void timers_tick(struct shard *shard)
+{
+    for (size_t i = 0; i < sizeof(timers) / sizeof(*timers); i++) {
+        timers[i].tick(shard);
+    }
+}
