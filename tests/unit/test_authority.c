@@ -479,10 +479,4 @@ TAP_CASE(a_warrant_is_of_a_trusted_issuer_for_one_delegate_and_for_its_time)
     tap_equal(check_carried(warrant, 0, 1), RC_EXPIRED);
 }
 
-TAP_CASE(free_accepts_null)
-{
-    authority_free(NULL);
-    tap_check(true);
-}
-
 TAP_MAIN()

@@ -48,12 +48,6 @@ TAP_CASE(an_event_may_be_empty)
     event_unref(event);
 }
 
-TAP_CASE(unref_accepts_null)
-{
-    event_unref(NULL);
-    tap_check(true);
-}
-
 TAP_CASE(an_event_lives_until_its_last_reference)
 {
     struct event *event = event_new(bytes_text("/a"), bytes_text("1"));

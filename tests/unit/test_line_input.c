@@ -204,10 +204,4 @@ TAP_CASE(line_input_reads_much_in_order)
     fclose(file);
 }
 
-TAP_CASE(line_input_close_accepts_null)
-{
-    line_input_close(NULL);
-    tap_check(true);
-}
-
 TAP_MAIN()

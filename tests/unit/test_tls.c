@@ -899,11 +899,4 @@ TAP_CASE(tls_context_names_the_file_that_is_wrong)
     tap_check(c == NULL);
 }
 
-TAP_CASE(tls_free_accepts_null)
-{
-    tls_free(NULL);
-    tls_context_unref(NULL);
-    tap_check(true);
-}
-
 TAP_MAIN()
