@@ -163,7 +163,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t len)
         return 0;
     }
     if (ours == NULL) {
-        ours = tls_peer_context((struct tls_context_options){0});
+        ours = tls_peer_context(
+            (struct tls_context_options){.record_layer = TLS_LAYER_WEIR});
         reference = tls_peer_context(
             (struct tls_context_options){.record_layer = TLS_LAYER_OPENSSL});
     }

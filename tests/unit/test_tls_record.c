@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The server's own record layer after each kind of TLS 1.3 handshake, and its
  * limits. OpenSSL's client fails on any wrong key or sequence number. */
+#include "src/io/tls/tls_self_test.h"
 #include "tests/lib/tap.h"
 #include "tests/lib/tls_peer.h"
 
@@ -89,6 +90,7 @@ static void prepare(struct tls_peer *p, unsigned with)
 static struct tls_context *server_with(unsigned with)
 {
     struct tls_context *context = tls_peer_context((struct tls_context_options){
+        .record_layer = TLS_LAYER_WEIR,
         .ticket_ms = (with & WITH_TICKETS) != 0 ? HOUR_MS : 0,
         .client_ca_file =
             (with & WITH_CERTIFICATE) != 0 ? tls_peer_files()->ca : NULL});
@@ -168,10 +170,10 @@ TAP_CASE(records_follow_any_number_of_padded_tickets)
     tls_context_unref(context);
 }
 
-TAP_CASE(an_operator_can_keep_connections_in_openssl)
+TAP_CASE(connections_stay_in_openssl_by_default)
 {
-    struct tls_context *context = tls_peer_context(
-        (struct tls_context_options){.record_layer = TLS_LAYER_OPENSSL});
+    struct tls_context *context =
+        tls_peer_context((struct tls_context_options){0});
     struct tls_peer p;
 
     tap_check(SSL_CTX_get_keylog_callback(tls_context_openssl(context)) ==
@@ -209,7 +211,8 @@ TAP_CASE(a_flood_of_key_updates_is_refused_even_with_data_between_them)
             tap_check(len == 0 || SSL_write(p.ssl, "x", len) == len);
             accepted++;
         }
-        tap_equal(accepted, TLS_RECORD_UPDATES_MAX);
+        /* The record with "pong" has earned one more. */
+        tap_equal(accepted, TLS_RECORD_UPDATES_MAX + 1);
         tap_equal_text(bytes_text(tls_reason(p.server)),
                        "too many key updates");
         tls_peer_read(&p);
@@ -234,6 +237,43 @@ TAP_CASE(key_updates_are_unlimited_while_data_flows_either_way)
         tap_equal(SSL_write(p.ssl, text, sizeof(text)), sizeof(text));
     }
     tls_peer_done(&p);
+}
+
+/* Java does this when it has read its limit with one key. */
+TAP_CASE(a_client_may_request_an_update_for_each_record_in_flight)
+{
+    const size_t count = 10 * (size_t)TLS_RECORD_UPDATES_MAX;
+    struct tls_peer p;
+
+    connect_peer(&p);
+    for (size_t i = 0; i < count; i++) {
+        tap_equal(tls_peer_reply(&p, bytes_text("x")), 0);
+    }
+    for (size_t i = 0; i < count; i++) {
+        tap_equal(update(&p), 0);
+    }
+    tap_equal(tls_peer_reply(&p, bytes_text("x")), 0);
+    tap_equal(p.echoed.len, 4 + count + 1);
+    tls_peer_done(&p);
+}
+
+TAP_CASE(the_self_test_passes_with_any_settings)
+{
+    static const char *const suites[] = {NULL, "", "TLS_AES_128_CCM_SHA256"};
+    const struct tls_peer_files *files = tls_peer_files();
+
+    for (unsigned i = 0; i < 12; i++) {
+        const struct tls_context_options o = {
+            .record_layer = TLS_LAYER_WEIR,
+            .certificate_file = files->certificate,
+            .key_file = files->key,
+            .ciphersuites = suites[i / 4],
+            .ticket_ms = (i & 1) != 0 ? HOUR_MS : 0,
+            .client_ca_file = (i & 2) != 0 ? files->ca : NULL,
+            .client_required = (i & 2) != 0};
+
+        tap_equal(tls_self_test(&o, NULL), 0);
+    }
 }
 
 /* Both ends of one direction, with the same made-up secret. */

@@ -441,9 +441,8 @@ static int confine(struct server *server, const struct server_options *o)
                      (o->tls != NULL && is_low(&o->tls->listen)) ||
                      (o->cluster != NULL && is_low(&o->cluster->listen))};
     int rc = o->tls == NULL ? 0
-                            : tls_context_new_server(&o->tls->context,
-                                                     &server->tls_context,
-                                                     server->why);
+                            : server_control_tls_context(
+                                  o->tls, &server->tls_context, server->why);
 
     return rc != 0 ? rc : sandbox_enter(&o->sandbox, &needs, server->why);
 }

@@ -8,7 +8,7 @@
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
 #include "src/io/os/logger.h"
-#include "src/io/tls/tls_context.h"
+#include "src/io/tls/tls_self_test.h"
 #include "src/node/api/control_api.h"
 
 #include <stdio.h>
@@ -62,6 +62,28 @@ void server_control_note_expiry(const struct server_common *common,
     }
 }
 
+int server_control_tls_context(const struct server_tls *tls,
+                               struct tls_context **ret,
+                               struct why *why)
+{
+    struct tls_context_options o = tls->context;
+    struct why failure;
+    bool failed =
+        o.record_layer == TLS_LAYER_WEIR && tls_self_test(&o, &failure) != 0;
+    int rc;
+
+    if (failed) {
+        o.record_layer = TLS_LAYER_OPENSSL;
+    }
+    rc = tls_context_new_server(&o, ret, why);
+    if (rc == 0 && failed) {
+        logger_line(LOGGER_TLS_SELF_TEST,
+                    "reason=\"%s\" action=\"using tls.record_layer = openssl\"",
+                    failure.text);
+    }
+    return rc;
+}
+
 /* Every shard gets it for new connections. An unusable one changes nothing. */
 static void reload_certificate(const struct server_common *common,
                                const struct server_shards *shards)
@@ -73,7 +95,7 @@ static void reload_certificate(const struct server_common *common,
     if (tls == NULL) {
         return;
     }
-    if (tls_context_new_server(&tls->context, &context, &why) != 0) {
+    if (server_control_tls_context(tls, &context, &why) != 0) {
         logger_line(
             LOGGER_TLS_RELOAD,
             "reason=\"%s\" action=\"the previous certificate stays in use\"",

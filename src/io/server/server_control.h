@@ -27,6 +27,12 @@ void server_control_follow(const struct server_control *c);
  * limits and queue bounds are taken over, and nothing else. */
 void server_control_reload(struct server_control *c);
 
+/* As tls_context_new_server(). If weir's record layer is chosen and fails its
+ * self-test, this logs a warning and makes a context with OpenSSL's. */
+int server_control_tls_context(const struct server_tls *tls,
+                               struct tls_context **ret,
+                               struct why *why);
+
 /* Set the gauge of the certificate's expiry. `context` is NULL without TLS. */
 void server_control_note_expiry(const struct server_common *common,
                                 const struct tls_context *context);

@@ -5,8 +5,9 @@
  * OpenSSL reads straight from the view that tls_receive() was given and writes
  * straight into the caller's buffer, so that an idle connection holds no
  * buffers. What the handshake wants to say while bytes are received waits
- * inside until tls_pull(), at most TLS_PENDING_BYTES_MAX. After a TLS 1.3
- * handshake, a server frees OpenSSL's connection and goes on with tls_record.h.
+ * inside until tls_pull(), at most TLS_PENDING_BYTES_MAX. With TLS_LAYER_WEIR,
+ * a server frees OpenSSL's connection after a TLS 1.3 handshake and goes on
+ * with tls_record.h.
  *
  * A context may be shared by threads; a `struct tls` belongs to one. */
 #ifndef IO_TLS_TLS_H

@@ -19,8 +19,8 @@ enum tls_version {
 
 /* Which code frames a server's records after a TLS 1.3 handshake. */
 enum tls_layer {
-    TLS_LAYER_WEIR, /* tls_record.h */
     TLS_LAYER_OPENSSL,
+    TLS_LAYER_WEIR, /* tls_record.h; run tls_self_test() first */
 };
 
 #define TLS_CIPHERS_12 "ECDHE+AESGCM:ECDHE+CHACHA20"

@@ -85,11 +85,6 @@ static int read_alert(struct tls_record *r, struct bytes content)
     return refuse(r, 0, SSL_alert_desc_string_long(content.data[1]));
 }
 
-static void forgive_updates(struct tls_record *r, size_t bytes)
-{
-    r->update_debt -= (uint16_t)smaller(r->update_debt, bytes);
-}
-
 static int read_update(struct tls_record *r, uint8_t request)
 {
     if (request > SSL_KEY_UPDATE_REQUESTED) {
@@ -154,7 +149,7 @@ static int read_content(struct tls_record *r,
         return count_empty(r);
     }
     r->empty_count = 0;
-    forgive_updates(r, inner.len);
+    r->update_debt -= (int64_t)inner.len;
     buffer_append(plain, inner);
     return 0;
 }
@@ -263,7 +258,7 @@ void tls_record_write(struct tls_record *r,
         tls_keys_update(&r->keys, TLS_KEYS_WRITE);
         r->sealed_bytes = 0;
     }
-    forgive_updates(r, TLS_RECORD_UPDATE_BYTES);
+    r->update_debt -= TLS_RECORD_UPDATE_BYTES;
     seal(r, SSL3_RT_APPLICATION_DATA, plain, out);
 }
 

@@ -23,8 +23,10 @@
 #define TLS_RECORD_KEY_BYTES_MAX (UINT64_C(1) << 38)
 
 /* A KeyUpdate of 27 bytes costs three key derivations, so a peer may be only
- * this many ahead of the data. One is forgiven for each record that the server
- * writes, and for each TLS_RECORD_UPDATE_BYTES of data that it reads. */
+ * this many ahead of the data. It earns one for each record that the server
+ * writes, and for each TLS_RECORD_UPDATE_BYTES of data that the server reads.
+ * Credit accumulates: Java at its key limit sends a KeyUpdate for each record
+ * that was already in flight. */
 #define TLS_RECORD_UPDATES_MAX 64
 #define TLS_RECORD_UPDATE_BYTES 256
 
@@ -33,7 +35,7 @@ struct tls_record {
     struct buffer partial; /* a record's first bytes; no memory while empty */
     const char *reason;    /* after RC_MALFORMED; static */
     uint64_t sealed_bytes; /* with the current key, rounded up */
-    uint16_t update_debt;  /* TLS_RECORD_UPDATE_BYTES for each KeyUpdate */
+    int64_t update_debt;   /* TLS_RECORD_UPDATE_BYTES for each KeyUpdate */
     uint8_t update_len;    /* bytes of a KeyUpdate that have arrived */
     uint8_t empty_count;   /* consecutive records without content */
     uint8_t alert;         /* to send with `reason` */
