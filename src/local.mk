@@ -279,7 +279,7 @@ JS_FILES = %D%/js/host.js %D%/js/pattern.js %D%/js/time.js %D%/js/util.js \
 	%D%/js/rules.js %D%/js/module.js %D%/js/runtime.js
 JS_MODULES = %D%/js/aws_reply.js %D%/js/dynamodb_values.js \
 	%D%/js/dynamodb_expressions.js %D%/js/dynamodb_helpers.js \
-	%D%/js/dynamodb_request.js %D%/js/dynamodb_result.js
+	%D%/js/dynamodb_request.js %D%/js/dynamodb_result.js %D%/js/lenient.js
 EXTRA_DIST += $(JS_FILES) $(JS_MODULES) %D%/js/embed
 if JAVASCRIPT
 bin_PROGRAMS += weir-js

@@ -16,8 +16,7 @@ for (const [name, use] of Object.entries(PATTERN_METHODS)) {
     writable: true,
     value(pattern, ...rest) {
       const texts = typeof this === 'string' && typeof pattern === 'string';
-      return this[name](
-        texts ? javaPattern(pattern, use, this) : pattern, ...rest);
+      return this[name](texts ? regexOf(pattern, use, this) : pattern, ...rest);
     },
   });
 }

@@ -109,9 +109,14 @@ class JavaPattern {
     }
   }
 
-  /** @param {string} why @returns {never} */
-  fail(why) {
-    throw new SyntaxError(`${why}, in the pattern ${this.text}`);
+  /**
+   * @param {string} why
+   * @param {boolean} noFallback Java accepts it, and JavaScript would misread it
+   * @returns {never}
+   */
+  fail(why, noFallback = false) {
+    throw Object.assign(new SyntaxError(`${why}, in the pattern ${this.text}`),
+      { noFallback });
   }
 
   /** @param {string} flag */
@@ -337,7 +342,7 @@ class JavaPattern {
     const letter = this.take(/^\\([a-zA-Z0-9])/)?.[1];
     if (letter) {
       return CONTROL_ESCAPES.get(letter) ??
-        this.fail(`unsupported escape \\${letter}`);
+        this.fail(`unsupported escape \\${letter}`, 'GXN'.includes(letter));
     }
     return this.take(/^(?:\\|(?!\\))([^])/u)?.[1].codePointAt(0) ??
       this.fail('unexpected end');

@@ -41,7 +41,7 @@ function use(text) {
   current = modules.get(name);
   if (current?.text === text) return current.kinds;
 
-  current = { text, file };
+  current = { text, file, warned: new Set() };
   const { make, exported } = compile(code, any);
   current.make = make;
   const { onPublish, onSubscribe } = current.make();
@@ -141,15 +141,19 @@ function run(text) {
   return ending ? ending.answer ?? verdict(ending.value) : answer;
 }
 
-// "FILE:LINE:COLUMN: what"; compile() has put one line in front of the code.
+// "FILE:LINE:COLUMN"; compile() has put one line in front of the code.
+function placeOf(error) {
+  const at = /handler:(\d+):(\d+)/.exec(error?.stack);
+  return `${current.file}${at ? `:${at[1] - 1}:${at[2]}` : ''}`;
+}
+
+// "FILE:LINE:COLUMN: what".
 function describe(error) {
   if (error?.loc) {
     return `${current.file}:${error.loc.line}:${error.loc.column + 1}: ` +
       error.message.replace(/ \(\d+:\d+\)$/, '');
   }
-  const at = /handler:(\d+):(\d+)/.exec(error?.stack);
-  return `${current.file}${at ? `:${at[1] - 1}:${at[2]}` : ''}: ` +
-    String(error).slice(0, 300);
+  return `${placeOf(error)}: ${String(error).slice(0, 300)}`;
 }
 
 function serve(isUse, text) {

@@ -15,6 +15,11 @@ function badTime(why) {
   throw new RangeError(why);
 }
 
+// The time itself is invalid, so a lenient reading would give a wrong result.
+function badValue(why) {
+  throw Object.assign(new RangeError(why), { noFallback: true });
+}
+
 // Unlike Date.UTC(), this takes the years 0 to 99 as they are.
 const dayMs = (year, month, day) =>
   new Date(0).setUTCFullYear(year, month, day);
@@ -117,7 +122,7 @@ function calendarOf(ms) {
   const saturday = new Date(ms + (6 - weekday) * DAY_MS);
   const daysSince = (date) => Math.floor(
     (date - dayMs(date.getUTCFullYear(), 0, 1)) / DAY_MS);
-  if (Number.isNaN(year)) badTime('invalid time');
+  if (Number.isNaN(year)) badValue('invalid time');
   return {
     G: Number(year > 0), u: year, y: year > 0 ? year : 1 - year,
     Y: saturday.getUTCFullYear(), w: Math.floor(daysSince(saturday) / 7) + 1,
@@ -258,7 +263,7 @@ function checkFields(fields, ms, names) {
   const calendar = calendarOf(ms);
   for (const name of names) {
     if (name in fields && fields[name] !== calendar[name]) {
-      badTime(`invalid or conflicting value for '${name}' in a time`);
+      badValue(`invalid or conflicting value for '${name}' in a time`);
     }
   }
   return ms;
@@ -289,7 +294,7 @@ function parsedTimeOfDay(fields) {
   const ms = A ?? Math.floor((N ?? n) / 1e6) +
     (N === undefined ? ((H * 60 + m) * 60 + s) * 1000 : 0);
   if (ms === DAY_MS && H === 24) return ms;
-  if (ms >= DAY_MS || n > 999999999) badTime('invalid time of day');
+  if (ms >= DAY_MS || n > 999999999) badValue('invalid time of day');
   return checkFields(
     { ...fields, ...(h === 0 && { h: 12 }), ...(k === 0 && { k: 24 }) },
     ms, 'aHkKhms');
@@ -313,14 +318,17 @@ function knownTime(ms) {
   return Number.isNaN(ms) ? badTime('invalid time') : ms;
 }
 
+const formatted = (...args) => readPattern(formatTime, 'formatTime', args);
+
 const time = {
   nowISO8601: () => new Date().toISOString(),
   nowEpochSeconds: () => Math.floor(Date.now() / 1000),
   nowEpochMilliSeconds: () => Date.now(),
-  nowFormatted: (pattern, zone) => formatTime(Date.now(), pattern, zone),
-  parseFormattedToEpochMilliSeconds: parseTime,
+  nowFormatted: (pattern, zone) => formatted(Date.now(), pattern, zone),
+  parseFormattedToEpochMilliSeconds: (...args) =>
+    readPattern(parseTime, 'parseTime', args),
   parseISO8601ToEpochMilliSeconds: (text) => knownTime(Date.parse(text)),
   epochMilliSecondsToSeconds: (ms) => Math.floor(ms / 1000),
   epochMilliSecondsToISO8601: (ms) => new Date(ms).toISOString(),
-  epochMilliSecondsToFormatted: formatTime,
+  epochMilliSecondsToFormatted: formatted,
 };

@@ -56,6 +56,7 @@ function loadModule(name) {
   if (!moduleBodies) {
     const shared = {
       currentDigits, frozen, hostLog, lenientJson, mapValues, unsupported, util,
+      DAYS, MONTHS, intlZoneName, knownTime, padded,
     };
     const head = `"use strict"; ({${Object.keys(shared)}}) => `;
     moduleBodies = hostEvaluateOwn(head + hostModulesText())(shared);
@@ -67,6 +68,32 @@ function loadModule(name) {
   }
   return loadedModules.get(name);
 }
+
+// Calls `exact`, which reads a pattern as Java does. If that refuses, the
+// function `name` of lenient.js decides, and each place in the code gets one
+// warning. The warning omits the pattern, which may come from a payload.
+function readPattern(exact, name, args) {
+  try {
+    return exact(...args);
+  } catch (error) {
+    let result;
+    if (error.noFallback) throw error;
+    try {
+      result = loadModule('./lenient.js')[name](...args);
+    } catch {
+      throw error;
+    }
+    const place = placeOf(error);
+    if (!current.warned.has(place)) {
+      current.warned.add(place);
+      hostLog(`warning: ${place}: AWS would refuse this call or read its ` +
+        'pattern differently; weir uses a lenient reading instead');
+    }
+    return result;
+  }
+}
+
+const regexOf = (...args) => readPattern(javaPattern, 'pattern', args);
 
 // Functions that AWS has and weir lacks, each of which fails with its name.
 const unsupported = (owner, ...names) => Object.fromEntries(names.map((name) =>
@@ -101,7 +128,7 @@ const util = {
     .replace(/['/]/g, '\\$&')
     .replace(/[^ -\x7f]/g, (letter) => `\\u${hexOf(letter, 4)}`),
   matches: (pattern, text) =>
-    javaPattern(String(pattern), 'whole', text).test(text),
+    regexOf(String(pattern), 'whole', text).test(text),
   time,
   str: { normalize: (text, form) => text.normalize(form.toUpperCase()) },
   math: {
