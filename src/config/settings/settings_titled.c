@@ -107,6 +107,10 @@ static const struct settings_entry namespace_entries[] = {
     BOOL("presence_events", rules.presence_events, "false",
          "Only for the namespace weir: publish joins and leaves on "
          "/weir/presence, even if no sink names that channel.", AGAIN),
+    BOOL("presence_by_token", rules.presence_by_token, "false",
+         "With a Lambda authorizer, a member's key and user are a hash of its "
+         "token, and other members do not see the name in handlerContext.",
+         AGAIN),
     DURATION("presence_grace", rules.presence_grace_ms, "5s", 0,
              10 * MINUTE,
              "How long a member with an id stays present after its connection "

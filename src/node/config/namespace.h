@@ -43,7 +43,8 @@ struct namespace_rules {
                            whole seconds of it */
     uint64_t resume_ms; /* how long they can resume; 0: they cannot */
     bool presence;
-    bool presence_events; /* only NAMESPACE_SYSTEM has it */
+    bool presence_events;   /* only NAMESPACE_SYSTEM has it */
+    bool presence_by_token; /* an authorizer's members are tokens, not users */
     uint64_t presence_grace_ms;
     size_t presence_members_max;
     struct handler *handler;           /* NULL: none */

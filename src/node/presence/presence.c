@@ -34,7 +34,8 @@ struct presence {
     struct heap_node grace;
     struct presence_watch *watch; /* NULL: it does not */
     struct list watcher;
-    bool behind; /* is to be told the whole */
+    bool behind;   /* is to be told the whole */
+    bool by_token; /* its namespace's presence_by_token when it joined */
 };
 
 struct presences {
@@ -184,13 +185,18 @@ static enum problem take_seat(struct client *client,
     struct shard *shard = client->shard;
     struct roster_claim claim = {.channel = channel_name_view(channel),
                                  .since_ms = shard->now.wall_ms};
+    const struct namespace_rules *rules = shard_rules_of(shard, channel);
     uint8_t connection_id[16];
     struct presence *p;
     uint64_t seat;
 
     client_uuid(client, connection_id);
-    if (!presence_text_member(
-            wish, grant, connection_id, &shard->presences->text, &claim)) {
+    if (!presence_text_member(wish,
+                              grant,
+                              rules->presence_by_token,
+                              connection_id,
+                              &shard->presences->text,
+                              &claim)) {
         return PROBLEM_PRESENCE_MALFORMED;
     }
     seat = roster_enter(shard->options.roster,
@@ -203,10 +209,11 @@ static enum problem take_seat(struct client *client,
     p = alloc_zero(sizeof(*p));
     p->next = *list;
     p->seat = seat;
+    p->by_token = rules->presence_by_token;
     lease_holder_init(&p->lease);
     lease_hold(&shard->leases, &p->lease, LEASE_PRESENCE, grant);
     if (wish->id[0] != '\0') {
-        p->grace_ms = shard_rules_of(shard, channel)->presence_grace_ms;
+        p->grace_ms = rules->presence_grace_ms;
     }
     heap_node_init(&p->grace);
     list_init(&p->watcher);
@@ -284,9 +291,10 @@ static void change_user(struct shard *shard,
     check(presence_text_wish(old.text, &wish));
     claim = (struct roster_claim){.channel = old.channel,
                                   .since_ms = shard->now.wall_ms};
-    if (!presence_text_member(&wish, grant, NULL, text, &claim)) {
+    if (!presence_text_member(&wish, grant, p->by_token, NULL, text, &claim)) {
         wish.info[0] = '\0';
-        check(presence_text_member(&wish, grant, NULL, text, &claim));
+        check(presence_text_member(
+            &wish, grant, p->by_token, NULL, text, &claim));
     }
     if (!bytes_equal(claim.member, old.member)) {
         seat = roster_enter(shard->options.roster, &claim, SIZE_MAX);

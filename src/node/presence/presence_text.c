@@ -71,6 +71,7 @@ bool presence_text_wish(struct bytes json, struct presence_wish *ret)
 
 bool presence_text_member(const struct presence_wish *wish,
                           const struct grant *grant,
+                          bool by_token,
                           const uint8_t connection_id[16],
                           struct buffer *out,
                           struct roster_claim *ret)
@@ -85,7 +86,7 @@ bool presence_text_member(const struct presence_wish *wish,
         buffer_uuid(out, connection_id);
     }
     buffer_u8(out, '"');
-    presence_user_print(grant, out);
+    presence_user_print(grant, by_token, out);
     member_len = out->len;
     if (wish->info[0] != '\0') {
         buffer_text(out, ",\"info\":");

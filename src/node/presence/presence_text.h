@@ -32,6 +32,7 @@ bool presence_text_wish(struct bytes json, struct presence_wish *ret);
  * long for the roster. */
 bool presence_text_member(const struct presence_wish *wish,
                           const struct grant *grant,
+                          bool by_token,
                           const uint8_t connection_id[16],
                           struct buffer *out,
                           struct roster_claim *ret);

@@ -37,10 +37,14 @@ static void print_key(const struct grant *grant,
     grant_done(&named);
 }
 
-void presence_user_print(const struct grant *grant, struct buffer *out)
+void presence_user_print(const struct grant *grant,
+                         bool by_token,
+                         struct buffer *out)
 {
     CLEANUP(buffer_done) struct buffer identity;
-    AUTO_FREE char *user = grant_user_named(grant);
+    AUTO_FREE char *user = by_token && grant->terms.mode == AUTH_AWS_LAMBDA
+                               ? NULL
+                               : grant_user_named(grant);
     AUTO_FREE char *issuer = NULL;
     uint64_t warrant = grant->terms.names[GRANT_SUBJECT];
     char id[GRANT_ID_BYTES_MAX + 1];

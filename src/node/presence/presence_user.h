@@ -10,7 +10,10 @@
 struct grant;
 
 /* Append the JSON members key, user, mode and perhaps issuer, each behind a
- * comma: at most 768 bytes. */
-void presence_user_print(const struct grant *grant, struct buffer *out);
+ * comma: at most 768 bytes. With `by_token`, the user that an authorizer names
+ * is ignored. */
+void presence_user_print(const struct grant *grant,
+                         bool by_token,
+                         struct buffer *out);
 
 #endif
