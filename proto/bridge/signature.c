@@ -74,7 +74,7 @@ static bool library_key_of(struct bytes secret, struct signature_key *ret)
         bytes_of(digits.bytes, (secret.len + 3) / 4 * 4), ret->bytes, &len);
 }
 
-const char *signature_secret_warning(struct bytes secret)
+const char *signature_secret_warning(struct bytes secret, bool single)
 {
     CLEANUP(wipe) struct signature_key key = {0};
 
@@ -87,11 +87,11 @@ const char *signature_secret_warning(struct bytes secret)
                      "may reject or misread it; after whsec_, replace - with + "
                      "and _ with /, and pad with =, which keeps the key";
     }
-    return library_key_of(secret, &key)
+    return !single && library_key_of(secret, &key)
                ? "is ambiguous: it has no whsec_ prefix, but Standard Webhooks "
                  "libraries read it as base64, so requests are signed both "
-                 "with "
-                 "its text and with the decoded key"
+                 "with its text and with the decoded key; single_signature "
+                 "omits the second"
                : "is plain text, which Standard Webhooks libraries accept only "
                  "as "
                  "a raw key, or as whsec_ followed by the text in base64";
@@ -114,6 +114,7 @@ static void sign(const struct signature_key *key,
 }
 
 void signature_fields(const struct texts *secrets,
+                      bool single,
                       struct bytes id,
                       uint64_t unix_s,
                       struct bytes body,
@@ -136,7 +137,7 @@ void signature_fields(const struct texts *secrets,
 
         check(key_of(secret, &key));
         sign(&key, parts, out);
-        if (library_key_of(secret, &key)) {
+        if (!single && library_key_of(secret, &key)) {
             sign(&key, parts, out);
         }
     }

@@ -11,7 +11,8 @@
  *
  * The libraries decode a secret as base64 even without "whsec_", whereas weir
  * has always used such a secret's text as the key. A secret that can be read in
- * both ways therefore gives two signatures, the text's first. */
+ * both ways therefore gives two signatures, the text's first, unless `single`
+ * asks for only that one. */
 #ifndef PROTO_BRIDGE_SIGNATURE_H
 #define PROTO_BRIDGE_SIGNATURE_H
 
@@ -28,10 +29,11 @@ bool signature_secret_valid(struct bytes secret);
 
 /* For a valid secret: why the libraries may not read it as weir does, and what
  * to do. NULL: it has the standard form. */
-const char *signature_secret_warning(struct bytes secret);
+const char *signature_secret_warning(struct bytes secret, bool single);
 
 /* Append the fields, each with a line feed; without secrets, the first two. */
 void signature_fields(const struct texts *secrets,
+                      bool single,
                       struct bytes id,
                       uint64_t unix_s,
                       struct bytes body,

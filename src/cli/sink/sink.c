@@ -138,7 +138,8 @@ static int run_add(const struct options *o)
     }
     for (size_t i = 0; i < sink.backend.secrets.count; i++) {
         const char *warning =
-            signature_secret_warning(bytes_text(sink.backend.secrets.items[i]));
+            signature_secret_warning(bytes_text(sink.backend.secrets.items[i]),
+                                     sink.backend.single_signature);
 
         if (warning != NULL) {
             say_line(

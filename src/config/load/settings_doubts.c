@@ -131,9 +131,10 @@ static void doubt_secret_forms(const char *section,
 
     for (size_t i = 0; i < o->secrets.count; i++) {
         struct bytes secret = bytes_text(o->secrets.items[i]);
-        const char *warning = signature_secret_valid(secret)
-                                  ? signature_secret_warning(secret)
-                                  : NULL;
+        const char *warning =
+            signature_secret_valid(secret)
+                ? signature_secret_warning(secret, o->single_signature)
+                : NULL;
 
         if (warning != NULL && (o->secret_files.count == 0 ||
                                 plain_text_trim(secret).len == secret.len)) {

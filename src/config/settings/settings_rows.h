@@ -83,6 +83,9 @@
     LIST(in "secrets", b.secrets, "", SIGNATURE_SECRETS_MAX, \
          "Signing secrets given directly, preferably as ${NAME} environment " \
          "variables.", __VA_ARGS__), \
+    BOOL(in "single_signature", b.single_signature, "false", \
+         "Sign only with the text of a secret that is hexadecimal or base64 " \
+         "without whsec_, and not also with its decoded bytes.", __VA_ARGS__), \
     BACKEND_AUTH(in, b.auth, __VA_ARGS__)
 
 #define PEM(name, field, ...) \

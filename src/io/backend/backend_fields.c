@@ -40,6 +40,7 @@ void backend_fields_print(const struct call *call,
 
     text_uuid(call->id, id);
     signature_fields(&o->secrets,
+                     o->single_signature,
                      bytes_of(id, sizeof(id)),
                      unix_s,
                      buffer_view(&call->body),

@@ -30,6 +30,7 @@ struct backend_options {
     struct texts headers;      /* "name: value" */
     struct texts secret_files; /* as settings name them; read into */
     struct texts secrets;      /* see signature.h */
+    bool single_signature;     /* for each secret; see signature.h */
     struct backend_auth auth;
     struct aws_target *aws; /* NULL: it is not an AWS service */
     bool idempotent;  /* a call that may have reached it may be made again */

@@ -153,6 +153,9 @@ static const char *webhook_setting(const struct sink_options *o)
     if (b->secrets.count > 0 || b->secret_files.count > 0) {
         return "secrets";
     }
+    if (b->single_signature) {
+        return "single_signature";
+    }
     if (backend_auth_used(&b->auth)) {
         return "oauth or a client certificate";
     }
@@ -266,6 +269,9 @@ void sink_options_print(const struct sink_options *o,
         backend_auth_print(&o->backend.auth, shown, out);
         buffer_text(out, ",\"format\":");
         json_value_quote(format_name(o->format), out);
+        if (o->backend.single_signature) {
+            buffer_text(out, ",\"single_signature\":true");
+        }
     }
     for (const struct sink_member *m = members; m->name != NULL; m++) {
         if (webhook || !m->http_only) {
@@ -331,6 +337,9 @@ static int parse_target(struct bytes definition,
                        RC_MALFORMED,
                        "an oauth or client certificate setting is invalid");
     }
+    ret->single_signature =
+        json_value_type(json_value_find(definition, "single_signature")) ==
+        JSON_TRUE;
     guarded = backend_auth_used(&ret->auth);
     ret->url = json_value_string(
         json_value_find(definition, guarded ? GUARDED_URL : "url"));

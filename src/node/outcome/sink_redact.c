@@ -75,6 +75,7 @@ static const char *const public_members[] = {
     "channels",
     "headers",
     "secrets",
+    "single_signature",
     "engine",
     "topic",
     "api",
