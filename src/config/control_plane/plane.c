@@ -237,7 +237,6 @@ static void keep(const struct plane_work *w,
     catalog_changes(&w->change.catalog, &changes);
     registry_put_all(
         w->plane->registry, w->now_ms, buffer_view(&changes), first);
-    plane_sinks_release(&w->change, w->plane->registry, w->now_ms);
     tell_deleted(&w->change.catalog);
 }
 

@@ -8,8 +8,6 @@
 #include "src/config/template/export_template.h"
 #include "src/node/config/config_sink.h"
 
-#include <stdio.h>
-
 static void omit(const char *name, const char *reason, struct buffer *omitted)
 {
     buffer_printf(omitted,
@@ -44,22 +42,6 @@ void plane_sinks_read(struct change *c)
     CLEANUP(buffer_done) struct buffer unused = {.cap = WHY_BYTES_MAX};
 
     read_added(&c->catalog.added_sinks, &c->added, &unused);
-}
-
-void plane_sinks_release(const struct change *c,
-                         struct registry *registry,
-                         uint64_t now_ms)
-{
-    for (size_t i = 0; c->imports && i < c->added.all.count; i++) {
-        const struct resource *r =
-            catalog_same(&c->catalog, c->added.all.items[i]);
-        char key[REGISTRY_KEY_BYTES_MAX];
-
-        if (r != NULL && r->changed) {
-            (void)snprintf(key, sizeof(key), CONFIG_SINK_PREFIX "%s/", r->name);
-            registry_put(registry, now_ms, key, bytes_of(NULL, 0));
-        }
-    }
 }
 
 void plane_sinks_export(struct change *c, bool with_secrets, struct buffer *out)

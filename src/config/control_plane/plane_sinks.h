@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Presents the sinks that POST /sinks added as resources, so that an export
- * includes them and an import moves them into the catalog. */
+ * includes them and a stack can import them. The added definition stays stored,
+ * and applies again once the stack no longer has the sink. */
 #ifndef CONFIG_CONTROL_PLANE_PLANE_SINKS_H
 #define CONFIG_CONTROL_PLANE_PLANE_SINKS_H
 
@@ -8,12 +9,6 @@
 
 /* Fill `c->added`, before a template is applied. */
 void plane_sinks_read(struct change *c);
-
-/* After `c` is stored: delete the added definitions that it has imported, so
- * that they do not return when their stack is deleted. Cursors stay. */
-void plane_sinks_release(const struct change *c,
-                         struct registry *registry,
-                         uint64_t now_ms);
 
 /* As export_template(), with the added sinks. It omits those that no template
  * could create, and names them in Description. `c` must not be stored. */

@@ -220,6 +220,11 @@ static bool let_go(struct stack_scope *s, struct member_entry *m)
     } else if (own != NULL) {
         if (own->kind == RESOURCE_API) {
             stack_export_warn_of_loss(s, own);
+        } else if (catalog_same(&s->run->change->added, own) != NULL) {
+            template_note(&s->template,
+                          s->template.text,
+                          "the sink %s stays, as 'weir sink add' defined it",
+                          own->name);
         }
         catalog_remove(&s->run->change->catalog, own);
     }
