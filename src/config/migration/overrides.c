@@ -27,13 +27,14 @@ static const struct {
     const char *member;
     const char *flag;
     const char *noun;
+    bool warns; /* if it names nothing; scripts pass these to any template */
 } kinds[OVERRIDES_KINDS] = {
-    {"parameters", "parameter", "parameter"},
-    {"ignore", "ignore", "resource"},
-    {"resources", "resource", "ignored resource"},
-    {"functions", "lambda", "function"},
-    {"dataSources", "data-source", "Event API data source"},
-    {"imports", "import", "evaluated Fn::ImportValue of"},
+    {"parameters", "parameter", "parameter", false},
+    {"ignore", "ignore", "resource", true},
+    {"resources", "resource", "ignored resource", true},
+    {"functions", "lambda", "function", true},
+    {"dataSources", "data-source", "Event API data source", false},
+    {"imports", "import", "evaluated Fn::ImportValue of", false},
 };
 
 static struct overrides_entry *put(struct overrides *o,
@@ -422,13 +423,25 @@ void overrides_accept_removed(struct overrides *o, const struct resource *r)
     }
 }
 
-int overrides_check(const struct overrides *o, struct why *why)
+int overrides_check(const struct overrides *o,
+                    struct texts *warnings,
+                    struct why *why)
 {
     for (const struct overrides_entry *e = o->entries; e != NULL; e = e->next) {
-        if (e->unused && !e->is_attribute) {
-            AUTO_FREE char *name = texts_string(e->node.key);
+        AUTO_FREE char *name = e->unused ? texts_string(e->node.key) : NULL;
 
-            return why_set(
+        if (name == NULL) {
+            continue;
+        }
+        if (e->is_attribute) {
+            (void)why_set(
+                why,
+                RC_NOT_FOUND,
+                "--resource %.200s has no effect: no resource that weir "
+                "creates and no output uses this attribute",
+                name);
+        } else {
+            (void)why_set(
                 why,
                 RC_NOT_FOUND,
                 "there is no %s '%.200s'; correct or remove that --%s",
@@ -436,15 +449,10 @@ int overrides_check(const struct overrides *o, struct why *why)
                 name,
                 kinds[e->kind].flag);
         }
+        if (!e->is_attribute && !kinds[e->kind].warns) {
+            return RC_NOT_FOUND;
+        }
+        texts_add(warnings, bytes_text(why->text));
     }
     return 0;
-}
-
-void overrides_unused_attributes(const struct overrides *o, struct texts *out)
-{
-    for (const struct overrides_entry *e = o->entries; e != NULL; e = e->next) {
-        if (e->unused && e->is_attribute) {
-            texts_add(out, e->node.key);
-        }
-    }
 }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The flags of `weir apply` that adapt a template from outside. Lookups record
- * which flags named something, so that a misspelled one can be refused. */
+ * which flags named something, so that a misspelled one can be reported. */
 #ifndef CONFIG_MIGRATION_OVERRIDES_H
 #define CONFIG_MIGRATION_OVERRIDES_H
 
@@ -64,11 +64,10 @@ int overrides_apply(struct overrides *o,
 /* Accept a --lambda for the function of a resource that this run removes. */
 void overrides_accept_removed(struct overrides *o, const struct resource *r);
 
-/* RC_NOT_FOUND: no lookup has matched one of the flags. */
-int overrides_check(const struct overrides *o, struct why *why);
-
-/* Add each ID.ATTRIBUTE of --resource that no lookup has matched. It may still
- * exist: weir does not know the attributes of other services' resources. */
-void overrides_unused_attributes(const struct overrides *o, struct texts *out);
+/* Report the flags that no lookup has matched: RC_NOT_FOUND for a --parameter,
+ * --data-source or --import, and a warning for each of the others. */
+int overrides_check(const struct overrides *o,
+                    struct texts *warnings,
+                    struct why *why);
 
 #endif

@@ -159,10 +159,10 @@ static bool apply_stack(struct stack_run *run, struct stack *s)
 static bool check_flags(struct stack_run *run)
 {
     struct stack_scope *last = run->stacks[run->stack_count - 1].root;
-    CLEANUP(texts_done) struct texts unused = {0};
+    CLEANUP(texts_done) struct texts warnings = {0};
     struct why why;
 
-    if (overrides_check(&run->overrides, &why) != 0) {
+    if (overrides_check(&run->overrides, &warnings, &why) != 0) {
         return change_refuse(run->change,
                              CHANGE_BAD,
                              "%.150s%s%s",
@@ -170,13 +170,9 @@ static bool check_flags(struct stack_run *run)
                              last->file[0] != '\0' ? ": " : "",
                              why.text);
     }
-    overrides_unused_attributes(&run->overrides, &unused);
-    for (size_t i = 0; i < unused.count; i++) {
-        template_warn(&last->template,
-                      last->template.text,
-                      "--resource %.200s has no effect: no resource that weir "
-                      "creates and no output uses this attribute",
-                      unused.items[i]);
+    for (size_t i = 0; i < warnings.count; i++) {
+        template_warn(
+            &last->template, last->template.text, "%s", warnings.items[i]);
     }
     return true;
 }
