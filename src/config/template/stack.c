@@ -143,6 +143,12 @@ static bool apply_stack(struct stack_run *run, struct stack *s)
     }
     if (s->stored != NULL) {
         s->is_legacy = json_value_find(s->stored->spec, "idIsArn").len == 0;
+        s->key_ids.allowed =
+            s->is_legacy ||
+            json_value_true(json_value_find(s->stored->spec, "keyIds"));
+        s->logical_ids.allowed =
+            s->is_legacy ||
+            json_value_true(json_value_find(s->stored->spec, "logicalIds"));
         member_index(s->stored->made, &s->before_index);
     }
     if (stack_scope_apply(run, s) &&

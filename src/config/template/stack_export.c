@@ -235,6 +235,9 @@ static void print_spec(const struct stack *s,
     json_edit_value(
         out, "dependency", bytes_text(s->is_dependency ? "true" : ""));
     json_edit_flag(out, "idIsArn", !(t->host.id_is_name && t->uses_stack_id));
+    json_edit_value(out, "keyIds", bytes_text(s->key_ids.used ? "true" : ""));
+    json_edit_value(
+        out, "logicalIds", bytes_text(s->logical_ids.used ? "true" : ""));
     json_edit_name(out, bytes_text("imports"));
     json_edit_texts(out, &s->imports);
     buffer_u8(out, '}');

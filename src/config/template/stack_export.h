@@ -8,6 +8,10 @@
  *     dependency  true: it was only ever applied for another stack
  *     idIsArn     false or absent: AWS::StackId is its name, as up to 0.8.0,
  *                 because resources may be named after that
+ *     keyIds      true: a key's Ref, Arn and ApiKeyId hold no secret, as up to
+ *                 0.8.0, because pipelines may print them
+ *     logicalIds  true: an ignored resource stands for its logical ID, as up to
+ *                 0.8.0, because a namespace may be named after that
  *
  * The functions fail as template.h says. */
 #ifndef CONFIG_TEMPLATE_STACK_EXPORT_H

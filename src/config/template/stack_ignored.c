@@ -10,6 +10,7 @@
 #include "src/config/migration/foreign_type.h"
 #include "src/config/template/intrinsic.h"
 #include "src/config/template/spelling.h"
+#include "src/config/template/stack_export.h"
 
 static bool begins(const char *text, const char *prefix)
 {
@@ -197,6 +198,54 @@ static bool print_derived(struct stack_scope *s,
     return good;
 }
 
+/* Whether the entry that is being evaluated gets the values of logicalIds
+ * (stack_export.h). An API or data source needs real names, and loses nothing
+ * in an update. Outputs follow the resources, or stay for their importers. */
+static bool wants_logical_id(const struct stack_scope *s)
+{
+    const struct template_entry *user = s->template.current;
+    const struct stack *stack = s->stack;
+
+    if (!stack->logical_ids.allowed || user == NULL) {
+        return false;
+    }
+    if (user->type != NULL) {
+        return user->type != &resource_types[RESOURCE_API] &&
+               user->type != &resource_types[RESOURCE_SOURCE];
+    }
+    return json_value_find(user->body, "Value").len > 0 && /* an output */
+           (stack->logical_ids.used ||
+            stack_export_is_used(&s->run->change->catalog, stack->stored));
+}
+
+static void keep_logical_id(struct stack_scope *s,
+                            const struct template_entry *e,
+                            const struct foreign_type *f,
+                            const char *attribute,
+                            struct buffer *text)
+{
+    AUTO_FREE char *function = json_value_string(property(e, "FunctionName"));
+    const char *dot = attribute[0] != '\0' ? "." : "";
+    AUTO_FREE char *path = template_join(e->path, dot, attribute);
+    TEMPLATE_SCRATCH(old);
+
+    if (strcmp(f->type, "AWS::Lambda::Function") == 0 ||
+        strcmp(f->type, "AWS::Lambda::Alias") == 0) {
+        (void)foreign_type_print(f,
+                                 function != NULL ? function : e->id,
+                                 dot[0] != '\0' ? "Arn" : "",
+                                 &old);
+    } else {
+        buffer_printf(&old, "%s%s%s", e->id, dot, attribute);
+    }
+    if (!bytes_equal(buffer_view(&old), buffer_view(text))) {
+        buffer_clear(text);
+        buffer_append(text, buffer_view(&old));
+        template_use_placeholder(&s->template, path);
+        s->stack->logical_ids.used = true;
+    }
+}
+
 bool stack_ignored_print(struct stack_scope *s,
                          const struct template_entry *e,
                          const char *name,
@@ -215,7 +264,12 @@ bool stack_ignored_print(struct stack_scope *s,
         return true;
     }
     if (given.len == 0) {
-        return print_derived(s, e, &f, name, text);
+        bool good = print_derived(s, e, &f, name, text);
+
+        if (good && wants_logical_id(s)) {
+            keep_logical_id(s, e, &f, name, text);
+        }
+        return good;
     }
     if (value == NULL) {
         return template_fail(

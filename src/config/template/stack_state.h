@@ -39,6 +39,10 @@ struct stack {
     bool is_guessed;       /* its name comes from project_stack(), */
     bool is_named_by_file; /* which chose that of the file */
     bool is_legacy; /* last stored by 0.8.0 or earlier: see stack_export.h */
+    struct {
+        bool allowed;
+        bool used;          /* in this run, so the next one allows it too */
+    } key_ids, logical_ids; /* stack_export.h */
 
     const struct resource *stored; /* before this run, or NULL */
     struct stack_scope *root;

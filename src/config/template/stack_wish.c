@@ -345,7 +345,8 @@ static const struct {
 };
 
 /* For free(); NULL if the resource has none. A key is its own ID, except in
- * the properties of a created resource, which exports and monitors show. */
+ * the properties of a created resource, which exports and monitors show, and in
+ * a stack with keyIds. */
 static char *key_of(const struct stack_scope *s,
                     const struct resource *wish,
                     const char *attribute)
@@ -353,14 +354,16 @@ static char *key_of(const struct stack_scope *s,
     const struct resource *stored =
         catalog_same(&s->run->change->catalog, wish);
     const struct template_entry *user = s->template.current;
+    bool is_id = strcmp(attribute, "ApiKey") != 0;
 
     if (stored == NULL || wish->kind != RESOURCE_KEY) {
         return NULL;
     }
-    return user != NULL && strcmp(attribute, "ApiKey") != 0 &&
-                   user->type != NULL
-               ? texts_string(bytes_text(wish->name))
-               : json_value_string(json_value_find(stored->made, "key"));
+    if (is_id && (user == NULL || user->type == NULL)) {
+        is_id = s->stack->key_ids.used = s->stack->key_ids.allowed;
+    }
+    return is_id ? texts_string(bytes_text(wish->name))
+                 : json_value_string(json_value_find(stored->made, "key"));
 }
 
 static bool print_own(struct stack_scope *s,
