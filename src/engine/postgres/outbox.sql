@@ -53,5 +53,8 @@ CREATE TABLE @head (
     retention interval
 ) WITH (fillfactor = 20);
 
+-- The version of these three tables. Without this comment it is 1.
+COMMENT ON TABLE @head IS 'weir format 1';
+
 INSERT INTO @head (partition, retention)
     SELECT generate_series(0, @partitions - 1), @retention;

@@ -14,6 +14,7 @@
 #define IDENTIFIER_BYTES_MAX 63 /* PostgreSQL cuts longer ones silently */
 #define TABLE_BYTES_MAX (IDENTIFIER_BYTES_MAX - 5)
 #define SQL_BYTES_MAX ((size_t)64 << 10)
+#define FORMAT 1 /* as in outbox.sql */
 #define OPEN_ATTEMPTS 3
 #define CREATE_LOCK_MS 1000
 
@@ -43,7 +44,9 @@ static const char inspect_sql[] =
     "SELECT c.oid, (SELECT string_agg("
     "   attname || ' ' || format_type(atttypid, NULL), ', ' ORDER BY attname)"
     "  FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0"
-    "  AND NOT attisdropped AND c.relkind = 'r' AND c.relpersistence = 'p')"
+    "  AND NOT attisdropped AND c.relkind = 'r' AND c.relpersistence = 'p'),"
+    " substring(obj_description(c.oid, 'pg_class')"
+    "  FROM '^weir format ([0-9]{1,9})')::bigint"
     " FROM unnest($1::text[]) WITH ORDINALITY t(name, place)"
     " LEFT JOIN pg_class c ON c.oid = to_regclass(t.name) ORDER BY place";
 
@@ -200,6 +203,7 @@ static enum postgres_outcome inspect(struct postgres_topic *topic,
     struct postgres_step step = {.sql = alloc_text(inspect_sql)};
     struct buffer *names = postgres_values_array(&step.values, POSTGRES_TEXT);
     enum postgres_outcome outcome;
+    uint64_t format;
 
     for (size_t i = 0; i < POSTGRES_TABLES; i++) {
         postgres_values_push_bytes(names, bytes_text(topic->names[i]));
@@ -212,6 +216,16 @@ static enum postgres_outcome inspect(struct postgres_topic *topic,
     for (int i = 0; i < POSTGRES_TABLES; i++) {
         topic->oids[i] = postgres_values_number_at(step.rows, i, 0);
         *ret_absent &= topic->oids[i] == 0;
+    }
+    format = postgres_values_number_at(step.rows, POSTGRES_HEAD, 2);
+    if (format > FORMAT) {
+        (void)why_set(&link->why,
+                      RC_IO,
+                      "the table %s has the newer format %" PRIu64
+                      ", so weir leaves it alone; upgrade weir-postgres",
+                      topic->names[POSTGRES_HEAD],
+                      format);
+        return POSTGRES_FAILED;
     }
     for (int i = 0; i < POSTGRES_TABLES; i++) {
         if (!bytes_equal_text(postgres_values_bytes_at(step.rows, i, 1),

@@ -10,6 +10,7 @@
 #include "src/io/os/logger_flood.h"
 #include "src/node/common/limiter.h"
 #include "src/node/mode/key_store.h"
+#include "src/node/resume/resume_record.h"
 
 #include <sodium.h>
 
@@ -74,12 +75,13 @@ int server_shared_open(struct server_shared *s,
     s->keys = key_store_new(new_guard(s, unlock_wake_all));
     rc = registry_file_open(
         &s->file, &registry_file_main, data_dir, s->registry, why);
-    return rc != 0 ? rc
-                   : registry_file_open(&s->resumes_file,
-                                        &registry_file_resume,
-                                        data_dir,
-                                        s->resumes,
-                                        why);
+    if (rc == 0) {
+        rc = registry_file_open(
+            &s->resumes_file, &registry_file_resume, data_dir, s->resumes, why);
+    }
+    return rc == 0 && resume_record_format(s->resumes) > RESUME_RECORD_FORMAT
+               ? file_too_new(why, s->resumes_file.path)
+               : rc;
 }
 
 void server_shared_close(struct server_shared *s)

@@ -16,6 +16,9 @@
 #define HEX "%016" PRIx64
 #define HEX_LEN ((size_t)16)
 #define PREFIX_LEN ((size_t)2)
+#define FORMAT_PREFIX "=format/"
+#define FORMAT_KEY FORMAT_PREFIX "1"
+_Static_assert(RESUME_RECORD_FORMAT == 1, "FORMAT_KEY names the version");
 #define VALUE_BYTES_MAX (32 + sizeof(struct vector))
 
 /* Longer than any record that depends on the mark. */
@@ -104,10 +107,27 @@ void resume_record_put_mark(struct registry *r,
     CLEANUP(buffer_done) struct buffer value;
     char key[REGISTRY_KEY_BYTES_MAX];
 
+    if (!registry_reaches(r, FORMAT_KEY, 1)) {
+        registry_put(r, wall_ms, FORMAT_KEY, bytes_text("weir resume"));
+    }
     buffer_init(&value, VALUE_BYTES_MAX);
     buffer_u64(&value, wall_ms);
     print_position(&value, at);
     registry_put(r, wall_ms, mark_key_of(owner, key), buffer_view(&value));
+}
+
+uint64_t resume_record_format(struct registry *r)
+{
+    char suffix[REGISTRY_KEY_BYTES_MAX] = "";
+    uint64_t highest = 1;
+    uint64_t format;
+
+    while (registry_next(r, FORMAT_PREFIX, suffix)) {
+        if (text_decimal(bytes_text(suffix), &format)) {
+            highest = larger(highest, format);
+        }
+    }
+    return highest;
 }
 
 static bool get_mark(struct registry *r,
@@ -285,6 +305,10 @@ enum resume_record_swept resume_record_sweep(
     struct bytes rest;
 
     if (!registry_next(r, "=", cursor)) {
+        /* An empty registry needs neither a version nor further sweeps. */
+        if (!registry_reaches(r, "=", 2)) {
+            registry_forget(r, FORMAT_KEY);
+        }
         return RESUME_RECORD_SWEPT_ALL;
     }
     rest = bytes_text(cursor + 1);

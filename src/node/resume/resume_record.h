@@ -1,11 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The resume state that all nodes share, in a registry of its own
- * (shard_options.resumes). There are two kinds of keys, with numbers in hex:
+ * (shard_options.resumes). There are three kinds of keys, with numbers in hex:
  *
+ *     =format/N                               the version of the other two
  *     =s PRINCIPAL SUBSCRIPTION CLAIM OWNER   the record of a subscription
  *         u8 state, u64 first claim, u64 time written, u64 window, position
  *     =m OWNER                                the mark of a shard
  *         u64 time written, position
+ *
+ * The highest version counts, and without that key it is 1.
  *
  * A position is a version vector: u64 origin and u64 sequence for each entry.
  * That of a record lists only its subscription's scope (scope.h).
@@ -24,6 +27,8 @@
 
 #include "base/event/vector.h"
 #include "cluster/shared/registry.h"
+
+#define RESUME_RECORD_FORMAT 1
 
 /* A shard with subscriptions writes its mark at least this often. */
 #define RESUME_RECORD_HEARTBEAT_MS 30000
@@ -75,6 +80,9 @@ void resume_record_put_mark(struct registry *r,
                             uint64_t wall_ms,
                             uint64_t owner,
                             const struct vector *at);
+
+/* The version of the state in `r`. */
+uint64_t resume_record_format(struct registry *r);
 
 /* Read a record. `ret_at` includes the mark if the record follows it. */
 enum resume_record_age resume_record_get(struct registry *r,
