@@ -42,7 +42,7 @@ FILE_SINK = f"""sink "from-file" {{ channels = ["/orders/*"]
 
 
 def source_config(engine):
-    """For the directory "source". `engine` is the section of a NATS engine."""
+    """For the directories "source" and "postgres", given an engine section."""
     return (engine + 'namespace "default" {}\n'
             'namespace "feed" { source { engine = main; topic = feed\n'
             "partitions = 2 } }\n")
