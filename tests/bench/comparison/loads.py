@@ -11,6 +11,7 @@ class Load:
     costs: tuple[str, ...]   # the generator's figures that are compared
     result: str              # the text for the table of weir's own figures
     clustered: bool = False  # a default run also measures three nodes
+    settings: tuple[str, ...] = ()  # for weir, as --set takes them
 
     @property
     def tls(self) -> bool:
@@ -46,10 +47,10 @@ def paced(subscribers: int, rate: int, *costs: str) -> Load:
                 subscribers == 1000)
 
 
-def idle(kind: str, subscribers: int, **options: int) -> Load:
+def idle(kind: str, subscribers: int, *settings: str, **options: int) -> Load:
     return Load(f"{subscribers:,} idle {kind}subscribers", "idle",
                 {"subscribers": subscribers, **options},
-                ("bytes", "cpu_us"), "")
+                ("bytes", "cpu_us"), "", settings=settings)
 
 
 LOADS = {
@@ -72,4 +73,8 @@ LOADS = {
     "idle": idle("", 10000),
     "idle-resume": idle("resumable ", 10000, resumable=1),
     "idle-tls": idle("TLS ", 2000, tls=1),
+    "idle-browser": idle("resumable TLS ", 2000, tls=1, resumable=1),
+    "idle-browser-weir": idle("resumable TLS (`tls.record_layer = weir`) ",
+                              2000, "tls.record_layer=weir", tls=1,
+                              resumable=1),
 }

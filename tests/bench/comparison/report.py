@@ -14,7 +14,7 @@ END = "<!-- End of what tests/bench/compare writes. -->"
 # The README's figures: the words after each, its load and its name.
 HEADLINES = (("publishes/s", "http", "rate"),
              ("deliveries/s", "fan1000", "rate"),
-             ("bytes each", "idle", "bytes"))
+             ("bytes each", "idle-browser", "bytes"))
 
 
 def paragraph(text: str, indent: str = "") -> str:
