@@ -84,6 +84,15 @@ AC_DEFUN([WEIR_LIBRARY], [
     AC_SUBST([$1_LIBS])
 ])
 
+AC_MSG_CHECKING([whether the C library is glibc])
+AC_COMPILE_IFELSE([AC_LANG_PROGRAM([[#include <stdlib.h>
+#if !defined __GLIBC__ || defined __UCLIBC__
+#error another C library
+#endif]])],
+    [AC_MSG_RESULT([yes])],
+    [AC_MSG_RESULT([no])
+     AC_MSG_ERROR([the C library is not glibc, which weir needs. On a system
+with musl, such as Alpine, run the bundle or the container image (doc/install.md)])])
 AC_SEARCH_LIBS([ns_initparse], [resolv], [],
     [AC_MSG_ERROR([the C library's resolver is missing (-lresolv)])])
 WEIR_MODULE([UV], [libuv >= 1.44], [libuv, the event loop,], [libuv1-dev])
@@ -110,7 +119,7 @@ WEIR_MODULE([ZLIB], [zlib >= 1.2.11], [zlib], [zlib1g-dev])
 WEIR_LIBRARY([THREAD], [pthread.h], [pthread], [pthread_create],
     [the thread library], [libc6-dev])
 
-dnl llhttp: the system's library, else its C source as Debian's node-llhttp
+dnl llhttp: the system's library, else its C source as Debian 12's node-llhttp
 dnl installs it.
 LLHTTP_DIR=
 AS_IF([test -z "$with_llhttp" || test "x$with_llhttp" = xyes],
@@ -123,7 +132,7 @@ AS_IF([test "x$with_llhttp" != xsystem], [
             [AC_MSG_RESULT([no])
              AC_MSG_ERROR([llhttp, the HTTP parser, is missing: neither the
 library libllhttp nor $with_llhttp/$weir_file. On Debian: apt-get install
-node-llhttp, or give --with-llhttp=DIR])])
+libllhttp-dev (Debian 12: node-llhttp), or give --with-llhttp=DIR])])
     done
     AC_MSG_RESULT([yes])
     AC_MSG_CHECKING([for llhttp.h])
@@ -135,7 +144,7 @@ node-llhttp, or give --with-llhttp=DIR])])
     AS_IF([test -z "$LLHTTP_CFLAGS"],
         [AC_MSG_RESULT([no])
          AC_MSG_ERROR([llhttp.h is missing beside $with_llhttp.
-On Debian: apt-get install node-llhttp])])
+On Debian 12: apt-get install node-llhttp])])
     AC_MSG_RESULT([$weir_dir])
     LLHTTP_DIR=$with_llhttp
     LLHTTP_LIBS=libllhttp.a
@@ -188,7 +197,7 @@ AS_IF([test "x$enable_werror" = xyes], [WARN_CFLAGS="$WARN_CFLAGS -Werror"])
 AS_IF([test -n "$sanitizers"], [
     WEIR_FLAG([BUILD_CFLAGS], [-fsanitize=$sanitizers], [],
         [AC_MSG_ERROR([$CC has no -fsanitize=$sanitizers.
-For clang on Debian: apt-get install libclang-rt-14-dev])])
+For clang on Debian: apt-get install libclang-rt-dev])])
     WEIR_FLAG([BUILD_CFLAGS], [-fno-sanitize-recover=all])
     BUILD_LDFLAGS="-fsanitize=$sanitizers"
 ], [
@@ -212,7 +221,7 @@ AS_IF([test "x$enable_coverage" = xyes], [
 AS_IF([test "x$enable_fuzzer" = xyes], [
     WEIR_FLAG([BUILD_CFLAGS], [-fsanitize=fuzzer-no-link], [],
         [AC_MSG_ERROR([libFuzzer needs clang: configure CC=clang.
-On Debian: apt-get install clang libclang-rt-14-dev])])
+On Debian: apt-get install clang libclang-rt-dev])])
 ])
 AC_LANG_POP([C])
 AM_CONDITIONAL([FUZZER], [test "x$enable_fuzzer" = xyes])
