@@ -211,6 +211,8 @@ WEIR_FLAG([BUILD_CFLAGS], [-fPIE -pie],
 WEIR_FLAG([BUILD_LDFLAGS], [-Wl,-z,relro])
 WEIR_FLAG([BUILD_LDFLAGS], [-Wl,-z,now])
 WEIR_FLAG([BUILD_LDFLAGS], [-Wl,--as-needed])
+dnl gold links the 300 test programs in a third of the time.
+WEIR_FLAG([TEST_LDFLAGS], [-fuse-ld=gold])
 AS_IF([test "x$enable_coverage" = xyes], [
     WEIR_FLAG([BUILD_CFLAGS], [--coverage], [],
         [AC_MSG_ERROR([$CC cannot count coverage])])
@@ -229,6 +231,7 @@ AM_CONDITIONAL([HARDENED], [test -z "$sanitizers"])
 AC_SUBST([WARN_CFLAGS])
 AC_SUBST([BUILD_CFLAGS])
 AC_SUBST([BUILD_LDFLAGS])
+AC_SUBST([TEST_LDFLAGS])
 AC_SUBST([sanitizers])
 
 AC_CONFIG_FILES([Makefile])

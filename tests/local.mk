@@ -436,151 +436,156 @@ EXTRA_DIST += $(ANALYSIS_TESTS) %D%/analysis/analyze \
 clean-local:
 	rm -rf analyzers
 
-# Those that take longest come first, so that none is left alone at the end.
-E2E_TESTS = \
-	%D%/e2e/cluster.test \
-	%D%/e2e/catalog_route.test \
-	%D%/e2e/cells.test \
-	%D%/e2e/weir_py.test \
-	%D%/e2e/windows.test \
-	%D%/e2e/cluster_netns.test \
-	%D%/e2e/cluster_life.test \
+# In both lists the longest come first, so that none is left alone at the end.
+# One file for each capability, for ./check. They may use only the packages of
+# contrib/setup --check.
+TESTS_MAIN = \
+	%D%/e2e/presence.test \
+	%D%/e2e/javascript.test \
+	%D%/e2e/replay.test \
+	%D%/e2e/crash.test \
+	%D%/e2e/apply.test \
+	%D%/compat/old_config.test \
+	%D%/e2e/amplify.test \
+	%D%/e2e/arrival.test \
+	%D%/e2e/aws_services.test \
+	%D%/e2e/backup.test \
 	%D%/e2e/cluster_order.test \
-	%D%/e2e/catalog_cluster.test \
-	%D%/e2e/change_copies.test \
-	%D%/e2e/provision.test \
-	%D%/e2e/weir_js.test \
-	%D%/e2e/amplify_faults.test \
-	%D%/e2e/keys.test \
-	%D%/compat/old_data.test \
-	%D%/e2e/proxies.test \
-	%D%/e2e/saved_files.test \
-	%D%/e2e/share.test \
-	%D%/e2e/vanished.test \
+	%D%/e2e/engine_log.test \
+	%D%/e2e/event_source.test \
+	%D%/e2e/handlers.test \
+	%D%/e2e/http.test \
+	%D%/e2e/jwt.test \
+	%D%/e2e/monitor.test \
+	%D%/e2e/protocol.test \
+	%D%/e2e/pub_sub.test \
+	%D%/e2e/resume.test \
+	%D%/e2e/sinks.test
+
+E2E_TESTS = \
+	$(TESTS_MAIN) \
 	%D%/e2e/console.test \
+	%D%/e2e/cluster.test \
+	%D%/compat/old_data.test \
 	%D%/e2e/console_cluster.test \
 	%D%/e2e/console_inspect.test \
+	%D%/e2e/keys.test \
+	%D%/e2e/share.test \
+	%D%/e2e/windows.test \
+	%D%/e2e/weir_py.test \
 	%D%/e2e/replay_checker.test \
+	%D%/e2e/bundle.test \
+	%D%/e2e/sinks_cluster.test \
+	%D%/e2e/cluster_netns.test \
+	%D%/e2e/weir_js.test \
+	%D%/e2e/apis.test \
+	%D%/e2e/cells.test \
+	%D%/e2e/provision.test \
+	%D%/e2e/disk.test \
+	%D%/compat/surface.test \
+	%D%/e2e/source_faults.test \
+	%D%/compat/migration.test \
+	%D%/e2e/proxies.test \
+	%D%/e2e/auth_clients.test \
+	%D%/e2e/amplify_faults.test \
+	%D%/e2e/engine_publish.test \
+	%D%/e2e/replay_protocol.test \
+	%D%/e2e/engine_postgres.test \
+	%D%/e2e/sources.test \
 	%D%/compat/config_errors.test \
 	%D%/compat/dev_ca.test \
 	%D%/compat/metric_aliases.test \
-	%D%/compat/migration.test \
 	%D%/compat/newer_data.test \
-	%D%/compat/old_config.test \
 	%D%/compat/old_defaults.test \
 	%D%/compat/old_output.test \
 	%D%/compat/pacing.test \
-	%D%/compat/surface.test \
-	%D%/e2e/amplify.test \
 	%D%/e2e/api_hosts.test \
-	%D%/e2e/apis.test \
-	%D%/e2e/apply.test \
 	%D%/e2e/appsync_js.test \
-	%D%/e2e/arrival.test \
-	%D%/e2e/auth_clients.test \
 	%D%/e2e/authorizer.test \
-	%D%/e2e/aws_services.test \
-	%D%/e2e/backup.test \
 	%D%/e2e/bad_input.test \
 	%D%/e2e/bench.test \
-	%D%/e2e/bundle.test \
+	%D%/e2e/bridge_storm.test \
+	%D%/e2e/catalog_cluster.test \
+	%D%/e2e/catalog_route.test \
+	%D%/e2e/change_copies.test \
+	%D%/e2e/channels.test \
 	%D%/e2e/chromium.test \
+	%D%/e2e/claims.test \
 	%D%/e2e/cluster_amplify.test \
 	%D%/e2e/cluster_bad_input.test \
+	%D%/e2e/cluster_life.test \
 	%D%/e2e/config.test \
+	%D%/e2e/connections.test \
 	%D%/e2e/containers.test \
-	%D%/e2e/crash.test \
+	%D%/e2e/dashboard.test \
 	%D%/e2e/deployment.test \
 	%D%/e2e/dev.test \
 	%D%/e2e/dev_token.test \
-	%D%/e2e/disk.test \
 	%D%/e2e/documents.test \
 	%D%/e2e/dynamodb.test \
 	%D%/e2e/engine_config.test \
 	%D%/e2e/engine_kafka.test \
-	%D%/e2e/engine_log.test \
 	%D%/e2e/engine_nats.test \
-	%D%/e2e/engine_postgres.test \
-	%D%/e2e/engine_publish.test \
 	%D%/e2e/engine_sinks.test \
-	%D%/e2e/event_source.test \
 	%D%/e2e/expiry.test \
-	%D%/e2e/handlers.test \
+	%D%/e2e/explain.test \
+	%D%/e2e/explain_random.test \
 	%D%/e2e/herd.test \
 	%D%/e2e/hostile_server.test \
-	%D%/e2e/http.test \
 	%D%/e2e/idempotency.test \
+	%D%/e2e/init.test \
 	%D%/e2e/install.test \
 	%D%/e2e/issuers.test \
-	%D%/e2e/init.test \
 	%D%/e2e/java_patterns.test \
-	%D%/e2e/javascript.test \
+	%D%/e2e/journal.test \
+	%D%/e2e/jwt_secrets.test \
+	%D%/e2e/jwt_tenants.test \
 	%D%/e2e/key.test \
 	%D%/e2e/key_import.test \
 	%D%/e2e/kubernetes.test \
-	%D%/e2e/journal.test \
 	%D%/e2e/lifecycle.test \
+	%D%/e2e/limits.test \
 	%D%/e2e/log.test \
-	%D%/e2e/channels.test \
-	%D%/e2e/connections.test \
-	%D%/e2e/surveys.test \
-	%D%/e2e/dashboard.test \
 	%D%/e2e/log_format.test \
+	%D%/e2e/long_tokens.test \
 	%D%/e2e/metrics.test \
 	%D%/e2e/migrated_templates.test \
-	%D%/e2e/stack_guards.test \
-	%D%/e2e/monitor.test \
-	%D%/e2e/near_misses.test \
-	%D%/e2e/node_websocket.test \
-	%D%/e2e/ports.test \
-	%D%/e2e/protocol.test \
-	%D%/e2e/operations.test \
-	%D%/e2e/outbound.test \
-	%D%/e2e/outbound_auth.test \
-	%D%/e2e/presence.test \
-	%D%/e2e/presence_events.test \
-	%D%/e2e/presence_users.test \
-	%D%/e2e/resume.test \
-	%D%/e2e/pub_sub.test \
-	%D%/e2e/publishers.test \
-	%D%/e2e/repair.test \
-	%D%/e2e/reload.test \
-	%D%/e2e/explain.test \
-	%D%/e2e/explain_random.test \
-	%D%/e2e/replay.test \
-	%D%/e2e/replay_protocol.test \
-	%D%/e2e/rfc_6455.test \
-	%D%/e2e/rfc_9110.test \
-	%D%/e2e/source_cursors.test \
-	%D%/e2e/rfc_9112.test \
-	%D%/e2e/sinks.test \
-	%D%/e2e/sinks_cluster.test \
-	%D%/e2e/sinks_show.test \
-	%D%/e2e/source_faults.test \
-	%D%/e2e/sources.test \
-	%D%/e2e/bridge_storm.test \
-	%D%/e2e/claims.test \
-	%D%/e2e/jwt.test \
-	%D%/e2e/jwt_secrets.test \
-	%D%/e2e/jwt_tenants.test \
-	%D%/e2e/long_tokens.test \
-	%D%/e2e/refusals.test \
-	%D%/e2e/limits.test \
 	%D%/e2e/modes.test \
 	%D%/e2e/monitor_query.test \
 	%D%/e2e/monitor_role.test \
+	%D%/e2e/near_misses.test \
+	%D%/e2e/node_websocket.test \
+	%D%/e2e/operations.test \
+	%D%/e2e/outbound.test \
+	%D%/e2e/outbound_auth.test \
+	%D%/e2e/ports.test \
+	%D%/e2e/presence_events.test \
+	%D%/e2e/presence_users.test \
 	%D%/e2e/privilege.test \
+	%D%/e2e/publishers.test \
+	%D%/e2e/refusals.test \
+	%D%/e2e/reload.test \
+	%D%/e2e/repair.test \
+	%D%/e2e/rfc_6455.test \
+	%D%/e2e/rfc_9110.test \
+	%D%/e2e/rfc_9112.test \
+	%D%/e2e/saved_files.test \
 	%D%/e2e/sigv4.test \
+	%D%/e2e/sinks_show.test \
 	%D%/e2e/slow.test \
+	%D%/e2e/source_cursors.test \
+	%D%/e2e/stack_guards.test \
 	%D%/e2e/status.test \
+	%D%/e2e/supervisor.test \
+	%D%/e2e/surveys.test \
 	%D%/e2e/top.test \
 	%D%/e2e/troubleshooting.test \
-	%D%/e2e/supervisor.test \
 	%D%/e2e/unfinished.test \
+	%D%/e2e/vanished.test \
 	%D%/e2e/websockets.test
 
-UNIT_TESTS = $(UNIT_BASE) $(UNIT_PROTO) $(UNIT_STORAGE) $(UNIT_CLUSTER) \
-	$(UNIT_NODE) $(SIM_CLUSTER) $(UNIT_IO) $(UNIT_PROGRAM)
+UNIT_TESTS = $(SIM_CLUSTER) $(UNIT_BASE) $(UNIT_PROTO) $(UNIT_STORAGE) \
+	$(UNIT_CLUSTER) $(UNIT_NODE) $(UNIT_IO) $(UNIT_PROGRAM)
 include %D%/bench/local.mk
 
 check_PROGRAMS += $(UNIT_TESTS) $(FUZZ_TARGETS) $(BENCH_TARGETS) \
@@ -588,7 +593,7 @@ check_PROGRAMS += $(UNIT_TESTS) $(FUZZ_TARGETS) $(BENCH_TARGETS) \
 
 # A test links its own floor and those below, so that an arrow upwards does not
 # link. FLOOR is what the program being made may link.
-LDADD = libtap.a $(FLOOR)
+LDADD = libtap.a $(FLOOR) $(TEST_LDFLAGS)
 $(check_PROGRAMS): libtap.a
 $(UNIT_BASE): FLOOR = $(LINK_BASE)
 $(UNIT_BASE): $(BASE_LIBS)
@@ -621,11 +626,14 @@ $(FUZZ_TARGETS): libreplay.a $(PROGRAM_LIBS)
 # lints.
 TESTS_LINT = $(LINT_TESTS)
 TESTS_E2E = $(E2E_TESTS)
-TESTS = $(UNIT_TESTS) $(FUZZ_REPLAYED) $(TESTS_LINT) $(ANALYSIS_TESTS) \
-	$(TESTS_E2E)
+# ./check runs TESTS_QUICK, TESTS_MAIN and TESTS_REST, which together are TESTS.
+TESTS_QUICK = $(UNIT_TESTS) $(FUZZ_REPLAYED) $(TESTS_LINT)
+TESTS_REST = $(filter-out $(TESTS_QUICK) $(TESTS_MAIN),$(TESTS_ALL))
+TESTS_ALL = $(TESTS_QUICK) $(ANALYSIS_TESTS) $(TESTS_E2E)
+TESTS = $(TESTS_ALL)
 EXTRA_DIST += $(LINT_TESTS) %D%/lint/lib.sh %D%/README %D%/e2e \
 	%D%/fuzz/corpus %D%/fuzz/sessions %D%/fuzz/walk %D%/report %D%/deb \
-	%D%/docker %D%/upgrade %D%/compat %D%/http-conformance.md
+	%D%/docker %D%/timed %D%/upgrade %D%/compat %D%/http-conformance.md
 
 TEST_EXTENSIONS = .test
 TAP_DRIVER = env AM_TAP_AWK='$(AWK)' $(SHELL) \
@@ -634,11 +642,8 @@ LOG_DRIVER = $(TAP_DRIVER)
 TEST_LOG_DRIVER = $(TAP_DRIVER)
 
 # A test that hangs is ended and fails.
-scaled = $$($(AWK) "BEGIN { print $(1) * $${WEIR_TEST_TIMEOUT_SCALE:-1} }")
-UNIT_SECONDS_MAX = $(call scaled,300)
-E2E_SECONDS_MAX = $(call scaled,600)
-LOG_COMPILER = timeout $(UNIT_SECONDS_MAX)
-TEST_LOG_COMPILER = timeout $(E2E_SECONDS_MAX)
+LOG_COMPILER = $(top_srcdir)/tests/timed 300
+TEST_LOG_COMPILER = $(top_srcdir)/tests/timed 600
 
 AM_TESTS_ENVIRONMENT = \
 	top_srcdir='$(abs_top_srcdir)'; export top_srcdir; \
