@@ -72,9 +72,12 @@ lint: all
 	$(MAKE) $(AM_MAKEFLAGS) check-TESTS TESTS='$(LINT_TESTS)' \
 	  check_PROGRAMS=
 
-# Static analysis of new files. It needs the git history.
+# Static analysis of new files. It needs the git history. With SINCE=COMMIT, the
+# slowest checks cover only the files that differ from that commit.
+SINCE =
 analyze: config.h $(BUILT_SOURCES)
-	@$(AM_TESTS_ENVIRONMENT) $(srcdir)/tests/analysis/analyze
+	@$(AM_TESTS_ENVIRONMENT) $(srcdir)/tests/analysis/analyze \
+	  $(if $(SINCE),--since $(SINCE))
 
 # Formats in place all C that is ours.
 format:

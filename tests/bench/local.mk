@@ -31,7 +31,12 @@ endif
 if KAFKA
 BENCH_TARGETS += %D%/engine_floor_kafka tests/lib/kafka_mock
 %C%_engine_floor_kafka_LDADD = $(KAFKA_LIBS)
+tests_lib_kafka_mock_SOURCES = tests/lib/kafka_mock.c
 tests_lib_kafka_mock_LDADD = $(KAFKA_LIBS)
+if TSAN
+tests_lib_kafka_mock_SOURCES += tests/lib/c11_threads.c
+weir_kafka_SOURCES += tests/lib/c11_threads.c
+endif
 endif
 
 .PHONY: bench
