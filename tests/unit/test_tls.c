@@ -17,7 +17,8 @@
 static const char *const hosts[] = {"localhost", "127.0.0.1", "::1"};
 
 static struct tls_files files;
-static uint64_t ticket_ms; /* of the next pair's server */
+static uint64_t ticket_ms;   /* of the next pair's server */
+static enum tls_layer layer; /* likewise */
 
 static void make_files(void)
 {
@@ -46,7 +47,8 @@ static void pair_init(struct pair *p, const char *ca, const char *host)
         tls_context_new_server(
             &(struct tls_context_options){.certificate_file = files.certificate,
                                           .key_file = files.key,
-                                          .ticket_ms = ticket_ms},
+                                          .ticket_ms = ticket_ms,
+                                          .record_layer = layer},
             &server,
             &why),
         0);
@@ -568,7 +570,26 @@ TAP_CASE(tls_server_refuses_a_client_that_speaks_http_2_only)
     tap_equal(offer(TLS1_3_VERSION, "\x02h2", NULL, version), RC_MALFORMED);
 }
 
-/* OpenSSL's own client, joined to our server. */
+TAP_CASE(weirs_record_layer_carries_bytes_and_closes_in_the_same_way)
+{
+    layer = TLS_LAYER_WEIR;
+    tls_carries_bytes_over_tls_1_3();
+    tls_holds_no_bytes_when_idle();
+    tls_carries_bytes_when_they_come_one_at_a_time();
+    tls_survives_a_flight_cut_at_every_byte();
+    tls_server_refuses_garbage_and_stays_refusing();
+    tls_refuses_a_record_with_one_bit_flipped();
+    tls_send_takes_only_what_there_is_room_for();
+    tls_send_takes_nothing_without_room_for_a_record();
+    tls_receive_leaves_what_the_plain_buffer_has_no_room_for();
+    tls_carries_megabytes_in_odd_pieces();
+    tls_close_reaches_the_peer_after_what_was_sent();
+    tls_can_answer_a_peer_that_has_closed();
+    tls_server_speaks_1_2();
+    layer = TLS_LAYER_OPENSSL;
+}
+
+/* OpenSSL's own client, joined to a server with weir's record layer. */
 struct stock {
     SSL *ssl;
     struct pair p;
@@ -604,7 +625,9 @@ static void stock_init(struct stock *s, const char *suite, uint8_t fragment)
 {
     SSL_CTX *context = SSL_CTX_new(TLS_client_method());
 
+    layer = TLS_LAYER_WEIR;
     pair_init(&s->p, files.ca, "localhost");
+    layer = TLS_LAYER_OPENSSL;
     s->updates = 0;
     SSL_CTX_set_keylog_callback(context, stock_secret);
     s->ssl = SSL_new(context);
