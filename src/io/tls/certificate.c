@@ -12,6 +12,7 @@
 #include <openssl/pem.h>
 #include <openssl/rand.h>
 #include <openssl/x509v3.h>
+#include <stdio.h>
 
 #define SERIAL_BYTES 16
 
@@ -113,7 +114,7 @@ static void set_time(ASN1_TIME *time, uint64_t seconds)
 static X509 *draft(const struct certificate_request *request, EVP_PKEY *key)
 {
     X509 *x = X509_new();
-    X509_NAME *name = X509_get_subject_name(x);
+    X509_NAME *name = X509_NAME_new();
 
     check(request->from_s < request->until_s);
     check(X509_set_version(x, X509_VERSION_3));
@@ -122,7 +123,8 @@ static X509 *draft(const struct certificate_request *request, EVP_PKEY *key)
     set_time(X509_getm_notAfter(x), request->until_s);
     check(X509_NAME_add_entry_by_txt(
         name, "CN", MBSTRING_UTF8, (const uint8_t *)request->name, -1, -1, 0));
-    check(X509_set_pubkey(x, key));
+    check(X509_set_subject_name(x, name) && X509_set_pubkey(x, key));
+    X509_NAME_free(name);
     return x;
 }
 
@@ -299,8 +301,8 @@ bool certificate_serves(const struct certificate *c,
     bool good = x != NULL && key != NULL && ca != NULL &&
                 X509_check_private_key(x, key) == 1 &&
                 X509_verify(x, X509_get0_pubkey(ca)) == 1 &&
-                X509_cmp_time(X509_get0_notBefore(x), &at) < 0 &&
-                X509_cmp_time(X509_get0_notAfter(x), &at) > 0;
+                ASN1_TIME_cmp_time_t(X509_get0_notBefore(x), at + 1) == -1 &&
+                ASN1_TIME_cmp_time_t(X509_get0_notAfter(x), at) == 1;
 
     for (size_t i = 0; good && i < request->host_count; i++) {
         good = holds(x, request->hosts[i]);
@@ -334,10 +336,15 @@ bool certificate_outgrown(struct bytes authority_pem,
 bool certificate_name(struct bytes pem, char ret[CERTIFICATE_NAME_BYTES_MAX])
 {
     AUTO_X509 *x = read_certificate(pem);
+    const X509_NAME *subject = x != NULL ? X509_get_subject_name(x) : NULL;
+    int at = X509_NAME_get_index_by_NID(subject, NID_commonName, -1);
+    const ASN1_STRING *name =
+        X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, at));
 
-    return x != NULL &&
-           X509_NAME_get_text_by_NID(X509_get_subject_name(x),
-                                     NID_commonName,
-                                     ret,
-                                     CERTIFICATE_NAME_BYTES_MAX) > 0;
+    return name != NULL &&
+           snprintf(ret,
+                    CERTIFICATE_NAME_BYTES_MAX,
+                    "%.*s",
+                    ASN1_STRING_length(name),
+                    (const char *)ASN1_STRING_get0_data(name)) > 0;
 }
