@@ -8,32 +8,32 @@ export type State = 'connecting' | 'open' | 'waiting' | 'closed';
 
 export interface StateDetail {
     url: string;
-    /** Why it waits or is closed. */
+    /** The error that made the client wait or close. */
     error?: WeirError | null;
-    /** How long it waits. */
+    /** The delay before the next attempt. */
     retryMs?: number;
-    /** Failures in a row. */
+    /** The number of consecutive failures. */
     attempt?: number;
 }
 
 export interface Options {
     url?: string;
-    /** Servers of one cluster; the next is tried when one fails. */
+    /** Nodes of one cluster. The client tries the next when one fails. */
     urls?: string | string[];
-    /** A function is called for each connection and each HTTP request, and
-     * once more when the server refuses a subscribe or a publish. */
+    /** An API key or a token. The client calls a function for each connection
+     * and HTTP request, and again if a subscribe or publish is unauthorized. */
     apiKey: string | (() => string | Promise<string>);
-    /** Where there is none, such as in Node before 22: that of "ws". */
+    /** The WebSocket class. Before Node 22, pass the one from "ws". */
     WebSocket?: unknown;
     fetch?: typeof fetch;
     onState?(state: State, detail: StateDetail): void;
-    /** 0 to 1, for the waits between attempts; Math.random. */
+    /** Returns 0 to 1, to randomize retry delays. Default: Math.random. */
     random?(): number;
-    /** How long a publish is tried; 60000. */
+    /** How long the client retries a publish. Default: 60000. */
     publishTimeoutMs?: number;
-    /** Publishes that may wait for their answers at once; 1000. */
+    /** The maximum number of pending publishes. Default: 1000. */
     publishesMax?: number;
-    /** And their size; 16 MB. */
+    /** The maximum total size of pending publishes. Default: 16 MB. */
     publishBytesMax?: number;
 }
 
@@ -41,8 +41,8 @@ export interface PublishOptions {
     transport?: 'ws' | 'http';
     /** Each event is a string of JSON and is sent unchanged. */
     raw?: boolean;
-    /** true, which is the default: made here. false: none, and so a publish
-     * whose answer is lost fails. Else one for each event. */
+    /** One key for each event, or true (the default) to generate them. With
+     * false, a publish fails if its response is lost. */
     idempotencyKeys?: boolean | string[];
 }
 
@@ -56,45 +56,44 @@ export type Replay = {after: string} | {last: number} | {seconds: number} |
     {since: Date | string} | {all: true};
 
 export interface Meta {
-    /** Where it was published, also for a wildcard. */
+    /** The event's own channel, even in a wildcard subscription. */
     channel: string;
-    /** When a node took it; null from a server that does not say, as AWS's. */
+    /** When a node accepted the event; null from a server such as AppSync. */
     time: Date | null;
-    /** What its publisher was answered with; null likewise. */
+    /** The identifier that the publisher received; null from AppSync. */
     identifier: string | null;
-    /** The place after this event; null from a server without cursors. */
+    /** The position after this event; null from a server without cursors. */
     cursor: string | null;
     /** The event as it was published. */
     text: string;
 }
 
 export interface Gap {
-    /** retention: they left the window. slow: the namespace keeps none, and we
-     * did not read in time. corrupt: the server's copy is damaged. cursor: the
-     * server did not know ours, and everything that it holds follows.
-     * no-replay: it cannot resume at all. */
+    /** retention: the events expired. slow: the namespace has no history, and
+     * the client did not read in time. corrupt: the server's copy is damaged.
+     * cursor: the server rejected the cursor, and all retained events follow.
+     * no-replay: the server cannot resume subscriptions. */
     reason: 'retention' | 'slow' | 'corrupt' | 'cursor' | 'no-replay';
     from: string | null;
     to: string | null;
     missed?: number;
-    /** With the reason "cursor": the server's own. */
+    /** The server's error, if the reason is "cursor". */
     error?: WeirError;
 }
 
 export interface Presence {
     count: number;
-    /** null: too many to list. The server has verified `user`, `key`, `mode`
-     * and `issuer`; the member has chosen `id` and `info`. A node of an earlier
-     * release reports only `key` of the first four. */
+    /** The members, or null if there are too many to list. The server verifies
+     * `user`, `key`, `mode` and `issuer`, but not `id` and `info`. */
     members: {id: string; key: string; user?: string; mode?: string;
         issuer?: string; info?: Json}[] | null;
 }
 
 export interface SubscribeOptions<T = any> {
     replay?: Replay;
-    /** Who this is, to others on the channel. */
+    /** Identifies this client to the other members of the channel. */
     presence?: {id?: string; info?: Json};
-    /** Who is there: at first, after each change, and after a reconnect. */
+    /** Receives the members at the start, on each change and on reconnect. */
     onPresence?(presence: Presence): void;
     onEvent?(event: T, meta: Meta): void;
     onGap?(gap: Gap): void;
@@ -106,9 +105,9 @@ export type Item<T = any> = (Meta & {event: T; gap?: undefined}) |
 
 export class Subscription<T = any> implements AsyncIterable<Item<T>> {
     readonly channel: string;
-    /** Resolves once the server has said yes. */
+    /** Resolves when the server has accepted the subscription. */
     readonly ready: Promise<void>;
-    /** The place after the last event. */
+    /** The position after the last event. */
     readonly cursor: string | null;
     readonly closed: boolean;
     unsubscribe(): void;
@@ -140,17 +139,17 @@ export interface HistoryPage<T = any> {
         identifier: string;
         cursor: string;
     }[];
-    /** For `after` of the next call. */
+    /** The cursor to pass as `after` for the next page. */
     next: string;
     gap?: Gap;
 }
 
 export class WeirError extends Error {
     readonly errorType: string;
-    /** Of an HTTP answer. */
+    /** The status code, if the error is an HTTP response. */
     readonly status?: number;
     readonly errorCode?: number;
-    /** With the errorType "Gap". */
+    /** The gap, if `errorType` is "Gap". */
     readonly gap?: Gap;
 }
 
@@ -168,14 +167,14 @@ export class Weir {
     connect(options?: {timeoutMs?: number}): Promise<void>;
     subscribe<T = any>(channel: string, options?: SubscribeOptions<T>):
         Subscription<T>;
-    /** One event, or an array of up to five. */
+    /** Publishes one event or an array of up to five. Check `failed`. */
     publish(channel: string, events: unknown, options?: PublishOptions):
         Promise<PublishResult>;
     history<T = any>(channel: string, options?: HistoryOptions):
         Promise<HistoryPage<T>>;
-    /** Look at the connection now; pages do it by themselves. */
+    /** Checks the connection or reconnects now. Automatic in a browser. */
     wake(): void;
-    /** Take a fresh key from `apiKey`, before the one in use ends. */
+    /** Gets a new credential from `apiKey`. Call it before the expiry. */
     renew(): Promise<void>;
     close(): void;
 }

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A client of weir for backends: publishes that happen once however often they
-are tried, and subscriptions that go on where they were. Standard library only.
+"""A weir client for backends. It retries publishes without duplicating events,
+and resumes subscriptions after a reconnect. It needs only the standard library.
 
     client = Client("https://events.example.org", key)
     client.publish("/orders/7", {"total": 12})
@@ -24,12 +24,12 @@ __all__ = ["Client", "Event", "Gap", "Page", "Refused", "channel_segment",
            "verify"]
 
 _BROKEN = (OSError, http.client.HTTPException)
-_SILENCE_S = 45  # a stream has a comment every 15
+_SILENCE_S = 45  # the server sends a comment every 15 seconds
 
 
 class Refused(Exception):
-    """weir has said no. `failed` lists the events of a publish that were
-    refused by themselves; its others are published."""
+    """The server rejected a request. If it rejected individual events of a
+    publish, `failed` lists them, and the other events were published."""
 
     def __init__(self, status, kind, message, failed=()):
         super().__init__(f"{kind}: {message}" if message else kind)
@@ -40,7 +40,7 @@ class Refused(Exception):
         try:
             error = json.loads(body)["errors"][0]
             return cls(status, error["errorType"], error.get("message"))
-        except (ValueError, LookupError, TypeError):  # a proxy's
+        except (ValueError, LookupError, TypeError):  # not from weir
             return cls(status, f"HTTP {status}", None)
 
 
@@ -59,7 +59,7 @@ class Event:
 
 @dataclasses.dataclass(frozen=True)
 class Gap:
-    """Events that can no longer be had; `missed` is None when not known."""
+    """Events that are no longer available. `missed` is None if unknown."""
     reason: str
     missed: object
     cursor: str
@@ -75,8 +75,8 @@ class Page:
 
 
 class Client:
-    """`urls` is one, or those of several nodes, which are tried in turn. For
-    one thread.
+    """`urls` is one URL, or the URLs of several nodes, which the client tries
+    in turn. A client is not thread-safe, so create one for each thread.
 
     `key` is an API key, a JWT, "Bearer " followed by the token of an
     authorizer, or a function that returns one of these. The function is called
@@ -101,8 +101,8 @@ class Client:
         self._connection = None
 
     def publish(self, channel, *events, keys=None, tries=8):
-        """Returns their identifiers. `keys`, one for each, make it happen once
-        also when your program is started again."""
+        """Publishes the events and returns their identifiers. Pass `keys`, one
+        idempotency key for each event, to deduplicate across restarts."""
         body = json.dumps({
             "channel": channel,
             "events": [json.dumps(event) for event in events],
@@ -114,7 +114,7 @@ class Client:
         return [item["identifier"] for item in answer["successful"]]
 
     def presence(self, channel, tries=8):
-        """{"count": .., "members": [..]}"""
+        """Returns the channel's members as {"count": N, "members": [...]}."""
         query = urllib.parse.urlencode({"channel": channel})
         return self._ask("GET", f"/event/presence?{query}", None, tries)
 
@@ -139,9 +139,9 @@ class Client:
                     gap and Gap(gap["reason"], gap.get("missed"), gap["to"]))
 
     def subscribe(self, *channels, **begin):
-        """Yields Event and Gap, for ever. `begin` is one of after=CURSOR,
-        last=N, seconds=N, since=TIME and all=True; without, it begins when the
-        first item is asked for."""
+        """Yields Event and Gap items indefinitely. Give at most one of
+        after=CURSOR, last=N, seconds=N, since=TIME and all=True. Without one,
+        the subscription starts when you request the first item."""
         begin = {name: "true" if value is True else value
                  for name, value in begin.items() if value is not None}
         failures = 0
@@ -165,8 +165,8 @@ class Client:
         return self.key() if callable(self.key) else self.key
 
     def _is_renewed(self, key: Optional[str], error: Refused) -> bool:
-        """Whether `key` has ended an open stream, and there is another now. A
-        refusal of a new stream is final, or the client would loop on it."""
+        """Whether the server ended an open stream and a new key is available.
+        The rejection of a new stream is final, or the client would loop."""
         return isinstance(error, _Ended) and self._current_key() != key
 
     def _connect(self, timeout_s):
@@ -209,7 +209,7 @@ class Client:
             self._move_on(failures)
 
     def _stream(self, query, key):
-        """The fields of each message that has wholly come."""
+        """Yields the fields of each complete message."""
         path = "/event/stream?" + urllib.parse.urlencode(query, doseq=True)
         with contextlib.closing(self._connect(_SILENCE_S)) as connection, \
                 self._request(connection, key, "GET", path) as answer:
@@ -223,7 +223,7 @@ class Client:
 
 
 def _passes(error):
-    """Whether another try may go better."""
+    """Whether the error is temporary, so that a retry may succeed."""
     return (not isinstance(error, Refused) or error.status == 429 or
             error.status >= 500)
 
@@ -257,8 +257,8 @@ def channel_segment(claim: Union[str, int]) -> str:
 
 
 def verify(secret, headers, body, tolerance_s=300):
-    """Whether a request to a handler or a sink is weir's, and fresh. `body` is
-    its bytes, as they came."""
+    """Returns whether a handler or webhook request has a valid signature and a
+    timestamp within `tolerance_s` seconds. `body` is the raw request body."""
     fields = {name.lower(): value for name, value in headers.items()}
     stamp = fields.get("webhook-timestamp", "")
     key = (base64.urlsafe_b64decode(secret[6:] + "==")
