@@ -431,7 +431,8 @@ LINT_TESTS = \
 ANALYSIS_TESTS = %D%/analysis/analyze.test
 EXTRA_DIST += $(ANALYSIS_TESTS) %D%/analysis/analyze \
 	%D%/analysis/clang-tidy.yml %D%/analysis/eslint.config.cjs \
-	%D%/analysis/package.json %D%/analysis/package-lock.json
+	%D%/analysis/javascript.cjs %D%/analysis/package.json \
+	%D%/analysis/package-lock.json
 
 clean-local:
 	rm -rf analyzers
