@@ -37,6 +37,7 @@ struct http_request {
     bool keep_alive;
     bool upgrade;
     bool queried;
+    bool versioned;        /* a supported version was read */
     struct http_head head; /* last, for only its beginning is initialised */
 };
 
@@ -74,6 +75,7 @@ static int on_version_complete(llhttp_t *parser)
         refuse(request_of(parser), 505, "only HTTP/1.0 and 1.1 are supported");
         return HPE_USER;
     }
+    request_of(parser)->versioned = true;
     return 0;
 }
 
@@ -134,6 +136,7 @@ static void request_reset(struct http_request *r)
     r->target = 0;
     r->target_end = 0;
     r->last = 0;
+    r->versioned = false;
 }
 
 struct http_request *http_request_new(const struct http_request_limits *limits)
@@ -185,6 +188,10 @@ static enum http_request_event llhttp_fail(struct http_request *r,
 {
     const char *reason = llhttp_get_error_reason(&r->parser);
 
+    /* llhttp 9 also gives this error for a bad line end behind it. */
+    if (error == HPE_INVALID_VERSION && r->versioned) {
+        refuse(r, 400, "the request line does not end with CRLF");
+    }
     refuse(r,
            r->head.crowded
                ? 431

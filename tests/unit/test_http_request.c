@@ -6,6 +6,8 @@
 #include "tests/lib/http_bench.h"
 #include "tests/lib/tap.h"
 
+#include <llhttp.h>
+
 #include <stdio.h>
 
 TAP_CASE(a_post_yields_its_path_query_fields_and_body)
@@ -142,7 +144,6 @@ TAP_CASE(trailers_are_accepted_and_dropped)
         ready_text(POST "Transfer-Encoding: Chunked\r\n\r\n"
                         "1\r\nx\r\n0\r\n"
                         "Expires: never\r\nConnection: close\r\n"
-                        "Content-Length: 5\r\n"
                         "Upgrade: websocket\r\n\r\n");
 
     tap_equal_text(http_request_body(r), "x");
@@ -150,6 +151,21 @@ TAP_CASE(trailers_are_accepted_and_dropped)
     tap_check(http_request_field(r, "expires").data == NULL);
     tap_check(http_request_keep_alive(r));
     http_request_free(r);
+}
+
+/* llhttp 9 refuses the request, and earlier versions drop the trailer. */
+TAP_CASE(a_length_in_a_trailer_never_frames_the_body)
+{
+    const char *text = POST "Transfer-Encoding: chunked\r\n\r\n"
+                            "1\r\nx\r\n0\r\nContent-Length: 5\r\n\r\n";
+#if LLHTTP_VERSION_MAJOR >= 9
+    tap_equal(refusal(text), 400);
+#else
+    struct http_request *r = ready_text(text);
+
+    tap_equal_text(http_request_body(r), "x");
+    http_request_free(r);
+#endif
 }
 
 TAP_CASE(an_empty_chunked_body_is_a_body)
