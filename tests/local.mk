@@ -690,7 +690,8 @@ planted: $(SIM_CLUSTER)
 	@$(AM_TESTS_ENVIRONMENT) FAULTS='$(FAULTS)' COMPILE='$(COMPILE)' \
 	LINK='$(CCLD) $(AM_CFLAGS) $(CFLAGS) $(AM_LDFLAGS) $(LDFLAGS)' \
 	OBJECTS='$(tests_sim_weir_sim_OBJECTS)' \
-	LIBRARIES='libtap.a $(LINK_PROGRAM) $(LIBS)' $(srcdir)/tests/sim/planted
+	LIBRARIES='libtap.a $(LINK_PROGRAM) $(LIBS) $(TEST_LDFLAGS)' \
+	$(srcdir)/tests/sim/planted
 
 # Fuzz each target for FUZZ_SECONDS; what is found is left in the build
 # directory. FUZZ_SEED 0 is a random seed. Needs configure --enable-fuzzer.
@@ -715,10 +716,12 @@ $(FUZZ_RUNS): %.run: %
 
 # fuzz-fixed depends neither on the machine's speed, nor on compared addresses
 # (-use_cmp), nor on the order of a directory. A few targets still vary slightly
-# between runs.
-FUZZ_INPUTS = $(if $(filter %_bridge %_shard %_survey %_tls_record,$*),1000,$(if \
+# between runs. FUZZ_PERCENT scales the number of inputs.
+FUZZ_PERCENT = 100
+FUZZ_INPUTS = $$(($(FUZZ_PERCENT) * $(if \
+	$(filter %_bridge %_shard %_survey %_tls_record,$*),10,$(if \
 	$(filter %_control %_gossip %_handshake %_settings \
-	%_ws_stream,$*),8000,100000))
+	%_ws_stream,$*),80,1000))))
 fuzz-fixed: $(FUZZ_FIXED)
 $(FUZZ_FIXED): %.fixed: %
 	@echo "fuzz: $(FUZZ_NAME), $(FUZZ_INPUTS) inputs"
