@@ -31,29 +31,36 @@ def true(value, about):
         raise AssertionError(about)
 
 
+def _pause(begin):
+    """Polls become rarer as a wait goes on, so that it takes little CPU."""
+    time.sleep(min(0.1, 0.01 + (time.monotonic() - begin) / 10))
+
+
 def wait_until(condition, about, timeout_s=RESPONSE_S):
     """Poll for what happens on its own; the value that was waited for."""
-    end = time.monotonic() + timeout_s
+    begin = time.monotonic()
+    end = begin + timeout_s
     while True:
         value = condition()
         if value:
             return value
         if time.monotonic() > end:
             raise AssertionError(f"{about}: not within {timeout_s} s")
-        time.sleep(0.01)
+        _pause(begin)
 
 
 def wait_while_rising(condition, count, about, still_s=SETTLE_S):
     """Poll for what takes as long as the machine is slow: it fails only once
     `count()` has not changed for `still_s`."""
-    last, end = count(), time.monotonic() + still_s
+    begin = time.monotonic()
+    last, end = count(), begin + still_s
     while not condition():
         now = count()
         if now != last:
             last, end = now, time.monotonic() + still_s
         if time.monotonic() > end:
             raise AssertionError(f"{about}: {last} for {still_s} s")
-        time.sleep(0.01)
+        _pause(begin)
 
 
 def before_deadline(action):
