@@ -2,7 +2,8 @@
 /* Whole clusters under faults: first everything rages, then it stops, and soon
  * all nodes have the same, nothing is lost, and every subscriber has seen all.
  *
- *     weir_sim                 the seeds of `make check`, in TAP
+ *     weir_sim                 the seeds of `make check`, in TAP; with
+ *                              WEIR_TEST_BRIEF set, only the first few
  *     weir_sim --seed N        one seed, with its story
  *     weir_sim --seeds A-B     from A to B, or to the first that fails
  *     weir_sim --kinds         what kinds of faults there are
@@ -523,11 +524,15 @@ static int run_all(const struct options *options)
     const char *sanitizers = getenv("sanitizers");
     bool sanitized = sanitizers != NULL && sanitizers[0] != '\0';
     uint64_t seeds = sanitized ? SIM_SEEDS_SANITIZED : SIM_SEEDS;
+    bool brief = getenv("WEIR_TEST_BRIEF") != NULL;
     char name[SIM_LINE_BYTES];
 
-    printf("1..%" PRIu64 "\n", seeds / SIM_SEEDS_PER_LINE + 2);
+    seeds = brief ? SIM_SEEDS_PER_LINE : seeds;
+    printf("1..%" PRIu64 "\n", seeds / SIM_SEEDS_PER_LINE + (brief ? 1 : 2));
     report(repeats(1), "the same seed gives the same trace");
-    report(kept_hold(options), "seeds that once failed");
+    if (!brief) {
+        report(kept_hold(options), "seeds that once failed");
+    }
     for (uint64_t seed = 1; seed <= seeds; seed += SIM_SEEDS_PER_LINE) {
         uint64_t last = seed + SIM_SEEDS_PER_LINE - 1;
 
