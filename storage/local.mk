@@ -38,6 +38,8 @@ libstorage_a_SOURCES = \
 	%D%/log/log_origin.c \
 	%D%/log/log_origin.h \
 	%D%/log/log_read.c \
+	%D%/log/log_readers.c \
+	%D%/log/log_readers.h \
 	%D%/log/log_scan.c \
 	%D%/log/log_seek.c \
 	%D%/log/log_seek.h \

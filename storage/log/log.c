@@ -38,6 +38,9 @@ void log_close(struct log *log)
     if (log->env != NULL) {
         mdb_env_close(log->env);
     }
+    if (log->readers.table_fd >= 0) {
+        close(log->readers.table_fd);
+    }
     if (log->lock_fd >= 0) {
         close(log->lock_fd);
     }
@@ -82,7 +85,12 @@ static int stat_events(struct log *log, MDB_cursor *cursor, void *context)
     struct log_stat *stat = context;
     struct log_walker w = {.log = log, .cursor = cursor};
     int error = log_read_first(&w);
+    struct stat file;
+    int fd;
 
+    if (mdb_env_get_fd(log->env, &fd) == 0 && fstat(fd, &file) == 0) {
+        stat->file_bytes = (uint64_t)file.st_size;
+    }
     stat->window_bytes = log_grow_window(log, mdb_cursor_txn(cursor));
     stat->first_place = error == 0 ? w.place : 0;
     return error;
@@ -112,13 +120,8 @@ void log_stat(struct log *log, struct log_stat *ret)
                             .opened_format = log->opened_format,
                             .bytes_max = log->bytes_max,
                             .index_bytes_max = log->index_bytes_max};
-    struct stat file;
-    int fd;
 
     (void)log_read_events(log, stat_events, &stat);
-    if (mdb_env_get_fd(log->env, &fd) == 0 && fstat(fd, &file) == 0) {
-        stat.file_bytes = (uint64_t)file.st_size;
-    }
     stat_known(log, &stat);
     *ret = stat;
 }

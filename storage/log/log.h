@@ -66,6 +66,9 @@ struct log_options {
     void (*on_progress)(uint64_t done, uint64_t all, void *context);
     /* Called before a log of an older format is migrated; may be NULL. */
     void (*on_migration)(unsigned format, void *context);
+    /* Called by the log thread when it has detached the other processes that
+     * read the log, or with an `error` when it could not; may be NULL. */
+    void (*on_detach)(const char *reason, const struct why *error, void *);
     void *context;
 };
 
@@ -83,6 +86,18 @@ struct log_options {
 int log_open(struct log **ret,
              const struct log_options *options,
              struct why *why);
+
+/* A node may detach a read-only log and overwrite the pages that it reads
+ * (log_readers.h). RC_IO: that has happened, so recent results of log_stat()
+ * may be wrong. Functions that return errors check this themselves, but may
+ * first pass wrong records to a visitor, or crash in LMDB. */
+int log_check_attached(const struct log *log, struct why *why);
+
+/* The sentence for it, with the directory. */
+#define LOG_DETACHED_FORMAT                                                  \
+    "the node detached this command from the log '%s', because it needed "   \
+    "the space that the command was holding, or had to overwrite erased or " \
+    "expired events; try again, with a faster destination if it was slow"
 
 /* After the last append: move the journal's events to LMDB and remove it, so
  * that earlier releases can open the log. log_close() does so too, but cannot

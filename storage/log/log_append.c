@@ -4,6 +4,7 @@
 #include "base/check.h"
 #include "base/larger.h"
 #include "storage/hold.h"
+#include "storage/log/log_readers.h"
 #include "storage/log/log_state.h"
 
 /* How LMDB lays out a page (0.9, 64 bit): a value whose node exceeds half a
@@ -75,7 +76,9 @@ int log_append_failed(struct log *log,
         return log_error_map(log, log->map_error, why);
     }
     if (log_error_is_room(log, error)) {
-        (void)log_read_events(log, press, &pages);
+        if (!log_readers_make_room(log)) {
+            (void)log_read_events(log, press, &pages);
+        }
         return why_set(why,
                        RC_NO_SPACE,
                        "no space for new events in the log '%s' (%s): free "
@@ -193,6 +196,7 @@ int log_append(struct log *log,
             (unsigned long long)LOG_RECORD_BYTES_MAX,
             (unsigned long long)LOG_BATCH_BYTES_MAX);
     }
+    log_readers_watch(log);
     rc = store(log, &f, size, why);
     if (rc != 0) {
         return rc;

@@ -1,12 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The names of the log's files, and making a new name durable. */
+/* The log's files: their names, opening them, and making a new name durable. */
 #include "base/alloc.h"
+#include "base/cleanup.h"
 #include "storage/log/log_state.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
+#include <sys/stat.h>
 #include <unistd.h>
+
+/* For LMDB's table of readers, 64 bytes each. */
+#define READERS_BYTES 16384
+
+#define DATABASE_COUNT 3 /* log_repair.c has one more */
 
 char *log_directory_path(const struct log *log, const char *name)
 {
@@ -26,4 +33,49 @@ int log_directory_sync(const char *path)
         close(fd);
     }
     return error;
+}
+
+/* LMDB maps its table of readers; a page of it that the disk cannot hold would
+ * end the process with a signal. */
+int log_directory_allocate_table(const char *path)
+{
+    int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    int error;
+
+    if (fd < 0) {
+        return errno;
+    }
+    error = posix_fallocate(fd, 0, READERS_BYTES);
+    close(fd);
+    return error;
+}
+
+int log_directory_open_env(const char *path, unsigned flags, MDB_env **ret)
+{
+    int error = mdb_env_create(ret);
+
+    if (error == 0) {
+        error = mdb_env_set_maxdbs(*ret, DATABASE_COUNT);
+    }
+    /* LMDB would begin with the largest map that the log has ever had. */
+    if (error == 0 && (flags & MDB_RDONLY) == 0) {
+        error = mdb_env_set_mapsize(*ret, LOG_BYTES_MIN);
+    }
+    return error != 0 ? error
+                      : mdb_env_open(*ret, path, flags | MDB_NOTLS, 0600);
+}
+
+/* The open descriptor keeps a later table from getting the same inode. */
+bool log_directory_is_detached(const struct log *log)
+{
+    AUTO_FREE char *path = NULL;
+    struct stat opened;
+    struct stat named;
+
+    if (log->readers.table_fd < 0) {
+        return false;
+    }
+    path = log_directory_path(log, LOG_TABLE_NAME);
+    return fstat(log->readers.table_fd, &opened) != 0 ||
+           stat(path, &named) != 0 || opened.st_ino != named.st_ino;
 }

@@ -42,6 +42,13 @@ int log_error_why(const struct log *log,
                    mdb_strerror(error));
 }
 
+int log_check_attached(const struct log *log, struct why *why)
+{
+    return log_directory_is_detached(log)
+               ? why_set(why, RC_IO, LOG_DETACHED_FORMAT, log->dir)
+               : 0;
+}
+
 int log_error_map(const struct log *log, int error, struct why *why)
 {
     return why_set(why,

@@ -4,6 +4,7 @@
  * generation, so after a crash each record is in exactly one of the two. */
 #include "base/hash.h"
 #include "base/larger.h"
+#include "storage/log/log_readers.h"
 #include "storage/log/log_state.h"
 #include "storage/log/log_txn.h"
 
@@ -118,14 +119,23 @@ int log_flush_put(struct log *log, MDB_txn *txn, const struct log_flush *f)
     return put_all(log, txn, f, &r);
 }
 
-int log_flush(struct log *log, const struct log_flush *f)
+static int commit_all(struct log *log,
+                      const struct log_flush *f,
+                      const struct flush_result *r)
 {
-    const struct flush_result r = result_of(log, f);
     MDB_txn *txn;
     int error = mdb_txn_begin(log->env, NULL, 0, &txn);
 
-    if (error == 0) {
-        error = log_txn_end(txn, put_all(log, txn, f, &r));
+    return error != 0 ? error : log_txn_end(txn, put_all(log, txn, f, r));
+}
+
+int log_flush(struct log *log, const struct log_flush *f)
+{
+    const struct flush_result r = result_of(log, f);
+    int error = commit_all(log, f, &r);
+
+    if (log_error_is_room(log, error) && log_readers_make_room(log)) {
+        error = commit_all(log, f, &r);
     }
     if (error != 0) {
         return error;

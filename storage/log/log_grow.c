@@ -203,3 +203,14 @@ bool log_grow_use_reserve(struct log *log)
     (void)set_limit(log, smaller(log->file_bytes, end_max(log)));
     return log->limit_bytes > before;
 }
+
+bool log_grow_release(struct log *log, uint64_t bytes)
+{
+    if (log->file_bytes < promised(log) + bytes ||
+        ftruncate(data_fd(log), (off_t)(log->file_bytes - bytes)) != 0) {
+        return false;
+    }
+    log->file_bytes -= bytes;
+    (void)set_limit(log, smaller(log->limit_bytes, log->file_bytes));
+    return true;
+}

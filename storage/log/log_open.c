@@ -15,13 +15,8 @@
 #include <sys/statvfs.h>
 #include <unistd.h>
 
-/* For LMDB's table of readers, 64 bytes each. */
-#define READERS_BYTES 16384
-
 /* What a new log takes beside its reserve. */
 #define ROOM_BYTES (UINT64_C(1) << 20)
-
-#define DATABASE_COUNT 3 /* log_repair.c has one more */
 
 static int make_dir(const struct log *log, struct why *why)
 {
@@ -109,7 +104,7 @@ static int take_lock(struct log *log, struct why *why)
  * other. A directory without the lock file has never had a node. */
 static int exclude_node(struct log *log, struct why *why)
 {
-    AUTO_FREE char *readers = log_directory_path(log, "lock.mdb");
+    AUTO_FREE char *readers = log_directory_path(log, LOG_TABLE_NAME);
     AUTO_FREE char *path = log_directory_path(log, "lock");
     struct statvfs disk;
 
@@ -144,19 +139,11 @@ static int no_space(const struct log *log, struct why *why)
         (unsigned long long)(log->reserve_bytes + ROOM_BYTES));
 }
 
-/* LMDB maps its table of readers; a page of it that the disk cannot hold would
- * end the process with a signal. */
 static int hold_readers(const struct log *log, struct why *why)
 {
-    AUTO_FREE char *path = log_directory_path(log, "lock.mdb");
-    int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-    int error;
+    AUTO_FREE char *path = log_directory_path(log, LOG_TABLE_NAME);
+    int error = log_directory_allocate_table(path);
 
-    if (fd < 0) {
-        return lock_failed(log, errno, why);
-    }
-    error = posix_fallocate(fd, 0, READERS_BYTES);
-    close(fd);
     if (error == 0) {
         return 0;
     }
@@ -186,20 +173,30 @@ static int open_failed(const struct log *log, int error, struct why *why)
     return log_error_why(log, error, "cannot open the log", why);
 }
 
+/* A reader opens the table before LMDB does, so that it notices every later
+ * replacement. Closing the descriptor would release LMDB's locks, so it stays
+ * open. A read-only mount may have no table, but then it has no node either. */
+static int open_table(struct log *log)
+{
+    AUTO_FREE char *data = log_directory_path(log, "data.mdb");
+    AUTO_FREE char *path = log_directory_path(log, LOG_TABLE_NAME);
+
+    if (access(data, R_OK) != 0) {
+        return errno;
+    }
+    log->readers.table_fd = open(path, O_RDONLY | O_CREAT | O_CLOEXEC, 0600);
+    return log->readers.table_fd >= 0 || log_error_rc(errno) == RC_DENIED
+               ? 0
+               : errno;
+}
+
 static int open_env(struct log *log, struct why *why)
 {
-    unsigned flags = MDB_NOTLS | (log->read_only ? MDB_RDONLY : 0);
-    int error = mdb_env_create(&log->env);
+    int error = log->read_only ? open_table(log) : 0;
 
     if (error == 0) {
-        error = mdb_env_set_maxdbs(log->env, DATABASE_COUNT);
-    }
-    /* LMDB would begin with the largest map that the log has ever had. */
-    if (error == 0 && !log->read_only) {
-        error = mdb_env_set_mapsize(log->env, LOG_BYTES_MIN);
-    }
-    if (error == 0) {
-        error = mdb_env_open(log->env, log->dir, flags, 0600);
+        error = log_directory_open_env(
+            log->dir, log->read_only ? MDB_RDONLY : 0, &log->env);
     }
     return error == 0 ? 0 : open_failed(log, error, why);
 }
@@ -307,6 +304,9 @@ static struct log *new_log(const struct log_options *options)
     log->read_only = options->read_only;
     log->opened_format = LOG_FORMAT_VERSION;
     log->lock_fd = -1;
+    log->readers = (struct log_readers){.on_detach = options->on_detach,
+                                        .context = options->context,
+                                        .table_fd = -1};
     log->visible.all = true;
     log->trim_floor = UINT64_MAX;
     log->index = index_new(options->index_seed);
@@ -424,6 +424,9 @@ int log_open(struct log **ret,
     }
     if (rc == 0 && !options->read_only) {
         rc = close_journal(log, why);
+    }
+    if (log_check_attached(log, why) != 0) {
+        rc = RC_IO; /* this also explains any other error */
     }
     if (rc != 0) {
         log_close(log);

@@ -7,6 +7,8 @@
 #include "storage/log/log_state.h"
 #include "storage/log/log_txn.h"
 
+#include <errno.h>
+
 static MDB_txn *take_idle(struct log *log)
 {
     HOLD(&log->known_lock);
@@ -82,7 +84,7 @@ int log_read_events(struct log *log,
 {
     MDB_txn *txn;
     MDB_cursor *cursor;
-    int error = begin(log, &txn);
+    int error = log_directory_is_detached(log) ? ESTALE : begin(log, &txn);
 
     if (error != 0) {
         return error;
@@ -265,6 +267,9 @@ static int read_page(struct log *log,
 {
     int error = log_read_events(log, walk, &r);
 
+    if (log_check_attached(log, why) != 0) {
+        return RC_IO;
+    }
     if (error == 0 || error == MDB_NOTFOUND) {
         return 0;
     }

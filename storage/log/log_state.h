@@ -31,8 +31,18 @@ struct log_corrupt {
     bool nameless; /* its channel is not known */
 };
 
+/* See log_readers.h; the log thread's. */
+struct log_readers {
+    void (*on_detach)(const char *reason, const struct why *error, void *);
+    void *context;
+    bool failing;        /* the last attempt to detach them failed */
+    uint64_t used_bytes; /* of the file, before the last append */
+    int table_fd;        /* of a read-only log: its lock.mdb; -1: none */
+};
+
 struct log {
-    MDB_env *env;
+    MDB_env *env; /* other threads use it only under map_lock */
+    struct log_readers readers;
     MDB_dbi events;
     MDB_dbi meta;
     struct index *index;
@@ -120,6 +130,18 @@ char *log_directory_path(const struct log *log, const char *name);
 /* Make the names in the directory `path` survive a power cut. Returns an errno:
  * some file systems cannot. */
 int log_directory_sync(const char *path);
+
+/* LMDB's table of readers. */
+#define LOG_TABLE_NAME "lock.mdb"
+
+/* Create it at `path` with all its blocks. Returns an errno. */
+int log_directory_allocate_table(const char *path);
+
+/* Returns LMDB's error. The caller closes `*ret`, also after an error. */
+int log_directory_open_env(const char *path, unsigned flags, MDB_env **ret);
+
+/* Whether the node has detached this read-only log. */
+bool log_directory_is_detached(const struct log *log);
 
 /* Errors (log_error.c). `error` is LMDB's or the system's. */
 
@@ -398,6 +420,9 @@ bool log_grow_prepare(struct log *log, uint64_t pages);
 
 /* Let LMDB use the reserve as well; false when it already may. */
 bool log_grow_use_reserve(struct log *log);
+
+/* Return `bytes` of the reserve to the file system; false if that fails. */
+bool log_grow_release(struct log *log, uint64_t bytes);
 
 /* Bytes of the file up to the last page that was ever used. */
 uint64_t log_grow_used(struct log *log);

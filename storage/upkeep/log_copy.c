@@ -6,7 +6,6 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/cleanup.h"
-#include "base/larger.h"
 #include "storage/log/log_state.h"
 #include "storage/log/log_txn.h"
 
@@ -14,11 +13,9 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/stat.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #define PART_BYTES ((size_t)1 << 20)
-#define FREE_PAGES 0 /* LMDB's own database of them */
 
 /* More than the pages of a full journal's records. */
 #define FINISH_BYTES (4 * JOURNAL_BYTES_MAX)
@@ -36,71 +33,6 @@ static void *write_copy(void *context)
     c->error = mdb_env_copyfd2(c->env, c->fd, MDB_CP_COMPACT);
     close(c->fd);
     return NULL;
-}
-
-/* Free pages that no reader who began after `txn_id` keeps. */
-static int count_free(MDB_txn *txn, size_t txn_id, uint64_t *ret)
-{
-    MDB_cursor *cursor;
-    MDB_val key;
-    MDB_val pages;
-    int error = mdb_cursor_open(txn, FREE_PAGES, &cursor);
-
-    if (error != 0) {
-        return error;
-    }
-    while ((error = mdb_cursor_get(cursor, &key, &pages, MDB_NEXT)) == 0) {
-        size_t freed_by;
-        size_t count; /* a list's first word */
-
-        memcpy(&freed_by, key.mv_data, sizeof(freed_by));
-        memcpy(&count, pages.mv_data, sizeof(count));
-        if (freed_by < txn_id) {
-            *ret += count;
-        }
-    }
-    mdb_cursor_close(cursor);
-    return error == MDB_NOTFOUND ? 0 : error;
-}
-
-/* What the file may still grow by, on its disk and by the log's size. */
-static uint64_t room_behind(struct log *log)
-{
-    uint64_t used = log_grow_used(log);
-    MDB_envinfo info;
-    struct statvfs disk;
-    struct stat file;
-    uint64_t end;
-    int fd;
-
-    mdb_env_info(log->env, &info);
-    if (mdb_env_get_fd(log->env, &fd) != 0 || fstat(fd, &file) != 0 ||
-        fstatvfs(fd, &disk) != 0) {
-        return 0;
-    }
-    end = (uint64_t)file.st_size + disk.f_bavail * disk.f_frsize;
-    end = smaller(end, info.me_mapsize);
-    return end > used ? end - used : 0;
-}
-
-/* Bytes that the node beside can write before it refuses events, if no reader
- * that began after `*txn_id` ends; 0 there: from now on. */
-static int measure_room(struct log *log, size_t *txn_id, uint64_t *ret)
-{
-    uint64_t free_pages = 0;
-    MDB_txn *txn;
-    int error = log_txn_read(log->env, &txn);
-
-    if (error != 0) {
-        return error;
-    }
-    if (*txn_id == 0) {
-        *txn_id = mdb_txn_id(txn);
-    }
-    error = count_free(txn, *txn_id, &free_pages);
-    mdb_txn_abort(txn);
-    *ret = free_pages * log->page_bytes + room_behind(log);
-    return error;
 }
 
 /* Up to PART_BYTES, fewer only at the end; -1: errno says why. */
@@ -125,16 +57,6 @@ static ssize_t read_part(int fd, uint8_t *part)
     return (ssize_t)len;
 }
 
-static int crowded(const struct log *log, struct why *why)
-{
-    return why_set(why,
-                   RC_NO_SPACE,
-                   "copying the log '%s' was aborted because the running node "
-                   "would have run out of space; copy to a faster or separate "
-                   "disk, or free space on the node's disk",
-                   log->dir);
-}
-
 static int take_parts(struct log *log,
                       int fd,
                       int (*take)(void *context,
@@ -144,30 +66,23 @@ static int take_parts(struct log *log,
                       struct why *why)
 {
     AUTO_FREE uint8_t *part = alloc_raw(PART_BYTES);
-    size_t txn_id = 0;
-    uint64_t room_before;
-    uint64_t room;
-    int error = measure_room(log, &txn_id, &room_before);
 
-    while (error == 0) {
+    for (;;) {
         ssize_t len = read_part(fd, part);
         int rc;
 
-        if (len <= 0) {
-            error = len < 0 ? errno : 0;
-            break;
+        if (len < 0) {
+            return log_error_why(log, errno, "cannot copy the log", why);
+        }
+        rc = log_check_attached(log, why);
+        if (rc != 0 || len == 0) {
+            return rc;
         }
         rc = take(context, bytes_of(part, (size_t)len), why);
         if (rc != 0) {
             return rc;
         }
-        error = measure_room(log, &txn_id, &room);
-        if (error == 0 && room < room_before / 2) {
-            return crowded(log, why);
-        }
     }
-    return error == 0 ? 0
-                      : log_error_why(log, error, "cannot copy the log", why);
 }
 
 int log_copy(struct log *log,

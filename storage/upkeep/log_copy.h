@@ -10,11 +10,8 @@
  * part: the bytes of a data.mdb without free pages. `take` returns 0, or an
  * error that ends it, and does not read the log.
  *
- * While it goes on, a node beside finds no use for pages that it frees. So that
- * it need not refuse events for the copy's sake, this ends with RC_NO_SPACE
- * when half of the room that the node had is gone, on its disk or in the size
- * of its log. That is looked at after each part, not while `take` waits. RC_IO,
- * RC_CORRUPT: the log cannot be read. */
+ * RC_IO, RC_CORRUPT: the log cannot be read, or the node has detached it
+ * (log_check_attached()). `take` gets no part that was read after that. */
 int log_copy(struct log *log,
              int (*take)(void *context, struct bytes part, struct why *why),
              void *context,

@@ -4,6 +4,7 @@
 #include "base/buffer.h"
 #include "base/check.h"
 #include "base/larger.h"
+#include "storage/log/log_readers.h"
 #include "storage/log/log_state.h"
 #include "storage/log/log_txn.h"
 #include "storage/upkeep/log_evict.h"
@@ -322,6 +323,9 @@ static int trim_once(struct log *log, struct step *step)
 {
     int error = trim(log, step);
 
+    if (error == MDB_MAP_FULL && log_readers_make_room(log)) {
+        error = trim(log, step);
+    }
     if (error == MDB_MAP_FULL && log_grow_use_reserve(log)) {
         error = trim(log, step);
     }

@@ -42,6 +42,7 @@ static void write_beside(const char *dir, int end)
 
 struct beside {
     struct log *log; /* as others see it */
+    struct log_options options;
     pid_t node;
     int end;
     uint8_t appends; /* with each part */
@@ -52,20 +53,20 @@ struct beside {
 
 static void begin(struct beside *b)
 {
-    struct log_options options = {.dir = fixture_dir(), .read_only = true};
     int ends[2];
     uint8_t ready;
 
+    b->options = (struct log_options){.dir = fixture_dir(), .read_only = true};
     tap_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, ends), 0);
     b->node = fork();
     if (b->node == 0) {
         close(ends[0]);
-        write_beside(options.dir, ends[1]);
+        write_beside(b->options.dir, ends[1]);
     }
     close(ends[1]);
     b->end = ends[0];
     tap_equal(read(b->end, &ready, 1), 1);
-    b->log = fixture_open_with(&options);
+    b->log = fixture_open_with(&b->options);
 }
 
 static void end(struct beside *b)
@@ -129,13 +130,16 @@ TAP_CASE(a_copy_has_what_there_was_when_it_began)
     fixture_close(log);
 }
 
-TAP_CASE(a_copy_that_is_slow_is_given_up_before_the_node_refuses_events)
+TAP_CASE(a_slow_copy_fails_and_the_node_refuses_no_events)
 {
     struct beside b = {.appends = 20};
 
     begin(&b);
-    tap_equal(copy(&b), RC_NO_SPACE);
+    tap_equal(copy(&b), RC_IO);
     tap_check(b.parts > 1);
+    tap_equal(log_check_attached(b.log, NULL), RC_IO);
+    log_close(b.log);
+    b.log = fixture_open_with(&b.options);
     b.appends = 0;
     tap_equal(copy(&b), 0);
     end(&b);

@@ -309,6 +309,13 @@
       "The log has corrupt records. The node skips them and repairs them "     \
       "from other nodes where possible. Run weir log --check and check the "   \
       "disk.")                                                                 \
+    X(LOG_DETACHED,                                                            \
+      WARN,                                                                    \
+      "log.detached",                                                          \
+      "The node detached the other processes that read its log; reason says "  \
+      "why. A weir log command or backup that was running fails, and a copy "  \
+      "by another tool is invalid. With error, the node could not detach "     \
+      "them: end those processes.")                                            \
     X(LOG_FAILED,                                                              \
       ERROR,                                                                   \
       "log.failed",                                                            \

@@ -66,6 +66,21 @@ static void on_migration(unsigned format, void *context)
         LOGGER_LOG_MIGRATING, "from=%u to=%d", format, LOG_FORMAT_VERSION);
 }
 
+static void on_detach(const char *reason,
+                      const struct why *error,
+                      void *context)
+{
+    (void)context;
+    if (error == NULL) {
+        logger_line(LOGGER_LOG_DETACHED, "reason=\"%s\"", reason);
+    } else {
+        logger_line(LOGGER_LOG_DETACHED,
+                    "reason=\"%s\" error=\"%s\"",
+                    reason,
+                    error->text);
+    }
+}
+
 static void tell_opened(struct log *log)
 {
     struct log_stat stat;
@@ -101,6 +116,7 @@ static int open_log(struct server_common *c, struct why *why)
     options.new_origin = event_origin_new(server_common_random());
     options.on_progress = on_progress;
     options.on_migration = on_migration;
+    options.on_detach = on_detach;
     rc = log_open(&c->log, &options, why);
     if (rc == 0) {
         log_seek_vector(c->log, &c->inherited);

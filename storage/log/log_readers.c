@@ -1,0 +1,160 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The node opens a second environment with a new lock file, and then renames
+ * that file to lock.mdb. So lock.mdb always exists and is initialized, a reader
+ * that opens meanwhile gets either table, and a failure changes nothing. */
+#include "storage/log/log_readers.h"
+
+#include "base/check.h"
+#include "base/cleanup.h"
+#include "base/larger.h"
+#include "storage/log/log_state.h"
+#include "storage/log/log_txn.h"
+
+#include <errno.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+/* The name that LMDB gives to the lock file with MDB_NOSUBDIR. */
+#define NEW_TABLE_NAME "data.mdb-lock"
+
+/* Enough for the table on a file system with large blocks. */
+#define RELEASED_BYTES (UINT64_C(128) << 10)
+
+/* Space at the end of the file that readers may not use up. */
+#define SPARE_BYTES (LOG_BATCH_BYTES_MAX / 2)
+
+/* A line has a process, a thread and a transaction, or "-" for an idle reader.
+ * Headings do not begin with a number. */
+static int note_reader(const char *line, void *context)
+{
+    uint64_t *oldest = context;
+    char *end;
+    long pid = strtol(line, &end, 10);
+    const char *last = strrchr(line, ' ');
+
+    if (end != line && pid != getpid() && last != NULL && last[1] != '-') {
+        *oldest = smaller(*oldest, (uint64_t)strtoull(last, NULL, 10));
+    }
+    return 0;
+}
+
+static uint64_t oldest_listed(struct log *log)
+{
+    uint64_t oldest = UINT64_MAX;
+
+    (void)mdb_reader_list(log->env, note_reader, &oldest);
+    return oldest;
+}
+
+uint64_t log_readers_oldest(struct log *log)
+{
+    int dead;
+
+    if (oldest_listed(log) == UINT64_MAX) {
+        return UINT64_MAX;
+    }
+    (void)mdb_reader_check(log->env, &dead);
+    return oldest_listed(log);
+}
+
+/* LMDB numbers databases in the order in which they are opened. */
+static int open_databases(const struct log *log, MDB_env *env)
+{
+    MDB_dbi meta;
+    MDB_dbi events;
+    MDB_txn *txn;
+    int error = log_txn_read(env, &txn);
+
+    if (error != 0) {
+        return error;
+    }
+    error = log_meta_open(txn, 0, &meta, &events);
+    check(error != 0 || (meta == log->meta && events == log->events));
+    return log_txn_end(txn, error);
+}
+
+/* The caller closes `*ret_env`, also after an error. */
+static int replace_table(struct log *log, const char *path, MDB_env **ret_env)
+{
+    AUTO_FREE char *data = log_directory_path(log, "data.mdb");
+    AUTO_FREE char *table = log_directory_path(log, LOG_TABLE_NAME);
+    int error;
+
+    (void)unlink(path); /* a crash may have left it */
+    error = log_directory_allocate_table(path);
+    if (log_error_rc(error) == RC_NO_SPACE &&
+        log_grow_release(log, RELEASED_BYTES)) {
+        error = log_directory_allocate_table(path);
+    }
+    if (error == 0) {
+        error = log_directory_open_env(data, MDB_NOSUBDIR, ret_env);
+    }
+    if (error == 0) {
+        error = open_databases(log, *ret_env);
+    }
+    return error == 0 && rename(path, table) != 0 ? errno : error;
+}
+
+static void switch_env(struct log *log, MDB_env *env)
+{
+    pthread_rwlock_wrlock(&log->map_lock);
+    log_read_close(log);
+    mdb_env_close(log->env);
+    log->env = env;
+    log_grow_remap(log, log->limit_bytes);
+    pthread_rwlock_unlock(&log->map_lock);
+}
+
+/* A failure is reported once, until a detachment succeeds. */
+static void report(struct log *log, const char *reason, const struct why *error)
+{
+    struct log_readers *r = &log->readers;
+
+    if (r->on_detach != NULL && (error == NULL || !r->failing)) {
+        r->on_detach(reason, error, r->context);
+    }
+    r->failing = error != NULL;
+}
+
+int log_readers_detach(struct log *log, const char *reason, struct why *why)
+{
+    AUTO_FREE char *path = log_directory_path(log, NEW_TABLE_NAME);
+    MDB_env *env = NULL;
+    struct why failure;
+    int error;
+
+    check(!log->read_only);
+    error = replace_table(log, path, &env);
+    if (error == 0) {
+        switch_env(log, env);
+        report(log, reason, NULL);
+        return 0;
+    }
+    mdb_env_close(env);
+    (void)unlink(path);
+    log_error_why(log, error, "cannot replace lock.mdb of the log", &failure);
+    report(log, reason, &failure);
+    return why_set(why, log_error_rc(error), "%s", failure.text);
+}
+
+/* A reader of the last transaction keeps only pages that LMDB keeps anyway. */
+bool log_readers_make_room(struct log *log)
+{
+    MDB_envinfo info;
+
+    mdb_env_info(log->env, &info);
+    return log_readers_oldest(log) < info.me_last_txnid &&
+           log_readers_detach(log, "the node needs the space", NULL) == 0;
+}
+
+void log_readers_watch(struct log *log)
+{
+    uint64_t before = log->readers.used_bytes;
+    uint64_t used = log_grow_used(log);
+
+    log->readers.used_bytes = used;
+    if (before > 0 && used > before && used + SPARE_BYTES > log->map_bytes) {
+        (void)log_readers_make_room(log);
+    }
+}
