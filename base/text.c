@@ -323,6 +323,21 @@ bool text_is_uuid(struct bytes text)
     return true;
 }
 
+bool text_uuid_parse(struct bytes text, uint8_t ret[16])
+{
+    if (!text_is_uuid(text)) {
+        return false;
+    }
+    for (size_t i = 0, at = 0; i < 16; i++, at += 2) {
+        uint64_t byte = 0;
+
+        at += text.data[at] == '-';
+        (void)text_hex_u64(bytes_of(text.data + at, 2), &byte);
+        ret[i] = (uint8_t)byte;
+    }
+    return true;
+}
+
 /* Two digits, and what stands behind. */
 static char *put(char *at, unsigned value, char behind)
 {

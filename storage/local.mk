@@ -10,6 +10,10 @@ libstorage_a_SOURCES = \
 	%D%/index/index_share.c \
 	%D%/index/index_usage.c \
 	%D%/index/index_usage.h \
+	%D%/index/index_window.c \
+	%D%/index/index_window.h \
+	%D%/index/block_set.c \
+	%D%/index/block_set.h \
 	%D%/index/duplicates.c \
 	%D%/index/duplicates.h \
 	%D%/index/key_table.c \
@@ -56,6 +60,16 @@ libstorage_a_SOURCES = \
 	%D%/log/record.h \
 	%D%/upkeep/log_copy.c \
 	%D%/upkeep/log_copy.h \
+	%D%/upkeep/log_dropped.c \
+	%D%/upkeep/log_dropped.h \
+	%D%/upkeep/log_floor.c \
+	%D%/upkeep/log_floor.h \
+	%D%/upkeep/log_scrub.c \
+	%D%/upkeep/log_scrub.h \
+	%D%/upkeep/log_wipe.c \
+	%D%/upkeep/log_wipe.h \
+	%D%/upkeep/lmdb_page.c \
+	%D%/upkeep/lmdb_page.h \
 	%D%/upkeep/log_evict.c \
 	%D%/upkeep/log_evict.h \
 	%D%/upkeep/log_hole.c \

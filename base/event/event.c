@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/hash.h"
 
 #include <endian.h>
 #include <stdlib.h>
@@ -61,6 +62,36 @@ struct event *event_new_keyed(struct bytes channel,
 struct event *event_new(struct bytes channel, struct bytes content)
 {
     return event_new_keyed(channel, content, bytes_of(NULL, 0));
+}
+
+/* The length in front keeps "a" on "b/c" apart from "a/b" on "c". */
+uint64_t event_key_digest(struct bytes channel, struct bytes key)
+{
+    uint8_t text[1 + 2 * UINT8_MAX];
+    uint64_t digest;
+
+    if (key.len == 0) {
+        return 0;
+    }
+    check(key.len <= UINT8_MAX && channel.len <= UINT8_MAX);
+    text[0] = (uint8_t)key.len;
+    (void)put(text + 1, key);
+    (void)put(text + 1 + key.len, channel);
+    digest = hash_checksum(bytes_of(text, 1 + key.len + channel.len));
+    return digest != 0 ? digest : 1;
+}
+
+void event_make_blank(struct event *event, enum event_blank blank)
+{
+    size_t key_bytes = event->key.len > 0 ? 1 + event->key.len : 0;
+
+    if (event->blank == EVENT_NOT_BLANK && !event->gone) {
+        event->blank = (uint8_t)blank;
+        event->removed_bytes = (uint32_t)(event->content.len + key_bytes);
+        event->key_digest = event_key_digest(event->channel, event->key);
+        event->content.len = 0;
+        event->key.len = 0;
+    }
 }
 
 struct event *event_ref(struct event *event)

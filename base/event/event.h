@@ -36,8 +36,17 @@ uint64_t event_origin_new(uint64_t random);
 /* "KEY/N": an Idempotency-Key of 64 characters for several events. */
 #define EVENT_KEY_BYTES_MAX 66
 
+/* A blank event has lost its content and its key. It keeps its identifier,
+ * channel and time, so chains, cursors and windows stay as they were. */
+enum event_blank {
+    EVENT_NOT_BLANK,
+    EVENT_BLANK_EXPIRED,
+    EVENT_BLANK_ERASED,
+};
+
 struct event {
-    atomic_uint refs; /* event_ref() and event_unref() only */
+    atomic_uint refs;       /* event_ref() and event_unref() only */
+    uint32_t removed_bytes; /* that its record lost when it became blank */
     uint64_t origin;
     uint64_t sequence;
     uint64_t predecessor;
@@ -46,6 +55,8 @@ struct event {
     struct bytes channel; /* canonical: "/namespace/a/b" */
     struct bytes content; /* JSON text, as it was published */
     struct bytes key;     /* idempotency key; len 0: none */
+    uint64_t key_digest;  /* of a blank event's key; 0: none */
+    uint8_t blank;        /* enum event_blank */
     bool gone;            /* see event_gone_of() */
     bool duplicate;       /* not delivered: storage/index/duplicates.h */
     uint8_t data[];       /* what the three views point into */
@@ -67,13 +78,23 @@ struct event *event_ref(struct event *event);
 /* One less. The last one frees it, whichever thread that is. Accepts NULL. */
 void event_unref(struct event *event);
 
+/* Identifies a channel and an idempotency key without revealing the key. It is
+ * stored, so it never changes. 0: the key is empty. */
+uint64_t event_key_digest(struct bytes channel, struct bytes key);
+
+/* Make an event blank, unless it is blank or a stand-in. No other thread may
+ * hold it. */
+void event_make_blank(struct event *event, enum event_blank blank);
+
 /* What became of an event of the log, for one who reads there. */
 enum event_state {
     EVENT_RETAINED,
     EVENT_EXPIRED,        /* it left its channel's window */
     EVENT_EXPIRED_BEFORE, /* the same, and had when the reader began */
     EVENT_UNRETAINED,     /* its namespace has no window */
+    EVENT_ERASED,
     EVENT_GONE,           /* its record stands for what left the log */
+    EVENT_GONE_BEFORE,    /* for events that had expired when the reader began */
     EVENT_PENDING,        /* not visible yet: in no page */
     EVENT_OTHER, /* nothing for the reader, but its origin has come that far */
 };
@@ -86,7 +107,8 @@ struct bytes event_namespace(struct bytes channel);
  * left a log from its middle. Its sequence is that of the last of them, its
  * predecessor that of the first, so its origin's chain is whole. It has no
  * content, and for a channel the namespaces that they may be of: "/a/b" is a
- * and b, EVENT_GONE_ANY any. */
+ * and b, EVENT_GONE_ANY any. A blank stand-in replaces only expired events, so
+ * earlier events of those namespaces may still be there. */
 #define EVENT_GONE_ANY "/"
 
 /* Whether one of the events that a stand-in is for may have been on `channel`,

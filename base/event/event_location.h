@@ -12,9 +12,11 @@ enum event_location_state {
     EVENT_LOCATION_UNRETAINED, /* its namespace has no history */
     EVENT_LOCATION_OUT_OF_WINDOW,
     EVENT_LOCATION_TOO_OLD,
+    EVENT_LOCATION_ERASED,
 
     /* The log has passed its sequence, and cannot say whether it existed. */
     EVENT_LOCATION_EVICTED,
+    EVENT_LOCATION_DROPPED,
     EVENT_LOCATION_TRIMMED,
     EVENT_LOCATION_DAMAGED,
 
@@ -31,6 +33,7 @@ struct event_location {
     uint64_t place;
     uint64_t time_ms; /* see event_time_ms() */
     size_t bytes;     /* of its content */
+    uint64_t key_digest; /* event_key_digest() */
     bool keyed;       /* it has an idempotency key */
     bool repeated;    /* another event has that key too */
     bool duplicate;   /* that one is earlier here, so this one is hidden */

@@ -23,4 +23,11 @@ struct log_window {
     uint64_t age_max_ms; /* INDEX_UNLIMITED: no limit */
 };
 
+/* A window that a namespace had until it was lengthened or the namespace was
+ * deleted. What had left that window by then stays expired. */
+struct log_floor {
+    struct log_window window;
+    uint64_t until_ms; /* Unix time */
+};
+
 #endif

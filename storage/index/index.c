@@ -13,10 +13,12 @@
 
 #include <stdlib.h>
 
-static struct index_space *new_space(struct bytes name)
+static struct index_space *new_space(struct index *i, struct bytes name)
 {
     struct index_space *s = alloc_zero(sizeof(*s) + name.len);
 
+    s->index = i;
+    s->keeps_sizes = i->keeps_sizes;
     s->window = (struct index_window){.events_max = INDEX_UNLIMITED,
                                       .bytes_max = INDEX_UNLIMITED};
     if (name.len > 0) {
@@ -32,7 +34,7 @@ struct index *index_new(uint64_t seed)
     map_init(&i->channels, seed);
     map_init(&i->spaces, seed);
     map_init(&i->prefixes, seed);
-    i->block_space = new_space(bytes_of(NULL, 0));
+    i->block_space = new_space(i, bytes_of(NULL, 0));
     i->seed = seed;
     pthread_mutex_init(&i->lock, NULL);
     return i;
@@ -66,11 +68,13 @@ void index_free(struct index *i)
     map_done(&i->spaces);
     pthread_mutex_destroy(&i->lock);
     free(i->engine_gone_sequences);
+    free(i->floors);
+    block_set_done(&i->marks[INDEX_TO_SCRUB]);
+    block_set_done(&i->marks[INDEX_TO_DROP]);
     free(i);
 }
 
-/* The namespace of that name, made when it is not there yet. */
-static struct index_space *find_space(struct index *i, struct bytes name)
+struct index_space *index_channel_space(struct index *i, struct bytes name)
 {
     struct map_node *node;
     struct index_space *s = i->last_space;
@@ -83,61 +87,9 @@ static struct index_space *find_space(struct index *i, struct bytes name)
         i->last_space = map_entry(node, struct index_space, node);
         return i->last_space;
     }
-    s = new_space(name);
+    s = new_space(i, name);
     map_insert(&i->spaces, &s->node, bytes_of(s->name, name.len));
     return s;
-}
-
-static void follow_window(struct map_node *node, void *context)
-{
-    struct index *i = context;
-    struct index_channel *c = map_entry(node, struct index_channel, node);
-
-    if (c->space->revision == i->revision) {
-        index_share_channel(i, c, false);
-        index_channel_follow(c);
-        index_share_channel(i, c, true);
-    }
-}
-
-void index_window_set(struct index *i,
-                      const struct index_change *changes,
-                      size_t count)
-{
-    INDEX_HOLD(i);
-    bool any_channel = false;
-
-    i->revision++;
-    for (size_t n = 0; n < count; n++) {
-        struct index_space *s = find_space(i, changes[n].name_space);
-
-        s->window = changes[n].window;
-        s->expired_before = changes[n].expired_before;
-        s->revision = i->revision;
-        any_channel |= s->channel_count > 0;
-    }
-    if (any_channel) {
-        map_each(&i->channels, follow_window, i);
-    }
-}
-
-void index_expire_before(struct index *i,
-                         struct bytes name_space,
-                         uint64_t place)
-{
-    INDEX_HOLD(i);
-    struct index_space *s = find_space(i, name_space);
-
-    s->expired_before = larger(s->expired_before, place);
-}
-
-uint64_t index_expired_before(struct index *i, struct bytes name_space)
-{
-    INDEX_HOLD(i);
-    const struct index_space *s = find_space(i, name_space);
-
-    return index_channel_keeps_none(s) ? INDEX_UNLIMITED
-                                       : larger(s->expired_before, s->from);
 }
 
 /* Events often come in runs of one channel, which then need no hash. */
@@ -188,7 +140,7 @@ static struct index_channel *add_channel(struct index *i,
     struct index_channel *c;
 
     check(name.len > 0);
-    c = index_channel_new(find_space(i, event_namespace(name)), name, place);
+    c = index_channel_new(index_channel_space(i, event_namespace(name)), name, place);
     if (i->any_gone) {
         c->gone.sequence = gone_sequence(i, name);
     }
@@ -419,8 +371,10 @@ static enum event_state state_of(struct index_channel *c,
     if (c->expired < c->count && place >= index_channel_place(c, c->expired)) {
         return EVENT_RETAINED;
     }
-    return index_channel_left_by(c, place, since) ? EVENT_EXPIRED_BEFORE
-                                                  : EVENT_EXPIRED;
+    return index_channel_left_by(c, &c->space->window, place, since) ||
+                   index_window_is_floored(c, place)
+               ? EVENT_EXPIRED_BEFORE
+               : EVENT_EXPIRED;
 }
 
 enum event_state index_state(struct index *i,

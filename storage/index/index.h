@@ -36,7 +36,8 @@ struct index_change {
 };
 
 /* Apply the changes together. Events on disk are from then on in the new window
- * or not, whatever the last one was. That takes one pass over all channels,
+ * or not, whatever the last one was; only floors (index_window.h) keep them
+ * expired. That takes one pass over all channels,
  * unless the changed namespaces are empty. When bytes are limited that were
  * not, the events that are there count as equally long. Only the log thread. */
 void index_window_set(struct index *i,

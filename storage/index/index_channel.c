@@ -23,7 +23,7 @@ void index_channel_wait(struct index *i)
 /* Words a slot is to have. */
 static uint32_t width_of(const struct index_space *space)
 {
-    return space->window.bytes_max < INDEX_UNLIMITED ? 2 : 1;
+    return space->keeps_sizes ? 2 : 1;
 }
 
 static uint32_t width(const struct index_channel *c)
@@ -353,28 +353,28 @@ static bool too_many_bytes(const struct index_channel *c)
            c->bytes - c->expired_bytes > c->space->window.bytes_max;
 }
 
-void index_channel_expire(struct index_channel *c)
+/* What expires by age is marked for the whole namespace at once. */
+void index_channel_expire_to(struct index_channel *c, uint32_t to)
 {
     const struct index_space *s = c->space;
-    uint32_t to = c->expired;
+    uint32_t marked = c->expired;
 
     if (to < c->count && index_channel_place(c, to) < s->expired_before) {
-        to = index_channel_rank(c, s->expired_before - 1);
+        marked = to = index_channel_rank(c, s->expired_before - 1);
     }
     if (c->count - to > s->window.events_max) {
         to = c->count - (uint32_t)s->window.events_max;
     }
-    if (width(c) == 1) {
-        c->expired = to;
-        return;
-    }
-    if (c->expired < to && c->bytes <= UINT32_MAX) {
+    if (c->expired < to && (width(c) == 1 || c->bytes <= UINT32_MAX)) {
         c->expired_bytes += record_bytes_of(c, c->expired, to);
         c->expired = to;
     }
-    while (c->expired < to || too_many_bytes(c)) {
+    while (width(c) == 2 && (c->expired < to || too_many_bytes(c))) {
         c->expired_bytes += record_bytes_of(c, c->expired, c->expired + 1);
         c->expired++;
+    }
+    if (marked < c->expired) {
+        index_window_note_expired(c, marked);
     }
 }
 
@@ -419,10 +419,10 @@ void index_channel_follow(struct index_channel *c)
 }
 
 bool index_channel_left_by(struct index_channel *c,
+                           const struct index_window *w,
                            uint64_t place,
                            uint64_t since)
 {
-    const struct index_window *w = &c->space->window;
     uint32_t from = index_channel_rank(c, place - 1);
     uint32_t to = index_channel_rank(c, since);
 

@@ -8,6 +8,7 @@
 #include "base/container/map.h"
 #include "storage/hold.h"
 #include "storage/index/index.h"
+#include "storage/index/index_window.h"
 #include "storage/index/key_table.h"
 
 #include <pthread.h>
@@ -18,7 +19,10 @@
  */
 struct index_space {
     struct map_node node;
+    struct index *index;
     struct index_window window;
+    const struct index_floor *floors; /* among the index's */
+    size_t floor_count;
     uint64_t expired_before; /* lower places are too old */
     uint64_t bytes;          /* of its records on disk */
     uint64_t count;          /* of those records */
@@ -29,6 +33,7 @@ struct index_space {
     uint64_t unknown_before; /* it may have lower places that no ring lists */
     uint64_t revision;       /* of the index when the window was set */
     bool engine_gone;        /* a channel with an engine's events was dropped */
+    bool keeps_sizes;        /* its channels have a width of 2 */
     char name[];
 };
 
@@ -80,6 +85,9 @@ struct index {
     uint64_t revision;              /* counts the calls of index_window_set() */
     struct index_space *last_space; /* that was looked for; NULL: none yet */
     struct index_channel *last_channel; /* likewise */
+    struct index_floor *floors;
+    struct block_set marks[INDEX_TASKS];
+    bool keeps_sizes;
     bool any_gone;
     uint64_t gone_sequences[GONE_SLOTS];
     uint64_t *engine_gone_sequences; /* as many; NULL until one is needed */
@@ -101,6 +109,9 @@ static inline pthread_mutex_t *index_channel_lock(struct index *i)
 #define INDEX_HOLD(i)    \
     CLEANUP(hold_unlock) \
     __attribute__((unused)) pthread_mutex_t *held = index_channel_lock(i)
+
+/* The namespace of that name, made when it is not there yet. */
+struct index_space *index_channel_space(struct index *i, struct bytes name);
 
 /* Without places yet; `base` is the first that will come. */
 struct index_channel *index_channel_new(struct index_space *space,
@@ -152,16 +163,29 @@ struct index_channel_gone index_channel_remove(struct index_channel *c,
                                                uint64_t place,
                                                uint64_t record_bytes);
 
-/* Let expire what the window has no room for, or is too old for it. */
-void index_channel_expire(struct index_channel *c);
+/* Let expire what the window has no room for, or is too old for it; and at
+ * least the positions before `to`. */
+void index_channel_expire_to(struct index_channel *c, uint32_t to);
+
+static inline void index_channel_expire(struct index_channel *c)
+{
+    index_channel_expire_to(c, c->expired);
+}
+
+/* Mark the expired events from position `from` on (index_window.c). */
+void index_window_note_expired(struct index_channel *c, uint32_t from);
+
+/* Whether a floor keeps `place` expired (index_window.c). */
+bool index_window_is_floored(struct index_channel *c, uint64_t place);
 
 /* Its namespace has another window: what is on disk is in that or not. */
 void index_channel_follow(struct index_channel *c);
 
-/* Whether `place` had left the window, by count or bytes, when `since` was the
+/* Whether `place` had left the window `w`, by count or bytes, when `since` was the
  * last place of the log. Sums beyond 4 GB are not told from smaller ones: then
  * it may say no. */
 bool index_channel_left_by(struct index_channel *c,
+                           const struct index_window *w,
                            uint64_t place,
                            uint64_t since);
 

@@ -57,9 +57,9 @@ void index_share_add(struct index *i,
     if (c->prefix != NULL) {
         index_prefix_add(i, c, place);
     }
-    /* Every reader brings the window up to date. Only the limit of bytes takes
-     * a step for each event, which must not pile up. */
-    if (c->bytes - c->expired_bytes > c->space->window.bytes_max) {
+    /* Readers apply the age limit. The others must mark what they expire. */
+    if (c->count - c->expired > c->space->window.events_max ||
+        c->bytes - c->expired_bytes > c->space->window.bytes_max) {
         index_channel_expire(c);
     }
     if (c->capacity != capacity) {

@@ -60,9 +60,22 @@ static int write_synced(const struct journal *j, size_t *from, size_t to)
     return fdatasync(j->fd) == 0 ? 0 : EIO;
 }
 
-int journal_create(struct journal *j, const char *path, size_t bytes)
+int journal_wipe(struct journal *j)
 {
     size_t written = 0;
+    int error;
+
+    check(journal_count(j) == 0);
+    memset(j->image, 0, j->bytes);
+    error = write_synced(j, &written, j->bytes);
+    if (error != 0) {
+        close_file(j);
+    }
+    return error;
+}
+
+int journal_create(struct journal *j, const char *path, size_t bytes)
+{
     int error;
 
     check(j->fd < 0 && journal_count(j) == 0);
@@ -74,8 +87,7 @@ int journal_create(struct journal *j, const char *path, size_t bytes)
     /* Bypassing the page cache saves a third of the time, where it works. */
     (void)fcntl(j->fd, F_SETFL, O_DIRECT);
     j->bytes = bytes;
-    memset(j->image, 0, bytes);
-    error = write_synced(j, &written, bytes);
+    error = journal_wipe(j);
     if (error != 0) {
         journal_remove(j, path);
     }

@@ -80,6 +80,10 @@ int journal_create(struct journal *j, const char *path, size_t bytes);
 /* Close the file and remove it. */
 void journal_remove(struct journal *j, const char *path);
 
+/* Overwrite the file with zeros and sync it. The journal has no records. After
+ * an error it takes no entries until it is created again. */
+int journal_wipe(struct journal *j);
+
 /* Forget all records, and write the next entry at the start of the file. */
 void journal_restart(struct journal *j, struct journal_start start);
 

@@ -31,10 +31,12 @@
 /* The format that is written, and the oldest that log_open() migrates. A log
  * has LOG_FORMAT_ENGINE only while it lists a partition of an engine, so that a
  * node without sources can go back to an earlier release. For the same reason
- * it has LOG_FORMAT_JOURNAL only from its first append until it is closed. */
+ * it has LOG_FORMAT_JOURNAL only from its first append until it is closed, and
+ * LOG_FORMAT_BLANK only from its first blank record. */
 #define LOG_FORMAT_VERSION 2
 #define LOG_FORMAT_ENGINE 3
 #define LOG_FORMAT_JOURNAL 4
+#define LOG_FORMAT_BLANK 5
 #define LOG_FORMAT_OLDEST 1
 
 #define LOG_PAGE_BYTES_MAX (256 * 1024)
@@ -62,6 +64,7 @@ struct log_options {
     uint64_t new_origin; /* identity, should the directory have none yet */
     const struct log_window *windows; /* borrowed for the call */
     size_t window_count;
+    bool windows_follow; /* log_window_change() brings the real ones */
     /* Called now and then while every record is read; may be NULL. */
     void (*on_progress)(uint64_t done, uint64_t all, void *context);
     /* Called before a log of an older format is migrated; may be NULL. */
@@ -179,7 +182,8 @@ int log_append_fork(struct log *log,
 
 /* Trim: up to `count_max` events go, as long as the log is over a budget, or
  * they are older than `older_than_ms` (Unix time, as log_window.h has it; 0: no
- * limit). Of a log that is over one, the oldest of the namespace go that has
+ * limit). A log that is over one drops expired events first, except the newest
+ * and those that are owed (log_window.h). Then the oldest of the namespace go that has
  * most for its share, so that nobody is pushed out by who has more; else the
  * oldest of all. Returns how many went (>= 0), or an error. A small step: call
  * it again while it returns `count_max`. Once over the budget, trimming goes on
@@ -273,6 +277,14 @@ int log_find_key(struct log *log,
                  uint64_t *ret_origin,
                  uint64_t *ret_sequence,
                  struct why *why);
+
+/* The same by event_key_digest(). */
+int log_find_digest(struct log *log,
+                    struct bytes channel,
+                    uint64_t digest,
+                    uint64_t *ret_origin,
+                    uint64_t *ret_sequence,
+                    struct why *why);
 
 /* Whether the event at `place` is hidden from a reader, as duplicates_hidden()
  * says (storage/index/duplicates.h); and whether any event may be. Any thread,

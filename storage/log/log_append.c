@@ -17,11 +17,15 @@
  * notes about free pages. */
 #define COPIED_PAGES 64
 
+/* Of the budget; see struct log_expiry. */
+#define SPARED_PART 32
+
 /* Adds up what the records of a batch take. */
 struct batch_size {
     uint64_t record_bytes;
     uint64_t pages; /* new ones in LMDB, at most; without COPIED_PAGES */
     bool too_large;
+    uint8_t blank; /* not 0: one is blank */
 };
 
 static struct batch_size measure(const struct log *log,
@@ -37,6 +41,7 @@ static struct batch_size measure(const struct log *log,
         uint64_t len = record_len(events[n]);
 
         size.record_bytes += len;
+        size.blank |= events[n]->blank;
         if (NODE_HEAD_BYTES + len <= half) {
             leaf_bytes += NODE_HEAD_BYTES + len;
         } else {
@@ -146,7 +151,9 @@ static int store(struct log *log,
     bool has_room = log_grow_prepare(log, log->journal_pages + pages);
     int error = MDB_MAP_FULL;
 
-    if (has_room && log->journaled && !f->moves) {
+    /* Only a transaction changes the format. */
+    log->blank_format |= size.blank != 0;
+    if (has_room && log->journaled && !f->moves && size.blank == 0) {
         error = log_journal_write(log, f->events, f->count, size.record_bytes);
         log->journal_pages += error == 0 ? size.pages : 0;
     } else if (has_room) {
@@ -172,6 +179,18 @@ int log_append_moved(struct log *log,
 bool log_append_waits(const struct log *log)
 {
     return journal_count(&log->journal) > 0;
+}
+
+static void move_spared(struct log *log, uint64_t record_bytes)
+{
+    struct log_expiry *e = &log->expiry;
+
+    e->next_bytes += record_bytes;
+    if (e->next_bytes > log->bytes_max / SPARED_PART) {
+        e->spared_after = e->next_place;
+        e->next_place = log->last_place;
+        e->next_bytes = 0;
+    }
 }
 
 int log_append(struct log *log,
@@ -202,6 +221,7 @@ int log_append(struct log *log,
         return rc;
     }
     log_append_settle(log, events, count);
+    move_spared(log, size.record_bytes);
     if (log->pressed) {
         log->pressed = false;
         log->trim_floor = UINT64_MAX;

@@ -5,7 +5,7 @@
  * while the log is open leaves its entry behind until the next start: its key
  * can no longer be read. */
 #include "base/check.h"
-#include "base/hash.h"
+#include "base/splitmix.h"
 #include "storage/hold.h"
 #include "storage/log/log_state.h"
 
@@ -14,38 +14,18 @@
  * room for the event that is being linked. */
 #define PLACES_MAX 48
 
-#define NAME_BYTES_MAX (1 + 2 * UINT8_MAX)
-
-/* The length in front keeps "a" on "b/c" apart from "a/b" on "c". */
-static struct bytes name_of(struct bytes channel,
-                            struct bytes key,
-                            uint8_t text[NAME_BYTES_MAX])
+/* The seed is secret, so nobody can choose channels and keys that are alike. */
+static uint64_t hash_of(const struct log *log, uint64_t digest)
 {
-    check(key.len > 0 && key.len <= UINT8_MAX);
-    check(channel.len > 0 && channel.len <= UINT8_MAX);
-    text[0] = (uint8_t)key.len;
-    memcpy(text + 1, key.data, key.len);
-    memcpy(text + 1 + key.len, channel.data, channel.len);
-    return bytes_of(text, 1 + key.len + channel.len);
+    uint64_t state = digest ^ log->key_seed;
+
+    return splitmix_next(&state);
 }
 
-/* The key is seeded, so nobody can choose channels and keys that are alike. */
-static uint64_t hash_of(const struct log *log,
-                        struct bytes channel,
-                        struct bytes key)
+void log_find_add(struct log *log, uint64_t digest, uint64_t place)
 {
-    uint8_t text[NAME_BYTES_MAX];
-
-    return hash_seeded(name_of(channel, key, text), log->key_seed);
-}
-
-void log_find_add(struct log *log,
-                  struct bytes channel,
-                  struct bytes key,
-                  uint64_t place)
-{
-    if (key.len > 0 && !log->read_only) {
-        uint64_t hash = hash_of(log, channel, key);
+    if (digest != 0 && !log->read_only) {
+        uint64_t hash = hash_of(log, digest);
         uint64_t others[PLACES_MAX - 1];
         size_t count = key_table_find(&log->keys, hash, others, PLACES_MAX - 1);
 
@@ -68,13 +48,10 @@ static void remove_key(struct log *log, uint64_t hash, uint64_t place)
     key_table_remove(&log->keys, hash, place);
 }
 
-void log_find_forget(struct log *log,
-                     struct bytes channel,
-                     struct bytes key,
-                     uint64_t place)
+void log_find_forget(struct log *log, uint64_t digest, uint64_t place)
 {
-    if (key.len > 0) {
-        remove_key(log, hash_of(log, channel, key), place);
+    if (digest != 0) {
+        remove_key(log, hash_of(log, digest), place);
         HOLD(&log->known_lock);
         duplicates_leave(&log->duplicates, place);
     }
@@ -85,8 +62,9 @@ struct alike {
     size_t count;
     struct alike_record {
         struct duplicates_event event;
-        size_t name_len;
-        uint8_t name[NAME_BYTES_MAX];
+        uint64_t digest;
+        size_t channel_len;
+        uint8_t channel[UINT8_MAX];
     } records[PLACES_MAX];
 };
 
@@ -95,10 +73,12 @@ static bool collect(uint64_t place, const struct record *record, void *context)
     struct alike *alike = context;
     struct alike_record *r = &alike->records[alike->count];
 
-    if (record->key.len > 0) {
+    r->digest = record_key_digest(record);
+    if (r->digest != 0) {
         r->event =
             (struct duplicates_event){place, record->origin, record->sequence};
-        r->name_len = name_of(record->channel, record->key, r->name).len;
+        r->channel_len = record->channel.len;
+        memcpy(r->channel, record->channel.data, r->channel_len);
         alike->count++;
     }
     return true;
@@ -114,8 +94,9 @@ static void link_equal(struct log *log, const struct alike *alike, size_t first)
             const struct alike_record *a = &alike->records[k];
             const struct alike_record *b = &alike->records[i];
 
-            if (bytes_equal(bytes_of(a->name, a->name_len),
-                            bytes_of(b->name, b->name_len))) {
+            if (a->digest == b->digest &&
+                bytes_equal(bytes_of(a->channel, a->channel_len),
+                            bytes_of(b->channel, b->channel_len))) {
                 duplicates_link(&log->duplicates, &a->event, &b->event);
                 break;
             }
@@ -170,7 +151,7 @@ bool log_find_is_duplicate(struct log *log,
 
 struct key_search {
     struct bytes channel;
-    struct bytes key;
+    uint64_t digest;
     uint64_t place; /* of the oldest that has both; 0: none yet */
     uint64_t origin;
     uint64_t sequence;
@@ -188,7 +169,7 @@ static bool compare(uint64_t place, const struct record *record, void *context)
 {
     struct key_search *search = context;
 
-    if (bytes_equal(record->key, search->key) &&
+    if (record_key_digest(record) == search->digest &&
         bytes_equal(record->channel, search->channel) &&
         (search->place == 0 || is_older(record, search))) {
         search->place = place;
@@ -212,9 +193,24 @@ int log_find_key(struct log *log,
                  uint64_t *ret_sequence,
                  struct why *why)
 {
-    struct key_search search = {.channel = channel, .key = key};
+    return log_find_digest(log,
+                           channel,
+                           event_key_digest(channel, key),
+                           ret_origin,
+                           ret_sequence,
+                           why);
+}
+
+int log_find_digest(struct log *log,
+                    struct bytes channel,
+                    uint64_t digest,
+                    uint64_t *ret_origin,
+                    uint64_t *ret_sequence,
+                    struct why *why)
+{
+    struct key_search search = {.channel = channel, .digest = digest};
     uint64_t places[PLACES_MAX];
-    size_t count = find_places(log, hash_of(log, channel, key), places);
+    size_t count = find_places(log, hash_of(log, digest), places);
     int rc;
 
     check(!log->read_only);

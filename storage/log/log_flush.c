@@ -188,6 +188,11 @@ int log_flush_origins(struct log *log, const struct vector_entry *skip)
     return error;
 }
 
+int log_flush_journal(struct log *log)
+{
+    return flush_journal(log, false);
+}
+
 int log_flush_close(struct log *log)
 {
     int error = log->journaled ? flush_journal(log, true) : 0;

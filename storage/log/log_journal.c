@@ -138,6 +138,15 @@ void log_journal_create(struct log *log)
     note_error(log, error);
 }
 
+int log_journal_wipe(struct log *log)
+{
+    if (log->journaled) {
+        return journal_wipe(&log->journal);
+    }
+    log_journal_remove(log);
+    return 0;
+}
+
 void log_journal_remove(struct log *log)
 {
     AUTO_FREE char *path = log_directory_path(log, JOURNAL_NAME);

@@ -19,6 +19,7 @@
 #define KEY_FORKED "forked"
 #define KEY_TAKEN "taken"
 #define KEY_NODE_PLACE "node_place"
+#define KEY_BASE_FORMAT "base_format"
 #define KEY_JOURNAL "journal"
 
 #define VECTOR_ENTRY_BYTES (2 * sizeof(uint64_t))
@@ -256,6 +257,11 @@ bool log_meta_format(struct log *log,
     if (!get_u64(log, txn, KEY_FORMAT, ret)) {
         return false;
     }
+    log->blank_format |= *ret == LOG_FORMAT_BLANK;
+    if (*ret == LOG_FORMAT_BLANK && (!get_u64(log, txn, KEY_BASE_FORMAT, ret) ||
+                                     *ret >= LOG_FORMAT_BLANK)) {
+        return false;
+    }
     if (*ret != LOG_FORMAT_JOURNAL) {
         return *ret >= LOG_FORMAT_OLDEST;
     }
@@ -282,7 +288,7 @@ int log_meta_load(struct log *log, MDB_txn *txn, struct why *why)
                        "changed",
                        log->dir,
                        (unsigned long long)format,
-                       LOG_FORMAT_JOURNAL);
+                       LOG_FORMAT_BLANK);
     }
     log->opened_format = (unsigned)format;
     log->engine_format = format == LOG_FORMAT_ENGINE;
@@ -338,10 +344,21 @@ int log_meta_save_format(struct log *log,
     if (error == 0 || error == MDB_NOTFOUND) {
         error = put_u64(log,
                         txn,
-                        KEY_FORMAT,
+                        log->blank_format ? KEY_BASE_FORMAT : KEY_FORMAT,
                         journal != NULL ? LOG_FORMAT_JOURNAL : format);
     }
-    return error;
+    return error == 0 && log->blank_format
+               ? put_u64(log, txn, KEY_FORMAT, LOG_FORMAT_BLANK)
+               : error;
+}
+
+int log_meta_allow_blanks(struct log *log, MDB_txn *txn)
+{
+    log->blank_format = true;
+    return log_meta_save_format(log,
+                                txn,
+                                log->engine_format,
+                                log->journaled ? &log->journal.start : NULL);
 }
 
 int log_meta_reserve(struct log *log, MDB_txn *txn, uint64_t sequence)

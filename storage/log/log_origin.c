@@ -293,14 +293,12 @@ void log_origin_join(struct log *log,
 {
     HOLD(&log->known_lock);
     struct log_origin *o = log_origin_get(log, origin);
-    size_t begin = o->mark_begin;
-    size_t end;
+    const struct log_mark *older =
+        log_origin_mark(o, joined->predecessor, false);
+    size_t begin =
+        older != NULL ? (size_t)(older - o->marks) + 1 : o->mark_begin;
+    size_t end = begin;
 
-    while (begin < o->mark_end &&
-           o->marks[begin].sequence <= joined->predecessor) {
-        begin++;
-    }
-    end = begin;
     while (end < o->mark_end && o->marks[end].sequence <= joined->sequence) {
         end++;
     }
@@ -313,7 +311,7 @@ void log_origin_join(struct log *log,
 
         memmove(o->marks + o->mark_begin + shift,
                 o->marks + o->mark_begin,
-                (begin - o->mark_begin) * sizeof(o->marks[0]));
+                shift > 0 ? (begin - o->mark_begin) * sizeof(o->marks[0]) : 0);
         o->mark_begin += shift;
         o->marks[end - 1] = mark;
     }

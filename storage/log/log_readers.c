@@ -106,6 +106,25 @@ static void switch_env(struct log *log, MDB_env *env)
     pthread_rwlock_unlock(&log->map_lock);
 }
 
+void log_readers_reopen(struct log *log)
+{
+    struct why why;
+    int error;
+
+    pthread_rwlock_wrlock(&log->map_lock);
+    log_read_close(log);
+    mdb_env_close(log->env);
+    error = log_directory_open_env(log->dir, 0, &log->env);
+    error = error != 0 ? error : open_databases(log, log->env);
+    if (error != 0) {
+        log_error_why(log, error, "cannot reopen the log", &why);
+        fprintf(stderr, "weir: %s\n", why.text);
+        _exit(EXIT_FAILURE);
+    }
+    log_grow_remap(log, log->limit_bytes);
+    pthread_rwlock_unlock(&log->map_lock);
+}
+
 /* A failure is reported once, until a detachment succeeds. */
 static void report(struct log *log, const char *reason, const struct why *error)
 {

@@ -125,6 +125,10 @@ int log_scan(struct log *log,
     if (log->visible.all) {
         log_seek_vector(log, &log->visible.vector);
     }
+    log->expiry.spared_after = log->expiry.next_place = log->last_place;
+    if (log->last_place > 0) {
+        log_residue_note(log, 0); /* the last run may have left some */
+    }
     log->scanned = true;
     return 0;
 }

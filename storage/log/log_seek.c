@@ -119,7 +119,8 @@ int log_seek_last_event(struct log *log,
     struct event *event = NULL;
     int rc = log_read_places(log, &place, 1, copy_event, &event, why);
 
-    if (rc != 0 || event == NULL || event->gone || event->origin != origin) {
+    if (rc != 0 || event == NULL || event->gone ||
+        event->blank != EVENT_NOT_BLANK || event->origin != origin) {
         event_unref(event);
         return rc != 0 ? rc : RC_NOT_FOUND;
     }

@@ -50,7 +50,7 @@ uint64_t log_seek_last(struct log *log, uint64_t origin);
 
 /* A copy of the origin's last event in the log, with one reference. Its
  * sequence is below log_seek_last() if a skip followed it. RC_NOT_FOUND: there
- * is none, or it was trimmed, evicted or damaged. RC_IO. */
+ * is none, or it is trimmed, evicted, blank or damaged. RC_IO. */
 int log_seek_last_event(struct log *log,
                         uint64_t origin,
                         struct event **ret,

@@ -40,6 +40,24 @@ struct log_readers {
     int table_fd;        /* of a read-only log: its lock.mdb; -1: none */
 };
 
+/* What a full log needs in order to drop expired events; the log thread's. */
+struct log_expiry {
+    struct log_owed owed;
+    /* The newest expired events are spared, as slow readers may still get them.
+     * Each time a part of the budget has been appended, `next_place` takes over.
+     */
+    uint64_t spared_after;
+    uint64_t next_place;
+    uint64_t next_bytes; /* appended after it */
+};
+
+/* Where deleted content may linger (storage/upkeep/log_wipe.h); the log
+ * thread's. */
+struct log_residue {
+    bool any;
+    uint64_t from; /* apart from the head, only later places were rewritten */
+};
+
 struct log {
     MDB_env *env; /* other threads use it only under map_lock */
     struct log_readers readers;
@@ -57,6 +75,9 @@ struct log {
     bool scanned;           /* what was there when it opened is known */
     unsigned opened_format; /* the format that log_open() found */
     bool engine_format;     /* LOG_FORMAT_ENGINE is on disk; the log thread's */
+    bool blank_format;      /* LOG_FORMAT_BLANK is, or is to be written */
+    struct log_expiry expiry;
+    struct log_residue residue;
     uint64_t retire_place;  /* see log_partition.c; 0: no walk is under way */
 
     /* Of a node's last event when the log opened; UINT64_MAX: the last place.
@@ -121,6 +142,14 @@ struct log {
     MDB_txn *idle[LOG_IDLE_READERS_MAX];
     size_t idle_count;
 };
+
+/* Records from `place` on are about to be deleted or replaced. UINT64_MAX: only
+ * at the head. */
+static inline void log_residue_note(struct log *log, uint64_t place)
+{
+    log->residue.any = true;
+    log->residue.from = place < log->residue.from ? place : log->residue.from;
+}
 
 /* The directory (log_directory.c). */
 
@@ -251,6 +280,10 @@ int log_meta_save_format(struct log *log,
                          bool engine,
                          const struct journal_start *journal);
 
+/* Write LOG_FORMAT_BLANK, in a transaction of log_flush_begin() that writes a
+ * blank record. */
+int log_meta_allow_blanks(struct log *log, MDB_txn *txn);
+
 /* Read the format and, of LOG_FORMAT_JOURNAL, where the journal starts; the
  * number is then that of the format without it. False: damaged. */
 bool log_meta_format(struct log *log,
@@ -293,16 +326,10 @@ void log_table_remove(struct log *log,
                       uint64_t place,
                       const struct record *record);
 
-/* The table of idempotency keys (log_find.c); without a key they do nothing.
- * Only the log thread. */
-void log_find_add(struct log *log,
-                  struct bytes channel,
-                  struct bytes key,
-                  uint64_t place);
-void log_find_forget(struct log *log,
-                     struct bytes channel,
-                     struct bytes key,
-                     uint64_t place);
+/* The table of idempotency keys (log_find.c), by record_key_digest(); with 0
+ * they do nothing. Only the log thread. */
+void log_find_add(struct log *log, uint64_t digest, uint64_t place);
+void log_find_forget(struct log *log, uint64_t digest, uint64_t place);
 
 /* After log_find_add(), outside of any read, and before the events are visible:
  * note those that have the channel and key of another. */
@@ -318,6 +345,9 @@ int log_journal_load(struct log *log);
  * their appends. `error` is what log_journal_load() returned. Errors are for an
  * unreadable file, with a sentence. */
 int log_journal_recover(struct log *log, int error, struct why *why);
+
+/* Overwrite all that the file has held, after log_flush(). Returns an errno. */
+int log_journal_wipe(struct log *log);
 
 /* Create the file, unless it exists or that has failed recently; and remove it.
  */
@@ -346,6 +376,9 @@ struct log_flush {
  * the journal. */
 int log_flush_put(struct log *log, MDB_txn *txn, const struct log_flush *f);
 int log_flush(struct log *log, const struct log_flush *f);
+
+/* log_flush() of the journal alone. It commits even if that is empty. */
+int log_flush_journal(struct log *log);
 
 /* Begin any other transaction that writes. It finds all records in LMDB. */
 int log_flush_begin(struct log *log, MDB_txn **ret_txn);
@@ -397,6 +430,19 @@ void log_window_done(struct log *log);
 uint64_t log_window_since(const struct log *log,
                           uint64_t place,
                           uint64_t sequence);
+
+/* The place of the first record that counts since `ms` or later, or the place
+ * behind the last. RC_IO. */
+int log_window_first_since(struct log *log,
+                           uint64_t ms,
+                           uint64_t *ret,
+                           struct why *why);
+
+/* Whether the event has left its window and no sink is owed it. `state` is what
+ * index_state() says of it. */
+bool log_window_is_dead(const struct log *log,
+                        const struct record *record,
+                        enum event_state state);
 
 /* Note what has gone of which nothing whole says so, after damaged records have
  * left the head, in that transaction; or were made whole there, as a step of

@@ -18,13 +18,13 @@ void log_table_add(struct log *log, uint64_t place, const struct record *record)
             smaller(ms, log_taken_ms(&log->taken, place)) & INT64_MAX;
     }
     if (record->gone) {
-        log_thin_note(log, record->channel, record->origin, record->sequence);
+        log_thin_note(log, place, record);
     } else {
         index_add(
-            log->index, record->channel, place, record_len_decoded(record));
+            log->index, record->channel, place, record_weight(record));
     }
     log_origin_add(log, record->origin, &event);
-    log_find_add(log, record->channel, record->key, place);
+    log_find_add(log, record_key_digest(record), place);
 }
 
 void log_table_remove(struct log *log,
@@ -32,6 +32,6 @@ void log_table_remove(struct log *log,
                       const struct record *record)
 {
     index_remove(
-        log->index, record->channel, place, record_len_decoded(record));
-    log_find_forget(log, record->channel, record->key, place);
+        log->index, record->channel, place, record_weight(record));
+    log_find_forget(log, record_key_digest(record), place);
 }

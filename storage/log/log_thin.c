@@ -53,23 +53,49 @@ static struct log_thin *raise(struct log *log,
     return t;
 }
 
+static struct log_thin *raise_dropped(struct log *log,
+                                      struct bytes name_space,
+                                      const struct record *record,
+                                      uint64_t place)
+{
+    struct log_thin *t = raise(log, name_space, record->origin, 0);
+
+    t->dropped = larger(t->dropped, record->sequence);
+    t->dropped_place = larger(t->dropped_place, place);
+    return t;
+}
+
 /* Of any namespace: noted as one that has no name. */
-void log_thin_note(struct log *log,
-                   struct bytes gone,
-                   uint64_t origin,
-                   uint64_t sequence)
+void log_thin_note(struct log *log, uint64_t place, const struct record *gone)
 {
     HOLD(&log->known_lock);
-    struct bytes rest = bytes_from(gone, 1);
+    struct bytes rest = bytes_from(gone->channel, 1);
     struct bytes name_space = bytes_of(NULL, 0);
 
     do {
         struct log_thin *t;
 
         (void)bytes_split(&rest, '/', &name_space);
-        t = raise(log, name_space, origin, sequence);
-        t->nameless = larger(t->nameless, sequence);
+        if (gone->blank != EVENT_NOT_BLANK) {
+            t = raise_dropped(log, name_space, gone, place);
+            t->dropped_nameless = larger(t->dropped_nameless, gone->sequence);
+        } else {
+            t = raise(log, name_space, gone->origin, gone->sequence);
+            t->nameless = larger(t->nameless, gone->sequence);
+        }
     } while (rest.len > 0);
+}
+
+void log_thin_drop(struct log *log,
+                   const struct record *record,
+                   uint64_t place,
+                   uint64_t since)
+{
+    HOLD(&log->known_lock);
+    struct log_thin *t =
+        raise_dropped(log, event_namespace(record->channel), record, place);
+
+    t->dropped_since = larger(t->dropped_since, since);
 }
 
 void log_thin_evicted(struct log *log,
@@ -106,6 +132,11 @@ struct log_thin log_thin_of(const struct log *log,
         }
         ret.sequence = larger(ret.sequence, t->sequence);
         ret.nameless = larger(ret.nameless, t->nameless);
+        ret.dropped = larger(ret.dropped, t->dropped);
+        ret.dropped_nameless =
+            larger(ret.dropped_nameless, t->dropped_nameless);
+        ret.dropped_place = larger(ret.dropped_place, t->dropped_place);
+        ret.dropped_since = larger(ret.dropped_since, t->dropped_since);
     }
     return ret;
 }

@@ -9,23 +9,34 @@
 #include "base/event/vector.h"
 
 struct log;
+struct record;
 
 struct log_thin {
     struct bytes name_space; /* owned; of len 0: any */
     uint64_t origin;
     uint64_t sequence; /* up to here all of its events are gone */
     uint64_t nameless; /* up to here it is not known of which channels */
+
+    /* The same where only its expired events were dropped. */
+    uint64_t dropped;
+    uint64_t dropped_nameless;
+    uint64_t dropped_place; /* no stand-in for them has a later place */
+    uint64_t dropped_since; /* all had expired when the log ended there */
 };
 
 void log_thin_done(struct log *log);
 
 /* A record that stands for events that are gone has come, or was found: they
- * were of the namespaces that `gone` lists (base/event/event.h), of which
+ * were of the namespaces that its channel lists (base/event/event.h), of which
  * channels is not known. */
-void log_thin_note(struct log *log,
-                   struct bytes gone,
-                   uint64_t origin,
-                   uint64_t sequence);
+void log_thin_note(struct log *log, uint64_t place, const struct record *gone);
+
+/* An expired event is about to leave, in a stand-in no later than `place`. It
+ * had expired when `since` was the last place. */
+void log_thin_drop(struct log *log,
+                   const struct record *record,
+                   uint64_t place,
+                   uint64_t since);
 
 /* The oldest events of a namespace are about to leave, up to `last`: said
  * before the commit and all at once, as by log_origin_leave(). */

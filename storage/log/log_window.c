@@ -5,6 +5,7 @@
 #include "base/cleanup.h"
 #include "base/larger.h"
 #include "storage/hold.h"
+#include "storage/index/index_window.h"
 #include "storage/log/log_state.h"
 
 #include <stdlib.h>
@@ -44,9 +45,11 @@ void log_window_init(struct log *log, const struct log_options *options)
     log->index_bytes_max = options->index_bytes_max;
     map_init(&log->spaces, options->index_seed);
     list_init(&log->space_order);
+    log->residue.from = UINT64_MAX;
     /* At time 0 nothing is too old, so nothing is read. */
     (void)log_window_change(
         log, options->windows, options->window_count, 0, NULL);
+    index_window_keep_sizes(log->index, options->windows_follow);
 }
 
 void log_window_done(struct log *log)
@@ -212,6 +215,37 @@ static int find_old(struct log *log,
     return log_read(log, ret->place, LOG_PAGE_BYTES_MAX, pass_old, ret, why);
 }
 
+int log_window_first_since(struct log *log,
+                           uint64_t ms,
+                           uint64_t *ret,
+                           struct why *why)
+{
+    struct aging a = {.from = UINT64_MAX};
+    int rc = 0;
+
+    while (rc == 0 && a.next_ms == 0 && a.place != a.from) {
+        rc = find_old(log, a.place, ms, &a, why);
+    }
+    *ret = a.place;
+    return rc;
+}
+
+void log_window_owe(struct log *log, const struct log_owed *owed)
+{
+    log->expiry.owed = *owed;
+}
+
+bool log_window_is_dead(const struct log *log,
+                        const struct record *record,
+                        enum event_state state)
+{
+    const struct log_owed *owed = &log->expiry.owed;
+
+    return state != EVENT_RETAINED &&
+           (state != EVENT_UNRETAINED || record->blank != EVENT_NOT_BLANK ||
+            owed->to_sink == NULL || !owed->to_sink(owed->context, record));
+}
+
 /* Namespaces with the same age limit soon expire at the same place, and then
  * share one read of the log. */
 int log_window_expire(struct log *log, uint64_t now_ms, struct why *why)
@@ -238,6 +272,7 @@ int log_window_expire(struct log *log, uint64_t now_ms, struct why *why)
             }
         }
         index_expire_before(log->index, s->node.key, a->place);
+        index_window_mark_aged(log->index, s->node.key, from, a->place);
         s->next_ms = a->next_ms;
     }
     return 0;
@@ -260,17 +295,17 @@ static int change(struct log *log,
                   struct index_change *ret,
                   struct why *why)
 {
-    struct aging a = {.from = UINT64_MAX};
-    int rc = 0;
+    uint64_t place = 0;
+    int rc = now_ms > w->age_max_ms
+                 ? log_window_first_since(
+                       log, now_ms - w->age_max_ms, &place, why)
+                 : 0;
 
-    while (rc == 0 && now_ms > w->age_max_ms && a.next_ms == 0 &&
-           a.place != a.from) {
-        rc = find_old(log, a.place, now_ms - w->age_max_ms, &a, why);
-    }
+    index_window_mark_aged(log->index, s->node.key, 0, place);
     s->window = *w;
     s->window.name_space = s->node.key;
     s->next_ms = 0;
-    *ret = (struct index_change){s->node.key, w->channel, a.place};
+    *ret = (struct index_change){s->node.key, w->channel, place};
     return rc;
 }
 
@@ -319,6 +354,7 @@ int log_window_change(struct log *log,
             .window = {INDEX_UNLIMITED, INDEX_UNLIMITED, 0}};
     }
     index_window_set(log->index, changes, rc == 0 ? changed : 0);
+    index_window_keep_sizes(log->index, false);
     free_spaces(log, &unnamed);
     return rc;
 }

@@ -11,6 +11,7 @@
 #include "storage/index/index.h"
 
 struct log;
+struct record;
 
 /* An event's age counts from when it happened, by its origin's clock, or from
  * when this node took it, by its own, whichever is earlier: a clock that was
@@ -34,8 +35,8 @@ uint64_t log_window_taken_before(struct log *log, uint64_t ms);
 int log_window_expire(struct log *log, uint64_t now_ms, struct why *why);
 
 /* These are the namespaces' windows from now on, as if the log had been opened
- * with them: what is on disk is in its window again where that has grown, and a
- * namespace that is not named has no bounds of its own. A window that is
+ * with them: what is on disk is in its window again where that has grown, unless
+ * a floor keeps it expired (storage/upkeep/log_floor.h), and a namespace that is not named has no bounds of its own. A window that is
  * unchanged and in the same order as last time costs one comparison. Only the
  * log thread. RC_IO. */
 int log_window_change(struct log *log,
@@ -43,6 +44,18 @@ int log_window_change(struct log *log,
                       size_t count,
                       uint64_t now_ms,
                       struct why *why);
+
+/* Expired events that must keep their content. Zeroed, there are none. */
+struct log_owed {
+    uint64_t linked_from; /* the first place that a linked peer lacks; or 0 */
+    uint64_t any_from;    /* the same for any member */
+
+    /* Whether a sink still needs an event of a namespace without history. */
+    bool (*to_sink)(void *context, const struct record *record);
+    void *context;
+};
+
+void log_window_owe(struct log *log, const struct log_owed *owed);
 
 /* Whether events of `channel` that `after` does not cover may have left the
  * disk; with `channel` of len 0, of any channel, but for those that a record in

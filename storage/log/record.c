@@ -13,7 +13,9 @@
 #define RECORD_FLAG_KEY 1
 #define RECORD_FLAG_GONE 2
 #define RECORD_FLAG_TIME 4
-#define RECORD_FLAGS (RECORD_FLAG_KEY | RECORD_FLAG_GONE | RECORD_FLAG_TIME)
+#define RECORD_FLAG_BLANK 8
+#define RECORD_FLAG_ERASED 16
+#define RECORD_FLAGS 31
 
 _Static_assert(RECORD_HEAD_BYTES + RECORD_CHECKSUM_BYTES ==
                    RECORD_OVERHEAD_BYTES,
@@ -31,13 +33,21 @@ static size_t len_of(struct bytes channel,
 
 size_t record_len(const struct event *event)
 {
-    return len_of(event->channel, event->content, event->key, event->time_ms);
+    return len_of(event->channel, event->content, event->key, event->time_ms) +
+           (event->key_digest != 0 ? sizeof(event->key_digest) : 0);
 }
 
 size_t record_len_decoded(const struct record *record)
 {
-    return len_of(
-        record->channel, record->content, record->key, record->time_ms);
+    return record_weight(record) - record->removed_bytes +
+           (record->key_digest != 0 ? sizeof(record->key_digest) : 0);
+}
+
+size_t record_weight(const struct record *record)
+{
+    return record->removed_bytes +
+           len_of(
+               record->channel, record->content, record->key, record->time_ms);
 }
 
 static uint8_t *put(uint8_t *out, const void *from, size_t len)
@@ -64,7 +74,23 @@ struct record record_of(const struct event *event)
                            .channel = event->channel,
                            .content = event->content,
                            .key = event->key,
+                           .key_digest = event->key_digest,
+                           .removed_bytes = event->removed_bytes,
+                           .blank = event->blank,
                            .gone = event->gone};
+}
+
+/* Everything but the three views. */
+static void copy_numbers(const struct record *record, struct event *event)
+{
+    event->origin = record->origin;
+    event->sequence = record->sequence;
+    event->predecessor = record->predecessor;
+    event->time_ms = record->time_ms;
+    event->key_digest = record->key_digest;
+    event->removed_bytes = record->removed_bytes;
+    event->blank = record->blank;
+    event->gone = record->gone;
 }
 
 struct event *record_event_new(const struct record *record)
@@ -72,12 +98,18 @@ struct event *record_event_new(const struct record *record)
     struct event *event =
         event_new_keyed(record->channel, record->content, record->key);
 
-    event->origin = record->origin;
-    event->sequence = record->sequence;
-    event->predecessor = record->predecessor;
-    event->time_ms = record->time_ms;
-    event->gone = record->gone;
+    copy_numbers(record, event);
     return event;
+}
+
+static unsigned blank_flags(const struct event *event)
+{
+    if (event->blank == EVENT_NOT_BLANK) {
+        return 0;
+    }
+    return RECORD_FLAG_BLANK |
+           (event->blank == EVENT_BLANK_ERASED ? RECORD_FLAG_ERASED : 0U) |
+           (event->key_digest != 0 ? RECORD_FLAG_KEY : 0U);
 }
 
 void record_encode(const struct event *event, uint8_t *out)
@@ -86,8 +118,10 @@ void record_encode(const struct event *event, uint8_t *out)
     uint16_t flags =
         htole16((uint16_t)((event->key.len > 0 ? RECORD_FLAG_KEY : 0) |
                            (event->gone ? RECORD_FLAG_GONE : 0) |
-                           (event->time_ms > 0 ? RECORD_FLAG_TIME : 0)));
-    uint32_t content_len = htole32((uint32_t)event->content.len);
+                           (event->time_ms > 0 ? RECORD_FLAG_TIME : 0) |
+                           (int)blank_flags(event)));
+    uint32_t content_len =
+        htole32((uint32_t)event->content.len + event->removed_bytes);
 
     check(event->channel.len >= 1 && event->channel.len <= UINT8_MAX);
     check(event->content.len <= UINT32_MAX);
@@ -106,6 +140,8 @@ void record_encode(const struct event *event, uint8_t *out)
     if (event->key.len > 0) {
         *out++ = (uint8_t)event->key.len;
         out = put(out, event->key.data, event->key.len);
+    } else if (event->key_digest != 0) {
+        out = put_u64(out, event->key_digest);
     }
     if (event->time_ms > 0) {
         check(event_is_engine(event->sequence));
@@ -114,6 +150,36 @@ void record_encode(const struct event *event, uint8_t *out)
 
     out = put_u64(out, hash_checksum(bytes_of(start, (size_t)(out - start))));
     check((size_t)(out - start) == record_len(event));
+}
+
+struct bytes record_encode_blank(const struct record *record,
+                                 enum event_blank blank,
+                                 uint8_t out[RECORD_BLANK_BYTES_MAX])
+{
+    struct event event = {.channel = record->channel,
+                          .content = record->content,
+                          .key = record->key};
+
+    copy_numbers(record, &event);
+    event_make_blank(&event, blank);
+    record_encode(&event, out);
+    return bytes_of(out, record_len(&event));
+}
+
+struct bytes record_encode_stand_in(const struct record *record,
+                                    uint8_t out[RECORD_BLANK_BYTES_MAX])
+{
+    struct event event = {.origin = record->origin,
+                          .sequence = record->sequence,
+                          .predecessor = record->predecessor,
+                          .channel = record->channel,
+                          .gone = true};
+
+    if (!record->gone) {
+        event.channel.len = 1 + event_namespace(record->channel).len;
+    }
+    record_encode(&event, out);
+    return bytes_of(out, record_len(&event));
 }
 
 /* Split the checksum off the end and compare it; `body` is what is before. */
@@ -139,6 +205,31 @@ static bool take_key(struct bytes *body, uint16_t flags, struct bytes *ret)
     *ret = bytes_of(NULL, 0);
     return (flags & RECORD_FLAG_KEY) == 0 ||
            (bytes_take_u8(body, &len) && len > 0 && bytes_take(body, len, ret));
+}
+
+/* `len` is the record's content_len. */
+static bool take_content(struct bytes *body,
+                         uint16_t flags,
+                         uint32_t len,
+                         struct record *record)
+{
+    record->key_digest = 0;
+    record->removed_bytes = 0;
+    record->blank = EVENT_NOT_BLANK;
+    if ((flags & (RECORD_FLAG_BLANK | RECORD_FLAG_ERASED)) == 0) {
+        return bytes_take(body, len, &record->content) &&
+               take_key(body, flags, &record->key);
+    }
+    record->content = record->key = bytes_of(NULL, 0);
+    record->removed_bytes = len;
+    record->blank = (flags & RECORD_FLAG_ERASED) != 0 ? EVENT_BLANK_ERASED
+                                                      : EVENT_BLANK_EXPIRED;
+    return (flags & RECORD_FLAG_BLANK) != 0 && len <= INT32_MAX &&
+           ((flags & RECORD_FLAG_GONE) == 0 ||
+            (len == 0 && (flags & RECORD_FLAG_KEY) == 0)) &&
+           ((flags & RECORD_FLAG_KEY) == 0 ||
+            (bytes_take_u64(body, &record->key_digest) &&
+             record->key_digest != 0));
 }
 
 static bool take_time(struct bytes *body, uint16_t flags, struct record *record)
@@ -175,8 +266,7 @@ int record_decode(struct bytes bytes, struct record *ret)
         !bytes_take_u64(&body, &record.sequence) ||
         !bytes_take_u64(&body, &record.predecessor) ||
         !bytes_take(&body, channel_len, &record.channel) ||
-        !bytes_take(&body, content_len, &record.content) ||
-        !take_key(&body, flags, &record.key) ||
+        !take_content(&body, flags, content_len, &record) ||
         !take_time(&body, flags, &record) || body.len != 0) {
         return RC_CORRUPT;
     }

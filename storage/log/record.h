@@ -4,13 +4,16 @@
  *     u8   version (1)
  *     u8   channel_len
  *     u16  flags: 1, there is a key; 2, events were here that are gone;
- *                 4, there is an engine's time
+ *                 4, there is an engine's time; 8, blank; 16, erased
  *     u32  content_len
  *     u64  origin, u64 sequence, u64 predecessor
  *     channel, content
  *     u8   key_len, key: with that flag only
  *     u64  time_ms: with that flag only
  *     u64  checksum of everything before it (base/hash)
+ *
+ * A blank record (base/event/event.h) has no content, and content_len counts
+ * the bytes that it lost. Its key is a u64, the key's digest.
  *
  * Integers are little-endian. doc/log-format.md says the same for people. */
 #ifndef STORAGE_LOG_RECORD_H
@@ -33,6 +36,9 @@ struct record {
     struct bytes channel;
     struct bytes content;
     struct bytes key;   /* len 0: none */
+    uint64_t key_digest; /* this and the next two as in struct event */
+    uint32_t removed_bytes;
+    uint8_t blank;
     bool gone;          /* what event_gone_of() (base/event/event.h) is about */
     struct bytes whole; /* the record itself */
 };
@@ -48,6 +54,30 @@ struct event *record_event_new(const struct record *record);
 
 /* How long the record is, also of an event. */
 size_t record_len_decoded(const struct record *record);
+
+/* The length that it had before it became blank, which windows count. */
+size_t record_weight(const struct record *record);
+
+/* event_key_digest() of its key, also if it is blank. */
+static inline uint64_t record_key_digest(const struct record *record)
+{
+    return record->key.len == 0
+               ? record->key_digest
+               : event_key_digest(record->channel, record->key);
+}
+
+#define RECORD_BLANK_BYTES_MAX (RECORD_OVERHEAD_BYTES + UINT8_MAX + 2 * 8)
+
+/* Write the blank form of a record that is no stand-in. Returns a view of it.
+ */
+struct bytes record_encode_blank(const struct record *record,
+                                 enum event_blank blank,
+                                 uint8_t out[RECORD_BLANK_BYTES_MAX]);
+
+/* Write a plain stand-in for a blank record, which releases before log format 5
+ * can read. Returns a view of it. */
+struct bytes record_encode_stand_in(const struct record *record,
+                                    uint8_t out[RECORD_BLANK_BYTES_MAX]);
 
 /* Write record_len() bytes. */
 void record_encode(const struct event *event, uint8_t *out);

@@ -7,7 +7,9 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/larger.h"
 #include "storage/hold.h"
+#include "storage/index/index_window.h"
 #include "storage/log/log_state.h"
 #include "storage/log/log_txn.h"
 
@@ -28,6 +30,11 @@
 /* The next walk begins so much before the end of this one at most, to go on
  * with what was joined. */
 #define STEP_BACK_MAX 1024
+
+/* A walk for expired events begins so many places early, to join stand-ins of
+ * an earlier walk; and ends after so many other events in a row. */
+#define LEAD_PLACES 64
+#define KEPT_COUNT_MAX ((size_t)4 * LEAD_PLACES)
 
 static void run_name(struct log_evict_run *run, struct bytes gone)
 {
@@ -160,19 +167,57 @@ static bool note_kept(struct log_evict *e,
     return true;
 }
 
+/* The two kinds of stand-in say different things about earlier events of their
+ * namespaces. Eviction takes a blank one only if it says no more by that. */
+static bool joins(const struct log_evict *e, const struct record *gone)
+{
+    bool blank = gone->blank != EVENT_NOT_BLANK;
+
+    return e->expired_until != 0
+               ? blank
+               : !blank || bytes_equal(bytes_from(gone->channel, 1),
+                                       e->heavy.name_space);
+}
+
+/* Whether the event goes as an expired one; `ret_since` as log_thin_drop(). */
+static bool has_expired(struct log *log,
+                        uint64_t place,
+                        const struct record *record,
+                        uint64_t *ret_since)
+{
+    enum event_state state = index_state(
+        log->index, record->channel, place, log->expiry.spared_after);
+
+    *ret_since = log->expiry.spared_after;
+    if (state == EVENT_EXPIRED &&
+        place >= index_expired_before(log->index,
+                                      event_namespace(record->channel))) {
+        *ret_since = log->last_place;
+    }
+    return log_window_is_dead(log, record, state);
+}
+
 /* One record; false ends the walk before it. */
-static bool pass(struct log_evict *e,
+static bool pass(struct log *log,
+                 struct log_evict *e,
                  const struct log_visible *visible,
                  uint64_t place,
                  const struct record *record)
 {
-    bool evicted = !log_evict_spares(&e->heavy, record) && !record->gone;
+    bool drops = e->expired_until != 0;
+    uint64_t since = 0;
+    bool evicted =
+        !record->gone && (drops ? has_expired(log, place, record, &since)
+                                : !log_evict_spares(&e->heavy, record));
 
     if (!log_visible_covers(visible, place, record->origin, record->sequence) ||
+        (drops && (place >= e->expired_until ||
+                   e->kept_count >= KEPT_COUNT_MAX)) ||
         (evicted && (e->count == e->count_max || e->bytes >= e->bytes_max))) {
         return false;
     }
-    if (!evicted && !record->gone) {
+    e->kept_count = evicted ? 0 : e->kept_count + 1;
+    if (!evicted && (!record->gone || !joins(e, record))) {
         close_run(e, open_run(e, record->origin));
         return note_kept(e, place, record);
     }
@@ -186,13 +231,18 @@ static bool pass(struct log_evict *e,
         e->bytes += record->whole.len;
         e->on_evict(e->context, place, record);
     }
+    if (evicted && drops) {
+        log_thin_drop(log, record, e->expired_until, since);
+    }
     return true;
 }
 
 /* Nothing is written yet, so that what is read stays where it is. */
 static int walk(struct log *log, MDB_cursor *cursor, struct log_evict *e)
 {
-    uint64_t place = e->heavy.from;
+    uint64_t place =
+        e->heavy.from -
+        smaller(e->heavy.from, e->expired_until != 0 ? LEAD_PLACES : 0);
     MDB_val value;
     struct log_visible visible;
     int error = log_txn_get(cursor, MDB_SET_RANGE, &place, &value);
@@ -203,7 +253,8 @@ static int walk(struct log *log, MDB_cursor *cursor, struct log_evict *e)
         struct record record;
 
         if (log_read_record(value, &record) == 0 &&
-            !pass(e, &visible, place, &record)) {
+            !pass(log, e, &visible, place, &record)) {
+            e->end = e->expired_until != 0 ? place : e->end;
             return 0;
         }
         e->end = place + 1;
@@ -213,7 +264,9 @@ static int walk(struct log *log, MDB_cursor *cursor, struct log_evict *e)
     return error == MDB_NOTFOUND ? 0 : error;
 }
 
-static int put_run(MDB_cursor *cursor, const struct log_evict_run *run)
+static int put_run(const struct log_evict *e,
+                   MDB_cursor *cursor,
+                   const struct log_evict_run *run)
 {
     struct event *event =
         event_new(bytes_of(run->names, run->names_len), bytes_of(NULL, 0));
@@ -222,6 +275,8 @@ static int put_run(MDB_cursor *cursor, const struct log_evict_run *run)
     int error;
 
     event->gone = true;
+    event->blank =
+        e->expired_until != 0 ? EVENT_BLANK_EXPIRED : EVENT_NOT_BLANK;
     event->origin = run->origin;
     event->sequence = run->sequence;
     event->predecessor = run->predecessor;
@@ -272,7 +327,7 @@ static int put_all(struct log_evict *e, MDB_cursor *cursor)
 
     for (size_t n = 0; error == 0 && (more || n < e->run_count);) {
         if (!more || (n < e->run_count && e->runs[n].place < place)) {
-            error = put_run(cursor, &e->runs[n++]);
+            error = put_run(e, cursor, &e->runs[n++]);
         } else {
             MDB_val value = {.mv_size = record.len,
                              .mv_data = (void *)(uintptr_t)record.data};
@@ -310,7 +365,7 @@ static int write_runs(struct log_evict *e, MDB_cursor *cursor)
 
     for (size_t n = 0; error == 0 && n < e->run_count; n++) {
         if (e->runs[n].changed) {
-            error = put_run(cursor, &e->runs[n]);
+            error = put_run(e, cursor, &e->runs[n]);
         }
     }
     return error;
@@ -339,6 +394,7 @@ static void begin(struct log_evict *e)
     e->more = false;
     e->bytes = 0;
     e->kept_bytes = 0;
+    e->kept_count = 0;
     e->run_count = 0;
     e->open_count = 0;
     e->last = (struct vector){0};
@@ -371,8 +427,12 @@ int log_evict(struct log *log, MDB_cursor *cursor, struct log_evict *e)
     if (error != 0 || e->count == 0) {
         return error;
     }
-    log_thin_evicted(log, e->heavy.name_space, &e->last);
-    error = delete_places(cursor, buffer_view(&e->places));
+    log_residue_note(log, e->heavy.from - smaller(e->heavy.from, LEAD_PLACES));
+    if (e->expired_until == 0) {
+        log_thin_evicted(log, e->heavy.name_space, &e->last);
+    }
+    error = e->expired_until != 0 ? log_meta_allow_blanks(log, mdb_cursor_txn(cursor)) : 0;
+    error = error != 0 ? error : delete_places(cursor, buffer_view(&e->places));
     if (error != 0) {
         return error;
     }
@@ -399,6 +459,16 @@ void log_evict_settle(struct log *log, const struct log_evict *e)
         if (run->changed) {
             log_origin_join(log, run->origin, &joined);
         }
+    }
+    if (e->expired_until != 0) {
+        /* A walk that pending events end must not be repeated for ever. */
+        index_window_unmark(
+            log->index,
+            INDEX_TO_DROP,
+            0,
+            larger(smaller(e->end, e->expired_until),
+                   e->count == 0 ? e->heavy.from + BLOCK_SET_PLACES : 0));
+        return;
     }
     index_expire_before(log->index, e->heavy.name_space, e->end);
     index_share_walked(log->index, e->heavy.name_space, e->from);

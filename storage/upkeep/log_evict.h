@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Taking the oldest events of one namespace out of the middle of the log, for
- * log_trim(), in its transaction.
+ * log_trim(), in its transaction; or the expired events of all namespaces.
  *
  * log_evict() walks on from where the last walk ended and notes what goes; then
  * it deletes, and writes what stands for what has gone. What readers must know
@@ -32,6 +32,9 @@ struct log_evict_run {
 struct log_evict {
     /* To be filled in. */
     struct index_heavy heavy; /* whose; where the walk begins */
+    /* Not 0: expired events go instead, from `heavy.from` until this place, or
+     * until the walk has passed some blocks without any. */
+    uint64_t expired_until;
     size_t count_max;
     uint64_t bytes_max; /* about so much is to go */
     void (*on_evict)(void *context,
@@ -46,6 +49,7 @@ struct log_evict {
     /* Of the walk. */
     struct vector last; /* that goes, of each origin */
     uint64_t bytes;
+    size_t kept_count; /* records in a row */
     uint64_t end;  /* of the walk */
     uint64_t from; /* where the next begins */
     struct log_evict_run *open;

@@ -18,6 +18,7 @@ int log_move(struct log *log,
     if (log->failed) {
         return log_error_before(log, why);
     }
+    log_residue_note(log, 0);
     rc = log_append_moved(log, events, count, why);
     if (rc != 0) {
         return rc;

@@ -6,12 +6,12 @@
 #include "base/check.h"
 #include "storage/log/log_origin.h"
 #include "storage/log/log_seek.h"
+#include "storage/index/index_window.h"
 #include "storage/log/log_state.h"
 #include "storage/log/log_txn.h"
 
 #include <stdlib.h>
 
-#define DAMAGED_NAME "damaged"
 
 /* For each of the trees that a repair writes to. */
 #define TREE_PAGES 64
@@ -62,7 +62,24 @@ static bool is_there(const struct repairing *r)
 
 static size_t apart(MDB_val value, const struct record *record)
 {
-    return bytes_apart(bytes_of(value.mv_data, value.mv_size), record->whole);
+    size_t len =
+        value.mv_size == record->whole.len ? value.mv_size : RECORD_HEAD_BYTES;
+
+    return bytes_apart(bytes_of(value.mv_data, len),
+                       bytes_of(record->whole.data, len));
+}
+
+/* A peer may have made its copy blank since. Only the former length and the
+ * name are left to compare then. */
+static bool may_have_been(MDB_val value, const struct record *record)
+{
+    return record_may_have_been(bytes_of(value.mv_data, value.mv_size),
+                                record->whole) ||
+           (record->blank != EVENT_NOT_BLANK &&
+            value.mv_size == record_weight(record) &&
+            memcmp((const uint8_t *)value.mv_data + RECORD_NAME_OFFSET,
+                   record->whole.data + RECORD_NAME_OFFSET,
+                   RECORD_NAME_BYTES) == 0);
 }
 
 /* Where a record belongs, behind the place `after`: where what is damaged is
@@ -82,9 +99,7 @@ static uint64_t find_place(const struct repairing *r,
         MDB_val value;
         size_t now;
 
-        if (!get(r, place, &value) ||
-            !record_may_have_been(bytes_of(value.mv_data, value.mv_size),
-                                  record->whole) ||
+        if (!get(r, place, &value) || !may_have_been(value, record) ||
             log_read_record(value, &whole) == 0) {
             continue;
         }
@@ -139,6 +154,9 @@ static int mend(struct repairing *r,
                      .mv_data = (void *)(uintptr_t)record->whole.data};
     int error = set_aside(r, place);
 
+    if (error == 0 && record->blank != EVENT_NOT_BLANK) {
+        error = log_meta_allow_blanks(r->log, r->txn);
+    }
     if (error == 0) {
         error = log_txn_put(r->cursor, place, &value, 0);
     }
@@ -240,7 +258,7 @@ static int repair(struct repairing *r,
     if (error != 0) {
         return error;
     }
-    error = mdb_dbi_open(r->txn, DAMAGED_NAME, flags, &r->damaged);
+    error = mdb_dbi_open(r->txn, LOG_REPAIR_DATABASE, flags, &r->damaged);
     if (error == 0) {
         error = mdb_cursor_open(r->txn, r->log->events, &r->cursor);
     }
@@ -265,11 +283,12 @@ static void settle(struct log *log, const struct mended *m)
                                    .place = m->place};
 
     if (!index_has(log->index, record->channel, m->place)) {
-        index_add(log->index, record->channel, m->place, record->whole.len);
+        index_add(log->index, record->channel, m->place, record_weight(record));
     }
-    log_find_forget(log, record->channel, record->key, m->place);
-    log_find_add(log, record->channel, record->key, m->place);
+    log_find_forget(log, record_key_digest(record), m->place);
+    log_find_add(log, record_key_digest(record), m->place);
     log_find_link(log);
+    index_window_mark(log->index, INDEX_TO_SCRUB, m->place);
     log_origin_insert(log, record->origin, &event);
 }
 
@@ -303,6 +322,7 @@ int log_repair(struct log *log,
     }
     (void)log_grow_prepare(log, log->journal_pages + pages);
     r.mended = alloc_zero((count + 1) * sizeof(r.mended[0]));
+    log_residue_note(log, hole->after_place);
     error = repair(&r, records, count);
     for (size_t n = 0; error == 0 && n < r.count; n++) {
         if (hole->whole_place != 0) {

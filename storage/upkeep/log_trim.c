@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/larger.h"
 #include "storage/log/log_readers.h"
+#include "storage/index/index_window.h"
 #include "storage/log/log_state.h"
 #include "storage/log/log_txn.h"
 #include "storage/upkeep/log_evict.h"
@@ -25,6 +26,7 @@ struct step {
     bool lost; /* some of what went was damaged */
     struct buffer left;
     struct buffer gone;
+    uint64_t head;    /* lower places have gone; 0: none has in this step */
     size_t heads_end; /* in `gone`: what follows was not at the head */
 
     size_t quota; /* so many go for the sake of memory, and no others then:
@@ -35,21 +37,19 @@ struct step {
     struct log *log;
 };
 
-#define GONE_BYTES_MAX (3 * sizeof(uint64_t) + 2 * (1 + UINT8_MAX))
+#define GONE_BYTES_MAX (4 * sizeof(uint64_t) + 1 + UINT8_MAX)
 
 /* `record` is zeroed when it is corrupt. */
 static void gone_add(struct step *step,
                      uint64_t place,
-                     size_t record_bytes,
                      const struct record *record)
 {
     buffer_u64(&step->gone, place);
-    buffer_u64(&step->gone, record_bytes);
+    buffer_u64(&step->gone, record_weight(record));
     buffer_u64(&step->gone, record->origin);
     buffer_u8(&step->gone, (uint8_t)record->channel.len);
     buffer_append(&step->gone, record->channel);
-    buffer_u8(&step->gone, (uint8_t)record->key.len);
-    buffer_append(&step->gone, record->key);
+    buffer_u64(&step->gone, record_key_digest(record));
     check(!step->gone.overflowed);
 }
 
@@ -57,12 +57,11 @@ static void forget_gone(struct log *log, const struct step *step)
 {
     struct bytes rest = buffer_view(&step->gone);
     struct bytes channel;
-    struct bytes key;
+    uint64_t digest;
     uint64_t place;
     uint64_t record_bytes;
     uint64_t origin;
     uint8_t channel_len;
-    uint8_t key_len;
 
     while (rest.len > 0) {
         bool head = step->gone.len - rest.len < step->heads_end;
@@ -72,14 +71,16 @@ static void forget_gone(struct log *log, const struct step *step)
         check(bytes_take_u64(&rest, &origin));
         check(bytes_take_u8(&rest, &channel_len));
         check(bytes_take(&rest, channel_len, &channel));
-        check(bytes_take_u8(&rest, &key_len));
-        check(bytes_take(&rest, key_len, &key));
+        check(bytes_take_u64(&rest, &digest));
         if (channel_len > 0) {
-            index_drop_first(log->index, channel, place, record_bytes);
+            /* A dropped event need not be its namespace's oldest. */
+            (head || step->evict.expired_until == 0 ? index_drop_first
+                                                    : index_remove)(
+                log->index, channel, place, record_bytes);
             if (head) {
                 log_origin_forget(log, origin, place);
             }
-            log_find_forget(log, channel, key, place);
+            log_find_forget(log, digest, place);
         } else {
             log->corrupt_left_count++;
         }
@@ -132,13 +133,24 @@ static bool head_must_go(struct log *log,
            head_since(log, cursor) < step->older_than_ms;
 }
 
-/* Whether the head stays, and the oldest of another namespace go. */
+/* Whether the head stays, and expired events or the oldest of another namespace
+ * go. */
 static bool is_spared(const struct step *step,
                       uint64_t place,
                       const struct record *record)
 {
-    return step->shared && log_evict_spares(&step->evict.heavy, record) &&
-           log_window_since(step->log, place, record->sequence) >=
+    struct log *log = step->log;
+
+    if (!step->shared || record->gone) {
+        return false;
+    }
+    return (step->evict.expired_until != 0
+                ? !log_window_is_dead(
+                      log,
+                      record,
+                      index_state(log->index, record->channel, place, 0))
+                : log_evict_spares(&step->evict.heavy, record)) &&
+           log_window_since(log, place, record->sequence) >=
                step->older_than_ms;
 }
 
@@ -169,8 +181,9 @@ static int delete_head(struct log *log, MDB_cursor *cursor, struct step *step)
     } else {
         step->lost = true;
     }
-    gone_add(step, place, value.mv_size, &record);
+    gone_add(step, place, &record);
     step->count++;
+    step->head = place + 1;
     return mdb_cursor_del(cursor, 0);
 }
 
@@ -180,7 +193,7 @@ static void on_evict(void *context, uint64_t place, const struct record *record)
 
     index_leave(
         step->log->index, record->channel, record->origin, record->sequence);
-    gone_add(step, place, record->whole.len, record);
+    gone_add(step, place, record);
 }
 
 static int delete_heads(struct log *log,
@@ -223,7 +236,7 @@ static int evict(struct log *log,
     step->heads_end = step->gone.len;
     error = log_evict(log, cursor, e);
     step->count += e->count;
-    if (error == 0 && e->count == 0 && !e->more) {
+    if (error == 0 && e->count == 0 && !e->more && e->expired_until == 0) {
         step->shared = false; /* it has none that may go */
         step->heads_end = SIZE_MAX;
         error = delete_heads(log, txn, cursor, step);
@@ -266,14 +279,31 @@ static size_t memory_quota(struct log *log)
     return (size_t)(part * (double)index_count(log->index)) + 1;
 }
 
+/* Let expired events go instead of the heaviest namespace's, if any may. */
+static void prefer_expired(struct log *log, struct log_evict *e)
+{
+    const struct log_expiry *x = &log->expiry;
+    uint64_t from = index_window_marked(log->index, INDEX_TO_DROP, 0);
+    uint64_t until = x->spared_after + 1;
+
+    if (x->owed.linked_from != 0) {
+        until = smaller(until, x->owed.linked_from);
+    }
+    until -= until % BLOCK_SET_PLACES;
+    e->expired_until = from < until ? until : 0;
+    e->heavy.from = from < until ? from : e->heavy.from;
+}
+
 static void begin(struct log *log, struct step *step)
 {
     step->count = 0;
+    step->head = 0;
     step->lost = false;
     buffer_clear(&step->left);
     buffer_clear(&step->gone);
     step->quota = memory_quota(log);
     step->evict.heavy = index_share_heaviest(log->index, step->quota > 0);
+    prefer_expired(log, &step->evict);
     step->evict.count = 0;
     step->heads_end = SIZE_MAX;
 }
@@ -337,6 +367,11 @@ static int trim_once(struct log *log, struct step *step)
         return error;
     }
     forget_gone(log, step);
+    if (step->head > 0) {
+        log_residue_note(log, UINT64_MAX);
+        index_window_unmark(log->index, INDEX_TO_SCRUB, 0, step->head);
+        index_window_unmark(log->index, INDEX_TO_DROP, 0, step->head);
+    }
     if (step->spared) {
         log_evict_settle(log, &step->evict);
     }
@@ -358,8 +393,9 @@ static int trim_step(struct log *log, struct step *step, size_t *ret_count)
         }
         left -= step->count;
         *ret_count += step->count;
-    } while (left > 0 && step->count > 0 &&
-             (step->evict.count > 0 || step->quota > 0));
+    } while (left > 0 && ((step->spared && step->evict.expired_until != 0) ||
+                          (step->count > 0 &&
+                           (step->evict.count > 0 || step->quota > 0))));
     if (left > 0) {
         log->trim_floor = UINT64_MAX;
         if (log->pressed) {

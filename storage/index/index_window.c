@@ -1,0 +1,222 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Changes of windows and floors. A channel's expired events are a function of
+ * both, so each change recomputes them for the affected namespaces. */
+#include "storage/index/index_window.h"
+
+#include "base/alloc.h"
+#include "base/larger.h"
+#include "storage/index/index_channel.h"
+
+#include <stdlib.h>
+
+bool index_window_is_floored(struct index_channel *c, uint64_t place)
+{
+    for (size_t n = 0; n < c->space->floor_count; n++) {
+        const struct index_floor *f = &c->space->floors[n];
+
+        if (place < f->expired_before ||
+            index_channel_left_by(c, &f->window, place, f->last_place)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void follow(struct map_node *node, void *context)
+{
+    struct index *i = context;
+    struct index_channel *c = map_entry(node, struct index_channel, node);
+    uint32_t low = 0;
+
+    if (c->space->revision != i->revision) {
+        return;
+    }
+    index_share_channel(i, c, false);
+    index_channel_follow(c);
+    index_share_channel(i, c, true);
+    for (uint32_t high = c->space->floor_count > 0 ? c->count : 0;
+         low < high;) {
+        uint32_t middle = low + (high - low) / 2;
+
+        if (index_window_is_floored(c, index_channel_place(c, middle))) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    index_channel_expire_to(c, low);
+}
+
+/* Have the next follow() visit the channels of `s`. True: it has any. */
+static bool revise(struct index *i, struct index_space *s)
+{
+    s->revision = i->revision;
+    s->keeps_sizes = i->keeps_sizes || s->window.bytes_max < INDEX_UNLIMITED;
+    for (size_t n = 0; n < s->floor_count; n++) {
+        s->keeps_sizes |= s->floors[n].window.bytes_max < INDEX_UNLIMITED;
+    }
+    return s->channel_count > 0;
+}
+
+void index_window_set(struct index *i,
+                      const struct index_change *changes,
+                      size_t count)
+{
+    INDEX_HOLD(i);
+    bool any_channel = false;
+
+    i->revision++;
+    for (size_t n = 0; n < count; n++) {
+        struct index_space *s = index_channel_space(i, changes[n].name_space);
+
+        s->window = changes[n].window;
+        s->expired_before = changes[n].expired_before;
+        any_channel |= revise(i, s);
+    }
+    if (any_channel) {
+        map_each(&i->channels, follow, i);
+    }
+}
+
+static void clear_floors(struct map_node *node, void *context)
+{
+    struct index_space *s = map_entry(node, struct index_space, node);
+
+    if (s->floor_count > 0) {
+        s->floor_count = 0;
+        (void)revise(context, s);
+    }
+}
+
+void index_window_floors(struct index *i,
+                         const struct index_floor *floors,
+                         size_t count)
+{
+    INDEX_HOLD(i);
+
+    i->revision++;
+    map_each(&i->spaces, clear_floors, i);
+    i->floors = alloc_resize(i->floors, (count + 1) * sizeof(*floors));
+    for (size_t n = 0; n < count; n++) {
+        struct index_space *s = index_channel_space(i, floors[n].name_space);
+
+        i->floors[n] = floors[n];
+        i->floors[n].name_space = s->node.key;
+        s->floors = &i->floors[n - s->floor_count];
+        s->floor_count++;
+        (void)revise(i, s);
+    }
+    map_each(&i->channels, follow, i);
+}
+
+static void revise_any(struct map_node *node, void *context)
+{
+    (void)revise(context, map_entry(node, struct index_space, node));
+}
+
+void index_window_keep_sizes(struct index *i, bool keep)
+{
+    INDEX_HOLD(i);
+
+    if (i->keeps_sizes != keep) {
+        i->keeps_sizes = keep;
+        i->revision++;
+        map_each(&i->spaces, revise_any, i);
+        map_each(&i->channels, follow, i);
+    }
+}
+
+void index_expire_before(struct index *i,
+                         struct bytes name_space,
+                         uint64_t place)
+{
+    INDEX_HOLD(i);
+    struct index_space *s = index_channel_space(i, name_space);
+
+    s->expired_before = larger(s->expired_before, place);
+}
+
+uint64_t index_expired_before(struct index *i, struct bytes name_space)
+{
+    INDEX_HOLD(i);
+    const struct index_space *s = index_channel_space(i, name_space);
+
+    return index_channel_keeps_none(s) ? INDEX_UNLIMITED
+                                       : larger(s->expired_before, s->from);
+}
+
+void index_window_note_expired(struct index_channel *c, uint32_t from)
+{
+    struct block_set *marks = c->space->index->marks;
+
+    for (; from < c->expired; from++) {
+        uint64_t place = index_channel_place(c, from);
+
+        block_set_add(&marks[INDEX_TO_SCRUB], place);
+        block_set_add(&marks[INDEX_TO_DROP], place);
+    }
+}
+
+void index_window_mark(struct index *i, enum index_task task, uint64_t place)
+{
+    INDEX_HOLD(i);
+
+    block_set_add(&i->marks[task], place);
+}
+
+uint64_t index_window_marked(struct index *i,
+                             enum index_task task,
+                             uint64_t from)
+{
+    INDEX_HOLD(i);
+
+    return block_set_next(&i->marks[task], from);
+}
+
+void index_window_unmark(struct index *i,
+                         enum index_task task,
+                         uint64_t from,
+                         uint64_t until)
+{
+    INDEX_HOLD(i);
+
+    block_set_remove(&i->marks[task], from, until);
+}
+
+static void mark_range(struct index *i,
+                       struct bytes pattern,
+                       uint64_t from,
+                       uint64_t until,
+                       bool expired)
+{
+    while (from < until &&
+           (from = index_prefix_nearest(i, pattern, from, false)) < until) {
+        index_window_mark(i, INDEX_TO_SCRUB, from);
+        if (expired) {
+            index_window_mark(i, INDEX_TO_DROP, from);
+        }
+        from += BLOCK_SET_PLACES - from % BLOCK_SET_PLACES;
+    }
+}
+
+/* The channel "/a" is not below the prefix "/a/". */
+void index_window_mark_aged(struct index *i,
+                            struct bytes name_space,
+                            uint64_t from,
+                            uint64_t until)
+{
+    char prefix[UINT8_MAX + 2] = "/";
+    size_t len = smaller(name_space.len, UINT8_MAX);
+
+    if (len > 0) {
+        memcpy(prefix + 1, name_space.data, len);
+        prefix[len + 1] = '/';
+        mark_range(i, bytes_of(prefix, len + 1), larger(from, 1), until, true);
+        mark_range(i, bytes_of(prefix, len + 2), larger(from, 1), until, true);
+    }
+}
+
+void index_window_mark_pattern(struct index *i, struct bytes pattern)
+{
+    mark_range(i, pattern, 1, UINT64_MAX, false);
+}

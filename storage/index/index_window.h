@@ -1,0 +1,58 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Floors, which keep expired events from returning when a window grows, and the
+ * marks by which the log finds expired events without reading all records. Only
+ * the log thread calls these functions. */
+#ifndef STORAGE_INDEX_INDEX_WINDOW_H
+#define STORAGE_INDEX_INDEX_WINDOW_H
+
+#include "storage/index/block_set.h"
+#include "storage/index/index.h"
+
+/* A struct log_floor in places. */
+struct index_floor {
+    struct bytes name_space;
+    struct index_window window;
+    uint64_t last_place;     /* while the namespace had that window */
+    uint64_t expired_before; /* lower places were too old by then */
+};
+
+/* Replace all floors. Those of one namespace are adjacent in `floors`, which is
+ * copied. It takes one pass over all channels. */
+void index_window_floors(struct index *i,
+                         const struct index_floor *floors,
+                         size_t count);
+
+/* Keep the size of each record, or stop doing so where no window needs it. The
+ * log keeps them until it knows its windows, so that a limit of bytes expires
+ * the same events after a restart. */
+void index_window_keep_sizes(struct index *i, bool keep);
+
+/* Each task has its own marks. A mark stands for a block of places, and may
+ * outlive its reason. The index marks what expires by count or bytes. */
+enum index_task {
+    INDEX_TO_SCRUB, /* the block may have content that must leave the disk */
+    INDEX_TO_DROP,  /* it may have expired events, which a full log drops */
+    INDEX_TASKS,
+};
+
+/* As block_set_add(), block_set_next() and block_set_remove(). */
+void index_window_mark(struct index *i, enum index_task task, uint64_t place);
+uint64_t index_window_marked(struct index *i,
+                             enum index_task task,
+                             uint64_t from);
+void index_window_unmark(struct index *i,
+                         enum index_task task,
+                         uint64_t from,
+                         uint64_t until);
+
+/* Mark a namespace's events in [from, until), which have expired by age. */
+void index_window_mark_aged(struct index *i,
+                            struct bytes name_space,
+                            uint64_t from,
+                            uint64_t until);
+
+/* Mark all events of a pattern, as index_prefix_nearest() takes it, for
+ * INDEX_TO_SCRUB. */
+void index_window_mark_pattern(struct index *i, struct bytes pattern);
+
+#endif

@@ -1,0 +1,287 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A page of a tree has a head, the offsets of its nodes, a gap, and the nodes.
+ * A long value has pages of its own, which end with a gap. */
+#include "storage/upkeep/lmdb_page.h"
+
+#include "base/alloc.h"
+#include "base/cleanup.h"
+#include "base/larger.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#define MAGIC UINT32_C(0xBEEFC0DE)
+#define DATA_VERSION 1
+#define PAGE_BRANCH 1
+#define PAGE_LEAF 2
+#define PAGE_OVERFLOW 4
+#define NODE_OVERFLOWS 1
+#define CHUNK_BYTES ((size_t)64 << 10)
+
+struct page_head {
+    size_t number;
+    uint16_t unused;
+    uint16_t flags;
+    union {
+        uint16_t gap[2];
+        uint32_t page_count; /* of a long value */
+    };
+};
+
+/* In a branch, `size` and `flags` hold the number of the child. */
+struct node_head {
+    uint32_t size;
+    uint16_t flags;
+    uint16_t key_len;
+};
+
+struct tree {
+    uint32_t unused;
+    uint16_t flags;
+    uint16_t depth;
+    size_t counts[4];
+    size_t root;
+};
+
+struct meta_page {
+    struct page_head head;
+    uint32_t magic;
+    uint32_t version;
+    size_t map[2];
+    struct tree trees[2];
+    size_t last_page;
+    size_t txn_id;
+};
+
+static int read_at(struct lmdb_file *f, uint64_t at, void *ret, size_t len)
+{
+    ssize_t n = pread(f->fd, ret, len, (off_t)at);
+
+    f->read_count += (len + f->page_bytes - 1) / f->page_bytes;
+    return n == (ssize_t)len ? 0 : n < 0 ? errno : ENODATA;
+}
+
+/* `bytes` are what the file has at `at`. */
+static int zero(struct lmdb_file *f, uint64_t at, uint8_t *bytes, size_t len)
+{
+    ssize_t n;
+
+    if (len == 0 || (bytes[0] == 0 && memcmp(bytes, bytes + 1, len - 1) == 0)) {
+        return 0;
+    }
+    memset(bytes, 0, len);
+    f->written = true;
+    n = pwrite(f->fd, bytes, len, (off_t)at);
+    return n == (ssize_t)len ? 0 : n < 0 ? errno : ENOSPC;
+}
+
+int lmdb_page_wipe_bytes(struct lmdb_file *f, uint64_t from, uint64_t until)
+{
+    uint8_t chunk[CHUNK_BYTES];
+    int error = 0;
+
+    for (; error == 0 && from < until; from += CHUNK_BYTES) {
+        size_t len = smaller(until - from, CHUNK_BYTES);
+
+        error = read_at(f, from, chunk, len);
+        error = error != 0 ? error : zero(f, from, chunk, len);
+    }
+    return error;
+}
+
+static int wipe_value_end(struct lmdb_file *f, size_t number, uint64_t size)
+{
+    uint64_t at = (uint64_t)number * f->page_bytes;
+    struct page_head head;
+    int error = read_at(f, at, &head, sizeof(head));
+
+    if (error == ENODATA ||
+        (error == 0 &&
+         (head.number != number || head.flags != PAGE_OVERFLOW ||
+          head.page_count == 0))) {
+        f->damaged_count++;
+        return 0;
+    }
+    /* The value's last page, so that no damaged count reaches further. */
+    size += sizeof(head);
+    return error != 0 || (size - 1) / f->page_bytes != head.page_count - 1
+               ? error
+               : lmdb_page_wipe_bytes(
+                     f, at + size, at + head.page_count * f->page_bytes);
+}
+
+static size_t node_count(const uint8_t *page)
+{
+    struct page_head head;
+
+    memcpy(&head, page, sizeof(head));
+    return (head.gap[0] - sizeof(head)) / sizeof(uint16_t);
+}
+
+/* Returns the offset of the node's key. */
+static size_t node_at(const uint8_t *page, size_t n, struct node_head *ret)
+{
+    uint16_t at;
+
+    memcpy(&at, page + sizeof(struct page_head) + n * sizeof(at), sizeof(at));
+    if (ret != NULL) {
+        memcpy(ret, page + at, sizeof(*ret));
+    }
+    return at + sizeof(*ret);
+}
+
+/* Whether its gap lies between all of its offsets and all of its nodes. */
+static bool is_sound(const struct lmdb_file *f,
+                     const uint8_t *page,
+                     size_t number,
+                     unsigned depth)
+{
+    struct page_head head;
+    size_t first = f->page_bytes;
+
+    memcpy(&head, page, sizeof(head));
+    if (head.number != number ||
+        head.flags != (depth > 1 ? PAGE_BRANCH : PAGE_LEAF) ||
+        head.gap[0] < sizeof(head) || head.gap[0] > head.gap[1] ||
+        head.gap[1] > f->page_bytes) {
+        return false;
+    }
+    for (size_t n = 0; n < node_count(page); n++) {
+        size_t key_at = node_at(page, n, NULL);
+
+        if (key_at > f->page_bytes) {
+            return false;
+        }
+        first = smaller(first, key_at - sizeof(struct node_head));
+    }
+    return first == head.gap[1];
+}
+
+static int wipe_values(struct lmdb_file *f, const uint8_t *page)
+{
+    int error = 0;
+
+    for (size_t n = 0; error == 0 && n < node_count(page); n++) {
+        struct node_head node;
+        size_t at = node_at(page, n, &node) + node.key_len;
+        size_t number;
+
+        if (node.flags == NODE_OVERFLOWS &&
+            at + sizeof(number) <= f->page_bytes) {
+            memcpy(&number, page + at, sizeof(number));
+            error = wipe_value_end(f, number, node.size);
+        }
+    }
+    return error;
+}
+
+/* The key of a branch's node; the first has none, and neither has one beyond
+ * the last. */
+static uint64_t key_of(const struct lmdb_file *f,
+                       const uint8_t *page,
+                       size_t n,
+                       uint64_t none)
+{
+    uint64_t key = none;
+
+    if (n > 0 && n < node_count(page) &&
+        node_at(page, n, NULL) + sizeof(key) <= f->page_bytes) {
+        memcpy(&key, page + node_at(page, n, NULL), sizeof(key));
+    }
+    return key;
+}
+
+/* A page, and the keys [low, high) that it has. */
+struct visit {
+    size_t number;
+    unsigned depth; /* 1: a leaf */
+    uint64_t low;
+    uint64_t high;
+};
+
+static bool is_wanted(const struct lmdb_range *r, const struct visit *v)
+{
+    return r == NULL ||
+           (v->high > r->from && (v->depth > 1 || v->low <= r->skip_after ||
+                                  v->high > r->skip_before));
+}
+
+/* EAGAIN: the range's read_max is reached. The depth of the recursion is the
+ * tree's. */
+/* NOLINTNEXTLINE(misc-no-recursion) */
+static int wipe_page(struct lmdb_file *f, struct visit v, struct lmdb_range *r)
+{
+    AUTO_FREE uint8_t *page = alloc_raw(f->page_bytes);
+    uint64_t at = (uint64_t)v.number * f->page_bytes;
+    struct page_head head;
+    int error = read_at(f, at, page, f->page_bytes);
+
+    if (error == ENODATA ||
+        (error == 0 && !is_sound(f, page, v.number, v.depth))) {
+        f->damaged_count++;
+        return 0;
+    }
+    if (error == 0) {
+        memcpy(&head, page, sizeof(head));
+        error = zero(
+            f, at + head.gap[0], page + head.gap[0], head.gap[1] - head.gap[0]);
+    }
+    if (error != 0 || v.depth == 1) {
+        return error != 0 ? error : wipe_values(f, page);
+    }
+    for (size_t n = 0; error == 0 && n < node_count(page); n++) {
+        struct visit child = {.depth = v.depth - 1,
+                              .low = key_of(f, page, n, v.low),
+                              .high = key_of(f, page, n + 1, v.high)};
+        struct node_head node;
+
+        (void)node_at(page, n, &node);
+        child.number = (size_t)((uint64_t)node.flags << 32 | node.size);
+        if (r != NULL && f->read_count >= r->read_max && child.low > r->from) {
+            r->from = child.low;
+            return EAGAIN;
+        }
+        error = is_wanted(r, &child) ? wipe_page(f, child, r) : 0;
+    }
+    return error;
+}
+
+static int wipe_tree(struct lmdb_file *f,
+                     const struct tree *tree,
+                     struct lmdb_range *range)
+{
+    const struct visit root = {tree->root, tree->depth, 0, UINT64_MAX};
+    int error = tree->depth > 0 ? wipe_page(f, root, range) : 0;
+
+    if (error == 0 && range != NULL) {
+        range->from = UINT64_MAX;
+    }
+    return error == EAGAIN ? 0 : error;
+}
+
+int lmdb_page_wipe_tree(struct lmdb_file *f,
+                        struct bytes entry,
+                        struct lmdb_range *range)
+{
+    struct tree tree;
+
+    if (entry.len != sizeof(tree)) {
+        return ENOTSUP;
+    }
+    memcpy(&tree, entry.data, sizeof(tree));
+    return wipe_tree(f, &tree, range);
+}
+
+int lmdb_page_wipe_roots(struct lmdb_file *f, size_t txn_id)
+{
+    struct meta_page meta;
+    int error = read_at(f, txn_id % 2 * f->page_bytes, &meta, sizeof(meta));
+
+    if (error == 0 && (meta.magic != MAGIC || meta.version != DATA_VERSION ||
+                       meta.txn_id != txn_id)) {
+        return ENOTSUP;
+    }
+    error = error != 0 ? error : wipe_tree(f, &meta.trees[0], NULL);
+    return error != 0 ? error : wipe_tree(f, &meta.trees[1], NULL);
+}

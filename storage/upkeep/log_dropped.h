@@ -1,0 +1,26 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What readers miss of the expired events that a full log has dropped. Those
+ * are in no index any more, and live events of their namespaces lie between
+ * them. Any thread. */
+#ifndef STORAGE_UPKEEP_LOG_DROPPED_H
+#define STORAGE_UPKEEP_LOG_DROPPED_H
+
+#include "storage/log/log.h"
+
+/* For the namespace of `channel`: a place up to which events were dropped, or
+ * 0; and in `ret_since` a place at which the log ended when all of them had
+ * expired by count or bytes. It is raised before the events leave. */
+uint64_t log_dropped_until(struct log *log,
+                           struct bytes channel,
+                           uint64_t *ret_since);
+
+/* Whether the reader may lack dropped events of its channel, which has nothing
+ * to deliver up to `place`. Returns 1 if so, and raises `to` to cover them; 0;
+ * or RC_IO. */
+int log_dropped_missed(struct log *log,
+                       const struct log_reader *reader,
+                       uint64_t place,
+                       struct vector *to,
+                       struct why *why);
+
+#endif

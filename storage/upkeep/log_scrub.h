@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Scrubbing replaces erased and expired events with blank records
+ * (base/event/event.h). It reads only the blocks that the index has marked with
+ * INDEX_TO_SCRUB. The old bytes stay in the files until a wipe (log_wipe.h).
+ * Only the log thread. */
+#ifndef STORAGE_UPKEEP_LOG_SCRUB_H
+#define STORAGE_UPKEEP_LOG_SCRUB_H
+
+#include "storage/log/log.h"
+
+/* One pass over the marks. */
+struct log_scrub {
+    bool (*is_erased)(void *context, const struct record *record);
+    void *context;
+
+    /* Expired events keep their content and their mark unless they are older
+     * than this Unix time, and while they are owed (log_window_owe()). */
+    uint64_t expired_before_ms;
+
+    uint64_t from;  /* the next place; UINT64_MAX: the pass has ended */
+    uint64_t until; /* marks from here on are left to the next pass */
+    uint64_t count; /* of the records that it has made blank */
+};
+
+/* Continue the pass in one transaction of a few megabytes. Errors as
+ * log_append(); after RC_NO_SPACE, the step can be repeated. */
+int log_scrub_step(struct log *log, struct log_scrub *pass, struct why *why);
+
+#endif

@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A wipe overwrites with zeros what deleted and scrubbed records have left in
+ * the log's files. Such bytes are in five places:
+ *
+ *   - the journal, which is only overwritten as far as it is used
+ *   - the database of damaged records
+ *   - LMDB's pool of page buffers, from which they reach any new page
+ *   - the unused part of pages that are in use
+ *   - free pages, and pages beyond the last one
+ *
+ * LMDB has no call for the last two, so a wipe writes to data.mdb itself,
+ * between transactions. It changes no byte that LMDB reads, so a power cut
+ * during a wipe loses nothing. Only the log thread. */
+#ifndef STORAGE_UPKEEP_LOG_WIPE_H
+#define STORAGE_UPKEEP_LOG_WIPE_H
+
+#include "storage/log/log.h"
+
+enum log_wipe_phase {
+    LOG_WIPE_DONE,
+    LOG_WIPE_BUFFERS,
+    LOG_WIPE_EVENTS,
+    LOG_WIPE_READERS, /* it waits for another process that reads the log */
+    LOG_WIPE_FREE,
+};
+
+/* Zero it once, and use it for every wipe of the log. */
+struct log_wipe {
+    enum log_wipe_phase phase;
+    uint64_t from;       /* earlier places are in pages that are still clean */
+    uint64_t last_place; /* when this wipe began */
+    uint64_t next;       /* place or page */
+    uint64_t txn_id;     /* all residue is in pages that were free by then */
+    uint64_t damaged_count; /* of pages that it could not interpret */
+};
+
+/* Begin a wipe, also in place of one that has not ended. It is done at once if
+ * nothing was deleted or scrubbed since the last. */
+void log_wipe_begin(struct log *log, struct log_wipe *w);
+
+/* Continue with a few megabytes. After an error other than RC_IO, the step can
+ * be repeated. RC_UNSUPPORTED: this LMDB has an unknown layout of pages. */
+int log_wipe_step(struct log *log, struct log_wipe *w, struct why *why);
+
+#endif
