@@ -200,7 +200,13 @@ static bool is_ready(const struct hub *h, struct moment now)
     bool alone = !h->options.joins && membership_size(h->membership) == 1;
     bool linked = hub_links_open_count(h) > 0 && hub_links_with_all(h);
 
-    return (waited || alone || linked) &&
+    /* Readers must not get what was erased while this node was away. A peer
+     * whose disk hangs does not respond, but has sent its updates by then. */
+    bool informed = hub_copies_heard_all(h) ||
+                    now.mono_ms >=
+                        ready_by_ms(h) + h->options.settings.join_timeout_ms;
+
+    return (waited || alone || linked) && informed &&
            !membership_is_refused(h->membership) &&
            replication_caught_up(h->replication);
 }

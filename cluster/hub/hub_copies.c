@@ -96,6 +96,21 @@ void *hub_copies_next(struct hub *h, struct moment now, unsigned *ret_copies)
     return change;
 }
 
+/* A peer sends SYNCED behind all of its own updates. */
+bool hub_copies_heard_all(const struct hub *h)
+{
+    list_each(node, &h->links)
+    {
+        const struct hub_sync *s =
+            &list_entry(node, struct hub_link, node)->sync;
+
+        if (s->supported && s->confirmed == 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
 static void send_edition(struct hub_link *l, enum peer_kind kind, uint64_t e)
 {
     check(link_send(l->link, &(struct peer_frame){.kind = kind, .nonce = e}) ==
@@ -106,10 +121,11 @@ static void send_edition(struct hub_link *l, enum peer_kind kind, uint64_t e)
 void hub_copies_send(struct hub *h, struct hub_link *l)
 {
     struct hub_sync *s = &l->sync;
+    uint64_t wanted = larger(h->awaited_edition, h->ready ? 0 : 1);
 
     if (s->supported && s->requested == s->confirmed &&
-        s->confirmed < h->awaited_edition && link_takes_news(l->link)) {
-        s->requested = h->awaited_edition;
+        s->confirmed < wanted && link_takes_news(l->link)) {
+        s->requested = wanted;
         send_edition(l, PEER_SYNC, s->requested);
     }
     if (s->owed != 0 && registry_is_kept(h->options.registry, s->owed_at) &&

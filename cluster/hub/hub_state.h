@@ -129,6 +129,10 @@ void hub_copies_send(struct hub *h, struct hub_link *l);
 void hub_copies_frame(struct hub *h,
                       struct hub_link *l,
                       const struct peer_frame *frame);
+
+/* Whether each open link has brought its peer's registry. */
+bool hub_copies_heard_all(const struct hub *h);
+
 uint64_t hub_copies_deadline_ms(const struct hub *h);
 
 /* hub_clock.c: compare our clock with the others'. */

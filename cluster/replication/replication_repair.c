@@ -153,6 +153,7 @@ void replication_repair_close(struct replication *r,
 }
 
 struct giving {
+    const struct replication_peer *peer;
     const struct peer_fetch *fetch;
     struct peer_events_writer writer;
     uint64_t next_place;
@@ -163,10 +164,11 @@ struct giving {
 static bool give(void *context, const struct replication_record *record)
 {
     struct giving *g = context;
+    struct bytes bytes = replication_record_for(g->peer, record);
     uint8_t *room;
 
     g->next_place = record->place + 1;
-    g->read_bytes += record->bytes.len;
+    g->read_bytes += bytes.len;
     if (record->origin != g->fetch->origin ||
         record->sequence <= g->fetch->after) {
         return true;
@@ -174,11 +176,11 @@ static bool give(void *context, const struct replication_record *record)
     g->done = record->sequence >= g->fetch->until ||
               g->writer.out->len >= FETCHED_BYTES_MAX;
     if (record->sequence <= g->fetch->until) {
-        room = peer_events_add(&g->writer, record->bytes.len);
+        room = peer_events_add(&g->writer, bytes.len);
         if (room == NULL) {
             g->done = true;
         } else {
-            memcpy(room, record->bytes.data, record->bytes.len);
+            memcpy(room, bytes.data, bytes.len);
         }
     }
     return !g->done;
@@ -203,7 +205,7 @@ void replication_repair_fetch(struct replication *r,
                               const struct peer_fetch *fetch)
 {
     const struct replication_options *o = &r->options;
-    struct giving g = {.fetch = fetch, .next_place = seek(o, fetch)};
+    struct giving g = {.peer = peer, .fetch = fetch, .next_place = seek(o, fetch)};
     struct peer_frame frame = {.kind = PEER_FETCHED};
     uint64_t place;
 

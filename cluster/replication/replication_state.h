@@ -87,6 +87,7 @@ struct replication_peer {
     struct vector told_safe; /* and to be safe */
     struct replication_gap gaps[REPLICATION_GAPS_MAX]; /* not behind us */
     size_t gap_count;
+    bool blanks;          /* it has PEER_FEATURE_BLANKS */
     bool engines;         /* it has PEER_FEATURE_ENGINES */
     bool told_partitions; /* `told` may list some */
     bool outdated;        /* that was reported */
@@ -350,5 +351,12 @@ void replication_repair_fetch(struct replication *r,
 /* The peer has gone: what it was asked for is asked of the next. */
 void replication_repair_close(struct replication *r,
                               const struct replication_peer *peer);
+
+/* The record in a form that the peer can read. */
+static inline struct bytes replication_record_for(
+    const struct replication_peer *peer, const struct replication_record *r)
+{
+    return r->stand_in.len > 0 && !peer->blanks ? r->stand_in : r->bytes;
+}
 
 #endif

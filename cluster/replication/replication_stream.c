@@ -109,6 +109,7 @@ static bool pass(struct stream_walk *w, const struct replication_record *record)
 
 static bool add(struct stream_walk *w, const struct replication_record *record)
 {
+    struct bytes bytes = replication_record_for(w->peer, record);
     uint8_t *room;
 
     if (!w->writing) {
@@ -120,11 +121,11 @@ static bool add(struct stream_walk *w, const struct replication_record *record)
         w->sent_before = vector_get(&w->peer->sent, record->origin);
         w->first_place = record->place;
     }
-    room = peer_events_add(&w->writer, record->bytes.len);
+    room = peer_events_add(&w->writer, bytes.len);
     if (room == NULL) {
         return false;
     }
-    memcpy(room, record->bytes.data, record->bytes.len);
+    memcpy(room, bytes.data, bytes.len);
     (void)vector_set(&w->peer->sent, record->origin, record->sequence);
     return true;
 }

@@ -82,6 +82,9 @@ enum peer_kind {
 /* In HELLO: the sender responds to SURVEY. */
 #define PEER_FEATURE_SURVEYS UINT64_C(8)
 
+/* It reads blank records. Any other peer gets stand-ins for them. */
+#define PEER_FEATURE_BLANKS UINT64_C(16)
+
 /* Who the sender is. Both vectors are without a floor (VECTOR_FLOOR), which is
  * each node's own. */
 struct peer_hello {
