@@ -336,6 +336,18 @@ static const struct problem_row table[PROBLEM_COUNT] = {
         "and may have until (a future time in Unix seconds) or undo"),
     [PROBLEM_REVOCATION_UNKNOWN] =
         ALIKE(404, "NotFoundException", "This credential or id is not revoked"),
+    [PROBLEM_ERASURE_MALFORMED] = ALIKE(
+        400,
+        "BadRequestException",
+        "An erasure takes one channel, up to 100 identifiers of events, and no "
+        "other parameter; its status takes the channel and its id"),
+    [PROBLEM_ERASURES_TOO_MANY] =
+        ALIKE(409,
+              "ConflictException",
+              "The erasure limit is reached: an erasure makes room a day after "
+              "log.age_max has passed"),
+    [PROBLEM_ERASURE_UNKNOWN] = ALIKE(
+        404, "NotFoundException", "The channel has no erasure with this id"),
     [PROBLEM_QUESTION_MALFORMED] =
         ALIKE(400,
               "BadRequestException",

@@ -393,6 +393,7 @@ enum http_request_method http_request_method(const struct http_request *r)
     return method == HTTP_GET       ? HTTP_REQUEST_GET
            : method == HTTP_HEAD    ? HTTP_REQUEST_HEAD
            : method == HTTP_POST    ? HTTP_REQUEST_POST
+           : method == HTTP_DELETE  ? HTTP_REQUEST_DELETE
            : method == HTTP_OPTIONS ? HTTP_REQUEST_OPTIONS
                                     : HTTP_REQUEST_OTHER;
 }

@@ -6,6 +6,8 @@ libnode_a_SOURCES = \
 	%D%/api/cluster_api.h \
 	%D%/api/control_api.c \
 	%D%/api/control_api.h \
+	%D%/api/erasure_api.c \
+	%D%/api/erasure_api.h \
 	%D%/api/http_admin.c \
 	%D%/api/http_admin.h \
 	%D%/api/http_api.c \
@@ -151,6 +153,7 @@ libnode_a_SOURCES = \
 	%D%/fanout/format.h \
 	%D%/fanout/log_page.c \
 	%D%/fanout/log_page.h \
+	%D%/fanout/log_page_dropped.c \
 	%D%/fanout/replay.c \
 	%D%/fanout/replay.h \
 	%D%/fanout/replay_find.c \
@@ -266,6 +269,8 @@ libnode_a_SOURCES = \
 	%D%/monitor/inspect/connection_row.h \
 	%D%/monitor/inspect/connection_walk.c \
 	%D%/monitor/inspect/connection_walk.h \
+	%D%/monitor/inspect/erasure_topic.c \
+	%D%/monitor/inspect/erasure_topic.h \
 	%D%/monitor/inspect/sink_fate.c \
 	%D%/monitor/inspect/sink_fate.h \
 	%D%/monitor/inspect/sink_history.c \
@@ -287,6 +292,16 @@ libnode_a_SOURCES = \
 	%D%/outcome/sink_ledger.h \
 	%D%/outcome/sink_redact.c \
 	%D%/outcome/sink_redact.h \
+	%D%/erasure/eligibility.c \
+	%D%/erasure/eligibility.h \
+	%D%/erasure/erasure.c \
+	%D%/erasure/erasure.h \
+	%D%/erasure/erasure_table.c \
+	%D%/erasure/erasure_table.h \
+	%D%/erasure/erasure_text.c \
+	%D%/erasure/erasure_text.h \
+	%D%/erasure/floor.c \
+	%D%/erasure/floor.h \
 	%D%/presence/connection_event.c \
 	%D%/presence/connection_event.h \
 	%D%/presence/connection_record.c \

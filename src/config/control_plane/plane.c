@@ -19,6 +19,7 @@
 #include "src/io/os/logger.h"
 #include "src/node/api/control_api.h"
 #include "src/node/auth/token.h"
+#include "src/config/control_plane/plane_floors.h"
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -234,6 +235,11 @@ static void keep(const struct plane_work *w,
         buffer_blob(&changes, bytes_text(FILE_KEY));
         buffer_blob(&changes, remembered);
     }
+    plane_floors_put(w->plane->registry,
+                     &w->change.catalog,
+                     w->plane->config,
+                     w->validated,
+                     w->node.log_age_max_ms);
     catalog_changes(&w->change.catalog, &changes);
     registry_put_all(
         w->plane->registry, w->now_ms, buffer_view(&changes), first);

@@ -292,6 +292,10 @@ static const struct settings_entry node_entries[] = {
     DURATION("log.age_max", server.log_thread.age_max_ms,
              "24h", 1 * SECOND, 3650 * DAY,
              "Maximum retention time of events."),
+    DURATION("log.scrub_after", server.log_thread.scrub_after_ms,
+             "15min", 0, 3650 * DAY,
+             "Time within which the content of an expired event leaves the "
+             "disk. 0 turns this off; erasure still removes content."),
 
     BOOL("metrics.aliases", server.loop.shard.metric_aliases, "true",
          "Whether /metrics also exports counters under their deprecated "

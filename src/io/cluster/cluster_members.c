@@ -129,6 +129,23 @@ static struct cluster_lag measure(const struct cluster_members *m,
     return ret;
 }
 
+/* The first place that a member lacks; 0: there is none. */
+static uint64_t first_lacked(const struct cluster_members *m, bool linked)
+{
+    uint64_t first = 0;
+
+    for (size_t i = 0; i < m->lag_count; i++) {
+        const struct cluster_lag *l = &m->lags[i];
+
+        if (l->basis != CLUSTER_BASIS_NONE &&
+            (!linked || l->basis == CLUSTER_BASIS_LINK) && l->lag.place > 0 &&
+            (first == 0 || l->lag.place < first)) {
+            first = l->lag.place;
+        }
+    }
+    return first;
+}
+
 void cluster_members_measure(struct cluster_members *m, const struct hub *hub)
 {
     const struct membership *members = hub_membership(hub);
@@ -146,6 +163,8 @@ void cluster_members_measure(struct cluster_members *m, const struct hub *hub)
     m->lags = lags;
     m->lag_count = count;
     hub_have(hub, &m->due);
+    m->inbox->linked_from = first_lacked(m, true);
+    m->inbox->any_from = first_lacked(m, false);
 }
 
 enum problem cluster_members_forgettable(struct cluster_members *m,

@@ -4,6 +4,7 @@
 
 #include "base/check.h"
 #include "src/io/os/logger.h"
+#include "src/io/log/log_scrubber.h"
 
 static uint64_t last_sequence(void *context, uint64_t origin)
 {
@@ -172,6 +173,10 @@ struct commit *log_commit_new(const struct log_thread_options *options,
         .shard_count = options->shard_count,
         .intake = options->intake,
         .metrics = options->metrics,
+        .erasures = options->scrubber != NULL
+                        ? log_scrubber_erasures(options->scrubber)
+                        : NULL,
+        .progress = options->progress,
         .answer = answer,
         .answer_context = answer_context,
     };

@@ -57,6 +57,8 @@ struct log_inbox {
     struct order_request request; /* see log_inbox_request() */
 
     atomic_size_t mending; /* mends that are not done */
+    _Atomic uint64_t linked_from; /* see struct log_owed */
+    _Atomic uint64_t any_from;
     atomic_size_t mended;  /* records, ever */
 
     uint64_t gather_until_ms; /* the taker's own */

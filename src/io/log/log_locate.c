@@ -15,8 +15,7 @@ struct locating {
     uint64_t next_place;
     size_t visited;
     bool ended;
-    uint8_t key[EVENT_KEY_BYTES_MAX];
-    size_t key_len;
+    uint8_t blank;
 };
 
 static void take(struct locating *s,
@@ -30,11 +29,9 @@ static void take(struct locating *s,
     l->bytes = record->content.len;
     l->channel_len = (uint8_t)record->channel.len;
     memcpy(l->channel, record->channel.data, l->channel_len);
-    l->keyed = record->key.len > 0;
-    if (l->keyed && record->key.len <= sizeof(s->key)) {
-        s->key_len = record->key.len;
-        memcpy(s->key, record->key.data, s->key_len);
-    }
+    l->key_digest = record_key_digest(record);
+    l->keyed = l->key_digest != 0;
+    s->blank = record->blank;
 }
 
 static bool visit(uint64_t place, const struct record *record, void *context)
@@ -51,7 +48,9 @@ static bool visit(uint64_t place, const struct record *record, void *context)
         take(s, place, record);
     } else if (record->predecessor < s->name.sequence) {
         s->location->state =
-            record->gone ? EVENT_LOCATION_EVICTED : EVENT_LOCATION_ABSENT;
+            !record->gone                      ? EVENT_LOCATION_ABSENT
+            : record->blank != EVENT_NOT_BLANK ? EVENT_LOCATION_DROPPED
+                                               : EVENT_LOCATION_EVICTED;
     }
     s->ended = true;
     return false;
@@ -83,12 +82,15 @@ static enum event_location_state state_of(struct log *log,
     enum event_state state;
 
     log_visible_now(log, &visible);
+    if (s->blank == EVENT_BLANK_ERASED) {
+        return EVENT_LOCATION_ERASED;
+    }
     if (!log_visible_covers(
             &visible, place, s->name.origin, s->name.sequence)) {
         return EVENT_LOCATION_PENDING;
     }
     state = index_state(index, channel, place, visible.place);
-    if (state == EVENT_RETAINED) {
+    if (state == EVENT_RETAINED && s->blank == EVENT_NOT_BLANK) {
         return EVENT_LOCATION_RETAINED;
     }
     if (state == EVENT_UNRETAINED) {
@@ -110,9 +112,9 @@ static void describe(struct log *log, const struct locating *s)
     l->repeated = l->keyed && log_find_is_duplicate(log, l->place, &all);
     l->duplicate = l->repeated && l->state != EVENT_LOCATION_PENDING &&
                    log_find_is_duplicate(log, l->place, NULL);
-    if (l->duplicate && (log_find_key(log,
+    if (l->duplicate && (log_find_digest(log,
                                       channel,
-                                      bytes_of(s->key, s->key_len),
+                                      l->key_digest,
                                       &l->first.origin,
                                       &l->first.sequence,
                                       NULL) != 0 ||

@@ -12,6 +12,8 @@
 #include "src/io/os/logger.h"
 #include "src/io/os/machine.h"
 #include "storage/upkeep/log_partition.h"
+#include "src/io/log/log_scrubber.h"
+#include "base/larger.h"
 
 #include <stdlib.h>
 #include <unistd.h>
@@ -62,9 +64,13 @@ static bool take(struct log_thread *t)
                             : commit_deadline_ms(t->commit);
     struct log_cluster cluster;
     struct list *node;
-    bool goes_on = log_inbox_take(
-        &t->inbox, commit_under_way(t->commit), until_ms, &t->work, &cluster);
+    bool goes_on;
 
+    if (t->options.scrubber != NULL) {
+        until_ms = smaller(until_ms, log_scrubber_due_ms(t->options.scrubber));
+    }
+    goes_on = log_inbox_take(
+        &t->inbox, commit_under_way(t->commit), until_ms, &t->work, &cluster);
     commit_publish(t->commit, &t->work.publishes);
     while ((node = list_pop_front(&t->work.batches)) != NULL) {
         struct batch *batch = list_entry(node, struct batch, node);
@@ -111,6 +117,30 @@ static void note_result(struct log_thread *t, int rc, const struct why *why)
         logger_line(LOGGER_LOG_ACCEPTS, "again=yes");
     }
     t->refusing = rc != 0;
+}
+
+/* A node that has caught up applies its floors before it serves readers. */
+static void follow_registry(struct log_thread *t, bool review)
+{
+    struct log_scrubber *s = t->options.scrubber;
+    struct why why;
+
+    if (s != NULL &&
+        (log_scrubber_follow(s, &why) != 0 ||
+         (review && log_scrubber_review(
+                        s, t->inbox.linked_from, t->inbox.any_from, &why) != 0))) {
+        end_process(&why);
+    }
+}
+
+static void scrub(struct log_thread *t, bool busy)
+{
+    struct why why;
+
+    if (t->options.scrubber != NULL &&
+        log_scrubber_step(t->options.scrubber, busy, &why) != 0) {
+        end_process(&why);
+    }
 }
 
 static void post(struct log_thread *t, uint32_t shard, struct batch *batch)
@@ -188,6 +218,7 @@ static void commit(struct log_thread *t, bool appends)
     log_report_lost_events(commit_take_lost(t->commit));
     deliver(t);
     if (t->work.shown != NULL) {
+        follow_registry(t, true);
         mailbox_post(t->work.shown, &(struct mail){.kind = MAIL_SHOWN}, 1);
     }
     t->appended += appended;
@@ -230,6 +261,7 @@ static void trim(struct log_thread *t)
     if (older_than_ms < t->crowd_ms) {
         older_than_ms = t->crowd_ms;
     }
+    follow_registry(t, true);
     if (log_window_expire(t->options.log, wall_ms, &why) != 0) {
         end_process(&why);
     }
@@ -275,6 +307,9 @@ static void change_windows(struct log_thread *t)
         end_process(&why);
     }
     log_sources_configure(t->options.log, t->work.config);
+    if (t->options.scrubber != NULL) {
+        log_scrubber_configure(t->options.scrubber, t->work.config);
+    }
     if (t->work.config->source_count > 0) {
         wake_cluster(t);
     }
@@ -294,6 +329,9 @@ static void mend(struct log_thread *t)
         return;
     }
     m = list_entry(node, struct log_mend, node);
+    if (t->options.scrubber != NULL) {
+        log_scrubber_repairing(t->options.scrubber);
+    }
     count = log_mend_run(t->options.log, m, &why);
     free(m);
     if (count == RC_IO) {
@@ -426,6 +464,7 @@ static void *run(void *argument)
     while (take(t)) {
         bool appends = commit_waiting(t->commit);
 
+        follow_registry(t, false);
         commit(t, appends);
         change_windows(t);
         mend(t);
@@ -436,6 +475,7 @@ static void *run(void *argument)
         } else if (t->sources.deleting) {
             retire(t);
         }
+        scrub(t, appends);
     }
     finish(t);
     return NULL;

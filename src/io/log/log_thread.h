@@ -2,7 +2,7 @@
 /* The log thread: the only writer of the log. A turn takes what its inbox has,
  * has the committer (src/node/commit/commit) make one append and one sync
  * of it, and gives every shard what has become visible. Between turns it mends
- * damaged records, forgets origins, and trims the log in small steps.
+ * damaged records, forgets origins, and trims and scrubs the log in small steps.
  *
  * When the disk fails, it ends the process. */
 #ifndef IO_LOG_LOG_THREAD_H
@@ -13,10 +13,15 @@
 #include "src/node/common/metrics.h"
 #include "storage/log/log.h"
 
+struct erasure_progress;
+struct log_scrubber;
 struct log_thread;
 
 struct log_thread_options {
     struct log *log;
+    struct log_scrubber *scrubber;     /* borrowed; may be NULL */
+    struct erasure_progress *progress; /* likewise */
+    uint64_t scrub_after_ms;           /* for the scrubber */
     struct intake *intake;
     uint32_t shard_count;
     struct metrics *metrics;

@@ -5,6 +5,8 @@
 #include "src/io/log/log_usage.h"
 #include "src/io/os/logger_flood.h"
 #include "storage/index/index.h"
+#include "storage/upkeep/log_dropped.h"
+#include "base/larger.h"
 
 static uint64_t vector(void *context, struct vector *ret)
 {
@@ -179,6 +181,11 @@ static bool find_key(void *context,
                context, channel, key, &ret->origin, &ret->sequence, NULL) == 0;
 }
 
+static void stored(void *context, struct vector *ret)
+{
+    log_seek_vector(context, ret);
+}
+
 struct shard_lookup log_view_lookup(struct log *log)
 {
     return (struct shard_lookup){
@@ -195,6 +202,7 @@ struct shard_lookup log_view_lookup(struct log *log)
         .gone = gone,
         .holds = holds,
         .find_key = find_key,
+        .stored = stored,
         .usage = &log_usage_lookup,
     };
 }
@@ -205,6 +213,7 @@ struct source {
     struct log_visible visible;
     struct log_page_reading *reading;
     const struct vector *after; /* NULL: no event is a duplicate */
+    bool digests;               /* of keys are wanted */
 };
 
 static bool visit(uint64_t place, const struct record *record, void *context)
@@ -216,14 +225,19 @@ static bool visit(uint64_t place, const struct record *record, void *context)
                                     .predecessor = record->predecessor,
                                     .time_ms = record->time_ms,
                                     .channel = record->channel,
-                                    .content = record->content};
+                                    .content = record->content,
+                                    .blank = record->blank};
 
+    if (source->digests) {
+        found.key_digest = record_key_digest(record);
+    }
     if (!log_visible_covers(
             &source->visible, place, record->origin, record->sequence)) {
         found.state = EVENT_PENDING;
     } else if (record->gone) {
         found.state = EVENT_GONE;
-    } else if (source->after != NULL && record->key.len > 0 &&
+    } else if (source->after != NULL &&
+               (record->key.len > 0 || record->key_digest != 0) &&
                log_find_is_duplicate(source->log, place, source->after)) {
         found.state = EVENT_OTHER;
     }
@@ -259,6 +273,51 @@ static int read_places(void *context,
     return read_failed(rc, &why);
 }
 
+static struct log_page_dropped dropped(void *context, struct bytes pattern)
+{
+    struct log *log = ((struct source *)context)->log;
+    struct log_page_dropped d = {0};
+
+    d.place = log_dropped_until(log, pattern, &d.since);
+    if (d.place > 0) {
+        d.aged_before =
+            index_expired_before(log_index(log), event_namespace(pattern));
+        d.aged_before = d.aged_before == INDEX_UNLIMITED ? 0 : d.aged_before;
+    }
+    return d;
+}
+
+/* Add what a full log has dropped of the channel before its first event that
+ * is retained, or without history, that the reader gets. */
+static int add_dropped(struct source *source,
+                       const struct log_reader *reader,
+                       uint64_t before,
+                       struct log_page_missed *missed,
+                       struct why *why)
+{
+    struct log *log = source->log;
+    uint64_t place = dropped(source, reader->channel).place;
+    uint64_t first;
+    int rc;
+
+    if (place == 0) {
+        return 0;
+    }
+    first = index_nth_last(log_index(log), reader->channel, UINT64_MAX);
+    place = smaller(place, (first > 0 ? smaller(first, before) : before) - 1);
+    if (missed->count == 0) {
+        vector_copy(&missed->to, reader->after);
+        missed->place = 0;
+    }
+    rc = log_dropped_missed(log, reader, place, &missed->to, why);
+    if (rc > 0) {
+        missed->earlier = missed->count++ == 0 && place < reader->from;
+        missed->exact = false;
+        missed->place = larger(missed->place, place);
+    }
+    return rc > 0 ? 0 : rc;
+}
+
 static int find_places(void *context,
                        struct bytes channel,
                        const struct log_page_request *request,
@@ -279,15 +338,21 @@ static int find_places(void *context,
     ret->count = index_read(
         log_index(log), channel, &range, ret->list, LOG_PAGE_PLACES_MAX, &lost);
     ret->more = ret->count == LOG_PAGE_PLACES_MAX;
-    if (lost.count == 0) {
-        return 0;
-    }
-    rc = log_window_missed(log, &reader, &lost, &missed, &why);
-    if (rc == 0 && missed.count > 0) {
+    rc = lost.count > 0 ? log_window_missed(log, &reader, &lost, &missed, &why)
+                        : 0;
+    if (rc == 0 && lost.count > 0 && missed.count > 0) {
         *ret_missed = (struct log_page_missed){.count = missed.count,
                                                .exact = missed.exact,
                                                .place = lost.place,
                                                .to = missed.to};
+    }
+    if (rc == 0) {
+        rc = add_dropped(context,
+                         &reader,
+                         smaller(ret->count > 0 ? ret->list[0] : UINT64_MAX,
+                                 request->until + 1),
+                         ret_missed,
+                         &why);
     }
     return read_failed(rc, &why);
 }
@@ -368,6 +433,7 @@ void log_view_read_jumping(struct log *log,
     struct source source; /* an initializer would clear the vector's 8 KB */
 
     source.log = log;
+    source.digests = request->erasures != NULL;
     log_visible_now(log, &source.visible);
     source.after = log_find_any_duplicate(log) ? request->at : NULL;
     log_page_read(
@@ -378,6 +444,7 @@ void log_view_read_jumping(struct log *log,
                                   .find_places = find_places,
                                   .state = state,
                                   .next_corrupt = next_corrupt,
+                                  .dropped = dropped,
                                   .jump_min = jump_min,
                                   .nearest = nearest,
                                   .first_corrupt = first_corrupt,

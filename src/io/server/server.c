@@ -318,6 +318,8 @@ static struct log_thread *new_log_thread(struct server_common *common)
     struct log_thread_options options = common->options->log_thread;
 
     options.log = common->log;
+    options.scrubber = common->scrubber;
+    options.progress = &common->progress;
     options.intake = &common->intake;
     options.shard_count = common->shard_count;
     options.metrics = common->log_metrics;

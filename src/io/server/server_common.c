@@ -13,6 +13,7 @@
 #include "src/io/os/machine.h"
 #include "src/io/program/program.h"
 #include "storage/log/log.h"
+#include "src/io/log/log_scrubber.h"
 
 #include <assert.h>
 #include <sodium.h>
@@ -114,6 +115,7 @@ static int open_log(struct server_common *c, struct why *why)
 
     options.index_seed = server_common_random();
     options.new_origin = event_origin_new(server_common_random());
+    options.windows_follow = true;
     options.on_progress = on_progress;
     options.on_migration = on_migration;
     options.on_detach = on_detach;
@@ -194,7 +196,17 @@ static int open_catalog(struct server_common *c, struct why *why)
     windows = config_snapshot_windows(c->config, &count);
     log_sources_configure(c->log, c->config);
     log_window_now(c->log, now);
-    rc = log_window_change(c->log, windows, count, now.wall_ms, why);
+    c->scrubber = log_scrubber_new(&(struct log_scrubber_options){
+        .log = c->log,
+        .registry = c->shared.registry,
+        .progress = &c->progress,
+        .metrics = c->log_metrics,
+        .scrub_after_ms = c->options->log_thread.scrub_after_ms,
+        .seed = server_common_random()});
+    log_scrubber_configure(c->scrubber, c->config);
+    rc = log_scrubber_follow(c->scrubber, why);
+    rc = rc != 0 ? rc
+                 : log_window_change(c->log, windows, count, now.wall_ms, why);
     return rc != 0 ? rc : log_window_expire(c->log, now.wall_ms, why);
 }
 
@@ -248,6 +260,7 @@ void server_common_close(struct server_common *c)
     alloc_secret_free(c->token_secret);
     server_shared_close(&c->shared);
     log_close(c->log);
+    log_scrubber_free(c->scrubber);
     for (unsigned i = 0; i < c->shard_count; i++) {
         authority_free(c->authorities[i]);
     }

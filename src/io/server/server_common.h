@@ -12,6 +12,7 @@
 #include "src/io/server/server_shared.h"
 #include "src/node/auth/token.h"
 #include "src/node/common/metrics.h"
+#include "src/node/erasure/erasure_table.h"
 
 #define SERVER_SHARDS_MAX 256
 #define SERVER_ISSUERS_BYTES_MAX \
@@ -23,6 +24,8 @@ struct server_common {
         *in_force; /* for the main thread, as the next */
     unsigned shard_count;
     struct log *log;                /* NULL until it is open */
+    struct log_scrubber *scrubber;
+    struct erasure_progress progress;
     struct vector inherited;        /* what it had then */
     struct config_snapshot *config; /* in effect; for the main thread */
     struct cluster_status status;

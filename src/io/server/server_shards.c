@@ -120,6 +120,8 @@ static void complete(struct shard_options *o,
     o->told = tell_news;
     o->node = common->node;
     o->registry = common->shared.registry;
+    o->progress = &common->progress;
+    o->log_age_max_ms = common->options->log_thread.age_max_ms;
     o->roster = common->shared.roster;
     o->resumes = common->shared.resumes;
     o->limiter = common->shared.limiter;

@@ -28,9 +28,11 @@
 #include "src/node/monitor/inspect/connection_close.h"
 #include "src/node/monitor/inspect/connection_route.h"
 #include "src/node/monitor/inspect/sink_history.h"
+#include "src/node/api/erasure_api.h"
 
 /* Of a request whose body is a few words. */
 #define SHORT_BODY_BYTES_MAX ((size_t)4 * 1024)
+#define ERASURE_BYTES_MAX ((size_t)32 * 1024)
 
 static enum problem realtime(struct client *c, struct moment now)
 {
@@ -89,9 +91,12 @@ static const struct http_route routes[] = {
      RIGHT_ADMIN,
      SHORT_BODY_BYTES_MAX,
      .act_as = connection_close_post},
+    {"/erasures", RIGHT_ADMIN, 0, .act = erasure_api_list},
+    {"/erasures", RIGHT_ADMIN, ERASURE_BYTES_MAX, .act_as = erasure_api_apply},
     {"/event", RIGHT_PUBLISH, SIZE_MAX, .act = publish},
     {"/event", RIGHT_HISTORY, 0, .act = history_open},
     {"/event/can", RIGHT_NONE, 0, .act = auth_api_can},
+    {"/event/erasure", RIGHT_ERASE, 0, .act = erasure_api_status},
     {"/event/presence", RIGHT_PRESENCE, 0, .act = presence_api},
     {"/event/realtime", RIGHT_CONNECT, 0, .act = realtime},
     {"/event/stream", RIGHT_SUBSCRIBE, 0, .act = event_stream_open},
@@ -131,6 +136,10 @@ static const struct http_route *find_route(const struct client *c, bool post)
     return NULL;
 }
 
+/* The only route for DELETE. */
+static const struct http_route erase = {
+    "/event", RIGHT_ERASE, 0, .act = erasure_api_erase};
+
 const struct http_route *http_route_find(const struct client *c)
 {
     static const struct http_route control[] = {
@@ -143,6 +152,10 @@ const struct http_route *http_route_find(const struct client *c)
     if (c->controls) {
         return &control[post];
     }
+    if (method == HTTP_REQUEST_DELETE &&
+        bytes_equal_text(client_path(c), erase.path)) {
+        return &erase;
+    }
     return post || method == HTTP_REQUEST_GET || method == HTTP_REQUEST_HEAD
                ? find_route(c, post)
                : NULL;
@@ -154,7 +167,11 @@ const char *http_route_methods(const struct client *c)
     bool get = find_route(c, false) != NULL;
     bool post = find_route(c, true) != NULL;
 
-    if ((get && post) || bytes_equal_text(path, "*")) {
+    if (bytes_equal_text(client_path(c), erase.path) ||
+        bytes_equal_text(path, "*")) {
+        return "GET, HEAD, POST, DELETE, OPTIONS";
+    }
+    if (get && post) {
         return "GET, HEAD, POST, OPTIONS";
     }
     if (post) {

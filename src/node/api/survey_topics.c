@@ -9,6 +9,7 @@
 #include "src/node/monitor/inspect/connection_close.h"
 #include "src/node/monitor/inspect/connection_list.h"
 #include "src/node/monitor/inspect/sink_history.h"
+#include "src/node/monitor/inspect/erasure_topic.h"
 
 static const struct survey_topic *const topics[] = {
     &stats_topic,
@@ -19,6 +20,8 @@ static const struct survey_topic *const topics[] = {
     &channel_rate_rows_topic,
     &connection_close_topic,
     &connection_list_topic,
+    &erasure_topic_scope,
+    &erasure_topic_status,
     NULL,
 };
 

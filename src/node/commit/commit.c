@@ -5,6 +5,7 @@
 #include "base/larger.h"
 #include "base/rc.h"
 #include "src/node/commit/commit_state.h"
+#include "src/node/erasure/erasure_table.h"
 
 #include <stdlib.h>
 
@@ -321,6 +322,20 @@ static void refuse(struct commit *c,
     c->lost += turn->answered;
 }
 
+/* An erased event may still arrive from a peer or an engine, or be moved. */
+static void blank_erased(const struct commit *c,
+                         struct event *const *events,
+                         size_t count)
+{
+    const struct erasure_table *erasures = c->options.erasures;
+
+    for (size_t i = 0; erasures != NULL && erasures->entries.count > 0 && i < count; i++) {
+        if (erasure_table_covers_event(erasures, events[i])) {
+            event_make_blank(events[i], EVENT_BLANK_ERASED);
+        }
+    }
+}
+
 static int move_deferred(struct commit *c, struct moment now, struct why *why)
 {
     const struct commit_log *log = &c->options.log;
@@ -330,6 +345,7 @@ static int move_deferred(struct commit *c, struct moment now, struct why *why)
 
     while (rc == 0 &&
            (count = visibility_to_move(&c->visibility, &events)) > 0) {
+        blank_erased(c, events, count);
         rc = log->move(log->context, events, count, why);
         if (rc == 0) {
             visibility_moved(&c->visibility, now);
@@ -369,6 +385,7 @@ int commit_step(struct commit *c, struct moment now, struct why *why)
     commit_own_take(&turn, &stored, now);
     gather(&turn);
     if (turn.event_count > 0) {
+        blank_erased(c, turn.events, turn.event_count);
         rc = log->append(log->context, turn.events, turn.event_count, why);
     }
     c->refused = rc != 0;

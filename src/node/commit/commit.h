@@ -69,6 +69,9 @@ struct commit_log {
     void (*reserve)(void *context, uint64_t sequence);
 };
 
+struct erasure_progress;
+struct erasure_table;
+
 struct commit_options {
     struct commit_log log;
     uint64_t identity;      /* of the node */
@@ -80,6 +83,10 @@ struct commit_options {
     uint32_t shard_count;
     struct intake *intake;
     struct metrics *metrics;
+
+    /* Events that these cover are stored blank. Both may be NULL. */
+    const struct erasure_table *erasures;
+    struct erasure_progress *progress;
 
     /* Called within commit_step(): answers that need not wait for its commit,
      * in a batch without events, whose reference is the callee's. */

@@ -3,6 +3,7 @@
 #include "base/rc.h"
 #include "src/node/commit/commit_state.h"
 #include "src/node/commit/repeats.h"
+#include "src/node/erasure/erasure_table.h"
 
 /* How far ahead of the clock sequences are reserved for answers that do not
  * wait for the disk; renewed, with a commit, when half of it is gone. */
@@ -175,6 +176,9 @@ static void answer_early(struct commit *c, struct commit_turn *turn)
     }
     reserved = log->reserved(log->context);
     if (last <= reserved && !c->refused) {
+        if (c->options.progress != NULL) {
+            c->options.progress->acknowledged = last;
+        }
         c->options.answer(c->options.answer_context,
                           batch_split_early(batch, &turn->answered));
     }

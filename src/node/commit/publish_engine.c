@@ -144,6 +144,7 @@ static void acknowledge(const struct engine_lane *lane,
     const struct shard_options *o = lane->engine->options;
 
     event_uuid(name.origin, name.sequence, item->outcome.identifier);
+    (void)vector_raise(&lane->engine->written, name.origin, name.sequence);
     metrics_add(o->metrics, events, !repeated);
     metrics_add(o->metrics, events_repeated, repeated);
     if (repeated) {

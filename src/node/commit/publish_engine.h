@@ -29,6 +29,7 @@ struct publish_engine {
     uint64_t random;
     uint64_t unique_prefix; /* random; with the count, it names records */
     uint64_t unique_count;
+    struct vector written; /* covers the records that were acknowledged */
 };
 
 void publish_engine_init(struct publish_engine *e,

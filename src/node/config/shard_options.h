@@ -20,6 +20,8 @@
 #include "src/node/config/config_snapshot.h"
 
 struct authority;
+struct erasure_progress;
+struct erasure_table;
 struct intake;
 struct key_store;
 struct registry;
@@ -90,6 +92,9 @@ struct shard_lookup {
                      struct bytes channel,
                      struct bytes key,
                      struct vector_entry *ret);
+
+    /* What the log has, whether it is visible or not. May be NULL. */
+    void (*stored)(void *context, struct vector *ret);
 
     const struct usage_lookup *usage; /* usage_lookup.h; may be NULL */
 };
@@ -201,6 +206,9 @@ struct shard_options {
     const uint8_t *token_secret;                          /* the node's */
     void (*told)(enum shard_news news, const char *name, const char *reason);
     struct registry *registry;
+    struct erasure_table *erasures;          /* the shard makes it */
+    const struct erasure_progress *progress; /* may be NULL */
+    uint64_t log_age_max_ms;
     struct roster *roster;
     struct registry *resumes; /* resume_record.h; needed for resume_ms */
     struct limiter *limiter;

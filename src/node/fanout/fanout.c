@@ -9,6 +9,7 @@
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/format.h"
 #include "src/node/fanout/replay.h"
+#include "src/node/erasure/eligibility.h"
 
 #include <stdlib.h>
 
@@ -211,6 +212,22 @@ static uint32_t walk_topic(struct shard *shard,
     return others;
 }
 
+/* The event is not delivered. A replay tells each subscription what it is due.
+ */
+static void withhold_topic(struct shard *shard,
+                           const struct topic *topic,
+                           const struct walked *walked)
+{
+    for (size_t i = topic->live_count; i > 0; i--) {
+        struct subscription *s = topic->links[i - 1]->subscription;
+
+        if (walked->event->place > s->after_place &&
+            client_subscribes(s->client)) {
+            fall_behind(shard, s, walked);
+        }
+    }
+}
+
 /* Events of one origin that cannot be had. */
 struct loss {
     struct shard *shard;
@@ -270,6 +287,7 @@ void fanout_walk(struct shard *shard, const struct event *event)
     struct fanout *f = shard->fanout;
     struct topic *topics[SUBSCRIPTION_TOPICS_MAX];
     struct walked walked;
+    enum event_state state;
     size_t count;
 
     check(event->place > f->place);
@@ -283,10 +301,14 @@ void fanout_walk(struct shard *shard, const struct event *event)
     walked.sequence_before = vector_get(&f->vector, event->origin);
     walked.suffix_count = 0;
     advance(f, event->origin, event->sequence);
+    state = eligibility_live(shard->options.erasures, event);
     count =
-        event->duplicate
+        state == EVENT_OTHER
             ? 0
             : subscription_topics(&f->subscriptions, event->channel, topics);
+    while (state != EVENT_RETAINED && count > 0) {
+        withhold_topic(shard, topics[--count], &walked);
+    }
     for (size_t i = 0; i < count; i++) {
         uint32_t noted = topics[i]->live_count;
         uint16_t slot = topics[i]->metrics_slot;

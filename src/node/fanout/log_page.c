@@ -7,6 +7,7 @@
 #include "base/larger.h"
 #include "src/node/fanout/scope.h"
 #include "src/node/fanout/subscription.h"
+#include "src/node/erasure/eligibility.h"
 
 #include <stdlib.h>
 
@@ -71,7 +72,7 @@ static enum event_state state_of(const struct log_page_reading *r,
                                  const struct log_page_record *record)
 {
     const struct log_page_request *q = r->request;
-    enum event_state state;
+    enum event_state state = EVENT_RETAINED;
 
     if (record->state == EVENT_OTHER ||
         (q->back ? !scope_meets(
@@ -80,20 +81,45 @@ static enum event_state state_of(const struct log_page_reading *r,
         return EVENT_OTHER;
     }
     if (record->state == EVENT_GONE) {
-        return subscription_in(q->subscription, record->channel) ? EVENT_GONE
-                                                                 : EVENT_OTHER;
+        if (!subscription_in(q->subscription, record->channel)) {
+            return EVENT_OTHER;
+        }
+        return record->blank != EVENT_NOT_BLANK &&
+                       !log_page_dropped_matter(r->source, q, record->place, record->place)
+                   ? EVENT_GONE_BEFORE
+                   : EVENT_GONE;
     }
-    if (r->channel.len > 0) {
-        return EVENT_RETAINED;
+    if (r->channel.len == 0) {
+        if (!subscription_matches(q->subscription, record->channel)) {
+            return EVENT_OTHER;
+        }
+        state = r->source->state(
+            r->source->context, record->channel, record->place, q->since);
     }
-    if (!subscription_matches(q->subscription, record->channel)) {
-        return EVENT_OTHER;
+    return eligibility_state(q->erasures,
+                             &(struct erasure_event){record->channel,
+                                                     record->origin,
+                                                     record->sequence,
+                                                     record->key_digest},
+                             record->blank,
+                             state,
+                             record->place <= q->since);
+}
+
+/* Whether the channel's next place, which should have come before `place`, was
+ * dropped while it was read. The page ends there, and the next has the gap. */
+static bool lost_place(const struct log_page_reading *r, uint64_t place)
+{
+    const struct log_page_source *source = r->source;
+    uint64_t next;
+
+    if (r->next >= r->places.count || r->places.list[r->next] >= place ||
+        source->dropped == NULL) {
+        return false;
     }
-    state = r->source->state(
-        r->source->context, record->channel, record->place, q->since);
-    return state == EVENT_UNRETAINED && record->place > q->since
-               ? EVENT_RETAINED
-               : state;
+    next = r->places.list[r->next];
+    return next <= source->dropped(source->context, r->channel).place &&
+           source->next_corrupt(source->context, next, false) != next;
 }
 
 /* Whether something corrupt stands before `place`, which comes next. */
@@ -183,10 +209,16 @@ bool log_page_take(struct log_page_reading *reading,
     if (record->place > r->end_place) {
         return take_part(r, record);
     }
+    if (lost_place(r, record->place)) {
+        r->full = true;
+        return false;
+    }
     r->last_place = record->place;
     r->page->read_count++;
     r->read_bytes += SCAN_RECORD_BYTES + record->content.len;
     if (record->state == EVENT_PENDING) {
+        r->next += r->next < r->places.count &&
+                   r->places.list[r->next] == record->place;
         return scans_on(r, EVENT_PENDING);
     }
     state = state_of(r, record);
@@ -229,6 +261,9 @@ static uint64_t jump_end(const struct log_page_reading *r, uint64_t from)
     uint64_t place = source->first_corrupt(source->context, at);
 
     place = smaller(place, nearest(r, from));
+    if (log_page_dropped_matter(source, r->request, from, place)) {
+        return from;
+    }
     for (size_t i = 0; i < r->pattern_count && source->evicted != NULL; i++) {
         if (source->evicted(
                 source->context, channel_name_prefix(&r->patterns[i]), at)) {
@@ -400,7 +435,7 @@ static int read_channel(struct log_page_reading *r)
     if (rc == 0) {
         rc = source->read_places(source->context, &r->places, r);
     }
-    if (rc != 0 || r->full) {
+    if (rc != 0 || r->full || lost_place(r, r->end_place + 1)) {
         page->covered_place = r->last_place;
         return rc;
     }
@@ -440,7 +475,8 @@ void log_page_read(const struct log_page_source *source,
         .source = source,
         .request = request,
         .page = page,
-        .channel = subscription_channel(request->subscription),
+        .channel = request->back ? bytes_of(NULL, 0)
+                                 : subscription_channel(request->subscription),
         .end_place = !request->back && request->until < end_place
                          ? request->until
                          : end_place,
@@ -448,6 +484,7 @@ void log_page_read(const struct log_page_source *source,
     int rc;
 
     page->missed.count = 0;
+    page->missed.earlier = false;
     page->count = 0;
     page->read_count = 0;
     page->corrupt = false;

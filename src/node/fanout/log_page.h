@@ -17,6 +17,7 @@
 #include "base/event/event.h"
 #include "base/event/vector.h"
 
+struct erasure_table;
 struct subscription;
 
 /* What a page is to hold. All that it points to is borrowed. */
@@ -27,6 +28,10 @@ struct log_page_request {
     const struct vector *until_at; /* what all up to there comes to */
     uint64_t since; /* where nothing is retained, what is behind it still is */
     const struct vector *at; /* what it covers need not be told */
+    bool only_retained;      /* as in struct replay */
+
+    /* NULL: the records of all erased events are blank. */
+    const struct erasure_table *erasures;
 
     /* Back, only places are looked for: of the last `count_max` events. */
     bool back;
@@ -42,6 +47,8 @@ struct log_page_record {
     uint64_t predecessor;
     uint64_t time_ms; /* see event_time_ms() */
     enum event_state state;
+    uint8_t blank;        /* enum event_blank; from the source */
+    uint64_t key_digest;  /* likewise, if the request has erasures */
     bool after_corrupt;   /* between it and the one before it */
     struct bytes channel; /* of what is retained */
     struct bytes content; /* and, unless it was read back */
@@ -51,6 +58,7 @@ struct log_page_record {
 struct log_page_missed {
     uint64_t count;   /* 0: nothing */
     bool exact;       /* otherwise there may be fewer */
+    bool earlier;     /* all of them lie before the request's `from` */
     uint64_t place;   /* the last of them */
     struct vector to; /* covers them */
 };
@@ -79,6 +87,13 @@ struct log_page_places {
     uint64_t list[LOG_PAGE_PLACES_MAX];
     size_t count;
     bool more; /* there may be others behind them */
+};
+
+/* Of the expired events of a namespace that a full log has dropped. */
+struct log_page_dropped {
+    uint64_t place; /* their stand-ins lie no further; 0: there are none */
+    uint64_t since; /* a reader that began there asked for none of them, */
+    uint64_t aged_before; /* unless it is still before this place */
 };
 
 /* The log for one page. What can fail returns 0 or an RC_, and is logged there.
@@ -118,6 +133,9 @@ struct log_page_source {
      * `nameless`: and of a channel that is not known. */
     uint64_t (*next_corrupt)(void *context, uint64_t from, bool nameless);
 
+    /* For the namespace of `pattern`. NULL: the log never drops any. */
+    struct log_page_dropped (*dropped)(void *context, struct bytes pattern);
+
     /* A scan jumps over no fewer places; 0: it never does, and the functions
      * below are not needed. */
     uint64_t jump_min;
@@ -146,6 +164,13 @@ struct log_page_source {
  * bytes are copied when they are needed. False: it is the last to be given. */
 bool log_page_take(struct log_page_reading *reading,
                    const struct log_page_record *record);
+
+/* Whether the reader may miss dropped events whose stand-ins lie between the two
+ * places (log_page_dropped.c). */
+bool log_page_dropped_matter(const struct log_page_source *source,
+                             const struct log_page_request *request,
+                             uint64_t from,
+                             uint64_t to);
 
 /* Fill a page that was initialised or read before, whose memory is used again.
  * What went wrong with the log is in `page->failed`; a record that is damaged

@@ -10,6 +10,7 @@
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/scope.h"
 #include "src/node/fanout/subscription.h"
+#include "src/node/erasure/erasure_table.h"
 
 /* By how much the clocks of two nodes may differ: an hour, as when one of them
  * takes the local time for the common one, and as much again. */
@@ -202,6 +203,15 @@ static enum problem place_retained(const struct shard_options *options,
     return PROBLEM_NONE;
 }
 
+static bool has_erasures(const struct shard_options *options,
+                         const struct channel_name *channel)
+{
+    if (options->erasures != NULL) {
+        erasure_table_follow(options->erasures, options->registry);
+    }
+    return erasure_table_concerns(options->erasures, channel_name_view(channel));
+}
+
 enum problem replay_find(const struct shard_options *options,
                          struct moment now,
                          const struct channel_name *patterns,
@@ -234,7 +244,9 @@ enum problem replay_find(const struct shard_options *options,
         if (request->count == 0 || present.place == 0) {
             return place_now(&present, ret);
         }
-        if (pattern_count > 1 || patterns[0].wildcard) {
+        /* The index does not know which events are erased. */
+        if (pattern_count > 1 || patterns[0].wildcard ||
+            has_erasures(options, &patterns[0])) {
             ret->last = request->count;
             ret->place = present.place;
             ret->only_retained = true;

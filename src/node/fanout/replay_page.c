@@ -9,6 +9,8 @@
 #include "src/node/fanout/replay.h"
 #include "src/node/fanout/replay_gap.h"
 #include "src/node/fanout/subscriber.h"
+#include "src/node/erasure/eligibility.h"
+#include "base/larger.h"
 
 /* So often a page is read again when the log is trimmed meanwhile. */
 #define AGAIN_MAX 4
@@ -44,6 +46,18 @@ static void begin(struct shard *shard,
     }
 }
 
+static const struct erasure_table *pending_erasures(const struct shard *shard)
+{
+    const struct shard_options *o = &shard->options;
+
+    erasure_table_follow(o->erasures, o->registry);
+    return o->erasures->entries.count > 0 &&
+                   (o->progress == NULL ||
+                    o->progress->blanked < o->erasures->added_edition)
+               ? o->erasures
+               : NULL;
+}
+
 bool replay_page_next(struct shard *shard, struct log_page_request *ret)
 {
     struct replay_page *page = &shard->fanout->page;
@@ -63,6 +77,8 @@ bool replay_page_next(struct shard *shard, struct log_page_request *ret)
         .until_at = &shard->fanout->vector,
         .since = representative->since_place,
         .at = &page->begin,
+        .only_retained = representative->only_retained,
+        .erasures = pending_erasures(shard),
         .back = page->back,
         .count_max = page->back ? page->last : page->count_max,
         .bytes_max = page->bytes_max,
@@ -78,11 +94,16 @@ static const char *reason_of(const struct replay *replay)
     return replay->since_place == REPLAY_SLOW ? "slow" : "retention";
 }
 
-/* What was there before a subscription that knows no gaps is not missed. */
-static bool is_past(const struct replay *replay, uint64_t place)
+static enum eligibility judge(const struct replay *replay,
+                              enum event_state state,
+                              uint64_t place)
 {
-    return !replay->subscription->format->cursors &&
-           place <= replay->since_place;
+    const struct eligibility_reader reader = {
+        .since_place = replay->since_place,
+        .only_retained = replay->only_retained,
+        .cursors = replay->subscription->format->cursors};
+
+    return eligibility_of(reader, state, place);
 }
 
 static void note_passed(struct replay_page *page, uint64_t from, uint64_t to)
@@ -109,15 +130,19 @@ static void add_window_gap(const struct shard *shard,
         page->ended = true;
         return;
     }
-    if (is_past(replay, missed->place)) {
+    if (judge(replay,
+              missed->earlier ? EVENT_EXPIRED_BEFORE : EVENT_EXPIRED,
+              missed->place) == ELIGIBILITY_SKIP) {
         replay_gap_pass(page, &missed->to);
-        note_passed(page, page->next_place, missed->place);
+        if (!missed->earlier) {
+            note_passed(page, page->next_place, missed->place);
+        }
     } else {
         replay_gap_add(page, &missed->to, reason_of(replay));
         page->gap.counted = missed->exact;
         page->gap.missed = missed->count;
     }
-    page->next_place = missed->place + 1;
+    page->next_place = larger(page->next_place, missed->place + 1);
 }
 
 /* The record comes after others of its origin that were never given, or after
@@ -142,32 +167,13 @@ static bool hole_ends_page(struct replay_page *page,
     return false;
 }
 
-/* Whether the subscription is told that it misses the event. */
-static bool is_missed(const struct replay *replay,
-                      const struct log_page_record *record)
-{
-    switch (record->state) {
-    case EVENT_EXPIRED:
-    case EVENT_GONE:
-        return !is_past(replay, record->place);
-    case EVENT_EXPIRED_BEFORE:
-    case EVENT_UNRETAINED:
-        return !replay->only_retained;
-    case EVENT_RETAINED:
-    case EVENT_OTHER:
-        return false;
-    case EVENT_PENDING:
-        break;
-    }
-    check_unreachable();
-}
-
 /* The event joins the page's gap; false when it has to be the next page's. Of
  * what left the log it is not known how much is for the subscription. */
 static bool add_missed(struct replay_page *page,
                        const struct log_page_record *record)
 {
-    const char *reason = record->state == EVENT_UNRETAINED
+    const char *reason = record->state == EVENT_ERASED ? "erased"
+                         : record->state == EVENT_UNRETAINED
                              ? reason_of(page->representative)
                              : "retention";
 
@@ -181,7 +187,8 @@ static bool add_missed(struct replay_page *page,
         replay_gap_add(page, &none, reason);
         page->gap.counted = true;
     }
-    page->gap.counted = page->gap.counted && record->state != EVENT_GONE;
+    page->gap.counted = page->gap.counted && record->state != EVENT_GONE &&
+                        record->state != EVENT_GONE_BEFORE;
     page->gap.missed++;
     (void)vector_raise(&page->at, record->origin, record->sequence);
     subscriber_cursor(
@@ -206,7 +213,9 @@ static bool add_record(struct shard *shard,
     if (hole_ends_page(page, record, scan && meets)) {
         return false;
     }
-    if (is_missed(page->representative, record)) {
+    if (record->state != EVENT_RETAINED &&
+        judge(page->representative, record->state, record->place) ==
+            ELIGIBILITY_GAP) {
         return add_missed(page, record);
     }
     (void)vector_raise(&page->at, record->origin, record->sequence);

@@ -190,21 +190,28 @@ static void answer(struct client *client,
     leave(client, now, PROBLEM_NONE, buffer_view(&h->body));
 }
 
+static bool is_erasure(const struct answer_gap *gap)
+{
+    return strcmp(gap->reason, "erased") == 0;
+}
+
 /* Behind events, a gap is for the next request, whose page begins with it.
- * Those before events are one, which says damage if any does: its cursor need
+ * Erased events may lie anywhere in a chat, so they do not end the response.
+ * Gaps in one response are one, which says damage if any does: its cursor need
  * not cover a damaged record, whose origin is not known. */
 static bool gap(struct subscription *s,
                 struct moment now,
                 const struct answer_gap *gap)
 {
     struct history *h = s->client->history;
+    bool erased = is_erasure(gap);
 
-    if (h->count > 0) {
+    if (h->count > 0 && (!erased || (h->gapped && !is_erasure(&h->gap)))) {
         answer(s->client, now, s->replay->at);
         return false;
     }
     if (h->gapped) {
-        if (strcmp(gap->reason, "corrupt") == 0) {
+        if (strcmp(gap->reason, "corrupt") == 0 || is_erasure(&h->gap)) {
             h->gap.reason = gap->reason;
         }
         h->gap.to = gap->to;

@@ -37,6 +37,7 @@
 #include "src/node/shard/timers.h"
 #include "src/node/shard/walk.h"
 #include "src/node/sink/sink_table.h"
+#include "src/node/erasure/erasure_table.h"
 
 #include <stdlib.h>
 
@@ -53,6 +54,7 @@ struct shard *shard_new(const struct shard_options *options)
 
     shard->options = *options;
     shard->options.rules = options->config->apis[0];
+    shard->options.erasures = erasure_table_new(options->seed);
     buffer_init(&shard->scratch,
                 limits->message_bytes_max + limits->body_bytes_max +
                     CREDENTIALS_BYTES_MAX);
@@ -118,6 +120,7 @@ void shard_free(struct shard *shard)
     http_parser_pool_free(shard->parsers);
     fanout_free(shard->fanout);
     publish_accept_free(shard->publishes);
+    erasure_table_free(shard->options.erasures);
     lease_table_done(&shard->leases);
     refusals_done(&shard->refusals);
     ws_stream_pool_free(shard->ws_pool);

@@ -14,6 +14,7 @@
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/handler/handler_outcome.h"
 #include "src/node/sink/sink_table.h"
+#include "src/node/erasure/erasure_table.h"
 
 #include <stdlib.h>
 
@@ -274,6 +275,7 @@ bool walk_chunk(struct shard *shard, struct moment now)
         end_round(walk, now);
         return false;
     }
+    erasure_table_follow(shard->options.erasures, shard->options.registry);
     while (done < walk->round_count &&
            !delivery_arena_full(&shard->fanout->deliveries)) {
         struct batch *batch = walk->batches[done];

@@ -32,8 +32,10 @@ uint64_t sink_record_get(const struct sink_record *r,
 {
     char key[REGISTRY_KEY_BYTES_MAX];
 
-    return registry_get(
-        r->shard->options.registry, key_of(r, kind, id, key), out);
+    return registry_get(r->shard != NULL ? r->shard->options.registry
+                                         : r->registry,
+                        key_of(r, kind, id, key),
+                        out);
 }
 
 void sink_record_put(const struct sink_record *r,

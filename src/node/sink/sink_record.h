@@ -55,6 +55,7 @@ struct shard;
 struct sink_record {
     struct shard *shard;
     char name[SINK_NAME_BYTES_MAX + 1];
+    struct registry *registry; /* instead of a shard, only for reading */
 };
 
 /* As the registry's functions; `id` is "" where there is one of a kind. */

@@ -10,18 +10,10 @@
 bool explain_event_read(struct bytes question, struct explain_event *ret)
 {
     struct bytes text = explain_words_plain(question, "identifier");
-    size_t at = 0;
 
-    if (!text_is_uuid(text)) {
-        return false;
-    }
     *ret = (struct explain_event){0};
-    for (size_t i = 0; i < sizeof(ret->identifier); i++, at += 2) {
-        uint64_t byte = 0;
-
-        at += text.data[at] == '-';
-        (void)text_hex_u64(bytes_of(text.data + at, 2), &byte);
-        ret->identifier[i] = (uint8_t)byte;
+    if (!text_uuid_parse(text, ret->identifier)) {
+        return false;
     }
     ret->named = event_from_uuid(
         ret->identifier, &ret->name.origin, &ret->name.sequence);

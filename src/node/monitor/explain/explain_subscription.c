@@ -13,6 +13,8 @@
 
 #include <string.h>
 
+#define ERASED_MESSAGE "It was erased before the subscription reached it."
+
 struct judging {
     const struct explain_subject *subject;
     const struct client_record *record;
@@ -152,6 +154,10 @@ static void judge_ahead(const struct judging *q)
         judge_ended(q);
         return;
     }
+    if (state == EVENT_LOCATION_ERASED) {
+        (void)find(q, "erased", EXPLAIN_WEIGHT_MISSED, ERASED_MESSAGE);
+        return;
+    }
     if (open->replay == NULL) {
         message = "The node is about to send it.";
     } else if (state == EVENT_LOCATION_OUT_OF_WINDOW ||
@@ -174,6 +180,7 @@ static void judge_gap(const struct judging *q, const char *reason)
                strcmp(reason, "slow") == 0
                    ? "The client read too slowly, and the namespace keeps no "
                      "history from which to catch up."
+               : strcmp(reason, "erased") == 0 ? ERASED_MESSAGE
                : strcmp(reason, "corrupt") == 0
                    ? "The node's copy of it was damaged or missing."
                    : "It was no longer retained when the subscription reached "

@@ -13,6 +13,7 @@
 #include "src/node/monitor/explain/explain_user.h"
 #include "src/node/monitor/explain/explain_words.h"
 #include "src/node/monitor/inspect/sink_fate.h"
+#include "src/node/erasure/eligibility.h"
 
 #include <string.h>
 
@@ -33,10 +34,24 @@ struct state {
 static void locate(const struct shard *shard, struct state *s)
 {
     const struct shard_lookup *lookup = &shard->options.lookup;
+    struct event_location *l = &s->location;
 
     s->location.state = EVENT_LOCATION_UNREADABLE;
     if (lookup->locate != NULL) {
         lookup->locate(lookup->context, s->event.name, &s->location);
+    }
+    erasure_table_follow(shard->options.erasures, shard->options.registry);
+    if (l->place > 0 &&
+        eligibility_state(
+            shard->options.erasures,
+            &(struct erasure_event){bytes_of(l->channel, l->channel_len),
+                                    s->event.name.origin,
+                                    s->event.name.sequence,
+                                    l->key_digest},
+            EVENT_NOT_BLANK,
+            EVENT_RETAINED,
+            false) == EVENT_ERASED) {
+        l->state = EVENT_LOCATION_ERASED;
     }
 }
 

@@ -1,0 +1,82 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Only the catalog says whether a namespace is deleted: a snapshot also lacks
+ * one that cannot be compiled. */
+#include "src/config/control_plane/plane_floors.h"
+
+#include "base/larger.h"
+#include "src/io/os/clock.h"
+#include "src/node/config/apis.h"
+#include "src/node/erasure/floor.h"
+
+#include <stdio.h>
+
+#define DAY_MS UINT64_C(86400000)
+
+/* NULL: the snapshot has no window of its own for the namespace. */
+static const struct log_window *window_of(const struct config_snapshot *s,
+                                          struct bytes name)
+{
+    const struct namespace_rules *rules =
+        s != NULL ? apis_namespace(s, name) : NULL;
+
+    return rules != NULL && bytes_equal(rules->window.name_space, name)
+               ? &rules->window
+               : NULL;
+}
+
+/* The same on every node that has this definition. */
+static uint64_t version_of(struct registry *registry,
+                           const struct resource *r,
+                           uint64_t now_ms)
+{
+    char prefix[REGISTRY_KEY_BYTES_MAX];
+    char key[2 * REGISTRY_KEY_BYTES_MAX];
+
+    catalog_changes_prefix(r, prefix);
+    (void)snprintf(key, sizeof(key), "%s00", prefix);
+    return r->implied ? now_ms : registry_get(registry, key, NULL);
+}
+
+void plane_floors_put(struct registry *registry,
+                      const struct catalog *draft,
+                      const struct config_snapshot *before,
+                      const struct config_snapshot *after,
+                      uint64_t log_age_max_ms)
+{
+    uint64_t now_ms = clock_now().wall_ms;
+    bool any = false;
+
+    for (size_t i = 0; i < draft->former.count; i++) {
+        const struct resource *r = draft->former.items[i];
+        bool scoped = strcmp(r->api, API_ID_DEFAULT) != 0;
+        char name[2 * CHANNEL_NAME_NAMESPACE_BYTES_MAX];
+        struct log_window unbounded = {.channel = {UINT64_MAX, UINT64_MAX, 0},
+                                       .age_max_ms = UINT64_MAX};
+        const struct log_window *old;
+        const struct log_window *next;
+
+        (void)snprintf(name,
+                       sizeof(name),
+                       "%s%s%s",
+                       scoped ? r->api : "",
+                       scoped ? "." : "",
+                       r->name);
+        old = r->kind == RESOURCE_NAMESPACE ? window_of(before, bytes_text(name))
+                                            : NULL;
+        if (old == NULL) {
+            continue;
+        }
+        next = window_of(after, bytes_text(name));
+        if (next == NULL &&
+            (catalog_same(draft, r) != NULL ||
+             (after != NULL && apis_namespace(after, bytes_text(name)) != NULL))) {
+            next = &unbounded;
+        }
+        floor_put(registry, now_ms, version_of(registry, r, now_ms), old, next);
+        any = true;
+    }
+    if (any) {
+        floor_sweep(
+            registry, now_ms, now_ms - smaller(now_ms, log_age_max_ms + DAY_MS));
+    }
+}

@@ -1,0 +1,300 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* An expired event keeps its content for a third of log.scrub_after, for slow
+ * readers. The next pass begins within another third, and has the last third to
+ * end in. */
+#include "src/io/log/log_scrubber.h"
+
+#include "base/alloc.h"
+#include "base/larger.h"
+#include "src/io/log/log_sinks.h"
+#include "src/io/os/clock.h"
+#include "src/io/os/logger.h"
+#include "src/node/erasure/floor.h"
+#include "storage/index/index_window.h"
+#include "storage/log/log_readers.h"
+#include "storage/upkeep/log_floor.h"
+#include "storage/upkeep/log_scrub.h"
+#include "storage/upkeep/log_wipe.h"
+
+#include <stdlib.h>
+
+#define PASSES 3
+
+/* Between two passes for erasures, so that many share one. */
+#define REST_MS 1000
+
+/* How long a pass for an erasure waits for another process that reads the log,
+ * and how often it looks. */
+#define READER_WAIT_MS 20000
+#define READER_POLL_MS 200
+
+#define RETRY_MS 5000
+
+/* The log knows to a second when it took an event. */
+#define TAKEN_SLACK_MS 2000
+
+enum stage { STAGE_IDLE, STAGE_SCRUB, STAGE_WIPE };
+
+struct log_scrubber {
+    struct log_scrubber_options options;
+    struct erasure_table *erasures;
+    struct floor_list floors;
+    struct log_floor_state floor_state;
+    uint64_t floors_edition;
+    struct log_sinks sinks;
+
+    enum stage stage;
+    struct log_scrub scrub;
+    struct log_wipe wipe;
+    bool urgent;  /* the pass is for an erasure */
+    bool failing; /* and that was logged */
+    bool repaired;
+    uint64_t step_ms;  /* no step begins earlier */
+    uint64_t pass_ms;  /* when the next regular pass is due */
+    uint64_t waits_ms; /* since when it may be waiting for readers */
+
+    /* Editions of the registry, as in struct erasure_progress. */
+    uint64_t begun;
+    uint64_t blanked;
+    uint64_t wiped;
+};
+
+static bool is_erased(void *context, const struct record *record)
+{
+    const struct erasure_table *t = context;
+
+    return erasure_table_may_cover(t, record->sequence) &&
+           erasure_table_covers(t,
+                                &(struct erasure_event){
+                                    record->channel,
+                                    record->origin,
+                                    record->sequence,
+                                    record_key_digest(record)});
+}
+
+static uint64_t next_pass_ms(const struct log_scrubber *s)
+{
+    return s->options.scrub_after_ms == 0
+               ? MOMENT_NEVER
+               : clock_now().mono_ms + s->options.scrub_after_ms / PASSES;
+}
+
+struct log_scrubber *log_scrubber_new(const struct log_scrubber_options *o)
+{
+    struct log_scrubber *s = alloc_zero(sizeof(*s));
+
+    s->options = *o;
+    s->erasures = erasure_table_new(o->seed);
+    s->pass_ms = next_pass_ms(s);
+    return s;
+}
+
+void log_scrubber_free(struct log_scrubber *s)
+{
+    if (s != NULL) {
+        erasure_table_free(s->erasures);
+        floor_list_done(&s->floors);
+        log_sinks_done(&s->sinks);
+        free(s);
+    }
+}
+
+const struct erasure_table *log_scrubber_erasures(const struct log_scrubber *s)
+{
+    return s->erasures;
+}
+
+/* Without a later erasure, it has come as far as it has followed. */
+static void tell_progress(const struct log_scrubber *s)
+{
+    const struct erasure_table *t = s->erasures;
+    struct erasure_progress *p = s->options.progress;
+
+    p->blanked = s->repaired                      ? 0
+                 : t->added_edition <= s->blanked ? t->edition
+                                                  : s->blanked;
+    p->wiped = t->added_edition <= s->wiped ? t->edition : s->wiped;
+}
+
+static int apply_floors(struct log_scrubber *s, bool changed, struct why *why)
+{
+    return log_floor_apply(s->options.log,
+                           &s->floor_state,
+                           s->floors.items,
+                           s->floors.count,
+                           changed,
+                           why);
+}
+
+int log_scrubber_follow(struct log_scrubber *s, struct why *why)
+{
+    struct registry *registry = s->options.registry;
+
+    if (s->floors_edition == registry_edition(registry)) {
+        return 0;
+    }
+    if (registry_changed(registry, FLOOR_PREFIX, &s->floors_edition)) {
+        floor_list_read(&s->floors, registry);
+        if (apply_floors(s, true, why) != 0) {
+            return RC_IO;
+        }
+    }
+    erasure_table_follow(s->erasures, registry);
+    tell_progress(s);
+    return 0;
+}
+
+void log_scrubber_configure(struct log_scrubber *s,
+                            struct config_snapshot *config)
+{
+    log_sinks_configure(&s->sinks, config, s->options.registry);
+}
+
+int log_scrubber_review(struct log_scrubber *s,
+                        uint64_t linked_from,
+                        uint64_t any_from,
+                        struct why *why)
+{
+    log_sinks_follow(&s->sinks, s->options.registry);
+    log_window_owe(s->options.log,
+                   &(struct log_owed){
+                       linked_from, any_from, log_sinks_owed, &s->sinks});
+    return apply_floors(s, false, why);
+}
+
+void log_scrubber_repairing(struct log_scrubber *s)
+{
+    s->repaired |= s->erasures->entries.count > 0;
+    tell_progress(s);
+}
+
+static bool erasure_waits(const struct log_scrubber *s)
+{
+    return s->erasures->added_edition > s->begun || s->repaired;
+}
+
+uint64_t log_scrubber_due_ms(const struct log_scrubber *s)
+{
+    return s->stage != STAGE_IDLE || erasure_waits(s)
+               ? s->step_ms
+               : larger(s->step_ms, s->pass_ms);
+}
+
+static void mark_pattern(void *index, struct bytes prefix)
+{
+    index_window_mark_pattern(index, prefix);
+}
+
+static void begin_pass(struct log_scrubber *s)
+{
+    struct log *log = s->options.log;
+    uint64_t grace_ms = s->options.scrub_after_ms / PASSES;
+    uint64_t now_ms = clock_now().wall_ms;
+    uint64_t before_ms = grace_ms > 0 ? now_ms - smaller(now_ms, grace_ms) : 0;
+    struct log_stat stat;
+
+    log_stat(log, &stat);
+    s->urgent = erasure_waits(s);
+    erasure_table_patterns(s->erasures, s->begun, mark_pattern, log_index(log));
+    s->begun = s->erasures->edition;
+    s->blanked = s->repaired ? 0 : s->blanked;
+    s->repaired = false;
+    s->scrub = (struct log_scrub){
+        .is_erased = is_erased,
+        .context = s->erasures,
+        .expired_before_ms = before_ms,
+        .until = 1 + (s->urgent || grace_ms <= TAKEN_SLACK_MS
+                          ? stat.last_place
+                          : log_window_taken_before(
+                                log, before_ms + TAKEN_SLACK_MS))};
+    s->stage = STAGE_SCRUB;
+    s->pass_ms = next_pass_ms(s);
+}
+
+static int scrub(struct log_scrubber *s, struct why *why)
+{
+    int rc = log_scrub_step(s->options.log, &s->scrub, why);
+
+    metrics_add(s->options.metrics, log_scrubbed, s->scrub.count);
+    s->scrub.count = 0;
+    if (rc == 0 && s->scrub.from == UINT64_MAX) {
+        s->blanked = s->begun;
+        s->stage = STAGE_WIPE;
+        log_wipe_begin(s->options.log, &s->wipe);
+    }
+    return rc;
+}
+
+/* Only an erasure is worth a failed backup. */
+static int wipe(struct log_scrubber *s, uint64_t now_ms, struct why *why)
+{
+    struct log *log = s->options.log;
+    int rc = 0;
+
+    if (s->wipe.phase != LOG_WIPE_READERS) {
+        s->waits_ms = now_ms;
+    } else if (s->urgent && now_ms - s->waits_ms >= READER_WAIT_MS &&
+               log_readers_detach(log, "the node erases events", why) != 0) {
+        return RC_AGAIN;
+    }
+    if (s->wipe.phase != LOG_WIPE_DONE) {
+        rc = log_wipe_step(log, &s->wipe, why);
+        metrics_add(
+            s->options.metrics, log_wipes, s->wipe.phase == LOG_WIPE_DONE);
+    }
+    if (s->wipe.phase != LOG_WIPE_DONE) {
+        return rc;
+    }
+    if (s->wipe.damaged_count > 0) {
+        logger_line(LOGGER_LOG_SCRUB_FAILED,
+                    "pages=%llu reason=\"pages of data.mdb are damaged, and "
+                    "were not wiped\"",
+                    (unsigned long long)s->wipe.damaged_count);
+    }
+    s->wiped = s->begun;
+    s->stage = STAGE_IDLE;
+    return rc;
+}
+
+static uint64_t pause_ms(const struct log_scrubber *s,
+                         bool busy,
+                         uint64_t took_ms)
+{
+    if (s->failing) {
+        return RETRY_MS;
+    }
+    if (s->stage == STAGE_IDLE) {
+        return s->urgent ? REST_MS : 0;
+    }
+    if (s->stage == STAGE_WIPE && s->wipe.phase == LOG_WIPE_READERS) {
+        return log_readers_oldest(s->options.log) <= s->wipe.txn_id
+                   ? READER_POLL_MS
+                   : 0;
+    }
+    return busy ? took_ms + 1 : 0;
+}
+
+int log_scrubber_step(struct log_scrubber *s, bool busy, struct why *why)
+{
+    uint64_t now_ms = clock_now().mono_ms;
+    uint64_t end_ms;
+    int rc;
+
+    if (now_ms < log_scrubber_due_ms(s)) {
+        return 0;
+    }
+    if (s->stage == STAGE_IDLE || (!s->urgent && erasure_waits(s))) {
+        begin_pass(s);
+    }
+    rc = s->stage == STAGE_SCRUB ? scrub(s, why) : wipe(s, now_ms, why);
+    if (rc != 0 && rc != RC_IO && !s->failing) {
+        logger_line(LOGGER_LOG_SCRUB_FAILED,
+                    "reason=\"%s\" action=\"the node keeps trying\"",
+                    why->text);
+    }
+    s->failing = rc != 0;
+    end_ms = clock_now().mono_ms;
+    s->step_ms = end_ms + pause_ms(s, busy, end_ms - now_ms);
+    tell_progress(s);
+    return rc == RC_IO ? rc : 0;
+}

@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Takes erased and expired events off the disk, and keeps the log's floors. A
+ * pass scrubs the log (storage/upkeep/log_scrub.h) and then wipes its files
+ * (log_wipe.h), in steps between commits. An erasure starts a pass at once.
+ * Otherwise a pass runs three times in each `log.scrub_after`.
+ *
+ * It belongs to the log thread once that runs. Functions that return an error
+ * return only RC_IO, after which the process must end. */
+#ifndef IO_LOG_LOG_SCRUBBER_H
+#define IO_LOG_LOG_SCRUBBER_H
+
+#include "src/node/common/metrics.h"
+#include "src/node/config/config_snapshot.h"
+#include "src/node/erasure/erasure_table.h"
+#include "storage/log/log.h"
+
+struct log_scrubber;
+
+/* All that it points to is borrowed. */
+struct log_scrubber_options {
+    struct log *log;
+    struct registry *registry;
+    struct erasure_progress *progress;
+    struct metrics *metrics;
+    uint64_t scrub_after_ms; /* 0: only erasures start a pass */
+    uint64_t seed;
+};
+
+struct log_scrubber *log_scrubber_new(const struct log_scrubber_options *o);
+void log_scrubber_free(struct log_scrubber *s); /* accepts NULL */
+
+/* For the committer, which stores a covered event as a blank one. */
+const struct erasure_table *log_scrubber_erasures(const struct log_scrubber *s);
+
+/* Take in new erasures and floors. Call it before each commit, and before the
+ * windows change. */
+int log_scrubber_follow(struct log_scrubber *s, struct why *why);
+
+/* The sinks are this snapshot's from now on; it takes a reference. */
+void log_scrubber_configure(struct log_scrubber *s,
+                            struct config_snapshot *config);
+
+/* Once a second or so: extend the floors over what has arrived, and note what
+ * peers and sinks are owed. The places are those of struct log_owed. */
+int log_scrubber_review(struct log_scrubber *s,
+                        uint64_t linked_from,
+                        uint64_t any_from,
+                        struct why *why);
+
+/* A repair is about to write records that may be erased. */
+void log_scrubber_repairing(struct log_scrubber *s);
+
+/* When log_scrubber_step() has something to do, on the monotonic clock. */
+uint64_t log_scrubber_due_ms(const struct log_scrubber *s);
+
+/* While the log is `busy`, steps leave it at least half of the time. */
+int log_scrubber_step(struct log_scrubber *s, bool busy, struct why *why);
+
+#endif

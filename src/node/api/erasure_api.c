@@ -1,0 +1,418 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Between the steps, a request's state is the question of its survey. */
+#include "src/node/api/erasure_api.h"
+
+#include "base/cleanup.h"
+#include "base/hash.h"
+#include "base/larger.h"
+#include "base/text.h"
+#include "proto/json/json_edit.h"
+#include "src/node/api/control_api.h"
+#include "src/node/client/audit.h"
+#include "src/node/client/authorize.h"
+#include "src/node/client/shard_state.h"
+#include "src/node/erasure/erasure_table.h"
+#include "src/node/erasure/erasure_text.h"
+#include "src/node/http/http_answer.h"
+#include "src/node/http/http_query.h"
+#include "src/node/monitor/inspect/erasure_topic.h"
+#include "src/node/monitor/survey/survey_ask.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#define DAY_MS UINT64_C(86400000)
+#define PAGE_BYTES ((size_t)512 << 10)
+
+struct erasure_query {
+    const struct client *client;
+    struct channel_name channel;
+    struct buffer identifiers; /* the items of a JSON array */
+    size_t identifier_count;
+    uint64_t id;
+    bool has_id;
+};
+
+static void query_done(struct erasure_query *q)
+{
+    buffer_done(&q->identifiers);
+}
+
+/* An unknown parameter is refused: a misspelled "identifier" would erase the
+ * whole channel. */
+static enum problem take(void *context, struct bytes name, struct bytes value)
+{
+    struct erasure_query *q = context;
+    struct vector_entry event;
+
+    if (bytes_equal_text(name, "channel") && q->channel.len == 0) {
+        return client_channel(q->client, value, true, &q->channel);
+    }
+    if (bytes_equal_text(name, "identifier") &&
+        q->identifier_count < ERASURE_IDENTIFIERS_MAX &&
+        erasure_text_identifier(value, &event)) {
+        buffer_text(&q->identifiers, q->identifier_count++ > 0 ? "," : "");
+        json_value_quote(value, &q->identifiers);
+        return PROBLEM_NONE;
+    }
+    if (bytes_equal_text(name, "id") && !q->has_id &&
+        text_hex_u64(value, &q->id)) {
+        q->has_id = true;
+        return PROBLEM_NONE;
+    }
+    return PROBLEM_ERASURE_MALFORMED;
+}
+
+static enum problem read_query(struct client *client,
+                               bool with_id,
+                               struct erasure_query *q,
+                               struct authorization *auth)
+{
+    struct replay_request begin = {.kind = REPLAY_NONE};
+    enum problem problem;
+
+    q->client = client;
+    buffer_init(&q->identifiers, SURVEY_QUESTION_BYTES_MAX);
+    problem = http_query_read(client, &begin, take, q);
+    if (problem == PROBLEM_NONE &&
+        (q->channel.len == 0 || begin.kind != REPLAY_NONE ||
+         q->has_id != with_id || (with_id && q->identifier_count > 0))) {
+        return PROBLEM_ERASURE_MALFORMED;
+    }
+    return problem != PROBLEM_NONE
+               ? problem
+               : authorize(client, RIGHT_ERASE, &q->channel, auth);
+}
+
+/* Append "pending": the members that have not confirmed what a result of
+ * erasure_topic_status was asked for. Returns how many there are. */
+static size_t print_pending(struct bytes result, bool wiped, struct buffer *out)
+{
+    static const char *const lists[][2] = {
+        {"missing", NULL},
+        {"lacking", "the node has not received the erasure"},
+        {"scrubbing", "the node is removing the events from its disk"},
+    };
+    size_t count = 0;
+
+    json_edit_open(out, "pending", '[');
+    for (size_t n = 0; n < (wiped ? 3U : 2U); n++) {
+        struct bytes item;
+        struct json j;
+
+        json_value_items(&j, json_value_find(result, lists[n][0]));
+        for (; json_value_item(&j, &item); count++) {
+            json_edit_next(out);
+            if (lists[n][1] == NULL) {
+                buffer_append(out, item);
+                continue;
+            }
+            buffer_u8(out, '{');
+            json_edit_value(out, "node", item);
+            json_edit_text(out, "reason", lists[n][0]);
+            json_edit_text(out, "message", lists[n][1]);
+            buffer_u8(out, '}');
+        }
+    }
+    buffer_u8(out, ']');
+    return count;
+}
+
+/* NULL: this node does not have it. */
+static const struct erasure *find(const struct shard *shard, uint64_t id)
+{
+    const struct erasure_entry *entry;
+
+    erasure_table_follow(shard->options.erasures, shard->options.registry);
+    entry = erasure_table_find(shard->options.erasures, id);
+    return entry != NULL ? &entry->erasure : NULL;
+}
+
+/* Begin the response with the erasure that the question names. */
+static bool begin_response(const struct shard *shard,
+                           struct bytes question,
+                           struct buffer *out)
+{
+    const struct erasure *e = NULL;
+    uint64_t id;
+
+    if (text_hex_u64(json_value_inside(json_value_find(question, "id")), &id) &&
+        (e = find(shard, id)) != NULL) {
+        buffer_u8(out, '{');
+        erasure_text_print(e, false, out);
+    }
+    return e != NULL;
+}
+
+static enum problem on_hidden(struct client *client,
+                              struct bytes question,
+                              struct bytes result,
+                              struct buffer *out)
+{
+    if (!begin_response(client->shard, question, out)) {
+        return PROBLEM_ERASURE_UNKNOWN;
+    }
+    (void)print_pending(result, false, out);
+    buffer_u8(out, '}');
+    control_api_acknowledge(client, buffer_view(out));
+    return PROBLEM_NONE;
+}
+
+static enum problem ask_status(struct client *client,
+                               uint64_t id,
+                               bool await,
+                               survey_ask_done *done)
+{
+    char question[64];
+
+    (void)snprintf(question,
+                   sizeof(question),
+                   "{\"id\":\"%016" PRIx64 "\",\"await\":%s}",
+                   id,
+                   await ? "true" : "false");
+    return survey_ask(
+        client, &erasure_topic_status, bytes_text(question), done);
+}
+
+static void find_oldest(struct map_node *node, void *context)
+{
+    const struct erasure *e =
+        &map_entry(node, struct erasure_entry, node)->erasure;
+    const struct erasure **oldest = context;
+
+    if (*oldest == NULL || e->time_ms < (*oldest)->time_ms) {
+        *oldest = e;
+    }
+}
+
+/* Forget old erasures until another fits. Every log has trimmed their events.
+ */
+static bool make_room(const struct shard *shard)
+{
+    const struct shard_options *o = &shard->options;
+    uint64_t kept_ms = o->log_age_max_ms + DAY_MS;
+
+    for (;;) {
+        const struct erasure *oldest = NULL;
+
+        erasure_table_follow(o->erasures, o->registry);
+        if (o->erasures->bytes < ERASURE_TABLE_BYTES_MAX) {
+            return true;
+        }
+        map_each(&o->erasures->entries, find_oldest, &oldest);
+        if (oldest->time_ms + kept_ms > shard->now.wall_ms) {
+            return false;
+        }
+        erasure_remove(o->registry, shard->now.wall_ms, oldest->id);
+    }
+}
+
+static void write_audit(const struct client *client,
+                        const struct grant *grant,
+                        const struct erasure *e)
+{
+    CLEANUP(buffer_done) struct buffer what = {.cap = PAGE_BYTES};
+    struct bytes names = e->names;
+    struct channel_name channel;
+    struct vector_entry name;
+
+    channel_name_of(e->pattern, &channel);
+    buffer_printf(&what, "%016" PRIx64, e->id);
+    while (erasure_take_pair(&names, &name)) {
+        char text[TEXT_UUID_LEN];
+        uint8_t id[16];
+
+        if (name.origin != ERASURE_NAME_KEY) {
+            event_uuid(name.origin, name.sequence, id);
+            text_uuid(id, text);
+            buffer_printf(&what, " %.*s", TEXT_UUID_LEN, text);
+        }
+    }
+    buffer_u8(&what, '\0');
+    audit(client,
+          &(struct audit_entry){.kind = AUDIT_ADMINISTERED,
+                                .operation = rights_name(RIGHT_ERASE),
+                                .grant = grant,
+                                .channel = &channel,
+                                .target = (const char *)what.data});
+}
+
+/* `text` is the erasure as erasure_text.h has it. */
+static enum problem store(struct client *client,
+                          const struct grant *grant,
+                          struct bytes text)
+{
+    const struct shard *shard = client->shard;
+    CLEANUP(buffer_done) struct buffer room = {0};
+    struct problem_words words = {0};
+    struct erasure e = {0};
+    const char *member =
+        survey_is_object(text) ? erasure_text_read(text, &room, &e) : "id";
+
+    /* A later time would cover events that are yet to be published. */
+    member = member == NULL && e.time_ms > shard->now.wall_ms ? "time" : member;
+    if (member != NULL) {
+        (void)snprintf(words.message,
+                       sizeof(words.message),
+                       "The erasure's %s is missing or invalid: send one item "
+                       "of GET /erasures",
+                       member);
+        http_answer_finish(client,
+                           shard->now,
+                           PROBLEM_ERASURE_MALFORMED,
+                           &words,
+                           bytes_of(NULL, 0));
+        return PROBLEM_NONE;
+    }
+    if (control_api_is_full(client)) {
+        return PROBLEM_BUSY;
+    }
+    if (find(shard, e.id) == NULL) {
+        if (!make_room(shard)) {
+            return PROBLEM_ERASURES_TOO_MANY;
+        }
+        erasure_put(shard->options.registry, shard->now.wall_ms, &e);
+        write_audit(client, grant, &e);
+    }
+    return ask_status(client, e.id, true, on_hidden);
+}
+
+static enum problem on_scope(struct client *client,
+                             struct bytes question,
+                             struct bytes result,
+                             struct buffer *out)
+{
+    CLEANUP(buffer_done) struct buffer text = {.cap = PAGE_BYTES};
+    AUTO_FREE char *who = json_value_string(json_value_find(question, "who"));
+    struct grant grant = {0};
+
+    (void)out;
+    grant.terms.mode = json_value_number_at(question, "mode") & UINT8_MAX;
+    (void)snprintf(grant.id, sizeof(grant.id), "%s", who != NULL ? who : "");
+    buffer_append(&text, bytes_of(question.data, question.len - 1));
+    json_edit_value(&text, "keys", json_value_find(result, "keys"));
+    json_edit_value(&text, "nodes", json_value_find(result, "responded"));
+    json_edit_value(&text, "cursor", json_value_find(result, "cursor"));
+    json_edit_hex(&text, "id", hash_checksum(buffer_view(&text)));
+    buffer_u8(&text, '}');
+    return store(client, &grant, buffer_view(&text));
+}
+
+enum problem erasure_api_erase(struct client *client, struct moment now)
+{
+    const struct shard_options *o = &client->shard->options;
+    CLEANUP(buffer_done)
+    struct buffer question = {.cap = SURVEY_QUESTION_BYTES_MAX};
+    CLEANUP(query_done) struct erasure_query q = {0};
+    struct authorization auth;
+    enum problem problem = read_query(client, false, &q, &auth);
+    char time[TEXT_TIME_LEN];
+
+    if (problem != PROBLEM_NONE) {
+        return problem;
+    }
+    if (METRICS_SUM(o->all_metrics, o->all_metrics_count, cluster_clock_wrong) >
+        0) {
+        return PROBLEM_CLOCK;
+    }
+    text_time(now.wall_ms, time);
+    buffer_text(&question, "{\"channel\":\"");
+    channel_name_print(channel_name_view(&q.channel), &question);
+    buffer_text(&question, "\",\"identifiers\":[");
+    buffer_append(&question, buffer_view(&q.identifiers));
+    buffer_u8(&question, ']');
+    if (client->api != 0) {
+        json_edit_text(&question, "api", shard_api_of(client)->api.id);
+    }
+    json_edit_string(&question, "time", bytes_of(time, sizeof(time)));
+    json_edit_text(&question, "who", auth.grant->id);
+    json_edit_number(&question, "mode", auth.grant->terms.mode);
+    buffer_u8(&question, '}');
+    return survey_ask(
+        client, &erasure_topic_scope, buffer_view(&question), on_scope);
+}
+
+static enum problem on_status(struct client *client,
+                              struct bytes question,
+                              struct bytes result,
+                              struct buffer *out)
+{
+    if (!begin_response(client->shard, question, out)) {
+        return PROBLEM_ERASURE_UNKNOWN;
+    }
+    json_edit_flag(out, "complete", print_pending(result, true, out) == 0);
+    buffer_u8(out, '}');
+    return PROBLEM_NONE;
+}
+
+enum problem erasure_api_status(struct client *client, struct moment now)
+{
+    CLEANUP(query_done) struct erasure_query q = {0};
+    struct authorization auth;
+    enum problem problem = read_query(client, true, &q, &auth);
+    const struct erasure *e;
+
+    (void)now;
+    if (problem != PROBLEM_NONE) {
+        return problem;
+    }
+    e = find(client->shard, q.id);
+    return e != NULL && bytes_equal(e->pattern, channel_name_view(&q.channel))
+               ? ask_status(client, q.id, false, on_status)
+               : PROBLEM_ERASURE_UNKNOWN;
+}
+
+enum problem erasure_api_apply(struct client *client,
+                               struct moment now,
+                               const struct grant *grant)
+{
+    (void)now;
+    return store(client, grant, http_request_body(client->request));
+}
+
+static enum problem take_start(void *context,
+                               struct bytes name,
+                               struct bytes value)
+{
+    uint64_t id;
+
+    if (!bytes_equal_text(name, "next") || !text_hex_u64(value, &id)) {
+        return PROBLEM_QUERY_MALFORMED;
+    }
+    (void)snprintf(context, REGISTRY_KEY_BYTES_MAX, "%016" PRIx64, id);
+    return PROBLEM_NONE;
+}
+
+enum problem erasure_api_list(struct client *client, struct moment now)
+{
+    CLEANUP(buffer_done) struct buffer out = {.cap = 2 * PAGE_BYTES};
+    struct replay_request begin = {.kind = REPLAY_NONE};
+    const struct shard *shard = client->shard;
+    char name[REGISTRY_KEY_BYTES_MAX] = "";
+    enum problem problem = http_query_read(client, &begin, take_start, name);
+
+    if (problem != PROBLEM_NONE || begin.kind != REPLAY_NONE) {
+        return PROBLEM_QUERY_MALFORMED;
+    }
+    buffer_text(&out, "{\"erasures\":[");
+    while (out.len < PAGE_BYTES &&
+           registry_next(shard->options.registry, ERASURE_PREFIX, name)) {
+        const struct erasure *e;
+        uint64_t id;
+
+        if (text_hex_u64(bytes_text(name), &id) &&
+            (e = find(shard, id)) != NULL) {
+            json_edit_next(&out);
+            buffer_u8(&out, '{');
+            erasure_text_print(e, true, &out);
+            buffer_u8(&out, '}');
+        }
+    }
+    buffer_u8(&out, ']');
+    if (out.len > PAGE_BYTES) {
+        json_edit_text(&out, "next", name);
+    }
+    buffer_u8(&out, '}');
+    http_answer(client, now, 200, "application/json", buffer_view(&out));
+    return PROBLEM_NONE;
+}

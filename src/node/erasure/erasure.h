@@ -1,0 +1,59 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* An erasure is a rule that says which events are erased. It is an entry of the
+ * registry and never changes, so erasures merge without a leader:
+ *
+ *     "erased/" and its ID, in hex     u64 time_ms, and the blobs
+ *                                      pattern, names, nodes and bounds
+ *
+ * It covers the events of its pattern that existed when it was made. For the
+ * nodes that responded, `bounds` says exactly which those are. For any other
+ * node, it also covers what that node accepted before `time_ms` by its own
+ * clock. With names, it covers only the named ones among those events. */
+#ifndef NODE_ERASURE_ERASURE_H
+#define NODE_ERASURE_ERASURE_H
+
+#include "base/buffer.h"
+#include "base/event/vector.h"
+#include "cluster/shared/registry.h"
+
+#define ERASURE_PREFIX "erased/"
+#define ERASURE_IDENTIFIERS_MAX 100
+
+/* The origin of a name that is an event_key_digest(). It names the duplicates
+ * that other nodes have stored of an event. */
+#define ERASURE_NAME_KEY 0
+
+/* The views are borrowed. Integers in them are little-endian u64. */
+struct erasure {
+    uint64_t id;
+    uint64_t time_ms;     /* Unix time */
+    struct bytes pattern; /* canonical, and scoped to its API */
+    struct bytes names;   /* pairs of origin and sequence; empty: all */
+    struct bytes nodes;   /* that responded */
+    struct bytes bounds;  /* pairs of origin and highest sequence */
+};
+
+/* What an erasure needs to know of an event. */
+struct erasure_event {
+    struct bytes channel;
+    uint64_t origin;
+    uint64_t sequence;
+    uint64_t key_digest;
+};
+
+/* Take the next pair of `names` or `bounds`; false at the end. */
+bool erasure_take_pair(struct bytes *rest, struct vector_entry *ret);
+void erasure_add_pair(struct buffer *out, struct vector_entry pair);
+
+/* Whether the event is of the pattern and existed; its name is not checked. */
+bool erasure_reaches(const struct erasure *e, const struct erasure_event *event);
+
+/* Store it, and remove it. */
+void erasure_put(struct registry *r, uint64_t wall_ms, const struct erasure *e);
+void erasure_remove(struct registry *r, uint64_t wall_ms, uint64_t id);
+
+/* Decode an entry. A removed or unreadable one has only its ID, and an empty
+ * pattern. */
+struct erasure erasure_decode(struct bytes key, struct bytes value);
+
+#endif

@@ -1,0 +1,267 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Each entry is linked to the row of its pattern and to that of each name. A
+ * row lists the entries that cover whatever leads to it, so an entry with names
+ * only counts in its pattern's row. */
+#include "src/node/erasure/erasure_table.h"
+
+#include "base/alloc.h"
+#include "base/cleanup.h"
+#include "base/larger.h"
+
+#include <stdlib.h>
+
+/* What an entry counts beside its value, for its key and its rows. */
+#define ENTRY_BYTES 128
+
+struct erasure_row {
+    struct map_node node;
+    struct list links; /* newest first */
+    size_t references;
+    uint64_t newest[2];
+    uint64_t edition; /* of its pattern's newest entry; 0: it is a name's */
+};
+
+struct erasure_link {
+    struct list node;
+    struct erasure_row *row;
+    const struct erasure *erasure;
+};
+
+struct erasure_table *erasure_table_new(uint64_t seed)
+{
+    struct erasure_table *t = alloc_zero(sizeof(*t));
+
+    map_init(&t->entries, seed);
+    map_init(&t->rows, seed);
+    return t;
+}
+
+static void remove_entry(struct map_node *node, void *context)
+{
+    struct erasure_entry *e = map_entry(node, struct erasure_entry, node);
+    struct erasure_table *t = context;
+
+    for (size_t n = 0; n < e->link_count; n++) {
+        struct erasure_row *row = e->links[n].row;
+
+        list_remove(&e->links[n].node);
+        if (--row->references == 0) {
+            map_remove(&t->rows, &row->node);
+            free(row);
+        }
+    }
+    t->named_count -= e->erasure.names.len > 0;
+    t->bytes -= e->bytes;
+    map_remove(&t->entries, node);
+    free(e->links);
+    free(e);
+}
+
+void erasure_table_free(struct erasure_table *t)
+{
+    if (t != NULL) {
+        map_each(&t->entries, remove_entry, t);
+        map_done(&t->entries);
+        map_done(&t->rows);
+        free(t);
+    }
+}
+
+static void raise_newest(uint64_t newest[2], const struct erasure *e)
+{
+    struct bytes rest = e->bounds;
+    struct vector_entry bound;
+
+    newest[0] = larger(newest[0], e->time_ms << 16 | UINT16_MAX);
+    while (erasure_take_pair(&rest, &bound)) {
+        uint64_t *n = &newest[event_is_engine(bound.sequence)];
+
+        *n = larger(*n, bound.sequence);
+    }
+}
+
+static struct erasure_row *link_row(struct erasure_table *t,
+                                    struct erasure_entry *e,
+                                    struct bytes key,
+                                    bool listed)
+{
+    struct erasure_row *row = (void *)map_find(&t->rows, key);
+    struct erasure_link *link = &e->links[e->link_count++];
+
+    if (row == NULL) {
+        row = map_add(&t->rows, sizeof(*row), key);
+        list_init(&row->links);
+    }
+    row->references++;
+    *link = (struct erasure_link){.row = row, .erasure = &e->erasure};
+    list_init(&link->node);
+    if (listed) {
+        list_push_back(row->links.next, &link->node); /* at the front */
+        raise_newest(row->newest, &e->erasure);
+    }
+    return row;
+}
+
+static void add_entry(struct erasure_table *t,
+                      struct bytes key,
+                      struct bytes value)
+{
+    struct erasure_entry *e = alloc_zero(sizeof(*e) + value.len);
+    uint8_t *copy = (uint8_t *)(e + 1);
+    struct vector_entry name;
+    struct bytes prefix;
+    struct bytes names;
+
+    e->erasure = erasure_decode(key, bytes_keep(&copy, value));
+    e->edition = t->added_edition = t->edition;
+    e->bytes = ENTRY_BYTES + value.len;
+    prefix = e->erasure.pattern;
+    prefix.len -= prefix.data[prefix.len - 1] == '*';
+    names = e->erasure.names;
+    e->links = alloc_raw((1 + names.len / sizeof(name)) * sizeof(*e->links));
+    link_row(t, e, prefix, names.len == 0)->edition = t->edition;
+    while (erasure_take_pair(&names, &name)) {
+        (void)link_row(t, e, bytes_of(&name, sizeof(name)), true);
+    }
+    raise_newest(t->newest, &e->erasure);
+    t->named_count += e->erasure.names.len > 0;
+    t->bytes += e->bytes;
+    map_insert(&t->entries, &e->node, bytes_of(&e->erasure.id, sizeof(uint64_t)));
+}
+
+void erasure_table_follow(struct erasure_table *t, struct registry *r)
+{
+    CLEANUP(buffer_done) struct buffer changes = {.cap = SIZE_MAX / 4};
+    struct bytes key;
+    struct bytes value;
+
+    if (r == NULL || t->edition == registry_edition(r)) {
+        return;
+    }
+    if (!registry_copy_since(r, ERASURE_PREFIX, &t->edition, &changes)) {
+        map_each(&t->entries, remove_entry, t);
+    }
+    for (struct bytes rest = buffer_view(&changes);
+         bytes_take_blob(&rest, &key) && bytes_take_blob(&rest, &value);) {
+        const struct erasure e = erasure_decode(key, value);
+        struct map_node *old =
+            map_find(&t->entries, bytes_of(&e.id, sizeof(e.id)));
+
+        if (old != NULL) {
+            remove_entry(old, t);
+        }
+        if (e.pattern.len > 0) {
+            add_entry(t, key, value);
+        }
+    }
+}
+
+static bool row_covers(const struct erasure_table *t,
+                       struct bytes key,
+                       const struct erasure_event *event)
+{
+    const struct erasure_row *row = (void *)map_find(&t->rows, key);
+
+    if (row == NULL ||
+        event->sequence > row->newest[event_is_engine(event->sequence)]) {
+        return false;
+    }
+    list_each(node, &row->links)
+    {
+        if (erasure_reaches(list_entry(node, struct erasure_link, node)->erasure,
+                            event)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The next longer key under which a pattern of `channel` would be: "/a/",
+ * "/a/b/", and last the channel itself. `key` begins empty. */
+static bool next_key(struct bytes channel, struct bytes *key)
+{
+    size_t len = key->len + 1;
+
+    while (len < channel.len && (len == 1 || channel.data[len - 1] != '/')) {
+        len++;
+    }
+    *key = bytes_of(channel.data, len);
+    return len <= channel.len;
+}
+
+bool erasure_table_covers(const struct erasure_table *t,
+                          const struct erasure_event *event)
+{
+    const struct vector_entry name = {event->origin, event->sequence};
+    const struct vector_entry digest = {ERASURE_NAME_KEY, event->key_digest};
+    struct bytes key = {0};
+
+    if (!erasure_table_may_cover(t, event->sequence)) {
+        return false;
+    }
+    while (t->entries.count > t->named_count && next_key(event->channel, &key)) {
+        if (row_covers(t, key, event)) {
+            return true;
+        }
+    }
+    return t->named_count > 0 &&
+           (row_covers(t, bytes_of(&name, sizeof(name)), event) ||
+            (event->key_digest != 0 &&
+             row_covers(t, bytes_of(&digest, sizeof(digest)), event)));
+}
+
+bool erasure_table_covers_event(const struct erasure_table *t,
+                                const struct event *event)
+{
+    return erasure_table_may_cover(t, event->sequence) && !event->gone &&
+           erasure_table_covers(
+               t,
+               &(struct erasure_event){
+                   event->channel,
+                   event->origin,
+                   event->sequence,
+                   event->key_digest |
+                       event_key_digest(event->channel, event->key)});
+}
+
+bool erasure_table_concerns(const struct erasure_table *t, struct bytes channel)
+{
+    struct bytes key = {0};
+
+    while (t != NULL && t->rows.count > 0 && next_key(channel, &key)) {
+        if (map_find(&t->rows, key) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+const struct erasure_entry *erasure_table_find(const struct erasure_table *t,
+                                               uint64_t id)
+{
+    return (void *)map_find(&t->entries, bytes_of(&id, sizeof(id)));
+}
+
+struct pattern_visit {
+    uint64_t edition;
+    void (*visit)(void *context, struct bytes prefix);
+    void *context;
+};
+
+static void visit_row(struct map_node *node, void *context)
+{
+    const struct pattern_visit *v = context;
+
+    if (map_entry(node, struct erasure_row, node)->edition > v->edition) {
+        v->visit(v->context, node->key);
+    }
+}
+
+void erasure_table_patterns(const struct erasure_table *t,
+                            uint64_t edition,
+                            void (*visit)(void *context, struct bytes prefix),
+                            void *context)
+{
+    map_each(
+        &t->rows, visit_row, &(struct pattern_visit){edition, visit, context});
+}

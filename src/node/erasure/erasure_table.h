@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* One thread's copy of the erasures, which follows the registry. A lookup costs
+ * a few hashes however many erasures there are, and one comparison for an event
+ * that is newer than all of them. */
+#ifndef NODE_ERASURE_ERASURE_TABLE_H
+#define NODE_ERASURE_ERASURE_TABLE_H
+
+#include "base/container/list.h"
+#include "base/container/map.h"
+#include "base/event/event.h"
+#include "src/node/erasure/erasure.h"
+
+/* Of all entries; a new erasure needs room below it. */
+#define ERASURE_TABLE_BYTES_MAX ((size_t)16 << 20)
+
+/* What the log thread tells a node's shards. The first two are editions of the
+ * registry, up to which it has applied every erasure. */
+struct erasure_progress {
+    _Atomic uint64_t blanked; /* the log's records are blank */
+    _Atomic uint64_t wiped;   /* and its files have no trace of them */
+
+    /* The highest sequence that was acknowledged ahead of its commit. */
+    _Atomic uint64_t acknowledged;
+};
+
+struct erasure_entry {
+    struct map_node node; /* by ID */
+    struct erasure erasure;
+    uint64_t edition; /* of the registry, when the table got it */
+    size_t bytes;
+    size_t link_count;
+    struct erasure_link *links;
+};
+
+struct erasure_table {
+    struct map entries;
+    struct map rows;    /* by pattern, and by name */
+    size_t named_count; /* entries with names */
+    size_t bytes;
+    uint64_t newest[2]; /* no covered sequence is higher: a node's, an engine's */
+    uint64_t edition;   /* of the registry, as far as it was followed */
+    uint64_t added_edition; /* that of the newest entry */
+};
+
+struct erasure_table *erasure_table_new(uint64_t seed);
+void erasure_table_free(struct erasure_table *t); /* accepts NULL */
+
+/* Cheap while the registry has not changed. `r` may be NULL. */
+void erasure_table_follow(struct erasure_table *t, struct registry *r);
+
+/* False if no event with that sequence is covered. `t` may be NULL. */
+static inline bool erasure_table_may_cover(const struct erasure_table *t,
+                                           uint64_t sequence)
+{
+    return t != NULL && sequence <= t->newest[event_is_engine(sequence)];
+}
+
+bool erasure_table_covers(const struct erasure_table *t,
+                          const struct erasure_event *event);
+
+/* The same for an event in memory. */
+bool erasure_table_covers_event(const struct erasure_table *t,
+                                const struct event *event);
+
+/* Whether any erasure's pattern includes the channel. `t` may be NULL. */
+bool erasure_table_concerns(const struct erasure_table *t, struct bytes channel);
+
+/* NULL: there is none. */
+const struct erasure_entry *erasure_table_find(const struct erasure_table *t,
+                                               uint64_t id);
+
+/* Visit, once each, the patterns of the entries that came after `edition`. A
+ * wildcard comes without its star. */
+void erasure_table_patterns(const struct erasure_table *t,
+                            uint64_t edition,
+                            void (*visit)(void *context, struct bytes prefix),
+                            void *context);
+
+#endif

@@ -1,0 +1,127 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A deleted namespace has a floor with a window of no events. */
+#include "src/node/erasure/floor.h"
+
+#include "base/alloc.h"
+#include "base/cleanup.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+/* Take the next readable floor from a registry_copy(). */
+static bool take(struct bytes *copy, struct bytes *ret_key, struct log_floor *ret)
+{
+    struct log_window *w = &ret->window;
+    struct bytes value;
+
+    *ret = (struct log_floor){0};
+    while (bytes_take_blob(copy, ret_key) && bytes_take_blob(copy, &value)) {
+        struct bytes rest = bytes_from(*ret_key, strlen(FLOOR_PREFIX));
+
+        if (bytes_split(&rest, '/', &w->name_space) && rest.len > 0 &&
+            bytes_take_u64(&value, &ret->until_ms) &&
+            bytes_take_u64(&value, &w->age_max_ms) &&
+            bytes_take_u64(&value, &w->channel.events_max) &&
+            bytes_take_u64(&value, &w->channel.bytes_max)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void floor_list_done(struct floor_list *list)
+{
+    free(list->items);
+    buffer_done(&list->names);
+    *list = (struct floor_list){0};
+}
+
+void floor_list_read(struct floor_list *list, struct registry *r)
+{
+    struct log_floor floor;
+    struct bytes rest;
+    struct bytes key;
+    size_t count = 0;
+
+    floor_list_done(list);
+    buffer_init(&list->names, SIZE_MAX / 4);
+    registry_copy(r, FLOOR_PREFIX, &list->names);
+    for (rest = buffer_view(&list->names); take(&rest, &key, &floor);) {
+        count++;
+    }
+    list->items = alloc_raw((count + 1) * sizeof(floor));
+    for (rest = buffer_view(&list->names); take(&rest, &key, &floor);) {
+        list->items[list->count++] = floor;
+    }
+}
+
+/* Whether `a` retains nothing that `b` does not. */
+static bool is_within(const struct log_window *a, const struct log_window *b)
+{
+    return a->channel.events_max == 0 ||
+           (a->age_max_ms <= b->age_max_ms &&
+            a->channel.events_max <= b->channel.events_max &&
+            a->channel.bytes_max <= b->channel.bytes_max);
+}
+
+/* Remove the floors below `prefix` from before `before_ms` that `within` lies
+ * within; NULL: all of them. */
+static void remove_floors(struct registry *r,
+                          uint64_t wall_ms,
+                          const char *prefix,
+                          uint64_t before_ms,
+                          const struct log_window *within)
+{
+    CLEANUP(buffer_done) struct buffer copy = {.cap = SIZE_MAX / 4};
+    char text[REGISTRY_KEY_BYTES_MAX];
+    struct log_floor old;
+    struct bytes key;
+
+    registry_copy(r, prefix, &copy);
+    for (struct bytes rest = buffer_view(&copy); take(&rest, &key, &old);) {
+        if (old.until_ms < before_ms &&
+            (within == NULL || is_within(within, &old.window))) {
+            memcpy(text, key.data, key.len);
+            text[key.len] = '\0';
+            registry_put(r, wall_ms, text, bytes_of(NULL, 0));
+        }
+    }
+}
+
+void floor_put(struct registry *r,
+               uint64_t wall_ms,
+               uint64_t version,
+               const struct log_window *before,
+               const struct log_window *after)
+{
+    CLEANUP(buffer_done) struct buffer change = {.cap = SIZE_MAX / 4};
+    char key[REGISTRY_KEY_BYTES_MAX];
+    struct log_window w = *before;
+    int len = snprintf(key,
+                       sizeof(key),
+                       FLOOR_PREFIX "%.*s/%016" PRIx64,
+                       (int)w.name_space.len,
+                       (const char *)w.name_space.data,
+                       version);
+
+    if ((after != NULL && is_within(after, before)) ||
+        registry_get(r, key, NULL) != 0) {
+        return;
+    }
+    w.channel.events_max = after != NULL ? w.channel.events_max : 0;
+    buffer_blob(&change, bytes_text(key));
+    buffer_u32(&change, 4 * sizeof(uint64_t));
+    buffer_u64(&change, wall_ms + 1);
+    buffer_u64(&change, w.age_max_ms);
+    buffer_u64(&change, w.channel.events_max);
+    buffer_u64(&change, w.channel.bytes_max);
+    registry_put_all(r, wall_ms, buffer_view(&change), true);
+    key[len - 16] = '\0';
+    remove_floors(r, wall_ms, key, wall_ms + 1, &w);
+}
+
+void floor_sweep(struct registry *r, uint64_t wall_ms, uint64_t before_ms)
+{
+    remove_floors(r, wall_ms, FLOOR_PREFIX, before_ms, NULL);
+}

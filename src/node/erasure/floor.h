@@ -1,0 +1,43 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Floors (base/event/window.h) in the registry. The node that changes the
+ * catalog stores them ahead of the change, so a node that was away also learns
+ * of windows that it has never had:
+ *
+ *     "floor/NAMESPACE/VERSION"     u64 until_ms, age_max_ms, events_max and
+ *                                   bytes_max
+ *
+ * VERSION names the definition that was replaced. A node that repeats a change
+ * before it has heard of it writes the same key, and the earlier time wins. */
+#ifndef NODE_ERASURE_FLOOR_H
+#define NODE_ERASURE_FLOOR_H
+
+#include "base/buffer.h"
+#include "base/event/window.h"
+#include "cluster/shared/registry.h"
+
+#define FLOOR_PREFIX "floor/"
+
+/* Zeroed, it is empty. The floors of one namespace are adjacent. */
+struct floor_list {
+    struct log_floor *items;
+    size_t count;
+    struct buffer names;
+};
+
+/* Replace the list with all floors of the registry. */
+void floor_list_read(struct floor_list *list, struct registry *r);
+void floor_list_done(struct floor_list *list);
+
+/* A namespace's window changes from `before` to `after` at `wall_ms`; NULL: the
+ * namespace is deleted. Store a floor if events could return, and remove the
+ * floors that it outdoes. */
+void floor_put(struct registry *r,
+               uint64_t wall_ms,
+               uint64_t version,
+               const struct log_window *before,
+               const struct log_window *after);
+
+/* Remove the floors from before `before_ms`, whose events no log has. */
+void floor_sweep(struct registry *r, uint64_t wall_ms, uint64_t before_ms);
+
+#endif

@@ -1,0 +1,169 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Every shard gives its scope, as each knows what it has written to engines. */
+#include "src/node/monitor/inspect/erasure_topic.h"
+
+#include "base/cleanup.h"
+#include "base/text.h"
+#include "proto/appsync/cursor.h"
+#include "proto/json/json_edit.h"
+#include "src/node/client/shard_state.h"
+#include "src/node/commit/publish_accept.h"
+#include "src/node/erasure/erasure_table.h"
+#include "src/node/erasure/erasure_text.h"
+
+#include <inttypes.h>
+
+/* Well within the survey's own time limit. */
+#define AWAIT_MS 2000
+
+static void print_cursor(const struct vector *v, struct buffer *out)
+{
+    buffer_text(out, "{\"cursor\":\"");
+    cursor_print(v, out);
+    buffer_u8(out, '"');
+}
+
+static void print_keys(const struct shard_lookup *lookup,
+                       struct bytes question,
+                       struct buffer *out)
+{
+    struct event_location location;
+    struct vector_entry name;
+    struct bytes item;
+    struct json j;
+
+    json_edit_open(out, "keys", '[');
+    json_value_items(&j, json_value_find(question, "identifiers"));
+    while (lookup->locate != NULL && json_value_item(&j, &item) &&
+           erasure_text_identifier(json_value_inside(item), &name)) {
+        lookup->locate(lookup->context, name, &location);
+        if (location.key_digest != 0) {
+            json_edit_next(out);
+            buffer_printf(out, "\"%016" PRIx64 "\"", location.key_digest);
+        }
+    }
+    buffer_u8(out, ']');
+}
+
+static bool step_scope(struct shard *shard, struct survey_part *part)
+{
+    const struct shard_options *o = &shard->options;
+    struct vector have;
+
+    /* First, because the commit that follows takes it into the log. */
+    uint64_t acknowledged = o->progress != NULL ? o->progress->acknowledged : 0;
+
+    if (o->lookup.stored != NULL) {
+        o->lookup.stored(o->lookup.context, &have);
+    } else {
+        (void)o->lookup.vector(o->lookup.context, &have);
+    }
+    (void)vector_raise(&have, o->node, acknowledged);
+    vector_merge(&have, &shard->publishes->engine.written);
+    print_cursor(&have, &part->out);
+    if (o->index == 0) {
+        print_keys(&o->lookup, part->question, &part->out);
+    }
+    buffer_u8(&part->out, '}');
+    return true;
+}
+
+/* Append the array `name`, with each string of the parts' arrays once. */
+static void merge_lists(const char *name,
+                        const struct bytes *parts,
+                        size_t count,
+                        struct buffer *out)
+{
+    size_t begin;
+
+    json_edit_open(out, name, '[');
+    begin = out->len;
+    for (size_t n = 0; n < count; n++) {
+        struct bytes item;
+        struct json j;
+
+        json_value_items(&j, json_value_find(parts[n], name));
+        while (json_value_item(&j, &item) && !out->overflowed) {
+            if (memmem(out->data + begin, out->len - begin, item.data, item.len) ==
+                NULL) {
+                json_edit_next(out);
+                buffer_append(out, item);
+            }
+        }
+    }
+    buffer_u8(out, ']');
+}
+
+static void merge_scope(struct bytes question,
+                        const struct bytes *parts,
+                        size_t count,
+                        struct buffer *out)
+{
+    struct vector all = {0};
+    struct vector part;
+
+    (void)question;
+    for (size_t n = 0; n < count; n++) {
+        if (cursor_parse(json_value_inside(json_value_find(parts[n], "cursor")),
+                         &part) == 0) {
+            vector_remove(&part, VECTOR_FLOOR);
+            vector_merge(&all, &part);
+        }
+    }
+    print_cursor(&all, out);
+    merge_lists("keys", parts, count, out);
+    buffer_u8(out, '}');
+}
+
+const struct survey_topic erasure_topic_scope = {
+    .name = "erasure.scope",
+    .step = step_scope,
+    .merge = merge_scope,
+};
+
+static bool step_status(struct shard *shard, struct survey_part *part)
+{
+    const struct shard_options *o = &shard->options;
+    const struct erasure_entry *entry = NULL;
+    uint64_t *until_ms = part->state;
+    uint64_t id;
+
+    erasure_table_follow(o->erasures, o->registry);
+    if (text_hex_u64(json_value_inside(json_value_find(part->question, "id")),
+                     &id)) {
+        entry = erasure_table_find(o->erasures, id);
+    }
+    *until_ms = *until_ms != 0 ? *until_ms : shard->now.mono_ms + AWAIT_MS;
+    if (entry == NULL && shard->now.mono_ms < *until_ms &&
+        json_value_true(json_value_find(part->question, "await"))) {
+        return false;
+    }
+    if (entry == NULL || o->progress == NULL ||
+        o->progress->wiped < entry->edition) {
+        buffer_printf(&part->out,
+                      "{\"%s\":[\"%016" PRIx64 "\"]}",
+                      entry == NULL ? "lacking" : "scrubbing",
+                      o->node);
+    }
+    return true;
+}
+
+static void merge_status(struct bytes question,
+                         const struct bytes *parts,
+                         size_t count,
+                         struct buffer *out)
+{
+    (void)question;
+    buffer_u8(out, '{');
+    merge_lists("lacking", parts, count, out);
+    merge_lists("scrubbing", parts, count, out);
+    buffer_u8(out, '}');
+}
+
+const struct survey_topic erasure_topic_status = {
+    .name = "erasure.status",
+    .per_node = true,
+    .state_bytes = sizeof(uint64_t),
+    .step = step_status,
+    .merge = merge_status,
+};

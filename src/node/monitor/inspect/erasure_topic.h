@@ -1,0 +1,19 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The two surveys of an erasure (src/node/erasure/erasure.h). */
+#ifndef NODE_MONITOR_INSPECT_ERASURE_TOPIC_H
+#define NODE_MONITOR_INSPECT_ERASURE_TOPIC_H
+
+#include "src/node/monitor/survey/survey.h"
+
+/* Before it is made: which events exist. The question has "identifiers". The
+ * result has "cursor", which covers every event that the nodes have stored or
+ * acknowledged, and "keys", the key digests of the identified events. */
+extern const struct survey_topic erasure_topic_scope;
+
+/* Afterwards: how far the nodes are. The question has its "id", and with
+ * "await": true a node gives it a moment to arrive. The result lists the nodes
+ * that have not received it under "lacking", and those whose files may still
+ * have its events under "scrubbing". */
+extern const struct survey_topic erasure_topic_status;
+
+#endif
