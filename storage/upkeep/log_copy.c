@@ -13,6 +13,7 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 #define PART_BYTES ((size_t)1 << 20)
@@ -57,6 +58,37 @@ static ssize_t read_part(int fd, uint8_t *part)
     return (ssize_t)len;
 }
 
+/* Free bytes on the log's disk. `ret_short`: they are too few for the file to
+ * reach its full size. */
+static uint64_t disk_room(struct log *log, bool *ret_short)
+{
+    MDB_envinfo info;
+    struct statvfs disk;
+    struct stat file;
+    uint64_t room;
+    int fd;
+
+    *ret_short = false;
+    if (mdb_env_get_fd(log->env, &fd) != 0 || fstat(fd, &file) != 0 ||
+        fstatvfs(fd, &disk) != 0) {
+        return 0;
+    }
+    mdb_env_info(log->env, &info);
+    room = (uint64_t)disk.f_bavail * disk.f_frsize;
+    *ret_short = (uint64_t)file.st_size + room < info.me_mapsize;
+    return room;
+}
+
+static int crowded(const struct log *log, struct why *why)
+{
+    return why_set(why,
+                   RC_NO_SPACE,
+                   "copying the log '%s' was aborted because the running node "
+                   "would have run out of space; copy to a faster or separate "
+                   "disk, or free space on the node's disk",
+                   log->dir);
+}
+
 static int take_parts(struct log *log,
                       int fd,
                       int (*take)(void *context,
@@ -66,6 +98,8 @@ static int take_parts(struct log *log,
                       struct why *why)
 {
     AUTO_FREE uint8_t *part = alloc_raw(PART_BYTES);
+    bool is_short;
+    const uint64_t room_before = disk_room(log, &is_short);
 
     for (;;) {
         ssize_t len = read_part(fd, part);
@@ -81,6 +115,9 @@ static int take_parts(struct log *log,
         rc = take(context, bytes_of(part, (size_t)len), why);
         if (rc != 0) {
             return rc;
+        }
+        if (disk_room(log, &is_short) < room_before / 2 && is_short) {
+            return crowded(log, why);
         }
     }
 }

@@ -10,6 +10,8 @@
  * part: the bytes of a data.mdb without free pages. `take` returns 0, or an
  * error that ends it, and does not read the log.
  *
+ * RC_NO_SPACE: half of the free space on the log's disk is gone, and the log
+ * may need the rest; the copy may be on that disk.
  * RC_IO, RC_CORRUPT: the log cannot be read, or the node has detached it
  * (log_check_attached()). `take` gets no part that was read after that. */
 int log_copy(struct log *log,
