@@ -116,6 +116,8 @@ libprogram_a_SOURCES = \
 	%D%/cli/log/log_dir.h \
 	%D%/cli/log/log_fork.c \
 	%D%/cli/log/log_fork.h \
+	%D%/cli/log/log_guard.c \
+	%D%/cli/log/log_guard.h \
 	%D%/cli/log/log_restore.c \
 	%D%/cli/log/log_walk.c \
 	%D%/cli/log/log_walk.h \

@@ -122,6 +122,7 @@ UNIT_STORAGE = \
 	%D%/fault/test_log_kill \
 	%D%/fault/test_log_power \
 	%D%/fault/test_log_migrate \
+	%D%/fault/test_log_readers \
 	%D%/fault/test_log_repair \
 	%D%/fault/test_log_storm \
 	%D%/unit/test_index \

@@ -4,6 +4,7 @@
 #include "src/cli/args/options.h"
 #include "src/cli/log/backup_dir.h"
 #include "src/cli/log/log_dir.h"
+#include "src/cli/log/log_guard.h"
 
 #include <stdio.h>
 
@@ -80,6 +81,7 @@ static int back_up(const char *from,
         log_close(log);
         return rc;
     }
+    log_guard_backup(to, dir.made ? to : NULL);
     rc = copy_files(from, to, log, sums, why);
     log_close(log); /* each takes memory for all of its events */
     if (rc == 0) {

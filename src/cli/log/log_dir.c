@@ -5,6 +5,7 @@
 #include "base/cleanup.h"
 #include "base/rc.h"
 #include "src/cli/log/log_fork.h"
+#include "src/cli/log/log_guard.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -64,8 +65,10 @@ static int open_read_only(const char *dir, struct log **ret, struct why *why)
 int log_dir_open(const char *dir, struct log **ret, struct why *why)
 {
     struct log_stat stat;
-    int rc = open_read_only(dir, ret, why);
+    int rc;
 
+    log_guard_watch(dir);
+    rc = open_read_only(dir, ret, why);
     if (rc != 0) {
         return rc;
     }

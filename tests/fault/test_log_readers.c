@@ -1,0 +1,224 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Another process holds a read transaction of LMDB and never ends it. */
+#include "storage/log/log_readers.h"
+
+#include "tests/lib/log_child.h"
+#include "tests/lib/log_fixture.h"
+
+#include <fcntl.h>
+#include <lmdb.h>
+#include <sched.h>
+#include <sys/mount.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+
+#define BATCH 5
+#define EVENT_BYTES 100000
+
+struct reader {
+    pid_t pid;
+    int end;
+    uint64_t txn_id;
+};
+
+static _Noreturn void read_until_closed(const char *dir, int end)
+{
+    MDB_env *env;
+    MDB_txn *txn;
+    uint64_t id;
+
+    require(mdb_env_create(&env) == 0);
+    require(mdb_env_open(env, dir, MDB_RDONLY, 0600) == 0);
+    require(mdb_txn_begin(env, NULL, MDB_RDONLY, &txn) == 0);
+    id = mdb_txn_id(txn);
+    require(write(end, &id, sizeof(id)) == sizeof(id));
+    require(read(end, &id, 1) == 0);
+    _exit(0); /* its entry stays in the table */
+}
+
+static struct reader start_reader(const char *dir)
+{
+    struct reader r;
+    int ends[2];
+
+    require(socketpair(AF_UNIX, SOCK_STREAM, 0, ends) == 0);
+    r.pid = fork();
+    require(r.pid >= 0);
+    if (r.pid == 0) {
+        close(ends[0]);
+        read_until_closed(dir, ends[1]);
+    }
+    close(ends[1]);
+    r.end = ends[0];
+    require(read(r.end, &r.txn_id, sizeof(r.txn_id)) == sizeof(r.txn_id));
+    return r;
+}
+
+static void end_reader(struct reader r)
+{
+    require(shutdown(r.end, SHUT_WR) == 0 && close(r.end) == 0);
+    require(waitpid(r.pid, NULL, 0) == r.pid);
+}
+
+struct node {
+    struct log *log;
+    uint64_t next;
+    unsigned detached;
+    unsigned failed;
+};
+
+static void on_detach(const char *reason, const struct why *error, void *node)
+{
+    struct node *n = node;
+
+    (void)reason;
+    n->detached += error == NULL;
+    n->failed += error != NULL;
+}
+
+static void open_node(struct node *n, const char *dir)
+{
+    struct log_options options = fixture_options(dir);
+
+    options.bytes_max = 4 << 20;
+    options.on_detach = on_detach;
+    options.context = n;
+    *n = (struct node){.log = fixture_open_with(&options), .next = 1};
+}
+
+/* The log must accept every batch. */
+static void publish(struct node *n, unsigned batches)
+{
+    for (; batches > 0; batches--, n->next += BATCH) {
+        fixture_append(n->log, n->next, BATCH, EVENT_BYTES);
+        fixture_trim_all(n->log, 0);
+    }
+}
+
+TAP_CASE(the_oldest_reader_is_a_living_one_of_another_process)
+{
+    const char *dir = fixture_dir();
+    struct reader first;
+    struct reader second;
+    struct node n;
+
+    open_node(&n, dir);
+    tap_equal(log_readers_oldest(n.log), UINT64_MAX);
+    first = start_reader(dir);
+    publish(&n, 1);
+    second = start_reader(dir);
+    tap_check(first.txn_id < second.txn_id);
+    tap_equal(log_readers_oldest(n.log), first.txn_id);
+    end_reader(first);
+    tap_equal(log_readers_oldest(n.log), second.txn_id);
+    tap_equal(log_readers_detach(n.log, "a test", NULL), 0);
+    tap_equal(log_readers_oldest(n.log), UINT64_MAX);
+    first = start_reader(dir);
+    tap_equal(log_readers_oldest(n.log), first.txn_id);
+    end_reader(first);
+    end_reader(second);
+    fixture_close(n.log);
+}
+
+/* Each reader stays stuck while the next one starts. */
+static void outlast_readers(struct node *n, const char *dir, unsigned batches)
+{
+    struct reader readers[3];
+    uint64_t count;
+
+    publish(n, 12);
+    count = fixture_stat(n->log).event_count;
+    for (unsigned i = 0; i < 3; i++) {
+        struct fixture_found found;
+
+        readers[i] = start_reader(dir);
+        publish(n, 1);
+        require(n->detached == i);
+        publish(n, batches);
+        require(n->detached == i + 1 && n->failed == 0);
+        found = fixture_read_all(n->log);
+        require(found.count + 1 >= count && found.wrong + found.gaps == 0);
+    }
+    for (unsigned i = 0; i < 3; i++) {
+        end_reader(readers[i]);
+    }
+}
+
+TAP_CASE(a_stuck_reader_costs_no_events_and_no_appends)
+{
+    const char *dir = fixture_dir();
+    struct node n;
+
+    open_node(&n, dir);
+    outlast_readers(&n, dir, 40);
+    fixture_close(n.log);
+}
+
+TAP_CASE(the_log_still_uses_its_journal_after_a_stuck_reader)
+{
+    const char *dir = fixture_dir();
+    struct reader reader;
+    struct node n;
+
+    open_node(&n, dir);
+    reader = start_reader(dir);
+    publish(&n, 60);
+    fixture_append(n.log, n.next, 1, 100);
+    tap_check(log_append_waits(n.log));
+    end_reader(reader);
+    fixture_close(n.log);
+}
+
+static void on_a_full_disk(const char *dir)
+{
+    char path[300];
+    struct node n;
+    int fd;
+
+    require(mkdir(dir, 0700) == 0);
+    if (unshare(CLONE_NEWNS) != 0 ||
+        mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) != 0 ||
+        mount("tmpfs", dir, "tmpfs", 0, "size=12m") != 0) {
+        _exit(LOG_CHILD_LEFT_OUT);
+    }
+    open_node(&n, dir);
+    publish(&n, 20);
+    snprintf(path, sizeof(path), "%s/filler", dir);
+    fd = open(path, O_WRONLY | O_CREAT, 0600);
+    require(fd >= 0);
+    outlast_readers(&n, dir, 20);
+    while (write(fd, path, sizeof(path)) > 0) {
+    }
+    require(log_readers_detach(n.log, "a test", NULL) == 0);
+    publish(&n, 20);
+    fixture_close(n.log);
+}
+
+TAP_CASE(readers_are_detached_on_a_full_disk)
+{
+    log_child(on_a_full_disk, fixture_dir());
+}
+
+TAP_CASE(a_failure_to_detach_changes_nothing_and_is_reported_once)
+{
+    const char *dir = fixture_dir();
+    struct reader reader;
+    char path[300];
+    struct node n;
+
+    open_node(&n, dir);
+    reader = start_reader(dir);
+    snprintf(path, sizeof(path), "%s/data.mdb-lock", dir);
+    tap_equal(mkdir(path, 0700), 0);
+    tap_equal(log_readers_detach(n.log, "a test", NULL), RC_IO);
+    tap_equal(log_readers_detach(n.log, "a test", NULL), RC_IO);
+    tap_equal(n.failed, 1);
+    tap_equal(log_readers_oldest(n.log), reader.txn_id);
+    publish(&n, 1);
+    tap_equal(rmdir(path), 0);
+    tap_equal(log_readers_detach(n.log, "a test", NULL), 0);
+    end_reader(reader);
+    fixture_close(n.log);
+}
+
+TAP_MAIN()
