@@ -37,14 +37,11 @@ libstorage_a_SOURCES = \
 	%D%/log/log_flush.c \
 	%D%/log/log_journal.c \
 	%D%/log/log_meta.c \
-	%D%/log/log_migrate.c \
-	%D%/log/log_open.c \
 	%D%/log/log_origin.c \
 	%D%/log/log_origin.h \
 	%D%/log/log_read.c \
 	%D%/log/log_readers.c \
 	%D%/log/log_readers.h \
-	%D%/log/log_scan.c \
 	%D%/log/log_seek.c \
 	%D%/log/log_seek.h \
 	%D%/log/log_visible.c \
@@ -58,6 +55,9 @@ libstorage_a_SOURCES = \
 	%D%/log/log_window.h \
 	%D%/log/record.c \
 	%D%/log/record.h \
+	%D%/open/log_migrate.c \
+	%D%/open/log_open.c \
+	%D%/open/log_scan.c \
 	%D%/upkeep/log_copy.c \
 	%D%/upkeep/log_copy.h \
 	%D%/upkeep/log_dropped.c \
