@@ -94,7 +94,7 @@ int log_open(struct log **ret,
  * (log_readers.h). RC_IO: that has happened, so recent results of log_stat()
  * may be wrong. Functions that return errors check this themselves, but may
  * first pass wrong records to a visitor, or crash in LMDB. */
-int log_check_attached(const struct log *log, struct why *why);
+int log_error_detached(const struct log *log, struct why *why);
 
 /* The sentence for it, with the directory. */
 #define LOG_DETACHED_FORMAT                                                  \

@@ -42,7 +42,7 @@ int log_error_why(const struct log *log,
                    mdb_strerror(error));
 }
 
-int log_check_attached(const struct log *log, struct why *why)
+int log_error_detached(const struct log *log, struct why *why)
 {
     return log_directory_is_detached(log)
                ? why_set(why, RC_IO, LOG_DETACHED_FORMAT, log->dir)

@@ -267,7 +267,7 @@ static int read_page(struct log *log,
 {
     int error = log_read_events(log, walk, &r);
 
-    if (log_check_attached(log, why) != 0) {
+    if (log_error_detached(log, why) != 0) {
         return RC_IO;
     }
     if (error == 0 || error == MDB_NOTFOUND) {

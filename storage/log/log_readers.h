@@ -2,7 +2,7 @@
 /* Other processes that read the log. LMDB cannot reuse the pages that their
  * transactions see, so the node detaches them when it needs those pages: it
  * replaces lock.mdb, the table in which they are registered. From then on, each
- * read of a detached log fails (log_check_attached()).
+ * read of a detached log fails (log_error_detached()).
  *
  * Only the log thread calls these functions, and only outside a transaction. */
 #ifndef STORAGE_LOG_LOG_READERS_H

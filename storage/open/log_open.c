@@ -425,7 +425,7 @@ int log_open(struct log **ret,
     if (rc == 0 && !options->read_only) {
         rc = close_journal(log, why);
     }
-    if (log_check_attached(log, why) != 0) {
+    if (log_error_detached(log, why) != 0) {
         rc = RC_IO; /* this also explains any other error */
     }
     if (rc != 0) {

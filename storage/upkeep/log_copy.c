@@ -108,7 +108,7 @@ static int take_parts(struct log *log,
         if (len < 0) {
             return log_error_why(log, errno, "cannot copy the log", why);
         }
-        rc = log_check_attached(log, why);
+        rc = log_error_detached(log, why);
         if (rc != 0 || len == 0) {
             return rc;
         }

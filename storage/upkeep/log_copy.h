@@ -13,7 +13,7 @@
  * RC_NO_SPACE: half of the free space on the log's disk is gone, and the log
  * may need the rest; the copy may be on that disk.
  * RC_IO, RC_CORRUPT: the log cannot be read, or the node has detached it
- * (log_check_attached()). `take` gets no part that was read after that. */
+ * (log_error_detached()). `take` gets no part that was read after that. */
 int log_copy(struct log *log,
              int (*take)(void *context, struct bytes part, struct why *why),
              void *context,

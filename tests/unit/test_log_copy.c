@@ -137,7 +137,7 @@ TAP_CASE(a_slow_copy_fails_and_the_node_refuses_no_events)
     begin(&b);
     tap_equal(copy(&b), RC_IO);
     tap_check(b.parts > 1);
-    tap_equal(log_check_attached(b.log, NULL), RC_IO);
+    tap_equal(log_error_detached(b.log, NULL), RC_IO);
     log_close(b.log);
     b.log = fixture_open_with(&b.options);
     b.appends = 0;

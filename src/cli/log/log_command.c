@@ -261,7 +261,7 @@ static int run(const struct options *o)
     } else {
         status = print_summary(log);
     }
-    if (status == 0 && log_check_attached(log, &why) != 0) {
+    if (status == 0 && log_error_detached(log, &why) != 0) {
         status = options_fail(o, &why);
     }
     log_close(log);

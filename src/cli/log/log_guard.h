@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A command that the node detaches in the middle of a read may find overwritten
- * pages and crash before it can check (log_check_attached()). The guard turns
+ * pages and crash before it can check (log_error_detached()). The guard turns
  * such a crash into the usual message and status 1. Other crashes stay crashes.
  * Call these functions while the process has one thread. */
 #ifndef CLI_LOG_LOG_GUARD_H

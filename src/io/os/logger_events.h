@@ -312,10 +312,8 @@
     X(LOG_DETACHED,                                                            \
       WARN,                                                                    \
       "log.detached",                                                          \
-      "The node detached the other processes that read its log; reason says "  \
-      "why. A weir log command or backup that was running fails, and a copy "  \
-      "by another tool is invalid. With error, the node could not detach "     \
-      "them: end those processes.")                                            \
+      "The node detached other processes from its log, so a running backup "   \
+      "fails. With error, it could not detach them: end those processes.")     \
     X(LOG_FAILED,                                                              \
       ERROR,                                                                   \
       "log.failed",                                                            \
@@ -366,13 +364,11 @@
     X(LOG_PRUNED,                                                              \
       INFO,                                                                    \
       "log.pruned",                                                            \
-      "The log dropped its records of permanently removed nodes or "           \
-      "sources.")                                                              \
+      "The log dropped its records of nodes or sources that were removed.")    \
     X(LOG_READ,                                                                \
       ERROR,                                                                   \
       "log.read",                                                              \
-      "The log could not be read for a subscriber or another node. Check the " \
-      "disk.")                                                                 \
+      "The log could not be read for a subscriber or a peer. Check the disk.") \
     X(LOG_REFUSES,                                                             \
       ERROR,                                                                   \
       "log.refuses",                                                           \
