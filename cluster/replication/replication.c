@@ -107,6 +107,17 @@ const struct vector *replication_parted_have(const struct replication *r,
     return p->node == node ? p->have : NULL;
 }
 
+/* Start the new links that have waited for another peer. */
+static void pump_new(struct replication *r)
+{
+    list_each(node, &r->peers)
+    {
+        if (!replication_peer_of(node)->lease.introduced) {
+            replication_pump(r, replication_peer_of(node));
+        }
+    }
+}
+
 void replication_close(struct replication *r,
                        uint64_t now_ms,
                        struct replication_peer *peer)
@@ -122,6 +133,7 @@ void replication_close(struct replication *r,
     {
         replication_lease_ask(r, replication_peer_of(node), false);
     }
+    pump_new(r);
 }
 
 void replication_await(struct replication *r, bool somebody)
@@ -183,7 +195,7 @@ static void announce(struct replication *r, struct replication_peer *peer)
         announce_partitions(r, peer);
     }
     (void)tell(peer, PEER_SAFE, &r->safe, &peer->told_safe, 3);
-    if (r->now_ms >= peer->lease.quiet_until_ms) {
+    if (peer->lease.introduced && r->now_ms >= peer->lease.quiet_until_ms) {
         with_have = tell(peer, PEER_HAVE, &r->have, &peer->told, 1);
         replication_lease_grant(r, peer, with_have);
     }
@@ -265,6 +277,7 @@ void replication_frame(struct replication *r,
         replication_lease_frame(r, peer, frame);
         replication_safe_look(r);
         announce(r, peer);
+        pump_new(r);
     }
 }
 
@@ -276,6 +289,7 @@ void replication_heard(struct replication_peer *peer, uint64_t now_ms)
 
 void replication_pump(struct replication *r, struct replication_peer *peer)
 {
+    replication_lease_introduce(r, peer);
     announce(r, peer);
     replication_stream(r, peer);
 }
@@ -316,9 +330,9 @@ void replication_tick(struct replication *r, uint64_t now_ms)
     /* What others have may have made something safe, or room on a link, while
      * our own log stood still. */
     r->now_ms = now_ms;
+    replication_lease_tick(r);
     list_each(node, &r->peers)
     {
-        replication_lease_tick(r, replication_peer_of(node));
         replication_pump(r, replication_peer_of(node));
     }
     replication_prune_wants(r);

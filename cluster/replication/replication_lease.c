@@ -68,7 +68,29 @@ void replication_lease_open(struct replication *r,
 {
     peer->lease.supported = (hello->features & PEER_FEATURE_LEASES) != 0;
     peer->lease.quiet_until_ms = r->promised_until_ms;
-    r->epoch++;
+    peer->lease.opened_epoch = ++r->epoch;
+}
+
+/* A peer knows of the link once it has responded to a later ASK. Only peers
+ * that got a GRANT before the link opened count, so no waits form a cycle. */
+void replication_lease_introduce(const struct replication *r,
+                                 struct replication_peer *peer)
+{
+    uint64_t opened = peer->lease.opened_epoch;
+
+    if (peer->lease.introduced) {
+        return;
+    }
+    list_each(entry, &r->peers)
+    {
+        const struct replication_lease *l = &replication_peer_of(entry)->lease;
+
+        if (l->granted_epoch != 0 && l->granted_epoch < opened &&
+            l->epoch < opened && !is_silent(r, l)) {
+            return;
+        }
+    }
+    peer->lease.introduced = true;
 }
 
 /* The peer may not know yet that the link has ended. */
@@ -85,6 +107,7 @@ static void take_grant(struct replication *r,
                        const struct peer_lease *grant)
 {
     struct replication_lease *l = &peer->lease;
+    bool changed = l->epoch != l->asked_epoch || l->links != grant->links;
 
     l->noting_until_ms = r->now_ms + ORDER_PROMISE_MS;
     if (grant->number != l->number || l->number == 0) {
@@ -95,9 +118,12 @@ static void take_grant(struct replication *r,
     l->until_ms = l->asked_ms + ORDER_LEASE_MS;
     l->round = l->asked_round;
     l->links = grant->links;
-    if (l->epoch != l->asked_epoch) {
-        l->epoch = l->asked_epoch;
+    l->epoch = l->asked_epoch;
+    if (changed || l->links_doubt != 0) {
         vector_copy(&l->had, &peer->have);
+    }
+    if (l->number >= l->links_doubt) {
+        l->links_doubt = 0;
     }
 }
 
@@ -126,6 +152,10 @@ void replication_lease_frame(struct replication *r,
         l->wanted = frame->lease;
         l->wanted_until_ms =
             l->wanted.urgent ? MOMENT_NEVER : r->now_ms + ORDER_LEASE_MS;
+        l->reports_links = l->wanted.links != 0;
+        if (l->reports_links && l->wanted.links != l->links) {
+            l->links_doubt = l->number + 1;
+        }
     } else if (frame->kind == PEER_NOTED) {
         take_noted(r, l, &frame->vector);
     } else {
@@ -192,6 +222,9 @@ void replication_lease_grant(struct replication *r,
     if (r->now_ms >= l->promised_until_ms) {
         take_noted(r, l, &peer->told);
     }
+    if (l->granted_epoch == 0) {
+        l->granted_epoch = r->epoch;
+    }
     l->wanted_until_ms = 0;
     l->promised_until_ms = r->now_ms + ORDER_PROMISE_MS;
     r->promised_until_ms = l->promised_until_ms;
@@ -226,7 +259,8 @@ void replication_lease_ask(struct replication *r,
                            bool with_have)
 {
     struct replication_lease *l = &peer->lease;
-    bool urgent = l->round < r->round || l->epoch != r->epoch;
+    bool urgent =
+        l->round < r->round || l->epoch != r->epoch || l->links_doubt != 0;
     bool answered = l->until_ms == l->asked_ms + ORDER_LEASE_MS;
     bool renews =
         with_have && r->now_ms < r->active_until_ms &&
@@ -238,8 +272,8 @@ void replication_lease_ask(struct replication *r,
     }
     frame.kind = PEER_ASK;
     frame.message = NULL;
-    frame.lease =
-        (struct peer_lease){.number = l->number + 1, .urgent = urgent};
+    frame.lease = (struct peer_lease){
+        .number = l->number + 1, .urgent = urgent, .links = links_digest(r)};
     if (link_send(peer->link, &frame) == 0) {
         l->number++;
         l->asking = urgent;
@@ -249,17 +283,29 @@ void replication_lease_ask(struct replication *r,
     }
 }
 
-void replication_lease_tick(struct replication *r,
-                            struct replication_peer *peer)
+static bool missed_tick(const struct replication *r)
 {
-    struct replication_lease *l = &peer->lease;
+    return r->now_ms >= r->ticked_ms + PAUSE_MS;
+}
 
-    if (l->asking) {
-        l->waited_ms = was_paused(r, l)
-                           ? SILENT_MS / 2
-                           : l->waited_ms + (r->now_ms - l->counted_ms);
-        l->counted_ms = r->now_ms;
+/* During a pause, a peer may have opened a link without waiting for us. */
+void replication_lease_tick(struct replication *r)
+{
+    list_each(entry, &r->peers)
+    {
+        struct replication_lease *l = &replication_peer_of(entry)->lease;
+
+        if (l->asking) {
+            l->waited_ms = was_paused(r, l)
+                               ? SILENT_MS / 2
+                               : l->waited_ms + (r->now_ms - l->counted_ms);
+            l->counted_ms = r->now_ms;
+        }
+        if (l->reports_links && missed_tick(r)) {
+            l->links_doubt = l->number + 1;
+        }
     }
+    r->ticked_ms = r->now_ms;
 }
 
 /* The end of the lease that all peers have granted; 0: there is none. A peer
@@ -280,21 +326,32 @@ static uint64_t lease_until_ms(const struct replication *r)
     return until_ms;
 }
 
-/* An acknowledged event is on two nodes, so a round is complete without one of
- * the members. That member must have nothing from before the links last changed
- * that we lack, as the other copy may have gone with a former member. A round
- * cannot wait for those that are cut off. */
+/* Whether the peer is certain to exchange events only with our own peers. */
+static bool shares_links(const struct replication *r,
+                         const struct replication_lease *l)
+{
+    return l->reports_links && l->links_doubt == 0 && !missed_tick(r) &&
+           l->links == links_digest(r);
+}
+
+/* An acknowledged event is on two nodes, so a round is complete without one
+ * peer if every node that may share an event with it has responded: all other
+ * members, or all nodes to which it has links. That peer must have nothing from
+ * before the links last changed that we lack, as the other copy may have gone
+ * with a former member. A round cannot wait for those that are cut off. */
 static uint64_t round_done(const struct replication *r, size_t members)
 {
     uint64_t lowest = r->round;
     uint64_t second = r->round;
     const struct replication_lease *slowest = NULL;
     size_t heard = 0;
+    size_t linked = 0;
 
     list_each(entry, &r->peers)
     {
         const struct replication_lease *l = &replication_peer_of(entry)->lease;
 
+        linked++;
         if (l->supported && !is_silent(r, l)) {
             heard++;
             second = smaller(second, larger(lowest, l->round));
@@ -305,7 +362,9 @@ static uint64_t round_done(const struct replication *r, size_t members)
     if (list_empty(&r->peers)) {
         return 0;
     }
-    return heard > 1 && heard + 1 >= members && slowest != NULL &&
+    return heard > 1 && slowest != NULL &&
+                   (heard + 1 >= members ||
+                    (heard == linked && shares_links(r, slowest))) &&
                    slowest->epoch == r->epoch &&
                    vector_covers_nodes(&r->have, &slowest->had)
                ? second

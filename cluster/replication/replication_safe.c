@@ -20,11 +20,14 @@ static void note(uint64_t *most, size_t count, uint64_t sequence)
 
 /* HELLO says what a peer has but not what it knows to be safe, which comes
  * before its first GRANT. Counting its copies earlier could make an event safe
- * here before one that was acknowledged first. */
-static bool counts(const struct replication_peer *peer, uint64_t origin)
+ * here before one that was acknowledged first. It could also acknowledge an own
+ * event before the peer's other peers know of this link. */
+static bool counts(const struct replication_peer *peer,
+                   uint64_t origin,
+                   bool own)
 {
-    return event_origin_copies(origin) == 2 || !peer->lease.supported ||
-           peer->lease.epoch != 0;
+    return (event_origin_copies(origin) == 2 && !own) ||
+           !peer->lease.supported || peer->lease.epoch != 0;
 }
 
 /* An event is on its own node's disk before that node sends it, so there is a
@@ -41,7 +44,7 @@ static uint64_t find(const struct replication *r, uint64_t origin)
     {
         const struct replication_peer *peer = replication_peer_of(entry);
 
-        if (!counts(peer, origin)) {
+        if (!counts(peer, origin, node == r->options.identity)) {
             continue;
         }
         if (peer->node != node) {

@@ -61,8 +61,10 @@ struct replication_lease {
     uint64_t until_ms;        /* of the last GRANT, as are the next two */
     uint64_t round;
     uint64_t links;
-    uint64_t epoch;    /* the latest in which a request got its GRANT */
-    struct vector had; /* by the peer, at the first GRANT of that epoch */
+    uint64_t epoch;     /* the latest in which a request got its GRANT */
+    struct vector had;  /* by the peer, at the first GRANT of both link sets */
+    bool reports_links; /* its ASK frames carry a digest */
+    uint64_t links_doubt; /* the first request that renews `links`; 0: none */
 
     /* How long its events take to reach our disk, measured on one at a time. */
     struct vector_entry timed; /* origin 0: none is under way */
@@ -75,6 +77,11 @@ struct replication_lease {
     uint64_t promised_until_ms;
     uint64_t quiet_until_ms;          /* no HAVE is sent before */
     uint64_t noted[EVENT_COPIES_MAX]; /* of our origins, by copies - 1 */
+
+    /* See replication_lease_introduce(). */
+    uint64_t opened_epoch;
+    uint64_t granted_epoch; /* of our first GRANT; 0: none was sent */
+    bool introduced;
 };
 
 struct replication_peer {
@@ -128,6 +135,7 @@ struct replication {
 
     uint64_t round;           /* the last that the committer asked for */
     uint64_t epoch;           /* counts the links that have opened and closed */
+    uint64_t ticked_ms;       /* the time of the last tick */
     uint64_t own_sum;         /* changes with each own event */
     uint64_t active_until_ms; /* leases are renewed until then */
     uint64_t promised_until_ms; /* the latest promise to any peer */
@@ -166,6 +174,11 @@ void replication_lease_open(struct replication *r,
 void replication_lease_close(struct replication *r,
                              const struct replication_peer *peer);
 
+/* Set `introduced` once the other peers know of a new link. Until then it
+ * carries no HAVE, GRANT or event, as their rounds rely on our set of links. */
+void replication_lease_introduce(const struct replication *r,
+                                 struct replication_peer *peer);
+
 /* ASK, GRANT or NOTED has come. */
 void replication_lease_frame(struct replication *r,
                              struct replication_peer *peer,
@@ -186,8 +199,7 @@ void replication_lease_ask(struct replication *r,
                            bool with_have);
 
 void replication_lease_committed(struct replication *r);
-void replication_lease_tick(struct replication *r,
-                            struct replication_peer *peer);
+void replication_lease_tick(struct replication *r);
 
 /* Of an own origin, up to where all who hold a lease know of its events. */
 uint64_t replication_lease_announced(const struct replication *r,

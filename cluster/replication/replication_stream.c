@@ -313,7 +313,7 @@ static void walk(struct replication *r,
 
 void replication_stream(struct replication *r, struct replication_peer *peer)
 {
-    if (peer->sent.count == 0) {
+    if (peer->sent.count == 0 || !peer->lease.introduced) {
         return;
     }
     walk(r, peer, false);

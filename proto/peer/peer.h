@@ -126,7 +126,7 @@ struct peer_fetch {
 struct peer_lease {
     uint64_t number; /* of the ASK; GRANT repeats it */
     bool urgent;     /* ASK: respond now; else together with the next HAVE */
-    uint64_t links;  /* GRANT: a digest of the sender and its linked peers */
+    uint64_t links;  /* a digest of the sender and its peers; 0: not given */
 };
 
 /* What became of a survey on one node. The numbers are in PART frames. */

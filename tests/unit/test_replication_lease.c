@@ -8,7 +8,7 @@ static struct order_state order_of(const struct world *w, size_t node)
 {
     struct order_state order;
 
-    replication_lease_state(w->nodes[node].replication, MEMBERS, &order);
+    replication_lease_state(w->nodes[node].replication, w->count, &order);
     return order;
 }
 
@@ -55,11 +55,13 @@ static void tick_after(struct world *w, uint64_t ms)
     replication_tick(w->nodes[0].replication, w->now_ms);
 }
 
-/* Three linked nodes, with no lease or promise left. */
-static void begin_linked(struct world *w)
+/* Three linked nodes, with no lease or promise left. Any further member has no
+ * link. */
+static void begin_members(struct world *w, size_t members)
 {
-    begin(w, MEMBERS);
+    begin(w, members);
     w->features = PEER_FEATURE_LEASES;
+    pass(w, 0);
     plug(w, 0, 1);
     plug(w, 0, 2);
     join(w, 1, 2);
@@ -68,6 +70,19 @@ static void begin_linked(struct world *w)
         run(w);
     }
     later(w, ORDER_PROMISE_MS);
+}
+
+static void begin_linked(struct world *w)
+{
+    begin_members(w, MEMBERS);
+}
+
+/* Whether a new round of node 0 ends while only node 1 responds. */
+static bool ends_without_node_2(struct world *w)
+{
+    ask_round(w, 0);
+    exchange(w, 0, 1);
+    return order_of(w, 0).round == w->nodes[0].request.round;
 }
 
 TAP_CASE(a_round_with_all_peers_gives_a_lease)
@@ -148,6 +163,112 @@ TAP_CASE(a_round_is_complete_without_one_member_and_finds_its_events)
     tap_equal(order_of(&w, 2).round, 1);
     tap_equal(order_of(&w, 2).lease_until_ms, 0);
     tap_equal(order_of(&w, 2).needed.entries[0].sequence, 10);
+    end(&w);
+}
+
+TAP_CASE(a_dead_member_does_not_make_a_round_wait_for_a_stalled_one)
+{
+    struct world w;
+
+    begin_members(&w, MEMBERS + 1);
+    tap_check(ends_without_node_2(&w));
+    end(&w);
+}
+
+TAP_CASE(a_round_waits_for_a_peer_that_has_a_link_that_we_lack)
+{
+    struct world w;
+
+    begin_members(&w, MEMBERS + 1);
+    plug(&w, 2, 3);
+    exchange(&w, 2, 3);
+    (void)carry(&w, 2, 0); /* its ASK */
+    tap_check(!ends_without_node_2(&w));
+    run(&w);
+    tap_check(!ends_without_node_2(&w));
+    unplug(&w, 2, 3);
+    run(&w);
+    tap_check(ends_without_node_2(&w));
+    end(&w);
+}
+
+TAP_CASE(a_round_waits_for_an_event_whose_other_copy_went_with_a_link)
+{
+    struct world w;
+
+    begin_members(&w, MEMBERS + 1);
+    w.nodes[0].refused = w.nodes[1].refused = origin_of(3);
+    join(&w, 2, 3);
+    pass(&w, ORDER_PROMISE_MS);
+    publish(&w, 3, 10);
+    run(&w);
+    tap_equal(releasable(&w, 3), 10);
+    unplug(&w, 2, 3);
+    run(&w);
+    tap_check(!ends_without_node_2(&w));
+    end(&w);
+}
+
+/* Node 2 opens a link to node 3, and nodes 0 and 1 hear nothing of it. */
+static void link_unnoticed(struct world *w)
+{
+    plug(w, 2, 3);
+    exchange(w, 2, 3);
+    publish(w, 2, 10);
+    publish(w, 3, 20);
+    exchange(w, 2, 3);
+    later(w, ORDER_PROMISE_MS);
+    exchange(w, 2, 3);
+}
+
+TAP_CASE(a_new_link_gives_no_copy_until_the_other_peers_know_of_it)
+{
+    struct world w;
+
+    begin_members(&w, MEMBERS + 1);
+    w.nodes[0].refused = w.nodes[1].refused = origin_of(2);
+    link_unnoticed(&w);
+    exchange(&w, 1, 2);
+    exchange(&w, 2, 3);
+    tap_equal(vector_get(&w.nodes[3].have, origin_of(2)), 0);
+    tap_equal(releasable(&w, 3), 0);
+    run(&w);
+    pass(&w, ORDER_PROMISE_MS);
+    tap_equal(releasable(&w, 2), 10);
+    tap_equal(releasable(&w, 3), 20);
+    end(&w);
+}
+
+TAP_CASE(a_copy_in_hello_does_not_count_until_the_other_peers_know_of_the_link)
+{
+    struct world w;
+
+    begin_members(&w, MEMBERS + 1);
+    publish(&w, 3, 10);
+    append(&w.nodes[2], origin_of(3), 10, 0); /* from an earlier link */
+    plug(&w, 2, 3);
+    exchange(&w, 2, 3);
+    tap_equal(releasable(&w, 3), 0);
+    run(&w);
+    tap_equal(releasable(&w, 3), 10);
+    end(&w);
+}
+
+TAP_CASE(a_new_link_does_not_wait_for_a_paused_peer_which_then_asks_again)
+{
+    struct world w;
+
+    begin_members(&w, MEMBERS + 1);
+    link_unnoticed(&w);
+    for (int i = 0; i < 2; i++) {
+        w.now_ms += 500;
+        replication_tick(w.nodes[2].replication, w.now_ms);
+    }
+    exchange(&w, 2, 3);
+    tap_equal(releasable(&w, 3), 20);
+    tap_check(!ends_without_node_2(&w));
+    tick_after(&w, 0);
+    tap_check(!ends_without_node_2(&w));
     end(&w);
 }
 
