@@ -53,6 +53,15 @@ groups:
           description: >-
             The disk is full or failing. The node's log has the error.
 
+      - alert: WeirDiskStalled
+        expr: weir_disk_stalled == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }}'s disk has stopped responding"
+          description: >-
+            The node has waited 10 seconds for data_dir and cannot store events.
+            Check the volume and the kernel log, or stop the node.
+
       - alert: WeirPeerBehind
         expr: weir_cluster_peer_behind_seconds > 30
         for: 5m

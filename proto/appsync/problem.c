@@ -200,6 +200,10 @@ static const struct problem_row table[PROBLEM_COUNT] = {
                               "The event could not be stored: try again later"),
     [PROBLEM_STORAGE_READ] = ALIKE(
         500, "InternalFailure", "The log cannot be read: try again later"),
+    [PROBLEM_DISK_STALLED] =
+        ALIKE(503,
+              "ServiceUnavailable",
+              "This node's disk has stopped responding: ask another node"),
     [PROBLEM_QUORUM] = ALIKE(503,
                              "ServiceUnavailable",
                              "Too few cluster nodes are reachable: nothing was "

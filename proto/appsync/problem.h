@@ -65,6 +65,7 @@ enum problem {
     PROBLEM_BUSY,    /* a bound was met: try again later */
     PROBLEM_STORAGE, /* the log cannot take it: full, failing */
     PROBLEM_STORAGE_READ,
+    PROBLEM_DISK_STALLED,
     PROBLEM_QUORUM,         /* too few nodes in reach: not taken */
     PROBLEM_QUORUM_TIMEOUT, /* taken here, not known to be safe in time */
     PROBLEM_BEHIND,         /* this node lacks earlier events: not taken */

@@ -136,6 +136,7 @@ enum peer_outcome {
     PEER_OUTCOME_UNSUPPORTED = 2,
     PEER_OUTCOME_BUSY = 3,
     PEER_OUTCOME_STOPPING = 4,
+    PEER_OUTCOME_DISK_STALLED = 5,
 
     /* Only the node that asks uses these. */
     PEER_OUTCOME_AWAITED,

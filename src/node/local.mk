@@ -109,6 +109,8 @@ libnode_a_SOURCES = \
 	%D%/common/backend_auth.h \
 	%D%/common/call.c \
 	%D%/common/call.h \
+	%D%/common/disk_stall.c \
+	%D%/common/disk_stall.h \
 	%D%/common/engine_call.c \
 	%D%/common/engine_call.h \
 	%D%/common/intake.c \

@@ -2,6 +2,7 @@
 /* What each request is answered, when, and in what order. */
 #include "base/texts.h"
 #include "src/node/client/client.h"
+#include "src/node/common/disk_stall.h"
 #include "src/node/shard/receive.h"
 #include "tests/lib/http_world.h"
 
@@ -61,6 +62,21 @@ SHARD_CASE(publishers_are_sent_elsewhere_where_copies_are_missing)
     answered(w, GET("/readyz/publish"), 503, "");
     answered(w, GET("/readyz"), 200, "");
     metrics_set(&w->metrics, copies_in_reach, 2);
+    answered(w, GET("/readyz/publish"), 200, "");
+}
+
+SHARD_CASE(publishers_are_sent_elsewhere_after_a_long_wait_for_the_disk)
+{
+    w->now.mono_ms += DISK_STALL_MS;
+    answered(w, GET("/readyz/publish"), 200, "");
+    metrics_set(&w->metrics, log_since_ms, w->now.mono_ms + 1);
+    answered(w, GET("/readyz/publish"), 200, "");
+    w->now.mono_ms += DISK_STALL_MS;
+    answered(w, GET("/readyz/publish"), 200, "");
+    w->now.mono_ms++;
+    answered(w, GET("/readyz/publish"), 503, "");
+    answered(w, GET("/readyz"), 200, "");
+    metrics_set(&w->metrics, log_since_ms, 0);
     answered(w, GET("/readyz/publish"), 200, "");
 }
 

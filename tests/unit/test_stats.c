@@ -113,6 +113,12 @@ TAP_CASE(a_node_that_refuses_work_is_an_error)
            "unhealthy too_few_copies");
 }
 
+TAP_CASE(a_stalled_disk_is_an_error)
+{
+    expect(ONE("'disk_stalled':false"), "healthy");
+    expect(ONE("'disk_stalled':true"), "unhealthy disk_stalled");
+}
+
 TAP_CASE(a_disk_is_low_only_if_the_log_may_outgrow_it)
 {
 #define DISK(left, log)                                           \

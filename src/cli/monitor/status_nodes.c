@@ -166,6 +166,21 @@ static bool add_row(struct table *t, struct bytes members, struct bytes line)
     return true;
 }
 
+/* No column shows this problem: the member is alive and linked. */
+static void print_stalled(struct bytes problems)
+{
+    struct bytes problem;
+    struct json j;
+
+    for (json_value_items(&j, problems); json_value_item(&j, &problem);) {
+        if (json_value_is(json_value_find(problem, "code"), "disk_stalled")) {
+            say_text(stdout,
+                     json_value_inside(json_value_find(problem, "message")));
+            printf("\n");
+        }
+    }
+}
+
 void status_nodes_print(struct bytes joined, struct bytes text)
 {
     static const char *const columns[] = {"", ">", "", ">", "", NULL};
@@ -185,6 +200,7 @@ void status_nodes_print(struct bytes joined, struct bytes text)
             printf("\n");
         }
     }
+    print_stalled(json_value_at(joined, "health.problems"));
     if (json_value_is(json_value_at(joined, "health.status"), "unhealthy")) {
         printf("The cluster is unhealthy; 'weir status --check' lists its "
                "problems.\n");

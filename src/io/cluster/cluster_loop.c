@@ -426,6 +426,7 @@ static void make_parts(struct cluster_loop *c)
     c->sockets.intake = o->intake;
     c->sockets.connect_ms_max = o->settings.link.handshake_timeout_ms;
     c->table.path = o->table_file;
+    c->table.metrics = o->metrics;
     cluster_members_begin(&c->members);
     cluster_gossip_begin(&c->gossip, &c->uv);
     cluster_seeds_begin(&c->seeds, &c->uv, o->seeds, o->seed_count);

@@ -90,10 +90,12 @@ void cluster_table_save(struct cluster_table *t, const struct hub *hub)
     }
     append_header(&table);
     hub_table(hub, &table);
+    metrics_set(t->metrics, file_since_ms, clock_now().mono_ms);
     if (file_write(t->path, 0600, buffer_view(&table), &why) == 0) {
         t->digest = digest;
     } else {
         t->save_due_ms = clock_now().mono_ms + SAVE_RETRY_MS;
         logger_line(LOGGER_CLUSTER_TABLE, "reason=\"%s\"", why.text);
     }
+    metrics_set(t->metrics, file_since_ms, 0);
 }

@@ -10,12 +10,14 @@
 
 #include "base/why.h"
 #include "cluster/hub/hub.h"
+#include "src/node/common/metrics.h"
 
 #define CLUSTER_TABLE_FILE "members" /* in the data directory */
 #define CLUSTER_TABLE_BYTES_MAX ((size_t)1 << 20)
 
 struct cluster_table {
     const char *path;
+    struct metrics *metrics;
     uint64_t digest; /* hub_table_digest() of what is in the file; 0: none */
     uint64_t save_due_ms; /* not before */
 };

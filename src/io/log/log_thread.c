@@ -464,6 +464,7 @@ static void *run(void *argument)
     while (take(t)) {
         bool appends = commit_waiting(t->commit);
 
+        metrics_set(t->options.metrics, log_since_ms, clock_now().mono_ms);
         follow_registry(t, false);
         commit(t, appends);
         change_windows(t);
@@ -476,6 +477,7 @@ static void *run(void *argument)
             retire(t);
         }
         scrub(t, appends);
+        metrics_set(t->options.metrics, log_since_ms, 0);
     }
     finish(t);
     return NULL;

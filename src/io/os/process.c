@@ -51,9 +51,11 @@ static void look_at_disk(struct process *p)
 {
     struct statvfs disk;
 
+    metrics_set(p->metrics, file_since_ms, clock_now().mono_ms);
     if (statvfs(p->data_dir, &disk) != 0) {
         disk = (struct statvfs){0};
     }
+    metrics_set(p->metrics, file_since_ms, 0);
     metrics_set(
         p->metrics, disk_free_bytes, (uint64_t)disk.f_bavail * disk.f_frsize);
     metrics_set(

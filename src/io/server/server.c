@@ -281,7 +281,10 @@ static void begin_loop(struct server *server)
 
     check(uv_loop_init(&server->uv) == 0);
     check(mailbox_init(&server->mailbox, &server->uv, on_mail, server) == 0);
-    server_shared_watch(&server->common.shared, &server->uv, &server->mailbox);
+    server_shared_watch(&server->common.shared,
+                        &server->uv,
+                        &server->mailbox,
+                        server->common.server_metrics);
     signals_watch(&server->signals, &server->uv, numbers, 3, on_signal, server);
     server->threads =
         (struct server_threads){.common = &server->common,

@@ -8,8 +8,10 @@
 #include "base/check.h"
 #include "base/larger.h"
 #include "proto/json/json_edit.h"
+#include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/server/server.h"
+#include "src/node/common/disk_stall.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -72,12 +74,25 @@ static void on_copies(void *context, void *change, unsigned copies)
                  1);
 }
 
+/* A main thread that waits for the disk cannot say so itself. */
 static void on_survey(void *context,
                       uint64_t node,
                       const struct peer_frame *frame)
 {
-    survey_mail_receive(
-        ((const struct server_threads *)context)->surveys, node, frame);
+    const struct server_threads *threads = context;
+
+    if (frame->kind == PEER_SURVEY &&
+        disk_stall_blocks_surveys(
+            &threads->common->server_metrics, 1, clock_now().mono_ms)) {
+        const struct peer_survey refusal = {.number = frame->survey.number,
+                                            .outcome =
+                                                PEER_OUTCOME_DISK_STALLED};
+
+        cluster_loop_post(threads->cluster,
+                          survey_mail_new(SURVEY_MAIL_PART, node, &refusal));
+    } else {
+        survey_mail_receive(threads->surveys, node, frame);
+    }
 }
 
 /* The URLs for clients, separated by spaces. A cluster node that listens on all

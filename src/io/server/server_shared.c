@@ -7,6 +7,7 @@
 #include "cluster/shared/registry.h"
 #include "cluster/shared/roster.h"
 #include "src/io/cluster/cluster_loop.h"
+#include "src/io/os/clock.h"
 #include "src/io/os/logger_flood.h"
 #include "src/node/common/limiter.h"
 #include "src/node/mode/key_store.h"
@@ -100,9 +101,11 @@ void server_shared_close(struct server_shared *s)
 
 void server_shared_watch(struct server_shared *s,
                          uv_loop_t *loop,
-                         struct mailbox *server)
+                         struct mailbox *server,
+                         struct metrics *metrics)
 {
     s->server = server;
+    s->metrics = metrics;
     check(uv_timer_init(loop, &s->again) == 0);
     check(uv_timer_init(loop, &s->resumes_again) == 0);
     s->again.data = s->resumes_again.data = s;
@@ -140,11 +143,13 @@ void server_shared_save(struct server_shared *s)
     uint64_t before = s->file.edition;
 
     atomic_store(&s->told, false);
+    metrics_set(s->metrics, file_since_ms, clock_now().mono_ms);
     save(&s->file, &s->again, LOGGER_FLOOD_REGISTRY);
     if (s->file.edition != before && s->cluster != NULL) {
         cluster_loop_wake(s->cluster); /* a peer may await the confirmation */
     }
     save(&s->resumes_file, &s->resumes_again, LOGGER_FLOOD_RESUME_FILE);
+    metrics_set(s->metrics, file_since_ms, 0);
 }
 
 bool server_shared_save_now(struct server_shared *s)

@@ -8,6 +8,7 @@
 #include "base/why.h"
 #include "src/io/cluster/registry_file.h"
 #include "src/io/os/mailbox.h"
+#include "src/node/common/metrics.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
@@ -31,8 +32,9 @@ struct server_shared {
     struct registry_file file;
     struct registry_file resumes_file;
     uv_timer_t resumes_again;
-    uv_timer_t again; /* after a save that failed */
-    atomic_bool told; /* MAIL_SHARED is on its way */
+    uv_timer_t again;        /* after a save that failed */
+    struct metrics *metrics; /* the main thread's */
+    atomic_bool told;        /* MAIL_SHARED is on its way */
     /* Set while no other thread runs; NULL: nobody. */
     struct mailbox *server;
     struct cluster_loop *cluster;
@@ -50,7 +52,8 @@ void server_shared_close(struct server_shared *s);
  * server_shared_save(); until server_shared_unwatch(), from its loop. */
 void server_shared_watch(struct server_shared *s,
                          uv_loop_t *loop,
-                         struct mailbox *server);
+                         struct mailbox *server,
+                         struct metrics *metrics);
 void server_shared_unwatch(struct server_shared *s);
 
 /* What fails is logged, and tried again. */

@@ -6,6 +6,7 @@
 #include "cluster/shared/roster.h"
 #include "config.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/common/disk_stall.h"
 #include "src/node/common/metrics.h"
 #include "src/node/common/metrics_aliases.h"
 #include "src/node/config/apis.h"
@@ -26,6 +27,11 @@ static bool lacks_javascript(const struct shard_options *o)
 {
     return METRICS_SUM(
                o->all_metrics, o->all_metrics_count, javascript_missing) > 0;
+}
+
+static bool is_stalled(const struct shard_options *o, struct moment now)
+{
+    return disk_stall_any(o->all_metrics, o->all_metrics_count, now.mono_ms);
 }
 
 static void tell(struct buffer *out, enum metrics_told metric, uint64_t value)
@@ -69,6 +75,7 @@ enum problem http_admin_metrics(struct client *client, struct moment now)
     tell(text,
          METRICS_TOLD_ready,
          readiness(client) == SHARD_READY && !lacks_javascript(options));
+    tell(text, METRICS_TOLD_disk_stalled, is_stalled(options, now));
     tell(text, METRICS_TOLD_presence_bytes, roster_bytes(options->roster));
     tell(text,
          METRICS_TOLD_presence_bytes_max,
@@ -129,6 +136,11 @@ static struct fault find_fault(const struct client *client, bool publishes)
         return (struct fault){"javascript",
                               "A namespace has JavaScript handlers, which this "
                               "node cannot run: install weir-js"};
+    }
+    if (publishes && is_stalled(o, client->shard->now)) {
+        return (struct fault){"disk",
+                              "This node cannot store publishes: its disk has "
+                              "stopped responding"};
     }
     if (publishes && METRICS_SUM(all, count, cluster_clock_wrong) > 0) {
         return (struct fault){"clock",

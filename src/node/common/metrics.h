@@ -266,6 +266,7 @@
 #define METRICS_TOLD_MAP(X)                                                    \
     X(build_info, "gauge", "Always 1; the label has the version of weir")      \
     X(ready, "gauge", "1 if /readyz reports ready, otherwise 0")               \
+    X(disk_stalled, "gauge", "1 if the disk has not responded for 10 seconds") \
     X(cluster_members, "gauge", "Cluster members by state")                    \
     X(cluster_peer_behind_ms,                                                  \
       "gauge",                                                                 \
@@ -394,6 +395,8 @@ struct metrics {
 #define X(name, kind, help) struct metrics_times name;
     METRICS_TIMES_MAP(X)
 #undef X
+    atomic_uint_least64_t log_since_ms;  /* see disk_stall.h: the log thread */
+    atomic_uint_least64_t file_since_ms; /* and any other */
     struct metrics_namespace namespaces[METRICS_NAMESPACES_MAX + 1];
 };
 

@@ -24,6 +24,7 @@ enum field {
     HOST,
     VERSION,
     READINESS,
+    DISK_STALLED,
     GAUGES,
     PEERS,
     SOURCES,
@@ -37,6 +38,7 @@ static const char *const field_names[] = {"node",
                                           "host",
                                           "version",
                                           "readiness",
+                                          "disk_stalled",
                                           "gauges",
                                           "peers",
                                           "sources",
@@ -156,6 +158,17 @@ static void check_state(struct health *h, const struct health_node *n)
     }
 }
 
+static void add_stalled(struct health *h, const struct health_node *n)
+{
+    health_list_add(&h->list,
+                    HEALTH_ERROR,
+                    "disk_stalled",
+                    about_node(n),
+                    "The disk of node %s has stopped responding, so the node "
+                    "cannot store events.",
+                    n->name);
+}
+
 /* A missing link is reported as such. */
 static void check_missing(struct health *h,
                           const struct health_node *n,
@@ -181,6 +194,8 @@ static void check_missing(struct health *h,
                 "Node %s runs an older release, so only its links and its "
                 "lag were checked.",
                 n->name);
+        } else if (json_value_is(reason, "disk_stalled")) {
+            add_stalled(h, n);
         } else if (!json_value_is(reason, "unlinked")) {
             health_list_add(&h->list,
                             HEALTH_ERROR,
@@ -275,7 +290,9 @@ static void check_disk(struct health *h, const struct health_node *n)
     uint64_t left = gauge(n, "disk_free_bytes");
     uint64_t corrupt = gauge(n, "log_corrupt_records");
 
-    if (gauge(n, "log_write_failing") > 0) {
+    if (bytes_equal_text(n->is[DISK_STALLED], "true")) {
+        add_stalled(h, n);
+    } else if (gauge(n, "log_write_failing") > 0) {
         health_list_add(
             &h->list,
             HEALTH_ERROR,

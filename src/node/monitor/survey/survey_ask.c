@@ -7,7 +7,11 @@
 #include "src/node/client/errand.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/common/call.h"
+#include "src/node/common/disk_stall.h"
 #include "src/node/http/http_answer.h"
+
+#include <inttypes.h>
+#include <stdio.h>
 
 /* Calls also wait for a busy main thread, and outlive their clients. This is
  * more than it runs of all topics together, so one cannot exclude another. */
@@ -76,6 +80,19 @@ static void on_result(void *client, const struct call *call)
     }
 }
 
+static void refuse_stalled(struct client *client)
+{
+    struct problem_words words = {0};
+
+    (void)snprintf(words.message,
+                   sizeof(words.message),
+                   "The disk of node %016" PRIx64
+                   " has stopped responding: ask another node",
+                   client->shard->options.node);
+    http_answer_problem(
+        client, client->shard->now, PROBLEM_DISK_STALLED, &words, NULL);
+}
+
 enum problem survey_ask(struct client *client,
                         const struct survey_topic *topic,
                         struct bytes question,
@@ -89,6 +106,12 @@ enum problem survey_ask(struct client *client,
     if (question.len > SURVEY_QUESTION_BYTES_MAX) {
         http_answer_problem(
             client, shard->now, PROBLEM_QUERY_MALFORMED, &too_long, NULL);
+        return PROBLEM_NONE;
+    }
+    if (disk_stall_blocks_surveys(shard->options.all_metrics,
+                                  shard->options.all_metrics_count,
+                                  shard->now.mono_ms)) {
+        refuse_stalled(client);
         return PROBLEM_NONE;
     }
     if (shard->survey_calls >= CALLS_MAX || shard->draining) {

@@ -18,6 +18,8 @@ static const struct {
                                   "the node runs an older release"},
     [PEER_OUTCOME_BUSY] = {"busy", "the node or its link is overloaded"},
     [PEER_OUTCOME_STOPPING] = {"stopping", "the node is shutting down"},
+    [PEER_OUTCOME_DISK_STALLED] = {"disk_stalled",
+                                   "the node's disk has stopped responding"},
     [PEER_OUTCOME_AWAITED] = {"timeout", "the node did not respond in time"},
     [PEER_OUTCOME_UNLINKED] = {"unlinked", "there is no link to the node"},
     [PEER_OUTCOME_DEAD] = {"dead", "the node is dead or unreachable"},
