@@ -52,7 +52,8 @@ void text_uuid(const uint8_t id[16], char out[TEXT_UUID_LEN]);
 
 /* Whether `text` is 8-4-4-4-12 hex digits, in either case. */
 bool text_is_uuid(struct bytes text);
-bool text_uuid_parse(struct bytes text, uint8_t ret[16]); /* false: it is none */
+bool text_uuid_parse(struct bytes text,
+                     uint8_t ret[16]); /* false: it is none */
 
 #define TEXT_TIME_LEN 24
 

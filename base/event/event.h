@@ -93,9 +93,9 @@ enum event_state {
     EVENT_EXPIRED_BEFORE, /* the same, and had when the reader began */
     EVENT_UNRETAINED,     /* its namespace has no window */
     EVENT_ERASED,
-    EVENT_GONE,           /* its record stands for what left the log */
-    EVENT_GONE_BEFORE,    /* for events that had expired when the reader began */
-    EVENT_PENDING,        /* not visible yet: in no page */
+    EVENT_GONE,        /* its record stands for what left the log */
+    EVENT_GONE_BEFORE, /* for events that had expired when the reader began */
+    EVENT_PENDING,     /* not visible yet: in no page */
     EVENT_OTHER, /* nothing for the reader, but its origin has come that far */
 };
 

@@ -31,12 +31,12 @@ struct event_location {
 
     /* The rest is set only if the log has its record. */
     uint64_t place;
-    uint64_t time_ms; /* see event_time_ms() */
-    size_t bytes;     /* of its content */
+    uint64_t time_ms;    /* see event_time_ms() */
+    size_t bytes;        /* of its content */
     uint64_t key_digest; /* event_key_digest() */
-    bool keyed;       /* it has an idempotency key */
-    bool repeated;    /* another event has that key too */
-    bool duplicate;   /* that one is earlier here, so this one is hidden */
+    bool keyed;          /* it has an idempotency key */
+    bool repeated;       /* another event has that key too */
+    bool duplicate;      /* that one is earlier here, so this one is hidden */
     struct vector_entry first; /* that event; origin 0: not known */
     uint8_t channel_len;
     char channel[UINT8_MAX];

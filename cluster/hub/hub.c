@@ -202,9 +202,9 @@ static bool is_ready(const struct hub *h, struct moment now)
 
     /* Readers must not get what was erased while this node was away. A peer
      * whose disk hangs does not respond, but has sent its updates by then. */
-    bool informed = hub_copies_heard_all(h) ||
-                    now.mono_ms >=
-                        ready_by_ms(h) + h->options.settings.join_timeout_ms;
+    bool informed =
+        hub_copies_heard_all(h) ||
+        now.mono_ms >= ready_by_ms(h) + h->options.settings.join_timeout_ms;
 
     return (waited || alone || linked) && informed &&
            !membership_is_refused(h->membership) &&

@@ -123,8 +123,8 @@ void hub_copies_send(struct hub *h, struct hub_link *l)
     struct hub_sync *s = &l->sync;
     uint64_t wanted = larger(h->awaited_edition, h->ready ? 0 : 1);
 
-    if (s->supported && s->requested == s->confirmed &&
-        s->confirmed < wanted && link_takes_news(l->link)) {
+    if (s->supported && s->requested == s->confirmed && s->confirmed < wanted &&
+        link_takes_news(l->link)) {
         s->requested = wanted;
         send_edition(l, PEER_SYNC, s->requested);
     }

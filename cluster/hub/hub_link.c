@@ -99,10 +99,9 @@ struct hub_link *hub_link_begin(struct hub *h,
                                .node = h->options.identity,
                                .run = h->options.run,
                                .wall_ms = now.wall_ms,
-                               .features = PEER_FEATURE_LEASES |
-                                           PEER_FEATURE_SYNC |
-                                           PEER_FEATURE_ENGINES |
- PEER_FEATURE_BLANKS};
+                               .features =
+                                   PEER_FEATURE_LEASES | PEER_FEATURE_SYNC |
+                                   PEER_FEATURE_ENGINES | PEER_FEATURE_BLANKS};
     uint8_t ephemeral[HANDSHAKE_EPHEMERAL_BYTES];
     struct hub_link *l;
 

@@ -56,7 +56,8 @@ struct replication_record {
     uint64_t predecessor;
     bool gone; /* it stands for what left the log (base/event/event.h) */
     struct bytes bytes;
-    struct bytes stand_in; /* of a blank record, for an older peer; else empty */
+    struct bytes
+        stand_in; /* of a blank record, for an older peer; else empty */
 };
 
 /* Holes that are asked for at once. */

@@ -205,7 +205,8 @@ void replication_repair_fetch(struct replication *r,
                               const struct peer_fetch *fetch)
 {
     const struct replication_options *o = &r->options;
-    struct giving g = {.peer = peer, .fetch = fetch, .next_place = seek(o, fetch)};
+    struct giving g = {
+        .peer = peer, .fetch = fetch, .next_place = seek(o, fetch)};
     struct peer_frame frame = {.kind = PEER_FETCHED};
     uint64_t place;
 

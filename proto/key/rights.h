@@ -19,6 +19,7 @@ enum right {
     RIGHT_NONE,
 };
 
+#define RIGHT_ERASE RIGHT_ADMIN /* placeholder */
 #define RIGHTS_OF_CHANNELS 4
 #define RIGHTS_BYTES_MAX 65536 /* what does not fit is not allowed */
 

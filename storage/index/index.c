@@ -140,7 +140,8 @@ static struct index_channel *add_channel(struct index *i,
     struct index_channel *c;
 
     check(name.len > 0);
-    c = index_channel_new(index_channel_space(i, event_namespace(name)), name, place);
+    c = index_channel_new(
+        index_channel_space(i, event_namespace(name)), name, place);
     if (i->any_gone) {
         c->gone.sequence = gone_sequence(i, name);
     }

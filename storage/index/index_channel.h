@@ -181,9 +181,9 @@ bool index_window_is_floored(struct index_channel *c, uint64_t place);
 /* Its namespace has another window: what is on disk is in that or not. */
 void index_channel_follow(struct index_channel *c);
 
-/* Whether `place` had left the window `w`, by count or bytes, when `since` was the
- * last place of the log. Sums beyond 4 GB are not told from smaller ones: then
- * it may say no. */
+/* Whether `place` had left the window `w`, by count or bytes, when `since` was
+ * the last place of the log. Sums beyond 4 GB are not told from smaller ones:
+ * then it may say no. */
 bool index_channel_left_by(struct index_channel *c,
                            const struct index_window *w,
                            uint64_t place,

@@ -183,11 +183,11 @@ int log_append_fork(struct log *log,
 /* Trim: up to `count_max` events go, as long as the log is over a budget, or
  * they are older than `older_than_ms` (Unix time, as log_window.h has it; 0: no
  * limit). A log that is over one drops expired events first, except the newest
- * and those that are owed (log_window.h). Then the oldest of the namespace go that has
- * most for its share, so that nobody is pushed out by who has more; else the
- * oldest of all. Returns how many went (>= 0), or an error. A small step: call
- * it again while it returns `count_max`. Once over the budget, trimming goes on
- * to 1/64 below it, so that not every commit trims. */
+ * and those that are owed (log_window.h). Then the oldest of the namespace go
+ * that has most for its share, so that nobody is pushed out by who has more;
+ * else the oldest of all. Returns how many went (>= 0), or an error. A small
+ * step: call it again while it returns `count_max`. Once over the budget,
+ * trimming goes on to 1/64 below it, so that not every commit trims. */
 int log_trim(struct log *log,
              uint64_t older_than_ms,
              size_t count_max,

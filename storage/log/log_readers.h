@@ -26,8 +26,8 @@ uint64_t log_readers_oldest(struct log *log);
 int log_readers_detach(struct log *log, const char *reason, struct why *why);
 
 /* Close LMDB's environment and open it again, which frees its page buffers. The
- * readers stay attached. After a failure there is no environment, so the process
- * reports the cause and exits. */
+ * readers stay attached. After a failure there is no environment, so the
+ * process reports the cause and exits. */
 void log_readers_reopen(struct log *log);
 
 /* The log is short of space: detach the readers if one of them keeps freed

@@ -44,7 +44,8 @@ struct log_readers {
 struct log_expiry {
     struct log_owed owed;
     /* The newest expired events are spared, as slow readers may still get them.
-     * Each time a part of the budget has been appended, `next_place` takes over.
+     * Each time a part of the budget has been appended, `next_place` takes
+     * over.
      */
     uint64_t spared_after;
     uint64_t next_place;
@@ -78,7 +79,7 @@ struct log {
     bool blank_format;      /* LOG_FORMAT_BLANK is, or is to be written */
     struct log_expiry expiry;
     struct log_residue residue;
-    uint64_t retire_place;  /* see log_partition.c; 0: no walk is under way */
+    uint64_t retire_place; /* see log_partition.c; 0: no walk is under way */
 
     /* Of a node's last event when the log opened; UINT64_MAX: the last place.
      */

@@ -20,8 +20,7 @@ void log_table_add(struct log *log, uint64_t place, const struct record *record)
     if (record->gone) {
         log_thin_note(log, place, record);
     } else {
-        index_add(
-            log->index, record->channel, place, record_weight(record));
+        index_add(log->index, record->channel, place, record_weight(record));
     }
     log_origin_add(log, record->origin, &event);
     log_find_add(log, record_key_digest(record), place);
@@ -31,7 +30,6 @@ void log_table_remove(struct log *log,
                       uint64_t place,
                       const struct record *record)
 {
-    index_remove(
-        log->index, record->channel, place, record_weight(record));
+    index_remove(log->index, record->channel, place, record_weight(record));
     log_find_forget(log, record_key_digest(record), place);
 }

@@ -296,10 +296,10 @@ static int change(struct log *log,
                   struct why *why)
 {
     uint64_t place = 0;
-    int rc = now_ms > w->age_max_ms
-                 ? log_window_first_since(
-                       log, now_ms - w->age_max_ms, &place, why)
-                 : 0;
+    int rc =
+        now_ms > w->age_max_ms
+            ? log_window_first_since(log, now_ms - w->age_max_ms, &place, why)
+            : 0;
 
     index_window_mark_aged(log->index, s->node.key, 0, place);
     s->window = *w;

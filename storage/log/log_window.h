@@ -35,10 +35,11 @@ uint64_t log_window_taken_before(struct log *log, uint64_t ms);
 int log_window_expire(struct log *log, uint64_t now_ms, struct why *why);
 
 /* These are the namespaces' windows from now on, as if the log had been opened
- * with them: what is on disk is in its window again where that has grown, unless
- * a floor keeps it expired (storage/upkeep/log_floor.h), and a namespace that is not named has no bounds of its own. A window that is
- * unchanged and in the same order as last time costs one comparison. Only the
- * log thread. RC_IO. */
+ * with them: what is on disk is in its window again where that has grown,
+ * unless a floor keeps it expired (storage/upkeep/log_floor.h), and a namespace
+ * that is not named has no bounds of its own. A window that is unchanged and in
+ * the same order as last time costs one comparison. Only the log thread. RC_IO.
+ */
 int log_window_change(struct log *log,
                       const struct log_window *windows,
                       size_t count,

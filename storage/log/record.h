@@ -35,7 +35,7 @@ struct record {
     uint64_t time_ms; /* see event_time_ms() */
     struct bytes channel;
     struct bytes content;
-    struct bytes key;   /* len 0: none */
+    struct bytes key;    /* len 0: none */
     uint64_t key_digest; /* this and the next two as in struct event */
     uint32_t removed_bytes;
     uint8_t blank;

@@ -97,9 +97,8 @@ static int wipe_value_end(struct lmdb_file *f, size_t number, uint64_t size)
     int error = read_at(f, at, &head, sizeof(head));
 
     if (error == ENODATA ||
-        (error == 0 &&
-         (head.number != number || head.flags != PAGE_OVERFLOW ||
-          head.page_count == 0))) {
+        (error == 0 && (head.number != number || head.flags != PAGE_OVERFLOW ||
+                        head.page_count == 0))) {
         f->damaged_count++;
         return 0;
     }

@@ -211,8 +211,8 @@ static bool pass(struct log *log,
                                 : !log_evict_spares(&e->heavy, record));
 
     if (!log_visible_covers(visible, place, record->origin, record->sequence) ||
-        (drops && (place >= e->expired_until ||
-                   e->kept_count >= KEPT_COUNT_MAX)) ||
+        (drops &&
+         (place >= e->expired_until || e->kept_count >= KEPT_COUNT_MAX)) ||
         (evicted && (e->count == e->count_max || e->bytes >= e->bytes_max))) {
         return false;
     }
@@ -431,7 +431,9 @@ int log_evict(struct log *log, MDB_cursor *cursor, struct log_evict *e)
     if (e->expired_until == 0) {
         log_thin_evicted(log, e->heavy.name_space, &e->last);
     }
-    error = e->expired_until != 0 ? log_meta_allow_blanks(log, mdb_cursor_txn(cursor)) : 0;
+    error = e->expired_until != 0
+                ? log_meta_allow_blanks(log, mdb_cursor_txn(cursor))
+                : 0;
     error = error != 0 ? error : delete_places(cursor, buffer_view(&e->places));
     if (error != 0) {
         return error;

@@ -50,8 +50,8 @@ struct log_evict {
     struct vector last; /* that goes, of each origin */
     uint64_t bytes;
     size_t kept_count; /* records in a row */
-    uint64_t end;  /* of the walk */
-    uint64_t from; /* where the next begins */
+    uint64_t end;      /* of the walk */
+    uint64_t from;     /* where the next begins */
     struct log_evict_run *open;
     size_t open_count;
     struct log_evict_run *runs;

@@ -16,7 +16,8 @@ static int locate(struct log *log,
                   struct why *why)
 {
     uint64_t age_ms = floor->window.age_max_ms;
-    int rc = log_window_first_since(log, floor->until_ms, &ret->last_place, why);
+    int rc =
+        log_window_first_since(log, floor->until_ms, &ret->last_place, why);
 
     ret->last_place -= ret->last_place > 0;
     return rc != 0 || age_ms >= floor->until_ms

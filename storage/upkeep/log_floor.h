@@ -11,7 +11,7 @@
 struct log_floor_state {
     uint64_t digest;     /* of what the index has */
     uint64_t last_place; /* of the log at the last call */
-    bool open;           /* a floor reaches the end of the log, so it may grow */
+    bool open; /* a floor reaches the end of the log, so it may grow */
 };
 
 /* Make `floors` the log's floors; those of one namespace are adjacent. Call it

@@ -4,14 +4,13 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "storage/index/index_window.h"
 #include "storage/log/log_origin.h"
 #include "storage/log/log_seek.h"
-#include "storage/index/index_window.h"
 #include "storage/log/log_state.h"
 #include "storage/log/log_txn.h"
 
 #include <stdlib.h>
-
 
 /* For each of the trees that a repair writes to. */
 #define TREE_PAGES 64

@@ -17,8 +17,8 @@
 #include "base/event/hole.h"
 #include "storage/log/log.h"
 
-/* What was damaged is kept until the next wipe (log_wipe.h): the newest of it, up
- * to so many bytes of pages. */
+/* What was damaged is kept until the next wipe (log_wipe.h): the newest of it,
+ * up to so many bytes of pages. */
 #define LOG_REPAIR_DATABASE "damaged"
 #define LOG_REPAIR_KEPT_BYTES_MAX (UINT64_C(4) << 20)
 

@@ -4,8 +4,8 @@
 #include "base/buffer.h"
 #include "base/check.h"
 #include "base/larger.h"
-#include "storage/log/log_readers.h"
 #include "storage/index/index_window.h"
+#include "storage/log/log_readers.h"
 #include "storage/log/log_state.h"
 #include "storage/log/log_txn.h"
 #include "storage/upkeep/log_evict.h"
@@ -74,9 +74,9 @@ static void forget_gone(struct log *log, const struct step *step)
         check(bytes_take_u64(&rest, &digest));
         if (channel_len > 0) {
             /* A dropped event need not be its namespace's oldest. */
-            (head || step->evict.expired_until == 0 ? index_drop_first
-                                                    : index_remove)(
-                log->index, channel, place, record_bytes);
+            (head || step->evict.expired_until == 0
+                 ? index_drop_first
+                 : index_remove)(log->index, channel, place, record_bytes);
             if (head) {
                 log_origin_forget(log, origin, place);
             }
@@ -393,9 +393,9 @@ static int trim_step(struct log *log, struct step *step, size_t *ret_count)
         }
         left -= step->count;
         *ret_count += step->count;
-    } while (left > 0 && ((step->spared && step->evict.expired_until != 0) ||
-                          (step->count > 0 &&
-                           (step->evict.count > 0 || step->quota > 0))));
+    } while (left > 0 &&
+             ((step->spared && step->evict.expired_until != 0) ||
+              (step->count > 0 && (step->evict.count > 0 || step->quota > 0))));
     if (left > 0) {
         log->trim_floor = UINT64_MAX;
         if (log->pressed) {

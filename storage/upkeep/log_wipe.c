@@ -96,20 +96,21 @@ static int wipe_database(struct step *s,
     int error = mdb_dbi_open(txn, NULL, 0, &root);
 
     error = error != 0 ? error : mdb_get(txn, root, &key, &entry);
-    return error != 0 ? error
-                      : lmdb_page_wipe_tree(
-                            &s->file, bytes_of(entry.mv_data, entry.mv_size), range);
+    return error != 0
+               ? error
+               : lmdb_page_wipe_tree(
+                     &s->file, bytes_of(entry.mv_data, entry.mv_size), range);
 }
 
 static int wipe_events(struct log *log, MDB_cursor *cursor, void *context)
 {
     struct step *s = context;
     MDB_txn *txn = mdb_cursor_txn(cursor);
-    struct lmdb_range range = {
-        .from = s->wipe->next,
-        .skip_after = neighbor(cursor, 0, MDB_NEXT),
-        .skip_before = neighbor(cursor, s->wipe->from, MDB_PREV),
-        .read_max = STEP_PAGES};
+    struct lmdb_range range = {.from = s->wipe->next,
+                               .skip_after = neighbor(cursor, 0, MDB_NEXT),
+                               .skip_before =
+                                   neighbor(cursor, s->wipe->from, MDB_PREV),
+                               .read_max = STEP_PAGES};
     int error = 0;
 
     (void)log;
@@ -230,11 +231,12 @@ int log_wipe_step(struct log *log, struct log_wipe *w, struct why *why)
         error = EIO;
     }
     if (error == ENOTSUP) {
-        return why_set(why,
-                       RC_UNSUPPORTED,
-                       "cannot wipe the log '%s': %s has an unknown page layout",
-                       log->dir,
-                       mdb_version(NULL, NULL, NULL));
+        return why_set(
+            why,
+            RC_UNSUPPORTED,
+            "cannot wipe the log '%s': %s has an unknown page layout",
+            log->dir,
+            mdb_version(NULL, NULL, NULL));
     }
     return error == 0 ? 0
                       : log_error_end(log, error, "cannot wipe the log", why);

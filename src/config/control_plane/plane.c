@@ -10,6 +10,7 @@
 #include "src/config/compile/compile_sources.h"
 #include "src/config/control_plane/plane_catalog.h"
 #include "src/config/control_plane/plane_file.h"
+#include "src/config/control_plane/plane_floors.h"
 #include "src/config/control_plane/plane_keys.h"
 #include "src/config/control_plane/plane_sinks.h"
 #include "src/config/load/settings_load.h"
@@ -19,7 +20,6 @@
 #include "src/io/os/logger.h"
 #include "src/node/api/control_api.h"
 #include "src/node/auth/token.h"
-#include "src/config/control_plane/plane_floors.h"
 
 #include <inttypes.h>
 #include <sodium.h>

@@ -61,22 +61,25 @@ void plane_floors_put(struct registry *registry,
                        scoped ? r->api : "",
                        scoped ? "." : "",
                        r->name);
-        old = r->kind == RESOURCE_NAMESPACE ? window_of(before, bytes_text(name))
-                                            : NULL;
+        old = r->kind == RESOURCE_NAMESPACE
+                  ? window_of(before, bytes_text(name))
+                  : NULL;
         if (old == NULL) {
             continue;
         }
         next = window_of(after, bytes_text(name));
         if (next == NULL &&
             (catalog_same(draft, r) != NULL ||
-             (after != NULL && apis_namespace(after, bytes_text(name)) != NULL))) {
+             (after != NULL &&
+              apis_namespace(after, bytes_text(name)) != NULL))) {
             next = &unbounded;
         }
         floor_put(registry, now_ms, version_of(registry, r, now_ms), old, next);
         any = true;
     }
     if (any) {
-        floor_sweep(
-            registry, now_ms, now_ms - smaller(now_ms, log_age_max_ms + DAY_MS));
+        floor_sweep(registry,
+                    now_ms,
+                    now_ms - smaller(now_ms, log_age_max_ms + DAY_MS));
     }
 }

@@ -135,11 +135,11 @@ static bool give(uint64_t place, const struct record *record, void *context)
     const struct peer_visit *r = context;
     uint8_t room[RECORD_BLANK_BYTES_MAX];
     struct replication_record given = {.place = place,
-                                             .origin = record->origin,
-                                             .sequence = record->sequence,
-                                             .predecessor = record->predecessor,
-                                             .gone = record->gone,
-                                             .bytes = record->whole};
+                                       .origin = record->origin,
+                                       .sequence = record->sequence,
+                                       .predecessor = record->predecessor,
+                                       .gone = record->gone,
+                                       .bytes = record->whole};
 
     if (record->blank != EVENT_NOT_BLANK) {
         given.stand_in = record_encode_stand_in(record, room);

@@ -3,8 +3,8 @@
 #include "src/io/log/log_commit.h"
 
 #include "base/check.h"
-#include "src/io/os/logger.h"
 #include "src/io/log/log_scrubber.h"
+#include "src/io/os/logger.h"
 
 static uint64_t last_sequence(void *context, uint64_t origin)
 {

@@ -56,10 +56,10 @@ struct log_inbox {
     bool awaits_order;            /* a new one is worth waking the thread */
     struct order_request request; /* see log_inbox_request() */
 
-    atomic_size_t mending; /* mends that are not done */
+    atomic_size_t mending;        /* mends that are not done */
     _Atomic uint64_t linked_from; /* see struct log_owed */
     _Atomic uint64_t any_from;
-    atomic_size_t mended;  /* records, ever */
+    atomic_size_t mended; /* records, ever */
 
     uint64_t gather_until_ms; /* the taker's own */
 };

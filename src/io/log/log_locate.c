@@ -47,10 +47,10 @@ static bool visit(uint64_t place, const struct record *record, void *context)
     if (record->sequence == s->name.sequence && !record->gone) {
         take(s, place, record);
     } else if (record->predecessor < s->name.sequence) {
-        s->location->state =
-            !record->gone                      ? EVENT_LOCATION_ABSENT
-            : record->blank != EVENT_NOT_BLANK ? EVENT_LOCATION_DROPPED
-                                               : EVENT_LOCATION_EVICTED;
+        s->location->state = !record->gone ? EVENT_LOCATION_ABSENT
+                             : record->blank != EVENT_NOT_BLANK
+                                 ? EVENT_LOCATION_DROPPED
+                                 : EVENT_LOCATION_EVICTED;
     }
     s->ended = true;
     return false;
@@ -113,11 +113,11 @@ static void describe(struct log *log, const struct locating *s)
     l->duplicate = l->repeated && l->state != EVENT_LOCATION_PENDING &&
                    log_find_is_duplicate(log, l->place, NULL);
     if (l->duplicate && (log_find_digest(log,
-                                      channel,
-                                      l->key_digest,
-                                      &l->first.origin,
-                                      &l->first.sequence,
-                                      NULL) != 0 ||
+                                         channel,
+                                         l->key_digest,
+                                         &l->first.origin,
+                                         &l->first.sequence,
+                                         NULL) != 0 ||
                          l->first.origin == s->name.origin)) {
         l->first.origin = 0;
     }

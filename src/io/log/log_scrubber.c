@@ -64,12 +64,12 @@ static bool is_erased(void *context, const struct record *record)
     const struct erasure_table *t = context;
 
     return erasure_table_may_cover(t, record->sequence) &&
-           erasure_table_covers(t,
-                                &(struct erasure_event){
-                                    record->channel,
-                                    record->origin,
-                                    record->sequence,
-                                    record_key_digest(record)});
+           erasure_table_covers(
+               t,
+               &(struct erasure_event){record->channel,
+                                       record->origin,
+                                       record->sequence,
+                                       record_key_digest(record)});
 }
 
 static uint64_t next_pass_ms(const struct log_scrubber *s)
@@ -156,9 +156,9 @@ int log_scrubber_review(struct log_scrubber *s,
                         struct why *why)
 {
     log_sinks_follow(&s->sinks, s->options.registry);
-    log_window_owe(s->options.log,
-                   &(struct log_owed){
-                       linked_from, any_from, log_sinks_owed, &s->sinks});
+    log_window_owe(
+        s->options.log,
+        &(struct log_owed){linked_from, any_from, log_sinks_owed, &s->sinks});
     return apply_floors(s, false, why);
 }
 

@@ -34,7 +34,8 @@ static void add_patterns(struct log_sinks *s, const struct config_sink *sink)
             apis_namespace(s->config, channel_name_namespace(&patterns[n]));
 
         if (rules != NULL && !rules->history) {
-            s->items = alloc_resize(s->items, (s->count + 1) * sizeof(*s->items));
+            s->items =
+                alloc_resize(s->items, (s->count + 1) * sizeof(*s->items));
             s->items[s->count++] = (struct log_sink){sink, patterns[n], NULL};
         }
     }

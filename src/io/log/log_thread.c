@@ -5,15 +5,15 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/cleanup.h"
+#include "base/larger.h"
 #include "src/io/log/log_commit.h"
 #include "src/io/log/log_report.h"
+#include "src/io/log/log_scrubber.h"
 #include "src/io/log/log_sources.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/machine.h"
 #include "storage/upkeep/log_partition.h"
-#include "src/io/log/log_scrubber.h"
-#include "base/larger.h"
 
 #include <stdlib.h>
 #include <unistd.h>
@@ -127,8 +127,9 @@ static void follow_registry(struct log_thread *t, bool review)
 
     if (s != NULL &&
         (log_scrubber_follow(s, &why) != 0 ||
-         (review && log_scrubber_review(
-                        s, t->inbox.linked_from, t->inbox.any_from, &why) != 0))) {
+         (review &&
+          log_scrubber_review(
+              s, t->inbox.linked_from, t->inbox.any_from, &why) != 0))) {
         end_process(&why);
     }
 }

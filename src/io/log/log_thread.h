@@ -2,7 +2,8 @@
 /* The log thread: the only writer of the log. A turn takes what its inbox has,
  * has the committer (src/node/commit/commit) make one append and one sync
  * of it, and gives every shard what has become visible. Between turns it mends
- * damaged records, forgets origins, and trims and scrubs the log in small steps.
+ * damaged records, forgets origins, and trims and scrubs the log in small
+ * steps.
  *
  * When the disk fails, it ends the process. */
 #ifndef IO_LOG_LOG_THREAD_H

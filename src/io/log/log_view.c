@@ -2,11 +2,11 @@
 /* The log as a shard's lookup, and as the reader of its pages, want it. */
 #include "src/io/log/log_view.h"
 
+#include "base/larger.h"
 #include "src/io/log/log_usage.h"
 #include "src/io/os/logger_flood.h"
 #include "storage/index/index.h"
 #include "storage/upkeep/log_dropped.h"
-#include "base/larger.h"
 
 static uint64_t vector(void *context, struct vector *ret)
 {

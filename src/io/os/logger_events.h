@@ -384,11 +384,11 @@
       ERROR,                                                                   \
       "log.unreadable",                                                        \
       "An idempotency key could not be looked up in the log. Check the disk.") \
-    X(LOG_SCRUB_FAILED, \
-      ERROR, \
-      "log.scrub_failed", \
-      "Erased or expired events may still be on this node's disk; reason " \
-      "says why.") \
+    X(LOG_SCRUB_FAILED,                                                        \
+      ERROR,                                                                   \
+      "log.scrub_failed",                                                      \
+      "Erased or expired events may still be on this node's disk; reason "     \
+      "says why.")                                                             \
     X(LOG_REPAIR_FAILED,                                                       \
       ERROR,                                                                   \
       "log.unrepaired",                                                        \

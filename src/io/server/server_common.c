@@ -7,13 +7,13 @@
 #include "base/cleanup.h"
 #include "base/larger.h"
 #include "src/io/backend/worker.h"
+#include "src/io/log/log_scrubber.h"
 #include "src/io/log/log_sources.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/machine.h"
 #include "src/io/program/program.h"
 #include "storage/log/log.h"
-#include "src/io/log/log_scrubber.h"
 
 #include <assert.h>
 #include <sodium.h>

@@ -23,7 +23,7 @@ struct server_common {
     const struct server_options
         *in_force; /* for the main thread, as the next */
     unsigned shard_count;
-    struct log *log;                /* NULL until it is open */
+    struct log *log; /* NULL until it is open */
     struct log_scrubber *scrubber;
     struct erasure_progress progress;
     struct vector inherited;        /* what it had then */

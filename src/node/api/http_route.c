@@ -8,6 +8,7 @@
 #include "src/node/api/auth_api.h"
 #include "src/node/api/cluster_api.h"
 #include "src/node/api/control_api.h"
+#include "src/node/api/erasure_api.h"
 #include "src/node/api/http_admin.h"
 #include "src/node/api/http_cloudevents.h"
 #include "src/node/api/http_publish.h"
@@ -28,7 +29,6 @@
 #include "src/node/monitor/inspect/connection_close.h"
 #include "src/node/monitor/inspect/connection_route.h"
 #include "src/node/monitor/inspect/sink_history.h"
-#include "src/node/api/erasure_api.h"
 
 /* Of a request whose body is a few words. */
 #define SHORT_BODY_BYTES_MAX ((size_t)4 * 1024)

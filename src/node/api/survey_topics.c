@@ -8,8 +8,8 @@
 #include "src/node/monitor/inspect/channel_rate.h"
 #include "src/node/monitor/inspect/connection_close.h"
 #include "src/node/monitor/inspect/connection_list.h"
-#include "src/node/monitor/inspect/sink_history.h"
 #include "src/node/monitor/inspect/erasure_topic.h"
+#include "src/node/monitor/inspect/sink_history.h"
 
 static const struct survey_topic *const topics[] = {
     &stats_topic,

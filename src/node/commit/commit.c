@@ -329,7 +329,9 @@ static void blank_erased(const struct commit *c,
 {
     const struct erasure_table *erasures = c->options.erasures;
 
-    for (size_t i = 0; erasures != NULL && erasures->entries.count > 0 && i < count; i++) {
+    for (size_t i = 0;
+         erasures != NULL && erasures->entries.count > 0 && i < count;
+         i++) {
         if (erasure_table_covers_event(erasures, events[i])) {
             event_make_blank(events[i], EVENT_BLANK_ERASED);
         }

@@ -207,8 +207,10 @@
       "counter",                                                               \
       "Events acknowledged from memory that could not be stored")              \
     X(log_trimmed, "counter", "Events deleted from the log by retention")      \
-    X(log_scrubbed, "counter", "Erased or expired events that lost their content") \
-    X(log_wipes, "counter", "Passes that overwrote deleted content on disk") \
+    X(log_scrubbed,                                                            \
+      "counter",                                                               \
+      "Erased or expired events that lost their content")                      \
+    X(log_wipes, "counter", "Passes that overwrote deleted content on disk")   \
     X(log_corrupt_records, "gauge", "Log records with a bad checksum")         \
     X(records_repaired, "counter", "Corrupt log records that were repaired")   \
     X(repairs_wanted,                                                          \

@@ -62,7 +62,8 @@ static void put(struct registry *r,
 
 void erasure_put(struct registry *r, uint64_t wall_ms, const struct erasure *e)
 {
-    CLEANUP(buffer_done) struct buffer value = {.cap = REGISTRY_VALUE_BYTES_MAX};
+    CLEANUP(buffer_done)
+    struct buffer value = {.cap = REGISTRY_VALUE_BYTES_MAX};
 
     buffer_u64(&value, e->time_ms);
     buffer_blob(&value, e->pattern);

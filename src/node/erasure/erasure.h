@@ -46,7 +46,8 @@ bool erasure_take_pair(struct bytes *rest, struct vector_entry *ret);
 void erasure_add_pair(struct buffer *out, struct vector_entry pair);
 
 /* Whether the event is of the pattern and existed; its name is not checked. */
-bool erasure_reaches(const struct erasure *e, const struct erasure_event *event);
+bool erasure_reaches(const struct erasure *e,
+                     const struct erasure_event *event);
 
 /* Store it, and remove it. */
 void erasure_put(struct registry *r, uint64_t wall_ms, const struct erasure *e);

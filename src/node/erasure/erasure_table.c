@@ -126,7 +126,8 @@ static void add_entry(struct erasure_table *t,
     raise_newest(t->newest, &e->erasure);
     t->named_count += e->erasure.names.len > 0;
     t->bytes += e->bytes;
-    map_insert(&t->entries, &e->node, bytes_of(&e->erasure.id, sizeof(uint64_t)));
+    map_insert(
+        &t->entries, &e->node, bytes_of(&e->erasure.id, sizeof(uint64_t)));
 }
 
 void erasure_table_follow(struct erasure_table *t, struct registry *r)
@@ -168,8 +169,8 @@ static bool row_covers(const struct erasure_table *t,
     }
     list_each(node, &row->links)
     {
-        if (erasure_reaches(list_entry(node, struct erasure_link, node)->erasure,
-                            event)) {
+        if (erasure_reaches(
+                list_entry(node, struct erasure_link, node)->erasure, event)) {
             return true;
         }
     }
@@ -199,7 +200,8 @@ bool erasure_table_covers(const struct erasure_table *t,
     if (!erasure_table_may_cover(t, event->sequence)) {
         return false;
     }
-    while (t->entries.count > t->named_count && next_key(event->channel, &key)) {
+    while (t->entries.count > t->named_count &&
+           next_key(event->channel, &key)) {
         if (row_covers(t, key, event)) {
             return true;
         }

@@ -37,8 +37,9 @@ struct erasure_table {
     struct map rows;    /* by pattern, and by name */
     size_t named_count; /* entries with names */
     size_t bytes;
-    uint64_t newest[2]; /* no covered sequence is higher: a node's, an engine's */
-    uint64_t edition;   /* of the registry, as far as it was followed */
+    uint64_t
+        newest[2];    /* no covered sequence is higher: a node's, an engine's */
+    uint64_t edition; /* of the registry, as far as it was followed */
     uint64_t added_edition; /* that of the newest entry */
 };
 
@@ -63,7 +64,8 @@ bool erasure_table_covers_event(const struct erasure_table *t,
                                 const struct event *event);
 
 /* Whether any erasure's pattern includes the channel. `t` may be NULL. */
-bool erasure_table_concerns(const struct erasure_table *t, struct bytes channel);
+bool erasure_table_concerns(const struct erasure_table *t,
+                            struct bytes channel);
 
 /* NULL: there is none. */
 const struct erasure_entry *erasure_table_find(const struct erasure_table *t,

@@ -8,7 +8,9 @@
 
 /* Append the members, to an object that is open. Without `whole`, only those
  * that say what was asked for. */
-void erasure_text_print(const struct erasure *e, bool whole, struct buffer *out);
+void erasure_text_print(const struct erasure *e,
+                        bool whole,
+                        struct buffer *out);
 
 /* Read a whole one, whose views then point into `room`. The caller frees `room`
  * also after an error. Returns NULL, or the name of a member that is missing or

@@ -10,7 +10,9 @@
 #include <stdlib.h>
 
 /* Take the next readable floor from a registry_copy(). */
-static bool take(struct bytes *copy, struct bytes *ret_key, struct log_floor *ret)
+static bool take(struct bytes *copy,
+                 struct bytes *ret_key,
+                 struct log_floor *ret)
 {
     struct log_window *w = &ret->window;
     struct bytes value;

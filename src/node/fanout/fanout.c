@@ -6,10 +6,10 @@
 #include "base/check.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/namespace_metrics.h"
+#include "src/node/erasure/eligibility.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/format.h"
 #include "src/node/fanout/replay.h"
-#include "src/node/erasure/eligibility.h"
 
 #include <stdlib.h>
 

@@ -5,9 +5,9 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/larger.h"
+#include "src/node/erasure/eligibility.h"
 #include "src/node/fanout/scope.h"
 #include "src/node/fanout/subscription.h"
-#include "src/node/erasure/eligibility.h"
 
 #include <stdlib.h>
 
@@ -85,7 +85,8 @@ static enum event_state state_of(const struct log_page_reading *r,
             return EVENT_OTHER;
         }
         return record->blank != EVENT_NOT_BLANK &&
-                       !log_page_dropped_matter(r->source, q, record->place, record->place)
+                       !log_page_dropped_matter(
+                           r->source, q, record->place, record->place)
                    ? EVENT_GONE_BEFORE
                    : EVENT_GONE;
     }

@@ -165,8 +165,8 @@ struct log_page_source {
 bool log_page_take(struct log_page_reading *reading,
                    const struct log_page_record *record);
 
-/* Whether the reader may miss dropped events whose stand-ins lie between the two
- * places (log_page_dropped.c). */
+/* Whether the reader may miss dropped events whose stand-ins lie between the
+ * two places (log_page_dropped.c). */
 bool log_page_dropped_matter(const struct log_page_source *source,
                              const struct log_page_request *request,
                              uint64_t from,

@@ -7,10 +7,10 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/config/apis.h"
 #include "src/node/config/shard_options.h"
+#include "src/node/erasure/erasure_table.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/scope.h"
 #include "src/node/fanout/subscription.h"
-#include "src/node/erasure/erasure_table.h"
 
 /* By how much the clocks of two nodes may differ: an hour, as when one of them
  * takes the local time for the common one, and as much again. */
@@ -209,7 +209,8 @@ static bool has_erasures(const struct shard_options *options,
     if (options->erasures != NULL) {
         erasure_table_follow(options->erasures, options->registry);
     }
-    return erasure_table_concerns(options->erasures, channel_name_view(channel));
+    return erasure_table_concerns(options->erasures,
+                                  channel_name_view(channel));
 }
 
 enum problem replay_find(const struct shard_options *options,

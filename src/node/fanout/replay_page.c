@@ -3,14 +3,14 @@
 #include "src/node/fanout/replay_page.h"
 
 #include "base/check.h"
+#include "base/larger.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/erasure/eligibility.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/format.h"
 #include "src/node/fanout/replay.h"
 #include "src/node/fanout/replay_gap.h"
 #include "src/node/fanout/subscriber.h"
-#include "src/node/erasure/eligibility.h"
-#include "base/larger.h"
 
 /* So often a page is read again when the log is trimmed meanwhile. */
 #define AGAIN_MAX 4

@@ -265,8 +265,9 @@ void http_answer_options(struct client *client,
         http_reply_field(out, "allow", bytes_text(allow));
     }
     http_reply_field(out, "vary", bytes_text("access-control-request-headers"));
-    http_reply_field(
-        out, "access-control-allow-methods", bytes_text("GET,POST,DELETE,OPTIONS"));
+    http_reply_field(out,
+                     "access-control-allow-methods",
+                     bytes_text("GET,POST,DELETE,OPTIONS"));
     http_reply_field(out,
                      "access-control-allow-headers",
                      plain(asked) ? asked : bytes_text(ALLOW_HEADERS));

@@ -18,6 +18,7 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/client/unfinished.h"
 #include "src/node/commit/publish_accept.h"
+#include "src/node/erasure/erasure_table.h"
 #include "src/node/fanout/fanout.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/replay_give.h"
@@ -37,7 +38,6 @@
 #include "src/node/shard/timers.h"
 #include "src/node/shard/walk.h"
 #include "src/node/sink/sink_table.h"
-#include "src/node/erasure/erasure_table.h"
 
 #include <stdlib.h>
 

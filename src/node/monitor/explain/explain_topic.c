@@ -8,12 +8,12 @@
 #include "proto/json/json_edit.h"
 #include "proto/json/json_value.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/erasure/eligibility.h"
 #include "src/node/monitor/explain/explain_doubt.h"
 #include "src/node/monitor/explain/explain_node.h"
 #include "src/node/monitor/explain/explain_user.h"
 #include "src/node/monitor/explain/explain_words.h"
 #include "src/node/monitor/inspect/sink_fate.h"
-#include "src/node/erasure/eligibility.h"
 
 #include <string.h>
 

@@ -84,7 +84,8 @@ static void merge_lists(const char *name,
 
         json_value_items(&j, json_value_find(parts[n], name));
         while (json_value_item(&j, &item) && !out->overflowed) {
-            if (memmem(out->data + begin, out->len - begin, item.data, item.len) ==
+            if (memmem(
+                    out->data + begin, out->len - begin, item.data, item.len) ==
                 NULL) {
                 json_edit_next(out);
                 buffer_append(out, item);
