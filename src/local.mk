@@ -119,6 +119,8 @@ libprogram_a_SOURCES = \
 	%D%/cli/log/log_guard.c \
 	%D%/cli/log/log_guard.h \
 	%D%/cli/log/log_restore.c \
+	%D%/cli/log/log_rules.c \
+	%D%/cli/log/log_rules.h \
 	%D%/cli/log/log_walk.c \
 	%D%/cli/log/log_walk.h \
 	%D%/cli/monitor/status_check.c \

@@ -124,6 +124,7 @@ UNIT_STORAGE = \
 	%D%/fault/test_log_migrate \
 	%D%/fault/test_log_readers \
 	%D%/fault/test_log_repair \
+	%D%/fault/test_log_scrub \
 	%D%/fault/test_log_storm \
 	%D%/unit/test_index \
 	%D%/unit/test_key_table \
@@ -150,6 +151,8 @@ tests_fault_test_log_io_SOURCES = %D%/fault/test_log_io.c \
 	%D%/lib/fault_io.c %D%/lib/fault_io.h
 tests_fault_test_log_journal_SOURCES = %D%/fault/test_log_journal.c \
 	%D%/lib/fault_io.c %D%/lib/fault_io.h
+tests_fault_test_log_scrub_SOURCES = %D%/fault/test_log_scrub.c \
+	%D%/lib/log_scrubbing.h
 tests_fault_test_log_power_SOURCES = %D%/fault/test_log_power.c \
 	%D%/lib/fault_io.c %D%/lib/fault_io.h
 

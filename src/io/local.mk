@@ -69,6 +69,8 @@ libio_a_SOURCES = \
 	%D%/engine/source_loop.h \
 	%D%/log/log_commit.c \
 	%D%/log/log_commit.h \
+	%D%/log/log_crowd.c \
+	%D%/log/log_crowd.h \
 	%D%/log/log_inbox.c \
 	%D%/log/log_inbox.h \
 	%D%/log/log_locate.c \

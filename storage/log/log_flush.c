@@ -84,19 +84,16 @@ static struct flush_result result_of(const struct log *log,
     return r;
 }
 
-static int put_all(struct log *log,
-                   MDB_txn *txn,
-                   const struct log_flush *f,
-                   const struct flush_result *r)
+static int put_state(struct log *log,
+                     MDB_txn *txn,
+                     const struct log_flush *f,
+                     const struct flush_result *r)
 {
     uint64_t reserved =
         larger(log->reserved, f->count > 0 ? log->reserve_next : 0);
-    int error = put_records(log, txn, f);
+    int error = log_meta_save_format(
+        log, txn, r->engine, r->journaled ? &r->start : NULL);
 
-    if (error == 0) {
-        error = log_meta_save_format(
-            log, txn, r->engine, r->journaled ? &r->start : NULL);
-    }
     if (error == 0 && r->engine && (r->node_place > 0 || !log->engine_format)) {
         error = log_meta_save_node_place(log, txn, r->node_place);
     }
@@ -112,11 +109,12 @@ static int put_all(struct log *log,
     return error;
 }
 
-int log_flush_put(struct log *log, MDB_txn *txn, const struct log_flush *f)
+int log_flush_state(struct log *log, MDB_txn *txn)
 {
-    const struct flush_result r = result_of(log, f);
+    const struct log_flush f = {.closes = true};
+    const struct flush_result r = result_of(log, &f);
 
-    return put_all(log, txn, f, &r);
+    return put_state(log, txn, &f, &r);
 }
 
 static int commit_all(struct log *log,
@@ -126,7 +124,11 @@ static int commit_all(struct log *log,
     MDB_txn *txn;
     int error = mdb_txn_begin(log->env, NULL, 0, &txn);
 
-    return error != 0 ? error : log_txn_end(txn, put_all(log, txn, f, r));
+    if (error != 0) {
+        return error;
+    }
+    error = put_records(log, txn, f);
+    return log_txn_end(txn, error != 0 ? error : put_state(log, txn, f, r));
 }
 
 int log_flush(struct log *log, const struct log_flush *f)

@@ -372,11 +372,13 @@ struct log_flush {
     bool closes; /* the log gives up its journal */
 };
 
-/* Store the journal's records and these in `txn`, with the state that goes with
- * them. log_flush() also begins and commits the transaction, and then empties
- * the journal. */
-int log_flush_put(struct log *log, MDB_txn *txn, const struct log_flush *f);
+/* Store the journal's records and these in one transaction, with the state that
+ * goes with them, and then empty the journal. */
 int log_flush(struct log *log, const struct log_flush *f);
+
+/* Write only that state, to a copy that has the records and needs no journal.
+ */
+int log_flush_state(struct log *log, MDB_txn *txn);
 
 /* log_flush() of the journal alone. It commits even if that is empty. */
 int log_flush_journal(struct log *log);

@@ -1,62 +1,34 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* LMDB writes the copy to a pipe, so that each part can be looked at, and the
- * copy ended, while it is made. */
+/* The copy is written in parts, each a transaction of its own. It can end after
+ * any of them. */
 #include "storage/upkeep/log_copy.h"
 
-#include "base/alloc.h"
 #include "base/check.h"
-#include "base/cleanup.h"
+#include "base/larger.h"
 #include "storage/log/log_state.h"
 #include "storage/log/log_txn.h"
 
 #include <errno.h>
-#include <fcntl.h>
-#include <stdlib.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
-#include <unistd.h>
 
 #define PART_BYTES ((size_t)1 << 20)
 
 /* More than the pages of a full journal's records. */
-#define FINISH_BYTES (4 * JOURNAL_BYTES_MAX)
+#define JOURNAL_ROOM_BYTES (4 * JOURNAL_BYTES_MAX)
 
 struct copier {
+    log_copy_filter *filter;
+    void *context;
     MDB_env *env;
-    int fd; /* the pipe's end to write to */
-    int error;
+    MDB_txn *txn; /* NULL: none is open */
+    MDB_cursor *cursor;
+    int write_error;
+    size_t part_bytes;
+    uint64_t room_before; /* on the log's disk */
+    bool crowded;
+    bool any_blank;
 };
-
-static void *write_copy(void *context)
-{
-    struct copier *c = context;
-
-    c->error = mdb_env_copyfd2(c->env, c->fd, MDB_CP_COMPACT);
-    close(c->fd);
-    return NULL;
-}
-
-/* Up to PART_BYTES, fewer only at the end; -1: errno says why. */
-static ssize_t read_part(int fd, uint8_t *part)
-{
-    size_t len = 0;
-
-    while (len < PART_BYTES) {
-        ssize_t n = read(fd, part + len, PART_BYTES - len);
-
-        if (n < 0 && errno == EINTR) {
-            continue;
-        }
-        if (n < 0) {
-            return -1;
-        }
-        if (n == 0) {
-            break;
-        }
-        len += (size_t)n;
-    }
-    return (ssize_t)len;
-}
 
 /* Free bytes on the log's disk. `ret_short`: they are too few for the file to
  * reach its full size. */
@@ -89,122 +61,164 @@ static int crowded(const struct log *log, struct why *why)
                    log->dir);
 }
 
-static int take_parts(struct log *log,
-                      int fd,
-                      int (*take)(void *context,
-                                  struct bytes part,
-                                  struct why *why),
-                      void *context,
-                      struct why *why)
+static int begin_part(struct log *log, struct copier *c)
 {
-    AUTO_FREE uint8_t *part = alloc_raw(PART_BYTES);
-    bool is_short;
-    const uint64_t room_before = disk_room(log, &is_short);
-
-    for (;;) {
-        ssize_t len = read_part(fd, part);
-        int rc;
-
-        if (len < 0) {
-            return log_error_why(log, errno, "cannot copy the log", why);
-        }
-        rc = log_error_detached(log, why);
-        if (rc != 0 || len == 0) {
-            return rc;
-        }
-        rc = take(context, bytes_of(part, (size_t)len), why);
-        if (rc != 0) {
-            return rc;
-        }
-        if (disk_room(log, &is_short) < room_before / 2 && is_short) {
-            return crowded(log, why);
-        }
-    }
-}
-
-int log_copy(struct log *log,
-             int (*take)(void *context, struct bytes part, struct why *why),
-             void *context,
-             struct why *why)
-{
-    struct copier copier = {.env = log->env};
-    pthread_t thread;
-    int ends[2];
-    int rc;
-
-    check(log->read_only); /* the map's size does not change under the thread */
-    if (pipe2(ends, O_CLOEXEC) != 0) {
-        return log_error_why(log, errno, "cannot copy the log", why);
-    }
-    copier.fd = ends[1];
-    check(pthread_create(&thread, NULL, write_copy, &copier) == 0);
-    rc = take_parts(log, ends[0], take, context, why);
-    close(ends[0]); /* ends the other side as well, should it still write */
-    pthread_join(thread, NULL);
-    if (rc == 0 && copier.error != 0) {
-        rc = log_error_why(log, copier.error, "cannot copy the log", why);
-    }
-    return rc;
-}
-
-/* If the copy is of a later generation than the journal that `log` has loaded,
- * it has those events already. While the journal is empty, `meta` may change
- * within a generation, so the copy's state is the newer one then. */
-static int finish(struct log *log, MDB_txn *txn)
-{
-    struct journal_start start;
-    uint64_t format;
     MDB_dbi meta;
     MDB_dbi events;
-    int error = log_meta_open(txn, 0, &meta, &events);
+    int error = mdb_txn_begin(c->env, NULL, 0, &c->txn);
 
+    error = error ? error : log_meta_open(c->txn, MDB_CREATE, &meta, &events);
     if (error != 0) {
         return error;
     }
     /* LMDB numbers databases in the order in which they are opened. */
     check(meta == log->meta && events == log->events);
-    if (!log_meta_format(log, txn, &format, &start)) {
-        return MDB_INVALID;
-    }
-    if (start.place == 0) {
-        return 0;
-    }
-    return journal_count(&log->journal) > 0 &&
-                   start.generation == log->journal.start.generation
-               ? log_flush_put(log, txn, &(struct log_flush){.closes = true})
-               : log_meta_save_format(
-                     log, txn, format == LOG_FORMAT_ENGINE, NULL);
+    c->part_bytes = 0;
+    return mdb_cursor_open(c->txn, events, &c->cursor);
 }
 
-int log_copy_finish(struct log *log, const char *path, struct why *why)
+static int end_part(struct log *log, struct copier *c)
 {
-    MDB_env *env = NULL;
-    MDB_txn *txn;
-    struct stat file;
-    int error = stat(path, &file) == 0 ? mdb_env_create(&env) : errno;
+    bool is_short;
 
-    if (error == 0) {
-        error = mdb_env_set_maxdbs(env, 2);
+    if (log_directory_is_detached(log)) {
+        return ESTALE;
     }
-    if (error == 0) {
-        error = mdb_env_set_mapsize(env, (size_t)file.st_size + FINISH_BYTES);
+    c->write_error = mdb_txn_commit(c->txn);
+    c->txn = NULL;
+    c->crowded = disk_room(log, &is_short) < c->room_before / 2 && is_short;
+    return c->crowded ? ENOSPC : c->write_error;
+}
+
+static int copy_meta(struct log *log, MDB_txn *from, struct copier *c)
+{
+    MDB_cursor *cursor;
+    MDB_val key;
+    MDB_val value;
+    int error = mdb_cursor_open(from, log->meta, &cursor);
+
+    if (error != 0) {
+        return error;
     }
-    if (error == 0) {
-        error = mdb_env_open(env, path, MDB_NOSUBDIR | MDB_NOLOCK, 0600);
+    do {
+        error = mdb_cursor_get(cursor, &key, &value, MDB_NEXT);
+        error = error ? error : mdb_put(c->txn, log->meta, &key, &value, 0);
+    } while (error == 0);
+    mdb_cursor_close(cursor);
+    return error == MDB_NOTFOUND ? 0 : error;
+}
+
+static int copy_record(struct log_walker *w, struct copier *c)
+{
+    uint8_t bytes[RECORD_BLANK_BYTES_MAX];
+    MDB_val value = w->value;
+    struct record record;
+    enum event_blank blank = log_read_record(value, &record) == 0
+                                 ? c->filter(c->context, w->place, &record)
+                                 : EVENT_NOT_BLANK;
+    int error;
+
+    if (blank != EVENT_NOT_BLANK) {
+        value.mv_size = record_encode_blank(&record, blank, bytes).len;
+        value.mv_data = bytes;
+        c->any_blank = true;
     }
-    if (error == 0) {
-        error = mdb_txn_begin(env, NULL, 0, &txn);
+    /* A damaged page may name any length, and reach beyond the file. */
+    value.mv_size = smaller(value.mv_size, LOG_RECORD_BYTES_MAX);
+    c->part_bytes += w->value.mv_size;
+    error = log_txn_put(c->cursor, w->place, &value, MDB_APPEND);
+    if (error == 0 && c->part_bytes >= PART_BYTES) {
+        error = end_part(w->log, c);
+        error = error != 0 ? error : begin_part(w->log, c);
     }
-    if (error == 0) {
-        error = log_txn_end(txn, finish(log, txn));
+    return error;
+}
+
+/* If the snapshot is of a later generation than the journal that `log` has
+ * loaded, it has those events already. While the journal is empty, `meta` may
+ * change within a generation, so the snapshot's state is the newer one then. */
+static int copy_all(struct log *log, MDB_cursor *cursor, void *context)
+{
+    struct log_walker w = {.log = log, .cursor = cursor};
+    MDB_txn *from = mdb_cursor_txn(cursor);
+    struct copier *c = context;
+    struct journal_start start;
+    uint64_t format;
+    bool with_journal;
+    int error;
+
+    if (!log_meta_format(log, from, &format, &start)) {
+        return MDB_INVALID;
     }
-    mdb_env_close(env);
-    return error == 0 ? 0
-                      : why_set(why,
-                                log_error_rc(error),
-                                "cannot write '%s': %s",
-                                path,
-                                mdb_strerror(error));
+    with_journal = start.place != 0 && journal_count(&log->journal) > 0 &&
+                   start.generation == log->journal.start.generation;
+    error = log_read_first(&w);
+    while (error == 0 && (with_journal || !w.in_journal)) {
+        error = copy_record(&w, c);
+        error = error != 0 ? error : log_read_next(&w);
+    }
+    error =
+        error == 0 || error == MDB_NOTFOUND ? copy_meta(log, from, c) : error;
+    log->blank_format |= c->any_blank;
+    if (error == 0 && with_journal) {
+        error = log_flush_state(log, c->txn);
+    } else if (error == 0 && (start.place != 0 || c->any_blank)) {
+        error = log_meta_save_format(
+            log, c->txn, format == LOG_FORMAT_ENGINE, NULL);
+    }
+    return error != 0 ? error : end_part(log, c);
+}
+
+static int create(struct log *log, const char *path, struct copier *c)
+{
+    const unsigned flags = MDB_NOSUBDIR | MDB_NOLOCK | MDB_NOSYNC;
+    int error = mdb_env_create(&c->env);
+
+    /* The log may grow before its snapshot begins. */
+    error = error ? error : mdb_env_set_maxdbs(c->env, 2);
+    error = error ? error
+                  : mdb_env_set_mapsize(c->env,
+                                        log_grow_used(log) / 4 * 5 +
+                                            LOG_BATCH_BYTES_MAX * 4 +
+                                            JOURNAL_ROOM_BYTES);
+    error = error ? error : mdb_env_open(c->env, path, flags, 0600);
+    return error ? error : begin_part(log, c);
+}
+
+int log_copy(struct log *log,
+             const char *path,
+             log_copy_filter *filter,
+             void *context,
+             struct why *why)
+{
+    bool is_short;
+    struct copier c = {.filter = filter,
+                       .context = context,
+                       .room_before = disk_room(log, &is_short)};
+    int error;
+
+    check(log->read_only);
+    error = c.write_error = create(log, path, &c);
+    error = error != 0 ? error : log_read_events(log, copy_all, &c);
+    if (error == 0) {
+        error = c.write_error = mdb_env_sync(c.env, 1);
+    }
+    mdb_txn_abort(c.txn);
+    mdb_env_close(c.env);
+    if (c.write_error != 0) {
+        return why_set(why,
+                       log_error_rc(error),
+                       "cannot write '%s': %s",
+                       path,
+                       mdb_strerror(c.write_error));
+    }
+    if (error != 0 && log_error_detached(log, why) != 0) {
+        return RC_IO;
+    }
+    if (error == 0 || c.crowded) {
+        return c.crowded ? crowded(log, why) : 0;
+    }
+    return log_error_why(log, error, "cannot copy the log", why);
 }
 
 int log_copy_rename(struct log *log, uint64_t origin, struct why *why)

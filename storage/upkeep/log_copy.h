@@ -6,22 +6,24 @@
 
 #include "storage/log/log.h"
 
-/* Hand over a log that is open to read only, as it is at one moment, part by
- * part: the bytes of a data.mdb without free pages. `take` returns 0, or an
- * error that ends it, and does not read the log.
+/* Says of each readable record whether it is copied as a blank one. */
+typedef enum event_blank log_copy_filter(void *context,
+                                         uint64_t place,
+                                         const struct record *record);
+
+/* Write a log that is open to read only, as it is at one moment, to the new
+ * file `path` and sync it: a data.mdb that needs no journal. Only records are
+ * copied, so it has no trace of deleted ones. Damaged records stay as they are.
  *
- * RC_NO_SPACE: half of the free space on the log's disk is gone, and the log
- * may need the rest; the copy may be on that disk.
- * RC_IO, RC_CORRUPT: the log cannot be read, or the node has detached it
- * (log_error_detached()). `take` gets no part that was read after that. */
+ * RC_NO_SPACE: the copy's disk is full; or half of the free space on the log's
+ * disk is gone, and the log may need the rest.
+ * RC_IO, RC_CORRUPT: the copy cannot be written, the log cannot be read, or the
+ * node has detached it (log_error_detached()). */
 int log_copy(struct log *log,
-             int (*take)(void *context, struct bytes part, struct why *why),
+             const char *path,
+             log_copy_filter *filter,
              void *context,
              struct why *why);
-
-/* The file `path` has what log_copy() handed over. Add the events that were
- * still in the journal, so that it is a whole log without one, and sync it. */
-int log_copy_finish(struct log *log, const char *path, struct why *why);
 
 /* Make a copy another node than the one it was made of, which may still run, or
  * may have taken events since that others know: `origin` is new. What the log

@@ -153,3 +153,18 @@ int log_scrub_step(struct log *log, struct log_scrub *pass, struct why *why)
     pass->count += s.count;
     return 0;
 }
+
+bool log_scrub_is_dead(struct log *log,
+                       uint64_t place,
+                       const struct record *record)
+{
+    struct bytes name_space = event_namespace(record->channel);
+    enum event_state state = EVENT_RETAINED;
+
+    if (index_expired_before(log->index, name_space) == INDEX_UNLIMITED) {
+        state = EVENT_UNRETAINED;
+    } else if (index_has(log->index, record->channel, place)) {
+        state = index_state(log->index, record->channel, place, 0);
+    }
+    return log_window_is_dead(log, record, state);
+}

@@ -26,4 +26,10 @@ struct log_scrub {
  * log_append(); after RC_NO_SPACE, the step can be repeated. */
 int log_scrub_step(struct log *log, struct log_scrub *pass, struct why *why);
 
+/* Whether the event has expired and no sink is owed it, for a read-only log. It
+ * may have been stored after that log was opened. */
+bool log_scrub_is_dead(struct log *log,
+                       uint64_t place,
+                       const struct record *record);
+
 #endif

@@ -529,24 +529,23 @@ TAP_CASE(recovery_loses_nothing_whichever_write_or_sync_fails)
     }
 }
 
-static int write_part(void *file, struct bytes part, struct why *why)
+static enum event_blank keep(void *context,
+                             uint64_t place,
+                             const struct record *record)
 {
-    (void)why;
-    tap_equal(fwrite(part.data, 1, part.len, file), part.len);
-    return 0;
+    (void)context;
+    (void)place;
+    (void)record;
+    return EVENT_NOT_BLANK;
 }
 
 /* Closes `log`, and opens a copy of it. */
 static struct log *copy_of(struct log *log)
 {
     const char *copy = fixture_dir();
-    FILE *file;
 
     tap_equal(mkdir(copy, 0700), 0);
-    file = fopen(path_in(copy, "data.mdb"), "w");
-    tap_equal(log_copy(log, write_part, file, NULL), 0);
-    tap_equal(fclose(file), 0);
-    tap_equal(log_copy_finish(log, path_in(copy, "data.mdb"), NULL), 0);
+    tap_equal(log_copy(log, path_in(copy, "data.mdb"), keep, NULL, NULL), 0);
     log_close(log);
     return open_read_only(copy);
 }

@@ -7,7 +7,7 @@
 
 #include "base/buffer.h"
 #include "tests/lib/fault_io.h"
-#include "tests/lib/log_fixture.h"
+#include "tests/lib/log_scrubbing.h"
 
 #include <fcntl.h>
 #include <sys/stat.h>
@@ -25,6 +25,7 @@ static struct {
     uint64_t acknowledged;
     uint64_t in_progress;
     uint64_t trimmed_max;
+    uint64_t erased_until;
     unsigned torn; /* cuts that lost the batch in progress */
     unsigned kept; /* and that kept it */
     unsigned seed;
@@ -86,9 +87,19 @@ static void write_after_cut(size_t file, unsigned percent)
     buffer_done(&now);
 }
 
+/* An erased event may be blank or not. */
+static bool count_erased(uint64_t place, const struct record *r, void *context)
+{
+    (void)place;
+    *(size_t *)context += r->blank == EVENT_BLANK_ERASED &&
+                          scrubbing_is_erased(&world.erased_until, r);
+    return true;
+}
+
 static void cut_power(unsigned percent)
 {
     struct fixture_found found;
+    size_t erased = 0;
     struct log *log;
 
     world.checking = true;
@@ -97,7 +108,10 @@ static void cut_power(unsigned percent)
     }
     log = fixture_open_small(world.after);
     found = fixture_read_all(log);
-    tap_equal(found.wrong + found.gaps + fixture_stat(log).corrupt_count, 0);
+    tap_equal(log_read(log, 1, LOG_PAGE_BYTES_MAX, count_erased, &erased, NULL),
+              0);
+    tap_equal(found.wrong, erased);
+    tap_equal(found.gaps + fixture_stat(log).corrupt_count, 0);
     tap_check(found.first_sequence <= world.trimmed_max + 1);
     tap_check(found.last_sequence == world.acknowledged ||
               found.last_sequence == world.in_progress);
@@ -137,9 +151,11 @@ static void on_sync(int fd, off_t at, size_t len)
 
 /* With one size of event, what a generation leaves in the journal lies exactly
  * where the next one expects its own records. */
-static void work(struct log *log, bool same_size)
+static void work(struct log *log, bool same_size, bool scrubs)
 {
-    for (unsigned n = 0; n < APPENDS; n++) {
+    struct log_wipe wipe = {0};
+
+    for (unsigned n = 0; n < (scrubs ? APPENDS / 3 : APPENDS); n++) {
         size_t count = same_size ? 6 : 1 + any(20);
         size_t len = same_size ? 462 : any(12) == 0 ? 3000 : 1 + any(600);
 
@@ -151,10 +167,14 @@ static void work(struct log *log, bool same_size)
             world.trimmed_max++;
             tap_equal(log_trim(log, UINT64_MAX, 1, NULL), 1);
         }
+        if (scrubs && n % 5 == 4) {
+            world.erased_until = world.acknowledged;
+            tap_check(scrubbing_pass(log, &wipe, world.erased_until, NULL) > 0);
+        }
     }
 }
 
-static void run(bool same_size)
+static void run(bool same_size, bool scrubs)
 {
     struct log *log;
 
@@ -168,11 +188,11 @@ static void run(bool same_size)
         read_file(file, &world.durable[file]);
     }
     fault_io_watch(on_sync);
-    work(log, same_size);
+    work(log, same_size, scrubs);
     fixture_close(log);
     cut_power(0);
     fault_io_watch(NULL);
-    tap_check(world.torn > 0 && world.kept > 0);
+    tap_check(scrubs || (world.torn > 0 && world.kept > 0));
     for (size_t file = 0; file < FILES; file++) {
         buffer_done(&world.durable[file]);
     }
@@ -180,12 +200,17 @@ static void run(bool same_size)
 
 TAP_CASE(a_power_cut_loses_no_acknowledged_event)
 {
-    run(false);
+    run(false, false);
 }
 
 TAP_CASE(a_power_cut_is_harmless_when_generations_have_the_same_layout)
 {
-    run(true);
+    run(true, false);
+}
+
+TAP_CASE(a_power_cut_during_scrubbing_loses_no_other_event)
+{
+    run(false, true);
 }
 
 TAP_MAIN()

@@ -74,8 +74,8 @@ static bool check_record(uint64_t place,
     if (!record->gone) {
         check(index_has(c->log->index, record->channel, place));
         c->events++;
-        c->bytes += record->whole.len;
-        c->keys += record->key.len > 0;
+        c->bytes += record_weight(record);
+        c->keys += record_key_digest(record) != 0;
     }
     c->passed++;
     c->next = place + 1;

@@ -46,7 +46,6 @@ struct beside {
     pid_t node;
     int end;
     uint8_t appends; /* with each part */
-    FILE *file;
     const char *copy;
     size_t parts;
 };
@@ -79,35 +78,32 @@ static void end(struct beside *b)
     tap_equal(status, 0);
 }
 
-static int take(void *context, struct bytes part, struct why *why)
+/* The node appends after every tenth record. */
+static enum event_blank take(void *context,
+                             uint64_t place,
+                             const struct record *record)
 {
     struct beside *b = context;
-    uint8_t count = b->appends;
+    uint8_t count = place % 10 == 0 ? b->appends : 0;
 
-    (void)why;
-    tap_equal(fwrite(part.data, 1, part.len, b->file), part.len);
-    b->parts++;
+    (void)record;
+    b->parts += place % 10 == 0;
     if (count > 0) {
         tap_equal(write(b->end, &count, 1), 1);
         tap_equal(read(b->end, &count, 1), 1);
     }
-    return 0;
+    return EVENT_NOT_BLANK;
 }
 
 static int copy(struct beside *b)
 {
     char path[300];
-    int rc;
 
     b->copy = fixture_dir();
     b->parts = 0;
     tap_equal(mkdir(b->copy, 0700), 0);
     snprintf(path, sizeof(path), "%s/data.mdb", b->copy);
-    b->file = fopen(path, "w");
-    tap_check(b->file != NULL);
-    rc = log_copy(b->log, take, b, NULL);
-    tap_equal(fclose(b->file), 0);
-    return rc;
+    return log_copy(b->log, path, take, b, NULL);
 }
 
 TAP_CASE(a_copy_has_what_there_was_when_it_began)
@@ -145,21 +141,16 @@ TAP_CASE(a_slow_copy_fails_and_the_node_refuses_no_events)
     end(&b);
 }
 
-static int refuse(void *context, struct bytes part, struct why *why)
-{
-    (void)context;
-    (void)part;
-    return why_set(why, RC_DENIED, "no");
-}
-
-TAP_CASE(a_copy_ends_with_who_takes_it)
+TAP_CASE(a_copy_that_cannot_be_written_names_its_file)
 {
     struct beside b = {0};
+    char path[300];
     struct why why;
 
     begin(&b);
-    tap_equal(log_copy(b.log, refuse, NULL, &why), RC_DENIED);
-    tap_equal(strcmp(why.text, "no"), 0);
+    snprintf(path, sizeof(path), "%s/data.mdb", fixture_dir());
+    tap_check(log_copy(b.log, path, take, &b, &why) != 0);
+    tap_check(strstr(why.text, path) != NULL);
     end(&b);
 }
 

@@ -58,7 +58,7 @@ static int read_all(int from_fd,
     }
 }
 
-static int sum_file(const char *path,
+int backup_file_sum(const char *path,
                     uint8_t ret[BACKUP_FILE_SUM_BYTES],
                     struct why *why)
 {
@@ -75,32 +75,26 @@ static int sum_file(const char *path,
     return rc;
 }
 
-int backup_file_copy(struct log *log,
-                     const char *from,
+int backup_file_copy(const char *from,
                      const char *path,
                      uint8_t ret_sum[BACKUP_FILE_SUM_BYTES],
                      struct why *why)
 {
-    CLEANUP(file_close)
-    int from_fd = log == NULL ? open(from, O_RDONLY | O_CLOEXEC) : -1;
+    CLEANUP(file_close) int from_fd = open(from, O_RDONLY | O_CLOEXEC);
     struct backup_file f = {.path = path};
     int rc;
 
-    if (log == NULL && from_fd < 0) {
+    if (from_fd < 0) {
         return file_failed(why, "open", from);
     }
     f.fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (f.fd < 0) {
         return file_failed(why, "make", path);
     }
-    rc = log != NULL ? log_copy(log, take, &f, why)
-                     : read_all(from_fd, from, take, &f, why);
+    rc = read_all(from_fd, from, take, &f, why);
     if (rc == 0 && fsync(f.fd) != 0) {
         rc = file_failed(why, "write", path);
     }
     close(f.fd);
-    if (rc == 0 && log != NULL) {
-        rc = log_copy_finish(log, path, why);
-    }
-    return rc != 0 ? rc : sum_file(path, ret_sum, why);
+    return rc != 0 ? rc : backup_file_sum(path, ret_sum, why);
 }

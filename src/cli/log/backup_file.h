@@ -5,18 +5,20 @@
 #define CLI_LOG_BACKUP_FILE_H
 
 #include "src/io/os/file.h"
-#include "storage/upkeep/log_copy.h"
 
 #include <sodium.h>
 
 #define BACKUP_FILE_SUM_BYTES crypto_hash_sha256_BYTES
 
-/* Write `path`, which must not exist: a snapshot of `log` or, if that is NULL,
- * a copy of the file `from`. */
-int backup_file_copy(struct log *log,
-                     const char *from,
+/* Copy the file `from` to `path`, which must not exist. */
+int backup_file_copy(const char *from,
                      const char *path,
                      uint8_t ret_sum[BACKUP_FILE_SUM_BYTES],
                      struct why *why);
+
+/* The sum of a file that was written otherwise. */
+int backup_file_sum(const char *path,
+                    uint8_t ret[BACKUP_FILE_SUM_BYTES],
+                    struct why *why);
 
 #endif

@@ -1,10 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* `weir log backup`: what a node keeps, beside the node. */
+#include "base/cleanup.h"
 #include "src/cli/args/commands.h"
 #include "src/cli/args/options.h"
 #include "src/cli/log/backup_dir.h"
 #include "src/cli/log/log_dir.h"
 #include "src/cli/log/log_guard.h"
+#include "src/cli/log/log_rules.h"
+#include "storage/upkeep/log_copy.h"
 
 #include <stdio.h>
 
@@ -17,13 +20,29 @@ const struct command log_backup_command = {
     .operands_max = 2,
     .summary = "Copy a consistent snapshot of the data directory DIR to "
                "BACKUP, a new or empty directory, and verify the copy. The "
-               "node may be running. Configuration, keys and certificates are "
-               "not in DIR and are not backed up.",
+               "node may be running. Erased and expired events are copied "
+               "without their content. Configuration, keys and certificates "
+               "are not in DIR and are not backed up.",
     .details = "Examples:\n"
                "  weir log backup /var/lib/weir /mnt/backup/monday\n"
                "  weir log restore /mnt/backup/monday /var/lib/weir\n",
     .run = run,
 };
+
+static int copy_log(const char *from,
+                    struct log *log,
+                    const char *path,
+                    uint8_t ret_sum[BACKUP_FILE_SUM_BYTES],
+                    struct why *why)
+{
+    CLEANUP(log_rules_done) struct log_rules rules = {0};
+    int rc = log_rules_read(&rules, from, log, why);
+
+    rc = rc != 0 ? rc : log_rules_expire(&rules, why);
+    rc = rc != 0 ? rc
+                 : log_copy(log, path, log_scrubber_judge, rules.scrubber, why);
+    return rc != 0 ? rc : backup_file_sum(path, ret_sum, why);
+}
 
 static int copy_files(const char *from,
                       const char *to,
@@ -43,8 +62,8 @@ static int copy_files(const char *from,
         }
         sums->there[i] = rc == 0 && file_exists(source);
         if (sums->there[i]) {
-            rc = backup_file_copy(
-                i == 0 ? log : NULL, source, path, sums->sum[i], why);
+            rc = i == 0 ? copy_log(from, log, path, sums->sum[i], why)
+                        : backup_file_copy(source, path, sums->sum[i], why);
         }
     }
     return rc;

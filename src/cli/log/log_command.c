@@ -9,6 +9,7 @@
 #include "src/cli/args/options.h"
 #include "src/cli/args/say.h"
 #include "src/cli/log/log_dir.h"
+#include "src/cli/log/log_rules.h"
 #include "src/cli/log/log_walk.h"
 #include "storage/log/log.h"
 
@@ -179,8 +180,11 @@ static int print_channels(struct log *log)
     return 0;
 }
 
-static int print_events(const struct options *o, struct log *log)
+static int print_events(const struct options *o,
+                        const char *dir,
+                        struct log *log)
 {
+    CLEANUP(log_rules_done) struct log_rules rules = {0};
     const char *last = options_value(o, "last");
     const char *channel = o->operand_count == 2 ? o->operands[1] : "";
     struct log_walk walk = {.log = log,
@@ -197,7 +201,9 @@ static int print_events(const struct options *o, struct log *log)
                  last);
         return 1;
     }
-    rc = log_walk_events(&walk, bytes_text(channel), &why);
+    rc = log_rules_read(&rules, dir, log, &why);
+    walk.scrubber = rules.scrubber;
+    rc = rc != 0 ? rc : log_walk_events(&walk, bytes_text(channel), &why);
     return rc == 0 || rc == RC_CLOSED ? 0 : options_fail(o, &why);
 }
 
@@ -213,14 +219,6 @@ static int print_check(const struct options *o, struct log *log)
     log_stat(log, &stat);
     log_dir_print_checked(walk.count, stat.corrupt_count);
     return stat.corrupt_count == 0 && !stat.journal_lost ? 0 : 1;
-}
-
-static int open_log(const char *dir, struct log **ret, struct why *why)
-{
-    char found[FILE_PATH_BYTES_MAX];
-    int rc = log_dir_find(dir, found, why);
-
-    return rc != 0 ? rc : log_dir_open(found, ret, why);
 }
 
 static int check_together(const struct options *o)
@@ -242,6 +240,7 @@ static int check_together(const struct options *o)
 
 static int run(const struct options *o)
 {
+    char dir[FILE_PATH_BYTES_MAX];
     struct log *log = NULL;
     struct why why;
     int status = check_together(o);
@@ -249,11 +248,12 @@ static int run(const struct options *o)
     if (status != 0) {
         return status;
     }
-    if (open_log(o->operands[0], &log, &why) != 0) {
+    if (log_dir_find(o->operands[0], dir, &why) != 0 ||
+        log_dir_open(dir, &log, &why) != 0) {
         return options_fail(o, &why);
     }
     if (options_has(o, "events")) {
-        status = print_events(o, log);
+        status = print_events(o, dir, log);
     } else if (options_has(o, "channels")) {
         status = print_channels(log);
     } else if (options_has(o, "check")) {

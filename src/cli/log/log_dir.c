@@ -45,8 +45,10 @@ static bool has_node_pid(const char *dir)
 
 static int open_read_only(const char *dir, struct log **ret, struct why *why)
 {
-    const struct log_options options = {
-        .dir = dir, .read_only = true, .on_progress = log_dir_progress};
+    const struct log_options options = {.dir = dir,
+                                        .read_only = true,
+                                        .windows_follow = true,
+                                        .on_progress = log_dir_progress};
 
     for (int forks = 0; forks < FORKS_MAX; forks++) {
         int rc = has_node_pid(dir) ? RC_EXISTS : log_open(ret, &options, why);

@@ -54,7 +54,7 @@ static int copy_checked(const char *from,
         rc = file_join(to, name, path, why);
     }
     if (rc == 0) {
-        rc = backup_file_copy(NULL, source, path, found, why);
+        rc = backup_file_copy(source, path, found, why);
     }
     if (rc == 0 && memcmp(found, sum, sizeof(found)) != 0) {
         rc = why_set(why,

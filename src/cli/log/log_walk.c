@@ -8,6 +8,7 @@
 #include "base/input/timestamp.h"
 #include "base/text.h"
 #include "src/cli/args/say.h"
+#include "src/io/log/log_scrubber.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -46,6 +47,14 @@ static void add_line(struct log_walk *w, uint64_t place, const struct record *r)
     check(!w->page.overflowed);
 }
 
+static bool is_hidden(const struct log_walk *w,
+                      uint64_t place,
+                      const struct record *r)
+{
+    return r->blank != EVENT_NOT_BLANK ||
+           log_scrubber_judge(w->scrubber, place, r) == EVENT_BLANK_ERASED;
+}
+
 static bool visit(uint64_t place, const struct record *r, void *context)
 {
     struct log_walk *w = context;
@@ -58,7 +67,7 @@ static bool visit(uint64_t place, const struct record *r, void *context)
         return true;
     }
     (void)vector_raise(&w->seen, r->origin, r->sequence);
-    if (w->print) {
+    if (w->print && !is_hidden(w, place, r)) {
         add_line(w, place, r);
     }
     w->count++;

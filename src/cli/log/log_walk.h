@@ -9,12 +9,15 @@
 #include "base/buffer.h"
 #include "storage/log/log.h"
 
+struct log_scrubber;
+
 struct log_walk {
-    struct log *log; /* borrowed */
-    bool print;      /* a line of JSON for each event, on standard output */
-    bool content;    /* with what was published */
-    uint64_t left;   /* stops after so many events */
-    uint64_t count;  /* events visited */
+    struct log *log;               /* borrowed */
+    struct log_scrubber *scrubber; /* with `print`: knows the erasures */
+    bool print;     /* a line of JSON for each event, on standard output */
+    bool content;   /* with what was published */
+    uint64_t left;  /* stops after so many events */
+    uint64_t count; /* events visited */
 
     /* Private; zeroed at the start. */
     uint64_t first;     /* place of the page's first record; 0: none */

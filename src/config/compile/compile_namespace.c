@@ -279,6 +279,10 @@ static int compile_namespace(struct compile_context *c, void *value)
         read_namespace(c, n, sources) != 0 || make_source(c, n) != 0) {
         return RC_MALFORMED;
     }
+    settle_retention(rules, c->node);
+    if (c->node->retention_only) {
+        return 0;
+    }
     if (rules->copies > 1 && c->node->copies == 0) {
         return compile_entry_refuse(
             c, "copies: a value above 1 needs cluster.listen");
@@ -292,7 +296,6 @@ static int compile_namespace(struct compile_context *c, void *value)
     }
     rules->copies = rules->copies != 0 ? rules->copies : c->node->copies;
     rules->name = hash_checksum(rules->window.name_space);
-    settle_retention(rules, c->node);
     rules->handler =
         handler_new(rules->window.name_space, n->handler_queue_bytes_max);
     if (n->code != NULL) {

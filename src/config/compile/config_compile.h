@@ -29,7 +29,8 @@ struct config_node {
     uint64_t log_age_max_ms;
     unsigned copies; /* cluster.copies; 0: the node has no cluster */
     unsigned shard_count;
-    bool any_namespace; /* the default API's "default" serves every name */
+    bool any_namespace;  /* the default API's "default" serves every name */
+    bool retention_only; /* namespaces get their windows, and no handlers */
     int (*check_identity)(const char *certificate,
                           const char *key,
                           struct why *why);

@@ -173,9 +173,7 @@ struct commit *log_commit_new(const struct log_thread_options *options,
         .shard_count = options->shard_count,
         .intake = options->intake,
         .metrics = options->metrics,
-        .erasures = options->scrubber != NULL
-                        ? log_scrubber_erasures(options->scrubber)
-                        : NULL,
+        .erasures = log_scrubber_erasures(options->scrubber),
         .progress = options->progress,
         .answer = answer,
         .answer_context = answer_context,

@@ -5,6 +5,7 @@
 #include "src/io/log/log_scrubber.h"
 
 #include "base/alloc.h"
+#include "base/cleanup.h"
 #include "base/larger.h"
 #include "src/io/log/log_sinks.h"
 #include "src/io/os/clock.h"
@@ -42,6 +43,7 @@ struct log_scrubber {
     struct log_floor_state floor_state;
     uint64_t floors_edition;
     struct log_sinks sinks;
+    struct log_owed owed;
 
     enum stage stage;
     struct log_scrub scrub;
@@ -85,6 +87,8 @@ struct log_scrubber *log_scrubber_new(const struct log_scrubber_options *o)
 
     s->options = *o;
     s->erasures = erasure_table_new(o->seed);
+    s->owed =
+        (struct log_owed){.to_sink = log_sinks_owed, .context = &s->sinks};
     s->pass_ms = next_pass_ms(s);
     return s;
 }
@@ -92,6 +96,7 @@ struct log_scrubber *log_scrubber_new(const struct log_scrubber_options *o)
 void log_scrubber_free(struct log_scrubber *s)
 {
     if (s != NULL) {
+        log_window_owe(s->options.log, &(struct log_owed){0});
         erasure_table_free(s->erasures);
         floor_list_done(&s->floors);
         log_sinks_done(&s->sinks);
@@ -110,6 +115,9 @@ static void tell_progress(const struct log_scrubber *s)
     const struct erasure_table *t = s->erasures;
     struct erasure_progress *p = s->options.progress;
 
+    if (p == NULL) {
+        return;
+    }
     p->blanked = s->repaired                      ? 0
                  : t->added_edition <= s->blanked ? t->edition
                                                   : s->blanked;
@@ -130,7 +138,7 @@ int log_scrubber_follow(struct log_scrubber *s, struct why *why)
 {
     struct registry *registry = s->options.registry;
 
-    if (s->floors_edition == registry_edition(registry)) {
+    if (registry == NULL || s->floors_edition == registry_edition(registry)) {
         return 0;
     }
     if (registry_changed(registry, FLOOR_PREFIX, &s->floors_edition)) {
@@ -144,10 +152,38 @@ int log_scrubber_follow(struct log_scrubber *s, struct why *why)
     return 0;
 }
 
-void log_scrubber_configure(struct log_scrubber *s,
-                            struct config_snapshot *config)
+int log_scrubber_configure(struct log_scrubber *s,
+                           struct config_snapshot *config,
+                           struct why *why)
 {
+    size_t count;
+    AUTO_FREE struct log_window *windows =
+        config_snapshot_windows(config, &count);
+    int rc = log_scrubber_follow(s, why);
+
     log_sinks_configure(&s->sinks, config, s->options.registry);
+    log_window_owe(s->options.log, &s->owed);
+    return rc != 0
+               ? rc
+               : log_window_change(
+                     s->options.log, windows, count, clock_now().wall_ms, why);
+}
+
+enum event_blank log_scrubber_judge(void *context,
+                                    uint64_t place,
+                                    const struct record *record)
+{
+    const struct log_scrubber *s = context;
+
+    if (record->gone || record->blank != EVENT_NOT_BLANK) {
+        return EVENT_NOT_BLANK;
+    }
+    if (is_erased(s->erasures, record)) {
+        return EVENT_BLANK_ERASED;
+    }
+    return log_scrub_is_dead(s->options.log, place, record)
+               ? EVENT_BLANK_EXPIRED
+               : EVENT_NOT_BLANK;
 }
 
 int log_scrubber_review(struct log_scrubber *s,
@@ -156,9 +192,9 @@ int log_scrubber_review(struct log_scrubber *s,
                         struct why *why)
 {
     log_sinks_follow(&s->sinks, s->options.registry);
-    log_window_owe(
-        s->options.log,
-        &(struct log_owed){linked_from, any_from, log_sinks_owed, &s->sinks});
+    s->owed.linked_from = linked_from;
+    s->owed.any_from = any_from;
+    log_window_owe(s->options.log, &s->owed);
     return apply_floors(s, false, why);
 }
 

@@ -19,8 +19,8 @@ struct log_scrubber;
 /* All that it points to is borrowed. */
 struct log_scrubber_options {
     struct log *log;
-    struct registry *registry;
-    struct erasure_progress *progress;
+    struct registry *registry;         /* NULL: no erasures, floors or sinks */
+    struct erasure_progress *progress; /* may be NULL */
     struct metrics *metrics;
     uint64_t scrub_after_ms; /* 0: only erasures start a pass */
     uint64_t seed;
@@ -36,9 +36,17 @@ const struct erasure_table *log_scrubber_erasures(const struct log_scrubber *s);
  * windows change. */
 int log_scrubber_follow(struct log_scrubber *s, struct why *why);
 
-/* The sinks are this snapshot's from now on; it takes a reference. */
-void log_scrubber_configure(struct log_scrubber *s,
-                            struct config_snapshot *config);
+/* The windows and sinks are this snapshot's from now on; it takes a reference.
+ */
+int log_scrubber_configure(struct log_scrubber *s,
+                           struct config_snapshot *config,
+                           struct why *why);
+
+/* What a copy of the log must do with a record: EVENT_NOT_BLANK keeps it.
+ * `context` is the scrubber. */
+enum event_blank log_scrubber_judge(void *context,
+                                    uint64_t place,
+                                    const struct record *record);
 
 /* Once a second or so: extend the floors over what has arrived, and note what
  * peers and sinks are owed. The places are those of struct log_owed. */

@@ -58,7 +58,7 @@ void log_sinks_configure(struct log_sinks *s,
 
 void log_sinks_follow(struct log_sinks *s, struct registry *registry)
 {
-    if (s->edition == registry_edition(registry)) {
+    if (s->count == 0 || s->edition == registry_edition(registry)) {
         return;
     }
     s->edition = registry_edition(registry);

@@ -4,16 +4,15 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
-#include "base/cleanup.h"
 #include "base/larger.h"
 #include "src/io/log/log_commit.h"
+#include "src/io/log/log_crowd.h"
 #include "src/io/log/log_report.h"
 #include "src/io/log/log_scrubber.h"
 #include "src/io/log/log_sources.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/machine.h"
-#include "storage/upkeep/log_partition.h"
 
 #include <stdlib.h>
 #include <unistd.h>
@@ -23,12 +22,6 @@
 /* Large batches trim sooner, or they would use up the file's spare room. */
 #define BYTES_PER_TRIM (LOG_BATCH_BYTES_MAX / 4)
 #define TRIM_EVENTS_MAX 4096
-
-/* A node whose clock is behind by so much would not be heard. */
-#define PRUNE_AGE_MS (UINT64_C(24) * 3600 * 1000)
-
-/* The same while origins are so many that room must be made for others. */
-#define PRUNE_AGE_CROWDED_MS (UINT64_C(3600) * 1000)
 
 struct log_thread {
     struct log_thread_options options;
@@ -43,7 +36,8 @@ struct log_thread {
 
     /* The thread's own. */
     struct commit *commit;
-    struct log_work work; /* mends wait here for their turns */
+    struct log_scrubber *own_scrubber; /* if the options have none */
+    struct log_work work;              /* mends wait here for their turns */
     struct log_sources sources;
     uint64_t trimmed_ms;
     uint64_t trimmed_bytes; /* of the records that the last trim left */
@@ -66,9 +60,7 @@ static bool take(struct log_thread *t)
     struct list *node;
     bool goes_on;
 
-    if (t->options.scrubber != NULL) {
-        until_ms = smaller(until_ms, log_scrubber_due_ms(t->options.scrubber));
-    }
+    until_ms = smaller(until_ms, log_scrubber_due_ms(t->options.scrubber));
     goes_on = log_inbox_take(
         &t->inbox, commit_under_way(t->commit), until_ms, &t->work, &cluster);
     commit_publish(t->commit, &t->work.publishes);
@@ -125,11 +117,10 @@ static void follow_registry(struct log_thread *t, bool review)
     struct log_scrubber *s = t->options.scrubber;
     struct why why;
 
-    if (s != NULL &&
-        (log_scrubber_follow(s, &why) != 0 ||
-         (review &&
-          log_scrubber_review(
-              s, t->inbox.linked_from, t->inbox.any_from, &why) != 0))) {
+    if (log_scrubber_follow(s, &why) != 0 ||
+        (review &&
+         log_scrubber_review(
+             s, t->inbox.linked_from, t->inbox.any_from, &why) != 0)) {
         end_process(&why);
     }
 }
@@ -138,8 +129,7 @@ static void scrub(struct log_thread *t, bool busy)
 {
     struct why why;
 
-    if (t->options.scrubber != NULL &&
-        log_scrubber_step(t->options.scrubber, busy, &why) != 0) {
+    if (log_scrubber_step(t->options.scrubber, busy, &why) != 0) {
         end_process(&why);
     }
 }
@@ -295,22 +285,16 @@ static void wake_cluster(const struct log_thread *t)
 
 static void change_windows(struct log_thread *t)
 {
-    AUTO_FREE struct log_window *windows = NULL;
     struct why why;
-    size_t count;
 
     if (t->work.config == NULL) {
         return;
     }
-    windows = config_snapshot_windows(t->work.config, &count);
-    if (log_window_change(
-            t->options.log, windows, count, clock_now().wall_ms, &why) != 0) {
+    if (log_scrubber_configure(t->options.scrubber, t->work.config, &why) !=
+        0) {
         end_process(&why);
     }
     log_sources_configure(t->options.log, t->work.config);
-    if (t->options.scrubber != NULL) {
-        log_scrubber_configure(t->options.scrubber, t->work.config);
-    }
     if (t->work.config->source_count > 0) {
         wake_cluster(t);
     }
@@ -330,9 +314,7 @@ static void mend(struct log_thread *t)
         return;
     }
     m = list_entry(node, struct log_mend, node);
-    if (t->options.scrubber != NULL) {
-        log_scrubber_repairing(t->options.scrubber);
-    }
+    log_scrubber_repairing(t->options.scrubber);
     count = log_mend_run(t->options.log, m, &why);
     free(m);
     if (count == RC_IO) {
@@ -344,46 +326,6 @@ static void mend(struct log_thread *t)
         count_log(t);
     }
     atomic_fetch_sub(&t->inbox.mending, 1);
-}
-
-/* Forget origins while there are more than `kept`. */
-static int prune_to(struct log_thread *t,
-                    const struct log_nodes *nodes,
-                    size_t kept,
-                    uint64_t age_ms)
-{
-    uint64_t wall_ms = clock_now().wall_ms;
-    struct why why;
-    int count =
-        wall_ms < age_ms
-            ? 0
-            : log_prune(t->options.log, nodes, kept, wall_ms - age_ms, &why);
-
-    if (count == RC_IO) {
-        end_process(&why);
-    }
-    return count > 0 ? count : 0;
-}
-
-/* The oldest events go before their time, but for those of the last hour, so
- * that the origins they are of can be forgotten. */
-static void make_room(struct log_thread *t,
-                      const struct log_nodes *nodes,
-                      size_t kept)
-{
-    uint64_t wall_ms = clock_now().wall_ms;
-    uint64_t crowd_ms = log_prune_crowd_ms(t->options.log, nodes, kept);
-
-    if (crowd_ms + PRUNE_AGE_CROWDED_MS > wall_ms) {
-        crowd_ms = wall_ms - PRUNE_AGE_CROWDED_MS;
-    }
-    if (crowd_ms > 0 && t->crowd_ms == 0) {
-        logger_line(LOGGER_LOG_CROWDED,
-                    "hours=%llu reason=\"too many nodes joined and left; older "
-                    "events are deleted early to make room for new nodes\"",
-                    (unsigned long long)((wall_ms - crowd_ms) / 3600000));
-    }
-    t->crowd_ms = crowd_ms;
 }
 
 static void tell_pruned(struct log_thread *t, int count)
@@ -413,16 +355,16 @@ static void prune(struct log_thread *t)
 {
     const struct log_nodes nodes = {.list = t->work.nodes,
                                     .count = t->work.node_count};
-    size_t crowded;
+    struct why why;
     int count;
 
     if (nodes.list == NULL) {
         return;
     }
-    count = prune_to(t, &nodes, LOG_ORIGINS_KEPT, PRUNE_AGE_MS);
-    crowded = LOG_ORIGINS_CROWDED(log_partition_count(t->options.log));
-    count += prune_to(t, &nodes, crowded, PRUNE_AGE_CROWDED_MS);
-    make_room(t, &nodes, crowded);
+    count = log_crowd_prune(t->options.log, &nodes, &t->crowd_ms, &why);
+    if (count == RC_IO) {
+        end_process(&why);
+    }
     free(t->work.nodes);
     t->work.nodes = NULL;
     if (count > 0) {
@@ -489,10 +431,15 @@ struct log_thread *log_thread_new(const struct log_thread_options *options)
     struct log_thread *t = alloc_zero(sizeof(*t));
 
     t->options = *options;
+    if (options->scrubber == NULL) {
+        t->options.scrubber = t->own_scrubber =
+            log_scrubber_new(&(struct log_scrubber_options){
+                .log = options->log, .metrics = options->metrics});
+    }
     log_report_lost_journal(options->log);
     log_inbox_init(&t->inbox);
     log_inbox_begin(&t->work);
-    t->commit = log_commit_new(options, answer, t);
+    t->commit = log_commit_new(&t->options, answer, t);
     return t;
 }
 
@@ -528,5 +475,6 @@ void log_thread_stop(struct log_thread *t)
     log_inbox_drop(&t->work);
     log_inbox_done(&t->inbox);
     commit_free(t->commit);
+    log_scrubber_free(t->own_scrubber);
     free(t);
 }

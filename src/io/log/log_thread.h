@@ -20,8 +20,8 @@ struct log_thread;
 
 struct log_thread_options {
     struct log *log;
-    struct log_scrubber *scrubber;     /* borrowed; may be NULL */
-    struct erasure_progress *progress; /* likewise */
+    struct log_scrubber *scrubber;     /* borrowed; NULL: nothing is erased */
+    struct erasure_progress *progress; /* borrowed; may be NULL */
     uint64_t scrub_after_ms;           /* for the scrubber */
     struct intake *intake;
     uint32_t shard_count;

@@ -180,9 +180,7 @@ bool server_common_follow(struct server_common *c)
 static int open_catalog(struct server_common *c, struct why *why)
 {
     const struct server_plane *plane = &c->options->plane;
-    AUTO_FREE struct log_window *windows = NULL;
     struct moment now = clock_now();
-    size_t count;
     int rc = plane->open(plane->context,
                          c->shared.registry,
                          c->token_secret,
@@ -193,7 +191,6 @@ static int open_catalog(struct server_common *c, struct why *why)
         return rc;
     }
     check(server_common_follow(c));
-    windows = config_snapshot_windows(c->config, &count);
     log_sources_configure(c->log, c->config);
     log_window_now(c->log, now);
     c->scrubber = log_scrubber_new(&(struct log_scrubber_options){
@@ -203,10 +200,7 @@ static int open_catalog(struct server_common *c, struct why *why)
         .metrics = c->log_metrics,
         .scrub_after_ms = c->options->log_thread.scrub_after_ms,
         .seed = server_common_random()});
-    log_scrubber_configure(c->scrubber, c->config);
-    rc = log_scrubber_follow(c->scrubber, why);
-    rc = rc != 0 ? rc
-                 : log_window_change(c->log, windows, count, now.wall_ms, why);
+    rc = log_scrubber_configure(c->scrubber, c->config, why);
     return rc != 0 ? rc : log_window_expire(c->log, now.wall_ms, why);
 }
 
@@ -259,8 +253,8 @@ void server_common_close(struct server_common *c)
     audit_log_done(&c->audit);
     alloc_secret_free(c->token_secret);
     server_shared_close(&c->shared);
-    log_close(c->log);
     log_scrubber_free(c->scrubber);
+    log_close(c->log);
     for (unsigned i = 0; i < c->shard_count; i++) {
         authority_free(c->authorities[i]);
     }
