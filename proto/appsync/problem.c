@@ -356,7 +356,7 @@ static const struct problem_row table[PROBLEM_COUNT] = {
         ALIKE(400,
               "BadRequestException",
               "The query needs an operation: connect, monitor or admin, or "
-              "publish, subscribe, history or presence with a channel"),
+              "publish, subscribe, history, presence or erase with a channel"),
     [PROBLEM_API_UNKNOWN] =
         ALIKE(404, "NotFoundException", "There is no API with this id"),
     [PROBLEM_API_MISMATCH] =

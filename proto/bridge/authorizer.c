@@ -12,7 +12,7 @@ void authorizer_begin(struct buffer *out,
                       const char *api,
                       struct bytes token,
                       const struct channel_name *channel,
-                      bool publish)
+                      const char *operation)
 {
     buffer_text(out, "{\"authorizationToken\":");
     json_value_quote(token, out);
@@ -26,7 +26,7 @@ void authorizer_begin(struct buffer *out,
         buffer_text(out, "CONNECT");
         return;
     }
-    buffer_text(out, publish ? "PUBLISH" : "SUBSCRIBE");
+    buffer_text(out, operation);
     buffer_text(out, "\",\"channelNamespaceName\":\"");
     buffer_append(out, channel_name_namespace(channel));
     buffer_text(out, "\",\"channel\":\"");
@@ -44,12 +44,13 @@ bool authorizer_read(struct bytes answer,
                      uint64_t ttl_ms,
                      struct authorizer_verdict *ret)
 {
-    enum { AUTHORIZED, TTL, HANDLER, RESOLVER, ERROR, COUNT };
+    enum { AUTHORIZED, TTL, HANDLER, RESOLVER, ERROR, ERASE, COUNT };
     static const char *const names[] = {"isAuthorized",
                                         "ttlOverride",
                                         "handlerContext",
                                         "resolverContext",
                                         "errorMessage",
+                                        "erase",
                                         NULL};
     struct bytes v[COUNT];
     struct bytes whole;
@@ -71,6 +72,7 @@ bool authorizer_read(struct bytes answer,
     }
     ret->authorized = bytes_equal_text(v[AUTHORIZED], "true");
     ret->ttl_ms = ttl_ms;
+    ret->erase = v[ERASE];
     ret->resolver =
         !json_value_given(v[HANDLER]) && json_value_given(v[RESOLVER]);
     ret->context = v[ret->resolver ? RESOLVER : HANDLER];

@@ -16,16 +16,18 @@ struct authorizer_verdict {
     uint64_t ttl_ms;
     struct bytes context; /* a JSON object */
     bool resolver;        /* it was called resolverContext */
+    struct bytes erase;   /* the JSON value that lists patterns, or empty */
 };
 
 /* A request is begin and end; the first may be sent again with another end.
- * Without a channel it is about connecting. */
+ * Without a channel it is about connecting; with one, `operation` is what
+ * follows "EVENT_". */
 void authorizer_begin(struct buffer *out,
                       const struct invocation_caller *caller,
                       const char *api,
                       struct bytes token,
                       const struct channel_name *channel,
-                      bool publish);
+                      const char *operation);
 void authorizer_end(struct buffer *out, const uint8_t request_id[16]);
 
 /* `ttl_ms` holds where the answer has no ttlOverride. False: it is no verdict.

@@ -20,7 +20,7 @@ static bool is_id(struct bytes id)
 const struct api_key_grants *api_key_grants(const struct api_key *key,
                                             enum right right)
 {
-    return &key->grants[right == RIGHT_PUBLISH || key->grants[right].own
+    return &key->grants[rights_of_writer(right) || key->grants[right].own
                             ? right
                             : RIGHT_SUBSCRIBE];
 }
@@ -75,6 +75,8 @@ void api_key_encode(const struct api_key *key, struct buffer *payload)
     m.history = key->grants[RIGHT_HISTORY].own ? &lists[RIGHT_HISTORY] : NULL;
     m.presence =
         key->grants[RIGHT_PRESENCE].own ? &lists[RIGHT_PRESENCE] : NULL;
+    m.n_erase = lists[RIGHT_ERASE].n_patterns;
+    m.erase = fields[RIGHT_ERASE];
     m.admin = key->admin;
     m.monitor = key->monitor;
     m.not_before_s = key->not_before_s;
@@ -161,6 +163,8 @@ static bool read_message(const Weir__ApiKey *message, struct api_key *key)
                        &key->grants[RIGHT_SUBSCRIBE]) &&
            read_own(message->history, &key->grants[RIGHT_HISTORY]) &&
            read_own(message->presence, &key->grants[RIGHT_PRESENCE]) &&
+           read_grants(
+               message->erase, message->n_erase, &key->grants[RIGHT_ERASE]) &&
            read_delegation(message, key);
 }
 

@@ -7,11 +7,13 @@
 #include "base/buffer.h"
 #include "proto/appsync/channel_name.h"
 
+/* The numbers are never stored or sent. */
 enum right {
     RIGHT_PUBLISH,
     RIGHT_SUBSCRIBE,
     RIGHT_HISTORY,  /* to be given what was published before */
     RIGHT_PRESENCE, /* to see who is there, and say who oneself is */
+    RIGHT_ERASE,    /* last of a channel's, and never part of "all" */
     RIGHT_CONNECT,  /* from here on they are of no channel */
     RIGHT_ADMIN,
     RIGHT_MONITOR, /* to read the state of the cluster; admins have it too */
@@ -19,8 +21,7 @@ enum right {
     RIGHT_NONE,
 };
 
-#define RIGHT_ERASE RIGHT_ADMIN /* placeholder */
-#define RIGHTS_OF_CHANNELS 4
+#define RIGHTS_OF_CHANNELS 5
 #define RIGHTS_BYTES_MAX 65536 /* what does not fit is not allowed */
 
 const char *rights_name(enum right right); /* "publish" */
@@ -30,6 +31,13 @@ bool rights_parse(struct bytes name, enum right *ret);
 static inline bool rights_of_operator(enum right right)
 {
     return right == RIGHT_ADMIN || right == RIGHT_MONITOR;
+}
+
+/* Whether it changes a channel. Such a permission needs the auth modes for
+ * publishing, and never defaults to subscribe. */
+static inline bool rights_of_writer(enum right right)
+{
+    return right == RIGHT_PUBLISH || right == RIGHT_ERASE;
 }
 
 void rights_add(struct buffer *rights,

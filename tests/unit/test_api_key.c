@@ -457,4 +457,27 @@ TAP_CASE(an_older_node_takes_a_monitor_key_for_one_without_the_permission)
     check_same(&key, &read);
 }
 
+/* Release 0.10.0 skips field 18, and then needs the same signed bytes. */
+TAP_CASE(an_older_node_takes_a_key_with_erase_for_one_without_it)
+{
+    CLEANUP(buffer_done) struct buffer plain = {.cap = API_KEY_TEXT_BYTES_MAX};
+    CLEANUP(buffer_done) struct buffer with = {.cap = API_KEY_TEXT_BYTES_MAX};
+    CLEANUP(buffer_done) struct buffer text = {.cap = API_KEY_TEXT_BYTES_MAX};
+    struct api_key key = made();
+    struct api_key read;
+
+    api_key_encode(&key, &plain);
+    tap_equal(api_key_decode(buffer_view(&plain), &read), 0);
+    tap_equal(api_key_grants(&read, RIGHT_ERASE)->count, 0);
+    key.grants[RIGHT_ERASE] = key.grants[RIGHT_SUBSCRIBE];
+    api_key_encode(&key, &with);
+    buffer_text(&plain, "\x92\x01\x02/*");
+    tap_check(bytes_equal(buffer_view(&with), buffer_view(&plain)));
+    api_key_signed_bytes(&key, buffer_view(&with), &text);
+    tap_check(
+        bytes_starts_with(buffer_view(&text), bytes_text("weir api key 1")));
+    tap_equal(api_key_decode(buffer_view(&with), &read), 0);
+    tap_equal(api_key_grants(&read, RIGHT_ERASE)->count, 1);
+}
+
 TAP_MAIN()

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Who may do what: key, namespace, right. */
+#include "base/cleanup.h"
 #include "proto/appsync/channel_name.h"
 #include "proto/appsync/client_msg.h"
 #include "proto/appsync/problem.h"
@@ -8,6 +9,8 @@
 #include "src/node/mode/mode.h"
 #include "tests/lib/shard_world.h"
 #include "tests/lib/tap.h"
+
+#include <string.h>
 
 static enum problem check_right(struct shard_world *w,
                                 const char *key,
@@ -85,6 +88,71 @@ TAP_CASE(being_an_admin_is_no_right_over_channels)
               PROBLEM_FORBIDDEN);
     tap_equal(check_right(w, key, RIGHT_PUBLISH, NULL), 0);
     shard_world_free(w);
+}
+
+TAP_CASE(only_an_admin_erases_without_listing_channels)
+{
+    struct shard_world *w = shard_world_new(NULL);
+    const char *admin = shard_world_key(w, NULL, NULL, true, 0);
+    const char *all = shard_world_key(w, "/*", "/*", false, 0);
+
+    tap_equal(check_right(w, all, RIGHT_ERASE, "/default/a"),
+              PROBLEM_FORBIDDEN);
+    tap_equal(check_right(w, all, RIGHT_ERASE, "/none/*"),
+              PROBLEM_NAMESPACE_UNKNOWN);
+    tap_equal(check_right(w, admin, RIGHT_ERASE, "/default/a"), 0);
+    tap_equal(check_right(w, admin, RIGHT_ERASE, "/none/*"), 0);
+    shard_world_free(w);
+}
+
+/* An admin's key if `pattern` is "admin", and else one that erases `pattern`.
+ */
+static struct api_key eraser(const char *pattern)
+{
+    struct api_key key = {.id = "a", .admin = strcmp(pattern, "admin") == 0};
+    struct api_key_grants *erase = &key.grants[RIGHT_ERASE];
+
+    erase->count =
+        channel_name_parse_grant(bytes_text(pattern), erase->patterns) == 0 &&
+        !key.admin;
+    return key;
+}
+
+TAP_CASE(a_key_erases_only_what_its_warrant_allows_too)
+{
+    static const struct {
+        const char *key;
+        const char *warrant;
+        const char *channel;
+        bool allowed;
+    } rows[] = {
+        {"*", "", "/a/b", false},
+        {"admin", "", "/a/b", false},
+        {"", "*", "/a/b", false},
+        {"", "admin", "/a/b", false},
+        {"*", "/a/b/*", "/a/b/c", true},
+        {"*", "/a/b/*", "/a/*", false},
+        {"admin", "/a/b/*", "/a/b/*", true},
+        {"admin", "/a/b/*", "/a/c", false},
+        {"/a/b", "admin", "/a/b", true},
+        {"/a/b", "admin", "/a/c", false},
+        {"*", "admin", "/weir/presence", false},
+        {"admin", "admin", "/weir/presence", true},
+    };
+
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+        CLEANUP(grant_done) struct grant g = {0};
+        struct api_key key = eraser(rows[i].key);
+        struct api_key warrant = eraser(rows[i].warrant);
+        struct channel_name name;
+
+        tap_equal(
+            channel_name_parse_pattern(bytes_text(rows[i].channel), &name), 0);
+        grant_of_key(&g, &key, &warrant);
+        tap_equal(grant_lacks(&g, RIGHT_ERASE, &name) == NULL, rows[i].allowed);
+        tap_check(grant_lacks(&g, RIGHT_PUBLISH, &name) != NULL);
+        tap_check(grant_lacks(&g, RIGHT_HISTORY, &name) != NULL);
+    }
 }
 
 TAP_CASE(a_namespace_that_is_not_there_is_told_apart_from_a_right_that_is_not)

@@ -104,7 +104,7 @@ TAP_CASE(a_provider_without_roles_or_tenants_keeps_its_source)
     tap_equal(s.api.rules->providers[0].source, UINT64_C(0xfaa9de5fe59ddc67));
 }
 
-TAP_CASE(an_account_that_is_no_monitor_keeps_its_source)
+TAP_CASE(an_account_without_monitor_or_erase_keeps_its_source)
 {
     char id[] = "BILLING";
     struct auth_account account = {.id = id, .secret = bytes_text("secret")};
@@ -114,6 +114,10 @@ TAP_CASE(an_account_that_is_no_monitor_keeps_its_source)
     compile_auth_accounts(&all);
     tap_equal(account.source, of_release_0_7);
     account.monitor = true;
+    compile_auth_accounts(&all);
+    tap_check(account.source != of_release_0_7);
+    account.monitor = false;
+    account.patterns[RIGHT_ERASE] = (struct texts){(char *[]){id}, 1};
     compile_auth_accounts(&all);
     tap_check(account.source != of_release_0_7);
 }

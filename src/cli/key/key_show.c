@@ -103,7 +103,7 @@ static void print_key(const struct api_key *key, bool good, uint64_t now_s)
     for (enum right right = 0; right < RIGHTS_OF_CHANNELS; right++) {
         const struct api_key_grants *grants = &key->grants[right];
 
-        if (right <= RIGHT_SUBSCRIBE || grants->own) {
+        if (right <= RIGHT_SUBSCRIBE || grants->own || grants->count > 0) {
             print_grants(rights_name(right), grants->patterns, grants->count);
         }
     }

@@ -121,8 +121,8 @@ static const struct settings_entry node_entries[] = {
           "Auth modes allowed for opening a WebSocket.", API,
           INSTEAD("connectionAuthModes")),
     MODES("auth.publish", api.auth.publish_modes, "API_KEY",
-          "Default auth modes for publishing. A namespace can override "
-          "them.", API,
+          "Default auth modes for publishing and erasing. A namespace can "
+          "override them.", API,
           INSTEAD("defaultPublishAuthModes")),
     MODES("auth.subscribe", api.auth.subscribe_modes, "API_KEY",
           "Default auth modes for subscribing, history and presence. A "

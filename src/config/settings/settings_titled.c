@@ -78,7 +78,7 @@ static const struct settings_entry namespace_entries[] = {
              "and 0 turns it off.",
              AGAIN),
     MODES("publish_auth", rules.publish_modes, "",
-          "Auth modes for publishing; overrides auth.publish.", AGAIN,
+          "Auth modes for publishing and erasing; overrides auth.publish.", AGAIN,
           INSTEAD("publishAuthModes")),
     MODES("subscribe_auth", rules.subscribe_modes, "",
           "Auth modes for reading; overrides auth.subscribe.", AGAIN,
@@ -281,8 +281,8 @@ static const struct settings_entry provider_entries[] = {
              "Maximum time since auth_time; 0 relies on exp alone.", AGAIN),
     PATTERNS("publish", patterns[RIGHT_PUBLISH], "",
              "Channels and patterns that the client may publish to. If no "
-             "permission is set, the client has all of them; otherwise it has "
-             "only those that are set.",
+             "permission is set, the client has all but erase; otherwise it "
+             "has only those that are set.",
              AGAIN),
     PATTERNS("subscribe", patterns[RIGHT_SUBSCRIBE], "",
              "Channels and patterns that the client may subscribe to. In all "
@@ -294,6 +294,8 @@ static const struct settings_entry provider_entries[] = {
     PATTERNS("presence", patterns[RIGHT_PRESENCE], "",
              "Channels and patterns whose presence the client may use. "
              "Defaults to subscribe.", AGAIN),
+    PATTERNS("erase", patterns[RIGHT_ERASE], "",
+             "Channels and patterns whose events the client may erase.", AGAIN),
     TEXT("publish_claim", claims[RIGHT_PUBLISH], "",
          "Claim that lists additional patterns for publish.", AGAIN),
     TEXT("subscribe_claim", claims[RIGHT_SUBSCRIBE], "",
@@ -302,6 +304,8 @@ static const struct settings_entry provider_entries[] = {
          "Claim that lists additional patterns for history.", AGAIN),
     TEXT("presence_claim", claims[RIGHT_PRESENCE], "",
          "Claim that lists additional patterns for presence.", AGAIN),
+    TEXT("erase_claim", claims[RIGHT_ERASE], "",
+         "Claim that lists additional patterns for erase.", AGAIN),
     PATTERNS("within", within, "*",
              "Patterns that limit all permissions of all tokens from this "
              "provider.", AGAIN),
@@ -330,6 +334,8 @@ static const struct settings_entry role_entries[] = {
     PATTERNS("presence", patterns[RIGHT_PRESENCE], "",
              "Channels and patterns that the role adds for presence. Defaults "
              "to subscribe, unless the provider sets presence.", AGAIN),
+    PATTERNS("erase", patterns[RIGHT_ERASE], "",
+             "Channels and patterns that the role adds for erasing.", AGAIN),
 };
 #undef OWNER
 
@@ -337,8 +343,8 @@ static const struct settings_entry role_entries[] = {
 static const struct settings_entry certificate_entries[] = {
     PATTERNS("publish", patterns[RIGHT_PUBLISH], "",
              "Channels and patterns that the client may publish to. If no "
-             "permission is set, the client has all of them; otherwise it has "
-             "only those that are set.",
+             "permission is set, the client has all but erase; otherwise it "
+             "has only those that are set.",
              AGAIN),
     PATTERNS("subscribe", patterns[RIGHT_SUBSCRIBE], "",
              "Channels and patterns that the client may subscribe to.", AGAIN),
@@ -348,8 +354,10 @@ static const struct settings_entry certificate_entries[] = {
     PATTERNS("presence", patterns[RIGHT_PRESENCE], "",
              "Channels and patterns whose presence the client may use. "
              "Defaults to subscribe.", AGAIN),
+    PATTERNS("erase", patterns[RIGHT_ERASE], "",
+             "Channels and patterns whose events the client may erase.", AGAIN),
     BOOL("admin", admin, "false",
-         "Allow administrative operations.", AGAIN),
+         "Allow administrative operations, and erasing any channel.", AGAIN),
     BOOL("monitor", monitor, "false",
          "Allow reading metrics and status, without payloads or secrets. "
          "Unless admin is set too, the client then has only the channel "

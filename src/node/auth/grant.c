@@ -84,6 +84,13 @@ static void take_key(struct grant *g,
             rights_add(rights, right, &grants->patterns[i]);
         }
     }
+    /* Admin includes erase also where a key and its warrant are intersected. */
+    if (key->admin) {
+        struct channel_name all;
+
+        check(channel_name_parse_grant(bytes_text("*"), &all) == 0);
+        rights_add(rights, RIGHT_ERASE, &all);
+    }
     g->begin_ms = larger(g->begin_ms, ms_of(key->not_before_s));
     g->terms.end_ms = limiter_stricter(g->terms.end_ms, ms_of(key->expires_s));
     g->admin &= key->admin;
@@ -254,6 +261,7 @@ const char *grant_lacks(const struct grant *g,
         "no subscribe permission for this channel",
         "no history permission for this channel",
         "no presence permission for this channel",
+        "no erase permission for this channel",
     };
     struct channel_name room;
     size_t len;
@@ -263,6 +271,9 @@ const char *grant_lacks(const struct grant *g,
     }
     if (channel == NULL) {
         return right == RIGHT_ADMIN && !g->admin ? "no admin permission" : NULL;
+    }
+    if (grant_erases_as_admin(g, right)) {
+        return NULL;
     }
     check(right < RIGHTS_OF_CHANNELS);
     len = rights_cover(

@@ -85,6 +85,13 @@ void grant_of_token(struct grant *g,
                     const struct auth_provider *provider,
                     const struct jwt *token);
 
+/* An admin may erase in every API and namespace, whatever their rules are. */
+static inline bool grant_erases_as_admin(const struct grant *g,
+                                         enum right right)
+{
+    return right == RIGHT_ERASE && g->admin;
+}
+
 /* Both return NULL, or why not. `channel` is NULL with rights that are of none.
  */
 const char *grant_untimely(const struct grant *g, uint64_t wall_ms);

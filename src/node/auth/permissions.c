@@ -26,7 +26,7 @@ static enum right deciding(const struct auth_provider *p,
                            const struct auth_role *role,
                            enum right right)
 {
-    return right == RIGHT_PUBLISH || is_set(p, right) ||
+    return rights_of_writer(right) || is_set(p, right) ||
                    (role != NULL && texts_given(&role->patterns[right]))
                ? right
                : RIGHT_SUBSCRIBE;
@@ -61,7 +61,7 @@ static void add_common(const struct auth_provider *p,
 {
     enum right as = deciding(p, NULL, right);
 
-    if (is_unrestricted(p)) {
+    if (right != RIGHT_ERASE && is_unrestricted(p)) {
         claim_pattern_fill(bytes_text("*"), claims, right, rights);
     }
     fill(&p->patterns[as], claims, right, rights);

@@ -129,8 +129,9 @@ static bool is_foreign(const struct client *c,
 {
     static const struct namespace_rules as_the_api;
     bool standing = is_standing(ask, g);
-    bool wide =
-        rights_of_operator(ask->right) || (standing && ask->right == RIGHT_ANY);
+    bool wide = rights_of_operator(ask->right) ||
+                grant_erases_as_admin(g, ask->right) ||
+                (standing && ask->right == RIGHT_ANY);
 
     return arrival_refuses(c, wide ? &as_the_api : rules, standing);
 }
@@ -183,16 +184,17 @@ static bool forbids(const struct client *c,
         channel != NULL ? PROBLEM_FORBIDDEN : PROBLEM_UNAUTHORIZED;
     enum right right = ask->right;
     const char *lack = grant_lacks(g, right, channel);
+    bool exempt = grant_erases_as_admin(g, right);
 
     if (c->shard->options.config->api_count > 1 &&
         api_choice_refuses(c, ask, a)) {
         return true;
     }
-    if (channel != NULL && rules == NULL) {
+    if (!exempt && channel != NULL && rules == NULL) {
         return mode_refuse(
             a, PROBLEM_NAMESPACE_UNKNOWN, "the namespace does not exist");
     }
-    if ((allowed & AUTH_BIT(g->terms.mode)) == 0) {
+    if (!exempt && (allowed & AUTH_BIT(g->terms.mode)) == 0) {
         return mode_refuse(
             a,
             no,
@@ -202,8 +204,10 @@ static bool forbids(const struct client *c,
         return mode_refuse(
             a, PROBLEM_ORIGIN, "the request's origin is not allowed");
     }
-    if (channel != NULL && channel->wildcard &&
-        (g->wildcard_denied || rules->wildcard == NAMESPACE_DENY)) {
+    /* A namespace denies wildcards only to readers. */
+    if (!exempt && channel != NULL && channel->wildcard &&
+        (g->wildcard_denied ||
+         (right != RIGHT_ERASE && rules->wildcard == NAMESPACE_DENY))) {
         return mode_refuse(a,
                            PROBLEM_WILDCARD,
                            g->wildcard_denied
@@ -387,6 +391,7 @@ enum problem authorize_ask(struct client *client,
         ask->channel != NULL ? shard_rules_of(shard, ask->channel) : NULL;
     allowed = allowed_for(client, ask, ret->rules);
     identify(shard, ask, allowed, &answer);
+    modes_admit_admin(&shard->modes, ask, &answer);
     if (answer.problem == PROBLEM_PENDING) {
         ret->reason = "too many requests are waiting for authorization";
         return pause(client, ask, &answer);

@@ -49,7 +49,7 @@ static void grant_of_imported(struct bytes text, struct grant *ret)
     grant_init(ret, AUTH_API_KEY, 0, bytes_text(imported_key_id(text, id)));
     ret->terms.names[GRANT_CREDENTIAL] = hash_name(text);
     check(channel_name_parse_grant(bytes_text("*"), &all) == 0);
-    for (enum right right = 0; right < RIGHTS_OF_CHANNELS; right++) {
+    for (enum right right = 0; right < RIGHT_ERASE; right++) {
         rights_add(&ret->rights, right, &all);
     }
 }

@@ -15,6 +15,7 @@
 #include "base/splitmix.h"
 #include "proto/appsync/channel_name.h"
 #include "proto/appsync/problem.h"
+#include "proto/auth/claim_pattern.h"
 #include "proto/auth/regex.h"
 #include "proto/auth/sigv4.h"
 #include "proto/bridge/authorizer.h"
@@ -67,7 +68,8 @@ static struct grant_cache_key key_of(const struct modes *m,
         &m->grants, mode_kind(AUTH_AWS_LAMBDA, 0, 0), subject);
 }
 
-/* What a yes comes to. */
+/* What a yes comes to. It never includes erase, because an authorizer may allow
+ * every operation without looking at it. */
 static void grant_of(const struct grant_cache_key *key, struct grant *g)
 {
     struct bytes rest = key->text;
@@ -83,8 +85,8 @@ static void grant_of(const struct grant_cache_key *key, struct grant *g)
     grant_init(g, AUTH_AWS_LAMBDA, source, bytes_text(token.id));
     g->terms.names[GRANT_CREDENTIAL] = token.name;
     g->terms.signer = key->hash;
-    for (enum right right = 0; right < RIGHTS_OF_CHANNELS; right++) {
-        if ((right == RIGHT_PUBLISH) == (asked == RIGHT_PUBLISH) &&
+    for (enum right right = 0; right < RIGHT_ERASE; right++) {
+        if (asked == (right == RIGHT_PUBLISH ? right : RIGHT_SUBSCRIBE) &&
             channel_name_parse_pattern(channel, &name) == 0) {
             rights_add(&g->rights, right, &name);
         }
@@ -109,8 +111,9 @@ static uint64_t lasts_ms(const struct call *call)
 
 static enum problem read_verdict(struct modes *m,
                                  const struct call *call,
-                                 struct buffer *identity)
+                                 struct grant *g)
 {
+    struct buffer *identity = &g->identity;
     char failure[CALL_FAILURE_BYTES_MAX] =
         "the response is not a JSON object, exceeds 64K, reports an error, or "
         "has an invalid context";
@@ -131,6 +134,7 @@ static enum problem read_verdict(struct modes *m,
         buffer_text(identity, ",\"resolverContext\":");
         buffer_append(identity, verdict.context);
     }
+    claim_pattern_list(verdict.erase, RIGHT_ERASE, &g->rights);
     return verdict.authorized ? PROBLEM_NONE : PROBLEM_UNAUTHORIZED;
 }
 
@@ -184,7 +188,7 @@ static void on_verdict(void *owner, const struct call *call)
     struct grant g;
 
     grant_of(&key, &g);
-    problem = read_verdict(m, call, &g.identity);
+    problem = read_verdict(m, call, &g);
     g.doubt_ms =
         m->now->wall_ms +
         (call->lasts_ms > 0 ? larger(left_ms, DOUBT_MS_MIN) : DOUBT_MS);
@@ -267,7 +271,9 @@ static bool ask_anew(struct modes *m,
                      ask->channel != NULL
                          ? channel_name_unscoped(ask->channel, &room)
                          : NULL,
-                     ask->right == RIGHT_PUBLISH);
+                     ask->right == RIGHT_PUBLISH ? "PUBLISH"
+                     : ask->right == RIGHT_ERASE ? "ERASE"
+                                                 : "SUBSCRIBE");
     if (question.overflowed || m->inquiry_bytes > INQUIRY_BYTES_MAX) {
         return mode_refuse(ret,
                            PROBLEM_BUSY,
@@ -285,9 +291,9 @@ static struct bytes subject_of(struct modes *m, const struct mode_ask *ask)
     buffer_clear(&m->text);
     buffer_u64(&m->text, mode_api(m, ask)->auth->lambda_source);
     buffer_u8(&m->text,
-              connect                       ? RIGHT_CONNECT
-              : ask->right == RIGHT_PUBLISH ? RIGHT_PUBLISH
-                                            : RIGHT_SUBSCRIBE);
+              connect                        ? RIGHT_CONNECT
+              : rights_of_writer(ask->right) ? ask->right
+                                             : RIGHT_SUBSCRIBE);
     buffer_blob(&m->text,
                 connect ? bytes_of(NULL, 0)
                         : channel_name_view(

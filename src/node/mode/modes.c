@@ -63,7 +63,7 @@ unsigned modes_allowed(const struct shard_rules *rules,
                        const struct namespace_rules *name_space)
 {
     const struct auth_options *api = &rules->auth->options;
-    bool publish = right == RIGHT_PUBLISH;
+    bool publish = rights_of_writer(right);
     unsigned own = 0;
 
     if (right == RIGHT_CONNECT) {
@@ -167,6 +167,26 @@ bool modes_check(struct modes *m,
         return true;
     }
     return false;
+}
+
+/* The refusal has already counted the cost of checking a signature. */
+void modes_admit_admin(struct modes *m,
+                       const struct mode_ask *ask,
+                       struct mode_answer *answer)
+{
+    if (ask->right == RIGHT_ERASE && ask->api != 0 &&
+        answer->problem == PROBLEM_UNAUTHORIZED && answer->grant == NULL) {
+        struct mode_ask at_default = *ask;
+        struct mode_answer other = {0};
+
+        at_default.api = 0;
+        at_default.modes =
+            AUTH_BIT(AUTH_API_KEY) | AUTH_BIT(AUTH_CLIENT_CERTIFICATE);
+        if (modes_check(m, &at_default, &other) && other.grant != NULL &&
+            other.grant->admin) {
+            *answer = other;
+        }
+    }
 }
 
 void modes_change(struct modes *m)

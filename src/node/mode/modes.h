@@ -30,6 +30,12 @@ bool modes_check(struct modes *m,
                  const struct mode_ask *ask,
                  struct mode_answer *ret);
 
+/* An admin's key or certificate belongs to the default API, but may erase in
+ * every API. If `answer` is another API's refusal of one, replace it. */
+void modes_admit_admin(struct modes *m,
+                       const struct mode_ask *ask,
+                       struct mode_answer *answer);
+
 /* The rules or the issuers are others now. */
 void modes_change(struct modes *m);
 
