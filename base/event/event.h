@@ -55,7 +55,7 @@ struct event {
     struct bytes channel; /* canonical: "/namespace/a/b" */
     struct bytes content; /* JSON text, as it was published */
     struct bytes key;     /* idempotency key; len 0: none */
-    uint64_t key_digest;  /* of a blank event's key; 0: none */
+    uint64_t key_digest;  /* in place of `key`: blank, or in a sink */
     uint8_t blank;        /* enum event_blank */
     bool gone;            /* see event_gone_of() */
     bool duplicate;       /* not delivered: storage/index/duplicates.h */

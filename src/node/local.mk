@@ -292,6 +292,8 @@ libnode_a_SOURCES = \
 	%D%/outcome/sink_event.h \
 	%D%/outcome/sink_ledger.c \
 	%D%/outcome/sink_ledger.h \
+	%D%/outcome/sink_parked.c \
+	%D%/outcome/sink_parked.h \
 	%D%/outcome/sink_redact.c \
 	%D%/outcome/sink_redact.h \
 	%D%/erasure/eligibility.c \

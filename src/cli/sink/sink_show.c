@@ -156,7 +156,9 @@ static void add_attempt(struct table *t, struct bytes a)
     table_value(t, json_value_find(a, "result"));
     add_status(t, a);
     table_duration(t, json_value_find(a, "duration_ms"));
-    if (!json_value_text(body, &text) || text.len == 0) {
+    if (json_value_true(json_value_find(a, "erased"))) {
+        buffer_text(&text, "(erased)");
+    } else if (!json_value_text(body, &text) || text.len == 0) {
         (void)json_value_text(json_value_find(a, "reason"), &text);
     } else if (json_value_true(json_value_find(a, "body_truncated"))) {
         buffer_text(&text, "...");

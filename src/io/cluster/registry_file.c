@@ -152,7 +152,8 @@ int registry_file_save(struct registry_file *f, struct why *why)
 
     buffer_init(&pieces, FILE_BYTES_MAX);
     gather(f->registry, &edition, &pieces);
-    if (pieces.len > 0 && (anew || !append(f->path, buffer_view(&pieces)))) {
+    if (f->rewrite ||
+        (pieces.len > 0 && (anew || !append(f->path, buffer_view(&pieces))))) {
         f->bytes = 0;
         edition = 0;
         buffer_clear(&pieces);
@@ -163,6 +164,7 @@ int registry_file_save(struct registry_file *f, struct why *why)
     if (rc == 0) {
         f->bytes += pieces.len;
         f->edition = edition;
+        f->rewrite = false;
         registry_kept(f->registry, edition);
     }
     return rc;

@@ -33,6 +33,7 @@ struct registry_file {
     struct registry *registry;
     uint64_t edition; /* up to which it is there */
     size_t bytes;     /* 0: it is to be written anew */
+    bool rewrite;     /* the next save does that, even without a change */
 };
 
 /* Merge what it has into the registry. RC_CORRUPT, RC_UNSUPPORTED (a newer

@@ -213,7 +213,6 @@ struct source {
     struct log_visible visible;
     struct log_page_reading *reading;
     const struct vector *after; /* NULL: no event is a duplicate */
-    bool digests;               /* of keys are wanted */
 };
 
 static bool visit(uint64_t place, const struct record *record, void *context)
@@ -226,18 +225,15 @@ static bool visit(uint64_t place, const struct record *record, void *context)
                                     .time_ms = record->time_ms,
                                     .channel = record->channel,
                                     .content = record->content,
-                                    .blank = record->blank};
+                                    .blank = record->blank,
+                                    .key_digest = record_key_digest(record)};
 
-    if (source->digests) {
-        found.key_digest = record_key_digest(record);
-    }
     if (!log_visible_covers(
             &source->visible, place, record->origin, record->sequence)) {
         found.state = EVENT_PENDING;
     } else if (record->gone) {
         found.state = EVENT_GONE;
-    } else if (source->after != NULL &&
-               (record->key.len > 0 || record->key_digest != 0) &&
+    } else if (source->after != NULL && found.key_digest != 0 &&
                log_find_is_duplicate(source->log, place, source->after)) {
         found.state = EVENT_OTHER;
     }
@@ -433,7 +429,6 @@ void log_view_read_jumping(struct log *log,
     struct source source; /* an initializer would clear the vector's 8 KB */
 
     source.log = log;
-    source.digests = request->erasures != NULL;
     log_visible_now(log, &source.visible);
     source.after = log_find_any_duplicate(log) ? request->at : NULL;
     log_page_read(

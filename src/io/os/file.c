@@ -9,8 +9,11 @@
 #include "base/larger.h"
 #include "base/text.h"
 
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <fnmatch.h>
+#include <limits.h>
 #include <sodium.h>
 #include <stdio.h>
 #include <sys/stat.h>
@@ -160,6 +163,8 @@ static int sync_name(const char *path, struct why *why)
     return file_sync_directory(directory, why);
 }
 
+#define TEMPORARY ".tmp-"
+
 /* Fill a temporary file beside `path`; its name is in `ret`. */
 static int write_temporary(const char *path,
                            unsigned mode,
@@ -167,7 +172,7 @@ static int write_temporary(const char *path,
                            char *ret,
                            struct why *why)
 {
-    int len = snprintf(ret, FILE_PATH_BYTES_MAX, "%s.XXXXXX", path);
+    int len = snprintf(ret, FILE_PATH_BYTES_MAX, "%s" TEMPORARY "XXXXXX", path);
     CLEANUP(file_close) int fd = -1;
 
     if (len >= FILE_PATH_BYTES_MAX) {
@@ -222,6 +227,29 @@ int file_create(const char *path,
                 struct why *why)
 {
     return write_by(link, "make", path, mode, content, why);
+}
+
+int file_remove_temporaries(const char *directory,
+                            const char *name,
+                            struct why *why)
+{
+    DIR *dir = opendir(directory);
+    char pattern[NAME_MAX + 1];
+    const struct dirent *entry;
+    int rc = 0;
+
+    if (dir == NULL) {
+        return file_failed(why, "read", directory);
+    }
+    (void)snprintf(pattern, sizeof(pattern), "%s" TEMPORARY "??????", name);
+    while (rc == 0 && (entry = readdir(dir)) != NULL) {
+        if (fnmatch(pattern, entry->d_name, 0) == 0 &&
+            unlinkat(dirfd(dir), entry->d_name, 0) != 0) {
+            rc = file_failed(why, "remove a temporary file from", directory);
+        }
+    }
+    closedir(dir);
+    return rc;
 }
 
 int file_make_directory(const char *path, struct why *why)

@@ -45,6 +45,12 @@ int file_create(const char *path,
                 struct bytes content,
                 struct why *why);
 
+/* Remove what a crash has left of writes to the file `name`. No other process
+ * may be writing it. */
+int file_remove_temporaries(const char *directory,
+                            const char *name,
+                            struct why *why);
+
 /* Write all of `content` to a descriptor, without a sync. -1 sets errno. */
 int file_write_fd(int fd, struct bytes content);
 

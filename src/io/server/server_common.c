@@ -236,7 +236,8 @@ int server_common_open(struct server_common *c,
 
         log_stat(c->log, &stat);
         c->node = stat.origin;
-        rc = server_shared_open(&c->shared, c->node, options->log.dir, why);
+        rc = server_shared_open(
+            &c->shared, c->node, options->log.dir, &c->progress, why);
     }
     if (rc == 0) {
         token_secret_find(options->cluster != NULL ? options->cluster->secret

@@ -62,9 +62,10 @@ static struct guard new_guard(struct server_shared *s,
 int server_shared_open(struct server_shared *s,
                        uint64_t node,
                        const char *data_dir,
+                       struct erasure_progress *progress,
                        struct why *why)
 {
-    uint64_t random[3];
+    uint64_t random[4];
     int rc;
 
     randombytes_buf(random, sizeof(random));
@@ -74,8 +75,14 @@ int server_shared_open(struct server_shared *s,
         roster_new(random[0], random[1], new_guard(s, unlock_wake_cluster));
     s->limiter = limiter_new(random[2], new_guard(s, unlock));
     s->keys = key_store_new(new_guard(s, unlock_wake_all));
+    s->sweep.erasures = erasure_table_new(random[3]);
+    s->progress = progress;
     rc = registry_file_open(
         &s->file, &registry_file_main, data_dir, s->registry, why);
+    s->sweep.in_file = s->file.edition > 0;
+    if (rc == 0) {
+        rc = file_remove_temporaries(data_dir, REGISTRY_FILE_NAME, why);
+    }
     if (rc == 0) {
         rc = registry_file_open(
             &s->resumes_file, &registry_file_resume, data_dir, s->resumes, why);
@@ -93,6 +100,7 @@ void server_shared_close(struct server_shared *s)
         roster_free(s->roster);
         limiter_free(s->limiter);
         key_store_free(s->keys);
+        erasure_table_free(s->sweep.erasures);
     }
     for (size_t i = 0; i < s->lock_count; i++) {
         pthread_mutex_destroy(&s->locks[i].mutex);
@@ -138,13 +146,28 @@ static void save(struct registry_file *file,
     }
 }
 
+static void save_registry(struct server_shared *s)
+{
+    struct sink_parked_sweep *sweep = &s->sweep;
+
+    sink_parked_sweep(sweep, s->registry, clock_now().wall_ms, s->file.edition);
+    if (sweep->rewrite) {
+        s->file.rewrite = true;
+        sweep->rewrite = sweep->in_file = false;
+    }
+    save(&s->file, &s->again, LOGGER_FLOOD_REGISTRY);
+    if (!s->file.rewrite) {
+        s->progress->swept = sweep->edition;
+    }
+}
+
 void server_shared_save(struct server_shared *s)
 {
     uint64_t before = s->file.edition;
 
     atomic_store(&s->told, false);
     metrics_set(s->metrics, file_since_ms, clock_now().mono_ms);
-    save(&s->file, &s->again, LOGGER_FLOOD_REGISTRY);
+    save_registry(s);
     if (s->file.edition != before && s->cluster != NULL) {
         cluster_loop_wake(s->cluster); /* a peer may await the confirmation */
     }

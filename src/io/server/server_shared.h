@@ -9,6 +9,7 @@
 #include "src/io/cluster/registry_file.h"
 #include "src/io/os/mailbox.h"
 #include "src/node/common/metrics.h"
+#include "src/node/outcome/sink_parked.h"
 
 #include <pthread.h>
 #include <stdatomic.h>
@@ -30,6 +31,8 @@ struct server_shared {
     struct server_lock locks[SERVER_SHARED_LOCKS];
     size_t lock_count;
     struct registry_file file;
+    struct sink_parked_sweep sweep;
+    struct erasure_progress *progress;
     struct registry_file resumes_file;
     uv_timer_t resumes_again;
     uv_timer_t again;        /* after a save that failed */
@@ -45,6 +48,7 @@ struct server_shared {
 int server_shared_open(struct server_shared *s,
                        uint64_t node,
                        const char *data_dir,
+                       struct erasure_progress *progress,
                        struct why *why);
 void server_shared_close(struct server_shared *s);
 

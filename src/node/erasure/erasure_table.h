@@ -13,11 +13,12 @@
 /* Of all entries; a new erasure needs room below it. */
 #define ERASURE_TABLE_BYTES_MAX ((size_t)16 << 20)
 
-/* What the log thread tells a node's shards. The first two are editions of the
- * registry, up to which it has applied every erasure. */
+/* What the threads that write files tell a node's shards. The first three are
+ * editions of the registry, up to which every erasure is applied. */
 struct erasure_progress {
     _Atomic uint64_t blanked; /* the log's records are blank */
     _Atomic uint64_t wiped;   /* and its files have no trace of them */
+    _Atomic uint64_t swept;   /* nor has the registry's file */
 
     /* The highest sequence that was acknowledged ahead of its commit. */
     _Atomic uint64_t acknowledged;

@@ -159,6 +159,7 @@ static void add(struct log_page_reading *r,
                                       .sequence = record->sequence,
                                       .predecessor = record->predecessor,
                                       .time_ms = record->time_ms,
+                                      .key_digest = record->key_digest,
                                       .state = state};
     if (r->channel.len > 0) {
         added->after_corrupt = pass_corrupt(r, record->place);

@@ -48,7 +48,7 @@ struct log_page_record {
     uint64_t time_ms; /* see event_time_ms() */
     enum event_state state;
     uint8_t blank;        /* enum event_blank; from the source */
-    uint64_t key_digest;  /* likewise, if the request has erasures */
+    uint64_t key_digest;  /* event_key_digest() */
     bool after_corrupt;   /* between it and the one before it */
     struct bytes channel; /* of what is retained */
     struct bytes content; /* and, unless it was read back */

@@ -228,7 +228,8 @@ static bool add_record(struct shard *shard,
                                    .origin = record->origin,
                                    .sequence = record->sequence,
                                    .time_ms = record->time_ms,
-                                   .cursor = &page->at});
+                                   .cursor = &page->at,
+                                   .key_digest = record->key_digest});
         page->count++;
     } else if (record->state != EVENT_OTHER) {
         note_passed(page, record->place, record->place);

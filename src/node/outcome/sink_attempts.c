@@ -24,6 +24,7 @@ static void forget_oldest(struct sink_attempts_ring *ring)
         ring->items[i] = ring->items[i + 1];
     }
     buffer_done(&a->body);
+    buffer_done(&a->keys);
     free(a->reason);
     free(a);
 }
@@ -76,6 +77,7 @@ struct sink_attempt *sink_attempts_add(struct sink_attempts *all,
             call->status != 0 ? SINK_RESULT_FAILURE : SINK_RESULT_NO_RESPONSE;
         a->reason = alloc_text(reason);
     }
+    buffer_init(&a->keys, SIZE_MAX / 4);
     buffer_init(&a->body, CALL_EXCERPT_BYTES);
     a->has_body = call->status != 0 && call->backend->options.engine == NULL;
     if (a->has_body) {
@@ -85,6 +87,55 @@ struct sink_attempt *sink_attempts_add(struct sink_attempts *all,
     }
     keep(&all->rings[a->result != SINK_RESULT_SUCCESS], a);
     return a;
+}
+
+void sink_attempts_set_event(struct sink_attempt *a,
+                             size_t index,
+                             const struct event *event)
+{
+    a->events[index] = (struct vector_entry){event->origin, event->sequence};
+    buffer_blob(&a->keys, event->channel);
+    buffer_u64(&a->keys, event->key_digest);
+}
+
+static void erase(struct sink_attempt *a, const struct erasure_table *erasures)
+{
+    struct bytes rest = buffer_view(&a->keys);
+    struct erasure_event e;
+
+    for (size_t i = 0; !a->erased && bytes_take_blob(&rest, &e.channel) &&
+                       bytes_take_u64(&rest, &e.key_digest);
+         i++) {
+        e.origin = a->events[i].origin;
+        e.sequence = a->events[i].sequence;
+        a->erased = erasure_table_covers(erasures, &e);
+    }
+    if (a->erased) {
+        buffer_done(&a->body);
+        a->has_body = false;
+    }
+    if (a->erased && a->reason != NULL) {
+        sink_redact_cut(a->reason);
+    }
+}
+
+void sink_attempts_erase(struct sink_attempts *all,
+                         const struct erasure_table *erasures)
+{
+    uint64_t checked = all->checked_edition == erasures->added_edition
+                           ? all->checked_number
+                           : 0;
+
+    for (size_t i = 0; i < 2; i++) {
+        const struct sink_attempts_ring *ring = &all->rings[i];
+
+        for (size_t k = ring->count;
+             k-- > 0 && ring->items[k]->number > checked;) {
+            erase(ring->items[k], erasures);
+        }
+    }
+    all->checked_number = all->added;
+    all->checked_edition = erasures->added_edition;
 }
 
 size_t sink_attempts_count(const struct sink_attempts *all)
@@ -173,6 +224,9 @@ void sink_attempts_print(const struct sink_attempt *a,
         buffer_text(out, ",\"identifier\":\"");
         buffer_uuid(out, id);
         buffer_u8(out, '"');
+    }
+    if (a->erased) {
+        json_edit_flag(out, "erased", true);
     }
     if (a->reason != NULL) {
         sink_redact_reason(

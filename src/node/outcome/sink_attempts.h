@@ -7,6 +7,7 @@
 
 #include "base/event/vector.h"
 #include "src/node/common/call.h"
+#include "src/node/erasure/erasure_table.h"
 
 /* Of the successes, and again of the failures. Fewer are kept if together they
  * had more events than the second limit, but always one. */
@@ -35,6 +36,8 @@ struct sink_attempt {
     char *reason;       /* NULL: it succeeded */
     struct buffer body; /* of the response: its start */
     bool has_body;
+    bool erased;        /* one of its events is, which the response may quote */
+    struct buffer keys; /* of each event: blob channel, u64 key digest */
     size_t count;
     struct vector_entry events[];
 };
@@ -47,17 +50,29 @@ struct sink_attempts {
         size_t event_count;
     } rings[2];
     uint64_t added;
+
+    /* The last sink_attempts_erase() saw these. */
+    uint64_t checked_number;
+    uint64_t checked_edition;
 };
 
 void sink_attempts_done(struct sink_attempts *all);
 
 const char *sink_attempts_result_name(enum sink_result result);
 
-/* Record a call that has returned. The caller fills in the times, the kind and
- * the `count` events. */
+/* Record a call that has returned. The caller fills in the times and the kind,
+ * and sets the `count` events in their order. */
 struct sink_attempt *sink_attempts_add(struct sink_attempts *all,
                                        const struct call *call,
                                        size_t count);
+
+void sink_attempts_set_event(struct sink_attempt *a,
+                             size_t index,
+                             const struct event *event);
+
+/* Discard the responses to requests that had an erased event. */
+void sink_attempts_erase(struct sink_attempts *all,
+                         const struct erasure_table *erasures);
 
 /* Those that are kept, in no particular order. */
 size_t sink_attempts_count(const struct sink_attempts *all);

@@ -3,6 +3,7 @@
  * event u64 time_ms. */
 #include "src/node/outcome/sink_event.h"
 
+#include "base/check.h"
 #include "base/cleanup.h"
 #include "base/hash.h"
 #include "base/larger.h"
@@ -40,9 +41,19 @@ struct event *sink_event_take(struct bytes *rest)
     return event;
 }
 
+void sink_event_print_keyed(struct buffer *out,
+                            const struct answer_event *event)
+{
+    sink_event_print(out, event);
+    buffer_u64(out, event->key_digest);
+}
+
 struct event *sink_event_parse(struct bytes text)
 {
-    return sink_event_take(&text);
+    struct event *event = sink_event_take(&text);
+
+    check(event != NULL && bytes_take_u64(&text, &event->key_digest));
+    return event;
 }
 
 struct event *sink_event_of_gap(const struct answer_gap *gap, uint64_t now_ms)

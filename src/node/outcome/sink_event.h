@@ -8,12 +8,14 @@
 #include "base/event/event.h"
 #include "proto/appsync/answer.h"
 
-/* As bytes, in a page of the log and when it is parked; and back, or NULL. */
+/* As bytes, when it is parked; and back from the front of `rest`, or NULL. */
 void sink_event_print(struct buffer *out, const struct answer_event *event);
-struct event *sink_event_parse(struct bytes text);
-
-/* The same from the front of `rest`, which keeps what follows. */
 struct event *sink_event_take(struct bytes *rest);
+
+/* The same with its key's digest, in a page of the log. */
+void sink_event_print_keyed(struct buffer *out,
+                            const struct answer_event *event);
+struct event *sink_event_parse(struct bytes text);
 
 /* Its name follows from what it says, and has the time of its end. An
  * engine's sequence has no time, so such a gap has `now_ms`. */

@@ -32,6 +32,11 @@ void sink_redact_reason(struct bytes reason, bool admin, struct buffer *out)
     json_edit_string(out, "reason", reason);
 }
 
+void sink_redact_cut(char *reason)
+{
+    reason[strcspn(reason, ":")] = '\0';
+}
+
 /* If an '@' follows a colon and a slash, the text before that slash may be
  * the start of a password that lacks its escapes. */
 static void print_origin(const char *url, struct buffer *out)

@@ -11,6 +11,9 @@
  * quote an event or a secret, so only an admin gets it. */
 void sink_redact_reason(struct bytes reason, bool admin, struct buffer *out);
 
+/* Remove that part from a reason. */
+void sink_redact_cut(char *reason);
+
 /* Append the member "target": a URL's scheme, host and port, or ENGINE:TOPIC.
  */
 void sink_redact_target(const struct sink_options *o, struct buffer *out);

@@ -244,6 +244,57 @@ struct sink_batch *sink_batch_retry(struct sink_batches *all,
     return b;
 }
 
+static bool is_erased(const struct sink_item *item,
+                      const struct erasure_table *erasures)
+{
+    return erasure_table_covers_event(erasures, item->event);
+}
+
+bool sink_batch_has_erased(const struct sink_batch *b,
+                           const struct erasure_table *erasures)
+{
+    for (size_t i = 0; i < b->count; i++) {
+        if (is_erased(b->items[i], erasures)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void finish_erased(struct sink_queue *q,
+                          struct list *items,
+                          const struct erasure_table *erasures)
+{
+    list_each_safe(node, items)
+    {
+        struct sink_item *item = list_entry(node, struct sink_item, in_order);
+
+        if (!item->taken && is_erased(item, erasures)) {
+            sink_queue_finish(q, item);
+        }
+    }
+}
+
+bool sink_batch_erase(struct sink_batches *all,
+                      const struct erasure_table *erasures)
+{
+    bool dissolved = false;
+
+    list_each_safe(node, &all->failed)
+    {
+        struct sink_batch *b = sink_batch_at(node);
+
+        if (!sink_batch_in_flight(b) && sink_batch_has_erased(b, erasures)) {
+            trim(all, b, 0);
+            free_batch(all, b);
+            dissolved = true;
+        }
+    }
+    finish_erased(all->queue, &all->queue->open, erasures);
+    finish_erased(all->queue, &all->queue->again, erasures);
+    return dissolved;
+}
+
 void sink_batch_wake(struct sink_batches *all)
 {
     while (all->waiting.count > 0) {

@@ -7,6 +7,7 @@
 
 #include "base/container/heap.h"
 #include "base/container/list.h"
+#include "src/node/erasure/erasure_table.h"
 #include "src/node/sink/sink_queue.h"
 
 struct sink_sender;
@@ -101,6 +102,16 @@ bool sink_batch_untried(const struct sink_batches *all);
 struct sink_batch *sink_batch_retry(struct sink_batches *all,
                                     size_t count_max,
                                     bool probe);
+
+/* Whether the batch has an erased event. */
+bool sink_batch_has_erased(const struct sink_batch *b,
+                           const struct erasure_table *erasures);
+
+/* Finish every erased event that is not in flight. The other events of a failed
+ * batch with one wait in the queue again, as its failures may not be theirs.
+ * Returns whether there was such a batch. */
+bool sink_batch_erase(struct sink_batches *all,
+                      const struct erasure_table *erasures);
 
 /* Make all retries due. */
 void sink_batch_wake(struct sink_batches *all);

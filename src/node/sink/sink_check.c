@@ -11,9 +11,10 @@ void sink_check_done(struct sink_check *c)
 {
     event_unref(c->sample);
     event_unref(c->ahead);
+    event_unref(c->sent);
 }
 
-const struct event *sink_check_event(const struct sink_check *c)
+struct event *sink_check_event(const struct sink_check *c)
 {
     return c->ahead != NULL ? c->ahead : c->sample;
 }
@@ -68,16 +69,29 @@ void sink_check_suspect_node(struct sink_check *c,
     }
 }
 
-void sink_check_sent(struct sink_check *c, uint64_t now_ms)
+void sink_check_erase(struct sink_check *c,
+                      const struct erasure_table *erasures)
 {
     const struct event *event = sink_check_event(c);
+
+    if (c->state == SINK_CHECK_WANTED && event != NULL &&
+        erasure_table_covers_event(erasures, event)) {
+        sink_check_end(c, NULL, false, 0);
+    }
+    if (c->sample != NULL && erasure_table_covers_event(erasures, c->sample)) {
+        event_unref(c->sample);
+        c->sample = NULL;
+    }
+}
+
+void sink_check_sent(struct sink_check *c, uint64_t now_ms)
+{
+    struct event *event = sink_check_event(c);
 
     c->state = SINK_CHECK_SENT;
     c->empty = event == NULL;
     c->sent_ms = now_ms;
-    if (event != NULL) {
-        c->sent = (struct vector_entry){event->origin, event->sequence};
-    }
+    c->sent = event != NULL ? event_ref(event) : NULL;
 }
 
 void sink_check_end(struct sink_check *c,
@@ -88,7 +102,8 @@ void sink_check_end(struct sink_check *c,
     c->empty_accepted = accepted && c->empty;
     c->state = SINK_CHECK_NONE;
     event_unref(c->ahead);
-    c->ahead = NULL;
+    event_unref(c->sent);
+    c->ahead = c->sent = NULL;
     if (call != NULL && sink_blame_node(call) == 0) {
         c->unanswered = 0;
     }

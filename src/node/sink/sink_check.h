@@ -24,7 +24,7 @@ struct sink_check {
     bool empty;           /* the check in flight has no event */
     bool empty_accepted;
     uint64_t sent_ms;
-    struct vector_entry sent; /* its event: `sample` may change meanwhile */
+    struct event *sent;  /* its event: `sample` may change meanwhile */
     unsigned unanswered; /* the sum of sink_blame_node() for recent failures */
     uint64_t reached_ms; /* until then, no status adds to it */
 };
@@ -32,7 +32,7 @@ struct sink_check {
 void sink_check_done(struct sink_check *c);
 
 /* The event that the wanted check sends; NULL: an empty batch. */
-const struct event *sink_check_event(const struct sink_check *c);
+struct event *sink_check_event(const struct sink_check *c);
 
 /* A batch has failed, and only evidence is missing to park its event. */
 void sink_check_want(struct sink_check *c,
@@ -48,6 +48,10 @@ void sink_check_suspect_node(struct sink_check *c,
                              const struct sink_batch *b,
                              const struct call *call,
                              uint64_t now_ms);
+
+/* Forget the erased events, and drop a wanted check that would send one. */
+void sink_check_erase(struct sink_check *c,
+                      const struct erasure_table *erasures);
 
 /* The wanted check is sent now. */
 void sink_check_sent(struct sink_check *c, uint64_t now_ms);

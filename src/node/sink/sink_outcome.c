@@ -1,9 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Nothing here affects what a sink sends. */
+/* Nothing here affects which events a sink sends. */
 #include "src/node/sink/sink_outcome.h"
 
 #include "base/larger.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/outcome/sink_event.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -38,7 +39,7 @@ void sink_outcome_batch(struct sink_sender *s,
               : b->past.failures > 0               ? "retry"
                                                    : "first";
     for (size_t i = 0; i < b->count; i++) {
-        a->events[i] = name_of(b->items[i]->event);
+        sink_attempts_set_event(a, i, b->items[i]->event);
     }
 }
 
@@ -49,7 +50,7 @@ void sink_outcome_check(struct sink_sender *s, const struct call *call)
 
     a->kind = "check";
     if (!c->empty) {
-        a->events[0] = c->sent;
+        sink_attempts_set_event(a, 0, c->sent);
     }
 }
 
@@ -76,6 +77,21 @@ void sink_outcome_parked(struct sink_sender *s, const struct sink_batch *b)
     }
     sink_record_put_parked(s->record, event, &parking);
     sink_ledger_parked(&s->ledger, event);
+}
+
+struct event *sink_outcome_gap(struct sink_sender *s,
+                               const struct answer_gap *gap,
+                               struct bytes channel)
+{
+    struct shard *shard = s->record->shard;
+
+    if (strcmp(gap->reason, "erased") == 0) {
+        return NULL;
+    }
+    shard_count(shard, sink_gaps, 1);
+    shard_tell(shard, SHARD_SINK_GAP, s->record->name, gap->reason);
+    sink_ledger_gap(&s->ledger, &gap->from, &gap->to, channel);
+    return sink_event_of_gap(gap, shard->now.wall_ms);
 }
 
 static uint64_t wall_time(const struct sink_sender *s, uint64_t mono_ms)

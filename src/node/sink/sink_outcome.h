@@ -4,6 +4,7 @@
 #ifndef NODE_SINK_SINK_OUTCOME_H
 #define NODE_SINK_SINK_OUTCOME_H
 
+#include "proto/appsync/answer.h"
 #include "src/node/sink/sink_sender.h"
 
 /* The call of a batch, or of the check, has returned, and the sender has not
@@ -15,6 +16,12 @@ void sink_outcome_check(struct sink_sender *s, const struct call *call);
 
 /* Store the batch's only event as parked. */
 void sink_outcome_parked(struct sink_sender *s, const struct sink_batch *b);
+
+/* Record a gap in one channel, or in all if `channel` is empty. Returns what
+ * the receiver gets for it; NULL for erased events, which are not lost. */
+struct event *sink_outcome_gap(struct sink_sender *s,
+                               const struct answer_gap *gap,
+                               struct bytes channel);
 
 /* When a failed batch is retried at the earliest, in Unix time; 0: it is in
  * flight, or the time depends on another request. */

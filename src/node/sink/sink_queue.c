@@ -258,6 +258,14 @@ size_t sink_queue_prefer_newest(struct sink_queue *q, size_t count_max)
     return count;
 }
 
+static void take_item(struct sink_queue *q, struct sink_item *item)
+{
+    list_remove(&item->lane->in_turn);
+    item->lane->taken_count++;
+    item->taken = true;
+    end_wait(q, item);
+}
+
 size_t sink_queue_take(struct sink_queue *q,
                        size_t count_max,
                        size_t bytes_max,
@@ -280,9 +288,7 @@ size_t sink_queue_take(struct sink_queue *q,
                               is_gap(item) || is_gap(ret[0]))) {
                 return count;
             }
-            list_remove(&item->lane->in_turn);
-            item->lane->taken_count++;
-            end_wait(q, item);
+            take_item(q, item);
             q->taken_number = larger(q->taken_number, item->number);
             ret[count++] = item;
         }
@@ -293,6 +299,7 @@ size_t sink_queue_take(struct sink_queue *q,
 void sink_queue_return(struct sink_queue *q, struct sink_item *item)
 {
     item->lane->taken_count--;
+    item->taken = false;
     have_wait(q, item);
 }
 
@@ -322,6 +329,9 @@ void sink_queue_finish(struct sink_queue *q, struct sink_item *item)
 {
     struct sink_lane *lane = item->lane;
 
+    if (!item->taken) {
+        take_item(q, item);
+    }
     if (item == q->gap) {
         advance_gap(q);
     }

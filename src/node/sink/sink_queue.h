@@ -42,6 +42,7 @@ struct sink_item {
     struct vector *before; /* of a gap: the cursor while it is unfinished */
     uint64_t number;       /* from 1; 0: a parked event, which has no turn */
     uint64_t read_ms;
+    bool taken;
     bool refilled;
     bool aside;
 };
@@ -112,7 +113,7 @@ size_t sink_queue_take(struct sink_queue *q,
 /* A taken item waits again. Return the last of a lane first. */
 void sink_queue_return(struct sink_queue *q, struct sink_item *item);
 
-/* A taken item needs nothing more, and is freed. */
+/* An item, taken or not, needs nothing more, and is freed. */
 void sink_queue_finish(struct sink_queue *q, struct sink_item *item);
 
 /* All events before the gap are failing. If other channels wait behind the gap,

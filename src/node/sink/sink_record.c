@@ -7,7 +7,6 @@
 #include "base/cleanup.h"
 #include "base/hash.h"
 #include "base/larger.h"
-#include "proto/appsync/answer.h"
 #include "proto/appsync/cursor.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/outcome/sink_event.h"
@@ -88,6 +87,14 @@ static struct buffer new_value(void)
 
     buffer_init(&value, REGISTRY_VALUE_BYTES_MAX);
     return value;
+}
+
+const struct erasure_table *sink_record_erasures(const struct sink_record *r)
+{
+    const struct shard_options *o = &r->shard->options;
+
+    erasure_table_follow(o->erasures, o->registry);
+    return o->erasures;
 }
 
 struct config_sink *sink_record_config(const struct sink_record *r)
@@ -345,25 +352,30 @@ void sink_record_id(const struct event *event, char ret[TEXT_UUID_LEN + 1])
     ret[TEXT_UUID_LEN] = '\0';
 }
 
+static struct event *unless_erased(const struct sink_record *r,
+                                   struct event *event)
+{
+    if (event != NULL &&
+        erasure_table_covers_event(sink_record_erasures(r), event)) {
+        event_unref(event);
+        return NULL;
+    }
+    return event;
+}
+
+struct event *sink_record_read(const struct sink_record *r, struct bytes text)
+{
+    return unless_erased(r, sink_event_parse(text));
+}
+
 struct event *sink_record_parked(const struct sink_record *r,
                                  const char *id,
                                  struct sink_parking *ret)
 {
     CLEANUP(buffer_done) struct buffer value = new_value();
-    struct event *event;
-    struct bytes rest;
-    uint8_t skipped;
 
-    *ret = (struct sink_parking){0};
     (void)sink_record_get(r, SINK_RECORD_PARKED, id, &value);
-    rest = buffer_view(&value);
-    event = bytes_take_u16(&rest, &ret->status) ? sink_event_take(&rest) : NULL;
-    if (event != NULL && bytes_take_u64(&rest, &ret->time_ms) &&
-        bytes_take_u8(&rest, &skipped)) {
-        ret->skipped = skipped != 0;
-        (void)take_text(&rest, ret->reason, sizeof(ret->reason));
-    }
-    return event;
+    return unless_erased(r, sink_parked_parse(buffer_view(&value), ret));
 }
 
 void sink_record_put_parked(const struct sink_record *r,
@@ -373,16 +385,7 @@ void sink_record_put_parked(const struct sink_record *r,
     CLEANUP(buffer_done) struct buffer value = new_value();
     char id[TEXT_UUID_LEN + 1];
 
-    buffer_u16(&value, parking->status);
-    sink_event_print(&value,
-                     &(struct answer_event){.content = event->content,
-                                            .channel = event->channel,
-                                            .origin = event->origin,
-                                            .sequence = event->sequence,
-                                            .time_ms = event->time_ms});
-    buffer_u64(&value, parking->time_ms);
-    buffer_u8(&value, parking->skipped);
-    buffer_blob(&value, bytes_text(parking->reason));
+    sink_parked_print(event, parking, &value);
     check(!value.overflowed);
     sink_record_id(event, id);
     sink_record_put(r, SINK_RECORD_PARKED, id, buffer_view(&value));

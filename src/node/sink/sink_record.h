@@ -30,6 +30,7 @@
 #include "src/node/config/config_sink.h"
 #include "src/node/outcome/sink_attempts.h"
 #include "src/node/outcome/sink_ledger.h"
+#include "src/node/outcome/sink_parked.h"
 
 struct shard;
 
@@ -40,7 +41,7 @@ struct shard;
 #define SINK_RECORD_DROPPED "dropped"
 #define SINK_RECORD_TOTALS "~totals"
 #define SINK_RECORD_PAUSED "paused"
-#define SINK_RECORD_PARKED "parked"
+#define SINK_RECORD_PARKED SINK_PARKED_KIND
 #define SINK_RECORD_RETRY "retry"
 #define SINK_RECORD_REWOUND "rewound"
 #define SINK_RECORD_LEASE "~lease"
@@ -75,6 +76,9 @@ bool sink_record_next(const struct sink_record *r,
                       char id[REGISTRY_KEY_BYTES_MAX]);
 size_t sink_record_count(const struct sink_record *r, const char *kind);
 bool sink_record_any(const struct sink_record *r, const char *kind);
+
+/* The shard's erasures, brought up to date. */
+const struct erasure_table *sink_record_erasures(const struct sink_record *r);
 
 /* The compiled sink of that name, or NULL. The rules follow the registry with
  * a short delay, so an added one may be missing or out of date. */
@@ -159,17 +163,11 @@ void sink_record_put_lease(const struct sink_record *r,
 /* The id under which an event is parked: its identifier, with a NUL. */
 void sink_record_id(const struct event *event, char ret[TEXT_UUID_LEN + 1]);
 
-/* Why an event is parked. */
-struct sink_parking {
-    uint16_t status; /* of the last response */
+/* sink_event_parse(); NULL: the event was erased after its page was read. */
+struct event *sink_record_read(const struct sink_record *r, struct bytes text);
 
-    /* Older nodes leave the rest zero. */
-    uint64_t time_ms;
-    bool skipped;
-    char reason[CALL_FAILURE_BYTES_MAX];
-};
-
-/* The event is the caller's; NULL: none is parked with that id. */
+/* The event is the caller's; NULL: none is parked with that id, or it is
+ * erased. */
 struct event *sink_record_parked(const struct sink_record *r,
                                  const char *id,
                                  struct sink_parking *ret);

@@ -10,6 +10,7 @@
 #include "src/node/fanout/replay.h"
 #include "src/node/fanout/subscriber.h"
 #include "src/node/outcome/sink_event.h"
+#include "src/node/sink/sink_outcome.h"
 
 void sink_refill_init(struct sink_refill *r, struct sink_sender *sender)
 {
@@ -28,13 +29,17 @@ static void enqueue(struct client *client, struct event *event)
 {
     struct sink_refill *r = client->socket;
 
-    r->caught_up |= !sink_queue_refill(
-        &r->sender->queue, r->lane, client->shard->now.mono_ms, event);
+    r->caught_up |=
+        event != NULL &&
+        !sink_queue_refill(
+            &r->sender->queue, r->lane, client->shard->now.mono_ms, event);
 }
 
 static void add(struct client *client, struct bytes text)
 {
-    enqueue(client, sink_event_parse(text));
+    const struct sink_refill *r = client->socket;
+
+    enqueue(client, sink_record_read(r->sender->record, text));
 }
 
 static bool gap(struct subscription *s,
@@ -42,13 +47,9 @@ static bool gap(struct subscription *s,
                 const struct answer_gap *gap)
 {
     const struct sink_refill *r = s->client->socket;
-    struct shard *shard = s->client->shard;
 
-    shard_count(shard, sink_gaps, 1);
-    shard_tell(shard, SHARD_SINK_GAP, r->sender->record->name, gap->reason);
-    sink_ledger_gap(
-        &r->sender->ledger, &gap->from, &gap->to, r->lane->node.key);
-    enqueue(s->client, sink_event_of_gap(gap, now.wall_ms));
+    (void)now;
+    enqueue(s->client, sink_outcome_gap(r->sender, gap, r->lane->node.key));
     return true;
 }
 
@@ -81,7 +82,7 @@ static void end(struct subscription *s, struct moment now, enum problem problem)
 }
 
 static const struct format format = {
-    .print = sink_event_print,
+    .print = sink_event_print_keyed,
     .cursors = true,
     .unscoped = true,
     .add = add,
@@ -117,5 +118,19 @@ void sink_refill_pump(struct sink_refill *r)
                                         .pattern_count = 1,
                                         .after_place = shard->fanout->place}),
                      &start);
+    }
+}
+
+void sink_refill_tend(struct sink_refill *r)
+{
+    struct sink_sender *s = r->sender;
+    struct sink_queue *q = &s->queue;
+
+    if ((sink_queue_full(q) ||
+         q->refilled_bytes >= SINK_QUEUE_REFILL_BYTES_MAX) &&
+        !s->paused) {
+        sink_batch_shed(&s->batches,
+                        sink_pace_probes(&s->pace, SINK_PACE_FIRST) ||
+                            sink_pace_probes(&s->pace, SINK_PACE_RETRY));
     }
 }

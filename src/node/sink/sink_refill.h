@@ -22,4 +22,7 @@ void sink_refill_done(struct sink_refill *r);
 /* Ask for a page if a lane needs one. */
 void sink_refill_pump(struct sink_refill *r);
 
+/* A few times a second: make room if failing channels fill the queue. */
+void sink_refill_tend(struct sink_refill *r);
+
 #endif

@@ -125,14 +125,17 @@ static bool can_park(const struct sink_sender *s, const struct sink_batch *b)
         s->record, id, b->past.skipped ? SIZE_MAX : s->options->parked_max);
 }
 
-/* False: there is no room. The event is in the registry before the cursor
- * passes it. */
+/* False: there is no room, or the event is erased. It is in the registry before
+ * the cursor passes it. */
 static bool park(struct sink_sender *s, struct sink_batch *b)
 {
     const struct sink_item *item = b->items[0];
     bool skipped = b->past.skipped;
     char id[TEXT_UUID_LEN + 1];
 
+    if (sink_batch_has_erased(b, sink_record_erasures(s->record))) {
+        return false;
+    }
     sink_record_id(item->event, id);
     if (item->number == 0) {
         sink_record_remove(s->record, SINK_RECORD_RETRY, id);
@@ -252,6 +255,9 @@ static void on_answer(void *owner, const struct call *call)
     }
     if (s->backend->options.engine != NULL && b->past.failures == 0) {
         sink_call_report(s->record, call);
+    }
+    if (sink_batch_has_erased(b, sink_record_erasures(s->record))) {
+        s->erased_edition = 0; /* it was out of reach */
     }
     sink_outcome_batch(s, b, call);
     if (call_invoked(call, s->failure)) {
@@ -448,19 +454,6 @@ void sink_sender_pump(struct sink_sender *s)
         sent = s->retry_next && now_of(s) >= s->retry_ms
                    ? send_retry(s) || send_first(s)
                    : send_first(s) || send_retry(s);
-    }
-}
-
-void sink_sender_tend(struct sink_sender *s)
-{
-    struct sink_queue *q = &s->queue;
-
-    if ((sink_queue_full(q) ||
-         q->refilled_bytes >= SINK_QUEUE_REFILL_BYTES_MAX) &&
-        !s->paused) {
-        sink_batch_shed(&s->batches,
-                        sink_pace_probes(&s->pace, SINK_PACE_FIRST) ||
-                            sink_pace_probes(&s->pace, SINK_PACE_RETRY));
     }
 }
 

@@ -39,7 +39,8 @@ struct sink_sender {
     bool retry_next;       /* first tries and retries take turns, */
     uint64_t retry_ms;     /* but before this time first tries go first */
     struct sink_check check;
-    unsigned parked_run; /* events parked since the last delivery */
+    unsigned parked_run;     /* events parked since the last delivery */
+    uint64_t erased_edition; /* nothing that waits is erased up to it */
     uint64_t delivered;
     uint64_t gaps;
     uint64_t success_ms; /* Unix time */
@@ -69,9 +70,6 @@ void sink_sender_done(struct sink_sender *s);
 
 /* Send what is due, and set `due_ms`. */
 void sink_sender_pump(struct sink_sender *s);
-
-/* A few times a second: make room if failing channels fill the queue. */
-void sink_sender_tend(struct sink_sender *s);
 
 /* Send nothing, or continue at once. */
 void sink_sender_pause(struct sink_sender *s, bool paused);

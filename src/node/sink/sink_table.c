@@ -363,12 +363,13 @@ bool sink_table_find(const struct shard *shard,
                      const char *name,
                      struct sink_table_view *ret)
 {
-    const struct sink *s =
+    struct sink *s =
         shard->sinks != NULL
             ? (void *)map_find(&shard->sinks->by_name, bytes_text(name))
             : NULL;
 
     if (s != NULL) {
+        sink_attempts_erase(&s->attempts, sink_record_erasures(&s->record));
         ret->attempts = &s->attempts;
         ret->hash = s->config->hash;
         ret->sender = s->work != NULL ? sink_work_sender(s->work) : NULL;

@@ -24,6 +24,7 @@
 #include "src/node/fanout/subscriber.h"
 #include "src/node/fanout/subscription.h"
 #include "src/node/outcome/sink_event.h"
+#include "src/node/outcome/sink_redact.h"
 #include "src/node/sink/sink_blame.h"
 #include "src/node/sink/sink_outcome.h"
 #include "src/node/sink/sink_queue.h"
@@ -59,12 +60,31 @@ static void count_bytes(struct sink_work *w, size_t bytes)
     w->counted_bytes = bytes;
 }
 
+static void discard_erased(struct sink_sender *s)
+{
+    const struct erasure_table *erasures = sink_record_erasures(s->record);
+
+    if (s->erased_edition == erasures->added_edition) {
+        return;
+    }
+    s->erased_edition = erasures->added_edition;
+    sink_check_erase(&s->check, erasures);
+    if (sink_batch_erase(&s->batches, erasures)) {
+        sink_redact_cut(s->failure);
+    }
+    if (list_empty(&s->batches.failed)) {
+        s->failure[0] = '\0';
+        s->check.unanswered = 0;
+    }
+}
+
 /* What an operator has said holds for the next request, not the next tending.
  */
 void sink_work_pump(struct sink_work *w)
 {
     const struct sink_record *r = w->sender.record;
 
+    discard_erased(&w->sender);
     sink_sender_pause(
         &w->sender,
         w->halted || sink_record_get(r, SINK_RECORD_PAUSED, "", NULL) != 0 ||
@@ -102,7 +122,9 @@ static void enqueue(struct client *client,
 
 static void add(struct client *client, struct bytes text)
 {
-    enqueue(client, sink_event_parse(text), NULL);
+    const struct sink_work *w = client->socket;
+
+    enqueue(client, sink_record_read(w->sender.record, text), NULL);
 }
 
 /* A sink that keeps up takes events as a live subscriber does, so it gets those
@@ -120,6 +142,7 @@ static bool take(struct client *client, const struct event *event)
     copy->origin = event->origin;
     copy->sequence = event->sequence;
     copy->time_ms = event->time_ms;
+    copy->key_digest = event_key_digest(event->channel, event->key);
     enqueue(client, copy, NULL);
     w->sender.due_ms = client->shard->now.mono_ms;
     return true;
@@ -131,11 +154,10 @@ static bool gap(struct subscription *s,
 {
     struct sink_work *w = s->client->socket;
 
-    shard_count(s->client->shard, sink_gaps, 1);
-    shard_tell(
-        s->client->shard, SHARD_SINK_GAP, w->config->options.name, gap->reason);
-    sink_ledger_gap(&w->sender.ledger, &gap->from, &gap->to, bytes_of(NULL, 0));
-    enqueue(s->client, sink_event_of_gap(gap, now.wall_ms), &gap->to);
+    (void)now;
+    enqueue(s->client,
+            sink_outcome_gap(&w->sender, gap, bytes_of(NULL, 0)),
+            &gap->to);
     return true;
 }
 
@@ -161,7 +183,7 @@ static void end(struct subscription *s, struct moment now, enum problem problem)
 }
 
 static const struct format format = {
-    .print = sink_event_print,
+    .print = sink_event_print_keyed,
     .cursors = true,
     .unscoped = true,
     .take = take,
@@ -426,7 +448,7 @@ bool sink_work_tend(struct sink_work *w, bool keeps_cursor)
     }
     if (w->subscription != NULL) {
         take_commands(w);
-        sink_sender_tend(s);
+        sink_refill_tend(&w->refill);
     }
     if (keeps_cursor) {
         keep_cursor(w);

@@ -19,6 +19,7 @@ static enum explain_level level_of_sink(struct bytes sink)
     } levels[] = {
         {"delivered", EXPLAIN_GOOD},
         {"before_start", EXPLAIN_INFO},
+        {"erased", EXPLAIN_INFO},
         {"pending", EXPLAIN_WAITING},
         {"retrying", EXPLAIN_WAITING},
         {"parked", EXPLAIN_BAD},

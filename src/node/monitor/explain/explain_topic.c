@@ -79,7 +79,9 @@ static bool next_sink(struct shard *shard, struct survey_part *part)
         .origin = s->event.name.origin,
         .sequence = s->event.name.sequence,
         .channel = channel_name_view(&s->channel),
-        .admin = json_value_true(json_value_find(part->question, "admin"))};
+        .admin = json_value_true(json_value_find(part->question, "admin")),
+        .key_digest = s->location.key_digest,
+        .erased = s->location.state == EVENT_LOCATION_ERASED};
 
     return !s->location.duplicate &&
            sink_fate_next(shard, &event, &s->sink_index, &part->out);

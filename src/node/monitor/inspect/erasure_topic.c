@@ -140,7 +140,8 @@ static bool step_status(struct shard *shard, struct survey_part *part)
         return false;
     }
     if (entry == NULL || o->progress == NULL ||
-        o->progress->wiped < entry->edition) {
+        o->progress->wiped < entry->edition ||
+        o->progress->swept < entry->edition) {
         buffer_printf(&part->out,
                       "{\"%s\":[\"%016" PRIx64 "\"]}",
                       entry == NULL ? "lacking" : "scrubbing",

@@ -23,10 +23,11 @@ enum rank {
     RANK_NOTHING,
     RANK_UNKNOWN,
     RANK_UNWORKED,
-    RANK_STORED,   /* by the registry, which may lag */
-    RANK_LIVE,     /* by the node that runs the sink */
-    RANK_ACCEPTED, /* by a successful request, on whichever node */
-    RANK_PARKED,   /* a later delivery would have unparked it */
+    RANK_STORED,             /* by the registry, which may lag */
+    RANK_LIVE,               /* by the node that runs the sink */
+    RANK_ACCEPTED,           /* by a successful request, on whichever node */
+    RANK_PARKED,             /* a later delivery would have unparked it */
+    RANK_ERASED = RANK_LIVE, /* older nodes have the same numbers */
 };
 
 struct fate {
@@ -46,6 +47,7 @@ struct fate_query {
     struct bytes channel;
     char id[TEXT_UUID_LEN + 1];
     struct sink_parking parking;
+    bool erased;
 };
 
 static struct fate fate_of(const char *state,
@@ -257,6 +259,12 @@ static struct fate judge(struct fate_query *q)
         f.time_ms = a->time_ms + a->duration_ms;
         return f;
     }
+    if (q->erased) {
+        return fate_of("erased",
+                       RANK_ERASED,
+                       "The event was erased, so the sink does not send it. "
+                       "It may have delivered it before that.");
+    }
     if (q->config->error != NULL) {
         return fate_of("unknown",
                        RANK_NOTHING,
@@ -368,6 +376,12 @@ bool sink_fate_next(struct shard *shard,
     }
     event_uuid(event->origin, event->sequence, id);
     text_uuid(id, q.id);
+    q.erased = event->erased ||
+               erasure_table_covers(sink_record_erasures(&q.record),
+                                    &(struct erasure_event){event->channel,
+                                                            event->origin,
+                                                            event->sequence,
+                                                            event->key_digest});
     (void)sink_table_find(shard, q.record.name, &q.view);
 
     /* A sender with another definition is about to be replaced. */

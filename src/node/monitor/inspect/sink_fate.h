@@ -24,6 +24,8 @@ struct sink_fate_event {
     uint64_t sequence;
     struct bytes channel; /* as the log has it, with the API's prefix */
     bool admin;           /* who asks */
+    uint64_t key_digest;  /* 0: it has no key, or the log lacks it */
+    bool erased;          /* by its record */
 };
 
 /* In a node's first shard; in any other it appends nothing. Append to an open
