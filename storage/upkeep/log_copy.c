@@ -12,8 +12,6 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
-#define PART_BYTES ((size_t)1 << 20)
-
 /* More than the pages of a full journal's records. */
 #define JOURNAL_ROOM_BYTES (4 * JOURNAL_BYTES_MAX)
 
@@ -81,11 +79,12 @@ static int end_part(struct log *log, struct copier *c)
 {
     bool is_short;
 
-    if (log_directory_is_detached(log)) {
-        return ESTALE;
-    }
     c->write_error = mdb_txn_commit(c->txn);
     c->txn = NULL;
+    /* The commit is where a slow destination makes the copy wait. */
+    if (c->write_error == 0 && log_directory_is_detached(log)) {
+        return ESTALE;
+    }
     c->crowded = disk_room(log, &is_short) < c->room_before / 2 && is_short;
     return c->crowded ? ENOSPC : c->write_error;
 }
@@ -127,7 +126,7 @@ static int copy_record(struct log_walker *w, struct copier *c)
     value.mv_size = smaller(value.mv_size, LOG_RECORD_BYTES_MAX);
     c->part_bytes += w->value.mv_size;
     error = log_txn_put(c->cursor, w->place, &value, MDB_APPEND);
-    if (error == 0 && c->part_bytes >= PART_BYTES) {
+    if (error == 0 && c->part_bytes >= LOG_COPY_PART_BYTES) {
         error = end_part(w->log, c);
         error = error != 0 ? error : begin_part(w->log, c);
     }

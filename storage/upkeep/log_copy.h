@@ -6,6 +6,10 @@
 
 #include "storage/log/log.h"
 
+/* A copy is written in parts of this size. It notices between two parts that the
+ * node has detached it; within one, LMDB may crash on the reused pages. */
+#define LOG_COPY_PART_BYTES ((size_t)1 << 20)
+
 /* Says of each readable record whether it is copied as a blank one. */
 typedef enum event_blank log_copy_filter(void *context,
                                          uint64_t place,

@@ -47,6 +47,7 @@ struct beside {
     int end;
     uint8_t appends; /* with each part */
     const char *copy;
+    size_t records;
     size_t parts;
 };
 
@@ -78,16 +79,18 @@ static void end(struct beside *b)
     tap_equal(status, 0);
 }
 
-/* The node appends after every tenth record. */
+/* The node appends while each part is written. */
 static enum event_blank take(void *context,
                              uint64_t place,
                              const struct record *record)
 {
     struct beside *b = context;
-    uint8_t count = place % 10 == 0 ? b->appends : 0;
+    bool ends = ++b->records % (LOG_COPY_PART_BYTES / EVENT_BYTES + 1) == 0;
+    uint8_t count = ends ? b->appends : 0;
 
+    (void)place;
     (void)record;
-    b->parts += place % 10 == 0;
+    b->parts += ends;
     if (count > 0) {
         tap_equal(write(b->end, &count, 1), 1);
         tap_equal(read(b->end, &count, 1), 1);
@@ -100,7 +103,7 @@ static int copy(struct beside *b)
     char path[300];
 
     b->copy = fixture_dir();
-    b->parts = 0;
+    b->records = b->parts = 0;
     tap_equal(mkdir(b->copy, 0700), 0);
     snprintf(path, sizeof(path), "%s/data.mdb", b->copy);
     return log_copy(b->log, path, take, b, NULL);

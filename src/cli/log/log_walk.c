@@ -52,7 +52,8 @@ static bool is_hidden(const struct log_walk *w,
                       const struct record *r)
 {
     return r->blank != EVENT_NOT_BLANK ||
-           log_scrubber_judge(w->scrubber, place, r) == EVENT_BLANK_ERASED;
+           (w->scrubber != NULL &&
+            log_scrubber_judge(w->scrubber, place, r) == EVENT_BLANK_ERASED);
 }
 
 static bool visit(uint64_t place, const struct record *r, void *context)

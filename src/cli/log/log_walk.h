@@ -13,7 +13,7 @@ struct log_scrubber;
 
 struct log_walk {
     struct log *log;               /* borrowed */
-    struct log_scrubber *scrubber; /* with `print`: knows the erasures */
+    struct log_scrubber *scrubber; /* knows the erasures; may be NULL */
     bool print;     /* a line of JSON for each event, on standard output */
     bool content;   /* with what was published */
     uint64_t left;  /* stops after so many events */

@@ -292,7 +292,7 @@ static struct bytes subject_of(struct modes *m, const struct mode_ask *ask)
     buffer_u64(&m->text, mode_api(m, ask)->auth->lambda_source);
     buffer_u8(&m->text,
               connect                        ? RIGHT_CONNECT
-              : rights_of_writer(ask->right) ? ask->right
+              : rights_of_writer(ask->right) ? (uint8_t)ask->right
                                              : RIGHT_SUBSCRIBE);
     buffer_blob(&m->text,
                 connect ? bytes_of(NULL, 0)
