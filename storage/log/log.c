@@ -45,15 +45,15 @@ void log_close(struct log *log)
         close(log->lock_fd);
     }
     index_free(log->index);
-    key_table_done(&log->keys);
-    buffer_done(&log->shared_hashes);
+    key_table_done(&log->keys.table);
+    buffer_done(&log->keys.shared_hashes);
     duplicates_done(&log->duplicates);
     pthread_rwlock_destroy(&log->map_lock);
-    pthread_mutex_destroy(&log->keys_lock);
+    pthread_mutex_destroy(&log->keys.lock);
     pthread_mutex_destroy(&log->known_lock);
     log_window_done(log);
     log_thin_done(log);
-    free(log->corrupt);
+    free(log->damage.records);
     for (size_t n = 0; n < log->origin_count; n++) {
         log_origin_free(&log->origins[n]);
     }
@@ -71,12 +71,12 @@ struct index *log_index(struct log *log)
 void log_reserve(struct log *log, uint64_t sequence)
 {
     check(!log->read_only);
-    log->reserve_next = sequence;
+    log->reservation.next = sequence;
 }
 
 uint64_t log_reserved(const struct log *log)
 {
-    return log->reserved;
+    return log->reservation.stored;
 }
 
 /* What only a read transaction can tell. */
@@ -104,11 +104,11 @@ static void stat_known(struct log *log, struct log_stat *stat)
     stat->origin = log->origin;
     stat->last_sequence = own == NULL ? 0 : own->sequence;
     stat->last_place = log->last_place;
-    stat->reserved = log->reserved;
-    stat->corrupt_count = log->corrupt_count;
-    stat->evicted_count = log->evicted_count;
-    stat->journal_error = log->journal_error;
-    stat->journal_lost = log->journal_lost;
+    stat->reserved = log->reservation.stored;
+    stat->corrupt_count = log->damage.count;
+    stat->evicted_count = log->thinning.evicted_count;
+    stat->journal_error = log->journaling.error;
+    stat->journal_lost = log->journaling.lost;
 }
 
 void log_stat(struct log *log, struct log_stat *ret)
@@ -117,9 +117,9 @@ void log_stat(struct log *log, struct log_stat *ret)
                             .record_bytes = index_bytes(log->index),
                             .index_bytes = index_memory(log->index) +
                                            log_origin_partition_bytes(log),
-                            .opened_format = log->opened_format,
-                            .bytes_max = log->bytes_max,
-                            .index_bytes_max = log->index_bytes_max};
+                            .opened_format = log->format.opened,
+                            .bytes_max = log->budget.bytes_max,
+                            .index_bytes_max = log->budget.index_bytes_max};
 
     (void)log_read_events(log, stat_events, &stat);
     stat_known(log, &stat);

@@ -66,8 +66,8 @@ static int press(struct log *log, MDB_cursor *cursor, void *context)
     uint64_t window = log_grow_window(log, mdb_cursor_txn(cursor));
     uint64_t room = 2 * *pages * log->page_bytes + window / 16;
 
-    log->trim_floor = window - smaller(room, window / 4);
-    log->pressed = true;
+    log->budget.trim_floor = window - smaller(room, window / 4);
+    log->budget.pressed = true;
     return 0;
 }
 
@@ -76,9 +76,9 @@ int log_append_failed(struct log *log,
                       uint64_t pages,
                       struct why *why)
 {
-    if (error == MDB_MAP_FULL && log->map_error != 0) {
+    if (error == MDB_MAP_FULL && log->room.map_error != 0) {
         /* The disk has room, so no event is deleted for this. */
-        return log_error_map(log, log->map_error, why);
+        return log_error_map(log, log->room.map_error, why);
     }
     if (log_error_is_room(log, error)) {
         if (!log_readers_make_room(log)) {
@@ -135,8 +135,8 @@ void log_append_settle(struct log *log,
     log->last_place += count;
     log_visible_appended(log, events, count);
     log->visible_ahead = false;
-    if (log->reserve_next > log->reserved) {
-        log->reserved = log->reserve_next;
+    if (log->reservation.next > log->reservation.stored) {
+        log->reservation.stored = log->reservation.next;
     }
 }
 
@@ -148,14 +148,14 @@ static int store(struct log *log,
                  struct why *why)
 {
     uint64_t pages = COPIED_PAGES + size.pages;
-    bool has_room = log_grow_prepare(log, log->journal_pages + pages);
+    bool has_room = log_grow_prepare(log, log->journaling.pages + pages);
     int error = MDB_MAP_FULL;
 
     /* Only a transaction changes the format. */
-    log->blank_format |= size.blank != 0;
-    if (has_room && log->journaled && !f->moves && size.blank == 0) {
+    log->format.blank |= size.blank != 0;
+    if (has_room && log->format.journal && !f->moves && size.blank == 0) {
         error = log_journal_write(log, f->events, f->count, size.record_bytes);
-        log->journal_pages += error == 0 ? size.pages : 0;
+        log->journaling.pages += error == 0 ? size.pages : 0;
     } else if (has_room) {
         log_journal_create(log);
     }
@@ -186,7 +186,7 @@ static void move_spared(struct log *log, uint64_t record_bytes)
     struct log_expiry *e = &log->expiry;
 
     e->next_bytes += record_bytes;
-    if (e->next_bytes > log->bytes_max / SPARED_PART) {
+    if (e->next_bytes > log->budget.bytes_max / SPARED_PART) {
         e->spared_after = e->next_place;
         e->next_place = log->last_place;
         e->next_bytes = 0;
@@ -222,9 +222,9 @@ int log_append(struct log *log,
     }
     log_append_settle(log, events, count);
     move_spared(log, size.record_bytes);
-    if (log->pressed) {
-        log->pressed = false;
-        log->trim_floor = UINT64_MAX;
+    if (log->budget.pressed) {
+        log->budget.pressed = false;
+        log->budget.trim_floor = UINT64_MAX;
     }
     return 0;
 }

@@ -8,12 +8,12 @@
 /* Where `place` stands, or would stand, among them. */
 static size_t rank_of(const struct log *log, uint64_t place)
 {
-    return RANK_OF(log->corrupt, log->corrupt_count, place, place);
+    return RANK_OF(log->damage.records, log->damage.count, place, place);
 }
 
 static bool is_at(const struct log *log, size_t rank, uint64_t place)
 {
-    return rank < log->corrupt_count && log->corrupt[rank].place == place;
+    return rank < log->damage.count && log->damage.records[rank].place == place;
 }
 
 void log_corrupt_note(struct log *log, uint64_t place)
@@ -21,17 +21,18 @@ void log_corrupt_note(struct log *log, uint64_t place)
     HOLD(&log->known_lock);
     size_t rank = rank_of(log, place);
 
-    if (is_at(log, rank, place) || log->corrupt_count == LOG_CORRUPT_MAX) {
+    if (is_at(log, rank, place) || log->damage.count == LOG_CORRUPT_MAX) {
         return;
     }
-    log->corrupt = alloc_resize(
-        log->corrupt, (log->corrupt_count + 1) * sizeof(*log->corrupt));
-    memmove(log->corrupt + rank + 1,
-            log->corrupt + rank,
-            (log->corrupt_count - rank) * sizeof(*log->corrupt));
-    log->corrupt[rank] =
+    log->damage.records =
+        alloc_resize(log->damage.records,
+                     (log->damage.count + 1) * sizeof(*log->damage.records));
+    memmove(log->damage.records + rank + 1,
+            log->damage.records + rank,
+            (log->damage.count - rank) * sizeof(*log->damage.records));
+    log->damage.records[rank] =
         (struct log_corrupt){.place = place, .nameless = !log->scanned};
-    log->corrupt_count++;
+    log->damage.count++;
 }
 
 void log_corrupt_forget(struct log *log, uint64_t place)
@@ -40,10 +41,10 @@ void log_corrupt_forget(struct log *log, uint64_t place)
     size_t rank = rank_of(log, place);
 
     if (is_at(log, rank, place)) {
-        log->corrupt_count--;
-        memmove(log->corrupt + rank,
-                log->corrupt + rank + 1,
-                (log->corrupt_count - rank) * sizeof(*log->corrupt));
+        log->damage.count--;
+        memmove(log->damage.records + rank,
+                log->damage.records + rank + 1,
+                (log->damage.count - rank) * sizeof(*log->damage.records));
     }
 }
 
@@ -51,16 +52,16 @@ bool log_corrupt_between(const struct log *log, uint64_t after, uint64_t before)
 {
     size_t rank = rank_of(log, after + 1);
 
-    return rank < log->corrupt_count && log->corrupt[rank].place < before;
+    return rank < log->damage.count && log->damage.records[rank].place < before;
 }
 
 uint64_t log_corrupt_next(struct log *log, uint64_t from, bool nameless)
 {
     HOLD(&log->known_lock);
 
-    for (size_t rank = rank_of(log, from); rank < log->corrupt_count; rank++) {
-        if (log->corrupt[rank].nameless || !nameless) {
-            return log->corrupt[rank].place;
+    for (size_t rank = rank_of(log, from); rank < log->damage.count; rank++) {
+        if (log->damage.records[rank].nameless || !nameless) {
+            return log->damage.records[rank].place;
         }
     }
     return UINT64_MAX;

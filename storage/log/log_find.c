@@ -17,7 +17,7 @@
 /* The seed is secret, so nobody can choose channels and keys that are alike. */
 static uint64_t hash_of(const struct log *log, uint64_t digest)
 {
-    uint64_t state = digest ^ log->key_seed;
+    uint64_t state = digest ^ log->keys.seed;
 
     return splitmix_next(&state);
 }
@@ -27,25 +27,26 @@ void log_find_add(struct log *log, uint64_t digest, uint64_t place)
     if (digest != 0 && !log->read_only) {
         uint64_t hash = hash_of(log, digest);
         uint64_t others[PLACES_MAX - 1];
-        size_t count = key_table_find(&log->keys, hash, others, PLACES_MAX - 1);
+        size_t count =
+            key_table_find(&log->keys.table, hash, others, PLACES_MAX - 1);
 
         if (count > 0) {
-            buffer_u64(&log->shared_hashes, hash);
-            buffer_u64(&log->shared_hashes,
+            buffer_u64(&log->keys.shared_hashes, hash);
+            buffer_u64(&log->keys.shared_hashes,
                        count == PLACES_MAX - 1 ? place : 0);
         }
         if (count < PLACES_MAX - 1) {
-            HOLD(&log->keys_lock);
-            key_table_add(&log->keys, hash, place);
+            HOLD(&log->keys.lock);
+            key_table_add(&log->keys.table, hash, place);
         }
     }
 }
 
 static void remove_key(struct log *log, uint64_t hash, uint64_t place)
 {
-    HOLD(&log->keys_lock);
+    HOLD(&log->keys.lock);
 
-    key_table_remove(&log->keys, hash, place);
+    key_table_remove(&log->keys.table, hash, place);
 }
 
 void log_find_forget(struct log *log, uint64_t digest, uint64_t place)
@@ -108,7 +109,7 @@ static void link_equal(struct log *log, const struct alike *alike, size_t first)
  * log_find_key() report that failure. */
 void log_find_link(struct log *log)
 {
-    struct bytes rest = buffer_view(&log->shared_hashes);
+    struct bytes rest = buffer_view(&log->keys.shared_hashes);
     uint64_t hash;
     uint64_t extra; /* a place that is not in the table; 0: none */
 
@@ -117,7 +118,8 @@ void log_find_link(struct log *log)
     }
     while (bytes_take_u64(&rest, &hash) && bytes_take_u64(&rest, &extra)) {
         uint64_t places[PLACES_MAX];
-        size_t count = key_table_find(&log->keys, hash, places, PLACES_MAX - 1);
+        size_t count =
+            key_table_find(&log->keys.table, hash, places, PLACES_MAX - 1);
         struct alike alike;
 
         places[count] = extra;
@@ -129,7 +131,7 @@ void log_find_link(struct log *log)
         link_equal(
             log, &alike, extra > 0 && alike.count > 1 ? alike.count - 1 : 1);
     }
-    buffer_clear(&log->shared_hashes);
+    buffer_clear(&log->keys.shared_hashes);
 }
 
 bool log_find_any_duplicate(struct log *log)
@@ -181,9 +183,9 @@ static bool compare(uint64_t place, const struct record *record, void *context)
 
 static size_t find_places(struct log *log, uint64_t hash, uint64_t *ret)
 {
-    HOLD(&log->keys_lock);
+    HOLD(&log->keys.lock);
 
-    return key_table_find(&log->keys, hash, ret, PLACES_MAX);
+    return key_table_find(&log->keys.table, hash, ret, PLACES_MAX);
 }
 
 int log_find_key(struct log *log,

@@ -65,12 +65,12 @@ static struct flush_result result_of(const struct log *log,
 {
     const uint64_t before = log->journal.start.generation;
     struct flush_result r = {
-        .engine = log->engine_format,
+        .engine = log->format.engine,
         .node_place =
-            log->engine_format ? log->journal_node_place : log->last_place,
+            log->format.engine ? log->journaling.node_place : log->last_place,
         .journaled = log->journal.fd >= 0 && !f->closes,
         .start = {.generation = hash_seeded(bytes_of(&before, sizeof(before)),
-                                            log->key_seed),
+                                            log->keys.seed),
                   .place = log->last_place + f->count + 1,
                   .bytes = log->journal.bytes}};
 
@@ -89,12 +89,12 @@ static int put_state(struct log *log,
                      const struct log_flush *f,
                      const struct flush_result *r)
 {
-    uint64_t reserved =
-        larger(log->reserved, f->count > 0 ? log->reserve_next : 0);
+    uint64_t reserved = larger(log->reservation.stored,
+                               f->count > 0 ? log->reservation.next : 0);
     int error = log_meta_save_format(
         log, txn, r->engine, r->journaled ? &r->start : NULL);
 
-    if (error == 0 && r->engine && (r->node_place > 0 || !log->engine_format)) {
+    if (error == 0 && r->engine && (r->node_place > 0 || !log->format.engine)) {
         error = log_meta_save_node_place(log, txn, r->node_place);
     }
     if (error == 0) {
@@ -146,10 +146,10 @@ int log_flush(struct log *log, const struct log_flush *f)
     pthread_rwlock_wrlock(&log->map_lock);
     journal_restart(&log->journal, r.start);
     pthread_rwlock_unlock(&log->map_lock);
-    log->journaled = r.journaled;
-    log->journal_pages = 0;
-    log->journal_node_place = 0;
-    log->engine_format = r.engine;
+    log->format.journal = r.journaled;
+    log->journaling.pages = 0;
+    log->journaling.node_place = 0;
+    log->format.engine = r.engine;
     log->taken.saved = true;
     return 0;
 }
@@ -185,7 +185,7 @@ int log_flush_origins(struct log *log, const struct vector_entry *skip)
             log_txn_end(txn, log_meta_save_origins(log, txn, skip, &engine));
     }
     if (error == 0) {
-        log->engine_format = engine;
+        log->format.engine = engine;
     }
     return error;
 }
@@ -197,7 +197,7 @@ int log_flush_journal(struct log *log)
 
 int log_flush_close(struct log *log)
 {
-    int error = log->journaled ? flush_journal(log, true) : 0;
+    int error = log->format.journal ? flush_journal(log, true) : 0;
 
     if (error == 0) {
         log_journal_remove(log);

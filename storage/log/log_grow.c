@@ -111,40 +111,42 @@ static int probe_map(struct log *log, uint64_t bytes)
 static bool set_limit(struct log *log, uint64_t bytes)
 {
     bytes = round_up(larger(bytes, log_grow_used(log)), log->page_bytes);
-    log->map_error = bytes == log->limit_bytes ? 0 : probe_map(log, bytes);
-    if (bytes != log->limit_bytes && log->map_error == 0) {
+    log->room.map_error =
+        bytes == log->room.limit_bytes ? 0 : probe_map(log, bytes);
+    if (bytes != log->room.limit_bytes && log->room.map_error == 0) {
         pthread_rwlock_wrlock(&log->map_lock);
         log_grow_remap(log, bytes);
-        log->limit_bytes = bytes;
+        log->room.limit_bytes = bytes;
         pthread_rwlock_unlock(&log->map_lock);
     }
-    return log->map_error == 0;
+    return log->room.map_error == 0;
 }
 
 /* Bytes that are used once LMDB has the journal's records, at most. */
 static uint64_t promised(struct log *log)
 {
-    return log_grow_used(log) + log->journal_pages * log->page_bytes;
+    return log_grow_used(log) + log->journaling.pages * log->page_bytes;
 }
 
 /* Where the file may end at most: a log whose budget was cut is longer than its
  * new map. */
 static uint64_t end_max(struct log *log)
 {
-    return larger(log->map_bytes, promised(log)) + log->reserve_bytes;
+    return larger(log->room.map_bytes, promised(log)) + log->room.reserve_bytes;
 }
 
 /* A window within its budget may lie scattered, and grows by a batch before it
  * is trimmed. */
 int log_grow_init(struct log *log, struct why *why)
 {
-    uint64_t bytes = log->bytes_max + log->bytes_max / 4 + LOG_BATCH_BYTES_MAX;
+    uint64_t bytes =
+        log->budget.bytes_max + log->budget.bytes_max / 4 + LOG_BATCH_BYTES_MAX;
     int error;
 
-    log->reserve_bytes =
-        round_up(RESERVE_BYTES(log->bytes_max), log->page_bytes);
-    log->map_bytes = round_up(bytes, log->page_bytes);
-    log->file_bytes = file_bytes_now(log);
+    log->room.reserve_bytes =
+        round_up(RESERVE_BYTES(log->budget.bytes_max), log->page_bytes);
+    log->room.map_bytes = round_up(bytes, log->page_bytes);
+    log->room.file_bytes = file_bytes_now(log);
     error = probe_map(log, end_max(log));
     if (error != 0) {
         return log_error_map(log, error, why);
@@ -155,11 +157,11 @@ int log_grow_init(struct log *log, struct why *why)
 
 static void allocate(struct log *log, uint64_t end)
 {
-    if (end > log->file_bytes) {
+    if (end > log->room.file_bytes) {
         (void)posix_fallocate(data_fd(log),
-                              (off_t)log->file_bytes,
-                              (off_t)(end - log->file_bytes));
-        log->file_bytes = file_bytes_now(log);
+                              (off_t)log->room.file_bytes,
+                              (off_t)(end - log->room.file_bytes));
+        log->room.file_bytes = file_bytes_now(log);
     }
 }
 
@@ -167,7 +169,7 @@ static void allocate(struct log *log, uint64_t end)
  * not fit, what is needed may. */
 static void extend(struct log *log, uint64_t end)
 {
-    if (end > log->file_bytes) {
+    if (end > log->room.file_bytes) {
         allocate(log, smaller(round_up(end, GROW_STEP_BYTES), end_max(log)));
         allocate(log, end);
     }
@@ -179,11 +181,11 @@ bool log_grow_prepare(struct log *log, uint64_t pages)
     uint64_t wanted = used + pages * log->page_bytes;
     uint64_t room;
 
-    extend(log, smaller(wanted + log->reserve_bytes, end_max(log)));
-    room = log->file_bytes > log->reserve_bytes
-               ? log->file_bytes - log->reserve_bytes
+    extend(log, smaller(wanted + log->room.reserve_bytes, end_max(log)));
+    room = log->room.file_bytes > log->room.reserve_bytes
+               ? log->room.file_bytes - log->room.reserve_bytes
                : 0;
-    room = smaller(room, log->map_bytes);
+    room = smaller(room, log->room.map_bytes);
     if (wanted > room) {
         (void)set_limit(log, room);
     } else if (!set_limit(log, end_max(log))) {
@@ -192,25 +194,25 @@ bool log_grow_prepare(struct log *log, uint64_t pages)
 
         (void)set_limit(log, smaller(ahead, room));
     }
-    return wanted <= smaller(room, log->limit_bytes);
+    return wanted <= smaller(room, log->room.limit_bytes);
 }
 
 bool log_grow_use_reserve(struct log *log)
 {
-    uint64_t before = log->limit_bytes;
+    uint64_t before = log->room.limit_bytes;
 
-    extend(log, smaller(promised(log) + log->reserve_bytes, end_max(log)));
-    (void)set_limit(log, smaller(log->file_bytes, end_max(log)));
-    return log->limit_bytes > before;
+    extend(log, smaller(promised(log) + log->room.reserve_bytes, end_max(log)));
+    (void)set_limit(log, smaller(log->room.file_bytes, end_max(log)));
+    return log->room.limit_bytes > before;
 }
 
 bool log_grow_release(struct log *log, uint64_t bytes)
 {
-    if (log->file_bytes < promised(log) + bytes ||
-        ftruncate(data_fd(log), (off_t)(log->file_bytes - bytes)) != 0) {
+    if (log->room.file_bytes < promised(log) + bytes ||
+        ftruncate(data_fd(log), (off_t)(log->room.file_bytes - bytes)) != 0) {
         return false;
     }
-    log->file_bytes -= bytes;
-    (void)set_limit(log, smaller(log->limit_bytes, log->file_bytes));
+    log->room.file_bytes -= bytes;
+    (void)set_limit(log, smaller(log->room.limit_bytes, log->room.file_bytes));
     return true;
 }

@@ -33,7 +33,7 @@ static void note_error(struct log *log, int error)
 {
     HOLD(&log->known_lock);
 
-    log->journal_error = error;
+    log->journaling.error = error;
 }
 
 int log_journal_load(struct log *log)
@@ -60,12 +60,12 @@ static void take_state(void *context, uint64_t first_place, struct bytes state)
 
     if (!bytes_take_u64(&state, &taken_ms) ||
         !bytes_take_u64(&state, &reserved) ||
-        !bytes_take_u64(&state, &log->journal_node_place) ||
+        !bytes_take_u64(&state, &log->journaling.node_place) ||
         !bytes_take_u64(&state, &shown)) {
         return;
     }
     log_taken_replay(&log->taken, first_place - 1, taken_ms);
-    log->reserved = larger(log->reserved, reserved);
+    log->reservation.stored = larger(log->reservation.stored, reserved);
     log->visible.all = shown == 0;
     log->visible.vector.count = 0;
     while (bytes_take_u64(&state, &e.origin) &&
@@ -92,7 +92,7 @@ int log_journal_recover(struct log *log, int error, struct why *why)
                                               .on_entry = take_state,
                                               .context = log};
 
-    if (!log->journaled) {
+    if (!log->format.journal) {
         return 0;
     }
     if (error != 0 && error != ENOENT) {
@@ -100,14 +100,15 @@ int log_journal_recover(struct log *log, int error, struct why *why)
             log, error, "cannot read the journal of the log", why);
     }
     journal_load_records(&log->journal, &recovery);
-    log->journal_lost = is_short(log) || journal_load_is_newer(&log->journal);
+    log->journaling.lost =
+        is_short(log) || journal_load_is_newer(&log->journal);
     log->last_place = larger(log->last_place, journal_end(&log->journal) - 1);
-    if (log->engine_format && log->journal_node_place > 0) {
-        log->opened_node_place = log->journal_node_place;
+    if (log->format.engine && log->journaling.node_place > 0) {
+        log->opened_node_place = log->journaling.node_place;
     }
     if (journal_count(&log->journal) > 0) {
         /* Pages are about half full at worst. */
-        log->journal_pages = 2 * log->journal.bytes / log->page_bytes;
+        log->journaling.pages = 2 * log->journal.bytes / log->page_bytes;
     }
     return 0;
 }
@@ -115,14 +116,15 @@ int log_journal_recover(struct log *log, int error, struct why *why)
 void log_journal_create(struct log *log)
 {
     AUTO_FREE char *path = NULL;
-    uint64_t bytes = smaller(log->bytes_max / JOURNAL_PART, JOURNAL_BYTES_MAX);
+    uint64_t bytes =
+        smaller(log->budget.bytes_max / JOURNAL_PART, JOURNAL_BYTES_MAX);
     int error;
 
-    if (log->journaled || log->journal.fd >= 0) {
+    if (log->format.journal || log->journal.fd >= 0) {
         return;
     }
-    if (log->journal_retry > 0) {
-        log->journal_retry--;
+    if (log->journaling.retry > 0) {
+        log->journaling.retry--;
         return;
     }
     path = log_directory_path(log, JOURNAL_NAME);
@@ -133,14 +135,14 @@ void log_journal_create(struct log *log)
     }
     if (error != 0) {
         journal_remove(&log->journal, path);
-        log->journal_retry = RETRY_APPENDS;
+        log->journaling.retry = RETRY_APPENDS;
     }
     note_error(log, error);
 }
 
 int log_journal_wipe(struct log *log)
 {
-    if (log->journaled) {
+    if (log->format.journal) {
         return journal_wipe(&log->journal);
     }
     log_journal_remove(log);
@@ -163,7 +165,8 @@ static struct bytes encode_state(const struct log *log,
     size_t count = 0;
 
     words[count++] = htole64(log_taken_last_ms(&log->taken));
-    words[count++] = htole64(larger(log->reserved, log->reserve_next));
+    words[count++] =
+        htole64(larger(log->reservation.stored, log->reservation.next));
     words[count++] = htole64(node_place);
     words[count++] = htole64(log->visible.all ? 0 : 1);
     for (size_t n = 0; !log->visible.all && n < shown->count; n++) {
@@ -180,14 +183,14 @@ int log_journal_write(struct log *log,
                       size_t count,
                       size_t record_bytes)
 {
-    uint64_t node_place = log->journal_node_place;
+    uint64_t node_place = log->journaling.node_place;
     uint64_t words[STATE_WORDS_MAX];
     int error;
 
     for (size_t n = 0; n < count; n++) {
         if (!event_is_engine(events[n]->sequence)) {
             node_place = log->last_place + 1 + n;
-        } else if (!log->engine_format) {
+        } else if (!log->format.engine) {
             return MDB_MAP_FULL; /* only a transaction changes the format */
         }
     }
@@ -204,7 +207,7 @@ int log_journal_write(struct log *log,
     }
     error = journal_write(&log->journal);
     if (error == 0) {
-        log->journal_node_place = node_place;
+        log->journaling.node_place = node_place;
     }
     return error;
 }

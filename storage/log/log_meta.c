@@ -227,7 +227,7 @@ int log_meta_save_taken(struct log *log, MDB_txn *txn)
 /* Format 1 allowed any even identity. */
 static bool load_identity(struct log *log, MDB_txn *txn)
 {
-    uint64_t multiple = log->opened_format == 1 ? 2 : EVENT_COPIES_MAX;
+    uint64_t multiple = log->format.opened == 1 ? 2 : EVENT_COPIES_MAX;
 
     return get_u64(log, txn, KEY_ORIGIN, &log->origin) &&
            event_origin_node(log->origin) != 0 &&
@@ -257,7 +257,7 @@ bool log_meta_format(struct log *log,
     if (!get_u64(log, txn, KEY_FORMAT, ret)) {
         return false;
     }
-    log->blank_format |= *ret == LOG_FORMAT_BLANK;
+    log->format.blank |= *ret == LOG_FORMAT_BLANK;
     if (*ret == LOG_FORMAT_BLANK && (!get_u64(log, txn, KEY_BASE_FORMAT, ret) ||
                                      *ret >= LOG_FORMAT_BLANK)) {
         return false;
@@ -290,9 +290,9 @@ int log_meta_load(struct log *log, MDB_txn *txn, struct why *why)
                        (unsigned long long)format,
                        LOG_FORMAT_BLANK);
     }
-    log->opened_format = (unsigned)format;
-    log->engine_format = format == LOG_FORMAT_ENGINE;
-    log->journaled = log->journal.start.place > 0;
+    log->format.opened = (unsigned)format;
+    log->format.engine = format == LOG_FORMAT_ENGINE;
+    log->format.journal = log->journal.start.place > 0;
     if (!load_identity(log, txn) ||
         !get_u64(log, txn, KEY_PLACE, &log->last_place) ||
         !load_vector(log, txn) || !load_pruned(log, txn) ||
@@ -305,8 +305,8 @@ int log_meta_load(struct log *log, MDB_txn *txn, struct why *why)
                        log->dir);
     }
     /* Absent where nothing was ever answered before it was on disk. */
-    (void)get_u64(log, txn, KEY_RESERVED, &log->reserved);
-    if (!log->engine_format ||
+    (void)get_u64(log, txn, KEY_RESERVED, &log->reservation.stored);
+    if (!log->format.engine ||
         !get_u64(log, txn, KEY_NODE_PLACE, &log->opened_node_place)) {
         log->opened_node_place = UINT64_MAX;
     }
@@ -344,21 +344,22 @@ int log_meta_save_format(struct log *log,
     if (error == 0 || error == MDB_NOTFOUND) {
         error = put_u64(log,
                         txn,
-                        log->blank_format ? KEY_BASE_FORMAT : KEY_FORMAT,
+                        log->format.blank ? KEY_BASE_FORMAT : KEY_FORMAT,
                         journal != NULL ? LOG_FORMAT_JOURNAL : format);
     }
-    return error == 0 && log->blank_format
+    return error == 0 && log->format.blank
                ? put_u64(log, txn, KEY_FORMAT, LOG_FORMAT_BLANK)
                : error;
 }
 
 int log_meta_allow_blanks(struct log *log, MDB_txn *txn)
 {
-    log->blank_format = true;
+    log->format.blank = true;
     return log_meta_save_format(log,
                                 txn,
-                                log->engine_format,
-                                log->journaled ? &log->journal.start : NULL);
+                                log->format.engine,
+                                log->format.journal ? &log->journal.start
+                                                    : NULL);
 }
 
 int log_meta_reserve(struct log *log, MDB_txn *txn, uint64_t sequence)
@@ -428,11 +429,11 @@ int log_meta_save_origins(struct log *log,
 
     error = error == 0 ? save_pruned(log, txn) : error;
     error = error == 0 ? save_forked(log, txn) : error;
-    if (error == 0 && engine != log->engine_format) {
+    if (error == 0 && engine != log->format.engine) {
         error = log_meta_save_format(
-            log, txn, engine, log->journaled ? &log->journal.start : NULL);
+            log, txn, engine, log->format.journal ? &log->journal.start : NULL);
     }
-    if (error == 0 && engine && !log->engine_format) {
+    if (error == 0 && engine && !log->format.engine) {
         error = log_meta_save_node_place(log, txn, log->last_place);
     }
     *ret_engine = engine;
@@ -450,7 +451,7 @@ int log_meta_save_visible(struct log *log, MDB_txn *txn)
         error = mdb_del(txn, log->meta, &key, NULL);
         return error == MDB_NOTFOUND ? 0 : error;
     }
-    if (log->engine_format) {
+    if (log->format.engine) {
         vector_copy(&nodes, visible);
         vector_remove_partitions(&nodes);
         visible = &nodes;

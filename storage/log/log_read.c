@@ -13,7 +13,7 @@ static MDB_txn *take_idle(struct log *log)
 {
     HOLD(&log->known_lock);
 
-    return log->idle_count > 0 ? log->idle[--log->idle_count] : NULL;
+    return log->idle.count > 0 ? log->idle.txns[--log->idle.count] : NULL;
 }
 
 /* A transaction that was used before keeps its place in LMDB's table of readers
@@ -60,10 +60,10 @@ static bool keep_idle(struct log *log, MDB_txn *txn)
 {
     HOLD(&log->known_lock);
 
-    if (log->idle_count == LOG_IDLE_READERS_MAX) {
+    if (log->idle.count == LOG_IDLE_READERS_MAX) {
         return false;
     }
-    log->idle[log->idle_count++] = txn;
+    log->idle.txns[log->idle.count++] = txn;
     return true;
 }
 
@@ -100,8 +100,8 @@ int log_read_events(struct log *log,
 
 void log_read_close(struct log *log)
 {
-    while (log->idle_count > 0) {
-        mdb_txn_abort(log->idle[--log->idle_count]);
+    while (log->idle.count > 0) {
+        mdb_txn_abort(log->idle.txns[--log->idle.count]);
     }
 }
 

@@ -102,7 +102,7 @@ static void switch_env(struct log *log, MDB_env *env)
     log_read_close(log);
     mdb_env_close(log->env);
     log->env = env;
-    log_grow_remap(log, log->limit_bytes);
+    log_grow_remap(log, log->room.limit_bytes);
     pthread_rwlock_unlock(&log->map_lock);
 }
 
@@ -121,7 +121,7 @@ void log_readers_reopen(struct log *log)
         fprintf(stderr, "weir: %s\n", why.text);
         _exit(EXIT_FAILURE);
     }
-    log_grow_remap(log, log->limit_bytes);
+    log_grow_remap(log, log->room.limit_bytes);
     pthread_rwlock_unlock(&log->map_lock);
 }
 
@@ -173,7 +173,8 @@ void log_readers_watch(struct log *log)
     uint64_t used = log_grow_used(log);
 
     log->readers.used_bytes = used;
-    if (before > 0 && used > before && used + SPARE_BYTES > log->map_bytes) {
+    if (before > 0 && used > before &&
+        used + SPARE_BYTES > log->room.map_bytes) {
         (void)log_readers_make_room(log);
     }
 }

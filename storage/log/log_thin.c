@@ -13,8 +13,8 @@ static struct log_thin *find(struct log *log,
                              struct bytes name_space,
                              uint64_t origin)
 {
-    for (size_t n = 0; n < log->thin_count; n++) {
-        struct log_thin *t = &log->thin[n];
+    for (size_t n = 0; n < log->thinning.count; n++) {
+        struct log_thin *t = &log->thinning.entries[n];
 
         if (t->origin == origin && bytes_equal(t->name_space, name_space)) {
             return t;
@@ -32,11 +32,12 @@ static struct log_thin *add(struct log *log,
     if (name_space.len > 0) {
         memcpy(name, name_space.data, name_space.len);
     }
-    log->thin =
-        alloc_resize(log->thin, (log->thin_count + 1) * sizeof(log->thin[0]));
-    log->thin[log->thin_count] = (struct log_thin){
+    log->thinning.entries = alloc_resize(log->thinning.entries,
+                                         (log->thinning.count + 1) *
+                                             sizeof(log->thinning.entries[0]));
+    log->thinning.entries[log->thinning.count] = (struct log_thin){
         .name_space = bytes_of(name, name_space.len), .origin = origin};
-    return &log->thin[log->thin_count++];
+    return &log->thinning.entries[log->thinning.count++];
 }
 
 static struct log_thin *raise(struct log *log,
@@ -118,12 +119,12 @@ struct log_thin log_thin_of(const struct log *log,
 {
     struct log_thin ret = {.origin = origin};
 
-    if (log->thin_count == 0 || channel.len == 0) {
+    if (log->thinning.count == 0 || channel.len == 0) {
         return ret;
     }
     ret.name_space = event_namespace(channel);
-    for (size_t n = 0; n < log->thin_count; n++) {
-        const struct log_thin *t = &log->thin[n];
+    for (size_t n = 0; n < log->thinning.count; n++) {
+        const struct log_thin *t = &log->thinning.entries[n];
 
         if (t->origin != origin ||
             (t->name_space.len > 0 &&
@@ -143,18 +144,19 @@ struct log_thin log_thin_of(const struct log *log,
 
 void log_thin_forget(struct log *log, uint64_t origin)
 {
-    for (size_t n = log->thin_count; n-- > 0;) {
-        if (log->thin[n].origin == origin) {
-            free((void *)(uintptr_t)log->thin[n].name_space.data);
-            log->thin[n] = log->thin[--log->thin_count];
+    for (size_t n = log->thinning.count; n-- > 0;) {
+        if (log->thinning.entries[n].origin == origin) {
+            free((void *)(uintptr_t)log->thinning.entries[n].name_space.data);
+            log->thinning.entries[n] =
+                log->thinning.entries[--log->thinning.count];
         }
     }
 }
 
 void log_thin_done(struct log *log)
 {
-    for (size_t n = 0; n < log->thin_count; n++) {
-        free((void *)(uintptr_t)log->thin[n].name_space.data);
+    for (size_t n = 0; n < log->thinning.count; n++) {
+        free((void *)(uintptr_t)log->thinning.entries[n].name_space.data);
     }
-    free(log->thin);
+    free(log->thinning.entries);
 }

@@ -34,17 +34,17 @@ static struct log_space *space_at(struct list *node)
 static void free_spaces(struct log *log, struct list *spaces)
 {
     for (struct list *node; (node = list_pop_front(spaces)) != NULL;) {
-        map_remove(&log->spaces, &space_at(node)->node);
+        map_remove(&log->spaces.by_name, &space_at(node)->node);
         free(space_at(node));
     }
 }
 
 void log_window_init(struct log *log, const struct log_options *options)
 {
-    log->bytes_max = options->bytes_max;
-    log->index_bytes_max = options->index_bytes_max;
-    map_init(&log->spaces, options->index_seed);
-    list_init(&log->space_order);
+    log->budget.bytes_max = options->bytes_max;
+    log->budget.index_bytes_max = options->index_bytes_max;
+    map_init(&log->spaces.by_name, options->index_seed);
+    list_init(&log->spaces.order);
     log->residue.from = UINT64_MAX;
     /* At time 0 nothing is too old, so nothing is read. */
     (void)log_window_change(
@@ -54,8 +54,8 @@ void log_window_init(struct log *log, const struct log_options *options)
 
 void log_window_done(struct log *log)
 {
-    free_spaces(log, &log->space_order);
-    map_done(&log->spaces);
+    free_spaces(log, &log->spaces.order);
+    map_done(&log->spaces.by_name);
 }
 
 /* Up to where an origin's events of a channel may have gone. */
@@ -150,7 +150,7 @@ void log_window_now(struct log *log, struct moment now)
     HOLD(&log->known_lock);
 
     if (log_taken_now(&log->taken, now, log->last_place)) {
-        list_each(node, &log->space_order)
+        list_each(node, &log->spaces.order)
         {
             space_at(node)->next_ms = 0;
         }
@@ -252,7 +252,7 @@ int log_window_expire(struct log *log, uint64_t now_ms, struct why *why)
 {
     struct aging known[AGINGS_MAX] = {{0}};
 
-    list_each(node, &log->space_order)
+    list_each(node, &log->spaces.order)
     {
         struct log_space *s = space_at(node);
         uint64_t age_max_ms = s->window.age_max_ms;
@@ -318,31 +318,31 @@ int log_window_change(struct log *log,
                       struct why *why)
 {
     AUTO_FREE struct index_change *changes =
-        alloc_raw((count + log->spaces.count + 1) * sizeof(*changes));
+        alloc_raw((count + log->spaces.by_name.count + 1) * sizeof(*changes));
     size_t changed = 0;
     struct list unnamed;
     struct list *next;
     int rc = 0;
 
     list_init(&unnamed);
-    list_splice_back(&unnamed, &log->space_order);
+    list_splice_back(&unnamed, &log->spaces.order);
     next = unnamed.next;
     for (size_t n = 0; rc == 0 && n < count; n++) {
         struct bytes name = windows[n].name_space;
         struct log_space *s =
-            next != &unnamed && next != &log->space_order &&
+            next != &unnamed && next != &log->spaces.order &&
                     bytes_equal(space_at(next)->node.key, name)
                 ? space_at(next)
-                : (void *)map_find(&log->spaces, name);
+                : (void *)map_find(&log->spaces.by_name, name);
         bool is_new = s == NULL;
 
         if (is_new) {
-            s = map_add(&log->spaces, sizeof(*s), name);
+            s = map_add(&log->spaces.by_name, sizeof(*s), name);
         } else {
             next = s->order.next;
             list_remove(&s->order);
         }
-        list_push_back(&log->space_order, &s->order);
+        list_push_back(&log->spaces.order, &s->order);
         if (is_new || !is_same(&s->window, &windows[n])) {
             rc = change(log, s, &windows[n], now_ms, &changes[changed++], why);
         }

@@ -38,7 +38,7 @@ int log_migrate(struct log *log, struct why *why)
 {
     int error;
 
-    if (log->opened_format >= LOG_FORMAT_VERSION) {
+    if (log->format.opened >= LOG_FORMAT_VERSION) {
         return 0;
     }
     log->visible.all = true;
@@ -56,7 +56,7 @@ int log_migrate(struct log *log, struct why *why)
                        "cannot migrate the log '%s' from format %u: %s; no "
                        "event was lost, and the next start tries again",
                        log->dir,
-                       log->opened_format,
+                       log->format.opened,
                        log_error_rc(error) == RC_NO_SPACE
                            ? "the disk is full, free at least 1 MB"
                            : mdb_strerror(error));

@@ -136,7 +136,7 @@ static int no_space(const struct log *log, struct why *why)
         RC_NO_SPACE,
         "no space for the log '%s': free at least %llu bytes on its disk",
         log->dir,
-        (unsigned long long)(log->reserve_bytes + ROOM_BYTES));
+        (unsigned long long)(log->room.reserve_bytes + ROOM_BYTES));
 }
 
 static int hold_readers(const struct log *log, struct why *why)
@@ -302,19 +302,19 @@ static struct log *new_log(const struct log_options *options)
 
     log->dir = alloc_text(options->dir);
     log->read_only = options->read_only;
-    log->opened_format = LOG_FORMAT_VERSION;
+    log->format.opened = LOG_FORMAT_VERSION;
     log->lock_fd = -1;
     log->readers = (struct log_readers){.on_detach = options->on_detach,
                                         .context = options->context,
                                         .table_fd = -1};
     log->visible.all = true;
-    log->trim_floor = UINT64_MAX;
+    log->budget.trim_floor = UINT64_MAX;
     log->index = index_new(options->index_seed);
-    log->key_seed = options->index_seed;
-    buffer_init(&log->shared_hashes, SIZE_MAX / 4);
+    log->keys.seed = options->index_seed;
+    buffer_init(&log->keys.shared_hashes, SIZE_MAX / 4);
     log_window_init(log, options);
     journal_init(&log->journal);
-    pthread_mutex_init(&log->keys_lock, NULL);
+    pthread_mutex_init(&log->keys.lock, NULL);
     pthread_mutex_init(&log->known_lock, NULL);
 
     /* Readers follow one another without a pause; a writer must not starve. */
@@ -381,9 +381,9 @@ static int open_owned(struct log *log,
     }
     if (empty) {
         rc = create(log, options->new_origin, why);
-    } else if (log->opened_format < LOG_FORMAT_VERSION &&
+    } else if (log->format.opened < LOG_FORMAT_VERSION &&
                options->on_migration != NULL) {
-        options->on_migration(log->opened_format, options->context);
+        options->on_migration(log->format.opened, options->context);
     }
     return rc != 0 ? rc : log_scan(log, options, why);
 }

@@ -158,7 +158,7 @@ static int copy_all(struct log *log, MDB_cursor *cursor, void *context)
     }
     error =
         error == 0 || error == MDB_NOTFOUND ? copy_meta(log, from, c) : error;
-    log->blank_format |= c->any_blank;
+    log->format.blank |= c->any_blank;
     if (error == 0 && with_journal) {
         error = log_flush_state(log, c->txn);
     } else if (error == 0 && (start.place != 0 || c->any_blank)) {
@@ -229,7 +229,7 @@ int log_copy_rename(struct log *log, uint64_t origin, struct why *why)
         error = log_txn_end(txn, log_meta_rename(log, txn, origin));
     }
     if (error == 0) {
-        log->reserved = log->reserve_next = 0;
+        log->reservation.stored = log->reservation.next = 0;
     }
     return error == 0
                ? 0

@@ -6,8 +6,8 @@
 
 #include "storage/log/log.h"
 
-/* A copy is written in parts of this size. It notices between two parts that the
- * node has detached it; within one, LMDB may crash on the reused pages. */
+/* A copy is written in parts of this size. It notices between two parts that
+ * the node has detached it; within one, LMDB may crash on the reused pages. */
 #define LOG_COPY_PART_BYTES ((size_t)1 << 20)
 
 /* Says of each readable record whether it is copied as a blank one. */

@@ -15,7 +15,7 @@ uint64_t log_dropped_until(struct log *log,
     uint64_t place = 0;
 
     *ret_since = 0;
-    for (size_t n = 0; log->thin_count > 0 && n < log->origin_count; n++) {
+    for (size_t n = 0; log->thinning.count > 0 && n < log->origin_count; n++) {
         struct log_thin t = log_thin_of(log, channel, log->origins[n].origin);
 
         place = larger(place, t.dropped_place);

@@ -446,7 +446,7 @@ static void count_evicted(struct log *log, size_t count)
 {
     HOLD(&log->known_lock);
 
-    log->evicted_count += count;
+    log->thinning.evicted_count += count;
 }
 
 void log_evict_settle(struct log *log, const struct log_evict *e)

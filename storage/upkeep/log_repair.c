@@ -319,7 +319,7 @@ int log_repair(struct log *log,
     for (size_t n = 0; n < count; n++) {
         pages += 2 * (records[n].len / log->page_bytes + 2);
     }
-    (void)log_grow_prepare(log, log->journal_pages + pages);
+    (void)log_grow_prepare(log, log->journaling.pages + pages);
     r.mended = alloc_zero((count + 1) * sizeof(r.mended[0]));
     log_residue_note(log, hole->after_place);
     error = repair(&r, records, count);

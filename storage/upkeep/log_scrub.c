@@ -136,7 +136,7 @@ int log_scrub_step(struct log *log, struct log_scrub *pass, struct why *why)
         return 0;
     }
     log_visible_now(log, &s.visible);
-    (void)log_grow_prepare(log, log->journal_pages + PAGES_MAX);
+    (void)log_grow_prepare(log, log->journaling.pages + PAGES_MAX);
     error = scrub(&s, BLOCKS_MAX);
     if (error == MDB_MAP_FULL) {
         (void)log_grow_use_reserve(log);

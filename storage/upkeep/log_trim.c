@@ -82,7 +82,7 @@ static void forget_gone(struct log *log, const struct step *step)
             }
             log_find_forget(log, digest, place);
         } else {
-            log->corrupt_left_count++;
+            log->damage.left_count++;
         }
         log_corrupt_forget(log, place);
     }
@@ -113,12 +113,12 @@ static uint64_t head_since(const struct log *log, MDB_cursor *cursor)
 static bool over_budget(struct log *log, MDB_txn *txn)
 {
     uint64_t window = log_grow_window(log, txn);
-    uint64_t low = log->bytes_max - log->bytes_max / 64;
+    uint64_t low = log->budget.bytes_max - log->budget.bytes_max / 64;
 
-    if (window > log->bytes_max && log->trim_floor > low) {
-        log->trim_floor = low;
+    if (window > log->budget.bytes_max && log->budget.trim_floor > low) {
+        log->budget.trim_floor = low;
     }
-    return window > log->trim_floor;
+    return window > log->budget.trim_floor;
 }
 
 static bool head_must_go(struct log *log,
@@ -216,7 +216,8 @@ static uint64_t excess(struct log *log, MDB_txn *txn)
 {
     uint64_t window = log_grow_window(log, txn);
 
-    return window > log->trim_floor ? window - log->trim_floor : 0;
+    return window > log->budget.trim_floor ? window - log->budget.trim_floor
+                                           : 0;
 }
 
 static int evict(struct log *log,
@@ -269,10 +270,12 @@ static size_t memory_quota(struct log *log)
 {
     uint64_t memory =
         index_memory(log->index) + log_origin_partition_bytes(log);
-    uint64_t low = log->index_bytes_max - log->index_bytes_max / 64;
+    uint64_t low =
+        log->budget.index_bytes_max - log->budget.index_bytes_max / 64;
     double part;
 
-    if (log->index_bytes_max == 0 || memory <= log->index_bytes_max) {
+    if (log->budget.index_bytes_max == 0 ||
+        memory <= log->budget.index_bytes_max) {
         return 0;
     }
     part = (double)(memory - low) / (double)memory;
@@ -344,7 +347,8 @@ static void clear_dead_readers(struct log *log)
 {
     int dead;
 
-    if (log->pressed || ++log->trim_steps % READER_CHECK_STEPS == 0) {
+    if (log->budget.pressed ||
+        ++log->budget.trim_steps % READER_CHECK_STEPS == 0) {
         (void)mdb_reader_check(log->env, &dead);
     }
 }
@@ -397,9 +401,9 @@ static int trim_step(struct log *log, struct step *step, size_t *ret_count)
              ((step->spared && step->evict.expired_until != 0) ||
               (step->count > 0 && (step->evict.count > 0 || step->quota > 0))));
     if (left > 0) {
-        log->trim_floor = UINT64_MAX;
-        if (log->pressed) {
-            log->pressed = false;
+        log->budget.trim_floor = UINT64_MAX;
+        if (log->budget.pressed) {
+            log->budget.pressed = false;
             error = release_pages(log);
         }
     }

@@ -172,7 +172,7 @@ static int wipe_free(struct log *log, MDB_cursor *cursor, void *context)
     MDB_txn *txn = mdb_cursor_txn(cursor);
     const uint64_t first = w->next;
     const uint64_t used = log_grow_used(log) / log->page_bytes;
-    const uint64_t pages = log->file_bytes / log->page_bytes;
+    const uint64_t pages = log->room.file_bytes / log->page_bytes;
     const uint64_t end = smaller(first + SPAN_PAGES, pages);
     bool is_free[SPAN_PAGES] = {false};
     int error = find_free(

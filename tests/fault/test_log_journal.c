@@ -195,7 +195,7 @@ TAP_CASE(a_closed_log_has_no_journal_and_the_format_of_earlier_releases)
     const char *dir = crashed(append_five);
     struct log *log = open_read_only(dir);
 
-    tap_check(log->journaled);
+    tap_check(log->format.journal);
     log_close(log);
     log = fixture_open(dir);
     append_five(log);
@@ -203,7 +203,7 @@ TAP_CASE(a_closed_log_has_no_journal_and_the_format_of_earlier_releases)
     fixture_close(log);
     tap_check(access(path_in(dir, "journal"), F_OK) != 0);
     log = open_read_only(dir);
-    tap_check(!log->journaled);
+    tap_check(!log->format.journal);
     tap_equal(fixture_stat(log).opened_format, LOG_FORMAT_VERSION);
     expect_events(log, 10 * BATCH, 0);
     log_close(log);
@@ -554,7 +554,7 @@ TAP_CASE(a_copy_has_the_events_of_the_journal_and_needs_none)
 {
     struct log *log = copy_of(open_read_only(crashed(append_with_state)));
 
-    tap_check(!log->journaled && !log->visible.all);
+    tap_check(!log->format.journal && !log->visible.all);
     expect_events(log, 3 * BATCH, 0);
     log_close(log);
 }
@@ -586,7 +586,7 @@ TAP_CASE(a_copy_keeps_state_that_is_newer_than_an_empty_journal)
     tap_equal(waitpid(child, &status, 0), child);
     tap_equal(status, 0);
     log = copy_of(log);
-    tap_check(!log->journaled && !log->visible.all);
+    tap_check(!log->format.journal && !log->visible.all);
     log_close(log);
 }
 

@@ -270,8 +270,8 @@ static void tell(struct storm *s, const char *step)
         }
     }
     printf(" | damaged");
-    for (size_t i = 0; i < s->log->corrupt_count; i++) {
-        printf(" @%" PRIu64, s->log->corrupt[i].place);
+    for (size_t i = 0; i < s->log->damage.count; i++) {
+        printf(" @%" PRIu64, s->log->damage.records[i].place);
     }
     printf("\n");
     fflush(stdout);

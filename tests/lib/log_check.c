@@ -88,11 +88,11 @@ static void check_counts(const struct checking *c)
 {
     const struct log *log = c->log;
     uint64_t events = index_count(log->index);
-    size_t bad = log->corrupt_count + log->corrupt_left_count;
+    size_t bad = log->damage.count + log->damage.left_count;
 
     check(events >= c->events && events <= c->events + bad);
     check(index_bytes(log->index) == c->bytes || bad > 0);
-    check(log->keys.count >= c->keys || log->read_only);
+    check(log->keys.table.count >= c->keys || log->read_only);
 }
 
 /* Ends the process unless marks ascend and nothing is beyond the last event. */
@@ -136,8 +136,9 @@ static void check_known(const struct checking *c)
         check(place == 0 || place == o->last.place ||
               log_corrupt_between(log, place, o->last.place + 1));
     }
-    for (size_t n = 0; n < log->thin_count; n++) {
-        check(log->thin[n].nameless <= log->thin[n].sequence);
+    for (size_t n = 0; n < log->thinning.count; n++) {
+        check(log->thinning.entries[n].nameless <=
+              log->thinning.entries[n].sequence);
     }
     check_pruned(&log->pruned);
     check(log->visible.place <= log->last_place);
@@ -172,7 +173,7 @@ void log_check(struct log *log)
             0);
     } while (c.passed > passed);
     check(log_read_events(log, count_records, &records) == 0);
-    check(records == c.passed + log->corrupt_count);
+    check(records == c.passed + log->damage.count);
     check_counts(&c);
     check_known(&c);
 }
