@@ -99,8 +99,8 @@ int log_error_detached(const struct log *log, struct why *why);
 /* The sentence for it, with the directory. */
 #define LOG_DETACHED_FORMAT                                                  \
     "the node detached this command from the log '%s', because it needed "   \
-    "the space that the command was holding, or had to overwrite erased or " \
-    "expired events; try again, with a faster destination if it was slow"
+    "the space that the command was holding, or had to overwrite erased " \
+    "events; try again, with a faster destination if it was slow"
 
 /* After the last append: move the journal's events to LMDB and remove it, so
  * that earlier releases can open the log. log_close() does so too, but cannot
