@@ -51,6 +51,7 @@ libbase_a_SOURCES = \
 	%D%/splitmix.h \
 	%D%/text.c \
 	%D%/text.h \
+	%D%/text_time.c \
 	%D%/texts.c \
 	%D%/texts.h \
 	%D%/why.c \
