@@ -12,6 +12,7 @@
 #include "src/config/control_plane/plane_file.h"
 #include "src/config/control_plane/plane_floors.h"
 #include "src/config/control_plane/plane_keys.h"
+#include "src/config/control_plane/plane_report.h"
 #include "src/config/control_plane/plane_sinks.h"
 #include "src/config/load/settings_load.h"
 #include "src/config/template/stack.h"
@@ -187,43 +188,6 @@ static void end_work(struct plane_work *w)
     catalog_done(&w->change.added);
 }
 
-static void tell_of(enum logger_event event,
-                    const struct resource *r,
-                    const char *reason)
-{
-    CLEANUP(buffer_done) struct buffer name = {.cap = WHY_BYTES_MAX};
-
-    resource_describe(r, &name);
-    logger_line(event,
-                "resource=\"%.*s\" reason=\"%s\"",
-                (int)name.len,
-                (const char *)name.data,
-                reason);
-}
-
-static void tell_deleted(const struct catalog *c)
-{
-    for (size_t i = 0; i < c->former.count; i++) {
-        const struct resource *r = c->former.items[i];
-
-        if (plane_file_is_protected(r) && !r->changed &&
-            catalog_same(c, r) == NULL) {
-            tell_of(LOGGER_CATALOG_DELETED,
-                    r,
-                    r->implied ? "it was implicit, and the API now has another "
-                                 "namespace; declare it to keep it"
-                               : "a reload, a start or a request at this node");
-        }
-    }
-}
-
-static void tell_pending(const struct resource *r)
-{
-    tell_of(LOGGER_CONFIG_DELETION_PENDING,
-            r,
-            "the file does not declare it; a reload or restart deletes it");
-}
-
 /* `remembered` is the value of FILE_KEY from now on; len 0: as it is. */
 static void keep(const struct plane_work *w,
                  struct bytes remembered,
@@ -243,7 +207,7 @@ static void keep(const struct plane_work *w,
     catalog_changes(&w->change.catalog, &changes);
     registry_put_all(
         w->plane->registry, w->now_ms, buffer_view(&changes), first);
-    tell_deleted(&w->change.catalog);
+    plane_report_deleted(&w->change.catalog);
 }
 
 /* What a node says at its first start is no change, but a first configuration:
@@ -273,7 +237,7 @@ static int take_file(struct plane *p,
     }
     buffer_u8(&now, 1);
     if (cause == SERVER_RELOAD_SAVED) {
-        plane_file_retain(&c->catalog, members, &said, tell_pending);
+        plane_file_retain(&c->catalog, members, &said, plane_report_pending);
     }
     if (!plane_file_follow(c, members, &said, &now) ||
         (!first && !change_finish(c))) {
@@ -295,24 +259,6 @@ static int take_file(struct plane *p,
     return 0;
 }
 
-static void tell_overruled(struct plane *p)
-{
-    const struct catalog_list *said = &p->file.declared->all;
-
-    catalog_follow(&p->catalog, p->registry);
-    for (size_t i = 0; i < said->count; i++) {
-        const struct resource *there =
-            catalog_same(&p->catalog, said->items[i]);
-
-        if (there == NULL || !bytes_equal(there->spec, said->items[i]->spec)) {
-            tell_of(LOGGER_CONFIG_OVERRULED,
-                    said->items[i],
-                    there == NULL ? "the resource does not exist in the cluster"
-                                  : "the cluster has a different definition");
-        }
-    }
-}
-
 int plane_take_file(struct plane *p,
                     struct plane_source next,
                     enum server_reload cause,
@@ -321,7 +267,7 @@ int plane_take_file(struct plane *p,
     int rc = take_file(p, next, cause, why);
 
     if (rc == 0) {
-        tell_overruled(p);
+        plane_report_overruled(p);
     }
     return rc;
 }
@@ -329,7 +275,7 @@ int plane_take_file(struct plane *p,
 void plane_ready(struct plane *p, const struct address at[SERVER_PORTS])
 {
     p->clients = at[at[SERVER_TLS].host[0] != '\0' ? SERVER_TLS : SERVER_PLAIN];
-    tell_overruled(p);
+    plane_report_overruled(p);
 }
 
 /* All nodes of a cluster derive the same issuer. */
@@ -358,28 +304,6 @@ static int open_plane(void *context,
     return take_file(p, p->file, SERVER_RELOAD_ASKED, why);
 }
 
-static void tell_changed(const struct plane *p, const struct catalog *c)
-{
-    logger_line(LOGGER_CATALOG_CHANGED,
-                "apis=%zu resources=%zu sum=%016" PRIx64,
-                p->config->api_count,
-                c->all.count,
-                c->sum);
-    for (size_t i = 0; i < p->config->error_count; i++) {
-        const struct config_error *e = p->config->errors[i];
-
-        if (!e->tolerated || e->of_engine) {
-            tell_of(LOGGER_CATALOG_FAULT, e->resource, e->why.text);
-        }
-    }
-    if (c->unread > 0) {
-        logger_line(
-            LOGGER_CATALOG_FAULT,
-            "resources=%zu reason=\"this release does not support them\"",
-            c->unread);
-    }
-}
-
 static struct config_snapshot *current_config(void *context)
 {
     struct plane *p = context;
@@ -391,7 +315,7 @@ static struct config_snapshot *current_config(void *context)
     }
     p->logged_sum = p->catalog.sum;
     if (check_format(&p->catalog, &why) == 0) {
-        tell_changed(p, &p->catalog);
+        plane_report_changed(p, &p->catalog);
     } else {
         logger_line(
             LOGGER_CATALOG_FAULT,
@@ -433,20 +357,6 @@ static bool run(struct change *c,
     return operation_run(c, &request, &call->answer);
 }
 
-/* CreateApi has no field for a note, so the log is where its caller can look.
- */
-static void tell_without_host(const struct change *c)
-{
-    const struct resource *api =
-        catalog_find(&c->catalog, RESOURCE_API, "", c->created_api);
-
-    if (api != NULL && change_needs_host(c, api)) {
-        logger_line(LOGGER_CATALOG_NO_HOST_NAME,
-                    "api=%s action=\"set admin.dns to *.DOMAIN\"",
-                    api->name);
-    }
-}
-
 static void answer(void *context, struct call *call)
 {
     struct bytes host = buffer_view(&call->fields);
@@ -474,7 +384,7 @@ static void answer(void *context, struct call *call)
         call->read_only = !kept;
         if (kept) {
             keep(&w, bytes_of(NULL, 0), false);
-            tell_without_host(&w.change);
+            plane_report_without_host(&w.change);
             p->validated = w.validated;
             w.validated = NULL;
         }
