@@ -127,6 +127,7 @@ UNIT_STORAGE = \
 	%D%/fault/test_log_scrub \
 	%D%/fault/test_log_storm \
 	%D%/unit/test_index \
+	%D%/unit/test_block_set \
 	%D%/unit/test_key_table \
 	%D%/unit/test_log \
 	%D%/unit/test_log_check \
@@ -248,6 +249,7 @@ UNIT_NODE = \
 	%D%/unit/test_deadline \
 	%D%/unit/test_delivery \
 	%D%/unit/test_event_stream \
+	%D%/unit/test_erasure \
 	%D%/unit/test_grant_cache \
 	%D%/unit/test_history \
 	%D%/unit/test_http_answer \

@@ -1,0 +1,179 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Erasures and floors as they go through a registry. */
+#include "base/cleanup.h"
+#include "base/splitmix.h"
+#include "src/node/erasure/erasure_table.h"
+#include "src/node/erasure/erasure_text.h"
+#include "src/node/erasure/floor.h"
+#include "tests/lib/tap.h"
+
+#define NEAR 8 /* a node that responded */
+#define FAR 16 /* and one that did not */
+#define AT(ms) ((uint64_t)(ms) << 16)
+#define RULES 40
+
+static const char *const patterns[] = {
+    "/a/b", "/a/bc", "/a/b/c", "/a", "/ab/b", "/a/*", "/a/b/*"};
+#define CHANNELS 5 /* the first of those */
+#define PATTERNS 7
+
+struct rule {
+    struct erasure erasure;
+    struct buffer names, nodes, bounds;
+    struct vector_entry name; /* sequence 0: none */
+    uint64_t bound;
+};
+
+static void rule_make(struct rule *r, uint64_t id, uint64_t *random)
+{
+    uint64_t n = splitmix_next(random);
+
+    *r = (struct rule){.names.cap = 64, .nodes.cap = 64, .bounds.cap = 64};
+    r->bound = AT(1 + n % 9);
+    buffer_u64(&r->nodes, NEAR);
+    erasure_add_pair(&r->bounds, (struct vector_entry){NEAR, r->bound});
+    if ((n >> 8) % 4 != 0) {
+        r->name.origin = (n >> 16) % 3 * NEAR; /* a key, NEAR or FAR */
+        r->name.sequence = AT(1 + (n >> 24) % 9);
+        erasure_add_pair(&r->names, r->name);
+    }
+    r->erasure = (struct erasure){id,
+                                  1 + (n >> 32) % 9,
+                                  bytes_text(patterns[(n >> 40) % PATTERNS]),
+                                  buffer_view(&r->names),
+                                  buffer_view(&r->nodes),
+                                  buffer_view(&r->bounds)};
+}
+
+static void rule_done(struct rule *r)
+{
+    buffer_done(&r->names);
+    buffer_done(&r->nodes);
+    buffer_done(&r->bounds);
+}
+
+/* What doc/erasure.md says. */
+static bool rule_covers(const struct rule *r, const struct erasure_event *e)
+{
+    struct bytes p = r->erasure.pattern;
+    bool matches = p.data[p.len - 1] == '*'
+                       ? e->channel.len >= p.len &&
+                             memcmp(p.data, e->channel.data, p.len - 1) == 0
+                       : bytes_equal(p, e->channel);
+    bool named =
+        r->name.origin == ERASURE_NAME_KEY
+            ? r->name.sequence == 0 || r->name.sequence == e->key_digest
+            : r->name.origin == e->origin && r->name.sequence == e->sequence;
+
+    return matches && named &&
+           e->sequence <=
+               (e->origin == NEAR ? r->bound : AT(r->erasure.time_ms));
+}
+
+/* Returns how many events are covered. */
+static size_t compare(const struct erasure_table *t,
+                      const struct rule *rules,
+                      size_t count)
+{
+    size_t covered = 0;
+
+    for (uint64_t n = 0; n < (uint64_t)CHANNELS * 2 * 10 * 3; n++) {
+        const struct erasure_event e = {bytes_text(patterns[n % CHANNELS]),
+                                        n / CHANNELS % 2 ? NEAR : FAR,
+                                        AT(1 + n / CHANNELS / 2 % 10),
+                                        AT(n / CHANNELS / 2 / 10)};
+        bool wanted = false;
+
+        for (size_t i = 0; i < count; i++) {
+            wanted |= rule_covers(&rules[i], &e);
+        }
+        tap_equal(erasure_table_covers(t, &e), wanted);
+        tap_check(!wanted || (erasure_table_may_cover(t, e.sequence) &&
+                              erasure_table_concerns(t, e.channel)));
+        covered += wanted;
+    }
+    return covered;
+}
+
+TAP_CASE(the_table_covers_what_its_erasures_do_as_they_come_and_go)
+{
+    for (uint64_t random = 1, round = 0; round < 20; round++) {
+        struct registry *r = registry_new(NEAR, (struct guard){0});
+        struct erasure_table *t = erasure_table_new(round);
+        struct rule rules[RULES];
+
+        for (size_t n = 0; n < RULES; n++) {
+            rule_make(&rules[n], 1 + n, &random);
+            erasure_put(r, 100, &rules[n].erasure);
+            erasure_table_follow(t, r);
+            (void)compare(t, rules, n + 1);
+        }
+        tap_check(compare(t, rules, RULES) > 0);
+        for (size_t n = RULES; n-- > 0;) {
+            erasure_remove(r, 200, 1 + n);
+            erasure_table_follow(t, r);
+            (void)compare(t, rules, n);
+            rule_done(&rules[n]);
+        }
+        tap_equal(t->bytes, 0);
+        erasure_table_free(t);
+        registry_free(r);
+    }
+}
+
+TAP_CASE(an_erasure_is_the_same_after_it_was_printed_and_read)
+{
+    for (uint64_t random = 1, id = 1; id < 100; id++) {
+        CLEANUP(buffer_done) struct buffer text = {.cap = 4096};
+        CLEANUP(buffer_done) struct buffer room = {0};
+        CLEANUP(rule_done) struct rule r;
+        struct erasure e;
+
+        rule_make(&r, id, &random);
+        buffer_u8(&text, '{');
+        erasure_text_print(&r.erasure, true, &text);
+        buffer_u8(&text, '}');
+        tap_check(erasure_text_read(buffer_view(&text), &room, &e) == NULL);
+        tap_equal(e.id, id);
+        tap_equal(e.time_ms, r.erasure.time_ms);
+        tap_check(bytes_equal(e.pattern, r.erasure.pattern));
+        tap_check(bytes_equal(e.names, r.erasure.names));
+        tap_check(bytes_equal(e.nodes, r.erasure.nodes));
+        tap_check(bytes_equal(e.bounds, r.erasure.bounds));
+    }
+}
+
+static size_t floors_after(struct registry *r,
+                           uint64_t wall_ms,
+                           uint64_t events_before,
+                           uint64_t events_after)
+{
+    struct log_window before = {.name_space = bytes_text("a"),
+                                .channel.events_max = events_before};
+    struct log_window after = {.channel.events_max = events_after};
+    struct floor_list list = {0};
+    size_t count;
+
+    floor_put(r, wall_ms, wall_ms, &before, &after);
+    floor_list_read(&list, r);
+    count = list.count;
+    floor_list_done(&list);
+    return count;
+}
+
+TAP_CASE(only_a_window_that_grows_leaves_a_floor_and_floors_do_not_pile_up)
+{
+    struct registry *r = registry_new(NEAR, (struct guard){0});
+
+    tap_equal(floors_after(r, 10, 5, 2), 0);
+    tap_equal(floors_after(r, 20, 2, 5), 1);
+    tap_equal(floors_after(r, 30, 5, 9), 2);
+    tap_equal(floors_after(r, 40, 2, 9), 1);
+    floor_sweep(r, 50, 40);
+    tap_equal(floors_after(r, 50, 9, 9), 1);
+    floor_sweep(r, 60, 50);
+    tap_equal(floors_after(r, 60, 9, 9), 0);
+    registry_free(r);
+}
+
+TAP_MAIN()
