@@ -48,6 +48,12 @@ def source_config(engine):
             "partitions = 2 } }\n")
 
 
+def window(events_max, scrub_after):
+    """For the directory "erased"."""
+    return (f"log.scrub_after = {scrub_after}\n"
+            f'namespace "default" {{ events_max = {events_max} }}\n')
+
+
 _owned = set()
 
 
