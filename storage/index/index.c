@@ -373,9 +373,28 @@ static enum event_state state_of(struct index_channel *c,
         return EVENT_RETAINED;
     }
     return index_channel_left_by(c, &c->space->window, place, since) ||
-                   index_window_is_floored(c, place)
+                   index_channel_is_floored(c, place)
                ? EVENT_EXPIRED_BEFORE
                : EVENT_EXPIRED;
+}
+
+void index_expire_before(struct index *i,
+                         struct bytes name_space,
+                         uint64_t place)
+{
+    INDEX_HOLD(i);
+    struct index_space *s = index_channel_space(i, name_space);
+
+    s->expired_before = larger(s->expired_before, place);
+}
+
+uint64_t index_expired_before(struct index *i, struct bytes name_space)
+{
+    INDEX_HOLD(i);
+    const struct index_space *s = index_channel_space(i, name_space);
+
+    return index_channel_keeps_none(s) ? INDEX_UNLIMITED
+                                       : larger(s->expired_before, s->from);
 }
 
 enum event_state index_state(struct index *i,

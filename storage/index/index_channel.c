@@ -373,8 +373,11 @@ void index_channel_expire_to(struct index_channel *c, uint32_t to)
         c->expired_bytes += record_bytes_of(c, c->expired, c->expired + 1);
         c->expired++;
     }
-    if (marked < c->expired) {
-        index_window_note_expired(c, marked);
+    for (; marked < c->expired; marked++) {
+        uint64_t place = index_channel_place(c, marked);
+
+        block_set_add(&s->index->marks[INDEX_TO_SCRUB], place);
+        block_set_add(&s->index->marks[INDEX_TO_DROP], place);
     }
 }
 

@@ -172,12 +172,6 @@ static inline void index_channel_expire(struct index_channel *c)
     index_channel_expire_to(c, c->expired);
 }
 
-/* Mark the expired events from position `from` on (index_window.c). */
-void index_window_note_expired(struct index_channel *c, uint32_t from);
-
-/* Whether a floor keeps `place` expired (index_window.c). */
-bool index_window_is_floored(struct index_channel *c, uint64_t place);
-
 /* Its namespace has another window: what is on disk is in that or not. */
 void index_channel_follow(struct index_channel *c);
 
@@ -188,6 +182,21 @@ bool index_channel_left_by(struct index_channel *c,
                            const struct index_window *w,
                            uint64_t place,
                            uint64_t since);
+
+/* Whether a floor keeps `place` expired. */
+static inline bool index_channel_is_floored(struct index_channel *c,
+                                            uint64_t place)
+{
+    for (size_t n = 0; n < c->space->floor_count; n++) {
+        const struct index_floor *f = &c->space->floors[n];
+
+        if (place < f->expired_before ||
+            index_channel_left_by(c, &f->window, place, f->last_place)) {
+            return true;
+        }
+    }
+    return false;
+}
 
 /* How many of the channel's places are not greater than `after`. */
 uint32_t index_channel_rank(struct index_channel *c, uint64_t after);

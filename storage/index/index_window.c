@@ -9,19 +9,6 @@
 
 #include <stdlib.h>
 
-bool index_window_is_floored(struct index_channel *c, uint64_t place)
-{
-    for (size_t n = 0; n < c->space->floor_count; n++) {
-        const struct index_floor *f = &c->space->floors[n];
-
-        if (place < f->expired_before ||
-            index_channel_left_by(c, &f->window, place, f->last_place)) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void follow(struct map_node *node, void *context)
 {
     struct index *i = context;
@@ -38,7 +25,7 @@ static void follow(struct map_node *node, void *context)
          low < high;) {
         uint32_t middle = low + (high - low) / 2;
 
-        if (index_window_is_floored(c, index_channel_place(c, middle))) {
+        if (index_channel_is_floored(c, index_channel_place(c, middle))) {
             low = middle + 1;
         } else {
             high = middle;
@@ -123,37 +110,6 @@ void index_window_keep_sizes(struct index *i, bool keep)
         i->revision++;
         map_each(&i->spaces, revise_any, i);
         map_each(&i->channels, follow, i);
-    }
-}
-
-void index_expire_before(struct index *i,
-                         struct bytes name_space,
-                         uint64_t place)
-{
-    INDEX_HOLD(i);
-    struct index_space *s = index_channel_space(i, name_space);
-
-    s->expired_before = larger(s->expired_before, place);
-}
-
-uint64_t index_expired_before(struct index *i, struct bytes name_space)
-{
-    INDEX_HOLD(i);
-    const struct index_space *s = index_channel_space(i, name_space);
-
-    return index_channel_keeps_none(s) ? INDEX_UNLIMITED
-                                       : larger(s->expired_before, s->from);
-}
-
-void index_window_note_expired(struct index_channel *c, uint32_t from)
-{
-    struct block_set *marks = c->space->index->marks;
-
-    for (; from < c->expired; from++) {
-        uint64_t place = index_channel_place(c, from);
-
-        block_set_add(&marks[INDEX_TO_SCRUB], place);
-        block_set_add(&marks[INDEX_TO_DROP], place);
     }
 }
 

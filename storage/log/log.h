@@ -97,9 +97,9 @@ int log_open(struct log **ret,
 int log_error_detached(const struct log *log, struct why *why);
 
 /* The sentence for it, with the directory. */
-#define LOG_DETACHED_FORMAT                                                  \
-    "the node detached this command from the log '%s', because it needed "   \
-    "the space that the command was holding, or had to overwrite erased " \
+#define LOG_DETACHED_FORMAT                                                \
+    "the node detached this command from the log '%s', because it needed " \
+    "the space that the command was holding, or had to overwrite erased "  \
     "events; try again, with a faster destination if it was slow"
 
 /* After the last append: move the journal's events to LMDB and remove it, so

@@ -17,7 +17,7 @@
 /* A step that fits into the reserve of a full disk. */
 #define BLOCKS_IN_RESERVE 4
 
-struct step {
+struct scrub_step {
     struct log *log;
     const struct log_scrub *pass;
     struct log_visible visible;
@@ -29,7 +29,7 @@ struct step {
 };
 
 /* `ret_later` is set if the event has expired, but keeps its content so far. */
-static enum event_blank choose(const struct step *s,
+static enum event_blank choose(const struct scrub_step *s,
                                uint64_t place,
                                const struct record *record,
                                bool *ret_later)
@@ -60,7 +60,7 @@ static enum event_blank choose(const struct step *s,
     return EVENT_NOT_BLANK;
 }
 
-static int scrub_block(struct step *s, MDB_cursor *cursor, uint64_t first)
+static int scrub_block(struct scrub_step *s, MDB_cursor *cursor, uint64_t first)
 {
     uint64_t place = first;
     bool later = false;
@@ -91,14 +91,14 @@ static int scrub_block(struct step *s, MDB_cursor *cursor, uint64_t first)
     return error == MDB_NOTFOUND ? 0 : error;
 }
 
-static uint64_t next_block(const struct step *s)
+static uint64_t next_block(const struct scrub_step *s)
 {
     uint64_t block = index_window_marked(s->log->index, INDEX_TO_SCRUB, s->end);
 
     return block < s->pass->until ? block : UINT64_MAX;
 }
 
-static int scrub(struct step *s, size_t blocks_max)
+static int scrub(struct scrub_step *s, size_t blocks_max)
 {
     MDB_cursor *cursor = NULL;
     uint64_t block;
@@ -125,7 +125,7 @@ static int scrub(struct step *s, size_t blocks_max)
 
 int log_scrub_step(struct log *log, struct log_scrub *pass, struct why *why)
 {
-    struct step s = {.log = log, .pass = pass, .end = pass->from};
+    struct scrub_step s = {.log = log, .pass = pass, .end = pass->from};
     int error;
 
     if (log->failed) {

@@ -24,7 +24,7 @@
 
 #define FREE_DATABASE 0
 
-struct step {
+struct wipe_step {
     struct log_wipe *wipe;
     struct lmdb_file file;
 };
@@ -85,7 +85,7 @@ static uint64_t neighbor(MDB_cursor *cursor, uint64_t place, MDB_cursor_op op)
     return place;
 }
 
-static int wipe_database(struct step *s,
+static int wipe_database(struct wipe_step *s,
                          MDB_txn *txn,
                          const char *name,
                          struct lmdb_range *range)
@@ -104,7 +104,7 @@ static int wipe_database(struct step *s,
 
 static int wipe_events(struct log *log, MDB_cursor *cursor, void *context)
 {
-    struct step *s = context;
+    struct wipe_step *s = context;
     MDB_txn *txn = mdb_cursor_txn(cursor);
     struct lmdb_range range = {.from = s->wipe->next,
                                .skip_after = neighbor(cursor, 0, MDB_NEXT),
@@ -167,7 +167,7 @@ static int find_free(MDB_txn *txn, size_t txn_id, uint64_t first, bool *ret)
 /* The pages that LMDB itself would reuse now, and those beyond its last. */
 static int wipe_free(struct log *log, MDB_cursor *cursor, void *context)
 {
-    struct step *s = context;
+    struct wipe_step *s = context;
     struct log_wipe *w = s->wipe;
     MDB_txn *txn = mdb_cursor_txn(cursor);
     const uint64_t first = w->next;
@@ -211,7 +211,7 @@ static int await_readers(struct log *log, struct log_wipe *w)
 
 int log_wipe_step(struct log *log, struct log_wipe *w, struct why *why)
 {
-    struct step s = {.wipe = w, .file.page_bytes = log->page_bytes};
+    struct wipe_step s = {.wipe = w, .file.page_bytes = log->page_bytes};
     int error = log->failed ? EIO : mdb_env_get_fd(log->env, &s.file.fd);
 
     if (error == 0 && w->phase == LOG_WIPE_BUFFERS) {

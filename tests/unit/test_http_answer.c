@@ -215,7 +215,7 @@ SHARD_CASE(options_tell_what_the_path_takes)
     answered(w,
              BARE("OPTIONS *", ""),
              204,
-             "\r\nallow: GET, HEAD, POST, OPTIONS\r\n");
+             "\r\nallow: GET, HEAD, POST, DELETE, OPTIONS\r\n");
     p = answered(w, BARE("OPTIONS /x", ""), 204, "");
     tap_check(!shard_peer_head_has(p, "\r\nallow:"));
 }

@@ -117,9 +117,9 @@ SHARD_CASE(a_method_that_a_path_does_not_take_is_told_those_it_takes)
              405,
              "allow: GET, HEAD, OPTIONS\r\n");
     answered(w,
-             BARE("DELETE /event", ""),
+             BARE("PUT /event", ""),
              405,
-             "allow: GET, HEAD, POST, OPTIONS\r\n");
+             "allow: GET, HEAD, POST, DELETE, OPTIONS\r\n");
 }
 
 SHARD_CASE(a_publish_is_answered_only_after_its_batch_came_back)

@@ -58,7 +58,8 @@ TAP_CASE(methods_are_told_apart)
         {"HEAD / HTTP/1.1\r\n" HOST "\r\n", HTTP_REQUEST_HEAD},
         {"POST / HTTP/1.1\r\n" HOST "\r\n", HTTP_REQUEST_POST},
         {"OPTIONS / HTTP/1.1\r\n" HOST "\r\n", HTTP_REQUEST_OPTIONS},
-        {"DELETE / HTTP/1.1\r\n" HOST "\r\n", HTTP_REQUEST_OTHER},
+        {"DELETE / HTTP/1.1\r\n" HOST "\r\n", HTTP_REQUEST_DELETE},
+        {"PUT / HTTP/1.1\r\n" HOST "\r\n", HTTP_REQUEST_OTHER},
     };
 
     for (size_t i = 0; i < sizeof(table) / sizeof(table[0]); i++) {

@@ -47,7 +47,7 @@ struct beside {
     int end;
     uint8_t appends; /* with each part */
     const char *copy;
-    size_t records;
+    size_t bytes; /* of this part */
     size_t parts;
 };
 
@@ -85,11 +85,11 @@ static enum event_blank take(void *context,
                              const struct record *record)
 {
     struct beside *b = context;
-    bool ends = ++b->records % (LOG_COPY_PART_BYTES / EVENT_BYTES + 1) == 0;
+    bool ends = (b->bytes += record->whole.len) >= LOG_COPY_PART_BYTES;
     uint8_t count = ends ? b->appends : 0;
 
     (void)place;
-    (void)record;
+    b->bytes = ends ? 0 : b->bytes;
     b->parts += ends;
     if (count > 0) {
         tap_equal(write(b->end, &count, 1), 1);
@@ -103,7 +103,7 @@ static int copy(struct beside *b)
     char path[300];
 
     b->copy = fixture_dir();
-    b->records = b->parts = 0;
+    b->bytes = b->parts = 0;
     tap_equal(mkdir(b->copy, 0700), 0);
     snprintf(path, sizeof(path), "%s/data.mdb", b->copy);
     return log_copy(b->log, path, take, b, NULL);

@@ -215,7 +215,7 @@ TAP_CASE(record_decode_does_not_guess_at_unknown_flags)
     struct encoded e = small();
     struct record r;
 
-    e.data[2] = 8;
+    e.data[2] = 32;
     seal(&e);
     tap_equal(decode(&e, &r), RC_UNSUPPORTED);
 }
