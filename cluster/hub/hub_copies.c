@@ -13,6 +13,10 @@
 /* The wait for a peer that has missed a timeout, and at shutdown. */
 #define SHORT_WAIT_MS 500
 
+/* SYNC carries an edition plus this, so that the one which a starting node
+ * sends for its empty edition confirms no change. A nonce of 0 is not sent. */
+#define FIRST_NONCE 1
+
 struct hub_change {
     struct list node;
     void *change;
@@ -25,7 +29,8 @@ void hub_copies_await(struct hub *h, struct moment now, void *change)
     struct hub_change *c = alloc_zero(sizeof(*c));
 
     c->change = change;
-    c->edition = h->awaited_edition = registry_edition(h->options.registry);
+    c->edition = h->awaited_edition =
+        registry_edition(h->options.registry) + FIRST_NONCE;
     c->since_ms = now.mono_ms;
     list_push_back(&h->changes, &c->node);
 }
@@ -121,7 +126,7 @@ static void send_edition(struct hub_link *l, enum peer_kind kind, uint64_t e)
 void hub_copies_send(struct hub *h, struct hub_link *l)
 {
     struct hub_sync *s = &l->sync;
-    uint64_t wanted = larger(h->awaited_edition, h->ready ? 0 : 1);
+    uint64_t wanted = larger(h->awaited_edition, h->ready ? 0 : FIRST_NONCE);
 
     if (s->supported && s->requested == s->confirmed && s->confirmed < wanted &&
         link_takes_news(l->link)) {

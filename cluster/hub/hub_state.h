@@ -18,8 +18,8 @@
 struct hub_sync {
     bool supported;     /* the peer responds to SYNC */
     bool late;          /* a wait for it has timed out */
-    uint64_t requested; /* our edition in the last SYNC that we sent */
-    uint64_t confirmed; /* our edition that is on the peer's disk */
+    uint64_t requested; /* the nonce of the last SYNC that we sent */
+    uint64_t confirmed; /* and of the last that the peer has on disk */
     uint64_t owed;      /* the nonce of the peer's open SYNC; 0: none */
     uint64_t owed_at;   /* our edition when that SYNC arrived */
 };
@@ -71,7 +71,7 @@ struct hub {
     size_t incompatible_count;
     uint64_t replication_due_ms;
     struct list changes;      /* that wait for copies, oldest first */
-    uint64_t awaited_edition; /* of the newest */
+    uint64_t awaited_edition; /* of the newest, as a nonce */
     struct list events;
     size_t event_count;
     struct buffer plain; /* a datagram that is not sealed */
