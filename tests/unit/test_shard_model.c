@@ -633,11 +633,13 @@ static void run_seed(uint64_t seed, size_t steps)
     for (size_t i = 0; i < steps; i++) {
         step(m);
     }
-    come_to_rest(m);
     /* A goodbye that is not answered is waited for; then all who were to go
-     * have gone. */
-    shard_world_wait(m->world, options.limits.close_timeout_ms);
-    listen_to_all(m);
+     * have gone. A postponed message may bring another publish meanwhile. */
+    do {
+        come_to_rest(m);
+        shard_world_wait(m->world, options.limits.close_timeout_ms);
+        listen_to_all(m);
+    } while (!list_empty(&m->world->waiting));
     check_peers(m);
     check_subscriptions(m);
     check_publishes(m);
