@@ -16,20 +16,23 @@
 #include "src/node/config/auth_rules.h"
 #include "src/node/config/shard_options.h"
 
-#define LINE_BYTES_MAX 8192
 #define VALUE_BYTES_MAX 300
+#define TARGET_BYTES_MAX 4096 /* of an admin action: 100 event identifiers */
+#define LINE_BYTES_MAX (8192 + 6 * TARGET_BYTES_MAX) /* with JSON escapes */
 
-static void print(const char *name, struct bytes value, struct buffer *out)
+static void print(const char *name,
+                  struct bytes value,
+                  size_t bytes_max,
+                  struct buffer *out)
 {
     buffer_printf(out, ",\"%s\":", name);
-    json_value_quote(bytes_of(value.data, smaller(value.len, VALUE_BYTES_MAX)),
-                     out);
+    json_value_quote(bytes_of(value.data, smaller(value.len, bytes_max)), out);
 }
 
 static void print_text(const char *name, const char *value, struct buffer *out)
 {
     if (value != NULL) {
-        print(name, bytes_text(value), out);
+        print(name, bytes_text(value), VALUE_BYTES_MAX, out);
     }
 }
 
@@ -75,11 +78,20 @@ void audit(const struct client *client, const struct audit_entry *entry)
         print_text("id", entry->grant->id, &out);
     }
     if (entry->channel != NULL) {
-        print("channel", channel_name_view(entry->channel), &out);
+        print("channel",
+              channel_name_view(entry->channel),
+              VALUE_BYTES_MAX,
+              &out);
     }
     print_text(
         "api", client->api != 0 ? shard_api_of(client)->api.id : NULL, &out);
-    print_text("target", entry->target, &out);
+    if (entry->target != NULL) {
+        print("target",
+              bytes_text(entry->target),
+              entry->kind == AUDIT_ADMINISTERED ? TARGET_BYTES_MAX
+                                                : VALUE_BYTES_MAX,
+              &out);
+    }
     print_text("reason", entry->reason, &out);
     print_text("address", address, &out);
     buffer_text(&out, ",\"connection\":\"");
