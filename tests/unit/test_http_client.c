@@ -102,7 +102,7 @@ TAP_CASE(http_client_writes_a_request_without_a_body)
     struct buffer out;
 
     buffer_init(&out, 1024);
-    get.get = true;
+    get.method = "GET";
     get.path = "/cluster";
     http_client_request(&get, bytes_of(NULL, 0), &out);
 

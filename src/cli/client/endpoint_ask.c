@@ -62,9 +62,20 @@ void endpoint_ask_refusal(int status, struct bytes body, struct buffer *out)
     }
 }
 
-static bool is_unknown_route(int status, struct bytes body)
+void endpoint_ask_failure(const char *path,
+                          int status,
+                          struct bytes body,
+                          struct buffer *out)
 {
-    return status == 404 && bytes_contain_text(body, "\"Unknown path: ");
+    if (status == 404 && bytes_contain_text(body, "\"Unknown path: ")) {
+        buffer_printf(out,
+                      "the node has no route %.*s. It probably runs an older "
+                      "release: ask an upgraded node",
+                      (int)strcspn(path, "?"),
+                      path);
+    } else {
+        endpoint_ask_refusal(status, body, out);
+    }
 }
 
 static void on_answer(void *context, int status, struct bytes body)
@@ -73,14 +84,8 @@ static void on_answer(void *context, int status, struct bytes body)
 
     r->status = status;
     buffer_append(r->answer, body);
-    if (is_unknown_route(status, body)) {
-        buffer_printf(r->failure,
-                      "the node has no route %.*s. It probably runs an older "
-                      "release: ask an upgraded node",
-                      (int)strcspn(r->path, "?"),
-                      r->path);
-    } else if (status != 200) {
-        endpoint_ask_refusal(status, body, r->failure);
+    if (status != 200) {
+        endpoint_ask_failure(r->path, status, body, r->failure);
     }
     end(r);
 }
@@ -131,7 +136,7 @@ static int request(const struct endpoint *endpoint,
     buffer_init(ret_failure, ret->cap);
     options.path = path;
     options.answer_bytes_max = ret->cap;
-    options.get = body.len == 0;
+    options.method = body.len == 0 ? "GET" : "POST";
     check(uv_loop_init(&loop) == 0);
     check(uv_timer_init(&loop, &r.timeout) == 0);
     r.timeout.data = &r;

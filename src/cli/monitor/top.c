@@ -288,7 +288,7 @@ static void ask(struct top *t, bool channels)
 
     t->asks_channels = channels;
     options.path = channels ? channels_path : "/cluster/stats";
-    options.get = true;
+    options.method = "GET";
     check(uv_timer_start(&t->timeout, on_timeout, TIMEOUT_MS, 0) == 0);
     t->http = http_client_open(&t->loop, &options, &events, t);
     check(http_client_post(t->http, bytes_of(NULL, 0)) == 0);

@@ -28,13 +28,16 @@ void http_client_request(const struct http_client_options *options,
                          struct bytes body,
                          struct buffer *out)
 {
+    const char *method = options->method != NULL ? options->method : "POST";
+    bool post = strcmp(method, "POST") == 0;
+
     buffer_printf(out,
                   "%s %s%s HTTP/1.1\r\nhost: %s\r\n",
-                  options->get ? "GET" : "POST",
+                  method,
                   options->api_path != NULL ? options->api_path : "",
                   options->path,
                   options->authority);
-    if (!options->get) {
+    if (post) {
         buffer_text(out, "content-type: application/json\r\n");
     }
     if (options->pace) {
@@ -48,7 +51,7 @@ void http_client_request(const struct http_client_options *options,
         buffer_append(out, options->api_key);
         buffer_text(out, "\r\n");
     }
-    if (options->get) {
+    if (!post) {
         buffer_text(out, "\r\n");
         return;
     }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Requests, POST or GET, over one keep-alive connection, pipelined: answers
+/* Requests of one method over one keep-alive connection, pipelined: answers
  * come in the order of the requests. */
 #ifndef IO_NET_HTTP_CLIENT_H
 #define IO_NET_HTTP_CLIENT_H
@@ -15,7 +15,7 @@ struct http_client_options {
     const char *authority; /* the Host field; kept by the caller */
     const char *api_path;  /* before the next; likewise, or NULL */
     const char *path;      /* kept by the caller */
-    bool get;              /* rather than POST; bodies are empty then */
+    const char *method;    /* NULL: POST, the only one with a body */
     bool pace;             /* ask the server to delay, not refuse, at a rate */
     size_t answer_bytes_max; /* 0: HTTP_CLIENT_ANSWER_BYTES_MAX */
     struct bytes api_key;    /* len 0: none; kept by the caller */
@@ -37,7 +37,7 @@ struct http_client *http_client_open(uv_loop_t *loop,
                                      const struct http_client_events *events,
                                      void *context);
 
-/* Send one request, a GET if `get` was asked for; before the connection is
+/* Send one request, with what `path` contains now; before the connection is
  * there it waits for it. `body` is copied. RC_BUSY, and nothing was taken: the
  * bound on what waits is met. */
 int http_client_post(struct http_client *c, struct bytes body);
