@@ -356,8 +356,10 @@ enum problem erasure_api_status(struct client *client, struct moment now)
     if (problem != PROBLEM_NONE) {
         return problem;
     }
+    /* An admin applies the erasures of all APIs, also of deleted ones. */
     e = find(client->shard, q.id);
-    return e != NULL && bytes_equal(e->pattern, channel_name_view(&q.channel))
+    return e != NULL && (auth.grant->admin ||
+                         bytes_equal(e->pattern, channel_name_view(&q.channel)))
                ? ask_status(client, q.id, false, on_status)
                : PROBLEM_ERASURE_UNKNOWN;
 }
