@@ -57,6 +57,8 @@ libprogram_a_SOURCES = \
 	%D%/cli/client/endpoint_ask.h \
 	%D%/cli/client/endpoint_list.c \
 	%D%/cli/client/endpoint_list.h \
+	%D%/cli/client/endpoint_series.c \
+	%D%/cli/client/endpoint_series.h \
 	%D%/cli/client/status_short.c \
 	%D%/cli/client/status_short.h \
 	%D%/cli/command/dev.c \
@@ -87,6 +89,9 @@ libprogram_a_SOURCES = \
 	%D%/cli/command/sub_channels.h \
 	%D%/cli/command/sub_output.c \
 	%D%/cli/command/sub_output.h \
+	%D%/cli/erase/erase.c \
+	%D%/cli/erase/erase_job.c \
+	%D%/cli/erase/erase_job.h \
 	%D%/cli/inspect/channels.c \
 	%D%/cli/inspect/connections.c \
 	%D%/cli/inspect/connections_print.c \

@@ -451,6 +451,7 @@ TESTS_MAIN = \
 	%D%/e2e/javascript.test \
 	%D%/e2e/replay.test \
 	%D%/e2e/crash.test \
+	%D%/e2e/erase_cli.test \
 	%D%/e2e/erase_permission.test \
 	%D%/e2e/erasure.test \
 	%D%/e2e/apply.test \

@@ -47,6 +47,7 @@ struct command {
     X(reload_command)            \
     X(pub_command)               \
     X(sub_command)               \
+    X(erase_command)             \
     X(status_command)            \
     X(top_command)               \
     X(status_cluster_command)    \
