@@ -71,9 +71,11 @@ export interface Meta {
 export interface Gap {
     /** retention: the events expired. slow: the namespace has no history, and
      * the client did not read in time. corrupt: the server's copy is damaged.
+     * erased: the events were erased, so a reload does not bring them back.
      * cursor: the server rejected the cursor, and all retained events follow.
      * no-replay: the server cannot resume subscriptions. */
-    reason: 'retention' | 'slow' | 'corrupt' | 'cursor' | 'no-replay';
+    reason: 'retention' | 'slow' | 'corrupt' | 'erased' | 'cursor' |
+        'no-replay';
     from: string | null;
     to: string | null;
     missed?: number;
@@ -141,7 +143,24 @@ export interface HistoryPage<T = any> {
     }[];
     /** The cursor to pass as `after` for the next page. */
     next: string;
+    /** Missing events before these. Erased ones may also lie among them. */
     gap?: Gap;
+}
+
+export interface Erasure {
+    id: string;
+    /** Absent for the default API. */
+    api?: string;
+    channel: string;
+    /** Empty if the whole channel was erased. */
+    identifiers: string[];
+    /** RFC 3339, with milliseconds. */
+    time: string;
+    /** The nodes that have not confirmed that they hide the events. With the
+     * reason "unsupported", the node runs a release that cannot erase. */
+    pending: {node: string; reason: string; message: string}[];
+    /** Present if the erasure is stored on fewer nodes than it should be. */
+    warning?: string;
 }
 
 export class WeirError extends Error {
@@ -172,6 +191,10 @@ export class Weir {
         Promise<PublishResult>;
     history<T = any>(channel: string, options?: HistoryOptions):
         Promise<HistoryPage<T>>;
+    /** Erases all events so far of a channel or a wildcard. */
+    erase(channel: string): Promise<Erasure>;
+    /** Erases 1 to 100 events. An empty or undefined list is a TypeError. */
+    erase(channel: string, identifiers: readonly string[]): Promise<Erasure>;
     /** Checks the connection or reconnects now. Automatic in a browser. */
     wake(): void;
     /** Gets a new credential from `apiKey`. Call it before the expiry. */

@@ -14,6 +14,8 @@ const TICK_MS = 2000;
 const SLEPT_MS = 10000; // a tick so late says that the machine slept
 const PUBLISH_TIMEOUT_MS = 60000;
 const REQUEST_TIMEOUT_MS = 15000;
+const ERASE_TIMEOUT_MS = 30000; // a frozen node delays each of its steps
+const ERASE_IDENTIFIERS_MAX = 100;
 const PUBLISHES_WAITING_MAX = 1000;
 const PUBLISHES_WAITING_BYTES_MAX = 16 << 20;
 const QUEUE_MAX = 1000; // events that an iterator has not taken yet
@@ -375,12 +377,12 @@ class Flow {
     }
 
     // Never silent: without onGap it is an error, and without onError a line
-    // on the console.
+    // on the console. An erasure is deliberate, so it is not an error.
     gap(gap) {
         this.hand({gap});
         if (this.options.onGap) {
             this.call('onGap', gap);
-        } else if (this.queue === null) {
+        } else if (this.queue === null && gap.reason !== 'erased') {
             this.fail(new WeirError('Gap',
                 `${this.channel}: events were missed (${gap.reason})`, {gap}));
         }
@@ -616,6 +618,33 @@ export class Weir {
         }
         return this.#request(`/event?${search}`, {signal, retry: true,
             timeoutMs: REQUEST_TIMEOUT_MS + 1000 * (query.wait ?? 0)});
+    }
+
+    /**
+     * Erases the events so far of a channel or a wildcard, or only those named.
+     * A second argument that is undefined or empty never means all events.
+     * @param {string} channel
+     * @param {string[]} [identifiers]
+     * @returns {Promise<import('./weir.js').Erasure>}
+     */
+    async erase(channel, identifiers) {
+        if (typeof channel !== 'string') {
+            throw new TypeError('weir: the channel is not a string');
+        }
+        if (arguments.length > 1 && !(Array.isArray(identifiers) &&
+            identifiers.length > 0 &&
+            identifiers.length <= ERASE_IDENTIFIERS_MAX)) {
+            throw new TypeError('weir: pass an array of 1 to ' +
+                `${ERASE_IDENTIFIERS_MAX} identifiers, or no second argument ` +
+                'to erase the whole channel');
+        }
+        const search = new URLSearchParams({channel});
+
+        for (const identifier of identifiers ?? []) {
+            search.append('identifier', identifier);
+        }
+        return this.#request(`/event?${search}`,
+            {method: 'DELETE', retry: true, timeoutMs: ERASE_TIMEOUT_MS});
     }
 
     // For good, until the next connect().
@@ -1135,14 +1164,14 @@ export class Weir {
     }
 
     #publishHttp(message) {
-        return this.#request('/event', {body: message,
+        return this.#request('/event', {method: 'POST', body: message,
             retry: Boolean(message.idempotencyKeys),
             timeoutMs: REQUEST_TIMEOUT_MS,
             allMs: this.#options.publishTimeoutMs});
     }
 
     // Over HTTP, at each server in turn; again, when that does no harm.
-    async #request(path, {body, retry, timeoutMs, allMs, signal}) {
+    async #request(path, {method, body, retry, timeoutMs, allMs, signal}) {
         const end = Date.now() + (allMs ?? timeoutMs * 2);
         const closes = this.#closes;
         const request = {retried: false};
@@ -1152,7 +1181,7 @@ export class Weir {
             let error;
 
             try {
-                return await this.#ask(url + path, body, Math.max(1,
+                return await this.#ask(url + path, method, body, Math.max(1,
                     Math.min(timeoutMs, end - Date.now())), signal);
             } catch (thrown) {
                 error = thrown;
@@ -1175,7 +1204,7 @@ export class Weir {
         }
     }
 
-    async #ask(url, body, timeoutMs, signal) {
+    async #ask(url, method, body, timeoutMs, signal) {
         const abort = new AbortController();
         const timer = setTimeout(() => abort.abort(new WeirError(
             'ConnectionTimeout', `${url} did not respond`, {again: true})),
@@ -1188,7 +1217,7 @@ export class Weir {
         try {
             const key = await this.#key();
             const response = await this.#options.fetch(url, {
-                method: body ? 'POST' : 'GET',
+                method: method ?? 'GET',
                 headers: {...shown(key),
                     ...body && {'content-type': 'application/json'}},
                 ...body && {body: JSON.stringify(body)},

@@ -18,13 +18,16 @@ import random
 import time
 import urllib.parse
 import uuid
-from typing import Optional, Union
+from typing import Any, Iterable, Optional, Union
 
 __all__ = ["Client", "Event", "Gap", "Page", "Refused", "channel_segment",
            "verify"]
 
 _BROKEN = (OSError, http.client.HTTPException)
 _SILENCE_S = 45  # the server sends a comment every 15 seconds
+_ERASE_WAIT_S = 15  # a frozen node delays each step of an erasure
+_ERASE_IDENTIFIERS_MAX = 100
+_WHOLE_CHANNEL: Any = object()
 
 
 class Refused(Exception):
@@ -59,7 +62,8 @@ class Event:
 
 @dataclasses.dataclass(frozen=True)
 class Gap:
-    """Events that are no longer available. `missed` is None if unknown."""
+    """Events that are no longer available. `missed` is None if unknown. The
+    reason "erased" needs no reload, which would report the gap again."""
     reason: str
     missed: object
     cursor: str
@@ -68,7 +72,8 @@ class Gap:
 @dataclasses.dataclass(frozen=True)
 class Page:
     """One response of history(). Pass `next` as after= to continue. `gap`
-    describes events before these that are no longer available."""
+    describes events before these that are no longer available. Erased events
+    may also lie among them."""
     events: list[Event]
     next: str
     gap: Optional[Gap]
@@ -137,6 +142,25 @@ class Client:
         return Page([_event(item, item["cursor"]) for item in page["events"]],
                     page["next"],
                     gap and Gap(gap["reason"], gap.get("missed"), gap["to"]))
+
+    def erase(self, channel: str, identifiers: Iterable[str] = _WHOLE_CHANNEL,
+              *, tries: int = 8) -> dict[str, Any]:
+        """Erases 1 to 100 events, or without `identifiers` all events so far of
+        a channel or a wildcard. None and an empty list are errors. The result's
+        "pending" lists the nodes that have not confirmed."""
+        if not isinstance(channel, str):
+            raise TypeError("the channel must be a string")
+        if identifiers is None or isinstance(identifiers, (str, bytes)):
+            raise TypeError("identifiers must be a list of strings")
+        query = [("channel", channel)]
+        if identifiers is not _WHOLE_CHANNEL:
+            query += [("identifier", one) for one in identifiers]
+            if not 1 <= len(query) - 1 <= _ERASE_IDENTIFIERS_MAX:
+                raise ValueError(
+                    f"pass 1 to {_ERASE_IDENTIFIERS_MAX} identifiers, or omit "
+                    "the argument to erase the whole channel")
+        return self._ask("DELETE", f"/event?{urllib.parse.urlencode(query)}",
+                         None, tries, _ERASE_WAIT_S)
 
     def subscribe(self, *channels, **begin):
         """Yields Event and Gap items indefinitely. Give at most one of

@@ -51,6 +51,8 @@ export function mistakes(): void {
     event.txt;
     // @ts-expect-error Nobody else ends a subscription.
     weir.subscribe('/default/typed').closed = true;
+    // @ts-expect-error Missing identifiers must not mean the whole channel.
+    weir.erase('/default/typed', undefined);
     // @ts-expect-error It may not be there.
     new WeirError('none').gap.reason;
 }

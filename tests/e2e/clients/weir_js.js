@@ -683,6 +683,46 @@ async function refusedFirst(node) {
     });
 }
 
+async function erases(node) {
+    await using(node, {}, async (weir) => {
+        const channel = '/default/erase/a';
+        const stored = async () => (await weir.history(channel, {all: true}))
+            .events.map(({event}) => event);
+        const replay = {after: (await weir.history(channel)).next};
+        const {successful} = await weir.publish(channel, [0, 1, 2]);
+        const {identifier} = successful[1];
+
+        for (const bad of [undefined, null, '', identifier, [],
+            Array(101).fill(identifier)]) {
+            await assert.rejects(weir.erase(channel, bad), TypeError);
+        }
+        for (const bad of [[''], [undefined]]) {
+            await assert.rejects(weir.erase(channel, bad), {status: 400});
+        }
+        assert.deepStrictEqual(await stored(), [0, 1, 2]);
+        const {identifiers, pending} = await weir.erase(channel, [identifier]);
+
+        assert.deepStrictEqual([identifiers, pending], [[identifier], []]);
+        for (const [options, reasons] of [[{}, ['erased']],
+            [{onGap: undefined}, []]]) {
+            const got = listen(weir, channel, {replay, ...options});
+
+            await arrived(got, 2);
+            assert.deepStrictEqual(
+                [got.events, got.gaps.map(({reason}) => reason), got.errors],
+                [[0, 2], reasons, []]);
+        }
+        const first = await weir.history(channel, {...replay, limit: 1});
+        const rest = await weir.history(channel, {after: first.next});
+
+        assert.deepStrictEqual(
+            [rest.gap.reason, rest.events.map(({event}) => event)],
+            ['erased', [2]]);
+        await weir.erase('/default/erase/*');
+        assert.deepStrictEqual(await stored(), []);
+    });
+}
+
 async function main() {
     const node = await new Node('namespace "default" {}').start();
     const bodies = {
@@ -702,6 +742,7 @@ async function main() {
         'what is published again is stored once': lostAnswers,
         'what is missed in a sleep comes after it': sleeps,
         'what has left the window is told as a gap': gaps,
+        'erase() erases only what it names, and readers continue': erases,
         'a burst keeps its order under a limit': paced,
         'a paced burst keeps its order through a crash': pacedThroughRestart,
         'a later publish does not overtake a refused one': refusedFirst,
