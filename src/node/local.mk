@@ -444,6 +444,7 @@ CONSOLE_FILES = \
 	contrib/console/kit/address.js \
 	contrib/console/kit/confirm.js \
 	contrib/console/kit/dom.js \
+	contrib/console/kit/erase.js \
 	contrib/console/kit/filters.js \
 	contrib/console/kit/format.js \
 	contrib/console/kit/kit.css \

@@ -8,13 +8,14 @@ import './summary.js';
 import * as snippets from './snippets.js';
 import {$, button, copy, tellProblem, view, whenChanged} from './page.js';
 import {begin, connect, connection, disconnect} from './connection.js';
-import {clear, discard, filter, pause, toNewest} from './event_list.js';
+import {clear, discard, erase, filter, pause, toNewest} from './event_list.js';
 import {pick} from './picker.js';
 import {publishAsked} from './publishing.js';
 import {resume} from '../login.js';
 import {session} from '../kit/request.js';
 import {subscribeAsked} from './subscribing.js';
 import {subscriptions} from './subscription.js';
+import {whenErased} from '../kit/erase.js';
 
 function connectAll() {
     connect();
@@ -61,6 +62,16 @@ $('filter').addEventListener('input', filter);
 $('pause').addEventListener('click', pause);
 $('clear').addEventListener('click', clear);
 $('latest').addEventListener('click', toNewest);
+
+// "Publish again" may have copied an erased event into the form.
+whenErased((target) => {
+    const field = $('publish-events');
+
+    if (target.api === connection.apiId && erase(target).some(
+        (text) => [text, `[${text}]`].includes(field.value))) {
+        field.value = '';
+    }
+});
 
 // A narrow screen's tabs
 const tabs = document.querySelectorAll('#tabs button');

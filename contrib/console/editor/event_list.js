@@ -4,7 +4,7 @@
 // and its older row is folded away.
 
 import {$, button, changed, element} from './page.js';
-import {addSubscription, eventRow, note} from './event_row.js';
+import {addSubscription, eventRow, markErased, note} from './event_row.js';
 
 const ROWS_MAX = 1000; // older ones go
 const HELD_MAX = 1000; // while paused
@@ -21,6 +21,7 @@ let frame = false;
 let held = []; // rows that came while paused
 let heldChars = 0;
 let heldLost = 0;
+let cleared = []; // rows that Undo brings back
 let chars = 0; // of the rows that are shown
 
 export const list = {
@@ -243,7 +244,7 @@ export function pause() {
 
 // Until the next time, it can be undone.
 export function clear() {
-    const cleared = [...rows.children].filter((row) => !row.undo);
+    cleared = [...rows.children].filter((row) => !row.undo);
     const {received, gone} = list;
     const count = cleared.filter((row) => row.item).length;
 
@@ -265,6 +266,7 @@ export function clear() {
                 byIdentifier.set(back.item.identifier, back);
             }
         }
+        cleared = [];
         list.received += received;
         list.gone += gone;
         filter();
@@ -272,6 +274,32 @@ export function clear() {
 
     row.undo = true;
     rows.append(row);
+}
+
+/**
+ * Removes the text of erased events from every row, shown or not. Each row
+ * becomes a note in its place.
+ * @param {{channel: string, identifier?: string}} erased
+ * @returns {string[]} The texts that it removed.
+ */
+export function erase({channel, identifier}) {
+    const texts = [];
+
+    for (const row of [...rows.children, ...waiting, ...held, ...cleared]) {
+        const {item} = row;
+
+        if (item && (identifier ? item.identifier === identifier.toLowerCase()
+            : item.channel === channel)) {
+            texts.push(item.text);
+            chars -= row.isConnected ? size(row) : 0;
+            heldChars -= held.includes(row) ? size(row) : 0;
+            forget(row);
+            markErased(row);
+        }
+    }
+    keepOneReachable();
+    filter();
+    return texts;
 }
 
 // Unlike clear(), also what is not shown yet, and for good.

@@ -4,7 +4,7 @@
 import {$, button, copy, element, toast, view} from './page.js';
 import {clock, precise} from '../kit/times.js';
 import {connection} from './connection.js';
-import {copyable, link} from '../kit/kit.js';
+import {copyable, eraseButton, link} from '../kit/kit.js';
 import {indented} from './json_text.js';
 
 const PREVIEW_CHARS = 400;
@@ -87,6 +87,12 @@ function identifierLine({identifier}) {
             {identifier, api: apiId === 'default' ? null : apiId}));
 }
 
+/** @param {HTMLElement} outcome */
+function showErasure(outcome) {
+    $('events').append(note('', outcome));
+    outcome.scrollIntoView({block: 'nearest'});
+}
+
 function detail(row) {
     const {item} = row;
     const acts = element('div', 'acts',
@@ -97,6 +103,10 @@ function detail(row) {
             button('Replay after this', () => replayAfter(row)));
     }
     acts.append(button('Publish again', () => editAgain(item)));
+    if (connection.isHere) {
+        acts.append(eraseButton({api: connection.apiId, channel: item.channel,
+            identifier: item.identifier}, showErasure) ?? '');
+    }
     const through = item.subscriptions.map(({pattern}) => pattern).join(', ');
     const when = item.time ? `Published ${precise(item.time)}, r` : 'R';
 
@@ -133,12 +143,23 @@ export function eventRow(item) {
     row.tabIndex = -1;
     row.setAttribute('aria-expanded', 'false');
     row.addEventListener('click', (event) => {
-        if (!event.target.closest('.detail') &&
+        if (row.item && !event.target.closest('.detail') &&
             String(getSelection()) === '') {
             unfold(row);
         }
     });
     return row;
+}
+
+/** @param {HTMLElement} row An event's row, which becomes a note. */
+export function markErased(row) {
+    row.replaceChildren(row.querySelector('time'),
+        element('span', '', 'Event erased'),
+        element('code', '', row.item.channel));
+    row.item = undefined;
+    row.className = 'note';
+    row.removeAttribute('tabindex');
+    row.removeAttribute('aria-expanded');
 }
 
 // One more subscription had the same event.

@@ -32,6 +32,7 @@ function gapRow(pattern, gap) {
         'retention': `${be} no longer retained`,
         'slow': `${be} lost: this page was too slow and history is off`,
         'corrupt': `${be} corrupt on the server`,
+        'erased': `${be} erased`,
         'cursor': 'may be missing: the server did not accept the cursor',
         'no-replay': 'may be missing: the server cannot resume',
     }[gap.reason] ?? `${be} missing (${gap.reason})`;

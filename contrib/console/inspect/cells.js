@@ -18,6 +18,21 @@ export function paramsOf(view, names) {
 }
 
 /**
+ * Adds a place for the result of an action, outside the page's polled region.
+ * @param {View} view
+ * @returns {(outcome: HTMLElement) => void} Shows a result there.
+ */
+export function outcomePlace(view) {
+    const place = withAttributes(el('div', 'notice'), {role: 'status'});
+
+    view.root.append(place);
+    return (outcome) => {
+        place.replaceChildren(outcome);
+        place.scrollIntoView({block: 'nearest'});
+    };
+}
+
+/**
  * @param {Content} main
  * @param {Content} [note] A smaller line below it.
  * @returns {HTMLElement}

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // The cluster's channels, by name or busiest first.
 
-import {ago, apiField, bytes, code, count, duration, el, empty, filters, link,
-    live, missing, none, paging, plural, table, withAttributes}
-    from '../kit/kit.js';
-import {PAGE_ITEMS, apiNote, noted, paramsOf} from './cells.js';
+import {ago, apiField, bytes, code, count, duration, el, empty, eraseButton,
+    filters, isAdmin, link, live, missing, none, paging, plural, table,
+    withAttributes} from '../kit/kit.js';
+import {PAGE_ITEMS, apiNote, noted, outcomePlace, paramsOf} from './cells.js';
 
 /** @import {Column, Content, Page, View} from '../kit/kit.js' */
 /**
@@ -71,9 +71,14 @@ function rateColumn(rows) {
 /**
  * @param {Channel[]} rows
  * @param {boolean} byRate
+ * @param {(outcome: HTMLElement) => void} tell
  * @returns {Column<Channel>[]}
  */
-function columns(rows, byRate) {
+function columns(rows, byRate, tell) {
+    /** @type {Column<Channel>} */
+    const erase = {title: '', cell: ({api, channel, wildcard}) =>
+        !wildcard && eraseButton({api, channel}, tell)};
+
     return [
         {title: 'Channel',
             cell: (row) => noted(code(row.channel), apiNote(row.api))},
@@ -89,6 +94,7 @@ function columns(rows, byRate) {
         {title: '', cell: ({channel, api}) => withAttributes(
             link('Watch', 'pubsub', {channel, api}),
             {'aria-label': `Watch ${channel}`})},
+        ...isAdmin() ? [erase] : [],
     ];
 }
 
@@ -113,9 +119,10 @@ function nothingFound(view, {window_ms: windowMs}) {
 /**
  * @param {View} view
  * @param {Channels} list
+ * @param {(outcome: HTMLElement) => void} tell
  * @returns {Content}
  */
-function draw(view, list) {
+function draw(view, list, tell) {
     const {items, window_ms: windowMs, sampled} = list;
     const notes = items.length === 0 ? [] : [
         windowMs && `Rates are averages of the last ${duration(windowMs)}.`,
@@ -125,7 +132,8 @@ function draw(view, list) {
 
     return [
         missing(list),
-        table({label: 'Channels', columns: columns(items, Boolean(windowMs)),
+        table({label: 'Channels',
+            columns: columns(items, Boolean(windowMs), tell),
             rows: items, key: (row) => row.api + row.channel,
             empty: nothingFound(view, list)}),
         !windowMs && paging(view, list, 'channel'),
@@ -140,6 +148,7 @@ export const channels = {
     title: 'Channels',
     show(view) {
         const byRate = view.params.get('order') === 'rate';
+        const tell = outcomePlace(view);
 
         view.describe('Channels with events or subscribers, on any node.');
         view.root.append(filters(view, [
@@ -152,7 +161,7 @@ export const channels = {
             load: (get) => get('/channels', {limit: PAGE_ITEMS,
                 channel: view.params.get('pattern'),
                 ...paramsOf(view, ['api', 'order', 'after'])}),
-            draw: (list) => draw(view, list),
+            draw: (list) => draw(view, list, tell),
             everyMs: byRate ? BY_RATE_POLL_MS : BY_NAME_POLL_MS,
         }));
     },

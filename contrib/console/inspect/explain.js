@@ -3,10 +3,10 @@
 // the handler to the user. The server words every verdict; this page colors it
 // by its level, so a verdict that a newer node adds needs no change here.
 
-import {badge, banner, bytes, code, el, empty, facts, filters, labelOf, link,
-    live, missing, moment, nodeLink, nodeName, plural, soft, withAttributes}
-    from '../kit/kit.js';
-import {apiNote, channelLink, isolated} from './cells.js';
+import {badge, banner, bytes, code, el, empty, eraseButton, facts, filters,
+    labelOf, link, live, missing, moment, nodeLink, nodeName, plural, soft,
+    withAttributes} from '../kit/kit.js';
+import {apiNote, channelLink, isolated, outcomePlace} from './cells.js';
 
 /** @import {Content, Page, Tone} from '../kit/kit.js' */
 /** @typedef {{code: string, level: string, message: string}} Verdict */
@@ -102,9 +102,10 @@ function finding(subject, {code: name, level, message}, ...more) {
 /**
  * @param {Explanation['event']} event
  * @param {Verdict} handler Its message is not repeated.
+ * @param {Content} erase The button, if there is one.
  * @returns {HTMLElement}
  */
-function eventStep(event, handler) {
+function eventStep(event, handler, erase) {
     const {channel, api, source} = event;
     const message = event.message.replace(` ${handler.message}`, '');
 
@@ -115,7 +116,7 @@ function eventStep(event, handler) {
         source && ['Source', [link(source.engine, 'sources'), ', topic ',
             code(source.topic), `, partition ${source.partition}, record `,
             source.record]],
-    ]));
+    ]), erase && el('div', 'row', erase));
 }
 
 /**
@@ -195,17 +196,21 @@ function headline({level, message}) {
 
 /**
  * @param {Explanation} found
+ * @param {string} identifier
+ * @param {(outcome: HTMLElement) => void} tell
  * @returns {Content}
  */
-function draw(found) {
+function draw(found, identifier, tell) {
     const {conclusion, event, handler, nodes, sinks, user} = found;
+    const {api = 'default', channel} = event;
 
     return [
         headline(conclusion),
         missing(found),
         withAttributes(el('section', 'card', el('ol', 'story',
             step('Handler', handler.level, el('p', '', handler.message)),
-            eventStep(event, handler),
+            eventStep(event, handler, channel && event.code !== 'erased' &&
+                eraseButton({api, channel, identifier}, tell)),
             nodes.length > 0 && copiesStep(nodes),
             sinks.length > 0 && step('Sinks', worst(sinks),
                 el('ul', 'findings', sinks.map(sinkFinding))),
@@ -223,6 +228,7 @@ export const explain = {
     show(view) {
         const identifier = view.params.get('identifier');
         const user = view.params.get('user');
+        const tell = outcomePlace(view);
 
         view.describe('What happened to an event, and who received it.');
         view.root.append(filters(view, [
@@ -232,7 +238,7 @@ export const explain = {
                 placeholder: 'Subject or key ID'},
         ], 'Look up'), identifier ? live(view, {
             load: (get) => get('/explain', {identifier, user}),
-            draw,
+            draw: (found) => draw(found, identifier, tell),
             failed: ({status, message}) => status === 400 &&
                 withAttributes(banner('bad', message), {role: 'alert'}),
             everyMs: POLL_MS,

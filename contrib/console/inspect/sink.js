@@ -35,6 +35,7 @@ import {channelsOf, lag, toneOf} from './sink_cells.js';
  * @property {string} [reason]
  * @property {string} [body] Absent for a monitor.
  * @property {number} [body_bytes]
+ * @property {boolean} [erased] It sent an event that has since been erased.
  */
 /**
  * @typedef {{items: Attempt[], missing: {node: string, reason: string}[]}}
@@ -168,15 +169,17 @@ function parkedCard(view, {sink, parked}, actions) {
  * @param {Attempt} attempt
  * @returns {Content}
  */
-function response({status, result, reason, body, body_bytes: size = 0}) {
+function response(attempt) {
+    const {status, result, reason, body, body_bytes: size = 0} = attempt;
     // The usual reason only repeats the status.
     const why = reason?.endsWith(`status ${status}`) ? '' : reason;
     const cut = size > new TextEncoder().encode(body).length;
 
     return el('div', 'response',
         badge(status || 'No response', result === 'success' ? 'good' : 'bad'),
-        noted(body ? [code(body), cut && soft(` … (${bytes(size)})`)] : null,
-            why && capitalized(why)));
+        noted(attempt.erased ? soft('Erased with its event')
+            : body ? [code(body), cut && soft(` … (${bytes(size)})`)] : null,
+        why && capitalized(why)));
 }
 
 /** @type {Column<Attempt>[]} */

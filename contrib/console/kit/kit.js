@@ -32,6 +32,7 @@
 export {address, go, link} from './address.js';
 export {confirm} from './confirm.js';
 export {button, copy, el, toast, withAttributes} from './dom.js';
+export {eraseButton} from './erase.js';
 export {apiField, filters} from './filters.js';
 export {ago, bytes, capitalized, count, duration, labelOf, moment, nameOf,
     nodeTime, none, plural} from './format.js';

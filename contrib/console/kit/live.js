@@ -3,6 +3,7 @@
 // polling. It has one request at a time, and drops the response to any other.
 
 import {button, el, withAttributes} from './dom.js';
+import {whenErased} from './erase.js';
 import {banner, empty} from './parts.js';
 import {redraw} from './redraw.js';
 import {RequestError, errorText, get} from './request.js';
@@ -78,6 +79,8 @@ class Region {
     timer;
     /** @type {Date | null} */
     shownAt = null;
+    /** The body was drawn before an erasure, so it must not stay. */
+    outdated = false;
 
     /**
      * @param {View} view
@@ -89,6 +92,10 @@ class Region {
         this.view = view;
         this.options = options;
         signal.addEventListener('abort', () => this.stop());
+        whenErased(() => {
+            this.outdated = true;
+            this.refresh();
+        }, signal);
         if (options.everyMs) {
             this.pause = pauseButton(view);
             this.pause.addEventListener('click', () => this.poll());
@@ -103,7 +110,10 @@ class Region {
     }
 
     poll() {
-        if (!document.hidden && !this.pause?.classList.contains('paused')) {
+        if (this.outdated) {
+            this.refresh();
+        } else if (!document.hidden &&
+            !this.pause?.classList.contains('paused')) {
             this.refresh(true);
         } else if (this.shownAt) {
             this.stop();
@@ -134,6 +144,7 @@ class Region {
                     this.view.loaded();
                 }
                 this.shownAt = new Date();
+                this.outdated = false;
             }
         } catch (error) {
             if (signal.aborted) {
@@ -159,6 +170,10 @@ class Region {
 
         if (!refusal) {
             reportError(error); // a defect of the page
+        }
+        if (this.outdated) {
+            this.shownAt = null;
+            this.outdated = false;
         }
         if (own) {
             this.shownAt = null;

@@ -5,6 +5,7 @@ import {query} from './address.js';
 
 /** @import {Params} from './address.js' */
 /** @import {Content} from './dom.js' */
+/** @typedef {{method?: string, body?: unknown, signal?: AbortSignal}} Options */
 
 const TIMEOUT_MS = 20000;
 
@@ -76,10 +77,10 @@ function parse({ok, status}, text) {
  * One request with any key. It does not affect the session.
  * @param {string} key
  * @param {string} target
- * @param {{body?: unknown, signal?: AbortSignal}} [options] With a body, POST.
+ * @param {Options} [options]
  * @returns {Promise<any>}
  */
-export async function request(key, target, {body, signal} = {}) {
+export async function request(key, target, {method, body, signal} = {}) {
     const stop = new AbortController();
     const abort = () => stop.abort();
     const timer = setTimeout(abort, TIMEOUT_MS);
@@ -88,7 +89,7 @@ export async function request(key, target, {body, signal} = {}) {
     try {
         signal?.throwIfAborted();
         const response = await fetch(target, {
-            method: body === undefined ? 'GET' : 'POST',
+            method,
             headers: {...key && {'x-api-key': key},
                 ...body !== undefined && {'content-type': 'application/json'}},
             body: JSON.stringify(body),
@@ -112,7 +113,7 @@ export async function request(key, target, {body, signal} = {}) {
 
 /**
  * @param {string} target
- * @param {{body?: unknown, signal?: AbortSignal}} options
+ * @param {Options} options
  * @returns {Promise<any>}
  */
 async function inSession(target, options) {
@@ -146,7 +147,16 @@ export function get(path, params, signal) {
  * @returns {Promise<any>}
  */
 export function post(path, body, params) {
-    return inSession(path + query(params), {body: body ?? {}});
+    return inSession(path + query(params), {method: 'POST', body: body ?? {}});
+}
+
+/**
+ * @param {string} path
+ * @param {Params} params
+ * @returns {Promise<any>}
+ */
+export function remove(path, params) {
+    return inSession(path + query(params), {method: 'DELETE'});
 }
 
 /**

@@ -18,7 +18,7 @@ const {launch} = require('./console_page');
 const {leave} = require('./console_reading');
 const {startWorld} = require('./console_world');
 
-const INSPECT = /_(channels|connections|explain|sinks)\.js$/;
+const INSPECT = /_(channels|connections|erase|explain|sinks)\.js$/;
 
 const [part, ...words] = process.argv.slice(2);
 
