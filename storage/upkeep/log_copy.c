@@ -184,6 +184,17 @@ static int create(struct log *log, const char *path, struct copier *c)
     return error ? error : begin_part(log, c);
 }
 
+/* LMDB reports a write that fitted only partly as EIO. */
+static int cause_of(int error, const char *path)
+{
+    struct statvfs disk;
+
+    return error == EIO && statvfs(path, &disk) == 0 &&
+                   (uint64_t)disk.f_bavail * disk.f_frsize < LOG_COPY_PART_BYTES
+               ? ENOSPC
+               : error;
+}
+
 int log_copy(struct log *log,
              const char *path,
              log_copy_filter *filter,
@@ -205,11 +216,12 @@ int log_copy(struct log *log,
     mdb_txn_abort(c.txn);
     mdb_env_close(c.env);
     if (c.write_error != 0) {
+        error = cause_of(c.write_error, path);
         return why_set(why,
                        log_error_rc(error),
                        "cannot write '%s': %s",
                        path,
-                       mdb_strerror(c.write_error));
+                       mdb_strerror(error));
     }
     if (error != 0 && log_error_detached(log, why) != 0) {
         return RC_IO;
