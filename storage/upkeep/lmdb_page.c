@@ -192,14 +192,14 @@ static uint64_t key_of(const struct lmdb_file *f,
 }
 
 /* A page, and the keys [low, high) that it has. */
-struct page_visit {
+struct wipe_visit {
     size_t number;
     unsigned depth; /* 1: a leaf */
     uint64_t low;
     uint64_t high;
 };
 
-static bool is_wanted(const struct lmdb_range *r, const struct page_visit *v)
+static bool is_wanted(const struct lmdb_range *r, const struct wipe_visit *v)
 {
     return r == NULL ||
            (v->high > r->from && (v->depth > 1 || v->low <= r->skip_after ||
@@ -210,7 +210,7 @@ static bool is_wanted(const struct lmdb_range *r, const struct page_visit *v)
  * tree's. */
 /* NOLINTNEXTLINE(misc-no-recursion) */
 static int wipe_page(struct lmdb_file *f,
-                     struct page_visit v,
+                     struct wipe_visit v,
                      struct lmdb_range *r)
 {
     AUTO_FREE uint8_t *page = alloc_raw(f->page_bytes);
@@ -232,7 +232,7 @@ static int wipe_page(struct lmdb_file *f,
         return error != 0 ? error : wipe_values(f, page);
     }
     for (size_t n = 0; error == 0 && n < node_count(page); n++) {
-        struct page_visit child = {.depth = v.depth - 1,
+        struct wipe_visit child = {.depth = v.depth - 1,
                                    .low = key_of(f, page, n, v.low),
                                    .high = key_of(f, page, n + 1, v.high)};
         struct node_head node;
@@ -252,7 +252,7 @@ static int wipe_tree(struct lmdb_file *f,
                      const struct tree *tree,
                      struct lmdb_range *range)
 {
-    const struct page_visit root = {tree->root, tree->depth, 0, UINT64_MAX};
+    const struct wipe_visit root = {tree->root, tree->depth, 0, UINT64_MAX};
     int error = tree->depth > 0 ? wipe_page(f, root, range) : 0;
 
     if (error == 0 && range != NULL) {
