@@ -288,6 +288,8 @@ libnode_a_SOURCES = \
 	%D%/monitor/survey/survey_tally.h \
 	%D%/outcome/sink_attempts.c \
 	%D%/outcome/sink_attempts.h \
+	%D%/outcome/sink_copies.c \
+	%D%/outcome/sink_copies.h \
 	%D%/outcome/sink_event.c \
 	%D%/outcome/sink_event.h \
 	%D%/outcome/sink_ledger.c \

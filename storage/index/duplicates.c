@@ -145,6 +145,22 @@ void duplicates_done(struct duplicates *d)
     *d = (struct duplicates){0};
 }
 
+size_t duplicates_group(const struct duplicates *d,
+                        uint64_t place,
+                        size_t count_max,
+                        struct vector_entry *ret)
+{
+    const struct duplicate *first = find(d, place);
+    size_t count = 0;
+
+    for (const struct duplicate *m = first; m != NULL && count < count_max;) {
+        ret[count++] =
+            (struct vector_entry){m->event.origin, m->event.sequence};
+        m = m->ring.next != &first->ring ? member_of(m->ring.next) : NULL;
+    }
+    return count;
+}
+
 static bool covers(const struct vector *v, const struct duplicate *m)
 {
     return vector_get(v, m->event.origin) >= m->event.sequence;

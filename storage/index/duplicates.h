@@ -44,6 +44,13 @@ bool duplicates_hidden(const struct duplicates *d,
                        const struct vector *visible,
                        const struct vector *after);
 
+/* The names in the group of the event at `place`, with those that have left.
+ * Returns how many, at most `count_max`; 0: the event is in no group. */
+size_t duplicates_group(const struct duplicates *d,
+                        uint64_t place,
+                        size_t count_max,
+                        struct vector_entry *ret);
+
 static inline bool duplicates_any(const struct duplicates *d)
 {
     return d->by_place.count > 0;

@@ -294,6 +294,14 @@ bool log_find_is_duplicate(struct log *log,
                            const struct vector *after);
 bool log_find_any_duplicate(struct log *log);
 
+/* duplicates_group() for the event `name`, whose key has that digest. It reads
+ * no record. Any thread. */
+size_t log_find_copies(struct log *log,
+                       uint64_t digest,
+                       struct vector_entry name,
+                       size_t count_max,
+                       struct vector_entry *ret);
+
 /* The first place >= `from` whose record is corrupt, UINT64_MAX: none. With
  * `nameless`, only those that were when the log opened, whose channel is not
  * known. */

@@ -188,6 +188,30 @@ static size_t find_places(struct log *log, uint64_t hash, uint64_t *ret)
     return key_table_find(&log->keys.table, hash, ret, PLACES_MAX);
 }
 
+size_t log_find_copies(struct log *log,
+                       uint64_t digest,
+                       struct vector_entry name,
+                       size_t count_max,
+                       struct vector_entry *ret)
+{
+    uint64_t places[PLACES_MAX];
+    size_t place_count = find_places(log, hash_of(log, digest), places);
+    HOLD(&log->known_lock);
+
+    for (size_t i = 0; i < place_count; i++) {
+        size_t count =
+            duplicates_group(&log->duplicates, places[i], count_max, ret);
+
+        for (size_t k = 0; k < count; k++) {
+            if (ret[k].origin == name.origin &&
+                ret[k].sequence == name.sequence) {
+                return count;
+            }
+        }
+    }
+    return 0;
+}
+
 int log_find_key(struct log *log,
                  struct bytes channel,
                  struct bytes key,

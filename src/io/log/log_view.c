@@ -181,6 +181,15 @@ static bool find_key(void *context,
                context, channel, key, &ret->origin, &ret->sequence, NULL) == 0;
 }
 
+static size_t copies(void *context,
+                     uint64_t key_digest,
+                     struct vector_entry name,
+                     size_t count_max,
+                     struct vector_entry *ret)
+{
+    return log_find_copies(context, key_digest, name, count_max, ret);
+}
+
 static void stored(void *context, struct vector *ret)
 {
     log_seek_vector(context, ret);
@@ -202,6 +211,7 @@ struct shard_lookup log_view_lookup(struct log *log)
         .gone = gone,
         .holds = holds,
         .find_key = find_key,
+        .copies = copies,
         .stored = stored,
         .usage = &log_usage_lookup,
     };

@@ -93,6 +93,14 @@ struct shard_lookup {
                      struct bytes key,
                      struct vector_entry *ret);
 
+    /* The names under which nodes have stored the event `name`, whose key has
+     * that digest. Returns how many; 0: it has no duplicate. May be NULL. */
+    size_t (*copies)(void *context,
+                     uint64_t key_digest,
+                     struct vector_entry name,
+                     size_t count_max,
+                     struct vector_entry *ret);
+
     /* What the log has, whether it is visible or not. May be NULL. */
     void (*stored)(void *context, struct vector *ret);
 

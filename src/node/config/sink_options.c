@@ -134,6 +134,19 @@ void sink_options_patterns(const struct sink_options *o,
     check(read_patterns(o, ret, NULL) == 0);
 }
 
+bool sink_options_covers(const struct sink_options *o, struct bytes channel)
+{
+    struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
+
+    sink_options_patterns(o, patterns);
+    for (size_t i = 0; i < o->channels.count; i++) {
+        if (channel_name_covers(channel_name_view(&patterns[i]), channel)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool sink_options_since(const struct sink_options *o, uint64_t *ret_ms)
 {
     return o->since != NULL && text_time_parse(bytes_text(o->since), ret_ms);

@@ -78,6 +78,9 @@ void sink_options_patterns(const struct sink_options *o,
                            struct channel_name ret[SUBSCRIPTION_PATTERNS_MAX]);
 bool sink_options_since(const struct sink_options *o, uint64_t *ret_ms);
 
+/* Whether one of those patterns includes the channel. */
+bool sink_options_covers(const struct sink_options *o, struct bytes channel);
+
 /* Append its definition; to be `shown`, without what may be secret. */
 void sink_options_print(const struct sink_options *o,
                         bool shown,

@@ -281,7 +281,12 @@ bool walk_chunk(struct shard *shard, struct moment now)
         struct batch *batch = walk->batches[done];
 
         if (walk->event < batch->event_count) {
-            fanout_walk(shard, batch->events[walk->event++]);
+            const struct event *event = batch->events[walk->event++];
+
+            if (event->duplicate) {
+                sink_table_duplicate(shard, event);
+            }
+            fanout_walk(shard, event);
         } else {
             end_batch(shard, now, batch);
             walk->event = 0;

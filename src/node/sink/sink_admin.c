@@ -182,6 +182,7 @@ static enum problem remove_all(const struct sink_request *r)
                                         SINK_RECORD_SKIP,
                                         SINK_RECORD_RETRY,
                                         SINK_RECORD_REWOUND,
+                                        SINK_RECORD_SENT,
                                         SINK_RECORD_PARKED};
 
     if (in_catalog(r)) {

@@ -4,9 +4,12 @@
 
 #include "base/check.h"
 #include "base/cleanup.h"
+#include "base/larger.h"
 #include "proto/appsync/cursor.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/common/engine_call.h"
+#include "src/node/fanout/fanout_state.h"
+#include "src/node/outcome/sink_copies.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -30,6 +33,76 @@ void sink_call_rewind(const struct sink_record *r)
     (void)log->vector(log->context, &now);
     cursor_print(&now, &text);
     sink_record_put(r, SINK_RECORD_REWOUND, "", buffer_view(&text));
+}
+
+/* Returns whether the name is from the list, which `list` then holds. An
+ * engine's partition has the same order on every node, and needs no choice. */
+static bool choose(const struct sink_record *r,
+                   uint64_t key_digest,
+                   struct buffer *list,
+                   struct vector_entry *name)
+{
+    struct vector_entry oldest;
+    struct sink_copies c;
+
+    sink_copies_find(&r->shard->options.lookup, key_digest, *name, &c);
+    if (c.count == 1 || event_is_engine(name->sequence)) {
+        return false;
+    }
+    (void)sink_record_get(r, SINK_RECORD_SENT, "", list);
+    oldest = sink_copies_oldest(&c, &r->shard->fanout->vector);
+    *name = oldest.origin != 0 ? oldest : *name;
+    return sink_copies_listed(&c, buffer_view(list), name);
+}
+
+struct vector_entry sink_call_name_of(const struct sink_record *r,
+                                      uint64_t key_digest,
+                                      struct vector_entry name)
+{
+    CLEANUP(buffer_done) struct buffer list = {.cap = REGISTRY_VALUE_BYTES_MAX};
+
+    (void)choose(r, key_digest, &list, &name);
+    return name;
+}
+
+void sink_call_name(struct sink_sender *s, struct sink_item *item)
+{
+    struct vector_entry name;
+    struct event *e;
+
+    if (item == NULL || item->named || item->number == 0 ||
+        item->event->key_digest == 0) {
+        return;
+    }
+    e = item->event;
+    name = sink_call_name_of(s->record,
+                             e->key_digest,
+                             (struct vector_entry){e->origin, e->sequence});
+    e->origin = name.origin;
+    e->sequence = name.sequence;
+    item->named = true;
+    (void)vector_raise(&s->sent, name.origin, name.sequence);
+}
+
+void sink_call_duplicate(const struct sink_sender *s, const struct event *event)
+{
+    const size_t bytes_max = 2 * sizeof(uint64_t) * SINK_CALL_SENT_MAX;
+    CLEANUP(buffer_done) struct buffer list = {.cap = SIZE_MAX};
+    const struct vector_entry own = {event->origin, event->sequence};
+    uint64_t digest =
+        event->key_digest | event_key_digest(event->channel, event->key);
+    struct vector_entry name = own;
+
+    if (!sink_options_covers(s->options, event->channel) ||
+        choose(s->record, digest, &list, &name) ||
+        !sink_copies_is_older(own, name) ||
+        vector_get(&s->sent, name.origin) < name.sequence) {
+        return;
+    }
+    buffer_u64(&list, name.origin);
+    buffer_u64(&list, name.sequence);
+    buffer_consume(&list, list.len - smaller(list.len, bytes_max));
+    sink_record_put(s->record, SINK_RECORD_SENT, "", buffer_view(&list));
 }
 
 static void add_event(const struct event *event,

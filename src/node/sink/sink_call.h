@@ -4,14 +4,34 @@
  *
  * A record's `unique` is the event's identifier, by which JetStream and
  * PostgreSQL drop the repeats of retries and takeovers. A rewind must not be
- * dropped, so it adds a suffix for the events that existed at that time. */
+ * dropped, so it adds a suffix for the events that existed at that time.
+ *
+ * An event with several copies (sink_copies.h) is sent under the identifier of
+ * the oldest. If an older one arrives after the event may have been sent, the
+ * list sent/NAME/ keeps the previous identifier in use on every node. */
 #ifndef NODE_SINK_SINK_CALL_H
 #define NODE_SINK_SINK_CALL_H
 
-#include "src/node/sink/sink_record.h"
+#include "src/node/sink/sink_sender.h"
 
 /* The header and key of a gap's record, which has no channel. */
 #define SINK_CALL_GAP "weir-gap"
+
+/* The list keeps only the latest identifiers. */
+#define SINK_CALL_SENT_MAX 1024
+
+/* The name under which the sink sends the event `name`. */
+struct vector_entry sink_call_name_of(const struct sink_record *r,
+                                      uint64_t key_digest,
+                                      struct vector_entry name);
+
+/* Give an item's event that name, before it is sent. A parked event has it
+ * already. Accepts NULL. */
+void sink_call_name(struct sink_sender *s, struct sink_item *item);
+
+/* The shard is about to walk a further copy of an event. */
+void sink_call_duplicate(const struct sink_sender *s,
+                         const struct event *event);
 
 /* `format` applies only to a webhook. An empty request keeps its id. */
 void sink_call_fill(const struct sink_record *r,

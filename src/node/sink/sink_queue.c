@@ -6,6 +6,7 @@
 #include "base/alloc.h"
 #include "base/larger.h"
 #include "proto/bridge/webhook.h"
+#include "src/node/outcome/sink_copies.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -227,7 +228,7 @@ const struct sink_item *sink_queue_next(struct sink_queue *q)
     return NULL;
 }
 
-const struct sink_item *sink_queue_behind(const struct sink_item *item)
+struct sink_item *sink_queue_behind(const struct sink_item *item)
 {
     const struct sink_lane *lane = item->lane;
 
@@ -358,14 +359,14 @@ void sink_queue_pass_gap(struct sink_queue *q)
     }
 }
 
-static void exclude(struct vector *v, const struct sink_item *item)
+static void exclude(const struct sink_queue *q,
+                    struct vector *v,
+                    const struct sink_item *item)
 {
-    const struct event *event = item->event;
-
     if (is_gap(item)) {
         vector_limit(v, item->before);
-    } else if (covers(v, event)) {
-        (void)vector_set(v, event->origin, event->sequence - 1);
+    } else {
+        sink_copies_exclude(q->log, item->event, v);
     }
 }
 
@@ -376,7 +377,7 @@ const struct vector *sink_queue_cursor(struct sink_queue *q)
     vector_copy(&at, &q->read);
     list_each(node, &q->open)
     {
-        exclude(&at, list_entry(node, struct sink_item, in_order));
+        exclude(q, &at, list_entry(node, struct sink_item, in_order));
     }
     list_each(node, &q->shed)
     {
@@ -434,7 +435,7 @@ void sink_queue_shed(struct sink_queue *q, struct sink_lane *lane)
 
         if (position++ >= lane->taken_count + first && item->number > 0 &&
             !is_gap(item)) {
-            exclude(&had, item);
+            exclude(q, &had, item);
             end_wait(q, item);
             free_item(q, item);
             freed = true;

@@ -24,6 +24,8 @@
 /* Events that block their channel have this much room of their own. */
 #define SINK_QUEUE_ASIDE_BYTES_MAX ((size_t)32 << 20)
 
+struct shard_lookup;
+
 struct sink_lane {
     struct map_node node; /* by channel */
     struct list items;    /* those that are taken come first */
@@ -43,11 +45,14 @@ struct sink_item {
     uint64_t number;       /* from 1; 0: a parked event, which has no turn */
     uint64_t read_ms;
     bool taken;
+    bool named; /* by sink_call_name() */
     bool refilled;
     bool aside;
 };
 
 struct sink_queue {
+    const struct shard_lookup *log; /* for duplicates; may be NULL */
+
     struct vector read;   /* how far the log has been read */
     struct vector cursor; /* as of the last sink_queue_cursor() */
     struct list open;     /* items, by number */
@@ -93,7 +98,7 @@ const struct sink_item *sink_queue_next(struct sink_queue *q);
 const struct sink_item *sink_queue_oldest(const struct sink_queue *q);
 
 /* The waiting event behind an event that is taken alone, or NULL. */
-const struct sink_item *sink_queue_behind(const struct sink_item *item);
+struct sink_item *sink_queue_behind(const struct sink_item *item);
 
 /* The first item of the lane that became ready last. The queue must have a next
  * item. */

@@ -7,6 +7,7 @@
  *     ledger/NAME/      what that cursor has passed without delivering it
  *     paused/NAME/      why it is
  *     rewound/NAME/     a cursor: the log at the last rewind (sink_call.h)
+ *     sent/NAME/        identifiers that it keeps using (sink_call.h)
  *     parked/NAME/ID    an event that its backend would not take
  *     retry/NAME/ID     that is to be tried again
  *     dropped/NAME/     the parked events that operators discarded last
@@ -44,6 +45,7 @@ struct shard;
 #define SINK_RECORD_PARKED SINK_PARKED_KIND
 #define SINK_RECORD_RETRY "retry"
 #define SINK_RECORD_REWOUND "rewound"
+#define SINK_RECORD_SENT "sent"
 #define SINK_RECORD_LEASE "~lease"
 #define SINK_RECORD_RESUME "~resume"
 #define SINK_RECORD_SKIP "~skip"

@@ -38,6 +38,7 @@ void sink_sender_init(struct sink_sender *s,
     sink_record_ledger(record, options, cursor, &s->ledger);
     sink_record_totals(record, s->totals);
     sink_queue_init(&s->queue, &cursor->at, seed);
+    s->queue.log = &record->shard->options.lookup;
     sink_batch_init(&s->batches, &s->queue);
     sink_pace_init(
         &s->pace, options, hash_seeded(bytes_text(record->name), seed));
@@ -234,6 +235,7 @@ static void take_failure(struct sink_sender *s,
         sink_check_suspect_node(&s->check, b, call, now_of(s));
     }
     if (checked && sink_blame_refusal(b, call) && can_park(s, b)) {
+        sink_call_name(s, sink_queue_behind(b->items[0]));
         sink_check_look_ahead(&s->check, b);
     }
     if (blame == SINK_BLAME_CHECK) {
@@ -329,6 +331,7 @@ static void send_batch(struct sink_sender *s, struct sink_batch *b)
         alloc_zero(b->count * sizeof(const struct event *));
 
     for (size_t i = 0; i < b->count; i++) {
+        sink_call_name(s, b->items[i]);
         events[i] = b->items[i]->event;
     }
     send_events(s, call, kind_of(b), events, b->count);

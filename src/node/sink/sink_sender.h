@@ -46,6 +46,7 @@ struct sink_sender {
     uint64_t success_ms; /* Unix time */
     uint64_t totals[SINK_RESULTS];
     struct sink_ledger ledger;
+    struct vector sent; /* covers all that this or an earlier run has sent */
     struct sink_attempts *attempts;
     char failure[CALL_FAILURE_BYTES_MAX]; /* "": no batch has any */
 

@@ -235,8 +235,10 @@ static void begin(struct sink *s)
  * sink may have written them just after the removal. */
 static void remove_leftovers(const struct sink_record *r)
 {
-    static const char *const kinds[] = {
-        SINK_RECORD_LEDGER, SINK_RECORD_DROPPED, SINK_RECORD_TOTALS};
+    static const char *const kinds[] = {SINK_RECORD_LEDGER,
+                                        SINK_RECORD_DROPPED,
+                                        SINK_RECORD_TOTALS,
+                                        SINK_RECORD_SENT};
 
     for (size_t i = 0; i < sizeof(kinds) / sizeof(kinds[0]); i++) {
         if (!sink_record_placed(r) &&
@@ -401,6 +403,19 @@ bool sink_table_idle(const struct shard *shard)
         }
     }
     return true;
+}
+
+void sink_table_duplicate(struct shard *shard, const struct event *event)
+{
+    if (shard->sinks == NULL) {
+        return;
+    }
+    list_each(entry, &shard->sinks->all)
+    {
+        if (sink_at(entry)->work != NULL) {
+            sink_work_duplicate(sink_at(entry)->work, event);
+        }
+    }
 }
 
 void sink_table_forgotten(struct shard *shard, const struct vector *ends)

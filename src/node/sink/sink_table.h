@@ -13,6 +13,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+struct event;
 struct shard;
 struct sink_attempts;
 struct sink_sender;
@@ -49,6 +50,9 @@ bool sink_table_idle(const struct shard *shard);
 
 /* After the rules have changed: stop the sinks that sink_loop.h refuses. */
 void sink_table_review(struct shard *shard);
+
+/* Call it before the shard walks an event that is a duplicate. */
+void sink_table_duplicate(struct shard *shard, const struct event *event);
 
 /* The log has forgotten these partitions: a sink that was behind gets a gap. */
 void sink_table_forgotten(struct shard *shard, const struct vector *ends);

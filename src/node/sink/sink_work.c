@@ -26,6 +26,7 @@
 #include "src/node/outcome/sink_event.h"
 #include "src/node/outcome/sink_redact.h"
 #include "src/node/sink/sink_blame.h"
+#include "src/node/sink/sink_call.h"
 #include "src/node/sink/sink_outcome.h"
 #include "src/node/sink/sink_queue.h"
 #include "src/node/sink/sink_refill.h"
@@ -257,12 +258,11 @@ static void open_ledger(struct sink_work *w,
 {
     const struct shard_lookup *lookup = &w->client->shard->options.lookup;
     struct sink_sender *s = &w->sender;
-    struct vector present;
 
-    (void)lookup->vector(lookup->context, &present);
-    sink_ledger_follow(&s->ledger, &present);
+    (void)lookup->vector(lookup->context, &s->sent);
+    sink_ledger_follow(&s->ledger, &s->sent);
     if (first) {
-        sink_ledger_forget(&s->ledger, &present);
+        sink_ledger_forget(&s->ledger, &s->sent);
         w->ledger = sink_record_put_ledger(s->record, &s->ledger, 0);
         cursor->ledger = w->ledger;
         sink_record_put_cursor(s->record, cursor);
@@ -468,6 +468,11 @@ uint64_t sink_work_due_ms(const struct sink_work *w)
 const struct sink_sender *sink_work_sender(const struct sink_work *w)
 {
     return w->subscription != NULL ? &w->sender : NULL;
+}
+
+void sink_work_duplicate(const struct sink_work *w, const struct event *event)
+{
+    sink_call_duplicate(&w->sender, event);
 }
 
 bool sink_work_unreachable(const struct sink_work *w)

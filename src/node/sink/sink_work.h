@@ -45,4 +45,7 @@ const struct sink_sender *sink_work_sender(const struct sink_work *w);
 /* Fill in how it goes. */
 void sink_work_report(const struct sink_work *w, struct sink_lease *ret);
 
+/* As sink_table_duplicate(). */
+void sink_work_duplicate(const struct sink_work *w, const struct event *event);
+
 #endif

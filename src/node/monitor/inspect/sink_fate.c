@@ -10,6 +10,7 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/outcome/sink_redact.h"
+#include "src/node/sink/sink_call.h"
 #include "src/node/sink/sink_outcome.h"
 #include "src/node/sink/sink_table.h"
 
@@ -44,6 +45,7 @@ struct fate_query {
     const struct config_sink *config;
     struct sink_table_view view; /* zero if the table lacks the sink */
     struct vector_entry name;
+    struct vector_entry sent; /* the name under which the sink sends it */
     struct bytes channel;
     char id[TEXT_UUID_LEN + 1];
     struct sink_parking parking;
@@ -97,7 +99,9 @@ static struct fate passed(const struct fate_query *q,
                           enum rank rank)
 {
     enum sink_ledger_entry entry =
-        sink_ledger_find(ledger, q->name, q->channel);
+        sink_ledger_find(ledger, q->sent, q->channel) == SINK_LEDGER_PARKED
+            ? SINK_LEDGER_PARKED
+            : sink_ledger_find(ledger, q->name, q->channel);
     struct fate f = fate_of(
         "dropped", rank, "An operator dropped the event while it was parked.");
 
@@ -136,8 +140,10 @@ static struct fate passed(const struct fate_query *q,
 
 static bool is_event(const struct fate_query *q, const struct sink_item *item)
 {
-    return item->event->sequence == q->name.sequence &&
-           item->event->origin == q->name.origin;
+    const struct vector_entry *name = item->named ? &q->sent : &q->name;
+
+    return item->event->sequence == name->sequence &&
+           item->event->origin == name->origin;
 }
 
 /* A failed batch of the event's channel, or NULL. */
@@ -239,7 +245,7 @@ static const struct sink_attempt *last_attempt(const struct fate_query *q,
                                                bool success)
 {
     return q->view.attempts != NULL
-               ? sink_attempts_last(q->view.attempts, q->name, success)
+               ? sink_attempts_last(q->view.attempts, q->sent, success)
                : NULL;
 }
 
@@ -295,7 +301,7 @@ static void print_attempts(const struct fate_query *q,
         const struct sink_attempt *a = sink_attempts_at(all, i);
         size_t k = count;
 
-        if (sink_attempts_has(a, q->name)) {
+        if (sink_attempts_has(a, q->sent)) {
             for (count++; k > 0 && found[k - 1]->number < a->number; k--) {
                 found[k] = found[k - 1];
             }
@@ -342,18 +348,8 @@ static void print_fate(struct fate_query *q, bool admin, struct buffer *out)
 /* A definition that cannot be read may match. */
 static bool matches(const struct config_sink *config, struct bytes channel)
 {
-    struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
-
-    if (config->error != NULL) {
-        return true;
-    }
-    sink_options_patterns(&config->options, patterns);
-    for (size_t i = 0; i < config->options.channels.count; i++) {
-        if (channel_name_covers(channel_name_view(&patterns[i]), channel)) {
-            return true;
-        }
-    }
-    return false;
+    return config->error != NULL ||
+           sink_options_covers(&config->options, channel);
 }
 
 bool sink_fate_next(struct shard *shard,
@@ -374,7 +370,8 @@ bool sink_fate_next(struct shard *shard,
     if (q.config == NULL) {
         return false;
     }
-    event_uuid(event->origin, event->sequence, id);
+    q.sent = sink_call_name_of(&q.record, event->key_digest, q.name);
+    event_uuid(q.sent.origin, q.sent.sequence, id);
     text_uuid(id, q.id);
     q.erased = event->erased ||
                erasure_table_covers(sink_record_erasures(&q.record),

@@ -1,0 +1,44 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* An event whose idempotency key several nodes stored has several copies, each
+ * with its own identifier (storage/index/duplicates.h). A sink reads the one
+ * that its node has first, which differs between nodes. */
+#ifndef NODE_OUTCOME_SINK_COPIES_H
+#define NODE_OUTCOME_SINK_COPIES_H
+
+#include "base/event/event.h"
+#include "src/node/config/shard_options.h"
+
+/* More than a cluster has members. */
+#define SINK_COPIES_MAX 48
+
+struct sink_copies {
+    size_t count; /* 1: it has no duplicate */
+    struct vector_entry names[SINK_COPIES_MAX];
+};
+
+/* The copies of the event `name`, including that one. `log` may be NULL. */
+void sink_copies_find(const struct shard_lookup *log,
+                      uint64_t key_digest,
+                      struct vector_entry name,
+                      struct sink_copies *ret);
+
+/* Lower a cursor so that it covers no copy of an undelivered event. A reader
+ * skips an event if its cursor covers any copy. */
+void sink_copies_exclude(const struct shard_lookup *log,
+                         const struct event *event,
+                         struct vector *cursor);
+
+/* The oldest copy that `within` covers; its origin is 0 if there is none. All
+ * nodes that have the same copies choose the same. */
+struct vector_entry sink_copies_oldest(const struct sink_copies *c,
+                                       const struct vector *within);
+
+/* Whether `a` comes before `b` in that order. */
+bool sink_copies_is_older(struct vector_entry a, struct vector_entry b);
+
+/* Find a copy in a list of origins and sequences, each a u64. */
+bool sink_copies_listed(const struct sink_copies *c,
+                        struct bytes list,
+                        struct vector_entry *ret);
+
+#endif
