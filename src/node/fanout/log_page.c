@@ -261,18 +261,15 @@ static uint64_t jump_end(const struct log_page_reading *r, uint64_t from)
     const struct log_page_source *source = r->source;
     const struct vector *at = r->request->at;
     uint64_t place = source->first_corrupt(source->context, at);
+    bool lost;
 
     place = smaller(place, nearest(r, from));
-    if (log_page_dropped_matter(source, r->request, from, place)) {
-        return from;
-    }
+    lost = log_page_dropped_matter(source, r->request, from, place);
     for (size_t i = 0; i < r->pattern_count && source->evicted != NULL; i++) {
-        if (source->evicted(
-                source->context, channel_name_prefix(&r->patterns[i]), at)) {
-            return from;
-        }
+        lost |= source->evicted(
+            source->context, channel_name_prefix(&r->patterns[i]), at);
     }
-    return place;
+    return lost ? from : place;
 }
 
 /* Without the events that are pending there, which come at later places. */
@@ -472,16 +469,14 @@ void log_page_read(const struct log_page_source *source,
                    const struct log_page_request *request,
                    struct log_page *page)
 {
-    uint64_t end_place = source->visible_place;
+    uint64_t until = request->back ? UINT64_MAX : request->until;
     struct log_page_reading r = {
         .source = source,
         .request = request,
         .page = page,
         .channel = request->back ? bytes_of(NULL, 0)
                                  : subscription_channel(request->subscription),
-        .end_place = !request->back && request->until < end_place
-                         ? request->until
-                         : end_place,
+        .end_place = smaller(until, source->visible_place),
     };
     int rc;
 
