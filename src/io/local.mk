@@ -133,7 +133,6 @@ libio_a_SOURCES = \
 	%D%/os/logger_flood.c \
 	%D%/os/logger_flood.h \
 	%D%/os/logger_sources.h \
-	%D%/os/logger_storage.h \
 	%D%/os/machine.c \
 	%D%/os/machine.h \
 	%D%/os/mailbox.c \

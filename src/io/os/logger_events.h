@@ -6,7 +6,6 @@
 #define IO_OS_LOGGER_EVENTS_H
 
 #include "src/io/os/logger_sources.h"
-#include "src/io/os/logger_storage.h"
 
 /* X(id, level, name, what it means and what to do about it) */
 #define LOGGER_EVENT_MAP(X)                                                    \

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The rows of logger_events.h that are about sources. */
+/* The rows of logger_events.h that are about sources and the event log. */
 #ifndef IO_OS_LOGGER_SOURCES_H
 #define IO_OS_LOGGER_SOURCES_H
 
@@ -38,5 +38,107 @@
       "source.waiting",                                                        \
       "The starting node opens its ports once it has read what its sources "   \
       "have now, or has made no progress for five seconds.")
+
+#define LOGGER_STORAGE_MAP(X)                                                  \
+    X(LOG_ACCEPTS,                                                             \
+      INFO,                                                                    \
+      "log.accepts",                                                           \
+      "The log accepts events again after log.refuses.")                       \
+    X(LOG_CORRUPT,                                                             \
+      WARN,                                                                    \
+      "log.corrupt",                                                           \
+      "The log has corrupt records. The node skips them and repairs them "     \
+      "from other nodes where possible. Run weir log --check and check the "   \
+      "disk.")                                                                 \
+    X(LOG_DETACHED,                                                            \
+      WARN,                                                                    \
+      "log.detached",                                                          \
+      "The node detached other processes from its log, so a running backup "   \
+      "fails. With error, it could not detach them: end those processes.")     \
+    X(LOG_FAILED,                                                              \
+      ERROR,                                                                   \
+      "log.failed",                                                            \
+      "A disk write failed and the node exits. Unacknowledged publishes may "  \
+      "or may not be stored. Check the disk before you restart the node.")     \
+    X(LOG_HIDDEN,                                                              \
+      INFO,                                                                    \
+      "log.hidden",                                                            \
+      "After startup, some events stay hidden until enough nodes confirm "     \
+      "that they have them.")                                                  \
+    X(LOG_JOURNAL,                                                             \
+      WARN,                                                                    \
+      "log.journal",                                                           \
+      "The journal could not be created, so commits are slower; or it was "    \
+      "missing after a crash, so the newest events may be lost; or it could "  \
+      "not be emptied when the node stopped. reason says which.")              \
+    X(LOG_LOST,                                                                \
+      ERROR,                                                                   \
+      "log.lost",                                                              \
+      "Events acknowledged with durability = memory did not reach the disk; "  \
+      "log.refuses has the reason.")                                           \
+    X(LOG_MIGRATED,                                                            \
+      INFO,                                                                    \
+      "log.migrated",                                                          \
+      "The log now has the current format. The release that wrote the old "    \
+      "format can no longer open it.")                                         \
+    X(LOG_MIGRATING,                                                           \
+      INFO,                                                                    \
+      "log.migrating",                                                         \
+      "The log has an older format, and the node migrates it. log.scanning "   \
+      "reports the progress for a large log. Stopping the node now is safe.")  \
+    X(LOG_OPENED,                                                              \
+      INFO,                                                                    \
+      "log.opened",                                                            \
+      "The log was opened. The line shows its identity and size.")             \
+    X(LOG_CROWDED,                                                             \
+      WARN,                                                                    \
+      "log.crowded",                                                           \
+      "Too many nodes joined and left, so older events are deleted early to "  \
+      "make room for new nodes. Keep each node's data directory across "       \
+      "restarts.")                                                             \
+    X(LOG_PARTITIONS,                                                          \
+      WARN,                                                                    \
+      "log.partitions",                                                        \
+      "The log has no room for further partitions. It deletes the events of "  \
+      "removed sources and earlier generations early, and new partitions "     \
+      "wait until then.")                                                      \
+    X(LOG_PRUNED,                                                              \
+      INFO,                                                                    \
+      "log.pruned",                                                            \
+      "The log dropped its records of nodes or sources that were removed.")    \
+    X(LOG_READ,                                                                \
+      ERROR,                                                                   \
+      "log.read",                                                              \
+      "The log could not be read for a subscriber or a peer. Check the disk.") \
+    X(LOG_REFUSES,                                                             \
+      ERROR,                                                                   \
+      "log.refuses",                                                           \
+      "The log cannot store events and publishes are refused, usually "        \
+      "because the disk is full. Free disk space; log.accepts confirms the "   \
+      "recovery.")                                                             \
+    X(LOG_REPAIRED, INFO, "log.repaired", "Corrupt records were repaired.")    \
+    X(LOG_SCANNING,                                                            \
+      INFO,                                                                    \
+      "log.scanning",                                                          \
+      "Progress of reading the log at startup.")                               \
+    X(LOG_UNREADABLE,                                                          \
+      ERROR,                                                                   \
+      "log.unreadable",                                                        \
+      "An idempotency key could not be looked up in the log. Check the disk.") \
+    X(LOG_SCRUB_FAILED,                                                        \
+      ERROR,                                                                   \
+      "log.scrub_failed",                                                      \
+      "Erased or expired events may still be on this node's disk; reason "     \
+      "says why.")                                                             \
+    X(LOG_REPAIR_FAILED,                                                       \
+      ERROR,                                                                   \
+      "log.unrepaired",                                                        \
+      "Intact records from another node could not be written; reason says "    \
+      "why.")                                                                  \
+    X(LOG_UNREPAIRED,                                                          \
+      WARN,                                                                    \
+      "log.unrepaired",                                                        \
+      "Some records are corrupt and no reachable node has an intact copy. "    \
+      "The node keeps requesting them; start any nodes that are down.")
 
 #endif
