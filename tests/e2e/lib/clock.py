@@ -26,6 +26,7 @@ class Clock:
         self.set(ahead_s)
         self.before = [
             "env", "FAKETIME_DONT_FAKE_MONOTONIC=1", "FAKETIME_NO_CACHE=1",
+            "FAKETIME_FORCE_MONOTONIC_FIX=0",  # or timed waits return at once
             f"FAKETIME_TIMESTAMP_FILE={self.file}", f"LD_PRELOAD={found[0]}"]
 
     def set(self, ahead_s):
