@@ -111,6 +111,11 @@ def history(node, pattern, after=None):
     return page
 
 
+def erase(node, *words):
+    return weir("erase", f"http://{node.host}:{node.port}", "--key", node.key(),
+                *words)
+
+
 def only_in_journal(data):
     """The identifiers of the events that data.mdb alone does not have."""
     def identifiers(path):

@@ -37,7 +37,7 @@ def public(r):
     node = r.cluster[0]
     r.entries.update(
         f"route {method} {path}" for path in candidates(r.listed)
-        for method in ("GET", "POST")
+        for method in ("GET", "POST", "DELETE")
         if exists(Http(node, timeout_s=SETTLE_S), node.key(), method, path))
 
 
