@@ -237,10 +237,11 @@ static void write_audit(const struct client *client,
                                 .target = (const char *)what.data});
 }
 
-/* `text` is the erasure as erasure_text.h has it. */
+/* `text` is the erasure as erasure_text.h has it, from `latest_ms` at most. */
 static enum problem store(struct client *client,
                           const struct grant *grant,
-                          struct bytes text)
+                          struct bytes text,
+                          uint64_t latest_ms)
 {
     const struct shard *shard = client->shard;
     CLEANUP(buffer_done) struct buffer room = {0};
@@ -249,8 +250,7 @@ static enum problem store(struct client *client,
     const char *member =
         survey_is_object(text) ? erasure_text_read(text, &room, &e) : "id";
 
-    /* A later time would cover events that are yet to be published. */
-    member = member == NULL && e.time_ms > shard->now.wall_ms ? "time" : member;
+    member = member == NULL && e.time_ms > latest_ms ? "time" : member;
     if (member != NULL) {
         (void)snprintf(words.message,
                        sizeof(words.message),
@@ -295,7 +295,7 @@ static enum problem on_scope(struct client *client,
     json_edit_value(&text, "cursor", json_value_find(result, "cursor"));
     json_edit_hex(&text, "id", hash_checksum(buffer_view(&text)));
     buffer_u8(&text, '}');
-    return store(client, &grant, buffer_view(&text));
+    return store(client, &grant, buffer_view(&text), UINT64_MAX);
 }
 
 enum problem erasure_api_erase(struct client *client, struct moment now)
@@ -368,8 +368,9 @@ enum problem erasure_api_apply(struct client *client,
                                struct moment now,
                                const struct grant *grant)
 {
-    (void)now;
-    return store(client, grant, http_request_body(client->request));
+    /* A later time would cover events that are yet to be published. */
+    return store(
+        client, grant, http_request_body(client->request), now.wall_ms);
 }
 
 static enum problem take_start(void *context,
