@@ -454,6 +454,7 @@ static bool take(const struct event *event, struct log_page_reading *reading)
         .predecessor = event->predecessor,
         .time_ms = event->time_ms,
         .state = event->gone ? EVENT_GONE : EVENT_RETAINED,
+        .blank = event->blank,
         .channel = event->channel,
         .content = event->content};
 

@@ -357,6 +357,18 @@ REPLAY_CASE(what_cannot_be_read_is_told_also_when_what_follows_was_seen)
     replay_is_told(come_back(w, "/default/a", cursor), "2 corrupt 5");
 }
 
+REPLAY_CASE(what_cannot_be_read_is_told_once_before_an_erased_event)
+{
+    struct shard_peer *p;
+
+    replay_publish(w, "/default/a", 0, 6);
+    replay_lose(w, 4, 5);
+    w->corrupt_place = 4;
+    event_make_blank(w->log[4], EVENT_BLANK_ERASED);
+    p = subscriber(w, "/default/a", REPLAY_ALL);
+    replay_is_told(p, "0-2 corrupt erased:1 5");
+}
+
 REPLAY_CASE(a_wildcard_that_meets_the_present_without_its_last_event_is_told)
 {
     struct shard_peer *p;

@@ -164,6 +164,9 @@ static bool hole_ends_page(struct replay_page *page,
     }
     replay_gap_add(page, &to, "corrupt");
     page->corrupt = false;
+
+    /* The record may be left to the next page, which must not repeat this. */
+    page->next_place = larger(page->next_place, record->place);
     return false;
 }
 
