@@ -156,6 +156,24 @@ TAP_CASE(what_was_visible_before_a_start_is_safe_with_fewer_nodes_than_copies)
     end(&w);
 }
 
+TAP_CASE(a_damaged_last_event_that_was_passed_over_is_not_safe_after_a_start)
+{
+    const uint64_t seven = event_origin_of(id(0), 7);
+    struct replication_options options;
+    struct world w;
+
+    begin(&w, 2);
+    append(&w.nodes[0], seven, 10, 0);
+    append(&w.nodes[0], seven, 20, 10);
+    *lost(&w.nodes[0], seven, 20) = true;
+    options = world_options(&w, 0);
+    options.visible = world_have;
+    replication_free(w.nodes[0].replication);
+    w.nodes[0].replication = replication_new(&options);
+    tap_equal(safe(&w, 0, seven), 0);
+    end(&w);
+}
+
 /* The last time, and from where to where. */
 static bool has_skipped(const struct node *n, uint64_t from, uint64_t to)
 {
