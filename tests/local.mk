@@ -200,6 +200,11 @@ tests_sim_weir_sim_SOURCES = %D%/sim/weir_sim.c \
 	%D%/sim/cluster_check.c %D%/sim/cluster_check.h \
 	%D%/sim/cluster_client.c %D%/sim/cluster_client.h \
 	%D%/sim/cluster_disk.c %D%/sim/cluster_disk.h \
+	%D%/sim/cluster_erase.c %D%/sim/cluster_erase.h \
+	%D%/sim/cluster_expiry.c \
+	%D%/sim/cluster_gone.c %D%/sim/cluster_gone.h \
+	%D%/sim/cluster_scrub.c %D%/sim/cluster_scrub.h \
+	%D%/sim/cluster_survey.c %D%/sim/cluster_survey.h \
 	%D%/sim/cluster_engine.c %D%/sim/cluster_engine.h \
 	%D%/sim/cluster_source.c %D%/sim/cluster_source.h \
 	%D%/sim/cluster_source_client.c \

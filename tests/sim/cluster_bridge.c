@@ -20,6 +20,7 @@
 #include "src/node/shard/shard.h"
 #include "src/node/sink/sink_record.h"
 #include "src/node/sink/sink_table.h"
+#include "tests/sim/cluster_gone.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -71,7 +72,7 @@ static bool is_excused(const struct sim_bridge *b, const struct check_event *e)
         told = vector_get(&b->gaps[i], e->origin) < e->sequence &&
                e->sequence <= vector_get(&b->gaps[i + 1], e->origin);
     }
-    return told || !e->stored || e->broken;
+    return told || !e->stored || e->broken || gone_may_be_erased(b->check, e);
 }
 
 /* Whether neither the event nor a retry of it has had its turn. */
@@ -164,8 +165,11 @@ static void take_gap(struct sim_bridge *b, struct bytes gap)
 }
 
 /* Returns the status. */
-static int take_request(struct sim_bridge *b, size_t node, struct bytes body)
+static int take_request(struct sim_bridge *b,
+                        size_t node,
+                        const struct call *call)
 {
+    struct bytes body = buffer_view(&call->body);
     size_t events[12];
     size_t count = 0;
     struct bytes item;
@@ -178,7 +182,10 @@ static int take_request(struct sim_bridge *b, size_t node, struct bytes body)
         events[count++] = event_of(b, item);
     }
     for (size_t i = 0; i < count; i++) {
-        if (b->check->events[events[i]].number % POISON_EVERY == 0) {
+        const struct check_event *e = &b->check->events[events[i]];
+
+        gone_delivered(b->check, node, e->number, e, call->deadline_ms);
+        if (e->number % POISON_EVERY == 0) {
             b->fates[events[i]] |= count == 1 ? REFUSED : 0;
             return 422;
         }
@@ -204,7 +211,7 @@ static void answer(struct sim_bridge *b,
     if (luck < 40 || (!b->calm && n->world->now_ms < b->down_ms)) {
         call->status = 503;
     } else {
-        call->status = take_request(b, n->index, buffer_view(&call->body));
+        call->status = take_request(b, n->index, call);
     }
     if (luck % 50 == 0) {
         call_fail(call, "the answer is lost");
@@ -224,7 +231,6 @@ static void step_node(struct sim_bridge *b, struct world_node *n)
         world_shard_step(
             n->world, n, 0, &(struct shard_input){.kind = SHARD_INPUT_SINKS});
     }
-    shard_take_calls(n->shards[0].shard, &n->calls);
     list_each_safe(node, &n->calls)
     {
         if (splitmix_below(&b->random, 2) == 0) {

@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/event/vector.h"
+#include "tests/sim/cluster_gone.h"
 #include "tests/sim/cluster_order.h"
 #include "tests/sim/cluster_view.h"
 
@@ -65,6 +66,10 @@ void check_done(struct check *c)
     }
     for (size_t i = 0; i < c->origin_count; i++) {
         free(c->origins[i].events);
+    }
+    for (size_t i = 0; i < c->request_count * CLIENT_MSG_EVENTS_MAX; i++) {
+        event_unref(c->requests[i / CLIENT_MSG_EVENTS_MAX]
+                        .events[i % CLIENT_MSG_EVENTS_MAX]);
     }
     free(c->lost_ever);
     free(c->requests);
@@ -177,9 +182,9 @@ const struct check_origin *check_between(const struct check *c,
     return NULL;
 }
 
-static struct check_event *find(struct check *c,
-                                uint64_t origin,
-                                uint64_t sequence)
+struct check_event *check_find(struct check *c,
+                               uint64_t origin,
+                               uint64_t sequence)
 {
     size_t first;
     size_t end;
@@ -200,8 +205,10 @@ static struct check_event *add(struct check *c,
     struct check_event *e = &c->events[c->event_count];
 
     check(c->event_count < c->event_max);
-    *e = (struct check_event){
-        .number = number, .origin = origin, .sequence = sequence};
+    *e = (struct check_event){.number = number,
+                              .origin = origin,
+                              .sequence = sequence,
+                              .met_at = ++c->clock};
     if (o->count == o->capacity) {
         o->capacity = 2 * o->capacity + 64;
         o->events = alloc_resize(o->events, o->capacity * sizeof(o->events[0]));
@@ -232,7 +239,7 @@ static struct check_event *meet(struct check *c,
                                 uint64_t origin,
                                 uint64_t sequence)
 {
-    struct check_event *e = find(c, origin, sequence);
+    struct check_event *e = check_find(c, origin, sequence);
 
     if (number == 0 || number > c->fact_count) {
         check_wrong(c, "event %" PRIu64 " was never published", number);
@@ -351,6 +358,26 @@ static void check_taken(struct check *c,
     }
 }
 
+/* A node may store its own event blank, so that only the request tells which it
+ * is. 0: none. */
+static uint64_t number_of_blank(struct check *c, const struct record *record)
+{
+    const struct check_event *e =
+        check_find(c, record->origin, record->sequence);
+
+    for (size_t i = c->request_count; e == NULL && i-- > 0;) {
+        struct event *const *events = c->requests[i].events;
+
+        for (size_t k = 0; k < CLIENT_MSG_EVENTS_MAX && events[k]; k++) {
+            if (events[k]->origin == record->origin &&
+                events[k]->sequence == record->sequence) {
+                return c->requests[i].number + k;
+            }
+        }
+    }
+    return e != NULL ? e->number : 0;
+}
+
 static bool meet_record(void *context, const struct replication_record *r)
 {
     const struct scan *scan = context;
@@ -362,9 +389,16 @@ static bool meet_record(void *context, const struct replication_record *r)
         return true; /* nobody published it: see cluster_source.h */
     }
     check(record_decode(r->bytes, &record) == 0);
-    e = meet(c, check_number(record.content), r->origin, r->sequence);
+    e = meet(c,
+             record.blank == EVENT_NOT_BLANK ? check_number(record.content)
+                                             : number_of_blank(c, &record),
+             r->origin,
+             r->sequence);
     if (e == NULL) {
         return false;
+    }
+    if (record.blank != EVENT_NOT_BLANK) {
+        gone_blank(c, scan->node, e, record.blank);
     }
     if (!e->stored) {
         e->stored = true;
@@ -590,14 +624,20 @@ void check_requests(struct check *c, const struct list *publishes)
     list_each(entry, publishes)
     {
         const struct publish *p = list_entry(entry, struct publish, node);
+        struct check_request *added;
 
         if (c->request_count == c->request_capacity) {
             c->request_capacity = 2 * c->request_capacity + 1024;
             c->requests = alloc_resize(
                 c->requests, c->request_capacity * sizeof(c->requests[0]));
         }
-        c->requests[c->request_count++] = (struct check_request){
-            (uintptr_t)p, check_number(p->items[0].event->content)};
+        added = &c->requests[c->request_count++];
+        *added = (struct check_request){
+            .address = (uintptr_t)p,
+            .number = check_number(p->items[0].event->content)};
+        for (size_t i = 0; c->gone != NULL && i < p->count; i++) {
+            added->events[i] = event_ref(p->items[i].event);
+        }
     }
 }
 
@@ -659,7 +699,13 @@ void check_batch(struct check *c, size_t node, struct batch *batch)
 
     for (size_t i = 0; i < batch->event_count; i++) {
         const struct event *event = batch->events[i];
+        struct check_event *e =
+            c->gone != NULL ? check_find(c, event->origin, event->sequence)
+                            : NULL;
 
+        if (e != NULL) {
+            e->shown_ms[node] = c->world->now_ms;
+        }
         check_event(c, node, before, event);
         before = event->sequence;
     }

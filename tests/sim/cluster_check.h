@@ -9,6 +9,7 @@
 #ifndef TESTS_SIM_CLUSTER_CHECK_H
 #define TESTS_SIM_CLUSTER_CHECK_H
 
+#include "proto/appsync/client_msg.h"
 #include "tests/sim/cluster_world.h"
 
 #define CHECK_TEXT_BYTES 200
@@ -47,8 +48,10 @@ struct check_event {
     uint64_t origin;
     uint64_t sequence;
     uint64_t predecessor;
-    bool stored;      /* it has been on a disk */
-    size_t scan;      /* that found it there first */
+    uint64_t met_at;                    /* by `clock` of the check */
+    uint64_t shown_ms[WORLD_NODES_MAX]; /* when each node showed it */
+    bool stored;                        /* it has been on a disk */
+    size_t scan;                        /* that found it there first */
     bool safe;        /* its publisher's answer was under way */
     bool broken;      /* a disk has lost it, but not by its window */
     bool not_visible; /* and had not shown it */
@@ -67,7 +70,8 @@ struct check_origin {
 /* A struct publish has no events any more when it is answered. */
 struct check_request {
     uintptr_t address;
-    uint64_t number; /* of its first */
+    uint64_t number;                             /* of its first */
+    struct event *events[CLIENT_MSG_EVENTS_MAX]; /* kept if the seed erases */
 };
 
 struct check {
@@ -95,6 +99,7 @@ struct check {
     uint64_t scanned_place[WORLD_NODES_MAX];
     size_t scan_count;            /* of disks, so far */
     struct check_view *views;     /* CHECK_VIEWS of them */
+    struct gone *gone;            /* cluster_gone.c */
     bool trace;                   /* tell what the subscribers see */
     char wrong[CHECK_TEXT_BYTES]; /* empty: nothing */
     size_t damages;               /* calls of check_damaged() */
@@ -144,6 +149,11 @@ const struct check_origin *check_between(const struct check *c,
                                          uint64_t until,
                                          size_t *ret_first,
                                          size_t *ret_end);
+
+/* NULL: no event has that name. */
+struct check_event *check_find(struct check *c,
+                               uint64_t origin,
+                               uint64_t sequence);
 
 /* What the world's watcher hears. */
 void check_started(struct check *c, size_t node);

@@ -230,6 +230,7 @@ void sim_client_open(struct sim_client *c)
 void sim_client_asks(struct sim_client *c, struct sim_subscription *s)
 {
     s->asked = true;
+    s->view->asked_ms = c->all->world->now_ms;
     s->view->asked_place = c->all->world->nodes[c->node].disk.last_place;
     s->view->asked_identity = c->all->world->nodes[c->node].disk.identity;
     s->known = view_knows(s->view, c->node);

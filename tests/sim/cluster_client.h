@@ -134,6 +134,11 @@ extern const struct sim_way sim_way_ws;       /* cluster_ws.c */
 extern const struct sim_way sim_way_stream;   /* cluster_http.c */
 extern const struct sim_way sim_way_requests; /* cluster_http.c */
 
+/* Take a whole HTTP response off `in`; that of a stream is its head. */
+bool sim_way_http_response(struct bytes *in,
+                           bool *ret_good,
+                           struct bytes *ret_body);
+
 /* Take a whole WebSocket frame off `in`: its first byte, and its payload. */
 bool sim_way_ws_frame(struct bytes *in, uint8_t *ret_first, struct bytes *ret);
 

@@ -7,11 +7,16 @@
 #include "base/event/event.h"
 #include "base/event/vector.h"
 #include "base/splitmix.h"
+#include "storage/index/index_window.h"
 
 #include <stdlib.h>
 
 /* The real log's marks point up to so many events of an origin too early. */
 #define SEEK_SLACK 4
+
+/* A seek remembers so many entries of its cursor: looking each up again would
+ * take a sixth of the simulator's time. */
+#define SEEK_KNOWN 61
 
 static void set(struct vector *v, uint64_t origin, uint64_t sequence)
 {
@@ -72,7 +77,7 @@ static struct bytes channel_of(const struct disk_record *r)
 static bool has_key_of(const struct disk_record *r,
                        const struct disk_record *other)
 {
-    return memcmp(r->key, other->key, sizeof(r->key)) == 0 && !r->damaged &&
+    return r->key_digest == other->key_digest && !r->damaged &&
            bytes_equal(channel_of(r), channel_of(other));
 }
 
@@ -81,7 +86,7 @@ static void link_duplicates(struct disk *d,
                             const struct disk_record *r,
                             size_t count)
 {
-    for (size_t i = 0; r->key[0] != 0 && i < count; i++) {
+    for (size_t i = 0; r->key_digest != 0 && i < count; i++) {
         const struct disk_record *other = &d->records[i];
 
         if (has_key_of(other, r) && other != r) {
@@ -201,17 +206,14 @@ static uint64_t last_sequence(void *context, uint64_t origin)
     return vector_get(&d->have, origin);
 }
 
-static void keep_text(struct disk_record *r,
-                      struct bytes channel,
-                      struct bytes key)
+static void keep_text(struct disk_record *r, const struct record *record)
 {
-    check(channel.len <= sizeof(r->channel) && key.len <= sizeof(r->key));
-    r->channel_len = (uint8_t)channel.len;
-    memcpy(r->channel, channel.data, channel.len);
-    memset(r->key, 0, sizeof(r->key));
-    if (key.len > 0) {
-        memcpy(r->key, key.data, key.len);
-    }
+    check(record->channel.len < sizeof(r->channel));
+    r->channel_len = (uint8_t)record->channel.len;
+    memcpy(r->channel, record->channel.data, r->channel_len);
+    r->channel[r->channel_len] = '\0';
+    r->key_digest = record_key_digest(record);
+    r->blank = record->blank;
 }
 
 static void grow(struct disk *d)
@@ -229,6 +231,7 @@ static void grow(struct disk *d)
 
 static void add(struct disk *d, struct event *event)
 {
+    const struct record record = record_of(event);
     struct disk_record *r;
 
     if (d->count == d->capacity) {
@@ -243,7 +246,7 @@ static void add(struct disk *d, struct event *event)
                               .len = record_len(event)};
     r->bytes = alloc_raw(r->len);
     record_encode(event, r->bytes);
-    keep_text(r, event->channel, event->key);
+    keep_text(r, &record);
     index_add(d->index, event->channel, r->place, r->len);
     link_duplicates(d, r, d->count);
     set(&d->have, event->origin, event->sequence);
@@ -401,7 +404,7 @@ static int find_key(void *context,
     struct disk_record wanted;
     int rc = RC_NOT_FOUND;
 
-    keep_text(&wanted, channel, key);
+    keep_text(&wanted, &(struct record){.channel = channel, .key = key});
     for (size_t i = 0; i < d->count; i++) {
         const struct disk_record *r = &d->records[i];
 
@@ -451,11 +454,16 @@ struct commit_log disk_commit_log(struct disk *d)
 uint64_t disk_seek(struct disk *d, const struct vector *after)
 {
     uint64_t slack = splitmix_below(&d->random, SEEK_SLACK);
+    struct vector_entry known[SEEK_KNOWN] = {{0}};
 
     for (size_t i = 0; i < d->count; i++) {
         const struct disk_record *r = &d->records[i];
+        struct vector_entry *e = &known[r->origin % SEEK_KNOWN];
 
-        if (r->sequence > vector_get(after, r->origin)) {
+        if (e->origin != r->origin) {
+            *e = (struct vector_entry){r->origin, vector_get(after, r->origin)};
+        }
+        if (r->sequence > e->sequence) {
             return r->place > slack ? r->place - slack : 1;
         }
     }
@@ -614,7 +622,7 @@ void disk_mend(struct disk *d,
                struct disk_record *r,
                const struct record *record)
 {
-    check(r->damaged && r->len == record->whole.len);
+    check(r->damaged);
     if (!r->nameless && !bytes_equal(record->channel, channel_of(r))) {
         index_remove(d->index, channel_of(r), r->place, r->len);
         r->nameless = true;
@@ -625,8 +633,11 @@ void disk_mend(struct disk *d,
     r->origin = record->origin;
     r->sequence = record->sequence;
     r->predecessor = record->predecessor;
+    r->len = record->whole.len;
+    r->bytes = alloc_resize(r->bytes, r->len);
     memcpy(r->bytes, record->whole.data, r->len);
-    keep_text(r, record->channel, record->key);
+    keep_text(r, record);
+    index_window_mark(d->index, INDEX_TO_SCRUB, r->place);
     r->damaged = false;
     r->nameless = false;
     r->mended_after = d->last_place;
@@ -635,6 +646,18 @@ void disk_mend(struct disk *d,
     lower(&d->nameless, record);
     lower(&d->low, record);
     note_lost(d, false);
+}
+
+void disk_blank(struct disk_record *r, enum event_blank blank)
+{
+    uint8_t *bytes = alloc_raw(RECORD_BLANK_BYTES_MAX);
+    struct record record;
+
+    check(record_decode(bytes_of(r->bytes, r->len), &record) == 0);
+    r->len = record_encode_blank(&record, blank, bytes).len;
+    r->blank = (uint8_t)blank;
+    free(r->bytes);
+    r->bytes = bytes;
 }
 
 #define CONTENT_LEN_OFFSET 4 /* in a record */
@@ -646,7 +669,8 @@ struct bytes disk_content(const struct disk_record *r)
     uint32_t len;
 
     check(!r->damaged && bytes_take_u32(&rest, &len));
-    return bytes_of(r->bytes + RECORD_HEAD_BYTES + r->channel_len, len);
+    return bytes_of(r->bytes + RECORD_HEAD_BYTES + r->channel_len,
+                    r->blank == EVENT_NOT_BLANK ? len : 0);
 }
 
 const struct disk_record *disk_flip(struct disk *d, uint64_t random)

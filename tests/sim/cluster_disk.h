@@ -16,7 +16,6 @@
 #include "storage/log/log.h"
 
 #define DISK_CHANNEL_BYTES_MAX 16
-#define DISK_KEY_BYTES_MAX 16
 
 struct disk_record {
     uint64_t place;
@@ -31,7 +30,8 @@ struct disk_record {
     uint64_t mended_after; /* the disk's last place when it was mended; or 0 */
     uint8_t channel_len;
     char channel[DISK_CHANNEL_BYTES_MAX]; /* of what it was, if damaged */
-    char key[DISK_KEY_BYTES_MAX];         /* zeros follow it */
+    uint8_t blank;                        /* enum event_blank */
+    uint64_t key_digest;                  /* 0: it has no key */
 };
 
 enum disk_fault {
@@ -131,6 +131,9 @@ void disk_trim(struct disk *d);
 void disk_mend(struct disk *d,
                struct disk_record *r,
                const struct record *record);
+
+/* Take the content and the key from a whole record. */
+void disk_blank(struct disk_record *r, enum event_blank blank);
 
 /* Of a whole record, whose checksum cluster_check has looked at once. */
 struct bytes disk_content(const struct disk_record *r);

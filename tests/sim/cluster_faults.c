@@ -312,6 +312,7 @@ const char *faults_name(size_t kind)
         [FAULTS_CATALOG] = "catalog",
         [FAULTS_RESUME] = "resume",
         [FAULTS_SOURCE] = "source",
+        [FAULTS_ERASE] = "erase",
     };
 
     if (kind < KIND_COUNT) {

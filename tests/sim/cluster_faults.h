@@ -19,6 +19,7 @@ enum {
     FAULTS_CATALOG, /* stacks are applied, in a fifth of them */
     FAULTS_RESUME,  /* clients resume by their ids, in a third of them */
     FAULTS_SOURCE,  /* a namespace is read from an engine, in a quarter */
+    FAULTS_ERASE,   /* events are erased and a window changes, in 2 of 7 */
     FAULTS_COUNT,
 };
 

@@ -29,10 +29,9 @@ static void send_request(struct sim_client *c, struct bytes body)
     sim_client_write(c);
 }
 
-/* A whole answer; that of a stream is its head. */
-static bool take_response(struct bytes *in,
-                          bool *ret_good,
-                          struct bytes *ret_body)
+bool sim_way_http_response(struct bytes *in,
+                           bool *ret_good,
+                           struct bytes *ret_body)
 {
     struct bytes rest = *in;
     struct bytes head;
@@ -120,7 +119,7 @@ static bool stream_take(struct sim_client *c, struct bytes *in)
     bool good;
 
     if (c->state == SIM_CLIENT_BEGINS) {
-        if (!take_response(in, &good, &text)) {
+        if (!sim_way_http_response(in, &good, &text)) {
             return false;
         }
         c->state = SIM_CLIENT_LISTENS;
@@ -225,7 +224,9 @@ static void take_page(struct sim_client *c,
     if (s->cursor_len > 0) {
         sim_client_subscribed(c, s, bytes_of(s->cursor, s->cursor_len));
     }
-    if (end.gap.to.len > 0) {
+    if (bytes_equal_text(end.gap.reason, "erased")) {
+        view_erased(s->view, &end.gap); /* it may lie among the events */
+    } else if (end.gap.to.len > 0) {
         give(c, s, &end, end.gap.to);
     }
     for (size_t count = 1; message_split(&events, "}", &text); count++) {
@@ -245,7 +246,7 @@ static bool requests_take(struct sim_client *c, struct bytes *in)
     struct bytes body;
     bool good;
 
-    if (!take_response(in, &good, &body)) {
+    if (!sim_way_http_response(in, &good, &body)) {
         return false;
     }
     if (c->request_count == 0) {

@@ -117,6 +117,26 @@ static bool is_in_order(const struct disk *d,
     return true;
 }
 
+/* As log_repair.c compares: a peer may have made its copy blank. */
+static bool may_have_been(const struct disk_record *r,
+                          const struct record *record)
+{
+    return record_may_have_been(bytes_of(r->bytes, r->len), record->whole) ||
+           (record->blank != EVENT_NOT_BLANK &&
+            r->len == record_weight(record) &&
+            memcmp(r->bytes + RECORD_NAME_OFFSET,
+                   record->whole.data + RECORD_NAME_OFFSET,
+                   RECORD_NAME_BYTES) == 0);
+}
+
+static size_t distance(const struct disk_record *r, const struct record *record)
+{
+    size_t len = r->len == record->whole.len ? r->len : RECORD_HEAD_BYTES;
+
+    return bytes_apart(bytes_of(r->bytes, len),
+                       bytes_of(record->whole.data, len));
+}
+
 /* Where one as long is damaged that is most like it. */
 static struct disk_record *find_room(struct disk *d,
                                      const struct hole *hole,
@@ -132,11 +152,10 @@ static struct disk_record *find_room(struct disk *d,
         struct disk_record *r = &d->records[i];
         size_t apart;
 
-        if (!r->damaged ||
-            !record_may_have_been(bytes_of(r->bytes, r->len), record->whole)) {
+        if (!r->damaged || !may_have_been(r, record)) {
             continue;
         }
-        apart = bytes_apart(bytes_of(r->bytes, r->len), record->whole);
+        apart = distance(r, record);
         if (apart < best_apart) {
             best = r;
             best_apart = apart;
@@ -173,15 +192,13 @@ static bool is_anothers(const struct hole *hole,
                         const struct record *record,
                         struct peer_events later)
 {
-    struct bytes damaged = bytes_of(r->bytes, r->len);
-    size_t apart = bytes_apart(damaged, record->whole);
+    size_t apart = distance(r, record);
     struct bytes bytes;
     struct record other;
 
     while (peer_events_next(&later, &bytes)) {
         if (is_missed(hole, bytes, record->sequence, &other) &&
-            other.whole.len == r->len &&
-            bytes_apart(damaged, other.whole) < apart) {
+            other.whole.len == r->len && distance(r, &other) < apart) {
             return true;
         }
     }

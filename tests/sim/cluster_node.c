@@ -16,6 +16,7 @@
 #include "src/io/log/peer_batch.h"
 #include "tests/lib/hub_check.h"
 #include "tests/sim/cluster_mend.h"
+#include "tests/sim/cluster_survey.h"
 #include "tests/sim/cluster_world.h"
 
 #include <stdio.h>
@@ -164,6 +165,7 @@ static void mend(struct world *w, struct world_node *n)
 
     if (entry != NULL) {
         m = list_entry(entry, struct log_mend, node);
+        scrub_repairing(n);
         count = mend_fill(&n->disk, m);
         w->mended += count;
         n->repair_ms = count > 0 ? 0 : n->repair_ms;
@@ -207,6 +209,7 @@ static void begin_hub(struct world *w, struct world_node *n, bool joins)
                         .repair = repair},
         .context = n,
         .entropy = entropy,
+        .on_survey = w->erases ? survey_receive : NULL,
         .registry = n->registry,
         .roster = n->roster,
         .resumes = n->resumes,
@@ -230,10 +233,7 @@ static bool defer_pending(void *context, const struct replication_record *r)
         return true;
     }
     check(record_decode(r->bytes, &record) == 0);
-    event = event_new_keyed(record.channel, record.content, record.key);
-    event->origin = r->origin;
-    event->sequence = r->sequence;
-    event->predecessor = r->predecessor;
+    event = record_event_new(&record);
     event->place = r->place;
     batch = batch_new(&n->intake, WORLD_SHARDS);
     batch->origin = r->origin;
@@ -273,6 +273,8 @@ static void begin_commit(struct world *w, struct world_node *n)
         .shard_count = WORLD_SHARDS,
         .intake = &n->intake,
         .metrics = &n->metrics,
+        .erasures = n->scrub.erasures,
+        .progress = &n->scrub.progress,
         .answer = answer_early,
         .answer_context = n,
     };
@@ -344,6 +346,7 @@ static void begin_shared(struct world *w, struct world_node *n)
     registry_kept(n->registry, n->kept_edition);
     n->works_sinks = false;
     list_init(&n->calls);
+    list_init(&n->jobs);
 }
 
 void world_node_begin(struct world *w, size_t node, bool joins)
@@ -374,6 +377,7 @@ void world_node_begin(struct world *w, size_t node, bool joins)
     world_rules_begin(w, n);
     disk_open(&n->disk);
     begin_shared(w, n);
+    scrub_begin(n);
     begin_commit(w, n);
     world_issuers_begin(n);
     begin_hub(w, n, joins);
@@ -396,12 +400,14 @@ void world_node_end(struct world *w, size_t node)
 
     check(n->run != 0);
     n->run = 0;
+    survey_end(n);
     world_shards_end(n);
     hub_free(n->hub);
     registry_free(n->registry);
     roster_free(n->roster);
     registry_free(n->resumes);
     commit_free(n->commit);
+    scrub_end(n);
     n->hub = NULL;
     n->commit = NULL;
     drop_batches(&n->batches);
@@ -589,6 +595,7 @@ void world_node_settle(struct world *w, size_t node)
     take_events(w, n);
     take_state(w, n);
     take_changes(w, n);
+    n->ready_ms = n->ready ? n->ready_ms : w->now_ms;
     n->ready = hub_ready(n->hub, world_moment(w, node));
     hub_check(n->hub);
     save_table(n);
@@ -683,6 +690,7 @@ static int step_commit(struct world *w, size_t node, struct why *why)
     struct moment now = world_moment(w, node);
 
     (void)log_taken_now(&n->disk.taken, now, n->disk.last_place);
+    scrub_follow(n);
     return commit_step(n->commit, now, why);
 }
 
@@ -706,6 +714,7 @@ void world_node_stored(struct world *w, size_t node)
         tell_batch(w, n, batch);
     }
     disk_trim(&n->disk);
+    scrub_step(n);
     (void)commit_take_appended(n->commit);
     world_node_step(w, node, &in);
     plan_next_turn(w, n);

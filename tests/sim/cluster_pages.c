@@ -133,6 +133,25 @@ static bool gone(void *context,
     return false;
 }
 
+static void stored(void *context, struct vector *ret)
+{
+    vector_copy(ret, &((const struct disk *)context)->have);
+}
+
+/* Only as far as an erasure needs it. */
+static void locate(void *context,
+                   struct vector_entry name,
+                   struct event_location *ret)
+{
+    const struct disk *d = context;
+
+    *ret = (struct event_location){0};
+    if (disk_holds(d, name.origin, name.sequence)) {
+        ret->place = disk_place(d, name.origin, name.sequence);
+        ret->key_digest = d->records[disk_find_place(d, ret->place)].key_digest;
+    }
+}
+
 struct shard_lookup pages_lookup(struct disk *d)
 {
     return (struct shard_lookup){.context = d,
@@ -144,7 +163,9 @@ struct shard_lookup pages_lookup(struct disk *d)
                                  .last = last,
                                  .vector_at = vector_at,
                                  .retained_from = retained_from,
-                                 .gone = gone};
+                                 .gone = gone,
+                                 .locate = locate,
+                                 .stored = stored};
 }
 
 /* The disk for one page. */
@@ -162,7 +183,9 @@ static bool take(const struct source *source,
     struct log_page_record taken = {.place = found->place,
                                     .origin = found->origin,
                                     .sequence = found->sequence,
-                                    .predecessor = found->predecessor};
+                                    .predecessor = found->predecessor,
+                                    .blank = found->blank,
+                                    .key_digest = found->key_digest};
 
     taken.channel = bytes_of(found->channel, found->channel_len);
     taken.content = disk_content(found);

@@ -9,6 +9,7 @@
 #include "base/splitmix.h"
 #include "cluster/shared/registry.h"
 #include "proto/ws/ws_frame.h"
+#include "tests/sim/cluster_gone.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -88,6 +89,7 @@ static void subscribe(struct sim_resume_client *c)
         &who, bytes_text(c->id), bytes_text(c->pattern), bytes_text(""), &out);
     c->known = has_record(c);
     c->asked = true;
+    c->asked_ms = c->client.all->world->now_ms;
     if (!c->known && c->phase == SIM_RESUME_EXACT) {
         sim_client_wrong(&c->client, "no resume record", bytes_text(c->id));
     }
@@ -124,6 +126,7 @@ static void take_event(struct sim_resume_client *c, const struct message *m)
         sim_client_wrong(&c->client, "an event of another channel", m->text);
         return;
     }
+    gone_delivered(check, c->client.node, number, NULL, c->asked_ms);
     again = c->seen[number] != 0 && c->seen[number] != EXCUSED &&
             check->facts[number].name_count == 1;
     if (again && (c->seen[number] == c->client.connection ||
@@ -333,7 +336,8 @@ static uint64_t lacks(const struct sim_resume_client *c)
 
         if (e->number > c->due_after && c->seen[e->number] == 0 && e->stored &&
             !e->broken && !e->not_visible && matches(c, e->number) &&
-            (e->safe || disk_holds(d, e->origin, e->sequence))) {
+            (e->safe || disk_holds(d, e->origin, e->sequence)) &&
+            !gone_may_lack(check, e->number)) {
             return e->number;
         }
     }

@@ -28,10 +28,11 @@ struct sim_resume_client {
     char id[TEXT_UUID_LEN + 1];
     const char *pattern;
     size_t shard;
-    bool known;         /* the node had its record when it subscribed */
-    bool asked;         /* and has not responded yet */
-    bool subscribed;    /* on this connection */
-    bool swallows;      /* its proxy drops all traffic */
+    bool known;      /* the node had its record when it subscribed */
+    bool asked;      /* and has not responded yet */
+    bool subscribed; /* on this connection */
+    bool swallows;   /* its proxy drops all traffic */
+    uint64_t asked_ms;
     uint64_t due_after; /* the number of the last event that it need not get */
     uint64_t event_ms;  /* when it was last subscribed or sent an event */
     uint64_t *seen;     /* by event number: on which connection; 0: not yet */

@@ -73,6 +73,10 @@ static void make_key(struct world *w)
     authority_sign(&key, secret, &text);
     check(!text.overflowed);
     memcpy(w->key, text.data, text.len);
+    key.grants[RIGHT_ERASE] = key.grants[RIGHT_PUBLISH];
+    buffer_clear(&text);
+    authority_sign(&key, secret, &text);
+    memcpy(w->erase_key, text.data, text.len);
     buffer_done(&text);
 }
 
@@ -198,6 +202,9 @@ void world_rules_begin(struct world *w, struct world_node *n)
         *told = world_namespaces[i];
         if (w->rules_change && splitmix_below(&w->rules_random, 2) == 0) {
             change(w, told);
+        }
+        if (w->erases && i == SCRUB_NAMESPACE) {
+            told->window_max = world_namespaces[i].window_max;
         }
         if (told->copies > w->count) {
             told->copies = (unsigned)w->count;

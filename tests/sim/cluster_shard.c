@@ -8,6 +8,7 @@
 #include "base/cleanup.h"
 #include "base/splitmix.h"
 #include "tests/sim/cluster_pages.h"
+#include "tests/sim/cluster_survey.h"
 #include "tests/sim/cluster_world.h"
 
 #include <stdio.h>
@@ -123,6 +124,7 @@ void world_shards_begin(struct world *w, struct world_node *n)
             .config = &n->config,
             .node = n->identity,
             .registry = n->registry,
+            .progress = &n->scrub.progress,
             .roster = n->roster,
             .resumes = n->resumes,
             .authority = w->authority,
@@ -287,6 +289,7 @@ static bool read_pages(struct world *w,
 
     while (count < PAGES_PER_TURN && shard_next_page(shard, &request)) {
         pages_read(&n->disk, &request, &w->page);
+        w->watcher.page(w->watcher.context, n->index, &w->page);
         (void)shard_page_read(shard, world_moment(w, n->index), &w->page);
         count++;
     }
@@ -326,6 +329,7 @@ void world_shard_turn(struct world *w, struct world_node *n, size_t shard)
     }
     send_owed(w, n, core);
     close_all(w, core);
+    survey_take_calls(n, core);
     list_init(&publishes);
     shard_take_publishes(core, &publishes);
     if (!list_empty(&publishes)) {

@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "proto/appsync/cursor.h"
+#include "tests/sim/cluster_gone.h"
 #include "tests/sim/cluster_order.h"
 
 #include <inttypes.h>
@@ -123,7 +124,8 @@ static bool is_wanted(const struct check_view *v, size_t index)
 
     return v->seen[index] == UNSEEN && e->stored &&
            matches(v, fact_of(v, e)->channel) && !is_past(v, index, e) &&
-           !is_untold(v, e) && !is_replaced(v, index);
+           !is_untold(v, e) && !is_replaced(v, index) &&
+           !(v->begin == VIEW_PLAIN && gone_may_lack(v->check, e->number));
 }
 
 /* Whether it misses one that its node says is behind it. What a node lost with
@@ -365,6 +367,11 @@ void view_data(struct check_view *v,
                number,
                c->events[index].origin,
                c->events[index].sequence);
+    gone_delivered(c,
+                   v->node,
+                   number,
+                   v->begin == VIEW_PLAIN ? NULL : &c->events[index],
+                   v->asked_ms);
     check_order(v, number);
     order_seen(v, &c->events[index]);
     v->seen[index] = SEEN;
@@ -383,7 +390,7 @@ static bool is_there(const struct check_view *v, const struct check_event *e)
     return world_rules_of(channel)->window_max == INDEX_UNLIMITED &&
            !e->broken && e->sequence > vector_get(&d->low, e->origin) &&
            e->sequence > vector_get(&c->left[v->node], e->origin) &&
-           holds(v, v->node, e);
+           holds(v, v->node, e) && !gone_may_lack(c, e->number);
 }
 
 /* How many of its events a gap holds. */
@@ -464,6 +471,50 @@ static void tell_damaged(struct check_view *v)
     }
 }
 
+void view_erased(struct check_view *v, const struct view_gap *gap)
+{
+    struct check *c = v->check;
+    struct vector from;
+    struct vector to;
+    uint64_t count = 0;
+
+    if (!parse(v, gap->from, &from) || !parse(v, gap->to, &to)) {
+        return;
+    }
+    for (size_t i = 0; i < to.count; i++) {
+        uint64_t origin = to.entries[i].origin;
+        size_t first;
+        size_t end;
+        const struct check_origin *o = check_between(c,
+                                                     origin,
+                                                     vector_get(&from, origin),
+                                                     to.entries[i].sequence,
+                                                     &first,
+                                                     &end);
+
+        for (; first < end; first++) {
+            const struct check_event *e = &c->events[o->events[first]];
+            uint8_t *seen = &v->seen[o->events[first]];
+
+            if (*seen != SEEN && matches(v, fact_of(v, e)->channel) &&
+                gone_may_be_erased(c, e)) {
+                *seen = TOLD;
+                count++;
+            }
+        }
+    }
+    if (count == 0 || check_number(gap->missed) > count) {
+        check_wrong(c,
+                    "subscriber %zu (%s) at node %zu is told of more erased "
+                    "events than %" PRIu64,
+                    v->index,
+                    v->pattern,
+                    v->node,
+                    count);
+    }
+    c->gaps++;
+}
+
 void view_gap(struct check_view *v, const struct view_gap *gap)
 {
     struct check *c = v->check;
@@ -487,6 +538,11 @@ void view_gap(struct check_view *v, const struct view_gap *gap)
                (int)gap->missed.len,
                (const char *)gap->missed.data);
     advance(v, &from, NULL);
+    if (bytes_equal_text(gap->reason, "erased")) {
+        view_erased(v, gap);
+        advance(v, &to, NULL);
+        return;
+    }
     for (size_t i = 0; i < to.count; i++) {
         tell(v, &to.entries[i], &told);
     }

@@ -25,6 +25,7 @@ struct check_view {
     bool on;
     bool begun;
     size_t node;
+    uint64_t asked_ms;
     uint64_t asked_place;    /* the last of that node when it was asked */
     uint64_t asked_identity; /* of that disk */
     size_t event_then;       /* so many events were known when it began */
@@ -58,6 +59,10 @@ struct view_gap {
     struct bytes missed; /* len 0: not told */
 };
 void view_gap(struct check_view *v, const struct view_gap *gap);
+
+/* The erased events within the gap are told of, and the reader stays where it
+ * is. */
+void view_erased(struct check_view *v, const struct view_gap *gap);
 void view_off(struct check_view *v);
 
 /* A page of history ends: all up to that cursor has been in it. */

@@ -17,6 +17,7 @@
 #include "src/node/shard/shard.h"
 #include "tests/sim/cluster_disk.h"
 #include "tests/sim/cluster_net.h"
+#include "tests/sim/cluster_scrub.h"
 
 #define WORLD_NODES_MAX 5
 #define WORLD_WALL_MS UINT64_C(1700000000000) /* at the beginning */
@@ -53,6 +54,7 @@ struct world_faults {
     size_t socket_bytes_max;
 };
 
+struct survey_tally;
 struct world;
 
 /* A shard of a process, and its mail. */
@@ -100,7 +102,9 @@ struct world_node {
     uint64_t kept_edition;    /* of the registry, on its disk */
     bool has_news;            /* in either, for the hub */
     bool works_sinks;
-    struct list calls;
+    struct list calls; /* of sinks; `deadline_ms` says when each was made */
+    struct list jobs;  /* cluster_survey.c */
+    struct scrub scrub;
     struct intake intake;
     struct intake unfinished;
     struct metrics metrics;
@@ -122,7 +126,8 @@ struct world_node {
     struct vector walked;  /* what the shards have been given */
     uint64_t walked_place;
     bool ready;
-    bool gone; /* it has said goodbye */
+    uint64_t ready_ms; /* since when */
+    bool gone;         /* it has said goodbye */
 };
 
 /* Who watches; none may be NULL. */
@@ -139,6 +144,9 @@ struct world_watcher {
                     uint64_t origin,
                     uint64_t from,
                     uint64_t to);
+    void (*page)(void *context, size_t node, const struct log_page *page);
+    void (*scrubbed)(void *context, size_t node, const struct disk_record *r);
+    void (*surveyed)(void *context, size_t node, const struct survey_tally *t);
     void (*told)(void *context, size_t node, const char *text);
     void (*wrong)(void *context, size_t node, const char *text);
 };
@@ -166,13 +174,15 @@ struct world {
     struct log_page page; /* that a shard reads */
     struct world_watcher watcher;
     struct world_clients clients;
+    bool erases;       /* and changes a window: cluster_erase.h */
     bool rules_change; /* when a node starts */
     uint64_t rules_random;
     struct config_sink
         *sink; /* of all nodes, or NULL; presence comes with it */
     struct config_node config_node;
     struct authority *authority;
-    char key[API_KEY_TEXT_BYTES_MAX + 1]; /* that may do everything */
+    char key[API_KEY_TEXT_BYTES_MAX + 1]; /* that may publish and read */
+    char erase_key[API_KEY_TEXT_BYTES_MAX + 1];
     uint8_t secret[CLUSTER_SECRET_BYTES];
     struct hub_settings settings;
     uint64_t lost[WORLD_LOST_MAX]; /* identities that never come back */

@@ -19,7 +19,9 @@
 #include "tests/sim/cluster_catalog.h"
 #include "tests/sim/cluster_client.h"
 #include "tests/sim/cluster_copies.h"
+#include "tests/sim/cluster_erase.h"
 #include "tests/sim/cluster_faults.h"
+#include "tests/sim/cluster_gone.h"
 #include "tests/sim/cluster_resume.h"
 #include "tests/sim/cluster_source.h"
 
@@ -59,6 +61,7 @@ struct sim {
     struct sim_bridge bridge;
     struct sim_catalog catalog;
     struct sim_copies copies;
+    struct sim_erase erase;
     struct sim_resume resume;
     struct sim_source source;
     uint64_t publish_permille;     /* a step and node */
@@ -166,6 +169,23 @@ static void on_skipped(
     check_skipped(&sim->check, node, origin, from, to);
 }
 
+static void on_page(void *context, size_t node, const struct log_page *page)
+{
+    gone_page(&((struct sim *)context)->check, node, page);
+}
+
+static void on_scrubbed(void *context, size_t node, const struct disk_record *r)
+{
+    gone_scrubbed(&((struct sim *)context)->check, node, r);
+}
+
+static void on_surveyed(void *context,
+                        size_t node,
+                        const struct survey_tally *t)
+{
+    gone_surveyed(&((struct sim *)context)->check, node, t);
+}
+
 static bool good(const struct sim *sim)
 {
     return sim->check.wrong[0] == '\0';
@@ -187,6 +207,7 @@ static void step(struct sim *sim)
     }
     bridge_step(&sim->bridge);
     sim_resume_step(&sim->resume);
+    sim_erase_step(&sim->erase);
 }
 
 static void rage(struct sim *sim)
@@ -238,6 +259,7 @@ static void settle(struct sim *sim)
                    bridge_settled(&sim->bridge, text) &&
                    sim_catalog_settled(&sim->catalog, text) &&
                    sim_resume_settled(&sim->resume, text) &&
+                   sim_erase_settled(&sim->erase, text) &&
                    sim_source_settled(&sim->source, text)) {
             tell(sim, "all is settled");
             return;
@@ -289,6 +311,11 @@ static void begin(struct sim *sim)
     }
 }
 
+static bool erases(uint64_t seed)
+{
+    return seed % 7 < 2;
+}
+
 static void leave_out(struct sim *sim, uint64_t kinds)
 {
     sim->faults.without = kinds;
@@ -314,6 +341,10 @@ static void leave_out(struct sim *sim, uint64_t kinds)
                     &sim->clients,
                     sim->seed,
                     sim->seed % 4 == 0 && (kinds >> FAULTS_SOURCE & 1) == 0);
+    sim_erase_init(&sim->erase,
+                   &sim->clients,
+                   sim->seed,
+                   erases(sim->seed) && (kinds >> FAULTS_ERASE & 1) == 0);
 }
 
 static struct sim *sim_run(uint64_t seed, const struct options *options)
@@ -328,6 +359,9 @@ static struct sim *sim_run(uint64_t seed, const struct options *options)
                                     .stored = on_stored,
                                     .batch = on_batch,
                                     .skipped = on_skipped,
+                                    .page = on_page,
+                                    .scrubbed = on_scrubbed,
+                                    .surveyed = on_surveyed,
                                     .told = on_told,
                                     .wrong = on_wrong};
     size_t count;
@@ -372,6 +406,7 @@ static void sim_free(struct sim *sim)
     sim_catalog_done(&sim->catalog);
     sim_resume_done(&sim->resume);
     sim_source_done(&sim->source);
+    sim_erase_done(&sim->erase);
     clients_done(&sim->clients);
     check_done(&sim->check);
     faults_done(&sim->faults);
@@ -444,6 +479,7 @@ static int run_one(uint64_t seed, const struct options *options)
     printf("# %zu records of the source seen, %zu gaps\n",
            sim->source.seen,
            sim->source.gaps);
+    printf("# %zu erasures\n", gone_erasure_count(&sim->check));
     printf("# %s, trace %016" PRIx64 "\n",
            holds ? "all is well" : sim->check.wrong,
            sim->world.trace);
@@ -487,7 +523,8 @@ static void report(bool holds, const char *name)
 }
 
 /* The seeds that once failed: a number a line, then why. Each also runs
- * without the kinds of faults that may have come after it. */
+ * without the kinds of faults that may have come after it, and with all kinds
+ * if it erases. */
 static bool kept_hold(const struct options *options)
 {
     const char *top = getenv("top_srcdir");
@@ -513,6 +550,7 @@ static bool kept_hold(const struct options *options)
             holds = seed_holds(seed, &before) && holds;
             before.without = UINT64_MAX << FAULTS_BRIDGE;
             holds = seed_holds(seed, &before) && holds;
+            holds = (!erases(seed) || seed_holds(seed, options)) && holds;
         }
     }
     fclose(file);

@@ -1,0 +1,28 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* An operator who erases channels, wildcards and single events with DELETE
+ * /event at any node, one request at a time, and who shortens and lengthens a
+ * window. cluster_gone.h judges the results. */
+#ifndef TESTS_SIM_CLUSTER_ERASE_H
+#define TESTS_SIM_CLUSTER_ERASE_H
+
+#include "tests/sim/cluster_client.h"
+
+struct sim_erase {
+    struct sim_client client; /* first: the world's callbacks get this */
+    uint64_t random;
+    uint64_t run;   /* of the process that has the request */
+    uint64_t every; /* steps between two requests, on average */
+};
+
+/* Before a node starts. It does nothing unless it is `used`. */
+void sim_erase_init(struct sim_erase *e,
+                    struct sim_clients *clients,
+                    uint64_t seed,
+                    bool used);
+void sim_erase_done(struct sim_erase *e);
+void sim_erase_step(struct sim_erase *e);
+
+/* As check_settled(). */
+bool sim_erase_settled(struct sim_erase *e, char ret[CHECK_TEXT_BYTES]);
+
+#endif

@@ -1,0 +1,375 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Of the code that is judged, only an erasure's key and time are read. */
+#include "tests/sim/cluster_gone.h"
+
+#include "base/alloc.h"
+#include "base/check.h"
+#include "base/cleanup.h"
+#include "base/larger.h"
+#include "proto/json/json_value.h"
+#include "src/node/monitor/survey/survey_tally.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#define UNSETTLED(...) (snprintf(ret, CHECK_TEXT_BYTES, __VA_ARGS__), false)
+
+void gone_init(struct check *c)
+{
+    c->gone = alloc_zero(sizeof(*c->gone));
+}
+
+void gone_done(struct check *c)
+{
+    free(c->gone);
+}
+
+size_t gone_erasure_count(const struct check *c)
+{
+    return c->gone != NULL ? c->gone->erasure_count : 0;
+}
+
+static bool holds_named(const struct check *c,
+                        const struct gone_erasure *r,
+                        size_t i)
+{
+    const struct check_event *e =
+        &c->events[c->facts[r->request.named[i]].acknowledged_as];
+
+    return disk_holds(
+        &c->world->nodes[r->request.node].disk, e->origin, e->sequence);
+}
+
+void gone_sent(struct check *c, const struct gone_request *request)
+{
+    struct gone_erasure *r = &c->gone->erasures[c->gone->erasure_count];
+
+    check(c->gone->erasure_count < GONE_RECORDS_MAX);
+    *r = (struct gone_erasure){.request = *request, .sent_at = ++c->clock};
+    for (size_t i = 0; i < WORLD_CHANNELS; i++) {
+        r->matches[i] = strncmp(world_channels[i],
+                                request->pattern,
+                                strcspn(request->pattern, "*")) == 0;
+    }
+    for (size_t i = 0; i < request->named_count; i++) {
+        r->had_key[i] = holds_named(c, r, i);
+    }
+    for (size_t i = 0; i < c->world->count; i++) {
+        r->runs[i] = c->world->nodes[i].run;
+    }
+    c->gone->open = r;
+    check_tell(c,
+               request->node,
+               "is asked to erase %s, with %zu identifiers",
+               request->pattern,
+               request->named_count);
+}
+
+/* Put the key of an erasure that has no record yet into `ret`. */
+static bool find_new(const struct gone *g, struct registry *r, char *ret)
+{
+    char name[REGISTRY_KEY_BYTES_MAX] = "";
+
+    while (registry_next(r, ERASURE_PREFIX, name)) {
+        size_t i = 0;
+
+        snprintf(ret, REGISTRY_KEY_BYTES_MAX, ERASURE_PREFIX "%.16s", name);
+        while (i < g->erasure_count &&
+               strcmp(g->erasures[i].known.key, ret) != 0) {
+            i++;
+        }
+        if (i == g->erasure_count) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void gone_surveyed(struct check *c, size_t node, const struct survey_tally *t)
+{
+    CLEANUP(buffer_done) struct buffer value = {.cap = SIZE_MAX / 4};
+    struct registry *registry = c->world->nodes[node].registry;
+    struct gone_erasure *r = c->gone->open;
+
+    if (r->surveyed_at != 0 || !find_new(c->gone, registry, r->known.key)) {
+        return;
+    }
+    (void)registry_get(registry, r->known.key, &value);
+    r->time_ms =
+        erasure_decode(bytes_text(r->known.key), buffer_view(&value)).time_ms;
+    r->surveyed_at = ++c->clock;
+    for (size_t i = 0; i < t->count; i++) {
+        if (t->nodes[i].outcome == PEER_OUTCOME_RESPONDED) {
+            r->responded[r->responded_count++] = t->nodes[i].node;
+        }
+    }
+    for (size_t i = 0; i < r->request.named_count; i++) {
+        r->had_key[i] &= holds_named(c, r, i);
+    }
+    check_tell(c,
+               node,
+               "stores erasure %zu up to %" PRIx64 "; %zu nodes responded",
+               c->gone->erasure_count++,
+               r->time_ms,
+               r->responded_count);
+}
+
+static bool has_responded(const struct gone_erasure *r, uint64_t identity)
+{
+    for (size_t i = 0; i < r->responded_count; i++) {
+        if (r->responded[i] == identity) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void gone_answered(struct check *c, struct bytes body)
+{
+    const struct gone_erasure *r = c->gone->open;
+    struct bytes pending = json_value_find(body, "pending");
+
+    for (size_t i = 0; i < c->world->count; i++) {
+        const struct world_node *n = &c->world->nodes[i];
+        char name[17];
+
+        snprintf(name, sizeof(name), "%016" PRIx64, n->identity);
+        if (n->run != 0 && n->run == r->runs[i] &&
+            has_responded(r, n->identity) &&
+            memmem(pending.data, pending.len, name, 16) == NULL &&
+            registry_get(n->registry, r->known.key, NULL) == 0) {
+            check_wrong(c, "node %zu lacks an erasure and is not pending", i);
+        }
+    }
+}
+
+static void look(struct gone_key *k, const struct world_node *n, bool started)
+{
+    uint64_t *ms = &k->ms[n->index];
+
+    *ms = started ? 0 : *ms;
+    if (*ms == 0 && n->run != 0 && registry_get(n->registry, k->key, NULL)) {
+        *ms = n->world->now_ms;
+    }
+}
+
+/* It waits for a peer only for twice the join timeout, on a drifting clock. */
+static void check_informed(struct check *c, const struct world_node *n)
+{
+    const struct world *w = c->world;
+
+    for (size_t peer = 0; peer < w->count; peer++) {
+        struct hub_link_stat stat;
+
+        hub_link_stat(n->hub, w->nodes[peer].identity, &stat);
+        if (!stat.open || n->linked_ms[peer] >= n->ready_ms ||
+            n->ready_ms - n->started_ms >=
+                2 * w->settings.join_timeout_ms * 98 / 100) {
+            continue;
+        }
+        for (size_t i = 0; i < c->gone->erasure_count; i++) {
+            const uint64_t *ms = c->gone->erasures[i].known.ms;
+
+            if (ms[peer] != 0 && ms[peer] < n->started_ms && !ms[n->index]) {
+                check_wrong(c,
+                            "node %zu is ready without erasure %zu of node %zu",
+                            n->index,
+                            i,
+                            peer);
+            }
+        }
+    }
+}
+
+void gone_step(struct check *c)
+{
+    struct gone *g = c->gone;
+
+    for (size_t i = 0; i < c->world->count; i++) {
+        const struct world_node *n = &c->world->nodes[i];
+        uint64_t edition = n->run != 0 ? registry_edition(n->registry) : 0;
+        bool started = g->runs[i] != n->run;
+        bool news = started || g->editions[i] != edition;
+
+        for (size_t k = 0; news && k < g->erasure_count; k++) {
+            look(&g->erasures[k].known, n, started);
+        }
+        for (size_t k = 0; news && k < g->change_count; k++) {
+            look(&g->changes[k].known, n, started);
+        }
+        g->runs[i] = n->run;
+        g->editions[i] = edition;
+        g->ready[i] &= !started;
+        g->skewed |= n->wall_offset_ms != 0;
+    }
+    for (size_t i = 0; i < c->world->count; i++) {
+        if (g->runs[i] != 0 && c->world->nodes[i].ready && !g->ready[i]) {
+            g->ready[i] = true;
+            check_informed(c, &c->world->nodes[i]);
+        }
+    }
+}
+
+/* Where the request names the event; named_count: nowhere. */
+static size_t find_named(const struct gone_erasure *r,
+                         const struct check_event *e)
+{
+    size_t i = 0;
+
+    while (i < r->request.named_count && r->request.named[i] != e->number) {
+        i++;
+    }
+    return i;
+}
+
+static bool may_cover(const struct check *c,
+                      const struct gone_erasure *r,
+                      const struct check_event *e)
+{
+    size_t count = r->request.named_count;
+
+    return r->matches[c->facts[e->number].channel] &&
+           (count == 0 || find_named(r, e) < count) &&
+           (e->met_at < r->surveyed_at ||
+            (!has_responded(r, event_origin_node(e->origin)) &&
+             event_sequence_ms(e->sequence) <= r->time_ms));
+}
+
+static bool must_cover(const struct check *c,
+                       const struct gone_erasure *r,
+                       const struct check_event *e)
+{
+    const struct check_fact *fact = &c->facts[e->number];
+
+    if (!may_cover(c, r, e) ||
+        (r->request.named_count > 0 && !r->had_key[find_named(r, e)] &&
+         e != &c->events[fact->acknowledged_as])) {
+        return false;
+    }
+    if (!has_responded(r, event_origin_node(e->origin))) {
+        return event_sequence_ms(e->sequence) <= r->time_ms;
+    }
+    return fact->acknowledged_at != 0 && fact->acknowledged_at < r->sent_at &&
+           e->met_at < r->sent_at;
+}
+
+bool gone_may_be_erased(const struct check *c, const struct check_event *e)
+{
+    for (size_t i = 0; i < gone_erasure_count(c); i++) {
+        if (may_cover(c, &c->gone->erasures[i], e)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool gone_may_lack(const struct check *c, uint64_t number)
+{
+    const struct check_fact *fact = &c->facts[number];
+
+    for (size_t i = 0; i < fact->name_count; i++) {
+        if (gone_may_be_erased(c, &c->events[fact->names[i]])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* Whether the node knew before `ms` that the event is erased. */
+static bool is_hidden(const struct check *c,
+                      size_t node,
+                      const struct check_event *e,
+                      uint64_t ms)
+{
+    for (size_t i = 0; i < gone_erasure_count(c); i++) {
+        const struct gone_erasure *r = &c->gone->erasures[i];
+        uint64_t since_ms = gone_known_ms(c, &r->known, node);
+
+        if (since_ms != 0 && since_ms < ms && must_cover(c, r, e)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void tell_returned(struct check *c, size_t node, uint64_t number)
+{
+    check_wrong(c,
+                "node %zu delivers event %" PRIu64 ", which is erased",
+                node,
+                number);
+}
+
+/* What a former process has sent may arrive late. */
+void gone_delivered(struct check *c,
+                    size_t node,
+                    uint64_t number,
+                    const struct check_event *e,
+                    uint64_t asked_ms)
+{
+    const struct check_fact *fact = &c->facts[number];
+
+    if (c->gone == NULL || asked_ms <= c->world->nodes[node].started_ms) {
+        return;
+    }
+    for (size_t i = 0; i < fact->name_count; i++) {
+        const struct check_event *name = &c->events[fact->names[i]];
+
+        if ((e == NULL || e == name) &&
+            !is_hidden(c, node, name, larger(asked_ms, name->shown_ms[node]))) {
+            return;
+        }
+    }
+    tell_returned(c, node, number);
+}
+
+void gone_page(struct check *c, size_t node, const struct log_page *page)
+{
+    const struct world_node *n = &c->world->nodes[node];
+
+    for (size_t i = 0; c->gone != NULL && i < page->count; i++) {
+        const struct log_page_record *found = &page->records[i];
+        const struct disk_record *r;
+        const struct check_event *e;
+
+        if (found->state != EVENT_RETAINED ||
+            event_is_engine(found->sequence)) {
+            continue;
+        }
+        r = &n->disk.records[disk_find_place(&n->disk, found->place)];
+        e = check_find(c, r->origin, r->sequence);
+        if (r->blank != EVENT_NOT_BLANK || is_hidden(c, node, e, UINT64_MAX)) {
+            tell_returned(c, node, e->number);
+        }
+    }
+    if (c->gone != NULL) {
+        gone_check_window(c, node, page);
+    }
+}
+
+bool gone_settled(struct check *c, char ret[CHECK_TEXT_BYTES])
+{
+    for (size_t i = 0; c->gone != NULL && i < c->world->count; i++) {
+        const struct disk *d = &c->world->nodes[i].disk;
+
+        for (size_t k = 0; k < c->gone->erasure_count; k++) {
+            const uint64_t *ms = c->gone->erasures[k].known.ms;
+
+            if ((ms[i] == 0) != (ms[0] == 0)) {
+                return UNSETTLED("nodes 0 and %zu differ in erasure %zu", i, k);
+            }
+        }
+        for (size_t k = 0; k < d->count; k++) {
+            const struct disk_record *r = &d->records[k];
+            const struct check_event *e = check_find(c, r->origin, r->sequence);
+
+            if (e != NULL && !r->damaged && r->blank == EVENT_NOT_BLANK &&
+                is_hidden(c, i, e, UINT64_MAX)) {
+                return UNSETTLED(
+                    "node %zu has erased event %" PRIu64, i, e->number);
+            }
+        }
+    }
+    return true;
+}

@@ -1,0 +1,205 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A pass takes no time, but begins some turns after an erasure. */
+#include "tests/sim/cluster_scrub.h"
+
+#include "base/alloc.h"
+#include "base/check.h"
+#include "base/cleanup.h"
+#include "base/larger.h"
+#include "storage/index/index_window.h"
+#include "tests/sim/cluster_world.h"
+
+#define PASS_MS_MAX 6000 /* between two regular passes */
+#define URGENT_ONE_IN 20 /* turns */
+#define GRACE_MS 8000    /* for which an expired event keeps its content */
+
+struct log_window scrub_window(struct registry *r)
+{
+    const struct world_namespace *space = &world_namespaces[SCRUB_NAMESPACE];
+    CLEANUP(buffer_done) struct buffer value = {.cap = sizeof(uint64_t)};
+    struct log_window w = {.name_space = bytes_text(space->name),
+                           .channel = {space->window_max, INDEX_UNLIMITED, 0},
+                           .age_max_ms = INDEX_UNLIMITED};
+
+    if (registry_get(r, SCRUB_WINDOW_KEY, &value) != 0) {
+        struct bytes rest = buffer_view(&value);
+
+        check(bytes_take_u64(&rest, &w.channel.events_max));
+    }
+    return w;
+}
+
+/* As log_window_since(). */
+static uint64_t since_ms(const struct disk *d, const struct disk_record *r)
+{
+    uint64_t taken_ms = log_taken_ms(&d->taken, r->place);
+
+    return event_is_engine(r->sequence)
+               ? taken_ms
+               : smaller(event_sequence_ms(r->sequence), taken_ms);
+}
+
+static uint64_t last_place_before(const struct disk *d, uint64_t ms)
+{
+    for (size_t i = 0; i < d->count; i++) {
+        if (!d->records[i].damaged && since_ms(d, &d->records[i]) >= ms) {
+            return d->records[i].place - 1;
+        }
+    }
+    return d->last_place;
+}
+
+/* As log_floor_apply(). */
+static void apply_floors(struct scrub *s, struct disk *d)
+{
+    AUTO_FREE struct index_floor *located =
+        alloc_zero((s->floors.count + 1) * sizeof(*located));
+
+    s->floor_state = (struct log_floor_state){.last_place = d->last_place};
+    for (size_t i = 0; i < s->floors.count; i++) {
+        const struct log_floor *f = &s->floors.items[i];
+
+        located[i] = (struct index_floor){
+            .name_space = f->window.name_space,
+            .window = f->window.channel,
+            .last_place = last_place_before(d, f->until_ms)};
+        s->floor_state.open |= located[i].last_place >= d->last_place;
+    }
+    index_window_floors(d->index, located, s->floors.count);
+}
+
+static void tell_progress(struct scrub *s)
+{
+    s->progress.blanked = s->erasures->added_edition <= s->blanked
+                              ? s->erasures->edition
+                              : s->blanked;
+}
+
+void scrub_follow(struct world_node *n)
+{
+    struct scrub *s = &n->scrub;
+    struct log_window w;
+
+    if (s->erasures == NULL ||
+        (s->window_max > 0 &&
+         s->floors_edition == registry_edition(n->registry))) {
+        return;
+    }
+    if (registry_changed(n->registry, FLOOR_PREFIX, &s->floors_edition)) {
+        floor_list_read(&s->floors, n->registry);
+        apply_floors(s, &n->disk);
+    }
+    w = scrub_window(n->registry);
+    if (w.channel.events_max != s->window_max) {
+        s->window_max = w.channel.events_max;
+        index_window_set(n->disk.index,
+                         &(struct index_change){w.name_space, w.channel, 0},
+                         1);
+    }
+    erasure_table_follow(s->erasures, n->registry);
+    tell_progress(s);
+}
+
+void scrub_begin(struct world_node *n)
+{
+    if (n->world->erases) {
+        n->scrub.erasures = erasure_table_new(n->run);
+        scrub_follow(n);
+    }
+}
+
+void scrub_end(struct world_node *n)
+{
+    erasure_table_free(n->scrub.erasures);
+    floor_list_done(&n->scrub.floors);
+    n->scrub = (struct scrub){0};
+}
+
+void scrub_repairing(struct world_node *n)
+{
+    if (n->scrub.erasures != NULL) {
+        n->scrub.blanked = 0;
+        tell_progress(&n->scrub);
+    }
+}
+
+/* As log_scrub.c chooses, where nobody is owed an expired event. False: the
+ * record is left to a later pass. */
+static bool scrub_record(struct world_node *n, struct disk_record *r)
+{
+    const struct erasure_event event = {bytes_of(r->channel, r->channel_len),
+                                        r->origin,
+                                        r->sequence,
+                                        r->key_digest};
+    const struct world_watcher *watcher = &n->world->watcher;
+    struct disk *d = &n->disk;
+
+    if (r->damaged || r->blank != EVENT_NOT_BLANK) {
+        return true;
+    }
+    if (erasure_table_covers(n->scrub.erasures, &event)) {
+        disk_blank(r, EVENT_BLANK_ERASED);
+    } else if (index_state(d->index, event.channel, r->place, 0) ==
+               EVENT_RETAINED) {
+        return true;
+    } else if (since_ms(d, r) + GRACE_MS <
+                   world_moment(n->world, n->index).wall_ms &&
+               r->sequence <= vector_get(&n->walked, r->origin)) {
+        disk_blank(r, EVENT_BLANK_EXPIRED);
+    } else {
+        return false;
+    }
+    watcher->scrubbed(watcher->context, n->index, r);
+    return true;
+}
+
+static void mark_pattern(void *index, struct bytes prefix)
+{
+    index_window_mark_pattern(index, prefix);
+}
+
+static void pass(struct world_node *n)
+{
+    struct scrub *s = &n->scrub;
+    struct disk *d = &n->disk;
+    uint64_t end = 0;
+    uint64_t block;
+
+    erasure_table_patterns(s->erasures, s->begun, mark_pattern, d->index);
+    s->begun = s->blanked = s->erasures->edition;
+    while ((block = index_window_marked(d->index, INDEX_TO_SCRUB, end)) !=
+           UINT64_MAX) {
+        bool done = true;
+
+        end = block + BLOCK_SET_PLACES;
+        for (size_t i = disk_find_place(d, block);
+             i < d->count && d->records[i].place < end;
+             i++) {
+            done &= scrub_record(n, &d->records[i]);
+        }
+        if (done) {
+            index_window_unmark(d->index, INDEX_TO_SCRUB, block, end);
+        }
+    }
+    s->pass_ms = n->world->now_ms + world_below(n->world, PASS_MS_MAX);
+    tell_progress(s);
+}
+
+void scrub_step(struct world_node *n)
+{
+    struct scrub *s = &n->scrub;
+
+    if (s->erasures == NULL) {
+        return;
+    }
+    if (s->floor_state.open &&
+        s->floor_state.last_place != n->disk.last_place) {
+        apply_floors(s, &n->disk);
+    }
+    if (n->disk.fault == DISK_GOOD &&
+        (n->world->now_ms >= s->pass_ms ||
+         (s->blanked < s->erasures->added_edition &&
+          world_below(n->world, URGENT_ONE_IN) == 0))) {
+        pass(n);
+    }
+}
