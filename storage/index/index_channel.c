@@ -426,9 +426,14 @@ bool index_channel_left_by(struct index_channel *c,
                            uint64_t place,
                            uint64_t since)
 {
-    uint32_t from = index_channel_rank(c, place - 1);
-    uint32_t to = index_channel_rank(c, since);
+    uint32_t from;
+    uint32_t to;
 
+    if (place > since) {
+        return false;
+    }
+    from = index_channel_rank(c, place - 1);
+    to = index_channel_rank(c, since);
     return from < to && (to - from > w->events_max ||
                          record_bytes_of(c, from, to) > w->bytes_max);
 }

@@ -164,7 +164,9 @@ static int find_free(MDB_txn *txn, size_t txn_id, uint64_t first, bool *ret)
     return error == MDB_NOTFOUND ? 0 : error;
 }
 
-/* The pages that LMDB itself would reuse now, and those beyond its last. */
+/* The pages that LMDB itself would reuse now, and those beyond its last. Only a
+ * commit that a crash interrupted writes there, so one wipe of them is enough.
+ */
 static int wipe_free(struct log *log, MDB_cursor *cursor, void *context)
 {
     struct wipe_step *s = context;
@@ -172,7 +174,8 @@ static int wipe_free(struct log *log, MDB_cursor *cursor, void *context)
     MDB_txn *txn = mdb_cursor_txn(cursor);
     const uint64_t first = w->next;
     const uint64_t used = log_grow_used(log) / log->page_bytes;
-    const uint64_t pages = log->room.file_bytes / log->page_bytes;
+    const uint64_t pages =
+        w->tail_clean ? used : log->room.file_bytes / log->page_bytes;
     const uint64_t end = smaller(first + SPAN_PAGES, pages);
     bool is_free[SPAN_PAGES] = {false};
     int error = find_free(
@@ -190,6 +193,7 @@ static int wipe_free(struct log *log, MDB_cursor *cursor, void *context)
         w->next = error != 0 ? w->next : larger(until, w->next + 1);
     }
     w->phase = w->next >= pages ? LOG_WIPE_DONE : LOG_WIPE_FREE;
+    w->tail_clean |= w->phase == LOG_WIPE_DONE;
     return error;
 }
 

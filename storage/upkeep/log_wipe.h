@@ -32,6 +32,7 @@ struct log_wipe {
     uint64_t next;       /* place or page */
     uint64_t txn_id;     /* all residue is in pages that were free by then */
     uint64_t damaged_count; /* of pages that it could not interpret */
+    bool tail_clean;        /* the pages beyond the last are zero */
 };
 
 /* Begin a wipe, also in place of one that has not ended. It is done at once if
