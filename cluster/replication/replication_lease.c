@@ -119,11 +119,11 @@ static void take_grant(struct replication *r,
     l->round = l->asked_round;
     l->links = grant->links;
     l->epoch = l->asked_epoch;
-    if (changed || l->links_doubt != 0) {
+    if (changed || l->links_check != 0) {
         vector_copy(&l->had, &peer->have);
     }
-    if (l->number >= l->links_doubt) {
-        l->links_doubt = 0;
+    if (l->number >= l->links_check) {
+        l->links_check = 0;
     }
 }
 
@@ -154,7 +154,7 @@ void replication_lease_frame(struct replication *r,
             l->wanted.urgent ? MOMENT_NEVER : r->now_ms + ORDER_LEASE_MS;
         l->reports_links = l->wanted.links != 0;
         if (l->reports_links && l->wanted.links != l->links) {
-            l->links_doubt = l->number + 1;
+            l->links_check = l->number + 1;
         }
     } else if (frame->kind == PEER_NOTED) {
         take_noted(r, l, &frame->vector);
@@ -260,7 +260,7 @@ void replication_lease_ask(struct replication *r,
 {
     struct replication_lease *l = &peer->lease;
     bool urgent =
-        l->round < r->round || l->epoch != r->epoch || l->links_doubt != 0;
+        l->round < r->round || l->epoch != r->epoch || l->links_check != 0;
     bool answered = l->until_ms == l->asked_ms + ORDER_LEASE_MS;
     bool renews =
         with_have && r->now_ms < r->active_until_ms &&
@@ -288,6 +288,17 @@ static bool missed_tick(const struct replication *r)
     return r->now_ms >= r->ticked_ms + PAUSE_MS;
 }
 
+/* A peer whose GRANT waits for the link's introduction must not count us as cut
+ * off, so it gets a frame that says nothing. */
+static void keep_waiting(const struct replication *r,
+                         struct replication_peer *peer)
+{
+    if (!peer->lease.introduced && r->now_ms < peer->lease.wanted_until_ms) {
+        /* A full link has other frames for it. */
+        (void)link_send(peer->link, &(struct peer_frame){.kind = PEER_NOTED});
+    }
+}
+
 /* During a pause, a peer may have opened a link without waiting for us. */
 void replication_lease_tick(struct replication *r)
 {
@@ -302,8 +313,9 @@ void replication_lease_tick(struct replication *r)
             l->counted_ms = r->now_ms;
         }
         if (l->reports_links && missed_tick(r)) {
-            l->links_doubt = l->number + 1;
+            l->links_check = l->number + 1;
         }
+        keep_waiting(r, replication_peer_of(entry));
     }
     r->ticked_ms = r->now_ms;
 }
@@ -330,7 +342,7 @@ static uint64_t lease_until_ms(const struct replication *r)
 static bool shares_links(const struct replication *r,
                          const struct replication_lease *l)
 {
-    return l->reports_links && l->links_doubt == 0 && !missed_tick(r) &&
+    return l->reports_links && l->links_check == 0 && !missed_tick(r) &&
            l->links == links_digest(r);
 }
 

@@ -64,7 +64,7 @@ struct replication_lease {
     uint64_t epoch;     /* the latest in which a request got its GRANT */
     struct vector had;  /* by the peer, at the first GRANT of both link sets */
     bool reports_links; /* its ASK frames carry a digest */
-    uint64_t links_doubt; /* the first request that renews `links`; 0: none */
+    uint64_t links_check; /* the first request that renews `links`; 0: none */
 
     /* How long its events take to reach our disk, measured on one at a time. */
     struct vector_entry timed; /* origin 0: none is under way */
