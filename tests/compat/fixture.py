@@ -9,6 +9,7 @@ import io
 import json
 import pathlib
 import shutil
+import subprocess
 import sys
 import tarfile
 import time
@@ -163,6 +164,12 @@ class Fixture:
     def adopt(self, node):
         node.before = self.clock.before
         return node
+
+    def back_up(self, node, backup):
+        """By the real clock, the events have expired and would be left out."""
+        subprocess.run([*self.clock.before, node.program, "log", "backup",
+                        node.data, backup], check=True, timeout=SETTLE_S,
+                       stdout=subprocess.DEVNULL)
 
     def single(self, config=NAMESPACES):
         """With `config` None, it runs with --dev."""
