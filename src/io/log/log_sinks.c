@@ -21,7 +21,7 @@ void log_sinks_done(struct log_sinks *s)
     }
     free(s->items);
     config_snapshot_unref(s->config);
-    *s = (struct log_sinks){0};
+    memset(s, 0, sizeof(*s));
 }
 
 static void add_patterns(struct log_sinks *s, const struct config_sink *sink)
