@@ -59,6 +59,7 @@ struct event {
     uint8_t blank;        /* enum event_blank */
     bool gone;            /* see event_gone_of() */
     bool duplicate;       /* not delivered: storage/index/duplicates.h */
+    bool end;             /* the last event of its channel's stream */
     uint8_t data[];       /* what the three views point into */
 };
 

@@ -258,6 +258,9 @@ static void acceptance_members(struct buffer *out,
     event_uuid(event->origin, event->sequence, id);
     text_uuid(id, at + IDENTIFIER);
     buffer_advance(out, sizeof(form) - 1);
+    if (event->end) {
+        buffer_text(out, ",\"end\":true");
+    }
 }
 
 void answer_data_suffix_cursor(struct buffer *out,

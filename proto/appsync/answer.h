@@ -80,6 +80,7 @@ struct answer_event {
     uint64_t time_ms;            /* see event_time_ms() */
     const struct vector *cursor; /* where they are once they have it */
     uint64_t key_digest;         /* in a page of the log; only sinks use it */
+    bool end;                    /* as in struct event */
 };
 
 /* The suffix for the same. */

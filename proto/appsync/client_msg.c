@@ -21,11 +21,16 @@ enum member {
     MEMBER_KEYS = 1 << 7,
     MEMBER_PRESENCE = 1 << 8,
     MEMBER_PACE = 1 << 9,
+    MEMBER_END = 1 << 10,
+    MEMBER_LIVE = 1 << 11,
+    MEMBER_UNTIL = 1 << 12,
+    MEMBER_BATCH = 1 << 13,
     MEMBER_UNKNOWN = 0,
 };
 
 #define MEMBERS_OF_FRAME (~0U)
-#define MEMBERS_OF_BODY (MEMBER_CHANNEL | MEMBER_EVENTS | MEMBER_KEYS)
+#define MEMBERS_OF_BODY \
+    (MEMBER_CHANNEL | MEMBER_EVENTS | MEMBER_KEYS | MEMBER_END)
 
 static const struct {
     struct bytes name;
@@ -41,6 +46,10 @@ static const struct {
     {BYTES_LITERAL("idempotencyKeys"), MEMBER_KEYS},
     {BYTES_LITERAL("presence"), MEMBER_PRESENCE},
     {BYTES_LITERAL("pace"), MEMBER_PACE},
+    {BYTES_LITERAL("end"), MEMBER_END},
+    {BYTES_LITERAL("live"), MEMBER_LIVE},
+    {BYTES_LITERAL("until"), MEMBER_UNTIL},
+    {BYTES_LITERAL("batch"), MEMBER_BATCH},
 };
 
 static const struct {
@@ -195,6 +204,9 @@ static void take_string(struct msg_reading *r,
         r->msg->type = type_of(text);
     } else if (member == MEMBER_CHANNEL) {
         r->msg->channel = text;
+    } else if (member == MEMBER_UNTIL) {
+        r->msg->stream.until_end = bytes_equal_text(text, "end");
+        r->mistyped |= r->msg->stream.until_end ? 0 : MEMBER_UNTIL;
     } else if (is_id(text)) {
         r->msg->id = text;
     }
@@ -235,6 +247,15 @@ static void take_member(struct msg_reading *r, const struct json_pair *m)
     case MEMBER_PACE:
         r->msg->pace = take_flag(r, member, m->value);
         break;
+    case MEMBER_END:
+        r->msg->end = take_flag(r, member, m->value);
+        break;
+    case MEMBER_LIVE:
+        r->msg->stream.live = take_flag(r, member, m->value);
+        break;
+    case MEMBER_BATCH:
+        r->msg->stream.batch = take_flag(r, member, m->value);
+        break;
     case MEMBER_KEYS:
         (void)idempotency_read(
             r->json, m->value, r->scratch, &r->msg->idempotency);
@@ -242,6 +263,7 @@ static void take_member(struct msg_reading *r, const struct json_pair *m)
     case MEMBER_TYPE:
     case MEMBER_ID:
     case MEMBER_CHANNEL:
+    case MEMBER_UNTIL:
         take_string(r, member, m->value);
         break;
     case MEMBER_UNKNOWN:
@@ -290,8 +312,9 @@ static enum problem read_object(struct msg_reading *r,
 
 static enum problem judge_events(const struct msg_reading *r)
 {
-    if ((r->mistyped & MEMBER_EVENTS) != 0) {
-        return PROBLEM_MESSAGE_MALFORMED;
+    if ((r->mistyped & (MEMBER_EVENTS | MEMBER_END)) != 0) {
+        return (r->mistyped & MEMBER_EVENTS) != 0 ? PROBLEM_MESSAGE_MALFORMED
+                                                  : PROBLEM_END_MALFORMED;
     }
     if (r->msg->event_count == 0) {
         return PROBLEM_EVENTS_NONE;
@@ -339,6 +362,9 @@ static enum problem judge_replay(const struct msg_reading *r)
     if ((r->mistyped & MEMBER_CURSOR) != 0 ||
         (r->msg->cursors && (r->seen & MEMBER_REPLAY) != 0)) {
         return PROBLEM_REPLAY_MALFORMED;
+    }
+    if ((r->mistyped & (MEMBER_LIVE | MEMBER_UNTIL | MEMBER_BATCH)) != 0) {
+        return PROBLEM_STREAM_MALFORMED;
     }
     return r->replay;
 }

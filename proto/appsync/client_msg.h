@@ -34,6 +34,8 @@ struct client_msg {
     struct credentials authorization;
     struct bytes presence; /* of a subscribe: JSON; len 0: none */
     bool cursors;          /* of a subscribe: with them, please */
+    bool end;              /* of a publish: its last event ends the stream */
+    struct stream_options stream; /* of a subscribe */
     bool pace; /* of a connection_init: slow me down, rather than refuse */
     bool events_utf8;   /* the events are known to be UTF-8 */
     size_t event_count; /* as sent, also when over the limit */
@@ -64,7 +66,7 @@ enum problem client_msg_parse(struct bytes text,
                               struct buffer *scratch,
                               struct client_msg *ret);
 
-/* Read the body of POST /event: the members channel, events and
+/* Read the body of POST /event: the members channel, events, end and
  * idempotencyKeys. */
 enum problem client_msg_parse_publish(struct bytes body,
                                       size_t events_max,

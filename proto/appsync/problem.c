@@ -147,12 +147,32 @@ static const struct problem_row table[PROBLEM_COUNT] = {
         ALIKE(503,
               "ServiceUnavailable",
               "The source of the namespace has changed: subscribe again"),
+    [PROBLEM_END_MALFORMED] =
+        ALIKE(400, "BadRequestException", "end must be true or false"),
+    [PROBLEM_STREAM_MALFORMED] =
+        ALIKE(400,
+              "BadRequestException",
+              "live and batch must be true or false, and until must be end"),
+    [PROBLEM_UNTIL_WILDCARD] =
+        ALIKE(400,
+              "BadRequestException",
+              "until=end needs exactly one channel, without a wildcard"),
+    [PROBLEM_BEFORE_MALFORMED] =
+        ALIKE(400,
+              "BadRequestException",
+              "before can be given once, and not with after, last, seconds, "
+              "since, all, until or wait"),
+    [PROBLEM_BEFORE_BEHIND] =
+        ALIKE(503,
+              "ServiceUnavailable",
+              "This node does not have all events before the cursor yet: try "
+              "again, or ask another node"),
     [PROBLEM_QUERY_MALFORMED] =
         ALIKE(400,
               "BadRequestException",
               "The query needs channel, and accepts limit (1 to 1000), wait (0 "
-              "to 60) and one of after, last, seconds, since and all, each at "
-              "most once"),
+              "to 60), until, batch and one of after, before, last, seconds, "
+              "since and all, each at most once"),
     [PROBLEM_TOKEN_MALFORMED] =
         ALIKE(400,
               "BadRequestException",

@@ -47,6 +47,11 @@ enum problem {
     PROBLEM_SUBSCRIPTIONS_TOO_MANY,
     PROBLEM_REPLAY_MALFORMED, /* not one of the ways to ask for it */
     PROBLEM_RESUME_MALFORMED,
+    PROBLEM_END_MALFORMED,
+    PROBLEM_STREAM_MALFORMED, /* see struct stream_options */
+    PROBLEM_UNTIL_WILDCARD,
+    PROBLEM_BEFORE_MALFORMED,
+    PROBLEM_BEFORE_BEHIND,
     PROBLEM_CURSOR_MALFORMED,
     PROBLEM_CURSOR_UNKNOWN, /* foreign, or from the future */
     PROBLEM_CURSOR_SOURCE,  /* made for other partitions */

@@ -27,6 +27,13 @@ struct replay_request {
     struct vector after;
 };
 
+/* What a reader can ask for besides (doc/streams.md). */
+struct stream_options {
+    bool live;      /* a message at the end of the replay */
+    bool until_end; /* it stops at the end of its channel's stream */
+    bool batch;     /* one message for the events that are ready together */
+};
+
 /* Read the object that `first` begins, up to its end unless it is not JSON,
  * which the reader's next token then says. `scratch` takes what has escapes.
  * PROBLEM_REPLAY_MALFORMED, PROBLEM_CURSOR_MALFORMED. */

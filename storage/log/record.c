@@ -15,7 +15,8 @@
 #define RECORD_FLAG_TIME 4
 #define RECORD_FLAG_BLANK 8
 #define RECORD_FLAG_ERASED 16
-#define RECORD_FLAGS 31
+#define RECORD_FLAG_END 32
+#define RECORD_FLAGS 63
 
 _Static_assert(RECORD_HEAD_BYTES + RECORD_CHECKSUM_BYTES ==
                    RECORD_OVERHEAD_BYTES,
@@ -77,7 +78,8 @@ struct record record_of(const struct event *event)
                            .key_digest = event->key_digest,
                            .removed_bytes = event->removed_bytes,
                            .blank = event->blank,
-                           .gone = event->gone};
+                           .gone = event->gone,
+                           .end = event->end};
 }
 
 /* Everything but the three views. */
@@ -91,6 +93,7 @@ static void copy_numbers(const struct record *record, struct event *event)
     event->removed_bytes = record->removed_bytes;
     event->blank = record->blank;
     event->gone = record->gone;
+    event->end = record->end;
 }
 
 struct event *record_event_new(const struct record *record)
@@ -118,6 +121,7 @@ void record_encode(const struct event *event, uint8_t *out)
     uint16_t flags =
         htole16((uint16_t)((event->key.len > 0 ? RECORD_FLAG_KEY : 0) |
                            (event->gone ? RECORD_FLAG_GONE : 0) |
+                           (event->end ? RECORD_FLAG_END : 0) |
                            (event->time_ms > 0 ? RECORD_FLAG_TIME : 0) |
                            (int)blank_flags(event)));
     uint32_t content_len =
@@ -271,6 +275,7 @@ int record_decode(struct bytes bytes, struct record *ret)
         return RC_CORRUPT;
     }
     record.gone = (flags & RECORD_FLAG_GONE) != 0;
+    record.end = (flags & RECORD_FLAG_END) != 0;
     /* A checksum only says that the bytes are those that were written. */
     if (channel_len == 0 || record.origin == 0 ||
         (record.gone && record.content.len + record.key.len > 0) ||

@@ -4,7 +4,8 @@
  *     u8   version (1)
  *     u8   channel_len
  *     u16  flags: 1, there is a key; 2, events were here that are gone;
- *                 4, there is an engine's time; 8, blank; 16, erased
+ *                 4, there is an engine's time; 8, blank; 16, erased;
+ *                 32, the end of a stream
  *     u32  content_len
  *     u64  origin, u64 sequence, u64 predecessor
  *     channel, content
@@ -40,6 +41,7 @@ struct record {
     uint32_t removed_bytes;
     uint8_t blank;
     bool gone;          /* what event_gone_of() (base/event/event.h) is about */
+    bool end;           /* as in struct event; a blank record keeps it */
     struct bytes whole; /* the record itself */
 };
 

@@ -236,6 +236,7 @@ static bool visit(uint64_t place, const struct record *record, void *context)
                                     .channel = record->channel,
                                     .content = record->content,
                                     .blank = record->blank,
+                                    .end = record->end,
                                     .key_digest = record_key_digest(record)};
 
     if (!log_visible_covers(

@@ -48,6 +48,7 @@ struct namespace_rules {
                            whole seconds of it */
     uint64_t resume_ms; /* how long they can resume; 0: they cannot */
     enum namespace_resume_by resume_by;
+    uint64_t abandon_ms; /* the silence that abandons a stream; 0: none */
     bool presence;
     bool presence_events;   /* only NAMESPACE_SYSTEM has it */
     bool presence_by_token; /* an authorizer's members are tokens, not users */

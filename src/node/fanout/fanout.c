@@ -93,7 +93,8 @@ static uint32_t render(struct fanout *f,
                                                   .origin = event->origin,
                                                   .sequence = event->sequence,
                                                   .time_ms = event->time_ms,
-                                                  .cursor = cursor});
+                                                  .cursor = cursor,
+                                                  .end = event->end});
 }
 
 /* One suffix serves all subscriptions with the same format and scope. False:

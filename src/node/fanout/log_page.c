@@ -160,6 +160,7 @@ static void add(struct log_page_reading *r,
                                       .predecessor = record->predecessor,
                                       .time_ms = record->time_ms,
                                       .key_digest = record->key_digest,
+                                      .end = record->end,
                                       .state = state};
     if (r->channel.len > 0) {
         added->after_corrupt = pass_corrupt(r, record->place);

@@ -48,6 +48,7 @@ struct log_page_record {
     uint64_t time_ms; /* see event_time_ms() */
     enum event_state state;
     uint8_t blank;        /* enum event_blank; from the source */
+    bool end;             /* as in struct event */
     uint64_t key_digest;  /* event_key_digest() */
     bool after_corrupt;   /* between it and the one before it */
     struct bytes channel; /* of what is retained */

@@ -232,7 +232,8 @@ static bool add_record(struct shard *shard,
                                    .sequence = record->sequence,
                                    .time_ms = record->time_ms,
                                    .cursor = &page->at,
-                                   .key_digest = record->key_digest});
+                                   .key_digest = record->key_digest,
+                                   .end = record->end});
         page->count++;
     } else if (record->state != EVENT_OTHER) {
         note_passed(page, record->place, record->place);
