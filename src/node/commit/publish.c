@@ -115,6 +115,9 @@ void publish_change(struct publish *p, size_t index, struct bytes content)
     p->items[index].event =
         content.len > 0 ? event_new_keyed(old->channel, content, old->key)
                         : NULL;
+    if (content.len > 0) {
+        p->items[index].event->end = old->end;
+    }
     p->bytes = p->bytes - old->content.len + content.len;
     event_unref(old);
 }

@@ -103,6 +103,9 @@ enum problem publish_accept_make(struct publish_accept *accept,
             return problem;
         }
     }
+    if (msg->end && p->items[p->count - 1].event != NULL) {
+        p->items[p->count - 1].event->end = true;
+    }
     *ret = p;
     return PROBLEM_NONE;
 }

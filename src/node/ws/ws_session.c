@@ -103,7 +103,7 @@ static enum problem publish(struct client *c, const struct client_msg *msg)
     if (problem != PROBLEM_NONE) {
         return publish_refusal_outcome(c, NULL, &name, problem);
     }
-    if (msg->idempotency.count > 0) {
+    if (msg->idempotency.count > 0 || msg->end) {
         c->extended = true;
     }
     problem = limit_publish(c, &auth, &name, msg, LIMITER_TRY);
