@@ -7,7 +7,8 @@ import contextlib
 import json
 import ssl
 from typing import (TYPE_CHECKING, Any, AsyncGenerator, AsyncIterator,
-                    Awaitable, Callable, Coroutine, Iterable, Iterator, TypeVar)
+                    Awaitable, Callable, Coroutine, Iterable, Iterator, Literal,
+                    TypeVar, overload)
 
 try:
     import aiohttp
@@ -16,7 +17,8 @@ except ModuleNotFoundError as missing:
                       "weir-client with the extra [asyncio]") from missing
 
 from weir import (_CONNECTIONS_MAX, _SILENCE_S, Event, Gap, _Call, _Calls,
-                  _checked, _Nodes, _Request, _Subscription, _Tries, _wrap)
+                  _checked, _Item, _Nodes, _Request, _Subscription, _Tries,
+                  _wrap)
 
 if TYPE_CHECKING:
     from typing_extensions import Concatenate, ParamSpec
@@ -71,14 +73,32 @@ class AsyncClient:
     history = _awaitable(_Calls.history)
     erase = _awaitable(_Calls.erase)
 
-    async def subscribe(self, *channels: str, **begin: object
-                        ) -> AsyncGenerator[Event | Gap, None]:
+    @overload
+    def subscribe(self, *channels: str, until: Literal["end"] | None = None,
+                  live: Literal[False] = False, batch: Literal[False] = False,
+                  **begin: object
+                  ) -> AsyncGenerator[Event | Gap, None]: ...
+
+    @overload
+    def subscribe(self, *channels: str, until: Literal["end"] | None = None,
+                  live: bool = False, batch: bool = False, **begin: object
+                  ) -> AsyncGenerator[_Item, None]: ...
+
+    async def subscribe(self, *channels: str,
+                        until: Literal["end"] | None = None,
+                        live: bool = False, batch: bool = False, **begin: object
+                        ) -> AsyncGenerator[_Item, None]:
         """Yields Event and Gap items indefinitely. Give at most one of
         after=CURSOR, last=N, seconds=N, since=TIME and all=True. Without one,
         the subscription starts when you request the first item. Cancelling the
-        wait for an item ends the subscription."""
+        wait for an item ends the subscription.
+
+        With until="end", it stops at the end of the channel's stream, or raises
+        Abandoned. `live` adds one Live item when the replay is over. `batch`
+        yields Batch items instead of Event items."""
         session = self._open()
-        subscription = _Subscription(self._nodes, channels, begin)
+        subscription = _Subscription(self._nodes, channels, begin, until, live,
+                                     batch)
         timeout = aiohttp.ClientTimeout(connect=_SILENCE_S,
                                         sock_read=_SILENCE_S)
         while True:
@@ -87,10 +107,11 @@ class AsyncClient:
                     await self._current_key(subscription))
                 response = await session.send(request, timeout)
                 with session.reading(response):
-                    while True:
+                    while not subscription.finished:
                         chunk = await response.content.readany()
                         for item in subscription.feed(chunk):
                             yield item
+                return
             except Exception as error:
                 session.check_open()
                 pause_s = subscription.failed(error)

@@ -26,15 +26,16 @@ import time
 import urllib.parse
 import uuid
 from typing import (TYPE_CHECKING, Any, Callable, Generator, Generic, Iterable,
-                    Iterator, Optional, Sequence, TypeVar, Union, get_args)
+                    Iterator, Literal, Optional, Sequence, TypeVar, Union,
+                    get_args, overload)
 
 if TYPE_CHECKING:
     import ssl
     from typing_extensions import Concatenate, ParamSpec
     _P = ParamSpec("_P")
 
-__all__ = ["Client", "Event", "Gap", "Page", "Refused", "channel_segment",
-           "verify"]
+__all__ = ["Abandoned", "Batch", "Client", "Event", "Gap", "Live", "Page",
+           "Refused", "channel_segment", "verify"]
 
 _T = TypeVar("_T")
 _F = TypeVar("_F", bound=Callable[..., object])
@@ -78,12 +79,42 @@ def _channel_rule(channels: Sequence[str]) -> str:
             f"{wildcard}")
 
 
+class Abandoned(Exception):
+    """A stream has been silent for its namespace's abandon_after, without an
+    end. To wait longer, subscribe again with after=`cursor`."""
+
+    def __init__(self, cursor: str) -> None:
+        super().__init__(cursor)
+        self.cursor = cursor
+
+    def __str__(self) -> str:
+        return "the stream was abandoned: its publisher stopped without an end"
+
+
 @dataclasses.dataclass(frozen=True)
 class Event:
+    """`end` says that this is the last event of a stream."""
     channel: str
     event: object
     time: str
     identifier: str
+    cursor: str
+    end: bool = False
+
+
+@dataclasses.dataclass(frozen=True)
+class Batch:
+    """The payloads of consecutive events. `cursor` and `end` are those of the
+    last one."""
+    channel: str
+    events: list[object]
+    cursor: str
+    end: bool = False
+
+
+@dataclasses.dataclass(frozen=True)
+class Live:
+    """The replay is over."""
     cursor: str
 
 
@@ -100,11 +131,19 @@ class Gap:
 class Page:
     """One response of history(). Pass `next` as after= to continue. `gap`
     describes events before these that are no longer available. Erased events
-    may also lie among them. `more` says that events or a gap follow."""
+    may also lie among them. `more` says that events or a gap follow.
+    While older events remain, pass `previous` as before= to read them. With
+    until="end", `end` or `abandoned` says that the stream is over."""
     events: list[Event]
     next: str
     gap: Optional[Gap]
     more: bool = False
+    previous: Optional[str] = None
+    end: bool = False
+    abandoned: bool = False
+
+
+_Item = Union[Event, Gap, Batch, Live]
 
 
 # The protocol, without I/O. A client only sends requests and sleeps.
@@ -129,12 +168,17 @@ class _Calls:
     signatures and docstrings."""
 
     def publish(self, channel: str, *events: object,
-                keys: Optional[Sequence[str]] = None,
+                keys: Optional[Sequence[str]] = None, end: bool = False,
                 tries: int = 8) -> _Call[list[str]]:
         """Publishes the events and returns their identifiers. Pass `keys`, one
-        idempotency key for each event, to deduplicate across restarts."""
+        idempotency key for each event, to deduplicate across restarts.
+        `end` marks the last event as the end of the channel's stream; without
+        events, it publishes None to carry the mark."""
+        if end and not events:
+            events = (None,)
         body = json.dumps({
             "channel": channel,
+            **({"end": True} if end else {}),
             "events": [json.dumps(event) for event in events],
             "idempotencyKeys": keys or [uuid.uuid4().hex for _ in events]})
         return _Call("POST", "/event", _identifiers, tries, body.encode())
@@ -147,15 +191,18 @@ class _Calls:
     def history(self, channel: str, *, after: Optional[str] = None,
                 last: Optional[int] = None, seconds: Optional[int] = None,
                 since: Optional[str] = None, all: bool = False,
-                limit: Optional[int] = None, wait: Optional[int] = None,
+                before: Optional[str] = None, limit: Optional[int] = None,
+                wait: Optional[int] = None,
+                until: Optional[Literal["end"]] = None,
                 tries: int = 8) -> _Call[Page]:
         """Returns one page of stored events, oldest first. Give at most one of
-        `after`, `last`, `seconds`, `since` and `all`, which is the default.
-        `limit` bounds the page. With `wait`, the server waits up to that many
-        seconds for an event."""
+        `after`, `before`, `last`, `seconds`, `since` and `all`, which is the
+        default. `limit` bounds the page. With `wait`, the server waits up to
+        that many seconds for an event. With until="end", the page stops at the
+        end of a stream."""
         query = _query(channel=channel, after=after, last=last, seconds=seconds,
-                       since=since, limit=limit, wait=wait,
-                       all=bool(all))
+                       since=since, before=before, limit=limit, wait=wait,
+                       until=until, all=bool(all))
         return _Call("GET", f"/event?{query}", _page, tries, wait_s=wait or 0)
 
     def erase(self, channel: str, identifiers: Iterable[str] = _WHOLE_CHANNEL,
@@ -206,12 +253,13 @@ def _page(response: Any) -> Page:
     return Page([_event(item, item["cursor"]) for item in response["events"]],
                 response["next"],
                 gap and Gap(gap["reason"], gap.get("missed"), gap["to"]),
-                response.get("more", False))
+                response.get("more", False), response.get("previous"),
+                response.get("end", False), response.get("abandoned", False))
 
 
 def _event(data: dict[str, Any], cursor: str) -> Event:
     return Event(data["channel"], data["event"], data["time"],
-                 data["identifier"], cursor)
+                 data["identifier"], cursor, data.get("end", False))
 
 
 @dataclasses.dataclass(frozen=True)
@@ -304,9 +352,12 @@ class _Subscription(_Tries):
     """Parses a subscription's streams. Each resumes where the last ended."""
 
     def __init__(self, nodes: _Nodes, channels: Sequence[str],
-                 begin: dict[str, object]) -> None:
+                 begin: dict[str, object], until: Optional[str], live: bool,
+                 batch: bool) -> None:
         super().__init__(nodes, float("inf"))
         self._channels, self._begin = begin.pop("channel", channels), begin
+        self._until, self._live, self._batch = until, bool(live), bool(batch)
+        self.finished = False
         self._key, self._unparsed = "", b""
         self._key_ended: Optional[Refused] = None
 
@@ -317,12 +368,13 @@ class _Subscription(_Tries):
             raise self._key_ended
         self._key, self._key_ended, self._unparsed = key, None, b""
         self._key_limit = self._limit
-        query = _query(channel=self._channels, **self._begin)
+        query = _query(channel=self._channels, until=self._until,
+                       live=self._live, batch=self._batch, **self._begin)
         return self.request(key, "GET", f"/event/stream?{query}")
 
-    def feed(self, chunk: bytes) -> Iterator[Union[Event, Gap]]:
-        """Yields the items that the chunk completes. Raises at the end of the
-        stream, which is an empty chunk or a message."""
+    def feed(self, chunk: bytes) -> Iterator[_Item]:
+        """Yields the items that the chunk completes, until it sets `finished`.
+        Raises if the server ends the response before that."""
         if not chunk:
             raise ConnectionError("the server has closed the stream")
         *messages, self._unparsed = (self._unparsed + chunk).split(b"\n\n")
@@ -332,18 +384,38 @@ class _Subscription(_Tries):
             self._failures = 0
             if "id" in fields:
                 self._begin = {"after": fields["id"]}
-            if "data" not in fields:
-                continue
-            kind, data = fields.get("event"), json.loads(fields["data"])
-            if kind is None:
-                yield _event(data, fields["id"])
-            elif kind == "gap":
-                yield Gap(data["reason"], data.get("missed"), fields["id"])
-            elif kind == "end":
-                ended = Refused.of(401, fields["data"])
-                if ended.kind != "ServiceUnavailable":  # the authorizer is down
-                    self._key_ended = ended
-                raise ConnectionError("the server has ended the stream")
+            if "data" in fields:
+                yield from self._items(fields)
+            if self.finished:
+                return
+
+    def _items(self, fields: dict[str, str]) -> Iterator[_Item]:
+        kind, data = fields.get("event"), json.loads(fields["data"])
+        if kind is None:
+            yield _event(data, fields["id"])
+        elif kind == "events":
+            yield Batch(data["channel"], data["events"], fields["id"],
+                        data.get("end", False))
+        elif kind == "gap":
+            yield Gap(data["reason"], data.get("missed"), fields["id"])
+        elif kind == "live":
+            self._live = False
+            yield Live(data["cursor"])
+        elif kind == "end" and "errors" in data:
+            ended = Refused.of(401, fields["data"])
+            if ended.kind != "ServiceUnavailable":  # the authorizer is down
+                self._key_ended = ended
+            raise ConnectionError("the server has ended the stream")
+        elif kind == "end" and data["reason"] == "abandoned":
+            raise Abandoned(data["cursor"])
+        elif kind == "end":
+            self.finished = True
+        # If the connection broke between the last event and the message "end",
+        # a reconnect could continue with the channel's next stream.
+        if self._until and data.get("end"):
+            self.finished = True
+            if self._live:
+                yield Live(fields["id"])
 
 
 # The synchronous client.
@@ -392,20 +464,39 @@ class Client:
     history = _blocking(_Calls.history)
     erase = _blocking(_Calls.erase)
 
-    def subscribe(self, *channels: str, **begin: object
-                  ) -> Generator[Union[Event, Gap], None, None]:
+    @overload
+    def subscribe(self, *channels: str, until: Optional[Literal["end"]] = None,
+                  live: Literal[False] = False, batch: Literal[False] = False,
+                  **begin: object
+                  ) -> Generator[Union[Event, Gap], None, None]: ...
+
+    @overload
+    def subscribe(self, *channels: str, until: Optional[Literal["end"]] = None,
+                  live: bool = False, batch: bool = False, **begin: object
+                  ) -> Generator[_Item, None, None]: ...
+
+    def subscribe(self, *channels: str,
+                  until: Optional[Literal["end"]] = None,
+                  live: bool = False, batch: bool = False, **begin: object
+                  ) -> Generator[_Item, None, None]:
         """Yields Event and Gap items indefinitely. Give at most one of
         after=CURSOR, last=N, seconds=N, since=TIME and all=True. Without one,
-        the subscription starts when you request the first item."""
-        subscription = _Subscription(self._nodes, channels, begin)
+        the subscription starts when you request the first item.
+
+        With until="end", it stops at the end of the channel's stream, or raises
+        Abandoned. `live` adds one Live item when the replay is over. `batch`
+        yields Batch items instead of Event items."""
+        subscription = _Subscription(self._nodes, channels, begin, until, live,
+                                     batch)
         while True:
             try:
                 request = subscription.open(self._current_key(subscription))
                 connection = self._connect(request)
                 with contextlib.closing(connection), \
                         _send(connection, request, _SILENCE_S) as response:
-                    while True:
+                    while not subscription.finished:
                         yield from subscription.feed(response.read1(65536))
+                return
             except Exception as error:
                 pause_s = subscription.failed(error)
             time.sleep(pause_s)
