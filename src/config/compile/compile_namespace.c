@@ -287,6 +287,10 @@ static int compile_namespace(struct compile_context *c, void *value)
         return compile_entry_refuse(
             c, "copies: a value above 1 needs cluster.listen");
     }
+    if (rules->abandon_ms > 0 && rules->abandon_ms < 1000) {
+        return compile_entry_refuse(
+            c, "abandon_after: must be at least 1s, or 0 for never");
+    }
     if (rules->presence_events &&
         !bytes_equal_text(rules->window.name_space, NAMESPACE_SYSTEM)) {
         return compile_entry_refuse(

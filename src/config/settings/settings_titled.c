@@ -81,6 +81,11 @@ static const struct settings_entry namespace_entries[] = {
            "id or weir-resume value. With user, a new id also takes the place "
            "of a subscription that the same user has lost on that channel.",
            AGAIN),
+    DURATION("abandon_after", rules.abandon_ms, "0", 0, 30 * DAY,
+             "How long a channel can be silent, without an end mark, before "
+             "readers with until=end are told that its stream is abandoned; "
+             "at least 1s, or 0 for never.",
+             AGAIN),
     MODES("publish_auth", rules.publish_modes, "",
           "Auth modes for publishing and erasing; overrides auth.publish.",
           AGAIN, INSTEAD("publishAuthModes")),
