@@ -1,6 +1,21 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a node gives up before it reads a stranger's byte (doc/security.md).
- * None of it can be taken back, and the programs that it starts inherit it. */
+ * None of it can be taken back, and the programs that it starts inherit it.
+ *
+ * With `readable`, a node reads only those paths, its data directory and these:
+ *
+ * - /usr, /lib, /lib64, the Nix or Guix store, /proc, /sys, and a few devices
+ *   and files such as /etc/localtime.
+ * - The trust store and OpenSSL configuration of Debian, Alpine, Fedora, Arch
+ *   and SUSE, and backends.ca_file.
+ * - weir-js and the engine programs, and their directory if it is named bin.
+ * - An engine's ca_file and the files that its options name, as they are at the
+ *   start.
+ * - The resolver's files. Landlock covers a replaced file only through its
+ *   directory, so the node may also open, but not list, the files below /etc
+ *   and below the directory that /etc/hosts or /etc/resolv.conf links to,
+ *   unless that is a top-level one such as /run. /etc stays closed if both
+ *   files are mount points, as in a container. */
 #ifndef IO_SANDBOX_SANDBOX_H
 #define IO_SANDBOX_SANDBOX_H
 
