@@ -8,6 +8,11 @@
 #include "proto/appsync/answer.h"
 #include "proto/appsync/channel_name.h"
 #include "proto/bridge/cloudevent.h"
+#include "proto/json/json_edit.h"
+
+/* The extension attribute of the end mark. A publisher's own CloudEvent may
+ * well have one named "end". */
+#define END_ATTRIBUTE "weirend"
 
 bool webhook_batches(enum webhook_format format)
 {
@@ -31,7 +36,8 @@ void webhook_item(const struct event *event, struct buffer *out)
                                                    .channel = event->channel,
                                                    .origin = event->origin,
                                                    .sequence = event->sequence,
-                                                   .time_ms = event->time_ms});
+                                                   .time_ms = event->time_ms,
+                                                   .end = event->end});
         return;
     }
     buffer_text(out, "{\"gap\":");
@@ -41,6 +47,24 @@ void webhook_item(const struct event *event, struct buffer *out)
     buffer_text(out, "\"}");
 }
 
+static void close_cloudevent(const struct event *event, struct buffer *out)
+{
+    buffer_text(out, event->end ? ",\"" END_ATTRIBUTE "\":true}" : "}");
+}
+
+static void print_own_cloudevent(const struct event *event, struct buffer *out)
+{
+    static const char *const replaced[] = {END_ATTRIBUTE, NULL};
+
+    if (!event->end) {
+        buffer_append(out, event->content);
+        return;
+    }
+    buffer_u8(out, '{');
+    json_edit_others(out, event->content, replaced);
+    close_cloudevent(event, out);
+}
+
 /* What is a CloudEvent already stays the one that it is. */
 static void print_cloudevent(const struct event *event, struct buffer *out)
 {
@@ -48,7 +72,7 @@ static void print_cloudevent(const struct event *event, struct buffer *out)
     char time[TEXT_TIME_LEN];
 
     if (cloudevent_read(event->content, &own)) {
-        buffer_append(out, event->content);
+        print_own_cloudevent(event, out);
         return;
     }
     buffer_text(out, "{\"specversion\":\"1.0\",\"source\":\"/weir\",\"id\":\"");
@@ -64,7 +88,7 @@ static void print_cloudevent(const struct event *event, struct buffer *out)
     buffer_append(out, bytes_of(time, sizeof(time)));
     buffer_text(out, "\",\"datacontenttype\":\"application/json\",\"data\":");
     buffer_append(out, event->content);
-    buffer_u8(out, '}');
+    close_cloudevent(event, out);
 }
 
 static bool print_binary(const struct event *event,

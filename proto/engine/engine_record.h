@@ -13,6 +13,7 @@
 #define ENGINE_RECORD_CHANNEL "weir-channel" /* without the API's ID */
 #define ENGINE_RECORD_IDEMPOTENCY "weir-idempotency-key" /* a publisher's */
 #define ENGINE_RECORD_IDENTIFIER "weir-identifier"       /* of a sink's event */
+#define ENGINE_RECORD_END "weir-end" /* "true": the event ends its stream */
 
 struct engine_record {
     uint64_t time_ms; /* Unix time; 0: unknown. A writer ignores it */

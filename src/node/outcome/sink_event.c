@@ -41,18 +41,29 @@ struct event *sink_event_take(struct bytes *rest)
     return event;
 }
 
+bool sink_event_take_tail(struct bytes rest, struct event *event)
+{
+    uint8_t end = 0;
+    bool whole =
+        bytes_take_u64(&rest, &event->key_digest) && bytes_take_u8(&rest, &end);
+
+    event->end = end != 0;
+    return whole;
+}
+
 void sink_event_print_keyed(struct buffer *out,
                             const struct answer_event *event)
 {
     sink_event_print(out, event);
     buffer_u64(out, event->key_digest);
+    buffer_u8(out, event->end);
 }
 
 struct event *sink_event_parse(struct bytes text)
 {
     struct event *event = sink_event_take(&text);
 
-    check(event != NULL && bytes_take_u64(&text, &event->key_digest));
+    check(event != NULL && sink_event_take_tail(text, event));
     return event;
 }
 

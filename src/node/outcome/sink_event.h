@@ -12,7 +12,11 @@
 void sink_event_print(struct buffer *out, const struct answer_event *event);
 struct event *sink_event_take(struct bytes *rest);
 
-/* The same with its key's digest, in a page of the log. */
+/* Reads the key's digest and the end mark, which follow in a page of the log
+ * and in a parked event. False: an older release has left out one or both. */
+bool sink_event_take_tail(struct bytes rest, struct event *event);
+
+/* An event with that tail, in a page of the log. */
 void sink_event_print_keyed(struct buffer *out,
                             const struct answer_event *event);
 struct event *sink_event_parse(struct bytes text);

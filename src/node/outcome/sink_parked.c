@@ -25,6 +25,7 @@ void sink_parked_print(const struct event *event,
     buffer_u8(out, parking->skipped);
     buffer_blob(out, bytes_text(parking->reason));
     buffer_u64(out, event->key_digest);
+    buffer_u8(out, event->end);
 }
 
 struct event *sink_parked_parse(struct bytes value, struct sink_parking *ret)
@@ -42,7 +43,7 @@ struct event *sink_parked_parse(struct bytes value, struct sink_parking *ret)
         memcpy(ret->reason,
                reason.data,
                smaller(reason.len, sizeof(ret->reason) - 1));
-        (void)bytes_take_u64(&value, &event->key_digest);
+        (void)sink_event_take_tail(value, event);
     }
     return event;
 }

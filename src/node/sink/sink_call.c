@@ -125,6 +125,10 @@ static void add_event(const struct event *event,
     } else {
         engine_record_add_header(headers, record.key, bytes_text("true"));
     }
+    if (event->end) {
+        engine_record_add_header(
+            headers, bytes_text(ENGINE_RECORD_END), bytes_text("true"));
+    }
     sink_record_id(event, unique);
     engine_record_add_header(
         headers, bytes_text(ENGINE_RECORD_IDENTIFIER), bytes_text(unique));

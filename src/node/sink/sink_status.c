@@ -211,6 +211,9 @@ static void print_parked(const struct sink_record *r,
         sink_redact_reason(bytes_text(parking.reason), admin, out);
         json_edit_flag(out, "skipped", parking.skipped);
     }
+    if (event->end) {
+        json_edit_flag(out, "end", true);
+    }
     json_edit_flag(out, "retrying", retrying);
     json_edit_number(out, "bytes", event->content.len);
     if (admin || event->channel.len == 0) {

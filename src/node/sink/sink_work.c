@@ -143,6 +143,7 @@ static bool take(struct client *client, const struct event *event)
     copy->origin = event->origin;
     copy->sequence = event->sequence;
     copy->time_ms = event->time_ms;
+    copy->end = event->end;
     copy->key_digest = event_key_digest(event->channel, event->key);
     enqueue(client, copy, NULL);
     w->sender.due_ms = client->shard->now.mono_ms;

@@ -51,10 +51,10 @@ def sinks(r):
              "--set", "tries_max=1")
         until(lambda: status_of(r.node, name).get("state") == "running",
               "the sink runs")
-        post(r.node, f"/default/{name}", 1)
+        post(r.node, f"/default/{name}", 1, end=True)
         until(lambda: status_of(r.node, name)["delivered"], "a delivery")
         record_requests(r, f"/{name}", f"sink request ({name})")
-    post(r.node, "/default/json", "poison")
+    post(r.node, "/default/json", "poison", end=True)
     until(lambda: status_of(r.node, "json")["parked"], "a parked event")
     r.http("GET", "/sinks")
     r.http("GET", "/sinks/attempts?name=json&limit=100")

@@ -194,11 +194,11 @@ def file_of(text, name="file"):
     return path
 
 
-def post(node, channel, *values, fields=()):
+def post(node, channel, *values, fields=(), **members):
     with Http(node, timeout_s=SETTLE_S) as connection:
         return connection.post(node.key(), {
-            "channel": channel, "events": [json.dumps(v) for v in values]},
-            fields)
+            "channel": channel, "events": [json.dumps(v) for v in values],
+            **members}, fields)
 
 
 def get(node, path, key=None):
