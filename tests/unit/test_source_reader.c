@@ -547,6 +547,27 @@ TAP_CASE(a_record_is_compared_by_its_time_and_after_the_log_has_trimmed_it)
     tap_equal_text(said(&g), "read 0@2;end;stopped 2;");
 }
 
+/* An older release has stored the record as a plain event. */
+TAP_CASE(the_end_mark_is_not_compared)
+{
+    CLEANUP(buffer_done) struct buffer headers = {.cap = 64};
+    RIG(g, 0);
+
+    engine_record_add_header(
+        &headers, bytes_text(ENGINE_RECORD_END), bytes_text("true"));
+    read_two(&g);
+    start(&g);
+    pass(&g, 100);
+    give_record(&g,
+                2,
+                &(struct engine_record){.time_ms = 7,
+                                        .key = bytes_text("a"),
+                                        .headers = buffer_view(&headers),
+                                        .value = bytes_text("2")});
+    record(&g, 3, "3");
+    tap_equal_text(said(&g), "read 0@2;3<2;");
+}
+
 /* A new process, after the log has trimmed the partition's last record. */
 static void start_trimmed(struct rig *g)
 {

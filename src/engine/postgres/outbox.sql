@@ -14,7 +14,8 @@
 -- moves them to the log once they are committed. A row goes to `partition`
 -- modulo the number of partitions. Without one, a hash of `key`, or else of
 -- `channel`, selects the partition. Vacuum does not truncate the table, because
--- inserts would have to wait for that.
+-- inserts would have to wait for that. With '{"weir-end": true}' in `headers`,
+-- the event ends its channel's stream.
 CREATE TABLE @outbox (
     id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
     channel text,

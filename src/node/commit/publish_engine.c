@@ -407,6 +407,10 @@ static void add_event(struct lane_write *w, struct event *event)
     buffer_clear(&w->unique);
     engine_record_add_header(
         &w->headers, bytes_text(ENGINE_RECORD_CHANNEL), w->channel);
+    if (event->end) {
+        engine_record_add_header(
+            &w->headers, bytes_text(ENGINE_RECORD_END), bytes_text("true"));
+    }
     if (event->key.len > 0) {
         engine_record_add_header(
             &w->headers, bytes_text(ENGINE_RECORD_IDEMPOTENCY), event->key);

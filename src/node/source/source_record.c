@@ -42,6 +42,16 @@ static struct bytes key_of(const struct engine_record *record)
     return key;
 }
 
+/* Another value does not make the record bad, because cells of an older release
+ * deliver it. */
+static bool ends_stream(const struct engine_record *record)
+{
+    struct bytes value;
+
+    return engine_record_header(record, ENGINE_RECORD_END, &value) &&
+           bytes_equal_nocase(value, "true");
+}
+
 struct event *source_record_event(const struct source_rules *rules,
                                   struct bytes body,
                                   const char **ret_reason)
@@ -66,6 +76,7 @@ struct event *source_record_event(const struct source_rules *rules,
     event = event_new_keyed(
         channel_name_view(&channel), record.value, key_of(&record));
     event->time_ms = record.time_ms;
+    event->end = ends_stream(&record);
     return event;
 }
 

@@ -19,7 +19,9 @@ bool source_record_misplaced(const struct source_rules *rules,
                              const struct event *event,
                              uint32_t partition);
 
-/* A hash of all that an event takes from its record. */
+/* A hash of all that an event takes from its record, except the end mark. An
+ * older release stores the event without it, and the partition must not stop
+ * when a newer one compares that event with the record. */
 uint64_t source_record_digest(const struct event *event);
 
 #endif
