@@ -57,6 +57,9 @@ static void publish_members(struct bytes channel,
     if (events->keys != NULL) {
         strings_write("idempotencyKeys", events->keys, events->count, out);
     }
+    if (events->end) {
+        buffer_text(out, ",\"end\":true");
+    }
 }
 
 void client_request_subprotocols(const struct client_request_identity *who,

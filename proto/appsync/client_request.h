@@ -36,6 +36,7 @@ struct client_request_events {
     const struct bytes *texts;
     const struct bytes *keys; /* one for each; NULL: none has one */
     size_t count;
+    bool end; /* the last one ends the channel's stream */
 };
 
 /* The frame that publishes to `channel`; its answer will carry `id`. */

@@ -43,12 +43,14 @@ struct pub {
     uint64_t timeout_ms;
     enum right denied; /* what the server refused; RIGHT_NONE: nothing */
     bool verbose;
+    bool ends; /* the stream */
     int status;
 };
 
 static const struct options_entry entries[] = {
     ENDPOINT_OPTIONS,
     {"ws", NULL, "Publish over a WebSocket instead of HTTP.", false},
+    {"end", NULL, "End the stream once all events are published.", false},
     {"idempotency-key",
      "KEY",
      "Give the Nth event the idempotency key KEY-N, so that repeating the "
@@ -82,7 +84,12 @@ const struct command pub_command = {
                "publish each line of standard input as it arrives.",
     .details =
         "Exits with status 0 only if the server acknowledged every event.\n"
-        "Put '--' before an event that begins with '-'.\n\n"
+        "Put '--' before an event that begins with '-'.\n"
+        "--end marks the last event, but not after an error or a signal. A "
+        "closing event\n"
+        "null carries the mark if the input is empty, pauses before its end, "
+        "or is read\n"
+        "with --idempotency-key.\n\n"
         "Examples:\n"
         "  weir pub http://127.0.0.1:8080 /default/room '{\"hello\":1}' '42'\n"
         "  journalctl -fo json | weir pub --key-file key "
@@ -217,6 +224,7 @@ static void answered(struct pub *p, const struct server_msg *msg)
     if (rc != 0) {
         say_line("weir", "%s", why.text);
         p->status = 1;
+        p->source.failed = true;
     }
     if (bytes_equal_text(msg->error_type, "UnauthorizedException")) {
         p->denied = RIGHT_PUBLISH;
@@ -410,6 +418,12 @@ static int publish(struct pub *p, const char *const *events, size_t count)
     } else {
         pub_source_lines(&p->source, &p->loop, STDIN_FILENO, on_lines, p);
     }
+    /* A repeated event is dropped together with its mark, and an earlier run
+     * with this key may have published the last line without one. */
+    if (p->ends) {
+        pub_source_mark_end(
+            &p->source, count > 0 || p->key == NULL || p->key == p->own_key);
+    }
     pump(p);
     (void)uv_run(&p->loop, UV_RUN_DEFAULT);
     uv_close((uv_handle_t *)&p->patience, NULL);
@@ -417,6 +431,7 @@ static int publish(struct pub *p, const char *const *events, size_t count)
     (void)uv_run(&p->loop, UV_RUN_DEFAULT);
     check(uv_loop_close(&p->loop) == 0);
     pub_batch_done(&p->waiting);
+    pub_source_done(&p->source);
     if (p->denied != RIGHT_NONE) {
         (void)endpoint_ask_explain(&p->endpoint, p->denied, p->channel);
     } else if (p->status != 0) {
@@ -460,6 +475,7 @@ static int run(const struct options *o)
     p.over_ws = options_has(o, "ws");
     p.denied = RIGHT_NONE;
     p.verbose = options_has(o, "verbose");
+    p.ends = options_has(o, "end");
     p.channel = o->operands[1];
     p.key = options_value(o, "idempotency-key");
     if (p.key != NULL && !key_usable(p.key)) {

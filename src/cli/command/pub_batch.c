@@ -135,6 +135,13 @@ int pub_batch_gather(struct pub_batches *b,
         buffer_append(&text, event);
         ends[events.count++] = text.len;
     }
+    /* The end waits for all responses, since any of them may be a refusal. */
+    if (events.count == 0 && pub_batch_none(b) &&
+        pub_source_last(source, &event) && is_json(b, 0, event, source)) {
+        buffer_append(&text, event);
+        ends[events.count++] = text.len;
+        events.end = !source->failed;
+    }
     for (size_t i = 0, start = 0; i < events.count; start = ends[i++]) {
         texts[i] = bytes_of(text.data + start, ends[i] - start);
     }
