@@ -61,6 +61,8 @@ libprogram_a_SOURCES = \
 	%D%/cli/client/endpoint_ask.h \
 	%D%/cli/client/endpoint_list.c \
 	%D%/cli/client/endpoint_list.h \
+	%D%/cli/client/endpoint_page.c \
+	%D%/cli/client/endpoint_page.h \
 	%D%/cli/client/endpoint_series.c \
 	%D%/cli/client/endpoint_series.h \
 	%D%/cli/client/status_short.c \
@@ -87,10 +89,12 @@ libprogram_a_SOURCES = \
 	%D%/cli/command/serve_options.h \
 	%D%/cli/command/status.c \
 	%D%/cli/command/sub.c \
+	%D%/cli/command/sub.h \
 	%D%/cli/command/sub_begin.c \
 	%D%/cli/command/sub_begin.h \
 	%D%/cli/command/sub_channels.c \
 	%D%/cli/command/sub_channels.h \
+	%D%/cli/command/sub_command.c \
 	%D%/cli/command/sub_output.c \
 	%D%/cli/command/sub_output.h \
 	%D%/cli/erase/erase.c \

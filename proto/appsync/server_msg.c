@@ -53,6 +53,52 @@ static bool read_number(struct reader *r, struct json_token value, void *ret)
     return value.type == JSON_NUMBER && text_decimal(value.raw, ret);
 }
 
+static bool read_flag(struct reader *r, struct json_token value, void *ret)
+{
+    (void)r;
+    *(bool *)ret = value.type == JSON_TRUE;
+    return value.type == JSON_TRUE || value.type == JSON_FALSE;
+}
+
+bool server_msg_payload(struct json *j,
+                        struct json_token first,
+                        struct bytes *ret)
+{
+    size_t quote = first.type == JSON_STRING;
+    struct json inner;
+
+    if (first.type != JSON_OBJECT_BEGIN && first.type != JSON_ARRAY_BEGIN) {
+        *ret = json_since(j, json_mark(j) - first.raw.len - 2 * quote);
+        return json_skip(j, first);
+    }
+    json_init(&inner, bytes_from(j->all, json_mark(j) - 1));
+    if (!json_skip(&inner, json_next(&inner))) {
+        return false;
+    }
+    *ret = json_since(&inner, 0);
+    /* The outer reader sees only the brackets. */
+    j->offset += ret->len - 2;
+    return json_skip(j, first);
+}
+
+static bool read_events(struct reader *r, struct json_token value, void *ret)
+{
+    size_t start = json_mark(&r->json) - 1;
+    struct json_token first;
+    struct bytes event;
+
+    if (value.type != JSON_ARRAY_BEGIN) {
+        return false;
+    }
+    while ((first = json_next(&r->json)).type != JSON_ARRAY_END) {
+        if (!server_msg_payload(&r->json, first, &event)) {
+            return false;
+        }
+    }
+    *(struct bytes *)ret = json_since(&r->json, start);
+    return true;
+}
+
 static bool read_type(struct reader *r, struct json_token value, void *ret)
 {
     static const char *const names[] = {
@@ -69,6 +115,9 @@ static bool read_type(struct reader *r, struct json_token value, void *ret)
         [SERVER_MSG_BROADCAST_ERROR] = "broadcast_error",
         [SERVER_MSG_ERROR] = "error",
         [SERVER_MSG_GAP] = "gap",
+        [SERVER_MSG_EVENTS] = "events",
+        [SERVER_MSG_LIVE] = "live",
+        [SERVER_MSG_END] = "end",
     };
     enum server_msg_type *type = ret;
 
@@ -188,6 +237,8 @@ static const struct json_member message_members[] = {
     {"type", read_type, offsetof(struct server_msg, type)},
     {"id", read_string, offsetof(struct server_msg, id)},
     {"event", read_string, offsetof(struct server_msg, event)},
+    {"events", read_events, offsetof(struct server_msg, events)},
+    {"end", read_flag, offsetof(struct server_msg, end)},
     {"channel", read_string_or_null, offsetof(struct server_msg, channel)},
     {"cursor", read_string_or_null, offsetof(struct server_msg, cursor)},
     {"time", read_string_or_null, offsetof(struct server_msg, time)},

@@ -8,6 +8,7 @@
 #include "base/buffer.h"
 #include "base/bytes.h"
 #include "proto/appsync/client_msg.h"
+#include "proto/json/json.h"
 
 enum server_msg_type {
     SERVER_MSG_NONE, /* no member "type": an HTTP body */
@@ -24,6 +25,9 @@ enum server_msg_type {
     SERVER_MSG_BROADCAST_ERROR,
     SERVER_MSG_ERROR,
     SERVER_MSG_GAP,
+    SERVER_MSG_EVENTS,
+    SERVER_MSG_LIVE,
+    SERVER_MSG_END,
     SERVER_MSG_OTHER, /* of a later version: to be ignored */
 };
 
@@ -45,7 +49,9 @@ struct server_msg {
     struct bytes cursor;  /* likewise; of a subscribe_success too */
     struct bytes time;    /* of a data frame, when it was accepted; likewise */
     struct bytes identifier; /* and which it is; likewise */
-    struct bytes reason;     /* of a gap */
+    struct bytes events;     /* of a batch: its array, a view into the text */
+    bool end;                /* the event, or the last one, ends its stream */
+    struct bytes reason;     /* of a gap or an end */
     struct bytes from;       /* of a gap: a cursor */
     struct bytes to;         /* likewise */
     uint64_t missed;         /* of a gap, or SERVER_MSG_MISSED_UNKNOWN */
@@ -67,5 +73,12 @@ struct server_msg {
 int server_msg_parse(struct bytes text,
                      struct buffer *scratch,
                      struct server_msg *ret);
+
+/* Reads the rest of an event's value, whose first token is `first`, and returns
+ * all of its text. Unlike json_skip(), it does not count the levels around the
+ * event, which may itself have JSON_DEPTH_MAX. False: it is not JSON. */
+bool server_msg_payload(struct json *j,
+                        struct json_token first,
+                        struct bytes *ret);
 
 #endif

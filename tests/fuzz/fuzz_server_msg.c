@@ -25,7 +25,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     buffer_init(&scratch, 1 << 20);
     rc = server_msg_parse(bytes_of(data, size), &scratch, &msg);
     if (rc == RC_OK) {
-        check(json_valid(bytes_of(data, size)));
+        /* The events of a batch have a depth limit of their own. */
+        check(json_valid(bytes_of(data, size)) ||
+              (msg.events.len > 0 && json_too_deep(bytes_of(data, size))));
         within(msg.id, &scratch);
         within(msg.event, &scratch);
         within(msg.channel, &scratch);

@@ -55,6 +55,9 @@ TAP_CASE(server_msg_knows_every_type)
         {"{\"type\":\"broadcast_error\"}", SERVER_MSG_BROADCAST_ERROR},
         {"{\"type\":\"error\"}", SERVER_MSG_ERROR},
         {"{\"type\":\"gap\"}", SERVER_MSG_GAP},
+        {"{\"type\":\"events\"}", SERVER_MSG_EVENTS},
+        {"{\"type\":\"live\"}", SERVER_MSG_LIVE},
+        {"{\"type\":\"end\"}", SERVER_MSG_END},
         {"{\"type\":\"later\"}", SERVER_MSG_OTHER},
         {"{\"type\":\"\"}", SERVER_MSG_OTHER},
     };
@@ -105,6 +108,14 @@ TAP_CASE(server_msg_reads_where_a_subscription_starts)
            "\"cursor\":\"c-1\"}");
 
     tap_equal_text(msg.cursor, "c-1");
+}
+
+TAP_CASE(server_msg_reads_a_batch)
+{
+    parsed("{\"events\": [ [], {\"a\":[1] }, \"]\", -2 ] ,\"end\":true}");
+
+    tap_equal_text(msg.events, "[ [], {\"a\":[1] }, \"]\", -2 ]");
+    tap_check(msg.end);
 }
 
 TAP_CASE(server_msg_reads_a_gap)

@@ -2,19 +2,17 @@
 /* `weir sub`: prints a line for each event until it has seen enough, is asked
  * to end, or its reader goes away. Signals are blocked and read as a
  * descriptor, so that one is noticed while the output is stuck, too. */
+#include "src/cli/command/sub.h"
+
 #include "base/check.h"
-#include "src/cli/args/commands.h"
-#include "src/cli/args/option_number.h"
 #include "src/cli/args/say.h"
 #include "src/cli/client/endpoint_ask.h"
 #include "src/cli/client/endpoint_list.h"
-#include "src/cli/command/sub_begin.h"
 #include "src/cli/command/sub_channels.h"
 #include "src/cli/command/sub_output.h"
 
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <sys/signalfd.h>
@@ -22,12 +20,14 @@
 
 #define CHANNEL_BYTES_MAX 1024
 #define REQUEST_BYTES_MAX 65536
+/* Most replays are over by then, which spares the server a refused probe. */
+#define PROBE_AFTER_MS 2000
 
 struct sub {
     uv_loop_t loop;
     struct endpoint_list servers;
     struct ws_client *ws; /* NULL: not connected */
-    uv_timer_t retry;
+    uv_timer_t retry;     /* while connected, the time of the probe */
     uv_poll_t signals;
     uv_poll_t reader; /* tells when the reader of a pipe went away */
     uv_check_t turn;  /* writes what a turn of the loop gathered */
@@ -36,61 +36,14 @@ struct sub {
     int output_flags; /* standard output's, to be restored */
     struct sub_output output;
     struct sub_channels channels;
-    char begin[SUB_BEGIN_BYTES_MAX]; /* what the first subscribe asks for */
-    uint64_t count;                  /* events to print; UINT64_MAX: no end */
+    struct sub_settings settings;
     uint64_t printed;
     bool replays; /* something of the past was asked for */
-    bool reconnect;
-    bool raw;
+    bool abandoned;
     bool ending;
     const struct endpoint *denied_by; /* NULL: the key was not refused */
     size_t denied_channel; /* its index; SIZE_MAX: the connection itself */
     int status;
-};
-
-static const struct options_entry entries[] = {
-    ENDPOINT_OPTIONS,
-    {"count", "N", "Exit after N events.", false},
-    {"after",
-     "CURSOR",
-     "Resume after CURSOR, taken from an earlier line of output.",
-     false},
-    {"last", "N", "Replay the last N events first.", false},
-    {"seconds", "N", "Replay the last N seconds first.", false},
-    {"since", "TIME", "Replay the events since TIME (UTC) first.", false},
-    {"all", NULL, "Replay all retained events first.", false},
-    {"raw", NULL, "Print only the event payloads, without metadata.", false},
-    {"no-reconnect", NULL, "Exit if the connection drops.", false},
-};
-
-static int run(const struct options *o);
-
-const struct command sub_command = {
-    .name = "weir sub",
-    .brief = "Subscribe and print events as they arrive.",
-    .operands = "[URL[,URL...]] CHANNEL...",
-    .operands_min = 2,
-    .operands_max = 1 + SUB_CHANNELS_MAX,
-    .url_operand = 1,
-    .summary = "Subscribe to channels and print a line of JSON for each event: "
-               "{\"channel\":...,\"event\":...,\"time\":...,"
-               "\"identifier\":...,\"cursor\":...}.",
-    .details =
-        "CHANNEL is a channel, /default/room, or a wildcard, '/default/*'.\n"
-        "With several URLs, the command tries the next one when one fails.\n"
-        "If the connection drops, it reconnects and resumes where it stopped. "
-        "It reports\n"
-        "events that are no longer available on standard error.\n"
-        "Exits with status 0 on SIGINT or SIGTERM, or when its output is "
-        "closed.\n\n"
-        "Examples:\n"
-        "  weir sub http://127.0.0.1:8080 /default/room\n"
-        "  weir sub --last 10 http://a:8080,http://b:8080 /default/room\n"
-        "  weir sub --ca ca.pem --count 1 https://localhost:8443 "
-        "'/default/*'\n",
-    .entries = entries,
-    .entry_count = sizeof(entries) / sizeof(entries[0]),
-    .run = run,
 };
 
 static void connect_now(struct sub *s);
@@ -141,7 +94,8 @@ static void on_closed(void *context, int rc, const struct why *why)
     uint64_t ms;
 
     s->ws = NULL;
-    if (!endpoint_list_failed(&s->servers, rc) || (dropped && !s->reconnect)) {
+    if (!endpoint_list_failed(&s->servers, rc) ||
+        (dropped && !s->settings.reconnect)) {
         say_line("weir", "%s", why->text);
         s->denied_by = rc == RC_DENIED ? server : NULL;
         s->denied_channel = SIZE_MAX;
@@ -170,6 +124,9 @@ static void on_opened(void *context)
     for (size_t i = 0; i < s->channels.count; i++) {
         struct buffer text;
 
+        if (s->channels.channels[i].finished) {
+            continue;
+        }
         buffer_init(&text, REQUEST_BYTES_MAX);
         sub_channels_request(&s->channels, i, &options.who, &text);
         (void)ws_client_send(s->ws, buffer_view(&text));
@@ -184,59 +141,74 @@ static void event_print(struct sub *s,
     struct bytes channel =
         msg->channel.data != NULL ? msg->channel : subscribed;
 
-    if (s->printed == s->count) {
+    if (s->printed == s->settings.count) {
         return;
     }
-    if (sub_output_event(&s->output, channel, msg) != 0) {
+    if (msg->type == SERVER_MSG_EVENTS) {
+        sub_output_batch(&s->output, channel, msg);
+    } else if (sub_output_event(&s->output, channel, msg) != 0) {
         say_line("weir", "ignoring an event that is not JSON");
         return;
     }
     s->printed++;
-    if (s->printed == s->count ||
+    if (s->printed == s->settings.count ||
         s->output.lines.len >= SUB_OUTPUT_GATHER_BYTES) {
         flush(s);
     }
-    if (s->printed == s->count) {
+    if (s->printed == s->settings.count) {
         end(s, 0);
     }
 }
 
-static void say_error(const struct server_msg *msg, const char *what)
+static void on_probe(uv_timer_t *timer)
 {
-    say_line("weir",
-             "%s: %.*s%s%.*s",
-             what,
-             (int)msg->error_type.len,
-             (const char *)msg->error_type.data,
-             msg->error_message.len > 0 ? ": " : "",
-             (int)msg->error_message.len,
-             (const char *)msg->error_message.data);
+    struct sub *s = timer->data;
+    struct ws_client_options options =
+        endpoint_ws_options(endpoint_list_current(&s->servers));
+    struct buffer text;
+
+    buffer_init(&text, REQUEST_BYTES_MAX);
+    sub_channels_probe(&s->channels, &options.who, &text);
+    (void)ws_client_send(s->ws, buffer_view(&text));
+    buffer_done(&text);
 }
 
-/* One line, on standard error: whoever reads the events expects only those. */
-static void say_gap(const struct server_msg *msg, struct bytes channel)
+/* Without this, the command would wait for a message that never comes. */
+static void too_old(struct sub *s)
 {
-    char count[40] = "events";
+    flush(s);
+    say_line("weir",
+             "the server does not support %s, which needs weir 0.14 or later",
+             s->settings.follow ? "--until" : "--no-follow");
+    end(s, 1);
+}
 
-    if (msg->missed != SERVER_MSG_MISSED_UNKNOWN) {
-        (void)snprintf(count,
-                       sizeof(count),
-                       "%" PRIu64 " event%s",
-                       msg->missed,
-                       msg->missed == 1 ? "" : "s");
+static void finish(struct sub *s, size_t index)
+{
+    s->channels.channels[index].finished = true;
+    if (++s->channels.finished == s->channels.count && !s->ending) {
+        flush(s);
+        end(s, s->abandoned ? 1 : 0);
     }
-    say_line(
-        "weir",
-        "gap in %.*s: %s can no longer be had (%.*s), after %.*s up to %.*s",
-        (int)channel.len,
-        (const char *)channel.data,
-        count,
-        (int)msg->reason.len,
-        (const char *)msg->reason.data,
-        (int)msg->from.len,
-        (const char *)msg->from.data,
-        (int)msg->to.len,
-        (const char *)msg->to.data);
+}
+
+static void stream_ended(struct sub *s,
+                         const struct server_msg *msg,
+                         size_t index,
+                         struct bytes channel)
+{
+    if (bytes_equal_text(msg->reason, "abandoned")) {
+        s->abandoned = true;
+        flush(s);
+        say_line("weir",
+                 "the stream of %.*s was abandoned without an end; to wait "
+                 "longer, use --after %.*s",
+                 (int)channel.len,
+                 (const char *)channel.data,
+                 (int)msg->cursor.len,
+                 (const char *)msg->cursor.data);
+    }
+    finish(s, index);
 }
 
 static void subscribed(struct sub *s,
@@ -252,7 +224,11 @@ static void subscribed(struct sub *s,
              "subscribed to %.*s",
              (int)channel.len,
              (const char *)channel.data);
-    if (first && s->replays && msg->cursor.data == NULL) {
+    if (s->channels.stream.live && msg->cursor.data == NULL) {
+        too_old(s);
+    } else if (s->channels.stream.live) {
+        check(uv_timer_start(&s->retry, on_probe, PROBE_AFTER_MS, 0) == 0);
+    } else if (first && s->replays && msg->cursor.data == NULL) {
         say_line(
             "weir",
             "the server does not support replay: only new events will arrive");
@@ -276,8 +252,8 @@ static void refused(struct sub *s, const struct server_msg *msg)
         on_closed(s, rc, &why);
         return;
     }
-    say_error(msg,
-              cursor ? "the server refused the cursor" : "cannot subscribe");
+    sub_output_error(
+        msg, cursor ? "the server refused the cursor" : "cannot subscribe");
     if (bytes_equal_text(msg->error_type, "UnauthorizedException") &&
         sub_channels_find(&s->channels, msg->id, &s->denied_channel)) {
         s->denied_by = endpoint_list_current(&s->servers);
@@ -296,13 +272,24 @@ static void on_subscription(struct sub *s,
     endpoint_channel(s->channels.names[index], &channel);
     if (msg->type == SERVER_MSG_SUBSCRIBE_SUCCESS) {
         subscribed(s, msg, index, buffer_view(&channel));
-    } else if (msg->type == SERVER_MSG_DATA) {
+    } else if (msg->type == SERVER_MSG_LIVE) {
+        (void)uv_timer_stop(&s->retry);
+        if (!s->settings.follow) {
+            finish(s, index);
+        }
+    } else if (msg->type == SERVER_MSG_END) {
+        stream_ended(s, msg, index, buffer_view(&channel));
+    } else if (msg->type != SERVER_MSG_GAP) {
         sub_channels_reached(&s->channels, index, msg->cursor);
         event_print(s, msg, buffer_view(&channel));
+        /* After a reconnect, the next stream could follow instead of "end". */
+        if (msg->end && s->settings.until_end) {
+            finish(s, index);
+        }
     } else {
         sub_channels_reached(&s->channels, index, msg->to);
         flush(s); /* whoever reads both finds the events before the gap */
-        say_gap(msg, buffer_view(&channel));
+        sub_output_gap(msg, buffer_view(&channel));
     }
     buffer_done(&channel);
 }
@@ -312,11 +299,22 @@ static void on_message(void *context, const struct server_msg *msg)
     struct sub *s = context;
     size_t index;
 
+    if (bytes_equal_text(msg->id, SUB_CHANNELS_PROBE_ID)) {
+        if (msg->type == SERVER_MSG_SUBSCRIBE_SUCCESS ||
+            bytes_equal_text(msg->error_type, "MaxSubscriptionsReachedError")) {
+            too_old(s);
+        }
+        return;
+    }
     switch (msg->type) {
     case SERVER_MSG_SUBSCRIBE_SUCCESS:
     case SERVER_MSG_DATA:
     case SERVER_MSG_GAP:
-        if (sub_channels_find(&s->channels, msg->id, &index)) {
+    case SERVER_MSG_EVENTS:
+    case SERVER_MSG_LIVE:
+    case SERVER_MSG_END:
+        if (sub_channels_find(&s->channels, msg->id, &index) &&
+            !s->channels.channels[index].finished) {
             on_subscription(s, msg, index);
         }
         break;
@@ -326,7 +324,7 @@ static void on_message(void *context, const struct server_msg *msg)
     case SERVER_MSG_BROADCAST_ERROR:
     case SERVER_MSG_ERROR:
     case SERVER_MSG_CONNECTION_ERROR:
-        say_error(msg, "server error");
+        sub_output_error(msg, "server error");
         break;
     case SERVER_MSG_NONE:
     case SERVER_MSG_CONNECTION_ACK:
@@ -432,7 +430,8 @@ static int subscribe(struct sub *s)
     s->retry.data = s;
     watch(s);
     sub_output_init(&s->output, STDOUT_FILENO, s->signal_fd);
-    s->output.raw = s->raw;
+    s->output.raw = s->settings.raw;
+    s->output.batch = s->settings.batch;
     connect_now(s);
     (void)uv_run(&s->loop, UV_RUN_DEFAULT);
     check(uv_loop_close(&s->loop) == 0);
@@ -452,22 +451,22 @@ static int subscribe(struct sub *s)
     return s->status;
 }
 
-static int run(const struct options *o)
+int sub_run(const struct options *o, const struct sub_settings *settings)
 {
     static struct sub s;
     struct endpoint_arguments arguments = endpoint_arguments(o, o->operands[0]);
     struct why why;
 
-    s.count = UINT64_MAX;
-    if (!option_number(o, "count", 1, UINT64_MAX, &s.count) ||
-        !sub_begin_read(o, s.begin)) {
-        return OPTIONS_EXIT_USAGE;
-    }
-    s.reconnect = !options_has(o, "no-reconnect");
-    s.raw = options_has(o, "raw");
-    s.replays = strcmp(s.begin, SUB_BEGIN_NOW) != 0;
+    s.settings = *settings;
+    s.replays = strcmp(settings->begin, SUB_BEGIN_NOW) != 0;
     sub_channels_init(
-        &s.channels, o->operands + 1, o->operand_count - 1, s.begin);
+        &s.channels, o->operands + 1, o->operand_count - 1, s.settings.begin);
+    s.channels.stream = (struct stream_options){
+        /* It also shows that the server knows "until". */
+        .live = !settings->follow || settings->until_end,
+        .until_end = settings->until_end,
+        .batch = settings->batch,
+    };
     if (endpoint_list_init(&s.servers, &arguments, &why) != 0) {
         return options_complain(o->command, "%s", why.text);
     }

@@ -45,7 +45,7 @@ bool sub_begin_read(const struct options *o, char ret[SUB_BEGIN_BYTES_MAX])
         return false;
     }
     if (options_has(o, "all")) {
-        (void)snprintf(ret, SUB_BEGIN_BYTES_MAX, "\"replay\":{\"all\":true}");
+        (void)snprintf(ret, SUB_BEGIN_BYTES_MAX, SUB_BEGIN_ALL);
     }
     if (since != NULL) {
         char time[TIMESTAMP_TEXT_BYTES_MAX];

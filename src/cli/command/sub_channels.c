@@ -9,7 +9,7 @@
 #include <stdio.h>
 
 /* A cursor of another server may have what JSON escapes, six bytes for one. */
-#define BEGIN_BYTES_MAX (6 * CURSOR_TEXT_MAX + 64)
+#define BEGIN_BYTES_MAX (6 * CURSOR_TEXT_MAX + 128)
 
 void sub_channels_init(struct sub_channels *c,
                        const char *const *names,
@@ -46,6 +46,9 @@ static void begin_write(const struct sub_channels *c,
         buffer_text(
             out, c->channels[index].subscribed ? "\"cursor\":true" : c->begin);
     }
+    buffer_text(out, c->stream.live ? ",\"live\":true" : "");
+    buffer_text(out, c->stream.until_end ? ",\"until\":\"end\"" : "");
+    buffer_text(out, c->stream.batch ? ",\"batch\":true" : "");
 }
 
 void sub_channels_request(const struct sub_channels *c,
@@ -67,6 +70,17 @@ void sub_channels_request(const struct sub_channels *c,
                              buffer_view(&begin),
                              out);
     buffer_done(&begin);
+}
+
+void sub_channels_probe(const struct sub_channels *c,
+                        const struct client_request_identity *who,
+                        struct buffer *out)
+{
+    client_request_subscribe(who,
+                             bytes_text(SUB_CHANNELS_PROBE_ID),
+                             bytes_text(c->names[0]),
+                             bytes_text("\"cursor\":true,\"until\":\"probe\""),
+                             out);
 }
 
 bool sub_channels_find(const struct sub_channels *c,

@@ -7,6 +7,7 @@
 #include "base/buffer.h"
 #include "proto/appsync/client_request.h"
 #include "proto/appsync/cursor.h"
+#include "proto/appsync/replay_request.h"
 
 #define SUB_CHANNELS_MAX 200 /* what AppSync takes on one connection */
 
@@ -14,9 +15,12 @@ struct sub_channels {
     const char *begin; /* the member that says where new ones begin */
     const char *const *names;
     size_t count;
+    struct stream_options stream; /* set after sub_channels_init() */
+    size_t finished;
     struct {
         struct buffer cursor; /* empty: none came */
         bool subscribed;
+        bool finished; /* nothing more is wanted from it */
     } channels[SUB_CHANNELS_MAX];
 };
 
@@ -34,6 +38,13 @@ void sub_channels_request(const struct sub_channels *c,
                           size_t index,
                           const struct client_request_identity *who,
                           struct buffer *out);
+
+/* A server that predates the stream options ignores them. Append a subscribe
+ * with an invalid one, which only such a server accepts. */
+#define SUB_CHANNELS_PROBE_ID "probe"
+void sub_channels_probe(const struct sub_channels *c,
+                        const struct client_request_identity *who,
+                        struct buffer *out);
 
 /* Which one a message is for, by the `id` that its request had. False: none. */
 bool sub_channels_find(const struct sub_channels *c,

@@ -4,10 +4,11 @@
 #include "src/cli/command/sub_output.h"
 
 #include "base/printable.h"
-#include "proto/json/json.h"
+#include "proto/json/json_value.h"
 #include "src/cli/args/say.h"
 
 #include <errno.h>
+#include <inttypes.h>
 #include <limits.h>
 #include <poll.h>
 #include <unistd.h>
@@ -20,6 +21,7 @@ void sub_output_init(struct sub_output *o, int fd, int signal_fd)
     o->fd = fd;
     o->signal_fd = signal_fd;
     o->raw = false;
+    o->batch = false;
     buffer_init(&o->lines, LINES_BYTES_MAX);
 }
 
@@ -40,6 +42,12 @@ static void member_write(const char *begin,
     }
 }
 
+static void line_end(const struct server_msg *msg, struct buffer *out)
+{
+    member_write(",\"cursor\":", msg->cursor, out);
+    buffer_text(out, msg->end ? ",\"end\":true}\n" : "}\n");
+}
+
 int sub_output_event(struct sub_output *o,
                      struct bytes channel,
                      const struct server_msg *msg)
@@ -53,13 +61,75 @@ int sub_output_event(struct sub_output *o,
         return 0;
     }
     member_write("{\"channel\":", channel, &o->lines);
-    buffer_text(&o->lines, ",\"event\":");
+    buffer_text(&o->lines, o->batch ? ",\"events\":[" : ",\"event\":");
     printable_json(msg->event, &o->lines);
-    member_write(",\"time\":", msg->time, &o->lines);
-    member_write(",\"identifier\":", msg->identifier, &o->lines);
-    member_write(",\"cursor\":", msg->cursor, &o->lines);
-    buffer_text(&o->lines, "}\n");
+    if (o->batch) {
+        buffer_text(&o->lines, "]");
+    } else {
+        member_write(",\"time\":", msg->time, &o->lines);
+        member_write(",\"identifier\":", msg->identifier, &o->lines);
+    }
+    line_end(msg, &o->lines);
     return 0;
+}
+
+void sub_output_batch(struct sub_output *o,
+                      struct bytes channel,
+                      const struct server_msg *msg)
+{
+    struct bytes event;
+    struct json j;
+
+    if (!o->raw) {
+        member_write("{\"channel\":", channel, &o->lines);
+        buffer_text(&o->lines, ",\"events\":");
+        printable_json(msg->events, &o->lines);
+        line_end(msg, &o->lines);
+        return;
+    }
+    json_value_items(&j, msg->events);
+    while (server_msg_payload(&j, json_next(&j), &event)) {
+        printable_json(event, &o->lines);
+        buffer_text(&o->lines, "\n");
+    }
+}
+
+void sub_output_error(const struct server_msg *msg, const char *what)
+{
+    say_line("weir",
+             "%s: %.*s%s%.*s",
+             what,
+             (int)msg->error_type.len,
+             (const char *)msg->error_type.data,
+             msg->error_message.len > 0 ? ": " : "",
+             (int)msg->error_message.len,
+             (const char *)msg->error_message.data);
+}
+
+/* One line, on standard error: whoever reads the events expects only those. */
+void sub_output_gap(const struct server_msg *msg, struct bytes channel)
+{
+    char count[40] = "events";
+
+    if (msg->missed != SERVER_MSG_MISSED_UNKNOWN) {
+        (void)snprintf(count,
+                       sizeof(count),
+                       "%" PRIu64 " event%s",
+                       msg->missed,
+                       msg->missed == 1 ? "" : "s");
+    }
+    say_line(
+        "weir",
+        "gap in %.*s: %s can no longer be had (%.*s), after %.*s up to %.*s",
+        (int)channel.len,
+        (const char *)channel.data,
+        count,
+        (int)msg->reason.len,
+        (const char *)msg->reason.data,
+        (int)msg->from.len,
+        (const char *)msg->from.data,
+        (int)msg->to.len,
+        (const char *)msg->to.data);
 }
 
 /* Wait until some can be written. */
