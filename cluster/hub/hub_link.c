@@ -101,7 +101,8 @@ struct hub_link *hub_link_begin(struct hub *h,
                                .wall_ms = now.wall_ms,
                                .features =
                                    PEER_FEATURE_LEASES | PEER_FEATURE_SYNC |
-                                   PEER_FEATURE_ENGINES | PEER_FEATURE_BLANKS};
+                                   PEER_FEATURE_ENGINES | PEER_FEATURE_BLANKS |
+                                   PEER_FEATURE_ENDS};
     uint8_t ephemeral[HANDSHAKE_EPHEMERAL_BYTES];
     struct hub_link *l;
 

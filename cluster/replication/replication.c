@@ -65,6 +65,7 @@ struct replication_peer *replication_open(struct replication *r,
     peer->had = hello->have;
     peer->told = *told;
     peer->blanks = (hello->features & PEER_FEATURE_BLANKS) != 0;
+    peer->ends = (hello->features & PEER_FEATURE_ENDS) != 0;
     peer->engines = (hello->features & PEER_FEATURE_ENGINES) != 0;
     if (!peer->engines) {
         vector_remove_partitions(&peer->told); /* it skipped them in HELLO */

@@ -58,6 +58,8 @@ struct replication_record {
     struct bytes bytes;
     struct bytes
         stand_in; /* of a blank record, for an older peer; else empty */
+    /* Edits a copy of `bytes` for an older peer; NULL: it has no end mark. */
+    void (*remove_end)(uint8_t *record, size_t len);
 };
 
 /* Holes that are asked for at once. */

@@ -172,24 +172,18 @@ struct giving {
 static bool give(void *context, const struct replication_record *record)
 {
     struct giving *g = context;
-    struct bytes bytes = replication_record_for(g->peer, record);
-    uint8_t *room;
 
     g->next_place = record->place + 1;
-    g->read_bytes += bytes.len;
+    g->read_bytes += record->bytes.len;
     if (record->origin != g->fetch->origin ||
         record->sequence <= g->fetch->after) {
         return true;
     }
     g->done = record->sequence >= g->fetch->until ||
               g->writer.out->len >= FETCHED_BYTES_MAX;
-    if (record->sequence <= g->fetch->until) {
-        room = peer_events_add(&g->writer, bytes.len);
-        if (room == NULL) {
-            g->done = true;
-        } else {
-            memcpy(room, bytes.data, bytes.len);
-        }
+    if (record->sequence <= g->fetch->until &&
+        !replication_record_add(g->peer, record, &g->writer)) {
+        g->done = true;
     }
     return !g->done;
 }

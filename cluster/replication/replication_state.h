@@ -95,6 +95,7 @@ struct replication_peer {
     struct replication_gap gaps[REPLICATION_GAPS_MAX]; /* not behind us */
     size_t gap_count;
     bool blanks;          /* it has PEER_FEATURE_BLANKS */
+    bool ends;            /* it has PEER_FEATURE_ENDS */
     bool engines;         /* it has PEER_FEATURE_ENGINES */
     bool told_partitions; /* `told` may list some */
     bool outdated;        /* that was reported */
@@ -364,11 +365,23 @@ void replication_repair_fetch(struct replication *r,
 void replication_repair_close(struct replication *r,
                               const struct replication_peer *peer);
 
-/* The record in a form that the peer can read. */
-static inline struct bytes replication_record_for(
-    const struct replication_peer *peer, const struct replication_record *r)
+/* Add the record in a form that the peer can read. False: there is no room. */
+static inline bool replication_record_add(const struct replication_peer *peer,
+                                          const struct replication_record *r,
+                                          struct peer_events_writer *writer)
 {
-    return r->stand_in.len > 0 && !peer->blanks ? r->stand_in : r->bytes;
+    bool replaced = r->stand_in.len > 0 && !peer->blanks;
+    struct bytes bytes = replaced ? r->stand_in : r->bytes;
+    uint8_t *room = peer_events_add(writer, bytes.len);
+
+    if (room == NULL) {
+        return false;
+    }
+    memcpy(room, bytes.data, bytes.len);
+    if (r->remove_end != NULL && !peer->ends && !replaced) {
+        r->remove_end(room, bytes.len);
+    }
+    return true;
 }
 
 #endif

@@ -109,9 +109,6 @@ static bool pass(struct stream_walk *w, const struct replication_record *record)
 
 static bool add(struct stream_walk *w, const struct replication_record *record)
 {
-    struct bytes bytes = replication_record_for(w->peer, record);
-    uint8_t *room;
-
     if (!w->writing) {
         buffer_clear(&w->replication->scratch);
         peer_events_begin(&w->writer, record->origin, &w->replication->scratch);
@@ -121,11 +118,9 @@ static bool add(struct stream_walk *w, const struct replication_record *record)
         w->sent_before = vector_get(&w->peer->sent, record->origin);
         w->first_place = record->place;
     }
-    room = peer_events_add(&w->writer, bytes.len);
-    if (room == NULL) {
+    if (!replication_record_add(w->peer, record, &w->writer)) {
         return false;
     }
-    memcpy(room, bytes.data, bytes.len);
     (void)vector_set(&w->peer->sent, record->origin, record->sequence);
     return true;
 }

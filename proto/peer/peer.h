@@ -85,6 +85,9 @@ enum peer_kind {
 /* It reads blank records. Any other peer gets stand-ins for them. */
 #define PEER_FEATURE_BLANKS UINT64_C(16)
 
+/* It reads records that end a stream. Any other peer gets them unmarked. */
+#define PEER_FEATURE_ENDS UINT64_C(32)
+
 /* Who the sender is. Both vectors are without a floor (VECTOR_FLOOR), which is
  * each node's own. */
 struct peer_hello {

@@ -31,12 +31,14 @@
 /* The format that is written, and the oldest that log_open() migrates. A log
  * has LOG_FORMAT_ENGINE only while it lists a partition of an engine, so that a
  * node without sources can go back to an earlier release. For the same reason
- * it has LOG_FORMAT_JOURNAL only from its first append until it is closed, and
- * LOG_FORMAT_BLANK only from its first blank record. */
+ * it has LOG_FORMAT_JOURNAL only from its first append until it is closed,
+ * LOG_FORMAT_BLANK only from its first blank record, and LOG_FORMAT_END only
+ * from its first record that ends a stream. */
 #define LOG_FORMAT_VERSION 2
 #define LOG_FORMAT_ENGINE 3
 #define LOG_FORMAT_JOURNAL 4
 #define LOG_FORMAT_BLANK 5
+#define LOG_FORMAT_END 6
 #define LOG_FORMAT_OLDEST 1
 
 #define LOG_PAGE_BYTES_MAX (256 * 1024)

@@ -26,6 +26,7 @@ struct batch_size {
     uint64_t pages; /* new ones in LMDB, at most; without COPIED_PAGES */
     bool too_large;
     uint8_t blank; /* not 0: one is blank */
+    bool end;      /* one ends a stream */
 };
 
 static struct batch_size measure(const struct log *log,
@@ -42,6 +43,7 @@ static struct batch_size measure(const struct log *log,
 
         size.record_bytes += len;
         size.blank |= events[n]->blank;
+        size.end |= events[n]->end;
         if (NODE_HEAD_BYTES + len <= half) {
             leaf_bytes += NODE_HEAD_BYTES + len;
         } else {
@@ -153,7 +155,9 @@ static int store(struct log *log,
 
     /* Only a transaction changes the format. */
     log->format.blank |= size.blank != 0;
-    if (has_room && log->format.journal && !f->moves && size.blank == 0) {
+    log->format.end |= size.end;
+    if (has_room && log->format.journal && !f->moves && size.blank == 0 &&
+        (!size.end || log->format.end_stored)) {
         error = log_journal_write(log, f->events, f->count, size.record_bytes);
         log->journaling.pages += error == 0 ? size.pages : 0;
     } else if (has_room) {

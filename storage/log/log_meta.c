@@ -258,8 +258,10 @@ bool log_meta_format(struct log *log,
         return false;
     }
     log->format.blank |= *ret == LOG_FORMAT_BLANK;
-    if (*ret == LOG_FORMAT_BLANK && (!get_u64(log, txn, KEY_BASE_FORMAT, ret) ||
-                                     *ret >= LOG_FORMAT_BLANK)) {
+    log->format.end |= *ret == LOG_FORMAT_END;
+    if ((*ret == LOG_FORMAT_BLANK || *ret == LOG_FORMAT_END) &&
+        (!get_u64(log, txn, KEY_BASE_FORMAT, ret) ||
+         *ret >= LOG_FORMAT_BLANK)) {
         return false;
     }
     if (*ret != LOG_FORMAT_JOURNAL) {
@@ -288,11 +290,12 @@ int log_meta_load(struct log *log, MDB_txn *txn, struct why *why)
                        "changed",
                        log->dir,
                        (unsigned long long)format,
-                       LOG_FORMAT_BLANK);
+                       LOG_FORMAT_END);
     }
     log->format.opened = (unsigned)format;
     log->format.engine = format == LOG_FORMAT_ENGINE;
     log->format.journal = log->journal.start.place > 0;
+    log->format.end_stored = log->format.end;
     if (!load_identity(log, txn) ||
         !get_u64(log, txn, KEY_PLACE, &log->last_place) ||
         !load_vector(log, txn) || !load_pruned(log, txn) ||
@@ -337,6 +340,7 @@ int log_meta_save_format(struct log *log,
                          const struct journal_start *journal)
 {
     uint64_t format = engine ? LOG_FORMAT_ENGINE : LOG_FORMAT_VERSION;
+    bool raised = log->format.blank || log->format.end;
     MDB_val key = text_val(KEY_JOURNAL);
     int error = journal != NULL ? save_journal(log, txn, format, journal)
                                 : mdb_del(txn, log->meta, &key, NULL);
@@ -344,17 +348,21 @@ int log_meta_save_format(struct log *log,
     if (error == 0 || error == MDB_NOTFOUND) {
         error = put_u64(log,
                         txn,
-                        log->format.blank ? KEY_BASE_FORMAT : KEY_FORMAT,
+                        raised ? KEY_BASE_FORMAT : KEY_FORMAT,
                         journal != NULL ? LOG_FORMAT_JOURNAL : format);
     }
-    return error == 0 && log->format.blank
-               ? put_u64(log, txn, KEY_FORMAT, LOG_FORMAT_BLANK)
+    return error == 0 && raised
+               ? put_u64(log,
+                         txn,
+                         KEY_FORMAT,
+                         log->format.end ? LOG_FORMAT_END : LOG_FORMAT_BLANK)
                : error;
 }
 
-int log_meta_allow_blanks(struct log *log, MDB_txn *txn)
+int log_meta_allow(struct log *log, MDB_txn *txn, bool blank, bool end)
 {
-    log->format.blank = true;
+    log->format.blank |= blank;
+    log->format.end |= end;
     return log_meta_save_format(log,
                                 txn,
                                 log->format.engine,

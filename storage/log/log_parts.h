@@ -30,6 +30,8 @@ struct log_formats {
     bool engine;     /* LOG_FORMAT_ENGINE is on disk */
     bool journal;    /* LOG_FORMAT_JOURNAL is */
     bool blank;      /* LOG_FORMAT_BLANK is, or is to be written */
+    bool end;        /* the same for LOG_FORMAT_END, which allows blanks too */
+    bool end_stored; /* it is on disk, so the journal may have such records */
 };
 
 /* The journal's file, and what its records need in LMDB (log_journal.c). */

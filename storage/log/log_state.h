@@ -143,9 +143,9 @@ int log_meta_save_format(struct log *log,
                          bool engine,
                          const struct journal_start *journal);
 
-/* Write LOG_FORMAT_BLANK, in a transaction of log_flush_begin() that writes a
- * blank record. */
-int log_meta_allow_blanks(struct log *log, MDB_txn *txn);
+/* Raise the format, in a transaction of log_flush_begin() that writes a blank
+ * record, or one that ends a stream. */
+int log_meta_allow(struct log *log, MDB_txn *txn, bool blank, bool end);
 
 /* Read the format and, of LOG_FORMAT_JOURNAL, where the journal starts; the
  * number is then that of the format without it. False: damaged. */

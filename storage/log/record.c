@@ -10,6 +10,7 @@
 
 #define RECORD_VERSION 1
 #define RECORD_CHECKSUM_BYTES 8
+#define RECORD_FLAGS_OFFSET 2
 #define RECORD_FLAG_KEY 1
 #define RECORD_FLAG_GONE 2
 #define RECORD_FLAG_TIME 4
@@ -184,6 +185,15 @@ struct bytes record_encode_stand_in(const struct record *record,
     }
     record_encode(&event, out);
     return bytes_of(out, record_len(&event));
+}
+
+void record_remove_end(uint8_t *record, size_t len)
+{
+    size_t body_len = len - RECORD_CHECKSUM_BYTES;
+
+    check(len > RECORD_OVERHEAD_BYTES);
+    record[RECORD_FLAGS_OFFSET] &= (uint8_t)~RECORD_FLAG_END;
+    (void)put_u64(record + body_len, hash_checksum(bytes_of(record, body_len)));
 }
 
 /* Split the checksum off the end and compare it; `body` is what is before. */

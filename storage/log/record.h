@@ -81,6 +81,10 @@ struct bytes record_encode_blank(const struct record *record,
 struct bytes record_encode_stand_in(const struct record *record,
                                     uint8_t out[RECORD_BLANK_BYTES_MAX]);
 
+/* Remove the end mark from an intact record, so that releases before log format
+ * 6 can read it. */
+void record_remove_end(uint8_t *record, size_t len);
+
 /* Write record_len() bytes. */
 void record_encode(const struct event *event, uint8_t *out);
 

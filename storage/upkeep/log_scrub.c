@@ -121,7 +121,8 @@ static int scrub(struct scrub_step *s, size_t blocks_max)
         mdb_txn_abort(txn);
         return 0;
     }
-    return log_txn_end(txn, error ? error : log_meta_allow_blanks(s->log, txn));
+    return log_txn_end(
+        txn, error ? error : log_meta_allow(s->log, txn, true, false));
 }
 
 int log_scrub_step(struct log *log, struct log_scrub *pass, struct why *why)

@@ -6,6 +6,7 @@
 #include "base/event/vector.h"
 #include "storage/log/log.h"
 #include "storage/log/log_seek.h"
+#include "storage/log/log_state.h"
 #include "storage/log/log_visible.h"
 #include "storage/log/log_window.h"
 #include "storage/upkeep/log_repair.h"
@@ -700,6 +701,31 @@ TAP_CASE(what_is_set_aside_is_bounded)
     expect_whole(log, 12);
     fixture_close(log);
     tap_equal(set_aside_count(dir), 4);
+}
+
+/* This node got the event without its mark, from a peer of an older release. */
+TAP_CASE(a_repair_that_brings_the_first_end_mark_raises_the_format)
+{
+    const char *dir = fixture_of_ten();
+    struct event *event = fixture_event(1005, 100);
+    uint8_t bytes[256];
+    const struct bytes record = bytes_of(bytes, record_len(event));
+    struct holes holes;
+    struct log *log;
+
+    event->end = true;
+    record_encode(event, bytes);
+    event_unref(event);
+    flip(dir, 1005);
+    log = fixture_open(dir);
+    holes = find_holes(log);
+    tap_check(!log->format.end);
+    tap_equal(log_repair(log, &holes.all[0], &record, 1, NULL), 1);
+    fixture_close(log);
+    log = fixture_open(dir);
+    tap_check(log->format.end_stored);
+    expect_whole(log, 10);
+    fixture_close(log);
 }
 
 TAP_MAIN()

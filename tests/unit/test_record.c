@@ -215,7 +215,7 @@ TAP_CASE(record_decode_does_not_guess_at_unknown_flags)
     struct encoded e = small();
     struct record r;
 
-    e.data[2] = 32;
+    e.data[2] = 64;
     seal(&e);
     tap_equal(decode(&e, &r), RC_UNSUPPORTED);
 }
@@ -387,6 +387,31 @@ TAP_CASE(record_has_a_time_only_with_an_engines_sequence)
     e.data[RECORD_NAME_OFFSET + RECORD_NAME_BYTES - 1] &= 0x7f;
     seal(&e);
     tap_equal(decode(&e, &r), RC_CORRUPT);
+}
+
+TAP_CASE(a_blank_record_keeps_the_end_mark_and_a_stand_in_does_not)
+{
+    struct event *in = event(bytes_text("/default/a"), bytes_text("\"one\""));
+    const struct encoded plain = small();
+    uint8_t blank[RECORD_BLANK_BYTES_MAX];
+    uint8_t stand_in[RECORD_BLANK_BYTES_MAX];
+    struct encoded e;
+    struct record r;
+
+    in->end = true;
+    e = encoded(in);
+    tap_equal(decode(&e, &r), 0);
+    tap_check(r.end);
+    tap_equal(
+        record_decode(record_encode_blank(&r, EVENT_BLANK_ERASED, blank), &r),
+        0);
+    tap_check(r.end && r.blank == EVENT_BLANK_ERASED);
+    tap_equal(record_decode(record_encode_stand_in(&r, stand_in), &r), 0);
+    tap_check(r.gone && !r.end);
+
+    record_remove_end(e.data, e.len);
+    tap_check(
+        bytes_equal(bytes_of(e.data, e.len), bytes_of(plain.data, plain.len)));
 }
 
 TAP_MAIN()

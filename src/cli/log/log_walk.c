@@ -39,6 +39,9 @@ static void add_line(struct log_walk *w, uint64_t place, const struct record *r)
                   time);
     say_quote(r->channel, &w->page);
     buffer_printf(&w->page, ",\"bytes\":%zu", r->content.len);
+    if (r->end) {
+        buffer_text(&w->page, ",\"end\":true");
+    }
     if (w->content) {
         buffer_text(&w->page, ",\"content\":");
         say_quote(r->content, &w->page);

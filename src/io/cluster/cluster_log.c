@@ -144,6 +144,9 @@ static bool give(uint64_t place, const struct record *record, void *context)
     if (record->blank != EVENT_NOT_BLANK) {
         given.stand_in = record_encode_stand_in(record, room);
     }
+    if (record->end) {
+        given.remove_end = record_remove_end;
+    }
     return r->visit(r->visitor, &given);
 }
 
