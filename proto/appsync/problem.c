@@ -85,6 +85,11 @@ static const struct problem_row table[PROBLEM_COUNT] = {
         ALIKE(400,
               "BadRequestException",
               "The line is UTF-16 or UTF-32: send NDJSON in UTF-8"),
+    [PROBLEM_END_MISPLACED] =
+        ALIKE(400,
+              "BadRequestException",
+              "end can be in the query once, and only for NDJSON with channel "
+              "in the query: otherwise put it in the body of a publish"),
     [PROBLEM_KEYS_MALFORMED] =
         ALIKE(400,
               "BadRequestException",

@@ -37,6 +37,7 @@ enum problem {
     PROBLEM_EVENT_TOO_LARGE,
     PROBLEM_EVENT_TOO_DEEP,
     PROBLEM_LINE_ENCODING,
+    PROBLEM_END_MISPLACED,
     PROBLEM_KEYS_MALFORMED, /* idempotency keys */
     PROBLEM_BODY_TOO_LARGE,
     PROBLEM_KEY_ENDED, /* while what it allowed was open */

@@ -205,12 +205,16 @@ libnode_a_SOURCES = \
 	%D%/http/http_parser.h \
 	%D%/http/http_query.c \
 	%D%/http/http_query.h \
+	%D%/http/line_end.c \
+	%D%/http/line_end.h \
 	%D%/http/line_queue.c \
 	%D%/http/line_queue.h \
 	%D%/http/line_request.c \
 	%D%/http/line_request.h \
 	%D%/http/line_response.c \
 	%D%/http/line_response.h \
+	%D%/http/line_slots.c \
+	%D%/http/line_slots.h \
 	%D%/http/upgrade.c \
 	%D%/http/upgrade.h \
 	%D%/mode/key_set.c \

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* NDJSON requests of clients that do not read while they send. */
+/* NDJSON requests: clients that do not read while they send, and end=true. */
 #include "tests/lib/shard_talk.h"
 #include "tests/lib/tap.h"
 
@@ -9,7 +9,10 @@
 #define CHUNKED SIZE_MAX
 #define END "\r\n0\r\n\r\n"
 
-static void begin(struct shard_peer *p, const char *fields, size_t len)
+static void begin_with(struct shard_peer *p,
+                       const char *query,
+                       const char *fields,
+                       size_t len)
 {
     char framing[64] = "Transfer-Encoding: chunked";
     char text[2048];
@@ -19,13 +22,19 @@ static void begin(struct shard_peer *p, const char *fields, size_t len)
     }
     (void)snprintf(text,
                    sizeof(text),
-                   "POST /event?channel=/default/a HTTP/1.1\r\nHost: h\r\n"
+                   "POST /event?channel=/default/a%s HTTP/1.1\r\nHost: h\r\n"
                    "Content-Type: application/x-ndjson\r\nx-api-key: %s\r\n"
                    "%s%s\r\n\r\n",
+                   query,
                    p->world->key,
                    fields,
                    framing);
     shard_peer_send(p, text);
+}
+
+static void begin(struct shard_peer *p, const char *fields, size_t len)
+{
+    begin_with(p, "", fields, len);
 }
 
 static void pass(struct shard_world *w, uint64_t ms)
@@ -278,6 +287,179 @@ HTTP_CASE(a_body_that_ends_early_gets_its_results_and_an_error)
     shard_peer_end(p, false);
     tap_equal(count_of(read_all(p), "body is incomplete"), 1);
     tap_equal(w->log_count, 2);
+}
+
+#define ENDING "&end=true"
+#define CONFIRMED "{\"failed\":[],\"successful\":[],\"end\":true}\n"
+
+/* `wanted` has each event and a space, with a full stop for an end mark. */
+static void expect_log(const struct shard_world *w, const char *wanted)
+{
+    struct buffer text;
+
+    buffer_init(&text, 1024);
+    for (size_t i = 0; i < w->log_count; i++) {
+        buffer_append(&text, w->log[i]->content);
+        buffer_text(&text, w->log[i]->end ? ". " : " ");
+    }
+    tap_equal_text(buffer_view(&text), wanted);
+    buffer_done(&text);
+}
+
+/* The response has `results` lines with an identifier, and then `last`. */
+static void expect_response(struct shard_peer *p,
+                            size_t results,
+                            const char *last)
+{
+    struct bytes got;
+
+    pass(p->world, 500);
+    got = shard_peer_take(p);
+    tap_check(bytes_ends_with(got, bytes_text(END)));
+    tap_equal(count_of(got, "\"identifier\""), results);
+    tap_equal(count_of(got, last), 1);
+    tap_equal(count_of(got, CONFIRMED), strcmp(last, CONFIRMED) == 0);
+}
+
+HTTP_CASE(the_last_line_gets_the_mark_however_slow_the_log_is)
+{
+    begin_with(p, ENDING, "", 8);
+    shard_peer_send(p, "1\n2\n3\n\n\n");
+    shard_world_wait(w, 1000);
+    expect_response(p, 3, CONFIRMED);
+    begin_with(p, ENDING, "", 3);
+    shard_peer_send(p, "4\n5");
+    expect_response(p, 2, CONFIRMED);
+    expect_log(w, "1 2 3. 4 5. ");
+}
+
+HTTP_CASE(a_line_is_held_for_less_than_25_ms)
+{
+    begin_with(p, ENDING, "", CHUNKED);
+    shard_peer_send(p, "2\r\n1\n\r\n");
+    shard_world_settle(w);
+    shard_world_wait(w, 10);
+    shard_peer_send(p, "2\r\n\n2\r\n");
+    shard_world_settle(w);
+    expect_log(w, "");
+    shard_world_wait(w, 14);
+    shard_world_settle(w);
+    expect_log(w, "1 ");
+    shard_peer_send(p, "1\r\n\n\r\n");
+    shard_world_settle(w);
+    shard_world_wait(w, 10);
+    shard_peer_send(p, "0\r\n\r\n");
+    expect_response(p, 2, CONFIRMED);
+    expect_log(w, "1 2. ");
+}
+
+HTTP_CASE(a_null_ends_the_stream_if_no_line_is_held)
+{
+    begin_with(p, ENDING, "", CHUNKED);
+    shard_peer_send(p, "2\r\n1\n\r\n");
+    pass(w, 100);
+    shard_peer_send(p, "0\r\n\r\n");
+    expect_response(p, 1, CONFIRMED);
+    begin_with(p, ENDING, "", CHUNKED);
+    shard_peer_send(p, "0\r\n\r\n");
+    expect_response(p, 0, CONFIRMED);
+    begin_with(p, ENDING, "", 0);
+    expect_response(p, 0, CONFIRMED);
+    expect_log(w, "1 null. null. null. ");
+}
+
+HTTP_CASE(a_failed_line_leaves_the_stream_open)
+{
+    static const char *const bodies[] = {"{\n1\n2\n", "3\n{\n4\n", "5\n6\n{\n"};
+
+    for (size_t i = 0; i < 3; i++) {
+        begin_with(p, ENDING, "", 6);
+        shard_peer_send(p, bodies[i]);
+        expect_response(p, 2, "because a line failed");
+    }
+    /* This failure is known only after the whole body has arrived. */
+    w->log_refuses = true;
+    begin_with(p, ENDING, "", 4);
+    shard_peer_send(p, "7\n8\n");
+    shard_world_wait(w, 100);
+    shard_world_commit(w);
+    w->log_refuses = false;
+    expect_response(p, 1, "because a line failed");
+    expect_log(w, "1 2 3 4 5 6 8 ");
+}
+
+HTTP_CASE(a_null_that_fails_is_the_last_line_of_the_response)
+{
+    w->log_refuses = true;
+    begin_with(p, ENDING, "", 0);
+    expect_response(p, 0, "\"errors\"");
+}
+
+SHARD_CASE(a_body_that_breaks_off_publishes_its_lines_but_no_end)
+{
+    struct shard_peer *p = shard_world_connect(w);
+
+    begin_with(p, ENDING, "", 100);
+    shard_peer_send(p, "1\n2\n3");
+    shard_world_settle(w);
+    shard_peer_end(p, false);
+    expect_response(p, 2, "body is incomplete");
+    p = shard_world_connect(w);
+    begin_with(p, ENDING, "", CHUNKED);
+    shard_peer_send(p, "2\r\n4\n\r\nzz\r\n");
+    expect_response(p, 1, "stopped reading");
+    p = shard_world_connect(w);
+    begin_with(p, ENDING, "", CHUNKED);
+    shard_peer_send(p, "3\r\n5\n0\r\n");
+    pass(w, w->options.limits.request_timeout_ms + 100);
+    expect_response(p, 1, "timed out");
+    p = shard_world_connect(w);
+    begin_with(p, ENDING, "", CHUNKED);
+    shard_peer_send(p, "2\r\n6\n\r\n");
+    pass(w, w->options.limits.idle_timeout_ms + 100);
+    tap_check(p->closed);
+    expect_log(w, "1 2 4 5 6 ");
+}
+
+HTTP_CASE(the_held_line_and_the_end_wait_for_room)
+{
+    begin_with(p, ENDING, "", CHUNKED);
+    intake_add(&w->intake, w->intake.bytes_max);
+    shard_peer_send(p, "2\r\n1\n\r\n");
+    pass(w, 100);
+    shard_peer_send(p, "2\r\n2\n\r\n");
+    pass(w, 100);
+    expect_log(w, "");
+    intake_release(&w->intake, w->intake.bytes_max);
+    pass(w, 100);
+    intake_add(&w->intake, w->intake.bytes_max);
+    shard_peer_send(p, "0\r\n\r\n");
+    pass(w, 100);
+    expect_log(w, "1 2 ");
+    intake_release(&w->intake, w->intake.bytes_max);
+    expect_response(p, 2, CONFIRMED);
+    expect_log(w, "1 2 null. ");
+
+    intake_add(&w->intake, w->intake.bytes_max);
+    begin_with(p, ENDING, "", 0);
+    pass(w, w->options.limits.request_timeout_ms + 100);
+    intake_release(&w->intake, w->intake.bytes_max);
+    expect_response(p, 0, "timed out");
+    tap_equal(w->log_count, 3);
+}
+
+HTTP_CASE(a_long_body_has_one_mark)
+{
+    begin_with(p, ENDING, "", 2000);
+    for (int i = 0; i < 1000; i++) {
+        shard_peer_send(p, "1\n");
+    }
+    shard_world_wait(w, 100); /* fills every slot */
+    expect_response(p, 1000, CONFIRMED);
+    tap_equal(w->log_count, 1000);
+    for (size_t i = 0; i < w->log_count; i++) {
+        tap_equal(w->log[i]->end, i == 999);
+    }
 }
 
 TAP_MAIN()

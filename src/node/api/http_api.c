@@ -20,6 +20,7 @@
 #include "src/node/http/history.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/http/http_parser.h"
+#include "src/node/http/line_request.h"
 
 /* A body that nobody wants is read past, without being held, when it is no
  * longer than this: the connection can be kept then. And who has a key that is
@@ -150,7 +151,7 @@ static void judge(struct client *c, struct moment now)
 {
     struct http_body *body = http_request_incoming(c->request);
 
-    if (http_lines_asked(c->request)) {
+    if (line_request_asked(c->request)) {
         judge_lines(c, now);
     } else if (wants_body(c)) {
         http_answer_continue(c);

@@ -19,27 +19,18 @@
 #include "src/node/commit/publish.h"
 #include "src/node/common/intake.h"
 #include "src/node/http/http_answer.h"
-#include "src/node/http/http_query.h"
+#include "src/node/http/line_end.h"
 #include "src/node/http/line_request.h"
-#include "src/node/http/line_response.h"
-#include "src/node/mode/mode.h"
+#include "src/node/http/line_slots.h"
 
 #include <stdio.h>
 #include <string.h>
 
-/* Of lines that are not answered yet. */
-#define AWAITED_MAX 256
-#define AWAITED_BYTES_MAX ((size_t)2 << 20)
-
+#define REASON_CREDENTIAL "the credential was refused"
 #define BUSY_MS 10 /* before a line is offered again that found no room */
 
 /* What is parsed at once of the bytes that were read ahead. */
 #define AHEAD_STEP_BYTES ((size_t)64 * 1024)
-
-struct lines_slot {
-    size_t line_bytes;
-    struct buffer answer; /* len 0: there is none yet */
-};
 
 struct lines_errand {
     struct errand errand;
@@ -50,52 +41,16 @@ struct lines_errand {
     uint64_t retry_ms;           /* when to continue; MOMENT_NEVER */
     struct line_request request;
     struct line_response response;
-    uint64_t read_count;
-    uint64_t answered_count;
-    size_t awaited_bytes;
-    struct lines_slot slots[AWAITED_MAX + 1]; /* and why it has ended */
+    struct line_end end;
+    struct line_slots slots;
 };
-
-static bool is_event_path(struct bytes path)
-{
-    struct bytes id;
-
-    (void)api_id_take_path(&path, &id);
-    return bytes_equal_text(path, "/event");
-}
-
-bool http_lines_asked(const struct http_request *request)
-{
-    return bytes_equal_nocase(http_head_media_type(
-                                  http_request_field(request, "content-type")),
-                              LINE_RESPONSE_TYPE) &&
-           http_request_field(request, "ce-specversion").data == NULL &&
-           http_request_method(request) == HTTP_REQUEST_POST &&
-           is_event_path(http_request_path(request));
-}
-
-static struct lines_slot *slot_of(struct lines_errand *e, uint64_t number)
-{
-    return &e->slots[number % (AWAITED_MAX + 1)];
-}
-
-static struct buffer *next_slot(struct lines_errand *e, size_t line_bytes)
-{
-    struct lines_slot *slot = slot_of(e, e->read_count++);
-
-    slot->line_bytes = line_bytes;
-    e->awaited_bytes += line_bytes;
-    buffer_init(&slot->answer, LINE_QUEUE_LINE_BYTES_MAX);
-    return &slot->answer;
-}
 
 static void close_errand(struct client *c)
 {
     struct lines_errand *e = errand_of(c);
 
-    while (e->answered_count < e->read_count) {
-        buffer_done(&slot_of(e, e->answered_count++)->answer);
-    }
+    line_slots_done(&e->slots);
+    line_end_done(&e->end);
     line_request_done(&e->request);
     line_response_done(&e->response);
     c->duplex = false;
@@ -106,7 +61,8 @@ static size_t held(const struct client *c)
 {
     const struct lines_errand *e = errand_of(c);
 
-    return e->request.ahead.capacity + e->response.queue.bytes;
+    return e->request.ahead.capacity + e->end.line.capacity +
+           e->response.queue.bytes;
 }
 
 /* Whether less than so many quarters of the node's budget are in use. Reading
@@ -129,40 +85,6 @@ static bool is_full(const struct client *c)
                          (bytes > UNFINISHED_SMALL_BYTES && !is_within(c, 3)));
 }
 
-/* Send the answers whose turn has come; the last one ends the errand. */
-static void flush(struct client *c, struct moment now)
-{
-    struct lines_errand *e = errand_of(c);
-    struct lines_slot *slot;
-
-    if (line_request_takes_response(&e->request) || (is_full(c) && !e->ended)) {
-        line_response_start(&e->response, c, now);
-    }
-    while (e->answered_count < e->read_count &&
-           (slot = slot_of(e, e->answered_count))->answer.len > 0) {
-        buffer_u8(&slot->answer, '\n');
-        line_response_add(&e->response, c, buffer_view(&slot->answer));
-        buffer_done(&slot->answer);
-        e->awaited_bytes -= slot->line_bytes;
-        e->answered_count++;
-    }
-    if (line_response_flush(&e->response, c) && e->ended && !e->busy &&
-        e->answered_count == e->read_count && !e->complete) {
-        line_response_end(c);
-        e->complete = true;
-    }
-    if (e->complete && line_request_may_close(&e->request, c->out.len == 0)) {
-        close_errand(c);
-        c->keep_alive = c->keep_alive && !c->shard->draining;
-        http_answer_done(c, now);
-        client_send(c);
-        client_resume(c);
-    } else if (e->retry_ms != MOMENT_NEVER ||
-               e->request.look_ms != MOMENT_NEVER) {
-        client_timer_start(c, smaller(e->retry_ms, e->request.look_ms));
-    }
-}
-
 static void end_reading(struct client *c)
 {
     struct lines_errand *e = errand_of(c);
@@ -174,6 +96,61 @@ static void end_reading(struct client *c)
     client_wait_stop(c);
 }
 
+static bool must_wait(enum problem problem)
+{
+    return problem == PROBLEM_BUSY || problem == PROBLEM_PENDING ||
+           limit_is_rate(problem);
+}
+
+/* Give a line a slot, unless it is empty. With a problem it has none: it must
+ * wait, or its credential was refused before the end of the body. */
+static enum problem offer(struct client *c,
+                          struct bytes text,
+                          enum line_mark mark)
+{
+    struct lines_errand *e = errand_of(c);
+    struct bytes line = plain_text_trim(text);
+    struct bytes id = bytes_of(&e->slots.added_count, sizeof(uint64_t));
+    struct channel_name name = e->channel;
+    struct authorization auth;
+    enum problem problem;
+
+    if (line.len == 0) {
+        return PROBLEM_NONE;
+    }
+    auth.grant = NULL;
+    problem = plain_text_encoding(text) != NULL
+                  ? publish_refusal_malformed(c, PROBLEM_LINE_ENCODING)
+                  : http_publish_line(c, line, mark, id, &name, &auth);
+    if (must_wait(problem)) {
+        return problem;
+    }
+    c->pauses = 0;
+    if (problem == PROBLEM_NONE) {
+        (void)line_slots_add(&e->slots, line.len);
+    } else if (!e->ended && (problem == PROBLEM_UNAUTHORIZED ||
+                             problem == PROBLEM_TOKEN_ENDED)) {
+        return problem;
+    } else {
+        shard_count(c->shard, publishes_refused, 1);
+        publish_refusal_add(c, auth.grant, &name, problem);
+        answer_http_error(line_slots_add(&e->slots, 0), problem, NULL);
+        e->end.failed = true;
+    }
+    return PROBLEM_NONE;
+}
+
+static enum problem offer_held(struct client *c)
+{
+    struct line_end *end = &((struct lines_errand *)errand_of(c))->end;
+    enum problem problem = offer(c, buffer_view(&end->line), LINE_UNMARKED);
+
+    if (!must_wait(problem)) {
+        line_end_release(end);
+    }
+    return problem;
+}
+
 /* The rest is dropped, and a last line says why. */
 static void cut(struct client *c, enum problem problem, const char *reason)
 {
@@ -182,16 +159,38 @@ static void cut(struct client *c, enum problem problem, const char *reason)
 
     c->keep_alive = false;
     if (!e->ended || e->busy) {
+        /* If the held line gets no slot, it counts as unread. */
+        (void)offer_held(c);
+        line_end_done(&e->end);
         (void)snprintf(words.message,
                        sizeof(words.message),
                        "The server stopped reading: %s",
                        reason);
-        answer_http_error(next_slot(e, 0), problem, &words);
+        answer_http_error(line_slots_add(&e->slots, 0), problem, &words);
         e->busy = false;
         line_request_discard(&e->request, c->shard->now);
         end_reading(c);
         client_resume(c);
     }
+}
+
+/* With end=true: a new line takes the place of the held one. */
+static enum problem advance(struct client *c, struct bytes text)
+{
+    struct lines_errand *e = errand_of(c);
+    enum line_mark mark;
+    enum problem problem = PROBLEM_NONE;
+
+    if (e->end.state == LINE_END_DUE) {
+        text = line_end_last(&e->end, e->slots.added_count == 0, &mark);
+        if ((problem = offer(c, text, mark)) == PROBLEM_NONE) {
+            line_end_sent(&e->end, mark);
+        }
+    } else if (plain_text_trim(text).len > 0 &&
+               (problem = offer_held(c)) == PROBLEM_NONE) {
+        line_end_hold(&e->end, text, c->shard->now);
+    }
+    return problem;
 }
 
 /* The body holds a whole line. An empty one only shows that its sender lives.
@@ -200,40 +199,64 @@ static void take_line(struct client *c, struct moment now)
 {
     struct buffer *kept = &http_request_incoming(c->request)->kept;
     struct lines_errand *e = errand_of(c);
-    struct bytes line = plain_text_trim(buffer_view(kept));
-    struct bytes id = bytes_of(&e->read_count, sizeof(e->read_count));
-    struct channel_name name = e->channel;
-    struct authorization auth;
-    enum problem problem = PROBLEM_NONE;
+    enum problem problem = e->end.state == LINE_END_NONE
+                               ? offer(c, buffer_view(kept), LINE_UNMARKED)
+                               : advance(c, buffer_view(kept));
 
-    auth.grant = NULL;
-    if (line.len > 0) {
-        problem = plain_text_encoding(buffer_view(kept)) != NULL
-                      ? publish_refusal_malformed(c, PROBLEM_LINE_ENCODING)
-                      : http_publish_line(c, line, id, &name, &auth);
-    }
-    e->busy = problem == PROBLEM_BUSY || problem == PROBLEM_PENDING ||
-              limit_is_rate(problem);
+    e->busy = must_wait(problem);
     if (e->busy) {
         client_wait_start(c, CLIENT_WAIT_REQUEST, now);
         e->retry_ms = now.mono_ms + BUSY_MS;
         return;
     }
-    c->pauses = 0;
-    if ((problem == PROBLEM_UNAUTHORIZED || problem == PROBLEM_TOKEN_ENDED) &&
-        !e->ended) {
-        cut(c, problem, "the credential was refused");
-    } else if (problem != PROBLEM_NONE) {
-        shard_count(c->shard, publishes_refused, 1);
-        publish_refusal_add(c, auth.grant, &name, problem);
-        answer_http_error(next_slot(e, 0), problem, NULL);
-    } else if (line.len > 0) {
-        (void)next_slot(e, line.len);
+    if (problem != PROBLEM_NONE) {
+        cut(c, problem, REASON_CREDENTIAL);
     }
     buffer_trim(kept, UNFINISHED_SMALL_BYTES / 2);
     client_wait_stop(c);
     if (!e->ended) {
         client_wait_start(c, CLIENT_WAIT_IDLE, now);
+    }
+}
+
+static bool is_answered(const struct lines_errand *e)
+{
+    return e->ended && !e->busy && line_slots_empty(&e->slots);
+}
+
+/* Send the answers whose turn has come; the last one ends the errand. */
+static void flush(struct client *c, struct moment now)
+{
+    struct lines_errand *e = errand_of(c);
+    uint64_t due_ms;
+
+    if (line_request_takes_response(&e->request) || (is_full(c) && !e->ended)) {
+        line_response_start(&e->response, c, now);
+    }
+    line_slots_send(&e->slots, &e->response, c);
+    if (e->end.state == LINE_END_WAITING && is_answered(e)) {
+        e->end.state = LINE_END_DUE;
+        take_line(c, now);
+        line_slots_send(&e->slots, &e->response, c);
+    }
+    if (e->end.state == LINE_END_LINE && is_answered(e)) {
+        line_end_report(&e->end, line_slots_add(&e->slots, 0));
+        line_slots_send(&e->slots, &e->response, c);
+    }
+    if (line_response_flush(&e->response, c) && is_answered(e) &&
+        !e->complete) {
+        line_response_end(c);
+        e->complete = true;
+    }
+    due_ms = smaller(smaller(e->retry_ms, e->request.look_ms), e->end.due_ms);
+    if (e->complete && line_request_may_close(&e->request, c->out.len == 0)) {
+        close_errand(c);
+        c->keep_alive = c->keep_alive && !c->shard->draining;
+        http_answer_done(c, now);
+        client_send(c);
+        client_resume(c);
+    } else if (due_ms != MOMENT_NEVER) {
+        client_timer_start(c, due_ms);
     }
 }
 
@@ -267,9 +290,8 @@ static bool takes_lines(const struct client *c)
 {
     const struct lines_errand *e = errand_of(c);
 
-    return !e->ended && !e->busy &&
-           e->read_count - e->answered_count < AWAITED_MAX &&
-           e->awaited_bytes < AWAITED_BYTES_MAX && !is_full(c);
+    return !e->ended && !e->busy && line_slots_have_room(&e->slots) &&
+           !is_full(c);
 }
 
 /* The sender's timeouts do not run while it waits for the node. */
@@ -333,14 +355,14 @@ static void answer(struct client *c,
                    struct moment now,
                    const struct publish *publish)
 {
+    struct lines_errand *e = errand_of(c);
     uint64_t number;
 
     if (c->state != CLIENT_CLOSING) {
         memcpy(&number, publish->id, sizeof(number));
         shard_count(
             c->shard, publishes_refused, publish->problem != PROBLEM_NONE);
-        publish_print(
-            publish, bytes_of(NULL, 0), &slot_of(errand_of(c), number)->answer);
+        line_end_result(&e->end, publish, line_slots_result(&e->slots, number));
         flush(c, now);
     }
 }
@@ -352,6 +374,17 @@ static void on_timer(struct client *c, struct moment now)
     if (!line_request_look(&e->request, now, c->in.len > 0)) {
         client_abort(c);
         return;
+    }
+    if (e->end.due_ms <= now.mono_ms) {
+        /* After the end of the body, the held line is known to be the last. */
+        enum problem problem = e->ended ? PROBLEM_NONE : offer_held(c);
+
+        e->end.due_ms = MOMENT_NEVER;
+        if (must_wait(problem)) {
+            e->end.due_ms = now.mono_ms + BUSY_MS;
+        } else if (problem != PROBLEM_NONE) {
+            cut(c, problem, REASON_CREDENTIAL);
+        }
     }
     if (e->retry_ms <= now.mono_ms) {
         e->retry_ms = MOMENT_NEVER;
@@ -432,19 +465,11 @@ static const struct protocol protocol = {
 
 enum problem http_lines(struct client *client, struct moment now)
 {
-    struct authorization auth;
     struct channel_name channel;
     struct lines_errand *e;
-    enum problem problem = http_query_channel(client, RIGHT_PUBLISH, &channel);
+    bool end = false;
+    enum problem problem = http_publish_line_query(client, &channel, &end);
 
-    if (problem == PROBLEM_NONE && channel.len > 0) {
-        problem = authorize_ask(client,
-                                &(struct mode_ask){.right = RIGHT_PUBLISH,
-                                                   .channel = &channel,
-                                                   .early = true,
-                                                   .streamed = true},
-                                &auth);
-    }
     if (problem != PROBLEM_NONE) {
         return problem;
     }
@@ -459,7 +484,12 @@ enum problem http_lines(struct client *client, struct moment now)
     line_request_init(&e->request, client, now);
     line_response_init(&e->response);
     client->duplex = true;
+    line_end_init(
+        &e->end, end, http_request_incoming(client->request)->kept.cap);
     client_wait_start(client, CLIENT_WAIT_IDLE, now);
+    if (e->request.unread == 0) {
+        end_reading(client);
+    }
     flush(client, now);
     return PROBLEM_NONE;
 }

@@ -10,16 +10,10 @@
 #include "base/moment.h"
 #include "proto/appsync/problem.h"
 
-#include <stdbool.h>
-
 struct client;
-struct http_request;
 
-/* By a head that stands. */
-bool http_lines_asked(const struct http_request *request);
-
-/* Take over a request that was admitted and whose body is to come, and begin
- * its answer; or return what is wrong with its query. */
+/* Take over a request that was admitted and whose body is to come or is empty,
+ * and begin its answer; or return what is wrong with its query. */
 enum problem http_lines(struct client *client, struct moment now);
 
 #endif

@@ -12,6 +12,7 @@
 #include "src/node/client/shard_state.h"
 #include "src/node/handler/handler_publish.h"
 #include "src/node/http/http_answer.h"
+#include "src/node/http/http_query.h"
 #include "src/node/mode/mode.h"
 
 /* Put what the field says into the message, which has said nothing of it. */
@@ -111,6 +112,7 @@ enum problem http_publish(struct client *client, struct moment now)
 
 enum problem http_publish_line(struct client *c,
                                struct bytes line,
+                               enum line_mark mark,
                                struct bytes id,
                                struct channel_name *name,
                                struct authorization *auth)
@@ -121,6 +123,7 @@ enum problem http_publish_line(struct client *c,
     if (name->len > 0) {
         client_msg_clear(&msg);
         msg.events[msg.event_count++] = line;
+        msg.end = mark != LINE_UNMARKED;
     } else {
         problem = client_msg_parse_publish(
             line,
@@ -145,6 +148,30 @@ enum problem http_publish_line(struct client *c,
         problem = limit_publish(c, auth, name, &msg, LIMITER_TRY);
     }
     msg.id = id;
-    return problem != PROBLEM_NONE ? problem
-                                   : handler_publish(c, auth, name, &msg);
+    if (problem != PROBLEM_NONE) {
+        return problem;
+    }
+    return mark == LINE_CLOSING ? handler_publish_closing(c, auth, name, &msg)
+                                : handler_publish(c, auth, name, &msg);
+}
+
+enum problem http_publish_line_query(struct client *c,
+                                     struct channel_name *ret_channel,
+                                     bool *ret_end)
+{
+    struct authorization auth;
+    enum problem problem = http_query_channel(c, RIGHT_PUBLISH, ret_channel);
+
+    if (problem == PROBLEM_NONE) {
+        problem = http_query_end(c, ret_channel->len > 0, ret_end);
+    }
+    if (problem != PROBLEM_NONE || ret_channel->len == 0) {
+        return problem;
+    }
+    return authorize_ask(c,
+                         &(struct mode_ask){.right = RIGHT_PUBLISH,
+                                            .channel = ret_channel,
+                                            .early = true,
+                                            .streamed = true},
+                         &auth);
 }

@@ -7,6 +7,7 @@
 #include "base/moment.h"
 #include "proto/appsync/channel_name.h"
 #include "proto/appsync/problem.h"
+#include "src/node/http/line_end.h"
 
 struct authorization;
 struct client;
@@ -19,11 +20,17 @@ enum problem http_publish(struct client *client, struct moment now);
 
 /* The same for one line of an NDJSON request, whose response carries `id`. If
  * `name` is empty, the line is a whole request and sets it; otherwise the line
- * is one event. `auth` is set once the line is well formed. */
+ * is one event, with `mark`. `auth` is set once the line is well formed. */
 enum problem http_publish_line(struct client *c,
                                struct bytes line,
+                               enum line_mark mark,
                                struct bytes id,
                                struct channel_name *name,
                                struct authorization *auth);
+
+/* Read the query of an NDJSON request, and authorize its channel, if any. */
+enum problem http_publish_line_query(struct client *c,
+                                     struct channel_name *ret_channel,
+                                     bool *ret_end);
 
 #endif

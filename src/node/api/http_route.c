@@ -11,6 +11,7 @@
 #include "src/node/api/erasure_api.h"
 #include "src/node/api/http_admin.h"
 #include "src/node/api/http_cloudevents.h"
+#include "src/node/api/http_lines.h"
 #include "src/node/api/http_publish.h"
 #include "src/node/api/http_token.h"
 #include "src/node/api/presence_api.h"
@@ -22,6 +23,8 @@
 #include "src/node/http/event_stream.h"
 #include "src/node/http/history.h"
 #include "src/node/http/http_answer.h"
+#include "src/node/http/http_query.h"
+#include "src/node/http/line_request.h"
 #include "src/node/http/upgrade.h"
 #include "src/node/monitor/explain/explain_api.h"
 #include "src/node/monitor/health/stats.h"
@@ -71,6 +74,16 @@ static enum problem realtime(struct client *c, struct moment now)
 
 static enum problem publish(struct client *c, struct moment now)
 {
+    if (http_request_query(c->request).len > 0) {
+        bool end;
+        /* Only an NDJSON request without a body comes here. */
+        enum problem problem =
+            http_query_end(c, line_request_asked(c->request), &end);
+
+        if (problem != PROBLEM_NONE || end) {
+            return problem != PROBLEM_NONE ? problem : http_lines(c, now);
+        }
+    }
     return http_cloudevents_asked(c->request) ? http_cloudevents(c, now)
                                               : http_publish(c, now);
 }

@@ -73,28 +73,30 @@ static void take_entry(struct shard *shard,
 {
     struct publish_item *item = &p->items[index];
     struct answer_outcome *outcome = &item->outcome;
+    bool dropped = entry->error.len == 0 && entry->payload.len == 0;
+    /* Readers wait for the end, so a null takes the mark of a dropped event. */
+    struct bytes payload =
+        dropped && item->event->end ? bytes_text("null") : entry->payload;
 
     if (entry->error.len > 0) {
         outcome->problem = PROBLEM_HANDLER_REFUSED;
         outcome->words = invocation_words(entry->error, bytes_of(NULL, 0));
         item->handled = PUBLISH_REJECTED;
-    } else if (entry->payload.len > CLIENT_MSG_EVENT_BYTES_MAX) {
+    } else if (payload.len > CLIENT_MSG_EVENT_BYTES_MAX) {
         outcome->problem = PROBLEM_EVENT_TOO_LARGE;
         item->handled = PUBLISH_OVERSIZED;
-    } else if (entry->payload.len == 0) {
+    } else if (payload.len == 0) {
         item->handled = PUBLISH_DROPPED;
     } else {
-        item->handled = same_value(entry->payload, item->event->content)
+        item->handled = same_value(payload, item->event->content)
                             ? PUBLISH_PASSED
                             : PUBLISH_CHANGED;
     }
-    if (outcome->problem != PROBLEM_NONE || entry->payload.len == 0) {
+    if (outcome->problem != PROBLEM_NONE || payload.len == 0) {
         handler_outcome_unstored(shard->handlers, item, shard->now.wall_ms);
     }
     shard_count(shard, handler_events_failed, outcome->problem != PROBLEM_NONE);
-    shard_count(shard,
-                handler_events_dropped,
-                outcome->problem == PROBLEM_NONE && entry->payload.len == 0);
+    shard_count(shard, handler_events_dropped, dropped);
     namespace_metrics_add(&shard->options,
                           p->metrics_slot,
                           namespace_handler_events_failed,
@@ -102,10 +104,10 @@ static void take_entry(struct shard *shard,
     namespace_metrics_add(&shard->options,
                           p->metrics_slot,
                           namespace_handler_events_dropped,
-                          item->handled == PUBLISH_DROPPED);
+                          dropped);
     publish_change(p,
                    index,
-                   outcome->problem == PROBLEM_NONE ? entry->payload
+                   outcome->problem == PROBLEM_NONE ? payload
                                                     : bytes_of(NULL, 0));
 }
 
@@ -352,10 +354,11 @@ static enum problem invoke(struct client *client,
     return problem;
 }
 
-enum problem handler_publish(struct client *client,
-                             const struct authorization *auth,
-                             const struct channel_name *name,
-                             const struct client_msg *msg)
+static inline enum problem submit(struct client *client,
+                                  const struct authorization *auth,
+                                  const struct channel_name *name,
+                                  const struct client_msg *msg,
+                                  const struct handler *handler)
 {
     struct shard *shard = client->shard;
     const struct namespace_rules *rules = auth->rules;
@@ -369,7 +372,7 @@ enum problem handler_publish(struct client *client,
     }
     p->client_id = client->id;
     stored = publish_event_count(p);
-    problem = handler_has(rules->handler, HANDLER_PUBLISH) && stored > 0
+    problem = handler_has(handler, HANDLER_PUBLISH) && stored > 0
                   ? invoke(client, auth, name, msg->authorization.text, p)
                   : pass_by(client, auth->grant, name, p);
     if (problem != PROBLEM_NONE) {
@@ -386,4 +389,20 @@ enum problem handler_publish(struct client *client,
     }
     shard_count_api(client, api_events, msg->event_count);
     return PROBLEM_NONE;
+}
+
+enum problem handler_publish(struct client *client,
+                             const struct authorization *auth,
+                             const struct channel_name *name,
+                             const struct client_msg *msg)
+{
+    return submit(client, auth, name, msg, auth->rules->handler);
+}
+
+enum problem handler_publish_closing(struct client *client,
+                                     const struct authorization *auth,
+                                     const struct channel_name *name,
+                                     const struct client_msg *msg)
+{
+    return submit(client, auth, name, msg, NULL);
 }

@@ -6,6 +6,7 @@
 #include "proto/appsync/query.h"
 #include "src/node/client/client.h"
 #include "src/node/client/client_record.h"
+#include "src/node/client/publish_refusal.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/scope.h"
 #include "src/node/http/http_answer.h"
@@ -82,6 +83,30 @@ enum problem http_query_channel(struct client *client,
                                     ? PROBLEM_QUERY_MALFORMED
                                     : problem);
     return problem;
+}
+
+enum problem http_query_end(struct client *client, bool allowed, bool *ret)
+{
+    struct bytes rest = http_request_query(client->request);
+    enum problem problem = PROBLEM_NONE;
+    struct bytes value;
+    bool seen = false;
+
+    *ret = false;
+    while (problem == PROBLEM_NONE && bytes_split(&rest, '&', &value)) {
+        struct bytes name;
+
+        if (bytes_split(&value, '=', &name) && bytes_equal_text(name, "end")) {
+            *ret = bytes_equal_nocase(value, "true");
+            if (!*ret && !bytes_equal_nocase(value, "false")) {
+                problem = PROBLEM_END_MALFORMED;
+            } else if (seen || (*ret && !allowed)) {
+                problem = PROBLEM_END_MISPLACED;
+            }
+            seen = true;
+        }
+    }
+    return publish_refusal_malformed(client, problem);
 }
 
 bool http_query_wrong_cell(struct client *client,

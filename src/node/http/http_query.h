@@ -31,6 +31,10 @@ enum problem http_query_channel(struct client *client,
                                 enum right right,
                                 struct channel_name *ret);
 
+/* The parameter "end" of a publish, which can be true only if it is `allowed`.
+ * The rest of the query is not checked. A problem is recorded as a refusal. */
+enum problem http_query_end(struct client *client, bool allowed, bool *ret);
+
 /* Respond with WrongCellError if a pattern can meet a partition that this cell
  * does not take. Returns whether it has. `right` and `grant` are for the
  * record of the refusal. */

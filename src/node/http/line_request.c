@@ -4,9 +4,11 @@
 #include "src/node/http/line_request.h"
 
 #include "base/larger.h"
+#include "proto/appsync/api_id.h"
 #include "proto/http/http_request.h"
 #include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/http/line_response.h"
 
 #define CHUNKED UINT64_MAX
 #define LOOK_MS 250
@@ -17,6 +19,24 @@
 
 /* A sender that is not known as a proxy gets its response at this look. */
 #define DIRECT_LOOKS 2
+
+static bool is_event_path(struct bytes path)
+{
+    struct bytes id;
+
+    (void)api_id_take_path(&path, &id);
+    return bytes_equal_text(path, "/event");
+}
+
+bool line_request_asked(const struct http_request *request)
+{
+    return bytes_equal_nocase(http_head_media_type(
+                                  http_request_field(request, "content-type")),
+                              LINE_RESPONSE_TYPE) &&
+           http_request_field(request, "ce-specversion").data == NULL &&
+           http_request_method(request) == HTTP_REQUEST_POST &&
+           is_event_path(http_request_path(request));
+}
 
 /* By default, nginx adds no header but speaks HTTP/1.0. */
 static bool is_proxied(const struct http_request *request)

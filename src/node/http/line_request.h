@@ -18,6 +18,7 @@
 #include "base/moment.h"
 
 struct client;
+struct http_request;
 
 struct line_request {
     uint64_t unread;  /* bytes still to arrive; UINT64_MAX: it is chunked */
@@ -35,6 +36,9 @@ struct line_request {
     uint64_t discard_max_ms;
     uint64_t discard_until_ms;
 };
+
+/* Whether a complete head is that of an NDJSON publish. */
+bool line_request_asked(const struct http_request *request);
 
 void line_request_init(struct line_request *r,
                        struct client *c,

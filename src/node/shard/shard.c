@@ -7,7 +7,6 @@
 #include "base/check.h"
 #include "base/larger.h"
 #include "src/node/api/http_api.h"
-#include "src/node/api/http_lines.h"
 #include "src/node/auth/lease.h"
 #include "src/node/client/arrival.h"
 #include "src/node/client/authorize.h"
@@ -25,6 +24,7 @@
 #include "src/node/fanout/subscriber.h"
 #include "src/node/handler/handler_run.h"
 #include "src/node/http/http_parser.h"
+#include "src/node/http/line_request.h"
 #include "src/node/mode/modes.h"
 #include "src/node/monitor/survey/survey.h"
 #include "src/node/monitor/survey/survey_keys.h"
@@ -77,7 +77,7 @@ struct shard *shard_new(const struct shard_options *options)
     shard->publishes = publish_accept_new(&shard->options);
     shard->fanout = fanout_new(&shard->options);
     shard->parsers = http_parser_pool_new(limits);
-    shard->parsers->limits.streams = http_lines_asked;
+    shard->parsers->limits.streams = line_request_asked;
     call_table_init(&shard->calls, options->index);
     shard->handlers = handler_run_table_new(options->seed);
     shard->presences = presence_table_new(options->seed);
