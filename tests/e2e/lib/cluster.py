@@ -150,12 +150,13 @@ class Cluster:
             node.stop()
 
 
-def same_logs(members):
+def same_logs(members, ignored=()):
     """Once they have ended: each has the same events, and how many."""
     logs = [sorted(node.events(), key=lambda e: e["id"]) for node in members]
     for log in logs:
         for event in log:
-            event.pop("place", None)
+            for name in "place", *ignored:
+                event.pop(name, None)
     for node, log in zip(members, logs):
         if log != logs[0]:
             ids = [{e["id"] for e in these} for these in (log, logs[0])]
