@@ -90,12 +90,12 @@ def make_cluster(paths):
     return Cluster(len(MEMBER_PORTS), make=member)
 
 
-def publish(node, channel, event, key):
+def publish(node, channel, event, key, end=False):
     """Returns the event's identifier."""
     with Http(node, timeout_s=SETTLE_S) as http:
         response = http.post(node.key(), {
             "channel": channel, "events": [json.dumps(event)],
-            "idempotencyKeys": [key]})
+            "idempotencyKeys": [key], **({"end": True} if end else {})})
     tap.equal(response.status, 200, f"a publish, with {response.body}")
     return response.json()["successful"][0]["identifier"]
 
