@@ -281,6 +281,7 @@ TAP_CASE(only_a_client_with_an_extension_gets_an_error_that_aws_never_sends)
         "\"type\":\"subscribe\",\"presence\":true",
         "\"type\":\"connection_init\"", /* with a credential */
         "\"type\":\"publish\",\"events\":[\"1\"],\"idempotencyKeys\":[\"k\"]",
+        "\"type\":\"publish\",\"events\":[\"1\"],\"end\":true",
     };
 
     for (size_t i = 0; i < sizeof(extensions) / sizeof(extensions[0]); i++) {

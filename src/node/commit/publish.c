@@ -105,6 +105,31 @@ void publish_add(struct publish *p,
     p->count++;
 }
 
+static bool repeats_earlier(const struct publish *p, size_t index)
+{
+    const struct event *event = p->items[index].event;
+
+    for (size_t i = 0; event != NULL && event->key.len > 0 && i < index; i++) {
+        if (p->items[i].event != NULL &&
+            bytes_equal(p->items[i].event->key, event->key)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void publish_mark_end(struct publish *p)
+{
+    size_t last = p->count - 1;
+
+    while (repeats_earlier(p, last)) {
+        last--;
+    }
+    if (p->items[last].event != NULL) {
+        p->items[last].event->end = true;
+    }
+}
+
 void publish_change(struct publish *p, size_t index, struct bytes content)
 {
     struct event *old = p->items[index].event;

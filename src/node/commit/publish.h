@@ -109,6 +109,10 @@ void publish_add(struct publish *p,
                  enum problem problem,
                  const uint8_t identifier[16]);
 
+/* Mark the last event as the end of its stream, unless it was refused. One
+ * that repeats a key of the same publish is never stored, so it is skipped. */
+void publish_mark_end(struct publish *p);
+
 /* Give an event another content, which is copied; with len 0 it is left out.
  * Before the publish is charged. */
 void publish_change(struct publish *p, size_t index, struct bytes content);

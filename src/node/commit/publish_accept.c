@@ -103,8 +103,8 @@ enum problem publish_accept_make(struct publish_accept *accept,
             return problem;
         }
     }
-    if (msg->end && p->items[p->count - 1].event != NULL) {
-        p->items[p->count - 1].event->end = true;
+    if (msg->end) {
+        publish_mark_end(p);
     }
     *ret = p;
     return PROBLEM_NONE;
