@@ -326,6 +326,15 @@ size_t index_on_disk(struct index *i,
                : copy_places(c, index_channel_rank(c, after), ret_places, max);
 }
 
+uint64_t index_before(struct index *i, struct bytes channel, uint64_t before)
+{
+    INDEX_HOLD(i);
+    struct index_channel *c = find_channel(i, channel);
+    uint32_t rank = c == NULL ? 0 : index_channel_rank(c, before - 1);
+
+    return rank == 0 ? 0 : index_channel_place(c, rank - 1);
+}
+
 bool index_has(struct index *i, struct bytes channel, uint64_t place)
 {
     uint64_t found;

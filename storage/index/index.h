@@ -109,6 +109,10 @@ size_t index_on_disk(struct index *i,
                      uint64_t *ret_places,
                      size_t max);
 
+/* The highest place of `channel` below `before`, in its window or not; 0: none.
+ */
+uint64_t index_before(struct index *i, struct bytes channel, uint64_t before);
+
 struct index_range {
     uint64_t after; /* places greater than it */
     uint64_t since; /* the last place of the log when the reader began */

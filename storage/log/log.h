@@ -296,6 +296,12 @@ bool log_find_is_duplicate(struct log *log,
                            const struct vector *after);
 bool log_find_any_duplicate(struct log *log);
 
+/* The same for a reader that sees only the events which `visible` covers. */
+bool log_find_is_duplicate_within(struct log *log,
+                                  uint64_t place,
+                                  const struct vector *visible,
+                                  const struct vector *after);
+
 /* duplicates_group() for the event `name`, whose key has that digest. It reads
  * no record. Any thread. */
 size_t log_find_copies(struct log *log,

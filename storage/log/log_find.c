@@ -145,10 +145,18 @@ bool log_find_is_duplicate(struct log *log,
                            uint64_t place,
                            const struct vector *after)
 {
+    return log_find_is_duplicate_within(
+        log, place, &log->visible.vector, after);
+}
+
+bool log_find_is_duplicate_within(struct log *log,
+                                  uint64_t place,
+                                  const struct vector *visible,
+                                  const struct vector *after)
+{
     HOLD(&log->known_lock);
 
-    return duplicates_hidden(
-        &log->duplicates, place, &log->visible.vector, after);
+    return duplicates_hidden(&log->duplicates, place, visible, after);
 }
 
 struct key_search {

@@ -83,6 +83,35 @@ uint64_t log_seek_uncovered(struct log *log, const struct vector *after)
     return place;
 }
 
+static uint64_t covered(const struct log *log,
+                        const struct log_origin *o,
+                        uint64_t sequence)
+{
+    const struct log_mark *found = log_origin_mark(o, sequence, false);
+
+    if (sequence > o->last.sequence && ends_damaged(log, o, o->last.sequence)) {
+        return log->last_place;
+    }
+    if (found == NULL) {
+        return 0;
+    }
+    return is_next(o, found + 1, found->sequence) ? found->place
+                                                  : uncovered(o, sequence);
+}
+
+uint64_t log_seek_covered(struct log *log, const struct vector *before)
+{
+    HOLD(&log->known_lock);
+    uint64_t place = 1;
+
+    for (size_t i = 0; i < log->origin_count; i++) {
+        const struct log_origin *o = &log->origins[i];
+
+        place = larger(place, covered(log, o, vector_get(before, o->origin)));
+    }
+    return place;
+}
+
 uint64_t log_seek_last(struct log *log, uint64_t origin)
 {
     HOLD(&log->known_lock);
@@ -126,6 +155,47 @@ int log_seek_last_event(struct log *log,
     }
     *ret = event;
     return 0;
+}
+
+struct newest {
+    struct log *log;
+    struct log_visible visible;
+    bool hidden;
+    bool end;
+};
+
+static bool inspect(uint64_t place, const struct record *record, void *context)
+{
+    struct newest *n = context;
+
+    n->hidden = !log_visible_covers(
+                    &n->visible, place, record->origin, record->sequence) ||
+                log_find_is_duplicate(n->log, place, NULL);
+    n->end = record->end && !n->hidden;
+    return false;
+}
+
+int log_seek_newest(struct log *log,
+                    struct bytes channel,
+                    uint64_t *ret_place,
+                    bool *ret_end,
+                    struct why *why)
+{
+    struct newest n; /* an initializer would clear the vector's 8 KB */
+    uint64_t place;
+    int rc;
+
+    n.log = log;
+    log_visible_now(log, &n.visible);
+    place = n.visible.place + 1;
+    do {
+        n.hidden = n.end = false;
+        place = index_before(log->index, channel, place);
+        rc = log_read_places(log, &place, place > 0, inspect, &n, why);
+    } while (rc == 0 && n.hidden);
+    *ret_place = place;
+    *ret_end = n.end;
+    return rc;
 }
 
 void log_seek_vector(struct log *log, struct vector *ret)

@@ -24,6 +24,10 @@ struct log;
  * past the last place when it covers all. */
 uint64_t log_seek(struct log *log, const struct vector *after);
 
+/* A place, at least 1, after which no event is covered by `before`. It is at
+ * most twice LOG_SEEK_SLACK after the last such event, if that is whole. */
+uint64_t log_seek_covered(struct log *log, const struct vector *before);
+
 /* Of each origin the highest sequence at or before `place`, or up to where its
  * events are gone. RC_IO. */
 int log_seek_vector_at(struct log *log,
@@ -55,6 +59,14 @@ int log_seek_last_event(struct log *log,
                         uint64_t origin,
                         struct event **ret,
                         struct why *why);
+
+/* The place of the channel's last visible event that is no hidden duplicate,
+ * retained or not, and whether it ends a stream; 0: there is none. RC_IO. */
+int log_seek_newest(struct log *log,
+                    struct bytes channel,
+                    uint64_t *ret_place,
+                    bool *ret_end,
+                    struct why *why);
 
 /* Of each origin, up to where its events may have left the log: all of them, or
  * those of the namespace of `channel`, unless that has len 0. Ask after a read

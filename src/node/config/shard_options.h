@@ -48,6 +48,16 @@ struct shard_lookup {
     /* The place from which on to read for whoever has had `after`. */
     uint64_t (*seek)(void *context, const struct vector *after);
 
+    /* A place after which no event is covered by `before`. May be NULL. */
+    uint64_t (*covered)(void *context, const struct vector *before);
+
+    /* As log_seek_newest() (storage/log/log_seek.h). Errors as vector_at(). May
+     * be NULL. */
+    int (*newest)(void *context,
+                  struct bytes channel,
+                  uint64_t *ret_place,
+                  bool *ret_end);
+
     /* A place up to which this node took everything before `ms` (Unix time),
      * whatever the events' origins say; 0: none is known. */
     uint64_t (*taken_before)(void *context, uint64_t ms);
