@@ -605,6 +605,7 @@ E2E_TESTS = \
 	%D%/e2e/source_cursors.test \
 	%D%/e2e/stack_guards.test \
 	%D%/e2e/status.test \
+	%D%/e2e/streams.test \
 	%D%/e2e/supervisor.test \
 	%D%/e2e/surveys.test \
 	%D%/e2e/top.test \

@@ -277,6 +277,40 @@ void answer_data_suffix_cursor(struct buffer *out,
     buffer_text(out, "}");
 }
 
+void answer_live(struct buffer *out, struct bytes id, const struct vector *at)
+{
+    begin(out, "live", id);
+    cursor_member(out, "cursor", at);
+    buffer_text(out, "}");
+}
+
+static void outcome_members(struct buffer *out,
+                            const struct vector *at,
+                            enum answer_stream outcome)
+{
+    buffer_text(out,
+                outcome == ANSWER_STREAM_FINISHED ? "\"reason\":\"finished\""
+                                                  : "\"reason\":\"abandoned\"");
+    cursor_member(out, "cursor", at);
+}
+
+void answer_finished(struct buffer *out,
+                     struct bytes id,
+                     const struct vector *at,
+                     enum answer_stream outcome)
+{
+    begin(out, "end", id);
+    buffer_text(out, ",");
+    outcome_members(out, at, outcome);
+    buffer_text(out, "}");
+}
+
+void answer_batch_begin(struct buffer *out, struct bytes id)
+{
+    begin(out, "events", id);
+    buffer_text(out, ",");
+}
+
 static void gap_members(struct buffer *out, const struct answer_gap *gap)
 {
     buffer_text(out, "\"reason\":\"");
@@ -343,6 +377,24 @@ void answer_stream_event(struct buffer *out, const struct answer_event *event)
     buffer_text(out, "}\n\n");
 }
 
+void answer_stream_live(struct buffer *out, const struct vector *at)
+{
+    buffer_text(out, "event: live\ndata: {\"cursor\":\"");
+    cursor_print(at, out);
+    buffer_text(out, "\"}\n\n");
+}
+
+void answer_stream_finished(struct buffer *out,
+                            const struct vector *at,
+                            enum answer_stream outcome)
+{
+    buffer_text(out, "event: end\nid: ");
+    cursor_print(at, out);
+    buffer_text(out, ANSWER_STREAM_ENDED "\ndata: {");
+    outcome_members(out, at, outcome);
+    buffer_text(out, "}\n\n");
+}
+
 void answer_stream_gap(struct buffer *out, const struct answer_gap *gap)
 {
     buffer_text(out, "event: gap\n");
@@ -376,16 +428,22 @@ void answer_history_event(struct buffer *out, const struct answer_event *event)
     buffer_text(out, "}");
 }
 
-void answer_history_end(struct buffer *out,
-                        const struct vector *next,
-                        bool more,
-                        const struct answer_gap *gap)
+void answer_history_end(struct buffer *out, const struct answer_page *page)
 {
-    buffer_text(out, more ? "],\"more\":true" : "]");
-    cursor_member(out, "next", next);
-    if (gap != NULL) {
+    buffer_text(out, page->more ? "],\"more\":true" : "]");
+    if (page->outcome != ANSWER_STREAM_OPEN) {
+        buffer_text(out,
+                    page->outcome == ANSWER_STREAM_FINISHED
+                        ? ",\"end\":true"
+                        : ",\"abandoned\":true");
+    }
+    if (page->previous != NULL) {
+        cursor_member(out, "previous", page->previous);
+    }
+    cursor_member(out, "next", page->next);
+    if (page->gap != NULL) {
         buffer_text(out, ",\"gap\":{");
-        gap_members(out, gap);
+        gap_members(out, page->gap);
         buffer_text(out, "}");
     }
     buffer_text(out, "}");

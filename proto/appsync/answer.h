@@ -87,6 +87,33 @@ struct answer_event {
 void answer_data_suffix_cursor(struct buffer *out,
                                const struct answer_event *event);
 
+/* What is known of the stream of a reader with until=end (doc/streams.md). */
+enum answer_stream {
+    ANSWER_STREAM_OPEN,
+    ANSWER_STREAM_FINISHED,
+    ANSWER_STREAM_ABANDONED,
+};
+
+/* The messages "live" and "end". */
+void answer_live(struct buffer *out, struct bytes id, const struct vector *at);
+void answer_finished(struct buffer *out,
+                     struct bytes id,
+                     const struct vector *at,
+                     enum answer_stream outcome);
+
+/* A batch of one event is followed by its seam, which is not sent. Batches with
+ * the same text before their values join into one: the first up to its value's
+ * end, a comma and the value of each other one, and the rest of the last. */
+struct answer_seam {
+    uint32_t value_begin; /* offsets in the batch */
+    uint32_t value_end;
+    uint32_t end; /* as in struct event: no later batch joins it */
+};
+
+/* The two parts of an "events" frame, as of a data frame. */
+void answer_batch_begin(struct buffer *out, struct bytes id);
+void answer_batch_suffix(struct buffer *out, const struct answer_event *event);
+
 /* Events after `from` up to `to` that can no longer be had. */
 struct answer_gap {
     const char *reason; /* "retention", "slow", "corrupt" */
@@ -108,6 +135,15 @@ void answer_stream_begin(struct buffer *out, const struct vector *from);
 
 void answer_stream_event(struct buffer *out, const struct answer_event *event);
 
+void answer_stream_batch(struct buffer *out, const struct answer_event *event);
+void answer_stream_live(struct buffer *out, const struct vector *at);
+
+/* Its id is the cursor with this suffix, by which a reconnect is recognized. */
+#define ANSWER_STREAM_ENDED ".end"
+void answer_stream_finished(struct buffer *out,
+                            const struct vector *at,
+                            enum answer_stream outcome);
+
 void answer_stream_gap(struct buffer *out, const struct answer_gap *gap);
 
 /* A comment, which readers skip: it shows that the connection is alive. */
@@ -120,13 +156,17 @@ void answer_stream_end(struct buffer *out, enum problem problem);
 void answer_history_begin(struct buffer *out);
 
 void answer_history_event(struct buffer *out, const struct answer_event *event);
+void answer_history_batch(struct buffer *out, const struct answer_event *event);
 
-/* `next` is where the page after this one begins. `gap`: what is missing from
- * this one; NULL: nothing. `more`: events or a gap follow it. */
-void answer_history_end(struct buffer *out,
-                        const struct vector *next,
-                        bool more,
-                        const struct answer_gap *gap);
+struct answer_page {
+    const struct vector *next;     /* where the page after this one begins */
+    const struct vector *previous; /* NULL: no older event is retained */
+    const struct answer_gap *gap;  /* what it is missing; NULL: nothing */
+    bool more;                     /* events or a gap follow it */
+    enum answer_stream outcome;
+};
+
+void answer_history_end(struct buffer *out, const struct answer_page *page);
 
 /* An event without its cursor, and a gap, as objects on one line. */
 void answer_event_object(struct buffer *out, const struct answer_event *event);

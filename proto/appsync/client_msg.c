@@ -366,6 +366,7 @@ static enum problem judge_replay(const struct msg_reading *r)
     if ((r->mistyped & (MEMBER_LIVE | MEMBER_UNTIL | MEMBER_BATCH)) != 0) {
         return PROBLEM_STREAM_MALFORMED;
     }
+    r->msg->cursors |= r->msg->stream.until_end || r->msg->stream.batch;
     return r->replay;
 }
 

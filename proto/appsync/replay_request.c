@@ -104,3 +104,25 @@ bool replay_request_take(struct bytes name,
                                             : take_value(word, value, ret);
     return true;
 }
+
+bool replay_request_take_stream(struct bytes name,
+                                struct bytes value,
+                                struct stream_options *ret,
+                                enum problem *ret_problem)
+{
+    bool *flag = bytes_equal_text(name, "live")    ? &ret->live
+                 : bytes_equal_text(name, "batch") ? &ret->batch
+                                                   : NULL;
+    bool good;
+
+    if (flag != NULL) {
+        *flag = bytes_equal_nocase(value, "true");
+        good = *flag || bytes_equal_nocase(value, "false");
+    } else if (bytes_equal_text(name, "until")) {
+        good = ret->until_end = bytes_equal_text(value, "end");
+    } else {
+        return false;
+    }
+    *ret_problem = good ? PROBLEM_NONE : PROBLEM_STREAM_MALFORMED;
+    return true;
+}

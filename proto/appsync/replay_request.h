@@ -50,4 +50,10 @@ bool replay_request_take(struct bytes name,
                          struct replay_request *ret,
                          enum problem *ret_problem);
 
+/* The same for the parameters live, until and batch. */
+bool replay_request_take_stream(struct bytes name,
+                                struct bytes value,
+                                struct stream_options *ret,
+                                enum problem *ret_problem);
+
 #endif

@@ -162,6 +162,7 @@ libnode_a_SOURCES = \
 	%D%/fanout/log_page.c \
 	%D%/fanout/log_page.h \
 	%D%/fanout/log_page_dropped.c \
+	%D%/fanout/log_page_memory.c \
 	%D%/fanout/replay.c \
 	%D%/fanout/replay.h \
 	%D%/fanout/replay_find.c \
@@ -215,6 +216,8 @@ libnode_a_SOURCES = \
 	%D%/http/line_response.h \
 	%D%/http/line_slots.c \
 	%D%/http/line_slots.h \
+	%D%/http/stream_request.c \
+	%D%/http/stream_request.h \
 	%D%/http/upgrade.c \
 	%D%/http/upgrade.h \
 	%D%/mode/key_set.c \
@@ -410,6 +413,8 @@ libnode_a_SOURCES = \
 	%D%/source/source_record.c \
 	%D%/source/source_record.h \
 	%D%/source/source_state.h \
+	%D%/stream/stream_end.c \
+	%D%/stream/stream_end.h \
 	%D%/ws/ws_budget.c \
 	%D%/ws/ws_budget.h \
 	%D%/ws/ws_end.c \

@@ -52,7 +52,8 @@ import {isolated, noted} from './cells.js';
  * @property {{node: string, reason: string}[]} missing
  */
 
-const ORDINARY_ENDS = ['client_closed', 'unsubscribed', 'operator', 'shutdown'];
+const ORDINARY_ENDS = ['client_closed', 'unsubscribed', 'operator', 'shutdown',
+    'stream_ended'];
 
 /**
  * @param {Connection} item

@@ -27,6 +27,11 @@ static uint64_t seek(void *context, const struct vector *after)
     return log_seek(context, after);
 }
 
+static uint64_t covered(void *context, const struct vector *before)
+{
+    return log_seek_covered(context, before);
+}
+
 static uint64_t taken_before(void *context, uint64_t ms)
 {
     return log_window_taken_before(context, ms);
@@ -45,6 +50,13 @@ static int seek_since(void *context, uint64_t ms, struct vector *at)
     struct why why;
 
     return read_failed(log_seek_since(context, ms, at, &why), &why);
+}
+
+static int newest(void *log, struct bytes channel, uint64_t *place, bool *end)
+{
+    struct why why;
+
+    return read_failed(log_seek_newest(log, channel, place, end, &why), &why);
 }
 
 static bool knows(void *context, uint64_t origin)
@@ -203,6 +215,8 @@ struct shard_lookup log_view_lookup(struct log *log)
         .knows = knows,
         .low_water = low_water,
         .seek = seek,
+        .covered = covered,
+        .newest = newest,
         .taken_before = taken_before,
         .since = seek_since,
         .last = last,
@@ -245,7 +259,10 @@ static bool visit(uint64_t place, const struct record *record, void *context)
     } else if (record->gone) {
         found.state = EVENT_GONE;
     } else if (source->after != NULL && found.key_digest != 0 &&
-               log_find_is_duplicate(source->log, place, source->after)) {
+               log_find_is_duplicate_within(source->log,
+                                            place,
+                                            &source->visible.vector,
+                                            source->after)) {
         found.state = EVENT_OTHER;
     }
     return log_page_take(source->reading, &found);
@@ -441,6 +458,10 @@ void log_view_read_jumping(struct log *log,
 
     source.log = log;
     log_visible_now(log, &source.visible);
+    if (request->before != NULL) {
+        source.visible.all = false;
+        vector_limit(&source.visible.vector, request->before);
+    }
     source.after = log_find_any_duplicate(log) ? request->at : NULL;
     log_page_read(
         &(struct log_page_source){.context = &source,

@@ -52,6 +52,7 @@ struct shard {
     struct handlers *handlers;          /* handler_state.h */
     struct presences *presences;        /* presence.h */
     struct presence_reporter *reporter; /* presence_event.h; may be NULL */
+    struct stream_watches *streams;     /* stream_end.h; may be NULL */
     struct sinks *sinks;                /* sink_table.h; may be NULL */
     struct http_parsers *parsers;       /* http_parser.h */
     struct walk *walk;                  /* walk.h */

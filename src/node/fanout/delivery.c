@@ -20,6 +20,9 @@
 /* Of each buffer, from one chunk to the next. */
 #define ARENA_KEPT_BYTES_MAX ((size_t)1 << 20)
 
+/* Batches are kept for other readers while the arena's text is shorter. */
+#define BATCHES_BYTES_MAX ((size_t)1 << 20)
+
 /* A frame with a subscription's begin in front never needs more. */
 #define FRAME_OVERHEAD_MAX (WS_FRAME_HEADER_MAX + WS_DEFLATE_STORED_LEN)
 
@@ -28,11 +31,12 @@
 
 void delivery_arena_init(struct delivery_arena *a, size_t send_buffer_max)
 {
-    *a = (struct delivery_arena){0};
+    *a = (struct delivery_arena){.edition = 1};
     list_init(&a->clients);
     buffer_init(&a->text, ARENA_BYTES_MAX);
     buffer_init(&a->deflated, ARENA_BYTES_MAX);
     buffer_init(&a->rendered, send_buffer_max + ARENA_BYTES_MAX);
+    buffer_init(&a->begin, UINT8_MAX);
     a->deflate = ws_deflate_new();
 }
 
@@ -43,6 +47,7 @@ void delivery_arena_done(struct delivery_arena *a)
     buffer_done(&a->text);
     buffer_done(&a->deflated);
     buffer_done(&a->rendered);
+    buffer_done(&a->begin);
     ws_deflate_free(a->deflate);
 }
 
@@ -52,6 +57,7 @@ void delivery_arena_clear(struct delivery_arena *a)
     a->count = 0;
     a->first_count = 0;
     a->suffix_count = 0;
+    a->edition++;
     buffer_trim(&a->text, ARENA_KEPT_BYTES_MAX);
     buffer_trim(&a->deflated, ARENA_KEPT_BYTES_MAX);
     buffer_trim(&a->rendered, ARENA_KEPT_BYTES_MAX);
@@ -166,7 +172,133 @@ static void render_deflated(struct delivery_arena *a,
     buffer_advance(out, len + begin.len + end.len);
 }
 
-/* Append the events of a note, as data frames if its format has them. */
+/* Append a suffix, as a frame that starts with `begin` if it is `framed`. */
+static inline __attribute__((always_inline)) void render_suffix(
+    struct delivery_arena *a,
+    bool framed,
+    bool deflate,
+    struct bytes begin,
+    struct delivery_suffix *suffix,
+    struct buffer *out)
+{
+    struct bytes end = suffix_text(a, suffix);
+    size_t len = begin.len + end.len;
+    uint8_t *at;
+
+    if (!framed) {
+        buffer_append(out, end);
+    } else if (deflate && len >= DEFLATE_BYTES_MIN) {
+        render_deflated(a, begin, suffix, out);
+    } else {
+        if (out->capacity - out->len < WS_FRAME_HEADER_MAX + len) {
+            check(buffer_reserve(out, WS_FRAME_HEADER_MAX + len) != NULL);
+        }
+        at = out->data + out->len;
+        at += ws_frame_header(at, WS_FRAME_TEXT, false, len);
+        out->len = (size_t)(at - out->data) + len;
+        memcpy(at, begin.data, begin.len);
+        memcpy(at + begin.len, end.data, end.len);
+    }
+}
+
+static struct answer_seam seam_of(const struct delivery_arena *a,
+                                  const struct delivery_suffix *suffix)
+{
+    struct answer_seam seam;
+
+    memcpy(&seam,
+           a->text.data + suffix->offset + suffix->len - sizeof(seam),
+           sizeof(seam));
+    return seam;
+}
+
+/* Append a part of the arena's text to that text, which may move. */
+static void repeat(struct delivery_arena *a, size_t offset, size_t len)
+{
+    uint8_t *at = buffer_reserve(&a->text, len);
+
+    check(at != NULL);
+    memcpy(at, a->text.data + offset, len);
+    buffer_advance(&a->text, len);
+}
+
+/* Join the note's first events, up to another channel or the end of a stream.
+ */
+static void join(struct delivery_arena *a,
+                 struct delivery note,
+                 struct delivery_batch *ret)
+{
+    uint32_t index = note.last - (note.count - 1) * note.step;
+    const struct delivery_suffix *last = &a->suffixes[index];
+    struct answer_seam seam = seam_of(a, last);
+
+    *ret = (struct delivery_batch){.edition = a->edition,
+                                   .note = note,
+                                   .count = 1,
+                                   .suffix.offset = a->text.len};
+    repeat(a, last->offset, seam.value_end);
+    for (; ret->count < note.count && !seam.end; ret->count++) {
+        const struct delivery_suffix *next = &a->suffixes[index += note.step];
+        struct answer_seam its = seam_of(a, next);
+
+        if (!bytes_equal(
+                bytes_of(a->text.data + last->offset, seam.value_begin),
+                bytes_of(a->text.data + next->offset, its.value_begin))) {
+            break;
+        }
+        last = next;
+        seam = its;
+        buffer_text(&a->text, ",");
+        repeat(a,
+               last->offset + seam.value_begin,
+               seam.value_end - seam.value_begin);
+    }
+    repeat(a,
+           last->offset + seam.value_end,
+           last->len - sizeof(seam) - seam.value_end);
+    ret->suffix.len = a->text.len - ret->suffix.offset;
+}
+
+/* `out` is NULL for a format that has `add`. */
+static void render_batches(struct delivery_arena *a,
+                           struct delivery note,
+                           struct buffer *out)
+{
+    const struct subscription *s = note.subscription;
+
+    buffer_clear(&a->begin);
+    if (s->format->framed) {
+        answer_batch_begin(&a->begin, subscription_id(s));
+    }
+    while (note.count > 0) {
+        uint32_t first = note.last - (note.count - 1) * note.step;
+        struct delivery_batch *b = &a->batches[first % DELIVERY_BATCHES_MAX];
+        struct delivery_mark mark = delivery_mark(a);
+
+        if (b->edition != a->edition || b->note.last != note.last ||
+            b->note.count != note.count || b->note.step != note.step) {
+            join(a, note, b);
+        }
+        if (out == NULL) {
+            s->format->add(s->client, suffix_text(a, &b->suffix));
+        } else {
+            render_suffix(a,
+                          s->format->framed,
+                          s->client->ws.deflate,
+                          buffer_view(&a->begin),
+                          &b->suffix,
+                          out);
+        }
+        note.count -= b->count;
+        if (mark.text_len > BATCHES_BYTES_MAX) {
+            a->text.len = mark.text_len;
+            a->deflated.len = mark.deflated_len;
+            b->edition = 0;
+        }
+    }
+}
+
+/* Append the events of a note, as frames if its format has them. */
 static void render_note(struct delivery_arena *a,
                         struct delivery note,
                         struct buffer *out)
@@ -177,25 +309,12 @@ static void render_note(struct delivery_arena *a,
     bool deflate = s->client->ws.deflate;
     uint32_t index = note.last - (note.count - 1) * note.step;
 
+    if (s->format->batch) {
+        render_batches(a, note, out);
+        return;
+    }
     for (; note.count > 0; note.count--, index += note.step) {
-        struct bytes end = suffix_text(a, &a->suffixes[index]);
-        size_t len = begin.len + end.len;
-        uint8_t *at;
-
-        if (!framed) {
-            buffer_append(out, end);
-        } else if (deflate && len >= DEFLATE_BYTES_MIN) {
-            render_deflated(a, begin, &a->suffixes[index], out);
-        } else {
-            if (out->capacity - out->len < WS_FRAME_HEADER_MAX + len) {
-                check(buffer_reserve(out, WS_FRAME_HEADER_MAX + len) != NULL);
-            }
-            at = out->data + out->len;
-            at += ws_frame_header(at, WS_FRAME_TEXT, false, len);
-            out->len = (size_t)(at - out->data) + len;
-            memcpy(at, begin.data, begin.len);
-            memcpy(at + begin.len, end.data, end.len);
-        }
+        render_suffix(a, framed, deflate, begin, &a->suffixes[index], out);
     }
 }
 
@@ -264,6 +383,7 @@ struct delivery_mark delivery_mark(const struct delivery_arena *a)
 void delivery_truncate(struct delivery_arena *a, struct delivery_mark mark)
 {
     a->suffix_count = mark.suffix_count;
+    a->edition++;
     a->text.len = mark.text_len;
     a->deflated.len = mark.deflated_len;
 }
@@ -303,7 +423,9 @@ void delivery_page_give(struct subscription *subscription,
                             .step = 1,
                             .count = a->suffix_count - mark.suffix_count};
 
-    if (subscription->format->add != NULL) {
+    if (subscription->format->add != NULL && subscription->format->batch) {
+        render_batches(a, page, NULL);
+    } else if (subscription->format->add != NULL) {
         for (uint32_t i = mark.suffix_count; i < a->suffix_count; i++) {
             subscription->format->add(c, suffix_text(a, &a->suffixes[i]));
         }

@@ -44,6 +44,17 @@ struct delivery {
     uint32_t next;  /* of the same client: index + 1; 0: the last */
 };
 
+/* The first events of a note, joined into one message (format.batch). It is
+ * kept for other subscriptions with the same note. */
+struct delivery_batch {
+    uint64_t edition; /* of the arena; any other: this is unused */
+    struct delivery note;
+    uint32_t count; /* of the events in `suffix` */
+    struct delivery_suffix suffix;
+};
+
+#define DELIVERY_BATCHES_MAX 64
+
 /* The notes and suffixes of one chunk. */
 struct delivery_arena {
     struct delivery *list;
@@ -57,7 +68,10 @@ struct delivery_arena {
     struct buffer text;
     struct buffer deflated;
     struct buffer rendered; /* one client's bytes, between pull and sent */
+    struct buffer begin;    /* of one subscription's batches */
     struct ws_deflate *deflate;
+    uint64_t edition; /* changes when suffixes are forgotten */
+    struct delivery_batch batches[DELIVERY_BATCHES_MAX];
 };
 
 /* `send_buffer_max` as in shard_limits: what a client is given at once is not

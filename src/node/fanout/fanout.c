@@ -106,7 +106,7 @@ static bool scoped_suffix(struct fanout *f,
 {
     struct scope_suffix *last =
         (s->scope != NULL ? s->scope->suffixes : f->suffixes) +
-        s->format->framed;
+        s->format->framed + (s->format->batch ? 2 : 0);
     struct vector cursor;
 
     if (last->place != event->place || last->format != s->format) {
@@ -174,7 +174,8 @@ static void fall_behind(struct shard *shard,
         !replay_find_retained(&shard->options, s)) {
         start.since_place = REPLAY_SLOW;
     }
-    shard_count(shard, catchup_begun, s->format->live);
+    shard_count(
+        shard, catchup_begun, s->format->live && !(event->end && s->until_end));
     replay_begin(s, &start);
 }
 
@@ -213,16 +214,18 @@ static uint32_t walk_topic(struct shard *shard,
     return others;
 }
 
-/* The event is not delivered. A replay tells each subscription what it is due.
- */
+/* The event is not delivered live, to anyone or to those that stop at the end
+ * of a stream. A replay tells each subscription what it is due. */
 static void withhold_topic(struct shard *shard,
                            const struct topic *topic,
-                           const struct walked *walked)
+                           const struct walked *walked,
+                           bool from_all)
 {
     for (size_t i = topic->live_count; i > 0; i--) {
         struct subscription *s = topic->links[i - 1]->subscription;
 
-        if (walked->event->place > s->after_place &&
+        if ((from_all || s->until_end) &&
+            walked->event->place > s->after_place &&
             client_subscribes(s->client)) {
             fall_behind(shard, s, walked);
         }
@@ -308,12 +311,16 @@ void fanout_walk(struct shard *shard, const struct event *event)
             ? 0
             : subscription_topics(&f->subscriptions, event->channel, topics);
     while (state != EVENT_RETAINED && count > 0) {
-        withhold_topic(shard, topics[--count], &walked);
+        withhold_topic(shard, topics[--count], &walked, true);
     }
     for (size_t i = 0; i < count; i++) {
-        uint32_t noted = topics[i]->live_count;
         uint16_t slot = topics[i]->metrics_slot;
+        uint32_t noted;
 
+        if (event->end) {
+            withhold_topic(shard, topics[i], &walked, false);
+        }
+        noted = topics[i]->live_count;
         noted -= walk_topic(shard, topics[i], &walked);
         namespace_metrics_add(
             &shard->options, slot, namespace_deliveries, noted);

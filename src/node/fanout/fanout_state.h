@@ -26,7 +26,7 @@ struct fanout {
     struct map scopes;
     bool narrows;
     struct vector nodes;             /* the cursor of the scope NULL */
-    struct scope_suffix suffixes[2]; /* and its suffixes */
+    struct scope_suffix suffixes[4]; /* and its suffixes */
 
     struct vector forgotten; /* the ends of recently forgotten partitions */
 

@@ -27,6 +27,8 @@ struct format {
                      the log */
     bool cursors; /* they come with them: it is told what it misses, and goes on
                      behind that */
+    bool batch;   /* `print` ends with an answer_seam, and delivery joins the
+                     events that are ready together */
     bool unscoped; /* it keeps its own position of all origins, and so also gets
                       what its channels had before their source changed */
 
@@ -46,6 +48,19 @@ struct format {
 
     /* Tell it where it begins. NULL: it does not ask. */
     void (*begun)(struct subscription *subscription, const struct vector *at);
+
+    /* Events that `at` covers are still retained (replay_start.probes). */
+    void (*older)(struct subscription *subscription, const struct vector *at);
+
+    /* It has all that was stored when it began (replay_start.tells_live). */
+    void (*caught_up)(struct subscription *subscription,
+                      const struct vector *at);
+
+    /* Its stream has finished or is abandoned, and it ends (stream_end.h). */
+    void (*finish)(struct subscription *subscription,
+                   struct moment now,
+                   const struct vector *at,
+                   enum answer_stream outcome);
 
     /* Tell it what it can no longer have. False: it has ended instead. */
     bool (*gap)(struct subscription *subscription,

@@ -3,19 +3,10 @@
 #include "src/node/fanout/log_page.h"
 
 #include "base/alloc.h"
-#include "base/check.h"
 #include "base/larger.h"
 #include "src/node/erasure/eligibility.h"
 #include "src/node/fanout/scope.h"
 #include "src/node/fanout/subscription.h"
-
-#include <stdlib.h>
-
-/* Far more than a request allows. */
-#define TEXT_BYTES_MAX ((size_t)64 << 20)
-
-/* From one page to the next. */
-#define TEXT_KEPT_BYTES_MAX ((size_t)512 << 10)
 
 /* A scan tries to jump when it has read so many records of other channels in a
  * row. */
@@ -36,7 +27,6 @@ struct log_page_reading {
     uint64_t end_place;   /* nothing behind it is read */
     uint64_t last_place;  /* taken, or passed over as pending; 0: none yet */
     uint64_t count;       /* of the subscription's events */
-    size_t bytes;         /* and what they come to */
     bool full;
 
     /* Of a scan that may jump. */
@@ -46,25 +36,13 @@ struct log_page_reading {
     size_t next_try_count; /* page->read_count must reach it first */
     size_t read_bytes;
     bool paused; /* the read has ended for a try */
+    bool exact;  /* back through one channel: the index has each place */
 
     /* Of one channel: the places to be read, and what may be missing there. */
     struct log_page_places places;
     size_t next;             /* of them */
     uint64_t nameless_place; /* the next corrupt one of an unknown channel */
 };
-
-void log_page_init(struct log_page *page)
-{
-    *page = (struct log_page){0};
-    buffer_init(&page->text, TEXT_BYTES_MAX);
-}
-
-void log_page_done(struct log_page *page)
-{
-    free(page->records);
-    buffer_done(&page->text);
-    *page = (struct log_page){0};
-}
 
 /* What of the record is the subscription's. The windows are only looked at for
  * its own events. */
@@ -170,7 +148,6 @@ static void add(struct log_page_reading *r,
         added->content.len = record->content.len;
         buffer_append(&page->text, record->channel);
         buffer_append(&page->text, record->content);
-        r->bytes += r->request->event_bytes + record->content.len;
     }
 }
 
@@ -196,7 +173,8 @@ static bool scans_on(struct log_page_reading *r, enum event_state state)
 {
     r->others =
         state == EVENT_OTHER || state == EVENT_PENDING ? r->others + 1 : 0;
-    r->paused = r->others >= OTHERS_MAX && r->pattern_count > 0 &&
+    r->paused = r->others >= (r->exact ? 1 : OTHERS_MAX) &&
+                r->pattern_count > 0 &&
                 r->page->read_count >= r->next_try_count &&
                 r->last_place < r->end_place;
     return !r->paused;
@@ -233,7 +211,8 @@ bool log_page_take(struct log_page_reading *reading,
     }
     r->others = 0;
     r->count++;
-    r->full = r->count >= q->count_max || r->bytes > q->bytes_max;
+    r->page->bytes += q->event_bytes + record->content.len;
+    r->full = r->count >= q->count_max || r->page->bytes > q->bytes_max;
     return !r->full;
 }
 
@@ -345,8 +324,8 @@ static int jump(struct log_page_reading *r, uint64_t from)
     size_t read_count = r->page->read_count;
 
     r->others = 0;
-    if (distance < jump_min) {
-        r->next_try_count = read_count + distance + jump_min / 4;
+    if (distance < (r->exact ? 1 : jump_min)) {
+        r->next_try_count = r->exact ? 0 : read_count + distance + jump_min / 4;
         return 0;
     }
     if (r->request->back) {
@@ -415,8 +394,10 @@ static int read_scan(struct log_page_reading *r)
 
 static int read_back(struct log_page_reading *r)
 {
-    int rc = scan(r);
+    int rc;
 
+    r->exact = subscription_channel(r->request->subscription).len > 0;
+    rc = scan(r);
     r->page->covered_place = r->last_place > 0 ? r->last_place : 1;
     return rc;
 }
@@ -447,25 +428,6 @@ static int read_channel(struct log_page_reading *r)
     return 0;
 }
 
-/* The records' bytes stand there in their order, and no longer move. There are
- * none when each record tells of what is gone. */
-static void point_to_text(struct log_page *page)
-{
-    const uint8_t *at = page->text.data;
-
-    check(!page->text.overflowed);
-    if (at == NULL) {
-        return;
-    }
-    for (size_t i = 0; i < page->count; i++) {
-        struct log_page_record *record = &page->records[i];
-
-        record->channel.data = at;
-        record->content.data = at + record->channel.len;
-        at = record->content.data + record->content.len;
-    }
-}
-
 void log_page_read(const struct log_page_source *source,
                    const struct log_page_request *request,
                    struct log_page *page)
@@ -481,12 +443,7 @@ void log_page_read(const struct log_page_source *source,
     };
     int rc;
 
-    page->missed.count = 0;
-    page->missed.earlier = false;
-    page->count = 0;
-    page->read_count = 0;
-    page->corrupt = false;
-    buffer_trim(&page->text, TEXT_KEPT_BYTES_MAX);
+    log_page_clear(page);
     if (request->back) {
         rc = read_back(&r);
     } else if (r.channel.len > 0) {
@@ -495,5 +452,9 @@ void log_page_read(const struct log_page_source *source,
         rc = read_scan(&r);
     }
     page->failed = rc != 0;
-    point_to_text(page);
+    page->damaged =
+        request->before != NULL &&
+        (source->first_corrupt == NULL ||
+         source->first_corrupt(source->context, request->at) <= r.end_place);
+    log_page_point_to_text(page);
 }

@@ -30,6 +30,10 @@ struct log_page_request {
     const struct vector *at; /* what it covers need not be told */
     bool only_retained;      /* as in struct replay */
 
+    /* The source gives what this does not cover as EVENT_PENDING. May be NULL.
+     */
+    const struct vector *before;
+
     /* NULL: the records of all erased events are blank. */
     const struct erasure_table *erasures;
 
@@ -73,14 +77,20 @@ struct log_page {
     uint64_t covered_place; /* all that was asked for up to there (down to it,
                                when read back) is in the page or not there */
     bool corrupt;           /* something was, behind the last record */
-    size_t read_count;      /* of the log's records that were looked at */
-    struct buffer text;     /* what the records' bytes point into */
+    bool damaged; /* with `before`: a record up to `until` may be corrupt */
+    size_t bytes; /* what its events come to, as `bytes_max` counts them */
+    size_t read_count;  /* of the log's records that were looked at */
+    struct buffer text; /* what the records' bytes point into */
 };
 
 void log_page_init(struct log_page *page); /* allocates nothing yet */
 
 /* Free what it holds; log_page_init() would be needed before another read. */
 void log_page_done(struct log_page *page);
+
+/* Before a read, and after it (log_page_memory.c). */
+void log_page_clear(struct log_page *page);
+void log_page_point_to_text(struct log_page *page);
 
 /* Where events of one channel are. */
 #define LOG_PAGE_PLACES_MAX 256

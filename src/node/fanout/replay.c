@@ -10,6 +10,10 @@
 
 #include <stdlib.h>
 
+/* A probe that has found only other records in so many pages assumes that an
+ * event follows. So a long run of erased events does not slow every poll. */
+#define PROBE_PAGES_MAX 4
+
 void replay_narrow(const struct replay *replay, struct vector *at)
 {
     const struct subscription *s = replay->subscription;
@@ -18,6 +22,10 @@ void replay_narrow(const struct replay *replay, struct vector *at)
     if (s->format->unscoped) {
         scope_shed(shard->options.config, &shard->fanout->vector, at);
     } else {
+        scope_narrow(s->scope, &shard->fanout->vector, at, at);
+    }
+    if (replay->before != NULL) {
+        vector_limit(at, replay->before);
         scope_narrow(s->scope, &shard->fanout->vector, at, at);
     }
 }
@@ -56,6 +64,12 @@ void replay_begin(struct subscription *subscription,
     vector_copy(&at, &start->at);
     replay_narrow(replay, &at);
     replay->at = vector_compact(&at);
+    replay->before =
+        start->before != NULL ? vector_compact(start->before) : NULL;
+    replay->back.bytes = start->bytes_max;
+    replay->back.probes = start->probes ? PROBE_PAGES_MAX : 0;
+    replay->tells_live = start->tells_live;
+    replay->stored_place = start->stored_place;
     replay->last = start->last;
     replay->first_place = start->place + 1;
     if (start->first && subscription->format->live) {
@@ -79,5 +93,6 @@ void replay_end(struct replay *replay)
 void replay_free(struct replay *replay)
 {
     free(replay->at);
+    free(replay->before);
     free(replay);
 }

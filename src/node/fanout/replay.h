@@ -7,12 +7,24 @@
  *
  * What it can no longer have it is told: a page begins with a gap when events
  * have left the log that it has not seen, and a record whose predecessor it has
- * not seen either comes after one. A client that knows no gaps is closed. */
+ * not seen either comes after one. A client that knows no gaps is closed.
+ *
+ * Before it reads forwards, a replay may read backwards twice: to find the
+ * first of its `last` events, and then to *probe* for an older one. */
 #ifndef NODE_FANOUT_REPLAY_H
 #define NODE_FANOUT_REPLAY_H
 
 #include "base/container/list.h"
 #include "src/node/fanout/replay_find.h"
+
+/* The rest of a replay's state for reading backwards. It is part of the key of
+ * a group, so it has no padding. */
+struct replay_back {
+    uint64_t until_place; /* with `before`: no later event is covered */
+    uint64_t bytes;       /* what its `last` events may still take */
+    uint64_t probes;      /* the pages that the probe may still read */
+    uint64_t probe_place; /* the next for that; 0: it has not begun */
+};
 
 struct replay {
     struct list node;      /* in its client's list, the next to read first */
@@ -30,6 +42,10 @@ struct replay {
     struct vector *at;  /* compact: has seen, or was told that it cannot */
     uint64_t last; /* not 0: it reads back first, for so many events more */
     uint64_t first_place; /* with `last`: the oldest found so far */
+    struct replay_back back;
+    struct vector *before; /* compact: it gets only what this covers; or NULL */
+    uint64_t stored_place;
+    bool tells_live;
 };
 
 /* Have a live subscription read the log: from that place on, what the cursor

@@ -244,6 +244,7 @@ enum problem replay_find(const struct shard_options *options,
     /* Assigning the struct would clear the vector's 8 KB. */
     memset(ret, 0, offsetof(struct replay_start, at.entries));
     ret->first = true;
+    ret->stored_place = present.place;
     ret->last = 0;
     ret->place = 1;
     if (!all_have_history(options, patterns, pattern_count)) {
@@ -316,6 +317,22 @@ enum problem replay_find_scoped(struct shard *shard,
     return problem;
 }
 
+void replay_find_before(const struct shard_options *options,
+                        const struct vector *before,
+                        uint64_t count,
+                        size_t bytes_max,
+                        struct replay_start *start)
+{
+    const struct shard_lookup *lookup = &options->lookup;
+
+    start->before = before;
+    start->bytes_max = bytes_max;
+    start->last = count;
+    start->only_retained = true;
+    start->since_place = start->stored_place;
+    lookup->low_water(lookup->context, bytes_of(NULL, 0), &start->at);
+}
+
 bool replay_find_resumed(struct shard *shard,
                          const struct channel_name *pattern,
                          const struct vector *after,
@@ -328,8 +345,8 @@ bool replay_find_resumed(struct shard *shard,
     bool accepted = scope_accepts(scope, options->config, after);
     struct vector have;
 
-    (void)lookup->vector(lookup->context, &have);
     *ret = (struct replay_start){.resumed = true, .first = true};
+    ret->stored_place = lookup->vector(lookup->context, &have);
     for (size_t i = 0; i < after->count; i++) {
         const struct vector_entry *e = &after->entries[i];
         uint64_t had = vector_get(&have, e->origin);

@@ -19,7 +19,12 @@ struct replay_start {
     uint64_t since_place;
     bool only_retained;
     bool resumed;
-    bool first; /* the subscription begins here, rather than fell behind */
+    bool first;      /* the subscription begins here, rather than fell behind */
+    bool probes;     /* its format is told if events lie before its start */
+    bool tells_live; /* and when it has read the log up to `stored_place` */
+    uint64_t stored_place;       /* the last that was visible when it began */
+    const struct vector *before; /* see replay_find_before(); may be NULL */
+    size_t bytes_max;            /* with `before` */
     struct vector at;
     uint64_t last; /* not 0: yet to be found, so many events back; `at` is no
                       more than what the log has let go of */
@@ -54,6 +59,15 @@ enum problem replay_find_scoped(struct shard *shard,
                                 size_t pattern_count,
                                 const struct replay_request *request,
                                 struct replay_start *ret);
+
+/* Turn a start after the cursor `before` into one with the last `count` events
+ * that this cursor covers, and no others. They take less than `bytes_max` and
+ * one more event. `before` must last until replay_begin(). */
+void replay_find_before(const struct shard_options *options,
+                        const struct vector *before,
+                        uint64_t count,
+                        size_t bytes_max,
+                        struct replay_start *start);
 
 /* Where a subscription continues that has confirmed `after`. Its client cannot
  * choose another start, so this never fails: the parts of `after` that this

@@ -63,19 +63,19 @@ void replay_gap_corrupt(struct shard *shard,
 /* A scan has been given every event up to the present, and none after its
  * origin's last shows that this one was missing: its cursor shows it, told by a
  * page of its own, which reads the last place again. */
-void replay_gap_present(const struct shard *shard, struct replay_page *page)
+void replay_gap_present(struct replay_page *page)
 {
     const struct subscription *s = page->representative->subscription;
     bool scan = subscription_channel(s).len == 0;
 
-    if (!scan || page->ended || page->next_place <= shard->fanout->place ||
-        scope_covers(s->scope, &page->at, &shard->fanout->vector)) {
+    if (!scan || page->ended || page->next_place <= page->until_place ||
+        scope_covers(s->scope, &page->at, page->until_at)) {
         return;
     }
     if (replay_gap_fits(page)) {
-        replay_gap_add(page, &shard->fanout->vector, "corrupt");
+        replay_gap_add(page, page->until_at, "corrupt");
     } else {
-        page->next_place = shard->fanout->place;
+        page->next_place = page->until_place;
     }
 }
 
@@ -126,6 +126,13 @@ static bool gone(const struct shard *shard,
     struct vector wide;
     struct vector low;
 
+    if (page->representative->before != NULL) {
+        lookup->low_water(lookup->context, channel, &low);
+        vector_limit(&low, page->representative->before);
+        if (scope_covers(s->scope, after, &low)) {
+            return false; /* what has left belongs to a later page */
+        }
+    }
     vector_copy(&wide, after);
     low.count = 0;
     scope_widen(
@@ -176,6 +183,7 @@ bool replay_gap_trimmed(struct shard *shard, struct replay_page *page)
     page->bytes = 0;
     page->next_place = page->representative->from_place;
     page->ended = true;
+    page->finished = false;
     vector_copy(&page->at, page->representative->at);
     add_gone(shard, page);
     return true;

@@ -33,7 +33,7 @@ void replay_gap_corrupt(struct shard *shard,
                         uint64_t covered_place);
 
 /* It has met the present, and lacks the last events of an origin. */
-void replay_gap_present(const struct shard *shard, struct replay_page *page);
+void replay_gap_present(struct replay_page *page);
 
 /* It has met the present, and its cursor is beyond the end of a partition. */
 void replay_gap_beyond(const struct shard *shard, struct replay_page *page);

@@ -3,6 +3,7 @@
 #include "src/node/fanout/replay_give.h"
 
 #include "base/check.h"
+#include "base/larger.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/format.h"
@@ -38,12 +39,27 @@ static void go_on(struct replay *replay, const struct replay_page *page)
     replay->at = vector_compact(&page->at);
     replay->last = page->last;
     replay->first_place = page->first_place;
+    replay->back = page->rest;
     list_remove(&replay->node);
     if (!page->back && replay->from_place > shard->fanout->place) {
         replay_queue_wait(replay);
     } else {
         replay_queue_turn(replay);
     }
+}
+
+/* Tell it once that it has what was stored when it began. False: its shard has
+ * not walked that far, so it must not go live yet. */
+static bool tell_live(struct replay *replay, const struct replay_page *page)
+{
+    struct subscription *s = replay->subscription;
+    bool walked = s->client->shard->fanout->place >= replay->stored_place;
+
+    if (page->finished || (walked && page->next_place > replay->stored_place)) {
+        replay->tells_live = false;
+        s->format->caught_up(s, &page->at);
+    }
+    return walked;
 }
 
 /* `live`: with the page, it meets the present. */
@@ -55,7 +71,7 @@ static void give_one(struct replay *replay,
     struct subscription *s = replay->subscription;
     struct client *client = s->client;
     struct shard *shard = client->shard;
-    bool present = page->next_place > shard->fanout->place;
+    bool present = page->next_place > page->until_place;
 
     if (page->back) {
         if (page->last == 0 && s->format->live) {
@@ -63,6 +79,9 @@ static void give_one(struct replay *replay,
         }
         if (page->last == 0 && s->format->begun != NULL) {
             s->format->begun(s, &page->at);
+        }
+        if (page->older) {
+            s->format->older(s, &page->at);
         }
         go_on(replay, page);
         replay_queue_offer(client);
@@ -81,7 +100,8 @@ static void give_one(struct replay *replay,
         replay_trace_pass(s, &page->passes);
     }
     delivery_page_give(s, page->mark);
-    if (s->format->lags != NULL && s->format->lags(s)) {
+    if ((replay->tells_live && !tell_live(replay, page)) ||
+        (s->format->lags != NULL && s->format->lags(s))) {
         live = present = false;
     }
     if (s->format->page_end != NULL &&
@@ -135,31 +155,71 @@ static size_t give(struct shard *shard,
     return given;
 }
 
+/* The way forward begins at `place`. False: the log cannot be read. */
+static bool turn_at(const struct shard *shard,
+                    struct replay_page *page,
+                    uint64_t place)
+{
+    const struct shard_lookup *lookup = &shard->options.lookup;
+
+    page->next_place = place;
+    if (lookup->vector_at(lookup->context, place - 1, &page->at) != 0) {
+        return false;
+    }
+    replay_narrow(page->representative, &page->at);
+    return true;
+}
+
+/* The oldest page of `before` begins with the window, so that it reports the
+ * erased and damaged events before its first one. */
+static bool take_probe(const struct shard *shard,
+                       struct replay_page *page,
+                       const struct log_page *read)
+{
+    const struct shard_lookup *lookup = &shard->options.lookup;
+    struct channel_name pattern;
+    uint64_t first;
+
+    page->rest.probe_place = read->covered_place - 1;
+    page->rest.probes--;
+    page->older = read->count > 0 ||
+                  (page->rest.probes == 0 && page->rest.probe_place > 0);
+    if (!page->older && page->rest.probe_place > 0) {
+        return true;
+    }
+    page->rest.probes = page->rest.probe_place = 0;
+    if (page->older || page->representative->before == NULL) {
+        return true;
+    }
+    subscription_pattern(page->representative->subscription, &pattern);
+    first = lookup->retained_from(lookup->context, &pattern, 1);
+    return first >= page->next_place || turn_at(shard, page, first);
+}
+
 /* Backwards, only places are found; the events are given on the way forward.
  * False: the log cannot be read. */
 static bool take_back(struct shard *shard,
                       struct replay_page *page,
                       const struct log_page *read)
 {
-    const struct shard_lookup *lookup = &shard->options.lookup;
+    bool full =
+        page->representative->before != NULL && read->bytes > page->rest.bytes;
 
+    if (page->probe) {
+        return take_probe(shard, page, read);
+    }
     check(read->count <= page->last);
     if (read->count > 0) {
         page->first_place = read->records[read->count - 1].place;
         page->last -= read->count;
     }
+    page->rest.bytes -= smaller(read->bytes, page->rest.bytes);
     page->next_place = read->covered_place - 1;
-    if (page->last > 0 && page->next_place > 0) {
+    if (page->last > 0 && page->next_place > 0 && !full) {
         return true;
     }
     page->last = 0;
-    page->next_place = page->first_place;
-    if (lookup->vector_at(lookup->context, page->first_place - 1, &page->at) !=
-        0) {
-        return false;
-    }
-    replay_narrow(page->representative, &page->at);
-    return true;
+    return turn_at(shard, page, page->first_place);
 }
 
 size_t replay_give(struct shard *shard,

@@ -15,6 +15,36 @@
 /* So often a page is read again when the log is trimmed meanwhile. */
 #define AGAIN_MAX 4
 
+static uint64_t covered_place(const struct shard *shard,
+                              const struct vector *before)
+{
+    const struct shard_lookup *lookup = &shard->options.lookup;
+
+    return lookup->covered != NULL ? lookup->covered(lookup->context, before)
+                                   : larger(shard->fanout->place, 1);
+}
+
+/* Where the page lies in a replay that has `before`, or probes. */
+static void begin_back(const struct shard *shard, struct replay_page *page)
+{
+    const struct replay *replay = page->representative;
+    struct replay_back *rest = &page->rest;
+
+    if (replay->before != NULL) {
+        if (rest->until_place == 0) {
+            rest->until_place = smaller(covered_place(shard, replay->before),
+                                        shard->fanout->place);
+            page->next_place = rest->until_place;
+            page->first_place = rest->until_place + 1;
+        }
+        page->until_place = rest->until_place;
+        page->until_at = replay->before;
+    }
+    if (page->probe && rest->probe_place == 0) {
+        rest->probe_place = covered_place(shard, replay->at);
+    }
+}
+
 static void begin(struct shard *shard,
                   struct replay_page *page,
                   struct replay_group *group)
@@ -30,13 +60,20 @@ static void begin(struct shard *shard,
     page->bytes = 0;
     page->count = 0;
     replay_queue_room(representative, &page->bytes_max, &page->count_max);
-    page->back = representative->last > 0;
+    page->rest = representative->back;
+    page->probe = representative->last == 0 && page->rest.probes > 0;
+    page->back = representative->last > 0 || page->probe;
     page->last = representative->last;
     page->first_place = page->back ? representative->first_place : 0;
     page->gapped = false;
     page->ended = false;
     page->corrupt = false;
     page->passes.count = 0;
+    page->older = false;
+    page->finished = false;
+    page->until_place = shard->fanout->place;
+    page->until_at = &shard->fanout->vector;
+    begin_back(shard, page);
     if (!page->back) {
         replay_gap_begin(shard, page);
     }
@@ -58,6 +95,36 @@ static const struct erasure_table *pending_erasures(const struct shard *shard)
                : NULL;
 }
 
+/* An upper bound of what an event adds to its content, as a page of `before`
+ * must fit into one response. */
+static size_t most_overhead(const struct shard *shard,
+                            const struct subscription *s)
+{
+    struct vector cursor;
+
+    subscriber_cursor(s, &shard->fanout->vector, &cursor);
+    return delivery_page_overhead(s, &cursor) + CHANNEL_NAME_BYTES_MAX + 64;
+}
+
+static void request_back(const struct shard *shard,
+                         struct replay_page *page,
+                         struct log_page_request *q)
+{
+    const struct shard_lookup *lookup = &shard->options.lookup;
+
+    q->count_max = page->probe ? 1 : page->last;
+    q->bytes_max = SIZE_MAX;
+    if (page->probe) {
+        /* Two copies of an event that `at` covers would hide each other. */
+        lookup->low_water(lookup->context, bytes_of(NULL, 0), &page->begin);
+        q->from = page->rest.probe_place;
+        q->before = page->representative->at;
+    } else if (q->before != NULL) {
+        q->bytes_max = page->rest.bytes;
+        q->event_bytes = most_overhead(shard, q->subscription);
+    }
+}
+
 bool replay_page_next(struct shard *shard, struct log_page_request *ret)
 {
     struct replay_page *page = &shard->fanout->page;
@@ -72,18 +139,22 @@ bool replay_page_next(struct shard *shard, struct log_page_request *ret)
     representative = page->representative;
     *ret = (struct log_page_request){
         .subscription = representative->subscription,
-        .from = representative->from_place,
-        .until = shard->fanout->place,
-        .until_at = &shard->fanout->vector,
+        .from = page->back ? page->next_place : representative->from_place,
+        .until = page->until_place,
+        .until_at = page->until_at,
+        .before = representative->before,
         .since = representative->since_place,
         .at = &page->begin,
         .only_retained = representative->only_retained,
         .erasures = pending_erasures(shard),
         .back = page->back,
-        .count_max = page->back ? page->last : page->count_max,
+        .count_max = page->count_max,
         .bytes_max = page->bytes_max,
         .event_bytes =
             delivery_page_overhead(representative->subscription, &page->at)};
+    if (page->back) {
+        request_back(shard, page, ret);
+    }
     return true;
 }
 
@@ -207,6 +278,7 @@ static bool add_record(struct shard *shard,
     struct subscription *s = page->representative->subscription;
     bool scan = subscription_channel(s).len == 0;
     bool meets = scope_meets(s->scope, record->origin, record->sequence);
+    bool finishes = record->end && s->until_end && record->state != EVENT_OTHER;
 
     page->corrupt |= record->after_corrupt;
     if ((!meets && !s->format->unscoped) ||
@@ -219,8 +291,12 @@ static bool add_record(struct shard *shard,
     if (record->state != EVENT_RETAINED &&
         judge(page->representative, record->state, record->place) ==
             ELIGIBILITY_GAP) {
-        return add_missed(page, record);
+        bool added = add_missed(page, record);
+
+        page->finished = added && finishes;
+        return added;
     }
+    page->finished = finishes;
     (void)vector_raise(&page->at, record->origin, record->sequence);
     if (record->state == EVENT_RETAINED) {
         page->bytes += delivery_page_add(
@@ -258,6 +334,7 @@ static void add_records(struct shard *shard,
         if (!page->corrupt) { /* or the next page begins with what is */
             page->next_place = record->place + 1;
         }
+        page->ended = page->finished;
     }
 }
 
@@ -288,7 +365,9 @@ bool replay_page_take(struct shard *shard,
     if (!page->ended && read->covered_place >= page->next_place) {
         page->next_place = read->covered_place + 1;
     }
-    replay_gap_present(shard, page);
+    if (page->representative->before == NULL || read->damaged) {
+        replay_gap_present(page);
+    }
     replay_gap_beyond(shard, page);
     return true;
 }

@@ -11,9 +11,9 @@
 #include "proto/appsync/answer.h"
 #include "src/node/fanout/delivery.h"
 #include "src/node/fanout/log_page.h"
+#include "src/node/fanout/replay.h"
 #include "src/node/fanout/replay_trace.h"
 
-struct replay;
 struct replay_group;
 struct shard;
 
@@ -33,9 +33,15 @@ struct replay_page {
     bool back;            /* it looks for the last events, to begin there */
     uint64_t last;        /* so many more; 0: found, all from next_place on */
     uint64_t first_place; /* the oldest found so far */
-    bool gapped;          /* `gap` comes before its events */
-    bool ended;           /* what comes next is not for this page */
-    bool corrupt;         /* something was, behind what it has */
+    struct replay_back rest;
+    bool probe;           /* it is `back`, and looks for an older event */
+    bool older;           /* which is there */
+    uint64_t until_place; /* the last that the replay reads, for now */
+    const struct vector *until_at; /* what it has by then */
+    bool finished;                 /* its last event ends the members' stream */
+    bool gapped;                   /* `gap` comes before its events */
+    bool ended;                    /* what comes next is not for this page */
+    bool corrupt;                  /* something was, behind what it has */
     struct answer_gap gap;
 
     struct replay_trace_passes passes;

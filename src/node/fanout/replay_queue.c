@@ -16,8 +16,8 @@
 /* A page is no longer than this, however large the send buffers may become. */
 #define PAGE_BYTES_MAX ((uint64_t)256 << 10)
 
-#define KEY_BYTES_MAX                                   \
-    (sizeof(struct group_key) + sizeof(struct vector) + \
+#define KEY_BYTES_MAX                                       \
+    (sizeof(struct group_key) + 2 * sizeof(struct vector) + \
      SUBSCRIPTION_TOPICS_BYTES_MAX)
 
 /* What a page depends on beside its channels and the cursor. */
@@ -30,6 +30,9 @@ struct group_key {
     uint64_t count_max;
     uint64_t last;
     uint64_t first_place;
+    uint64_t until_end;
+    uint64_t bounded;
+    struct replay_back back;
 };
 
 void replay_queue_init(struct replay_queue *queue, uint64_t seed)
@@ -86,12 +89,19 @@ static struct bytes key_of(struct replay_queue *queue,
         .format = (uintptr_t)replay->subscription->format,
         .last = replay->last,
         .first_place = replay->last > 0 ? replay->first_place : 0,
+        .until_end = replay->subscription->until_end,
+        .bounded = replay->before != NULL,
+        .back = replay->back,
     };
 
     replay_queue_room(replay, &key.bytes_max, &key.count_max);
     buffer_clear(&queue->key);
     buffer_append(&queue->key, bytes_of(&key, sizeof(key)));
     buffer_append(&queue->key, bytes_of(replay->at, vector_bytes(replay->at)));
+    if (replay->before != NULL) {
+        buffer_append(&queue->key,
+                      bytes_of(replay->before, vector_bytes(replay->before)));
+    }
     subscription_print_topics(replay->subscription, &queue->key);
     check(!queue->key.overflowed);
     return buffer_view(&queue->key);
@@ -143,6 +153,14 @@ static bool is_early(const struct replay *replay, uint64_t place)
            replay->since_place > place;
 }
 
+/* An event that `before` covers and that arrived later would be in no page. */
+static bool lacks_before(const struct replay *replay, const struct fanout *f)
+{
+    return replay->before != NULL && !scope_covers(replay->subscription->scope,
+                                                   &f->vector,
+                                                   replay->before);
+}
+
 void replay_queue_wait(struct replay *replay)
 {
     struct shard *shard = replay->subscription->client->shard;
@@ -168,7 +186,8 @@ void replay_queue_add(struct replay *replay)
 {
     struct client *client = replay->subscription->client;
 
-    if (is_early(replay, client->shard->fanout->place)) {
+    if (is_early(replay, client->shard->fanout->place) ||
+        lacks_before(replay, client->shard->fanout)) {
         replay_queue_wait(replay);
     } else {
         replay_queue_turn(replay);

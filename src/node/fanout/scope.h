@@ -39,7 +39,7 @@ struct scope {
     const uint64_t *partitions; /* their origins, ascending */
     size_t required_count;
     const uint64_t *required;        /* likewise */
-    struct scope_suffix suffixes[2]; /* by format.framed */
+    struct scope_suffix suffixes[4]; /* by format.framed and format.batch */
 };
 
 /* Whether a pattern can meet a partition that this cell does not take. If so,

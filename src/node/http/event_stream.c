@@ -21,10 +21,12 @@
 #include "src/node/handler/handler_gate.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/http/http_query.h"
+#include "src/node/http/stream_request.h"
 #include "src/node/mode/mode.h"
 #include "src/node/presence/connection_event.h"
 #include "src/node/presence/connection_record.h"
 #include "src/node/presence/presence.h"
+#include "src/node/stream/stream_end.h"
 
 /* A proxy that compresses or gathers would hold events back; nginx asks in
  * X-Accel-Buffering whether it may. */
@@ -32,112 +34,6 @@
 
 /* Between two comments that keep a quiet stream open. */
 #define KEEPALIVE_MS 15000
-
-/* What a request asks for. */
-struct stream_request {
-    const struct client *client;
-    struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
-    const struct grant *grants[SUBSCRIPTION_PATTERNS_MAX];
-    const struct grant *grant; /* the last of those */
-    size_t pattern_count;
-    struct replay_request begin;
-    struct bytes token; /* in the shard's text, as the next */
-    struct bytes last_event_id;
-    struct bytes channel; /* the last one, as it was sent */
-    struct bytes presence;
-};
-
-/* One that comes twice is the same, however it is written. */
-static bool has_pattern(const struct stream_request *request,
-                        const struct channel_name *pattern)
-{
-    struct bytes name = channel_name_view(pattern);
-
-    for (size_t i = 0; i < request->pattern_count; i++) {
-        if (bytes_equal(channel_name_view(&request->patterns[i]), name)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static enum problem add_channel(struct stream_request *request,
-                                struct bytes value)
-{
-    struct channel_name pattern;
-    enum problem problem =
-        client_channel(request->client, value, true, &pattern);
-
-    request->channel = value;
-    if (problem != PROBLEM_NONE || has_pattern(request, &pattern)) {
-        return problem;
-    }
-    if (request->pattern_count == SUBSCRIPTION_PATTERNS_MAX) {
-        return PROBLEM_SUBSCRIPTIONS_TOO_MANY;
-    }
-    request->patterns[request->pattern_count++] = pattern;
-    return PROBLEM_NONE;
-}
-
-/* How those who stand in for EventSource call the field that they cannot send:
- * event-source-polyfill the first and, where its user says so, the second;
- * eventsource-polyfill the third. */
-static bool is_last_event_id(struct bytes name)
-{
-    return bytes_equal_nocase(name, "lasteventid") ||
-           bytes_equal_nocase(name, "last-event-id") ||
-           bytes_equal_text(name, "evs_last_event_id");
-}
-
-static enum problem take(void *context, struct bytes name, struct bytes value)
-{
-    struct stream_request *request = context;
-
-    if (bytes_equal_text(name, "channel")) {
-        return add_channel(request, value);
-    }
-    if (bytes_equal_text(name, "token")) {
-        request->token = value;
-    }
-    if (bytes_equal_text(name, "presence")) {
-        request->presence = value;
-    }
-    if (is_last_event_id(name) && value.len > 0) {
-        if (request->last_event_id.len > 0) {
-            return PROBLEM_QUERY_MALFORMED;
-        }
-        request->last_event_id = value;
-    }
-    return PROBLEM_NONE;
-}
-
-static enum problem read_query(struct client *c, struct stream_request *request)
-{
-    enum problem problem = http_query_read(c, &request->begin, take, request);
-
-    return problem == PROBLEM_NONE && request->pattern_count == 0
-               ? PROBLEM_QUERY_MALFORMED
-               : problem;
-}
-
-/* What a browser's EventSource sends when it comes back is newer than what the
- * page put into the query, and so is what a polyfill adds to it. */
-static enum problem read_last_event_id(struct client *c,
-                                       struct stream_request *request)
-{
-    struct bytes id = http_request_field(c->request, "last-event-id");
-    enum problem problem = PROBLEM_NONE;
-
-    if (id.len == 0) {
-        id = request->last_event_id;
-    }
-    if (id.len > 0) {
-        request->begin = (struct replay_request){.kind = REPLAY_NONE};
-        (void)replay_request_take(
-            bytes_text("after"), id, &request->begin, &problem);
-    }
-    return problem;
-}
 
 /* By one mode for all channels, which is what other rules are held against. */
 static enum problem admit(struct client *c,
@@ -229,6 +125,27 @@ static void end(struct subscription *s, struct moment now, enum problem problem)
     client_leave(c, now);
 }
 
+static void caught_up(struct subscription *s, const struct vector *at)
+{
+    answer_stream_live(delivery_output(s->client), at);
+}
+
+static void finish(struct subscription *s,
+                   struct moment now,
+                   const struct vector *at,
+                   enum answer_stream outcome)
+{
+    struct client *c = s->client;
+    struct vector cursor;
+
+    (void)now;
+    subscriber_cursor(s, at, &cursor);
+    answer_stream_finished(delivery_output(c), &cursor, outcome);
+    connection_record_end(c, CONNECTION_END_STREAM, 0);
+    connection_event_goodbye(c, 1000, bytes_text("the stream has ended"));
+    client_finish(c);
+}
+
 static void presence(struct subscription *s, struct bytes json)
 {
     answer_stream_presence(delivery_output(s->client), json);
@@ -236,20 +153,20 @@ static void presence(struct subscription *s, struct bytes json)
 
 static void dropped(struct subscription *s)
 {
+    stream_end_drop(s);
     presence_leave(s);
     connection_event_subscription(s, "unsubscribed");
     connection_record_dropped(s);
 }
 
-static const struct format format = {
-    .print = answer_stream_event,
-    .live = true,
-    .cursors = true,
-    .begun = begun,
-    .gap = gap,
-    .end = end,
-    .presence = presence,
-    .dropped = dropped,
+#define FORMAT                                                             \
+    .live = true, .cursors = true, .begun = begun, .caught_up = caught_up, \
+    .finish = finish, .gap = gap, .page_end = stream_end_page, .end = end, \
+    .presence = presence, .dropped = dropped
+
+static const struct format formats[] = {
+    {.print = answer_stream_event, FORMAT},
+    {.print = answer_stream_batch, .batch = true, FORMAT},
 };
 
 /* It says nothing more: this is read to notice its end. */
@@ -339,7 +256,7 @@ static void begin(struct client *c,
     struct subscription *s = subscriber_add(
         c,
         request->grant,
-        (struct subscriber_params){.format = &format,
+        (struct subscriber_params){.format = &formats[request->options.batch],
                                    .patterns = request->patterns,
                                    .pattern_count = request->pattern_count,
                                    .after_place = start->place - 1});
@@ -358,7 +275,11 @@ static void begin(struct client *c,
     if (start->last == 0) {
         begun(s, &start->at);
     }
-    if (request->begin.kind != REPLAY_NONE) {
+    if (request->options.until_end) {
+        stream_end_begin(s);
+    }
+    if (request->begin.kind != REPLAY_NONE || start->tells_live ||
+        s->until_end) {
         replay_begin(s, start);
     }
 }
@@ -420,11 +341,8 @@ enum problem event_stream_open(struct client *client, struct moment now)
     struct shard *shard = client->shard;
     struct stream_request request = {.client = client, .pattern_count = 0};
     struct replay_start start;
-    enum problem problem = read_query(client, &request);
+    enum problem problem = stream_request_read(client, &request);
 
-    if (problem == PROBLEM_NONE) {
-        problem = read_last_event_id(client, &request);
-    }
     if (problem != PROBLEM_NONE) {
         return refuse(&request, problem);
     }
@@ -437,6 +355,13 @@ enum problem event_stream_open(struct client *client, struct moment now)
     }
     if (problem != PROBLEM_NONE) {
         return problem;
+    }
+    if (request
+            .ended) { /* the only status that closes an EventSource quietly */
+        http_reply_end(
+            http_answer_begin(client, now, 204, HTTP_ANSWER_CACHE_NOT));
+        http_answer_done(client, now);
+        return PROBLEM_NONE;
     }
     if (http_query_wrong_cell(client,
                               RIGHT_SUBSCRIBE,
@@ -455,6 +380,7 @@ enum problem event_stream_open(struct client *client, struct moment now)
     }
     problem = replay_find_scoped(
         shard, request.patterns, request.pattern_count, &request.begin, &start);
+    start.tells_live = request.options.live;
     if (problem == PROBLEM_NONE && !http_answer_condition(client, now)) {
         problem = answer(client, now, &request, &start);
     }

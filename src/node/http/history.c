@@ -15,6 +15,7 @@
 #include "src/node/handler/handler_gate.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/http/http_query.h"
+#include "src/node/stream/stream_end.h"
 
 #include <stdlib.h>
 
@@ -25,11 +26,16 @@
 /* Proxies give up after 50 s and more. */
 #define HISTORY_WAIT_MS_DEFAULT 45000
 
+/* A page of `before` must not be cut short, so its events are chosen to fit.
+ * It waits this long for a node that lacks some of them. */
+#define BEFORE_BYTES_MAX ((size_t)768 << 10)
+#define BEFORE_WAIT_MS 5000
+
 /* The event that fills a page may be the largest; its text does not grow here.
- * Four cursors follow: its own, `next`, and the two ends of a gap. */
+ * Five cursors follow: its own, `previous`, `next`, and the ends of a gap. */
 #define WORDS_BYTES_MAX 4096 /* names of members, a channel, commas */
 #define BODY_BYTES_MAX                                                    \
-    (ITEMS_BYTES_MAX + CLIENT_MSG_EVENT_BYTES_MAX + 4 * CURSOR_TEXT_MAX + \
+    (ITEMS_BYTES_MAX + CLIENT_MSG_EVENT_BYTES_MAX + 5 * CURSOR_TEXT_MAX + \
      WORDS_BYTES_MAX)
 
 /* One answer while it is made. */
@@ -43,6 +49,9 @@ struct history {
     bool full; /* it reads on only to see whether an event follows */
     bool more;
     bool gapped;
+    bool backward;           /* it has `before` */
+    bool begun;              /* `body` has an item */
+    struct vector *previous; /* compact; NULL: no older event is retained */
     struct answer_gap gap;
 };
 
@@ -52,6 +61,9 @@ struct history_request {
     bool has_channel;
     uint64_t limit;
     uint64_t wait_s;
+    struct stream_options options;
+    bool backward;
+    struct bytes before; /* in the shard's text */
     struct replay_request begin;
 };
 
@@ -68,7 +80,19 @@ static enum problem take_number(struct bytes value,
 static enum problem take(void *context, struct bytes name, struct bytes value)
 {
     struct history_request *request = context;
+    enum problem problem;
 
+    if (replay_request_take_stream(name, value, &request->options, &problem)) {
+        return bytes_equal_text(name, "live") ? PROBLEM_QUERY_MALFORMED
+                                              : problem;
+    }
+    if (bytes_equal_text(name, "before")) {
+        bool first = !request->backward;
+
+        request->backward = true;
+        request->before = value;
+        return first ? PROBLEM_NONE : PROBLEM_BEFORE_MALFORMED;
+    }
     if (bytes_equal_text(name, "channel")) {
         if (request->has_channel) {
             return PROBLEM_QUERY_MALFORMED;
@@ -94,8 +118,19 @@ static enum problem read_query(struct client *c,
 {
     enum problem problem = http_query_read(c, &request->begin, take, request);
 
-    if (problem == PROBLEM_NONE && !request->has_channel) {
-        return PROBLEM_QUERY_MALFORMED;
+    if (problem != PROBLEM_NONE || !request->has_channel) {
+        return problem != PROBLEM_NONE ? problem : PROBLEM_QUERY_MALFORMED;
+    }
+    if (request->options.until_end && request->pattern.wildcard) {
+        return PROBLEM_UNTIL_WILDCARD;
+    }
+    if (request->backward) {
+        if (request->begin.kind != REPLAY_NONE || request->wait_s > 0 ||
+            request->options.until_end) {
+            return PROBLEM_BEFORE_MALFORMED;
+        }
+        (void)replay_request_take(
+            bytes_text("after"), request->before, &request->begin, &problem);
     }
     if (request->begin.kind == REPLAY_NONE) {
         request->begin.kind = REPLAY_ALL;
@@ -111,6 +146,7 @@ static struct history *new_history(const struct history_request *request,
     uint64_t wait_ms = request->wait_s * 1000;
 
     h->limit = request->limit;
+    h->backward = request->backward;
     if (wait_ms_max == 0) {
         wait_ms_max = HISTORY_WAIT_MS_DEFAULT;
     }
@@ -131,12 +167,12 @@ static void add(struct client *client, struct bytes item)
         h->more = true;
         return;
     }
-    if (h->count > 0) {
+    if (h->begun) {
         buffer_text(&h->body, ",");
     }
     buffer_append(&h->body, item);
     check(!h->body.overflowed);
-    h->count++;
+    h->begun = true;
 }
 
 static void room(const struct client *client,
@@ -156,7 +192,13 @@ static bool lags(const struct subscription *s)
 {
     const struct client *c = s->client;
 
-    return !scope_covers(s->scope, &c->shard->fanout->vector, &c->history->had);
+    return !c->history->backward &&
+           !scope_covers(s->scope, &c->shard->fanout->vector, &c->history->had);
+}
+
+static void older(struct subscription *s, const struct vector *at)
+{
+    s->client->history->previous = vector_compact(at);
 }
 
 /* An ordinary connection again, but for the answer. */
@@ -176,23 +218,49 @@ static void dropped(struct subscription *s)
     struct history *h = s->client->history;
 
     s->client->history = NULL;
+    stream_end_drop(s);
     buffer_done(&h->body);
+    free(h->previous);
     free(h);
 }
 
 /* Answer with what it has; `at`: the cursor behind that. */
-static void answer(struct client *client,
-                   struct moment now,
-                   const struct vector *at,
-                   bool more)
+static void answer_with(struct client *client,
+                        struct moment now,
+                        const struct vector *at,
+                        struct answer_page page)
 {
     struct history *h = client->history;
     struct vector next;
 
     subscriber_cursor(h->subscription, at, &next);
-    answer_history_end(&h->body, &next, more, h->gapped ? &h->gap : NULL);
+    page.next = &next;
+    page.previous = h->previous;
+    page.gap = h->gapped ? &h->gap : NULL;
+    answer_history_end(&h->body, &page);
     check(!h->body.overflowed);
     leave(client, now, PROBLEM_NONE, buffer_view(&h->body));
+}
+
+static void answer(struct client *client,
+                   struct moment now,
+                   const struct vector *at,
+                   bool more)
+{
+    if (more && client->history->backward) {
+        /* A record was repaired after the events were counted. */
+        leave(client, now, PROBLEM_BUSY, bytes_of(NULL, 0));
+    } else {
+        answer_with(client, now, at, (struct answer_page){.more = more});
+    }
+}
+
+static void finish(struct subscription *s,
+                   struct moment now,
+                   const struct vector *at,
+                   enum answer_stream outcome)
+{
+    answer_with(s->client, now, at, (struct answer_page){.outcome = outcome});
 }
 
 static bool is_erasure(const struct answer_gap *gap)
@@ -211,7 +279,7 @@ static bool gap(struct subscription *s,
     struct history *h = s->client->history;
     bool erased = is_erasure(gap);
 
-    if (h->count > 0 &&
+    if (h->count > 0 && !h->backward &&
         (h->full || !erased || (h->gapped && !is_erasure(&h->gap)))) {
         answer(s->client, now, s->replay->at, true);
         return false;
@@ -239,19 +307,24 @@ static bool page_end(struct subscription *s,
                      bool present)
 {
     struct history *h = s->client->history;
-    bool waits = h->deadline_ms != 0 && h->count == 0 && !h->gapped;
+    const struct fanout *f = s->client->shard->fanout;
+    bool waits = h->deadline_ms != 0 && !h->begun && !h->gapped;
     struct vector behind;
 
     if (h->more) {
         answer(s->client, now, s->replay->at, true);
         return false;
     }
+    if (!stream_end_page(s, now, at, present)) {
+        return false;
+    }
+    h->count += f->page.count;
     h->full = h->count >= h->limit || h->body.len >= ITEMS_BYTES_MAX;
     if (!present || waits) {
         return true;
     }
     vector_copy(&behind, at);
-    vector_merge(&behind, &s->client->shard->fanout->vector);
+    vector_merge(&behind, h->backward ? s->replay->before : &f->vector);
     answer(s->client, now, &behind, false);
     return false;
 }
@@ -272,23 +345,64 @@ void history_timeout(struct client *client, struct moment now)
 {
     const struct replay *replay = client->history->subscription->replay;
 
+    if (client->history->backward) {
+        history_fail(client, now, PROBLEM_BEFORE_BEHIND);
+        return;
+    }
     answer(client,
            now,
            replay != NULL ? replay->at : &client->shard->fanout->vector,
            replay != NULL && client->history->count > 0);
 }
 
-static const struct format format = {
-    .print = answer_history_event,
-    .cursors = true,
-    .add = add,
-    .room = room,
-    .gap = gap,
-    .lags = lags,
-    .page_end = page_end,
-    .end = end,
-    .dropped = dropped,
+#define FORMAT                                                        \
+    .cursors = true, .add = add, .room = room, .older = older,        \
+    .finish = finish, .gap = gap, .lags = lags, .page_end = page_end, \
+    .end = end, .dropped = dropped
+
+static const struct format formats[] = {
+    {.print = answer_history_event, FORMAT},
+    {.print = answer_history_batch, .batch = true, FORMAT},
 };
+
+static void begin(struct client *client,
+                  const struct grant *grant,
+                  const struct history_request *request,
+                  struct replay_start *start)
+{
+    struct shard *shard = client->shard;
+    const struct vector *before = &request->begin.after;
+    struct history *h =
+        new_history(request, shard->options.history_wait_ms_max, shard->now);
+    struct subscription *s = subscriber_add(
+        client,
+        grant,
+        (struct subscriber_params){.format = &formats[request->options.batch],
+                                   .patterns = &request->pattern,
+                                   .pattern_count = 1,
+                                   .after_place = shard->fanout->place});
+
+    h->subscription = s;
+    client->history = h;
+    client->state = CLIENT_HISTORY;
+    client_wait_stop(client);
+    (void)shard->options.lookup.vector(shard->options.lookup.context, &h->had);
+    if (h->deadline_ms != 0) {
+        client_timer_start(client, h->deadline_ms);
+    }
+    if (h->backward) {
+        replay_find_before(
+            &shard->options, before, h->limit, BEFORE_BYTES_MAX, start);
+        if (!scope_covers(s->scope, &shard->fanout->vector, before)) {
+            client_timer_start(client, shard->now.mono_ms + BEFORE_WAIT_MS);
+        }
+    }
+    if (request->options.until_end) {
+        stream_end_begin(s);
+    }
+    start->probes = request->begin.kind != REPLAY_ALL;
+    replay_begin(s, start);
+}
 
 enum problem history_open(struct client *client, struct moment now)
 {
@@ -297,9 +411,9 @@ enum problem history_open(struct client *client, struct moment now)
                                       .limit = EVENTS_INITIAL};
     struct authorization auth;
     struct replay_start start;
-    struct subscription *s;
     enum problem problem = read_query(client, &request);
 
+    (void)now;
     if (problem == PROBLEM_NONE) {
         problem = authorize(client, RIGHT_HISTORY, &request.pattern, &auth);
     }
@@ -314,26 +428,8 @@ enum problem history_open(struct client *client, struct moment now)
         problem = replay_find_scoped(
             shard, &request.pattern, 1, &request.begin, &start);
     }
-    if (problem != PROBLEM_NONE) {
-        return problem;
+    if (problem == PROBLEM_NONE) {
+        begin(client, auth.grant, &request, &start);
     }
-    s = subscriber_add(
-        client,
-        auth.grant,
-        (struct subscriber_params){.format = &format,
-                                   .patterns = &request.pattern,
-                                   .pattern_count = 1,
-                                   .after_place = shard->fanout->place});
-    client->history =
-        new_history(&request, client->shard->options.history_wait_ms_max, now);
-    client->history->subscription = s;
-    client->state = CLIENT_HISTORY;
-    client_wait_stop(client);
-    (void)shard->options.lookup.vector(shard->options.lookup.context,
-                                       &client->history->had);
-    if (client->history->deadline_ms != 0) {
-        client_timer_start(client, client->history->deadline_ms);
-    }
-    replay_begin(s, &start);
-    return PROBLEM_NONE;
+    return problem;
 }

@@ -215,8 +215,10 @@ void connection_record_dropped(struct subscription *s)
         connection_record_end(c, CONNECTION_END_UNKNOWN, 0);
         r = pending(c);
     } else {
-        r = record_new(
-            c, CLIENT_RECORD_UNSUBSCRIBED, words_of((enum problem)s->ended_by));
+        r = record_new(c,
+                       CLIENT_RECORD_UNSUBSCRIBED,
+                       s->finished ? ends[CONNECTION_END_STREAM]
+                                   : words_of((enum problem)s->ended_by));
     }
     if (r->count < CONNECTION_RECORD_SUBSCRIPTIONS_MAX) {
         keep(r, s);

@@ -45,6 +45,7 @@ struct subscription;
     X(OVERLOADED,                                                          \
       "overloaded",                                                        \
       "limits.unfinished_bytes_max had no room for its message")           \
+    X(STREAM, "stream_ended", "the stream has finished or was abandoned")  \
     X(SHUTDOWN, "shutdown", "the node is shutting down")                   \
     X(OPERATOR, "operator", "an operator closed the connection")           \
     X(UNKNOWN, "unknown", "the connection has ended")

@@ -39,6 +39,7 @@
 #include "src/node/shard/timers.h"
 #include "src/node/shard/walk.h"
 #include "src/node/sink/sink_table.h"
+#include "src/node/stream/stream_end.h"
 
 #include <stdlib.h>
 
@@ -109,6 +110,7 @@ void shard_free(struct shard *shard)
         }
     }
     sink_table_free(shard);
+    stream_end_free(shard);
     presence_event_free(shard);
     presence_table_free(shard);
     handler_run_table_free(shard->handlers);

@@ -15,6 +15,7 @@
 #include "src/node/shard/drain.h"
 #include "src/node/shard/receive.h"
 #include "src/node/sink/sink_table.h"
+#include "src/node/stream/stream_end.h"
 
 static void tick_drain(struct shard *shard)
 {
@@ -65,6 +66,7 @@ static const struct {
     {presence_due_ms, presence_tick},
     {presence_event_due_ms, presence_event_tick},
     {replay_queue_due_ms, replay_queue_tick},
+    {stream_end_due_ms, stream_end_tick},
     {due_resume, resume_table_tick},
     {sink_table_due_ms, timers_tick_sinks},
     {survey_keys_due_ms, survey_keys_tick},

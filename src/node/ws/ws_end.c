@@ -77,7 +77,8 @@ void ws_end_subscription(struct subscription *s,
 bool ws_end_is_amplify_subscribe(const struct client_msg *msg)
 {
     return msg->type == CLIENT_MSG_SUBSCRIBE && !msg->cursors &&
-           msg->replay.kind == REPLAY_NONE && text_is_uuid(msg->id);
+           !msg->stream.live && msg->replay.kind == REPLAY_NONE &&
+           text_is_uuid(msg->id);
 }
 
 bool ws_end_refusal_closes(const struct client *client,

@@ -7,12 +7,13 @@
 #include "proto/appsync/answer.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/replay.h"
-#include "src/node/fanout/subscription.h"
+#include "src/node/fanout/subscriber.h"
 #include "src/node/presence/connection_event.h"
 #include "src/node/presence/connection_record.h"
 #include "src/node/presence/presence.h"
 #include "src/node/resume/resume.h"
 #include "src/node/resume/resume_session.h"
+#include "src/node/stream/stream_end.h"
 #include "src/node/ws/ws_end.h"
 #include "src/node/ws/ws_output.h"
 
@@ -92,6 +93,27 @@ static void end(struct subscription *s, struct moment now, enum problem problem)
     ws_end_subscription(s, now, problem);
 }
 
+static void caught_up(struct subscription *s, const struct vector *at)
+{
+    answer_live(ws_output_begin(s->client), subscription_id(s), at);
+    ws_output_send(s->client);
+}
+
+static void finish(struct subscription *s,
+                   struct moment now,
+                   const struct vector *at,
+                   enum answer_stream outcome)
+{
+    struct vector cursor;
+
+    (void)now;
+    subscriber_cursor(s, at, &cursor);
+    answer_finished(
+        ws_output_begin(s->client), subscription_id(s), &cursor, outcome);
+    ws_output_send(s->client);
+    subscriber_drop(s);
+}
+
 static void presence(struct subscription *s, struct bytes json)
 {
     answer_presence(ws_output_begin(s->client), subscription_id(s), json);
@@ -101,6 +123,7 @@ static void presence(struct subscription *s, struct bytes json)
 static void dropped(struct subscription *s)
 {
     resume_session_drop(s);
+    stream_end_drop(s);
     presence_leave(s);
     connection_event_subscription(s, "unsubscribed");
     connection_record_dropped(s);
@@ -110,20 +133,26 @@ const struct format ws_format_plain = {
     .print = print_plain,
     .framed = true,
     .live = true,
+    .caught_up = caught_up,
     .gap = gap_plain,
     .end = end,
     .presence = presence,
     .dropped = dropped,
 };
 
+#define WITH_CURSORS                                                           \
+    .framed = true, .live = true, .cursors = true,                             \
+    .begun = ws_format_subscribed, .caught_up = caught_up, .finish = finish,   \
+    .gap = gap, .page_end = stream_end_page, .end = end, .presence = presence, \
+    .dropped = dropped
+
 const struct format ws_format_cursors = {
     .print = answer_data_suffix_cursor,
-    .framed = true,
-    .live = true,
-    .cursors = true,
-    .begun = ws_format_subscribed,
-    .gap = gap,
-    .end = end,
-    .presence = presence,
-    .dropped = dropped,
+    WITH_CURSORS,
+};
+
+const struct format ws_format_batches = {
+    .print = answer_batch_suffix,
+    .batch = true,
+    WITH_CURSORS,
 };

@@ -14,6 +14,7 @@
 
 extern const struct format ws_format_plain;
 extern const struct format ws_format_cursors;
+extern const struct format ws_format_batches;
 
 /* Say "subscribe_success"; to one with cursors, that it begins at `at`. */
 void ws_format_subscribed(struct subscription *s, const struct vector *at);

@@ -25,6 +25,7 @@
 #include "src/node/presence/presence.h"
 #include "src/node/resume/resume.h"
 #include "src/node/resume/resume_session.h"
+#include "src/node/stream/stream_end.h"
 #include "src/node/ws/ws_end.h"
 #include "src/node/ws/ws_format.h"
 #include "src/node/ws/ws_output.h"
@@ -86,6 +87,14 @@ static bool start_resumed(struct shard *shard,
     return replay_find_resumed(shard, pattern, confirmed, start);
 }
 
+static const struct format *format_of(const struct client_msg *msg)
+{
+    if (!msg->cursors && msg->replay.kind == REPLAY_NONE) {
+        return &ws_format_plain;
+    }
+    return msg->stream.batch ? &ws_format_batches : &ws_format_cursors;
+}
+
 /* Make it, say that it is there, and give it its first events. */
 static enum problem begin(struct client *c,
                           const struct authorization *auth,
@@ -125,8 +134,7 @@ static enum problem begin(struct client *c,
     s = subscriber_add(
         c,
         auth->grant,
-        (struct subscriber_params){.format = plain ? &ws_format_plain
-                                                   : &ws_format_cursors,
+        (struct subscriber_params){.format = format_of(msg),
                                    .id = msg->id,
                                    .patterns = pattern,
                                    .pattern_count = 1,
@@ -142,7 +150,12 @@ static enum problem begin(struct client *c,
         start.resumed = true; /* a close after a gap would only repeat this */
         ws_pause_begin(c);
     }
-    if (request->kind != REPLAY_NONE || start.resumed) {
+    start.tells_live = msg->stream.live;
+    if (msg->stream.until_end) {
+        stream_end_begin(s);
+    }
+    if (request->kind != REPLAY_NONE || start.resumed || start.tells_live ||
+        s->until_end) {
         replay_begin(s, &start);
     }
     resume_begin(s, &claim, &start.at);
@@ -189,6 +202,9 @@ static enum problem admit(struct client *c,
     struct problem_words words;
     enum problem problem;
 
+    if (msg->stream.until_end && pattern->wildcard) {
+        return PROBLEM_UNTIL_WILDCARD;
+    }
     if (scope_wrong_cell(c->shard->options.config, pattern, 1, &words)) {
         ws_output_error(
             c, "subscribe_error", msg->id, PROBLEM_WRONG_CELL, &words);
@@ -219,7 +235,7 @@ enum problem ws_subscribe(struct client *c, const struct client_msg *msg)
 
     auth.grant = NULL;
     c->extended |= msg->cursors || msg->replay.kind != REPLAY_NONE ||
-                   msg->presence.len > 0;
+                   msg->presence.len > 0 || msg->stream.live;
     if (s != NULL && !is_for(s, msg->channel)) {
         problem = PROBLEM_SUBSCRIPTION_EXISTS;
     } else if (valid) {

@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A page keeps its memory from one read to the next. */
+#include "base/check.h"
+#include "src/node/fanout/log_page.h"
+
+#include <stdlib.h>
+
+/* Far more than a request allows. */
+#define TEXT_BYTES_MAX ((size_t)64 << 20)
+
+/* From one page to the next. */
+#define TEXT_KEPT_BYTES_MAX ((size_t)512 << 10)
+
+void log_page_init(struct log_page *page)
+{
+    *page = (struct log_page){0};
+    buffer_init(&page->text, TEXT_BYTES_MAX);
+}
+
+void log_page_done(struct log_page *page)
+{
+    free(page->records);
+    buffer_done(&page->text);
+    *page = (struct log_page){0};
+}
+
+void log_page_clear(struct log_page *page)
+{
+    page->bytes = 0;
+    page->missed.count = 0;
+    page->missed.earlier = false;
+    page->count = 0;
+    page->read_count = 0;
+    page->corrupt = false;
+    buffer_trim(&page->text, TEXT_KEPT_BYTES_MAX);
+}
+
+/* The records' bytes stand there in their order, and no longer move. There are
+ * none when each record tells of what is gone. */
+void log_page_point_to_text(struct log_page *page)
+{
+    const uint8_t *at = page->text.data;
+
+    check(!page->text.overflowed);
+    if (at == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < page->count; i++) {
+        struct log_page_record *record = &page->records[i];
+
+        record->channel.data = at;
+        record->content.data = at + record->channel.len;
+        at = record->content.data + record->content.len;
+    }
+}

@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Unknown parameters are ignored, because proxies and polyfills add some. */
+#include "src/node/http/stream_request.h"
+
+#include "proto/appsync/answer.h"
+#include "src/node/client/client.h"
+#include "src/node/http/http_query.h"
+
+/* One that comes twice is the same, however it is written. */
+static bool has_pattern(const struct stream_request *request,
+                        const struct channel_name *pattern)
+{
+    struct bytes name = channel_name_view(pattern);
+
+    for (size_t i = 0; i < request->pattern_count; i++) {
+        if (bytes_equal(channel_name_view(&request->patterns[i]), name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static enum problem add_channel(struct stream_request *request,
+                                struct bytes value)
+{
+    struct channel_name pattern;
+    enum problem problem =
+        client_channel(request->client, value, true, &pattern);
+
+    request->channel = value;
+    if (problem != PROBLEM_NONE || has_pattern(request, &pattern)) {
+        return problem;
+    }
+    if (request->pattern_count == SUBSCRIPTION_PATTERNS_MAX) {
+        return PROBLEM_SUBSCRIPTIONS_TOO_MANY;
+    }
+    request->patterns[request->pattern_count++] = pattern;
+    return PROBLEM_NONE;
+}
+
+/* How those who stand in for EventSource call the field that they cannot send:
+ * event-source-polyfill the first and, where its user says so, the second;
+ * eventsource-polyfill the third. */
+static bool is_last_event_id(struct bytes name)
+{
+    return bytes_equal_nocase(name, "lasteventid") ||
+           bytes_equal_nocase(name, "last-event-id") ||
+           bytes_equal_text(name, "evs_last_event_id");
+}
+
+static enum problem take(void *context, struct bytes name, struct bytes value)
+{
+    struct stream_request *request = context;
+    enum problem problem;
+
+    if (replay_request_take_stream(name, value, &request->options, &problem)) {
+        return problem;
+    }
+    if (bytes_equal_text(name, "channel")) {
+        return add_channel(request, value);
+    }
+    if (bytes_equal_text(name, "token")) {
+        request->token = value;
+    }
+    if (bytes_equal_text(name, "presence")) {
+        request->presence = value;
+    }
+    if (is_last_event_id(name) && value.len > 0) {
+        if (request->last_event_id.len > 0) {
+            return PROBLEM_QUERY_MALFORMED;
+        }
+        request->last_event_id = value;
+    }
+    return PROBLEM_NONE;
+}
+
+static enum problem read_query(struct client *c, struct stream_request *request)
+{
+    enum problem problem = http_query_read(c, &request->begin, take, request);
+
+    if (problem != PROBLEM_NONE || request->pattern_count == 0) {
+        return problem != PROBLEM_NONE ? problem : PROBLEM_QUERY_MALFORMED;
+    }
+    return request->options.until_end &&
+                   (request->pattern_count > 1 || request->patterns[0].wildcard)
+               ? PROBLEM_UNTIL_WILDCARD
+               : PROBLEM_NONE;
+}
+
+/* What a browser's EventSource sends when it comes back is newer than what the
+ * page put into the query, and so is what a polyfill adds to it. */
+static enum problem read_last_event_id(struct client *c,
+                                       struct stream_request *request)
+{
+    struct bytes id = http_request_field(c->request, "last-event-id");
+    enum problem problem = PROBLEM_NONE;
+
+    if (id.len == 0) {
+        id = request->last_event_id;
+    }
+    if (bytes_ends_with(id, bytes_text(ANSWER_STREAM_ENDED))) {
+        id.len -= strlen(ANSWER_STREAM_ENDED);
+        request->ended = request->options.until_end;
+    }
+    if (id.len > 0) {
+        request->begin = (struct replay_request){.kind = REPLAY_NONE};
+        (void)replay_request_take(
+            bytes_text("after"), id, &request->begin, &problem);
+    }
+    return problem;
+}
+
+enum problem stream_request_read(struct client *client,
+                                 struct stream_request *request)
+{
+    enum problem problem = read_query(client, request);
+
+    return problem != PROBLEM_NONE ? problem
+                                   : read_last_event_id(client, request);
+}

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The query and the Last-Event-ID of a request for Server-Sent Events. */
+#ifndef NODE_HTTP_STREAM_REQUEST_H
+#define NODE_HTTP_STREAM_REQUEST_H
+
+#include "proto/appsync/replay_request.h"
+#include "src/node/fanout/subscription.h"
+
+struct grant;
+
+/* What a request asks for. */
+struct stream_request {
+    const struct client *client;
+    struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
+    const struct grant *grants[SUBSCRIPTION_PATTERNS_MAX];
+    const struct grant *grant; /* the last of those */
+    size_t pattern_count;
+    struct replay_request begin;
+    struct stream_options options;
+    bool ended;         /* its Last-Event-ID is that of an `end` message */
+    struct bytes token; /* in the shard's text, as the next */
+    struct bytes last_event_id;
+    struct bytes channel; /* the last one, as it was sent */
+    struct bytes presence;
+};
+
+/* `request` is zeroed, but for its client. Its grants are left to the caller.
+ */
+enum problem stream_request_read(struct client *client,
+                                 struct stream_request *request);
+
+#endif

@@ -1,0 +1,200 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A reader whose namespace has `abandon_after` looks at the log periodically.
+ */
+#include "src/node/stream/stream_end.h"
+
+#include "base/alloc.h"
+#include "base/larger.h"
+#include "src/node/client/shard_state.h"
+#include "src/node/fanout/fanout_state.h"
+#include "src/node/fanout/format.h"
+#include "src/node/fanout/replay.h"
+
+#include <stdlib.h>
+
+#define CHECKS_PER_SILENCE 16
+#define CHECK_MS_MIN 250
+
+struct stream_watches {
+    struct map by_subscription;
+    struct heap timers;
+};
+
+struct stream_watch {
+    struct map_node node;
+    struct heap_node timer;
+    struct subscription *subscription;
+    uint64_t began_ms;
+};
+
+static uint64_t abandon_ms_of(const struct subscription *s)
+{
+    const struct namespace_rules *rules =
+        apis_namespace(s->client->shard->options.config,
+                       event_namespace(subscription_channel(s)));
+
+    return rules != NULL ? rules->abandon_ms : 0;
+}
+
+static struct bytes key_of(const uintptr_t *address)
+{
+    return bytes_of(address, sizeof(*address));
+}
+
+static void schedule(struct stream_watch *w, uint64_t abandon_ms)
+{
+    struct shard *shard = w->subscription->client->shard;
+
+    heap_remove(&shard->streams->timers, &w->timer);
+    heap_insert(&shard->streams->timers,
+                &w->timer,
+                shard->now.mono_ms +
+                    larger(abandon_ms / CHECKS_PER_SILENCE, CHECK_MS_MIN));
+}
+
+void stream_end_begin(struct subscription *s)
+{
+    struct shard *shard = s->client->shard;
+    uint64_t abandon_ms = abandon_ms_of(s);
+    uintptr_t address = (uintptr_t)s;
+    struct stream_watch *w;
+
+    s->until_end = true;
+    if (abandon_ms == 0) {
+        return;
+    }
+    if (shard->streams == NULL) {
+        shard->streams = alloc_zero(sizeof(*shard->streams));
+        map_init(&shard->streams->by_subscription, shard->options.seed);
+        heap_init(&shard->streams->timers);
+    }
+    w = map_add(&shard->streams->by_subscription, sizeof(*w), key_of(&address));
+    w->subscription = s;
+    w->began_ms = shard->now.mono_ms;
+    heap_node_init(&w->timer);
+    schedule(w, abandon_ms);
+}
+
+void stream_end_drop(struct subscription *s)
+{
+    struct stream_watches *all = s->client->shard->streams;
+    uintptr_t address = (uintptr_t)s;
+    struct stream_watch *w =
+        s->until_end && all != NULL
+            ? (void *)map_find(&all->by_subscription, key_of(&address))
+            : NULL;
+
+    if (w != NULL) {
+        heap_remove(&all->timers, &w->timer);
+        map_remove(&all->by_subscription, &w->node);
+        free(w);
+    }
+}
+
+/* For a reader that has all events up to the place `had`. `waited`: it began
+ * `abandon_after` ago. A log that cannot be read leaves the stream open. */
+static enum answer_stream outcome_of(const struct subscription *s,
+                                     uint64_t had,
+                                     bool waited)
+{
+    const struct shard *shard = s->client->shard;
+    const struct shard_lookup *lookup = &shard->options.lookup;
+    uint64_t abandon_ms = abandon_ms_of(s);
+    uint64_t place;
+    bool end;
+
+    if (lookup->newest == NULL ||
+        lookup->newest(
+            lookup->context, subscription_channel(s), &place, &end) != 0 ||
+        place > had) {
+        return ANSWER_STREAM_OPEN;
+    }
+    if (end) {
+        return ANSWER_STREAM_FINISHED;
+    }
+    if (abandon_ms == 0 || abandon_ms > shard->now.wall_ms) {
+        return ANSWER_STREAM_OPEN;
+    }
+    return (place == 0 ? waited
+                       : place <= lookup->taken_before(lookup->context,
+                                                       shard->now.wall_ms -
+                                                           abandon_ms))
+               ? ANSWER_STREAM_ABANDONED
+               : ANSWER_STREAM_OPEN;
+}
+
+/* False: it has ended. */
+static bool go_on(struct subscription *s,
+                  const struct vector *at,
+                  enum answer_stream outcome)
+{
+    if (outcome != ANSWER_STREAM_OPEN) {
+        s->finished = true;
+        s->format->finish(s, s->client->shard->now, at, outcome);
+    }
+    return outcome == ANSWER_STREAM_OPEN;
+}
+
+bool stream_end_page(struct subscription *s,
+                     struct moment now,
+                     const struct vector *at,
+                     bool present)
+{
+    const struct fanout *f = s->client->shard->fanout;
+
+    (void)now;
+    if (f->page.finished) {
+        return go_on(s, at, ANSWER_STREAM_FINISHED);
+    }
+    return !s->until_end || !present ||
+           !scope_covers(s->scope, &f->vector, at) ||
+           go_on(s, at, outcome_of(s, f->place, false));
+}
+
+uint64_t stream_end_due_ms(const struct shard *shard)
+{
+    const struct heap_node *first =
+        shard->streams != NULL ? heap_first(&shard->streams->timers) : NULL;
+
+    return first != NULL ? first->due : MOMENT_NEVER;
+}
+
+/* A replay that has read the whole log waits for events that its cursor covers.
+ * Those may be lost with their node, so it does not wait for ever. */
+static void check_watch(struct stream_watch *w)
+{
+    struct subscription *s = w->subscription;
+    const struct shard *shard = s->client->shard;
+    const struct replay *replay = s->replay;
+    uint64_t abandon_ms = abandon_ms_of(s);
+    bool waited = shard->now.mono_ms - w->began_ms >= abandon_ms;
+
+    schedule(w, abandon_ms);
+    if (!client_subscribes(s->client)) {
+        return;
+    }
+    if (replay == NULL) {
+        (void)go_on(s,
+                    &shard->fanout->vector,
+                    outcome_of(s, shard->fanout->place, waited));
+    } else if (waited && replay->last == 0 && !replay->tells_live) {
+        (void)go_on(s, replay->at, outcome_of(s, replay->from_place - 1, true));
+    }
+}
+
+void stream_end_tick(struct shard *shard)
+{
+    while (stream_end_due_ms(shard) <= shard->now.mono_ms) {
+        check_watch(list_entry(
+            heap_first(&shard->streams->timers), struct stream_watch, timer));
+    }
+}
+
+void stream_end_free(struct shard *shard)
+{
+    if (shard->streams != NULL) {
+        map_done(&shard->streams->by_subscription);
+        heap_done(&shard->streams->timers);
+        free(shard->streams);
+    }
+}

@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Subscriptions with until=end (doc/streams.md). Such a reader has one channel,
+ * and its format's `finish` is called when its stream is over:
+ *
+ * - Its page ends with an event that has the mark. Fan-out never delivers that
+ *   event live to it, so this is the only way in which it gets one.
+ * - It has caught up, and the channel's last event has the mark.
+ * - This node stored the channel's last event more than the namespace's
+ *   `abandon_after` ago.
+ *
+ * The log answers the last two, so a delivery costs nothing more, and the
+ * answer is the same after a reconnect. */
+#ifndef NODE_STREAM_STREAM_END_H
+#define NODE_STREAM_STREAM_END_H
+
+#include "base/event/vector.h"
+#include "base/moment.h"
+
+struct shard;
+struct subscription;
+
+/* Have a new subscription stop at the end. A replay must follow, also an empty
+ * one. */
+void stream_end_begin(struct subscription *s);
+
+/* For a format's `page_end` and `dropped`. Both accept any subscription. */
+bool stream_end_page(struct subscription *s,
+                     struct moment now,
+                     const struct vector *at,
+                     bool present);
+void stream_end_drop(struct subscription *s);
+
+uint64_t stream_end_due_ms(const struct shard *shard);
+void stream_end_tick(struct shard *shard);
+
+/* No subscription may be left. */
+void stream_end_free(struct shard *shard);
+
+#endif
