@@ -58,6 +58,8 @@ export interface PublishOptions {
      * any event. With false, the caller checks `failed`. The default is like
      * false, with a warning on the console if no event was published. */
     rejectFailed?: boolean;
+    /** Marks the last event as the end of the channel's stream. */
+    end?: boolean;
 }
 
 export interface PublishResult {
@@ -80,6 +82,16 @@ export interface Meta {
     cursor: string | null;
     /** The event as it was published. */
     text: string;
+    /** Present if the event ends its stream. */
+    end?: true;
+}
+
+/** `cursor` and `end` are those of the batch's last event. */
+export type BatchMeta = Pick<Meta, 'channel' | 'cursor' | 'end'>;
+
+export interface End {
+    /** abandoned: no event came for the namespace's `abandon_after`. */
+    reason: 'finished' | 'abandoned';
 }
 
 export interface Gap {
@@ -105,35 +117,49 @@ export interface Presence {
         issuer?: string; info?: Json}[] | null;
 }
 
-export interface SubscribeOptions<T = any> {
+export interface SubscribeOptions<T = any, M = Meta> {
     replay?: Replay;
+    /** Closes the subscription at the end of the stream. Not for a wildcard. */
+    until?: 'end';
+    /** With `until`, the last call. The subscription is closed by then. */
+    onEnd?(end: End): void;
+    /** Called when the subscription has caught up: after its replay, even an
+     * empty one, and again after each reconnect or pause. */
+    onLive?(): void;
     /** Identifies this client to the other members of the channel. */
     presence?: {id?: string; info?: Json};
     /** Receives the members at the start, on each change and on reconnect. */
     onPresence?(presence: Presence): void;
-    onEvent?(event: T, meta: Meta): void;
+    onEvent?(event: T, meta: M): void;
     onGap?(gap: Gap): void;
     onError?(error: WeirError): void;
 }
 
-export type Item<T = any> = (Meta & {event: T; gap?: undefined}) |
+export type Item<T = any, M = Meta> = (M & {event: T; gap?: undefined}) |
     {gap: Gap; event?: undefined};
 
-export class Subscription<T = any> implements AsyncIterable<Item<T>> {
+export class Subscription<T = any, M = Meta>
+implements AsyncIterable<Item<T, M>> {
     readonly channel: string;
     /** Resolves when the server has accepted the subscription. */
     readonly ready: Promise<void>;
     /** The position after the last event. */
     readonly cursor: string | null;
+    /** The position before the first event, once `ready` has resolved. Pass it
+     * to history() as `before` for older events. */
+    readonly start: string | null;
     readonly closed: boolean;
     unsubscribe(): void;
     pause(): void;
     resume(): void;
-    [Symbol.asyncIterator](): AsyncIterator<Item<T>>;
+    [Symbol.asyncIterator](): AsyncIterator<Item<T, M>>;
 }
 
 export interface HistoryOptions {
     after?: string;
+    /** Reads backwards from a page's `previous` or a subscription's `start`.
+     * It excludes the other positions, `until` and `wait`. */
+    before?: string;
     last?: number;
     seconds?: number;
     /** RFC 3339 in UTC, as Date.toISOString() gives it. */
@@ -143,6 +169,8 @@ export interface HistoryOptions {
     limit?: number;
     /** Seconds to wait for an event, up to 60. */
     wait?: number;
+    /** Stops the page at the end of the stream. Not for a wildcard. */
+    until?: 'end';
     signal?: AbortSignal;
 }
 
@@ -154,11 +182,18 @@ export interface HistoryPage<T = any> {
         time: string;
         identifier: string;
         cursor: string;
+        end?: true;
     }[];
     /** The cursor to pass as `after` for the next page. */
     next: string;
     /** True if events or a gap follow this page. */
     more?: boolean;
+    /** The cursor to pass as `before`, if older events remain. */
+    previous?: string;
+    /** With `until`: the stream has ended. */
+    end?: true;
+    /** With `until`: no event came for the namespace's `abandon_after`. */
+    abandoned?: true;
     /** Missing events before these. Erased ones may also lie among them. */
     gap?: Gap;
 }
@@ -224,8 +259,13 @@ export class Weir {
      * Also rejects after `timeoutMs`, or if an apiKey function has failed five
      * times before the first connection; the client then keeps trying. */
     connect(options?: {timeoutMs?: number}): Promise<void>;
-    subscribe<T = any>(channel: string, options?: SubscribeOptions<T>):
-        Subscription<T>;
+    /** With `batch`, events that are ready together arrive as one array, in
+     * far fewer bytes. */
+    subscribe<T = any>(channel: string,
+        options: SubscribeOptions<T[], BatchMeta> & {batch: true}):
+        Subscription<T[], BatchMeta>;
+    subscribe<T = any>(channel: string,
+        options?: SubscribeOptions<T> & {batch?: false}): Subscription<T>;
     /** Publishes one event or an array of up to five. Check `failed`, or set
      * `rejectFailed`. */
     publish(channel: string, events: unknown, options?: PublishOptions):

@@ -423,7 +423,10 @@ class Connection {
 class Flow {
     id = null;
     cursor = null; // after the last event that was handed over
+    origin = null; // the cursor before the first event
     began = false; // the server has said yes once
+    live = false; // `id` has caught up
+    erasedTo = null; // the end of the last erased gap, with `until`
     active = false; // the server has confirmed `id`
     renewed = false; // `id` has been sent again, with another key
     key = null; // that was last sent for `id`
@@ -458,10 +461,15 @@ class Flow {
     }
 
     wish() {
-        const {presence, onPresence} = this.options;
+        const {presence, onPresence, onLive, until, batch} = this.options;
 
-        return (presence || onPresence) &&
-            {presence: {...presence, watch: Boolean(onPresence)}};
+        return {
+            ...(presence || onPresence) &&
+                {presence: {...presence, watch: Boolean(onPresence)}},
+            ...onLive && {live: true},
+            ...until && {until},
+            ...batch && {batch: true},
+        };
     }
 
     // The whole, what has changed, or the count alone.
@@ -496,21 +504,49 @@ class Flow {
         }
     }
 
+    // Takes a `data` or an `events` message. An older node ignores `batch`, so
+    // its `data` becomes a batch of one.
     event(message) {
-        const event = JSON.parse(message.event);
+        const {batch, onEvent} = this.options;
+        const event = batch ? message.events ?? [JSON.parse(message.event)]
+            : JSON.parse(message.event);
         const meta = {
             channel: message.channel ?? this.channel,
-            time: message.time ? new Date(message.time) : null,
-            identifier: message.identifier ?? null,
+            ...!batch && {
+                time: message.time ? new Date(message.time) : null,
+                identifier: message.identifier ?? null,
+            },
             cursor: message.cursor ?? null,
-            text: message.event,
+            ...!batch && {text: message.event},
+            ...message.end && {end: true},
         };
 
         this.cursor = meta.cursor;
-        if (this.options.onEvent) {
+        if (onEvent) {
             this.call('onEvent', event, meta);
         }
         this.hand({event, ...meta});
+    }
+
+    // Takes a `gap` message. An erased event may be the end of the stream, and
+    // a resume from behind it would read the next stream. With `until`, the
+    // cursor therefore stays, and a resume gets the gap again.
+    skip({reason, from, to, missed}) {
+        if (reason !== 'erased' || !this.options.until) {
+            this.cursor = to;
+        } else if (to === this.erasedTo) {
+            return;
+        } else {
+            this.erasedTo = to;
+        }
+        this.gap({reason, from, to, ...missed !== undefined && {missed}});
+    }
+
+    caughtUp() {
+        if (!this.live && this.options.onLive) {
+            this.live = true;
+            this.call('onLive');
+        }
     }
 
     // Never silent: without onGap it is an error, and without onError a line
@@ -571,6 +607,10 @@ export class Subscription {
 
     get cursor() {
         return this.#flow.cursor;
+    }
+
+    get start() {
+        return this.#flow.origin;
     }
 
     get closed() {
@@ -735,7 +775,7 @@ export class Weir {
     // are safe on disk. With idempotencyKeys, which is the rule, it is sent again
     // when the answer is lost, and stored once.
     async publish(channel, events, options = {}) {
-        const {transport = 'ws', idempotencyKeys = true, raw} = options;
+        const {transport = 'ws', idempotencyKeys = true, raw, end} = options;
         const texts = (Array.isArray(events) ? events : [events])
             .map((event) => raw ? event : JSON.stringify(event));
 
@@ -745,7 +785,7 @@ export class Weir {
         const keys = idempotencyKeys === true ? texts.map(uuid)
             : idempotencyKeys || undefined;
         const body = {channel, events: texts,
-            ...keys && {idempotencyKeys: keys}};
+            ...keys && {idempotencyKeys: keys}, ...end && {end: true}};
         const bytes = texts.reduce((sum, text) => sum + text.length, 0);
 
         this.#enter(bytes);
@@ -1178,20 +1218,21 @@ export class Weir {
 
         switch (message.type) {
         case 'data':
+        case 'events':
             if (flow) {
-                flow.event(message);
-                if (flow.queue?.length >= QUEUE_MAX && flow.cursor !== null) {
-                    this.#pauseFlow(flow);
-                }
+                this.#deliver(flow, message);
             }
             break;
         case 'gap':
+            flow?.skip(message);
+            break;
+        case 'live':
+            flow?.caughtUp();
+            break;
+        case 'end':
             if (flow) {
-                const {reason, from, to, missed} = message;
-
-                flow.cursor = to;
-                flow.gap({reason, from, to,
-                    ...missed !== undefined && {missed}});
+                flow.cursor = message.cursor;
+                this.#finishFlow(flow, message.reason);
             }
             break;
         case 'broadcast_error':
@@ -1242,7 +1283,7 @@ export class Weir {
 
             flow.id = id;
             flow.key = this.#connection.key;
-            flow.active = flow.renewed = false;
+            flow.active = flow.renewed = flow.live = false;
             this.#byId.set(id, flow);
             this.#connection.send({type: 'subscribe', id,
                 channel: flow.channel, ...flow.start(), ...flow.wish(),
@@ -1265,6 +1306,36 @@ export class Weir {
         }
     }
 
+    // The last event ends the subscription, without a wait for the `end`
+    // message: after a reconnect in between, it would read the next stream.
+    #deliver(flow, message) {
+        flow.event(message);
+        if (message.end && flow.options.until) {
+            this.#finishFlow(flow, 'finished');
+        } else if (flow.queue?.length >= QUEUE_MAX && flow.cursor !== null) {
+            this.#pauseFlow(flow);
+        }
+    }
+
+    #finishFlow(flow, reason) {
+        // The server ends the subscription itself, but a renewal that arrives
+        // after that opens another one.
+        if (!flow.renewed) {
+            this.#byId.delete(flow.id);
+            flow.id = null;
+        }
+        if (!flow.ended) {
+            flow.caughtUp();
+        }
+        // A listener may have unsubscribed.
+        if (!flow.ended) {
+            this.#endFlow(flow, null);
+            if (flow.options.onEnd) {
+                flow.call('onEnd', {reason});
+            }
+        }
+    }
+
     #pauseFlow(flow) {
         flow.paused = true;
         this.#forget(flow);
@@ -1281,6 +1352,9 @@ export class Weir {
         // A server without cursors, such as AWS's, cannot resume.
         const blind = flow.began && flow.cursor === null && cursor === null;
 
+        if (!flow.began) {
+            flow.origin = cursor;
+        }
         flow.refusals = 0;
         flow.began = flow.active = true;
         flow.retried = false;

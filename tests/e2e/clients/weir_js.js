@@ -13,6 +13,7 @@ const {json} = require('stream/consumers');
 const {serve} = require('./providers');
 const tap = require('./tap');
 const callbacks = require('./weir_js_callbacks');
+const streams = require('./weir_js_streams');
 const {Weir: Node, stopAll} = require('./weir');
 
 const client = createRequire(path.join(process.env.clients, 'x.js'));
@@ -781,13 +782,15 @@ async function erases(node) {
 }
 
 async function main() {
-    const node = await new Node('namespace "default" {}').start();
+    const node = await new Node(`namespace "default" {}
+        namespace "hasty" { abandon_after = 1s }`).start();
     const bodies = {
         'errors are told': errors,
         'an error names its channel and the rule': namesChannel,
         'refused events are listed, warned of, or an error': refusedEvents,
         'a wrong key is refused': wrongKey,
         ...callbacks({library, using, listen, arrived}),
+        ...streams({using, WebSocket}),
         'a key is renewed while the connection stays': renews,
         'a key that ends is replaced and nothing is missed': keyEnds,
         'renew() renews the subscriptions of an authorizer token':
