@@ -15,7 +15,8 @@ export interface Member {
 export interface FeedOptions {
     /** How many stored events to load, 0 to 1000. Default: 50. */
     last?: number;
-    /** How many events the list keeps; the oldest leave first. Default: 1000. */
+    /** How many events the list keeps; the oldest leave first. Each
+     * loadOlder() raises it by the number that it loads. Default: 1000. */
     max?: number;
     /** Watches the channel's members, and identifies this client to them. */
     presence?: Member;
@@ -30,8 +31,14 @@ export interface Feed<T = any> {
     readonly events: readonly FeedEvent<T>[];
     /** True until the stored events have arrived, or the hook has given up. */
     readonly loading: boolean;
-    /** True while the client is connected and subscribed. */
+    /** True while the client is connected and subscribed. After a reconnect,
+     * it also waits up to five seconds for the events that it missed. */
     readonly live: boolean;
+    /** True if events precede the list, also those that `max` has removed. */
+    readonly hasOlder: boolean;
+    /** Puts up to `last` older events before the list, or 50 if `last` is 0.
+     * Concurrent calls share a request. It never rejects, but sets `error`. */
+    readonly loadOlder: () => Promise<void>;
     /** The latest error, such as a rejected credential, until the hook is live
      * again. After a final one, it tries again on the next connection. */
     readonly error: WeirError | null;
@@ -45,6 +52,26 @@ export interface Feed<T = any> {
 /** The newest events of a channel or wildcard. A null channel has none. */
 export function useSubscription<T = any>(weir: Client,
     channel: string | null | undefined, options?: FeedOptions): Feed<T>;
+
+export interface Stream<T = any> {
+    /** All events so far, oldest first. */
+    readonly events: readonly T[];
+    /** The events that are strings, joined. */
+    readonly text: string;
+    /** idle: the channel is null, or the client was closed. loading: stored
+     * events are still arriving. streaming: more are expected, also during a
+     * reconnect. abandoned: none came for the namespace's `abandon_after`.
+     * error: the hook has given up until the next connection. */
+    readonly status: 'idle' | 'loading' | 'streaming' | 'finished' |
+        'abandoned' | 'error';
+    readonly error: WeirError | null;
+    /** The latest gap: `events` and `text` lack a part. */
+    readonly gap: Gap | null;
+}
+
+/** Reads a channel from its oldest retained event to the first end mark. */
+export function useStream<T = any>(weir: Client,
+    channel: string | null | undefined): Stream<T>;
 
 /** The members of a channel whose events the page does not show. `count` is 0
  * and `members` is null while they are unknown. */

@@ -6,12 +6,14 @@
 
 import {useCallback, useEffect, useMemo, useSyncExternalStore} from 'react';
 
-/** @import {Subscription, Weir, WeirError} from './weir.js' */
-/** @import {Client, Feed, Member} from './react.js' */
-/** @typedef {Omit<Feed, 'state'>} Snapshot */
+/** @import {BatchMeta, Subscription, Weir, WeirError} from './weir.js' */
+/** @import {Client, Feed, Member, Stream} from './react.js' */
+/** @typedef {Omit<Feed, 'state' | 'loadOlder'>} Snapshot */
 
 const RETRY_MS = 2000; // doubled with each failure, up to:
 const RETRY_MS_MAX = 30000;
+const CATCH_UP_MS = 5000; // the wait for a `live` message after a reconnect
+const PAGE_EVENTS = 50;
 const OFFLINE_ERRORS = ['ConnectionLost', 'ConnectionTimeout'];
 const CURSOR_ERRORS = ['UnknownCursorError', 'InvalidCursorError'];
 
@@ -37,12 +39,88 @@ function nextAttempt(weir, signal, ms) {
     });
 }
 
-// The events of one channel: a page of history, then a subscription from there.
+/**
+ * Calls `attempt` until it resolves, the signal, or the client's close().
+ * @param {Weir} weir
+ * @param {AbortSignal} signal
+ * @param {() => Promise<void>} attempt
+ * @param {(error: WeirError, again: boolean) => void} fail `again` says whether
+ * another attempt may succeed on the same connection.
+ */
+async function retry(weir, signal, attempt, fail) {
+    for (let n = 0; !signal.aborted && !weir.closeRequested; n++) {
+        try {
+            return await attempt();
+        } catch (thrown) {
+            if (!signal.aborted && !weir.closeRequested) {
+                const error = /** @type {WeirError} */ (thrown);
+                const again = isStale(error) || error.again === true;
+                const ms = Math.min(RETRY_MS_MAX, RETRY_MS * 2 ** n);
+
+                fail(error, again);
+                await nextAttempt(weir, signal,
+                    again ? ms * Math.random() : null);
+            }
+        }
+    }
+}
+
+/** @param {WeirError} error */
+function isStale(error) {
+    return CURSOR_ERRORS.includes(error.errorType);
+}
+
+/**
+ * Reports the client's errors, except for being offline, and null on `open`.
+ * @param {Weir} weir
+ * @param {(error: WeirError | null) => void} report
+ */
+function watchErrors(weir, report) {
+    return weir.watchState((state, {error = null}) => {
+        if (state === 'open' ||
+            error && !OFFLINE_ERRORS.includes(error.errorType)) {
+            report(error);
+        }
+    });
+}
+
+/** @template S */
 class Store {
-    /** @type {string | null} */
-    #cursor = null;
     /** @type {Set<() => void>} */
     #listeners = new Set();
+
+    /** @param {S} initial */
+    constructor(initial) {
+        this.initial = initial;
+        this.snapshot = initial;
+    }
+
+    /** @param {() => void} listener */
+    watch = (listener) => {
+        this.#listeners.add(listener);
+        return () => this.#listeners.delete(listener);
+    };
+
+    /** @param {Partial<S>} change */
+    update(change) {
+        this.snapshot = {...this.snapshot, ...change};
+        this.#listeners.forEach((listener) => listener());
+    }
+}
+
+/**
+ * The events of one channel: a page of history, then a subscription from there.
+ * @extends {Store<Snapshot>}
+ */
+class FeedStore extends Store {
+    /** @type {string | null} */
+    #cursor = null;
+    /** @type {string | null} The cursor for older events, if any remain. */
+    #previous = null;
+    /** @type {Promise<void> | null} */
+    #loadingOlder = null;
+    /** @type {WeirError | null} */
+    #olderError = null;
     /** @type {Member} The client reads it again for each reconnect. */
     #member = {};
     /** @type {Subscription | null} */
@@ -55,30 +133,61 @@ class Store {
      * @param {number} max
      */
     constructor(channel, last, max) {
+        super({events: [], loading: channel !== null, live: false,
+            hasOlder: false, error: null, gap: null, presence: null});
         this.channel = channel ?? '';
         this.last = last;
         this.max = max;
-        /** @type {Snapshot} */
-        this.initial = {events: [], loading: channel !== null, live: false,
-            error: null, gap: null, presence: null};
-        this.snapshot = this.initial;
     }
 
-    /** @param {() => void} listener */
-    watch = (listener) => {
-        this.#listeners.add(listener);
-        return () => this.#listeners.delete(listener);
-    };
+    /**
+     * Shows the newest `max` events. None leaves while older ones load, because
+     * their page would no longer adjoin the list.
+     * @param {Feed['events']} events
+     * @param {Partial<Snapshot>} [change]
+     */
+    #show(events, change) {
+        const excess = this.#loadingOlder ? 0 : events.length - this.max;
 
-    /** @param {Partial<Snapshot>} change */
-    #update(change) {
-        this.snapshot = {...this.snapshot, ...change};
-        this.#listeners.forEach((listener) => listener());
+        if (excess > 0) {
+            this.#previous = events[excess - 1].cursor;
+        }
+        this.update({...change,
+            events: excess > 0 ? events.slice(excess) : events,
+            hasOlder: this.#previous !== null && this.max > 0});
     }
 
-    /** @param {Feed['events']} events */
-    #newest(events) {
-        return events.slice(Math.max(0, events.length - this.max));
+    /** @param {Client} weir */
+    async loadOlder(weir) {
+        if (weir && this.snapshot.hasOlder && this.#previous !== null) {
+            this.#loadingOlder ??= this.#loadBefore(weir, this.#previous);
+            await this.#loadingOlder;
+        }
+    }
+
+    /**
+     * @param {Weir} weir
+     * @param {string} before
+     */
+    async #loadBefore(weir, before) {
+        const [result] = await Promise.allSettled([weir.history(this.channel,
+            {before, limit: this.last || PAGE_EVENTS})]);
+        const {events, error, gap} = this.snapshot;
+
+        this.#loadingOlder = null;
+        if (before !== this.#previous || weir.closeRequested) {
+            this.#show(events); // the list has started again, or has stopped
+        } else if (result.status === 'rejected') {
+            this.#olderError = result.reason;
+            this.#show(events, {error: result.reason});
+        } else {
+            const page = result.value;
+
+            this.#previous = page.previous ?? null;
+            this.max += page.events.length;
+            this.#show([...eventsOf(page), ...events], {gap: page.gap ?? gap,
+                error: error === this.#olderError ? null : error});
+        }
     }
 
     /**
@@ -93,7 +202,7 @@ class Store {
         Object.assign(this.#member, {id: member.id, info: member.info});
         if (this.#subscribed && !weir.closeRequested) {
             this.#announcement = weir.subscribe(this.channel, {presence: member,
-                onGap() {}, onError: (error) => this.#update({error})});
+                onGap() {}, onError: (error) => this.update({error})});
             previous?.unsubscribe();
         }
     }
@@ -104,39 +213,19 @@ class Store {
      * @param {boolean} presence
      * @param {AbortSignal} signal
      */
-    async follow(weir, presence, signal) {
-        for (let n = 0; !signal.aborted && !weir.closeRequested; n++) {
-            try {
-                // The socket opens while the history loads. The subscription
-                // gets its error again.
-                weir.connect().catch(() => {});
-                if (this.#cursor === null && this.last > 0) {
-                    await this.#load(weir, signal);
-                }
-                return await this.#subscribe(weir, presence, signal);
-            } catch (thrown) {
-                if (!signal.aborted && !weir.closeRequested) {
-                    const ms = Math.min(RETRY_MS_MAX, RETRY_MS * 2 ** n);
-
-                    await nextAttempt(weir, signal,
-                        this.#fail(thrown) ? ms * Math.random() : null);
-                }
+    follow(weir, presence, signal) {
+        return retry(weir, signal, async () => {
+            // The socket opens while the history loads. The subscription gets
+            // its error again.
+            weir.connect().catch(() => {});
+            if (this.#cursor === null && this.last > 0) {
+                await this.#load(weir, signal);
             }
-        }
-    }
-
-    /**
-     * Returns whether another attempt may succeed on the same connection.
-     * @param {unknown} thrown
-     */
-    #fail(thrown) {
-        const error = /** @type {WeirError} */ (thrown);
-        const stale = CURSOR_ERRORS.includes(error.errorType);
-        const again = stale || error.again === true;
-
-        this.#cursor = stale ? null : this.#cursor;
-        this.#update({error, loading: this.snapshot.loading && again});
-        return again;
+            await this.#subscribe(weir, presence, signal);
+        }, (error, again) => {
+            this.#cursor = isStale(error) ? null : this.#cursor;
+            this.update({error, loading: this.snapshot.loading && again});
+        });
     }
 
     /**
@@ -144,16 +233,48 @@ class Store {
      * @param {AbortSignal} signal
      */
     async #load(weir, signal) {
-        const {events, next, gap = this.snapshot.gap} = await weir.history(
-            this.channel, {last: this.last, limit: this.last, signal});
+        const page = await weir.history(this.channel,
+            {last: this.last, limit: this.last, signal});
 
         signal.throwIfAborted();
         if (weir.state === 'waiting') {
             weir.wake(); // a node has just responded
         }
-        this.#cursor = next;
-        this.#update({gap, loading: false, events: this.#newest(events.map(
-            (item) => ({...item, time: new Date(item.time)})))});
+        this.#cursor = page.next;
+        this.#previous = page.previous ?? null;
+        this.#show(eventsOf(page),
+            {gap: page.gap ?? this.snapshot.gap, loading: false});
+    }
+
+    /**
+     * After a reconnect, the list is not live until it has caught up. Older
+     * nodes do not report that, so this waits only if the last connection did,
+     * and not for long.
+     * @param {Weir} weir
+     */
+    #watchCatchUp(weir) {
+        /** @type {ReturnType<typeof setTimeout> | undefined} */
+        let timer;
+        let reported = false;
+        /** @param {boolean} byNode */
+        const caughtUp = (byNode) => {
+            clearTimeout(timer);
+            reported = byNode;
+            this.update({live: true});
+        };
+        const unwatch = weir.watchState((state) => {
+            clearTimeout(timer);
+            if (reported && state === 'open') {
+                timer = setTimeout(() => caughtUp(false), CATCH_UP_MS);
+            } else if (reported) {
+                this.update({live: false});
+            }
+        });
+
+        return {onLive: () => caughtUp(true), stop() {
+            clearTimeout(timer);
+            unwatch();
+        }};
     }
 
     /**
@@ -165,45 +286,147 @@ class Store {
      */
     #subscribe(weir, presence, signal) {
         return new Promise((resolve, reject) => {
+            const catchUp = this.#watchCatchUp(weir);
             /** @type {Subscription} */
             const subscription = weir.subscribe(this.channel, {
                 ...this.#cursor !== null && {replay: {after: this.#cursor}},
                 ...presence && {presence: this.#member,
-                    onPresence: (list) => this.#update({presence: list})},
-                onEvent: (event, meta) => this.max > 0 && this.#update({events:
-                    this.#newest([...this.snapshot.events, {event, ...meta}])}),
-                // After a rejected cursor, all retained events follow.
-                onGap: (gap) => this.#update(
-                    {gap, ...gap.reason === 'cursor' && {events: []}}),
+                    onPresence: (list) => this.update({presence: list})},
+                onLive: catchUp.onLive,
+                onEvent: (event, meta) => this.max > 0 &&
+                    this.#show([...this.snapshot.events, {event, ...meta}]),
+                onGap: (gap) => {
+                    // After a rejected cursor, all retained events follow.
+                    const restart = gap.reason === 'cursor';
+
+                    this.#previous = restart ? null : this.#previous;
+                    this.#show(restart ? [] : this.snapshot.events, {gap});
+                },
                 onError: (error) =>
-                    subscription.closed ? end(error) : this.#update({error}),
+                    subscription.closed ? end(error) : this.update({error}),
             });
             const stop = () => end();
-            const unwatch = weir.watchState((state, {error = null}) => {
-                if (state === 'open' ||
-                    error && !OFFLINE_ERRORS.includes(error.errorType)) {
-                    this.#update({error});
-                }
-            });
+            const unwatch = watchErrors(weir, (error) => this.update({error}));
             /** @param {WeirError} [error] */
             const end = (error) => {
                 unwatch();
+                catchUp.stop();
                 signal.removeEventListener('abort', stop);
                 subscription.unsubscribe();
                 this.#announcement?.unsubscribe();
                 this.#subscribed = false;
                 this.#cursor = this.max > 0
                     ? subscription.cursor ?? this.#cursor : null;
-                this.#update({live: false});
+                this.update({live: false});
                 return error ? reject(error) : resolve();
             };
 
             this.#subscribed = true;
             signal.addEventListener('abort', stop);
-            subscription.ready.then(() => subscription.closed || this.#update(
+            subscription.ready.then(() => subscription.closed || this.update(
                 {loading: false, live: true, error: null}), () => {});
         });
     }
+}
+
+/**
+ * @param {import('./weir.js').HistoryPage} page
+ * @returns {Feed['events']}
+ */
+function eventsOf(page) {
+    return page.events.map((item) => ({...item, time: new Date(item.time)}));
+}
+
+/**
+ * The first retained stream of one channel.
+ * @extends {Store<Stream>}
+ */
+class StreamStore extends Store {
+    /** @type {string | null} */
+    #cursor = null;
+    #ended = false;
+
+    /** @param {string | null} channel */
+    constructor(channel) {
+        super({events: [], text: '', error: null, gap: null,
+            status: channel === null ? 'idle' : 'loading'});
+        this.channel = channel ?? '';
+    }
+
+    /**
+     * Runs until the end of the stream, the signal or the client's close().
+     * @param {Weir} weir
+     * @param {AbortSignal} signal
+     */
+    async follow(weir, signal) {
+        if (!this.#ended) {
+            await retry(weir, signal, () => this.#subscribe(weir, signal),
+                (error, again) => {
+                    this.#cursor = isStale(error) ? null : this.#cursor;
+                    this.update({error, ...!again && {status: 'error'}});
+                });
+        }
+    }
+
+    /**
+     * Resolves at the end or on the signal, or rejects with the subscription's
+     * error.
+     * @param {Weir} weir
+     * @param {AbortSignal} signal
+     * @returns {Promise<void>}
+     */
+    #subscribe(weir, signal) {
+        const after = this.#cursor;
+        const empty = {events: this.initial.events, text: ''};
+
+        if (after === null) {
+            this.update(empty);
+        }
+        return new Promise((resolve, reject) => {
+            /** @type {Subscription<unknown[], BatchMeta>} */
+            const subscription = weir.subscribe(this.channel, {
+                replay: after === null ? {all: true} : {after},
+                until: 'end',
+                batch: true,
+                onEvent: (events) => this.update({
+                    events: this.snapshot.events.concat(events),
+                    text: this.snapshot.text +
+                        events.filter((it) => typeof it === 'string').join(''),
+                }),
+                onLive: () => this.update({status: 'streaming', error: null}),
+                onEnd: ({reason}) => {
+                    this.#ended = true;
+                    this.update({status: reason});
+                    end();
+                },
+                onGap: (gap) =>
+                    this.update({gap, ...gap.reason === 'cursor' && empty}),
+                onError: (error) =>
+                    subscription.closed ? end(error) : this.update({error}),
+            });
+            const stop = () => end();
+            const unwatch = watchErrors(weir, (error) => this.update({error}));
+            /** @param {WeirError} [error] */
+            const end = (error) => {
+                unwatch();
+                signal.removeEventListener('abort', stop);
+                subscription.unsubscribe();
+                this.#cursor = subscription.cursor ?? this.#cursor;
+                return error ? reject(error) : resolve();
+            };
+
+            signal.addEventListener('abort', stop);
+        });
+    }
+}
+
+/**
+ * @template S
+ * @param {Store<S>} store
+ */
+function useSnapshot(store) {
+    return useSyncExternalStore(store.watch, () => store.snapshot,
+        () => store.initial);
 }
 
 /**
@@ -227,16 +450,16 @@ export function useConnectionState(weir) {
 
 /** @type {typeof import('./react.js').useSubscription} */
 export function useSubscription(weir, channel = null, options = {}) {
-    const {last = 50, max = 1000, presence} = options;
+    const {last = PAGE_EVENTS, max = 1000, presence} = options;
     // Another client may be another user, so it starts with an empty list.
-    const store = useMemo(() => new Store(channel, last, max),
+    const store = useMemo(() => new FeedStore(channel, last, max),
         [weir, channel, last, max]);
     const member = presence && JSON.stringify(presence);
     const watches = Boolean(presence);
     const state = useConnectionState(weir);
     const closed = useClient(weir, (it) => it.closeRequested, false);
-    const snapshot = useSyncExternalStore(store.watch, () => store.snapshot,
-        () => store.initial);
+    const snapshot = useSnapshot(store);
+    const loadOlder = useCallback(() => store.loadOlder(weir), [weir, store]);
 
     useEffect(() => {
         if (weir && member) {
@@ -254,9 +477,29 @@ export function useSubscription(weir, channel = null, options = {}) {
     return useMemo(() => {
         const live = snapshot.live && state === 'open';
 
-        return {...snapshot, state, live, loading: snapshot.loading && !closed,
+        return {...snapshot, state, live, loadOlder,
+            loading: snapshot.loading && !closed,
             presence: live && watches ? snapshot.presence : null};
-    }, [snapshot, state, closed, watches]);
+    }, [snapshot, state, closed, watches, loadOlder]);
+}
+
+/** @type {typeof import('./react.js').useStream} */
+export function useStream(weir, channel = null) {
+    const store = useMemo(() => new StreamStore(channel), [weir, channel]);
+    const closed = useClient(weir, (it) => it.closeRequested, false);
+    const snapshot = useSnapshot(store);
+
+    useEffect(() => {
+        const abort = new AbortController();
+
+        if (weir && channel !== null) {
+            store.follow(weir, abort.signal);
+        }
+        return () => abort.abort();
+    }, [weir, channel, store, closed]);
+    return useMemo(() =>
+        closed && ['loading', 'streaming'].includes(snapshot.status)
+            ? {...snapshot, status: 'idle'} : snapshot, [snapshot, closed]);
 }
 
 /** @type {typeof import('./react.js').usePresence} */

@@ -2,7 +2,7 @@
 // A program of somebody who has TypeScript as strict as it gets: what the types
 // of the package allow works, and what they forbid is forbidden.
 import Default, {ApiKeyRefusedError, Weir, WeirError} from 'weir-client';
-import {usePresence, useSubscription} from 'weir-client/react';
+import {usePresence, useStream, useSubscription} from 'weir-client/react';
 import type {Gap, HistoryPage, Meta, Options, PublishResult, Replay, State,
     Subscription} from 'weir-client';
 
@@ -59,6 +59,12 @@ export function mistakes(): void {
     weir.erase('/default/typed', undefined);
     // @ts-expect-error A hook's event has what its type says.
     useSubscription<Message>(weir, '/default/typed').events[0]?.event.txt;
+    // @ts-expect-error A batch is an array.
+    weir.subscribe<Message>('/a/b', {batch: true, onEvent: (it) => it.text});
+    // @ts-expect-error A batch has no identifier.
+    weir.subscribe('/a/b', {batch: true, onEvent: (_, it) => it.identifier});
+    // @ts-expect-error The status is called `finished`.
+    useStream(weir, null).status === 'done';
     // @ts-expect-error There may be too many members to list.
     usePresence(undefined, null).members.length;
     // @ts-expect-error It may not be there.
@@ -69,5 +75,10 @@ for await (const item of weir.subscribe<Message>('/default/typed',
     {replay: {last: 1}})) {
     console.log(item.gap ? item.gap.reason : item.event.text);
     break;
+}
+await weir.publish('/default/typed', {text: 'end'}, {end: true});
+for await (const {event, gap} of weir.subscribe<Message>('/default/typed',
+    {replay, until: 'end', batch: true, onEvent: (it) => it[0]?.text})) {
+    console.log(gap ? gap.reason : event.map(({text}) => text).join('\n'));
 }
 weir.close();
