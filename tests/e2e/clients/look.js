@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Looks at a page in Chromium and prints its text, as a line of JSON, whenever
 // that has changed: look.js URL. Each line of standard input is typed into the
-// page's input field and submitted.
+// page's input field and submitted. After a `!`, it is evaluated in the page
+// instead, and its result is printed in an array.
 'use strict';
 
 const path = require('path');
@@ -22,17 +23,23 @@ process.once('SIGTERM', () => process.exit());
 
     await page.goto(process.argv[2]);
     readline.createInterface(process.stdin).on('line', async (line) => {
-        await page.fill('input', line);
-        await page.press('input', 'Enter');
+        if (line.startsWith('!')) {
+            console.log(JSON.stringify([await page.evaluate(line.slice(1))]));
+        } else {
+            await page.fill('input', line);
+            await page.press('input', 'Enter');
+        }
     });
     for (;;) {
+        // With the time of the load, a reload counts as a change.
         const change = await page.waitForFunction((last) => {
-            const text = document.body.innerText;
+            const now = JSON.stringify(
+                [document.body?.innerText ?? '', performance.timeOrigin]);
 
-            return text !== last && {text};
+            return now !== last && now;
         }, seen, {timeout: 0});
 
-        seen = (await change.jsonValue()).text;
-        console.log(JSON.stringify(seen));
+        seen = await change.jsonValue();
+        console.log(JSON.stringify(JSON.parse(seen)[0]));
     }
 })();
