@@ -4,11 +4,11 @@ info:
   version: '1'
   license: {name: Apache 2.0}
   description: |
-    The AWS AppSync Events protocol with weir's replay, presence and pacing,
-    described from the client's side. One WebSocket carries all of a client's
-    subscriptions and publishes. Each message is a text frame with one JSON
-    object. Responses can arrive in another order than their requests, so match
-    them by `id`. Ignore members and messages that you do not know.
+    The AWS AppSync Events protocol with weir's replay, streams, presence and
+    pacing, described from the client's side. One WebSocket carries all of a
+    client's subscriptions and publishes. Each message is a text frame with one
+    JSON object. Responses can arrive in another order than their requests, so
+    match them by `id`. Ignore members and messages that you do not know.
 
     Shared schemas are in `openapi.yaml`, which must be beside this file.
 defaultContentType: application/json
@@ -65,6 +65,9 @@ operations:
     messages:
       - $ref: '#/channels/realtime/messages/data'
       - $ref: '#/channels/realtime/messages/gap'
+      - $ref: '#/channels/realtime/messages/events'
+      - $ref: '#/channels/realtime/messages/live'
+      - $ref: '#/channels/realtime/messages/end'
       - $ref: '#/channels/realtime/messages/presence'
       - $ref: '#/channels/realtime/messages/ka'
       - $ref: '#/channels/realtime/messages/subscribe_error'
@@ -139,6 +142,14 @@ channels:
               type: boolean
               description: Instead of `replay`, new events with cursors.
             presence: {$ref: '#/components/schemas/PresenceRequest'}
+            live: {type: boolean, description: Send `live` after the replay.}
+            until:
+              const: end
+              description: Stop at the end of the stream, with `end`. It implies
+                cursors, and needs a channel without a wildcard.
+            batch:
+              type: boolean
+              description: Send `events` instead of `data`. It implies cursors.
         examples:
           - payload: {type: subscribe, id: s1, channel: /default/*,
                       replay: {last: 20}, authorization: {x-api-key: KEY}}
@@ -159,8 +170,8 @@ channels:
           allOf: [$ref: '#/components/schemas/Failure']
           properties: {type: {const: subscribe_error}}
       data:
-        summary: An event. Only a subscription with `replay` or `cursor` gets
-          the optional members.
+        summary: An event. Only a subscription with cursors gets the optional
+          members.
         payload:
           allOf: [$ref: '#/components/schemas/Operation']
           required: [event]
@@ -171,8 +182,30 @@ channels:
             time: {type: string, format: date-time}
             identifier: {type: string, format: uuid}
             cursor: {$ref: 'openapi.yaml#/components/schemas/Cursor'}
+            end: {type: boolean, description: True if it ends its stream.}
+      events:
+        summary: Consecutive events of one channel, with `batch`.
+        payload:
+          allOf:
+            - $ref: '#/components/schemas/Operation'
+            - $ref: 'openapi.yaml#/components/schemas/Batch'
+          properties: {type: {const: events}}
+      live:
+        summary: The subscription has all that was stored when it began.
+        payload:
+          allOf:
+            - $ref: '#/components/schemas/Operation'
+            - $ref: 'openapi.yaml#/components/schemas/Live'
+          properties: {type: {const: live}}
+      end:
+        summary: With `until`, the stream is over and the subscription is gone.
+        payload:
+          allOf:
+            - $ref: '#/components/schemas/Operation'
+            - $ref: 'openapi.yaml#/components/schemas/StreamEnd'
+          properties: {type: {const: end}}
       gap:
-        summary: Only a subscription with `replay` or `cursor` gets one.
+        summary: Only a subscription with cursors gets one.
         payload:
           allOf:
             - $ref: '#/components/schemas/Operation'

@@ -51,6 +51,12 @@ paths:
           in: query
           description: The channel of NDJSON lines or CloudEvents.
           schema: {$ref: '#/components/schemas/Channel'}
+        - name: end
+          in: query
+          description: Only for NDJSON with `channel`. Ends the stream when the
+            body is complete and no line has failed. The response has one more
+            line, with `end` or an error.
+          schema: {type: boolean}
       requestBody:
         required: true
         content:
@@ -86,9 +92,10 @@ paths:
       operationId: readHistory
       tags: [events]
       summary: Read a page of stored events, or wait for one
-      description: Give at most one of `after`, `last`, `seconds`, `since` and
-        `all`; the default is `all`. To follow a channel, pass each response's
-        `next` as `after`, with `wait`.
+      description: Give at most one of `after`, `before`, `last`, `seconds`,
+        `since` and `all`; the default is `all`. To follow a channel, pass each
+        response's `next` as `after`, with `wait`. To read backwards, start with
+        `last` and pass each `previous` as `before`.
       parameters:
         - $ref: '#/components/parameters/pattern'
         - $ref: '#/components/parameters/after'
@@ -96,6 +103,13 @@ paths:
         - $ref: '#/components/parameters/seconds'
         - $ref: '#/components/parameters/since'
         - $ref: '#/components/parameters/all'
+        - name: before
+          in: query
+          description: The last `limit` events up to this cursor. Not with
+            `wait` or `until`.
+          schema: {$ref: '#/components/schemas/Cursor'}
+        - $ref: '#/components/parameters/until'
+        - $ref: '#/components/parameters/batch'
         - $ref: '#/components/parameters/limit'
         - name: wait
           in: query
@@ -174,15 +188,21 @@ paths:
         - $ref: '#/components/parameters/seconds'
         - $ref: '#/components/parameters/since'
         - $ref: '#/components/parameters/all'
+        - $ref: '#/components/parameters/until'
+        - $ref: '#/components/parameters/batch'
+        - name: live
+          in: query
+          description: Send `live` when the replay is over.
+          schema: {type: boolean}
         - name: Last-Event-ID
           in: header
           description: Acts as `after`, and overrides the query.
-          schema: {$ref: '#/components/schemas/Cursor'}
+          schema: {$ref: '#/components/schemas/EventId'}
         - name: lastEventId
           in: query
           description: For polyfills that cannot send that header. They may
             also name it `Last-Event-ID` or `evs_last_event_id`.
-          schema: {$ref: '#/components/schemas/Cursor'}
+          schema: {$ref: '#/components/schemas/EventId'}
         - name: presence
           in: query
           description: JSON, as `presence` in a WebSocket's `subscribe`.
@@ -190,7 +210,7 @@ paths:
       responses:
         '200':
           description: |
-            A stream without end. Each `id` is a cursor, and the first marks
+            The events. Each `id` is a cursor, and the first marks
             the start. A comment follows at least every 15 seconds. The headers
             `X-Accel-Buffering: no` and `no-transform` stop proxies' buffering.
 
@@ -199,8 +219,13 @@ paths:
             | None | `Event`, without `cursor` |
             | `gap` | `Gap` |
             | `presence` | `Presence` |
-            | `end` | `Errors`: why the node ends the stream |
+            | `events` | `Batch`, with `batch` |
+            | `live` | `Live`, with `live` |
+            | `end` | `StreamEnd`, with `until`; or `Errors` for a failure |
           content: {text/event-stream: {}}
+        '204':
+          description: With `until`, the last event ID was that of a
+            `StreamEnd`. An `EventSource` closes.
         4XX: {$ref: '#/components/responses/Error'}
         5XX: {$ref: '#/components/responses/Error'}
   /event/token:
@@ -997,6 +1022,17 @@ components:
       in: query
       description: Start with the oldest retained event.
       schema: {type: boolean, const: true}
+    until:
+      name: until
+      in: query
+      description: Stop at the end of the stream. Needs one channel without a
+        wildcard.
+      schema: {type: string, enum: [end]}
+    batch:
+      name: batch
+      in: query
+      description: Send consecutive events of one channel together.
+      schema: {type: boolean}
     limit:
       name: limit
       in: query
@@ -1135,6 +1171,9 @@ components:
           type: array
           description: One for each event. They make a retry safe.
           items: {$ref: '#/components/schemas/IdempotencyKey'}
+        end:
+          type: boolean
+          description: Marks the last event as the end of the channel's stream.
     PublishResult:
       type: object
       required: [successful, failed]
@@ -1143,6 +1182,9 @@ components:
           type: array
           items: {$ref: '#/components/schemas/EventResult'}
         failed: {type: array, items: {$ref: '#/components/schemas/EventResult'}}
+        end:
+          type: boolean
+          description: In the last line of NDJSON with `end`; the stream ended.
     EventResult:
       type: object
       required: [identifier, index]
@@ -1173,6 +1215,20 @@ components:
           type: boolean
           description: True if events or a gap follow this page, else absent.
         next: {$ref: '#/components/schemas/Cursor'}
+        previous:
+          description: Present while older events are retained.
+          allOf: [$ref: '#/components/schemas/Cursor']
+        batches:
+          type: array
+          description: With `batch`, the events are here instead.
+          items: {$ref: '#/components/schemas/Batch'}
+        end:
+          type: boolean
+          description: With `until`, true if the stream has finished.
+        abandoned:
+          type: boolean
+          description: With `until`, true if the stream has been silent for the
+            namespace's `abandon_after`.
     Event:
       type: object
       required: [channel, event, time, identifier]
@@ -1182,6 +1238,30 @@ components:
         time: {type: string, format: date-time}
         identifier: {type: string, format: uuid}
         cursor: {$ref: '#/components/schemas/Cursor'}
+        end: {type: boolean, description: True if it ends its stream.}
+    Batch:
+      type: object
+      required: [channel, events, cursor]
+      properties:
+        channel: {type: string}
+        events: {type: array, minItems: 1, items: {description: A JSON value.}}
+        cursor: {$ref: '#/components/schemas/Cursor'}
+        end: {type: boolean, description: True if its last event is an end.}
+    Live:
+      type: object
+      required: [cursor]
+      properties:
+        cursor: {$ref: '#/components/schemas/Cursor'}
+    StreamEnd:
+      type: object
+      required: [reason, cursor]
+      properties:
+        reason: {type: string, enum: [finished, abandoned]}
+        cursor: {$ref: '#/components/schemas/Cursor'}
+    EventId:
+      type: string
+      description: A cursor, followed by `.end` if it is that of a `StreamEnd`.
+      pattern: '^[A-Za-z0-9_-]+(\.end)?$'
     Gap:
       type: object
       description: The events after `from`, up to `to`, are not available.

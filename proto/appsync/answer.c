@@ -416,9 +416,10 @@ void answer_stream_alive(struct buffer *out)
     buffer_text(out, ":\n\n");
 }
 
-void answer_history_begin(struct buffer *out)
+void answer_history_begin(struct buffer *out, bool batches)
 {
-    buffer_text(out, "{\"events\":[");
+    buffer_text(out,
+                batches ? "{\"events\":[],\"batches\":[" : "{\"events\":[");
 }
 
 void answer_history_event(struct buffer *out, const struct answer_event *event)

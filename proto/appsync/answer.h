@@ -153,7 +153,7 @@ void answer_stream_alive(struct buffer *out);
 void answer_stream_end(struct buffer *out, enum problem problem);
 
 /* A page of history is begin, items with a comma between them, end. */
-void answer_history_begin(struct buffer *out);
+void answer_history_begin(struct buffer *out, bool batches);
 
 void answer_history_event(struct buffer *out, const struct answer_event *event);
 void answer_history_batch(struct buffer *out, const struct answer_event *event);

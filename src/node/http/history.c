@@ -155,7 +155,7 @@ static struct history *new_history(const struct history_request *request,
     }
     h->deadline_ms = wait_ms > 0 ? now.mono_ms + wait_ms : 0;
     buffer_init(&h->body, BODY_BYTES_MAX);
-    answer_history_begin(&h->body);
+    answer_history_begin(&h->body, request->options.batch);
     return h;
 }
 

@@ -97,6 +97,21 @@ def gaps(r):
         receive(r, ws, "gap", "data")
 
 
+def streams(r):
+    r.http("POST", "/event", {"channel": "/default/end", "events": ["1", "2"],
+                              "end": True})
+    query = "channel=/default/end&last=1&until=end"
+    r.http("GET", f"/event?{query}")
+    r.http("GET", f"/event?{query}&batch=true")
+    for batch in False, True:
+        with stream(r, f"{query}&live=true&batch={batch}") as source:
+            read_stream(r, source, "end")
+        with connect(r).begin() as ws:
+            send(ws, "subscribe", "s", channel="/default/end", until="end",
+                 replay={"last": 1}, live=True, batch=batch)
+            receive(r, ws, "end")
+
+
 def presence(r):
     with connect(r).begin() as ws:
         send(ws, "subscribe", "s", channel="/chat/a", presence=PRESENCE)
@@ -141,4 +156,5 @@ def connections(r):
     r.http("POST", "/connections/close", {"user": "listed"})
 
 
-PROBES = [http, websocket, gaps, presence, connection_events, connections]
+PROBES = [http, websocket, gaps, streams, presence, connection_events,
+          connections]
