@@ -37,6 +37,8 @@ libstorage_a_SOURCES = \
 	%D%/log/log_flush.c \
 	%D%/log/log_journal.c \
 	%D%/log/log_meta.c \
+	%D%/log/log_newest.c \
+	%D%/log/log_newest.h \
 	%D%/log/log_origin.c \
 	%D%/log/log_origin.h \
 	%D%/log/log_parts.h \

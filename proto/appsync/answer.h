@@ -112,7 +112,7 @@ struct answer_seam {
 
 /* The two parts of an "events" frame, as of a data frame. */
 void answer_batch_begin(struct buffer *out, struct bytes id);
-void answer_batch_suffix(struct buffer *out, const struct answer_event *event);
+void answer_batch_frame(struct buffer *out, const struct answer_event *event);
 
 /* Events after `from` up to `to` that can no longer be had. */
 struct answer_gap {
@@ -135,7 +135,7 @@ void answer_stream_begin(struct buffer *out, const struct vector *from);
 
 void answer_stream_event(struct buffer *out, const struct answer_event *event);
 
-void answer_stream_batch(struct buffer *out, const struct answer_event *event);
+void answer_batch_stream(struct buffer *out, const struct answer_event *event);
 void answer_stream_live(struct buffer *out, const struct vector *at);
 
 /* Its id is the cursor with this suffix, by which a reconnect is recognized. */
@@ -156,7 +156,7 @@ void answer_stream_end(struct buffer *out, enum problem problem);
 void answer_history_begin(struct buffer *out, bool batches);
 
 void answer_history_event(struct buffer *out, const struct answer_event *event);
-void answer_history_batch(struct buffer *out, const struct answer_event *event);
+void answer_batch_item(struct buffer *out, const struct answer_event *event);
 
 struct answer_page {
     const struct vector *next;     /* where the page after this one begins */

@@ -24,14 +24,14 @@ static struct answer_seam members(struct buffer *out,
     return seam;
 }
 
-void answer_batch_suffix(struct buffer *out, const struct answer_event *event)
+void answer_batch_frame(struct buffer *out, const struct answer_event *event)
 {
     struct answer_seam seam = members(out, out->len, event);
 
     buffer_append(out, bytes_of(&seam, sizeof(seam)));
 }
 
-void answer_history_batch(struct buffer *out, const struct answer_event *event)
+void answer_batch_item(struct buffer *out, const struct answer_event *event)
 {
     struct answer_seam seam;
 
@@ -41,7 +41,7 @@ void answer_history_batch(struct buffer *out, const struct answer_event *event)
 }
 
 /* The id follows the data, because it is that of the last event. */
-void answer_stream_batch(struct buffer *out, const struct answer_event *event)
+void answer_batch_stream(struct buffer *out, const struct answer_event *event)
 {
     size_t begin = out->len;
     struct answer_seam seam;

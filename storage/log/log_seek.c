@@ -157,47 +157,6 @@ int log_seek_last_event(struct log *log,
     return 0;
 }
 
-struct newest {
-    struct log *log;
-    struct log_visible visible;
-    bool hidden;
-    bool end;
-};
-
-static bool inspect(uint64_t place, const struct record *record, void *context)
-{
-    struct newest *n = context;
-
-    n->hidden = !log_visible_covers(
-                    &n->visible, place, record->origin, record->sequence) ||
-                log_find_is_duplicate(n->log, place, NULL);
-    n->end = record->end && !n->hidden;
-    return false;
-}
-
-int log_seek_newest(struct log *log,
-                    struct bytes channel,
-                    uint64_t *ret_place,
-                    bool *ret_end,
-                    struct why *why)
-{
-    struct newest n; /* an initializer would clear the vector's 8 KB */
-    uint64_t place;
-    int rc;
-
-    n.log = log;
-    log_visible_now(log, &n.visible);
-    place = n.visible.place + 1;
-    do {
-        n.hidden = n.end = false;
-        place = index_before(log->index, channel, place);
-        rc = log_read_places(log, &place, place > 0, inspect, &n, why);
-    } while (rc == 0 && n.hidden);
-    *ret_place = place;
-    *ret_end = n.end;
-    return rc;
-}
-
 void log_seek_vector(struct log *log, struct vector *ret)
 {
     HOLD(&log->known_lock);

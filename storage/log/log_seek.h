@@ -60,14 +60,6 @@ int log_seek_last_event(struct log *log,
                         struct event **ret,
                         struct why *why);
 
-/* The place of the channel's last visible event that is no hidden duplicate,
- * retained or not, and whether it ends a stream; 0: there is none. RC_IO. */
-int log_seek_newest(struct log *log,
-                    struct bytes channel,
-                    uint64_t *ret_place,
-                    bool *ret_end,
-                    struct why *why);
-
 /* Of each origin, up to where its events may have left the log: all of them, or
  * those of the namespace of `channel`, unless that has len 0. Ask after a read
  * what may be missing from it: what leaves is told here before it goes. */

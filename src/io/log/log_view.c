@@ -6,6 +6,7 @@
 #include "src/io/log/log_usage.h"
 #include "src/io/os/logger_flood.h"
 #include "storage/index/index.h"
+#include "storage/log/log_newest.h"
 #include "storage/upkeep/log_dropped.h"
 
 static uint64_t vector(void *context, struct vector *ret)
@@ -56,7 +57,7 @@ static int newest(void *log, struct bytes channel, uint64_t *place, bool *end)
 {
     struct why why;
 
-    return read_failed(log_seek_newest(log, channel, place, end, &why), &why);
+    return read_failed(log_newest(log, channel, place, end, &why), &why);
 }
 
 static bool knows(void *context, uint64_t origin)

@@ -8,6 +8,11 @@
 #include "src/node/fanout/scope.h"
 #include "src/node/fanout/subscription.h"
 
+#include <stdlib.h>
+
+/* Far more than a request allows. */
+#define TEXT_BYTES_MAX ((size_t)64 << 20)
+
 /* A scan tries to jump when it has read so many records of other channels in a
  * row. */
 #define OTHERS_MAX 8
@@ -43,6 +48,19 @@ struct log_page_reading {
     size_t next;             /* of them */
     uint64_t nameless_place; /* the next corrupt one of an unknown channel */
 };
+
+void log_page_init(struct log_page *page)
+{
+    *page = (struct log_page){0};
+    buffer_init(&page->text, TEXT_BYTES_MAX);
+}
+
+void log_page_done(struct log_page *page)
+{
+    free(page->records);
+    buffer_done(&page->text);
+    *page = (struct log_page){0};
+}
 
 /* What of the record is the subscription's. The windows are only looked at for
  * its own events. */
@@ -443,7 +461,7 @@ void log_page_read(const struct log_page_source *source,
     };
     int rc;
 
-    log_page_clear(page);
+    log_page_memory_clear(page);
     if (request->back) {
         rc = read_back(&r);
     } else if (r.channel.len > 0) {
@@ -456,5 +474,5 @@ void log_page_read(const struct log_page_source *source,
         request->before != NULL &&
         (source->first_corrupt == NULL ||
          source->first_corrupt(source->context, request->at) <= r.end_place);
-    log_page_point_to_text(page);
+    log_page_memory_point(page);
 }

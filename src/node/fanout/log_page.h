@@ -88,9 +88,9 @@ void log_page_init(struct log_page *page); /* allocates nothing yet */
 /* Free what it holds; log_page_init() would be needed before another read. */
 void log_page_done(struct log_page *page);
 
-/* Before a read, and after it (log_page_memory.c). */
-void log_page_clear(struct log_page *page);
-void log_page_point_to_text(struct log_page *page);
+/* Empty a page before a read, and point its records to their text after it. */
+void log_page_memory_clear(struct log_page *page);
+void log_page_memory_point(struct log_page *page);
 
 /* Where events of one channel are. */
 #define LOG_PAGE_PLACES_MAX 256

@@ -80,6 +80,15 @@ void replay_begin(struct subscription *subscription,
     replay_queue_add(replay);
 }
 
+void replay_advance(struct replay *replay,
+                    uint64_t place,
+                    const struct vector *at)
+{
+    replay->from_place = place;
+    free(replay->at);
+    replay->at = vector_compact(at);
+}
+
 void replay_end(struct replay *replay)
 {
     struct shard *shard = replay->subscription->client->shard;

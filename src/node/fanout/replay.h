@@ -54,6 +54,11 @@ struct replay {
 void replay_begin(struct subscription *subscription,
                   const struct replay_start *start);
 
+/* It has had a page: it reads on from `place`, and has what `at` covers. */
+void replay_advance(struct replay *replay,
+                    uint64_t place,
+                    const struct vector *at);
+
 /* Make a position fit to be the replay's `at`, which is its client's cursor. */
 void replay_narrow(const struct replay *replay, struct vector *at);
 

@@ -10,8 +10,6 @@
 #include "src/node/fanout/replay.h"
 #include "src/node/fanout/replay_trace.h"
 
-#include <stdlib.h>
-
 /* So much is a write worth, however short. */
 #define GIVEN_BYTES_MIN 4096
 
@@ -34,9 +32,7 @@ static void go_on(struct replay *replay, const struct replay_page *page)
 {
     const struct shard *shard = replay->subscription->client->shard;
 
-    replay->from_place = page->next_place;
-    free(replay->at);
-    replay->at = vector_compact(&page->at);
+    replay_advance(replay, page->next_place, &page->at);
     replay->last = page->last;
     replay->first_place = page->first_place;
     replay->back = page->rest;

@@ -166,7 +166,7 @@ static void dropped(struct subscription *s)
 
 static const struct format formats[] = {
     {.print = answer_stream_event, FORMAT},
-    {.print = answer_stream_batch, .batch = true, FORMAT},
+    {.print = answer_batch_stream, .batch = true, FORMAT},
 };
 
 /* It says nothing more: this is read to notice its end. */

@@ -362,7 +362,7 @@ void history_timeout(struct client *client, struct moment now)
 
 static const struct format formats[] = {
     {.print = answer_history_event, FORMAT},
-    {.print = answer_history_batch, .batch = true, FORMAT},
+    {.print = answer_batch_item, .batch = true, FORMAT},
 };
 
 static void begin(struct client *client,

@@ -141,14 +141,20 @@ bool stream_end_page(struct subscription *s,
                      bool present)
 {
     const struct fanout *f = s->client->shard->fanout;
+    enum answer_stream outcome = ANSWER_STREAM_OPEN;
 
     (void)now;
     if (f->page.finished) {
-        return go_on(s, at, ANSWER_STREAM_FINISHED);
+        outcome = ANSWER_STREAM_FINISHED;
+    } else if (s->until_end && present &&
+               scope_covers(s->scope, &f->vector, at)) {
+        outcome = outcome_of(s, f->place, false);
     }
-    return !s->until_end || !present ||
-           !scope_covers(s->scope, &f->vector, at) ||
-           go_on(s, at, outcome_of(s, f->place, false));
+    if (outcome != ANSWER_STREAM_OPEN) {
+        /* `weir explain` goes by the position at which it ended. */
+        replay_advance(s->replay, f->page.next_place, at);
+    }
+    return go_on(s, at, outcome);
 }
 
 uint64_t stream_end_due_ms(const struct shard *shard)

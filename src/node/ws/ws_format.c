@@ -152,7 +152,7 @@ const struct format ws_format_cursors = {
 };
 
 const struct format ws_format_batches = {
-    .print = answer_batch_suffix,
+    .print = answer_batch_frame,
     .batch = true,
     WITH_CURSORS,
 };

@@ -1,0 +1,46 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The index has the places, and the record has the mark. */
+#include "storage/log/log_newest.h"
+
+#include "storage/log/log_state.h"
+
+struct newest {
+    struct log *log;
+    struct log_visible visible;
+    bool hidden;
+    bool end;
+};
+
+static bool inspect(uint64_t place, const struct record *record, void *context)
+{
+    struct newest *n = context;
+
+    n->hidden = !log_visible_covers(
+                    &n->visible, place, record->origin, record->sequence) ||
+                log_find_is_duplicate(n->log, place, NULL);
+    n->end = record->end && !n->hidden;
+    return false;
+}
+
+int log_newest(struct log *log,
+               struct bytes channel,
+               uint64_t *ret_place,
+               bool *ret_end,
+               struct why *why)
+{
+    struct newest n; /* an initializer would clear the vector's 8 KB */
+    uint64_t place;
+    int rc;
+
+    n.log = log;
+    log_visible_now(log, &n.visible);
+    place = n.visible.place + 1;
+    do {
+        n.hidden = n.end = false;
+        place = index_before(log->index, channel, place);
+        rc = log_read_places(log, &place, place > 0, inspect, &n, why);
+    } while (rc == 0 && n.hidden);
+    *ret_place = place;
+    *ret_end = n.end;
+    return rc;
+}
