@@ -37,8 +37,6 @@ libstorage_a_SOURCES = \
 	%D%/log/log_flush.c \
 	%D%/log/log_journal.c \
 	%D%/log/log_meta.c \
-	%D%/log/log_newest.c \
-	%D%/log/log_newest.h \
 	%D%/log/log_origin.c \
 	%D%/log/log_origin.h \
 	%D%/log/log_parts.h \
@@ -80,6 +78,8 @@ libstorage_a_SOURCES = \
 	%D%/upkeep/log_lag.h \
 	%D%/upkeep/log_lost.c \
 	%D%/upkeep/log_move.c \
+	%D%/upkeep/log_newest.c \
+	%D%/upkeep/log_newest.h \
 	%D%/upkeep/log_partition.c \
 	%D%/upkeep/log_partition.h \
 	%D%/upkeep/log_prune.c \

@@ -174,8 +174,7 @@ static void fall_behind(struct shard *shard,
         !replay_find_retained(&shard->options, s)) {
         start.since_place = REPLAY_SLOW;
     }
-    shard_count(
-        shard, catchup_begun, s->format->live && !(event->end && s->until_end));
+    shard_count(shard, catchup_begun, s->format->live);
     replay_begin(s, &start);
 }
 
@@ -214,20 +213,37 @@ static uint32_t walk_topic(struct shard *shard,
     return others;
 }
 
-/* The event is not delivered live, to anyone or to those that stop at the end
- * of a stream. A replay tells each subscription what it is due. */
+/* The event is not delivered. A replay tells each subscription what it is due.
+ */
 static void withhold_topic(struct shard *shard,
                            const struct topic *topic,
-                           const struct walked *walked,
-                           bool from_all)
+                           const struct walked *walked)
 {
     for (size_t i = topic->live_count; i > 0; i--) {
         struct subscription *s = topic->links[i - 1]->subscription;
 
-        if ((from_all || s->until_end) &&
-            walked->event->place > s->after_place &&
+        if (walked->event->place > s->after_place &&
             client_subscribes(s->client)) {
             fall_behind(shard, s, walked);
+        }
+    }
+}
+
+/* Those that stop at the end of a stream have had it. They must not be dropped
+ * during a walk, so a replay ends them, and gives them nothing. */
+static __attribute__((noinline)) void finish_topic(const struct fanout *f,
+                                                   const struct topic *topic,
+                                                   uint64_t place)
+{
+    struct replay_start start = {.place = place + 1};
+
+    vector_copy(&start.at, &f->vector);
+    for (size_t i = topic->live_count; i > 0; i--) {
+        struct subscription *s = topic->links[i - 1]->subscription;
+
+        if (s->until_end && s->after_place == place) {
+            s->finished = true;
+            replay_begin(s, &start);
         }
     }
 }
@@ -311,19 +327,18 @@ void fanout_walk(struct shard *shard, const struct event *event)
             ? 0
             : subscription_topics(&f->subscriptions, event->channel, topics);
     while (state != EVENT_RETAINED && count > 0) {
-        withhold_topic(shard, topics[--count], &walked, true);
+        withhold_topic(shard, topics[--count], &walked);
     }
     for (size_t i = 0; i < count; i++) {
+        uint32_t noted = topics[i]->live_count;
         uint16_t slot = topics[i]->metrics_slot;
-        uint32_t noted;
 
-        if (event->end) {
-            withhold_topic(shard, topics[i], &walked, false);
-        }
-        noted = topics[i]->live_count;
         noted -= walk_topic(shard, topics[i], &walked);
         namespace_metrics_add(
             &shard->options, slot, namespace_deliveries, noted);
+        if (event->end) {
+            finish_topic(f, topics[i], event->place);
+        }
     }
     f->place = event->place;
 }

@@ -363,7 +363,8 @@ static int jump(struct log_page_reading *r, uint64_t from)
 static uint64_t scan_next(const struct log_page_reading *r)
 {
     if (r->last_place == 0) {
-        return r->request->from;
+        return r->request->back ? smaller(r->request->from, r->end_place)
+                                : r->request->from;
     }
     return r->request->back ? r->last_place - 1 : r->last_place + 1;
 }

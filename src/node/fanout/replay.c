@@ -10,9 +10,9 @@
 
 #include <stdlib.h>
 
-/* A probe that has found only other records in so many pages assumes that an
- * event follows. So a long run of erased events does not slow every poll. */
-#define PROBE_PAGES_MAX 4
+/* A probe that has read so many other records assumes that an event follows.
+ * So a long run of erased events does not slow every poll. */
+#define PROBE_RECORDS_MAX 8192
 
 void replay_narrow(const struct replay *replay, struct vector *at)
 {
@@ -67,7 +67,7 @@ void replay_begin(struct subscription *subscription,
     replay->before =
         start->before != NULL ? vector_compact(start->before) : NULL;
     replay->back.bytes = start->bytes_max;
-    replay->back.probes = start->probes ? PROBE_PAGES_MAX : 0;
+    replay->back.probes = start->probes ? PROBE_RECORDS_MAX : 0;
     replay->tells_live = start->tells_live;
     replay->stored_place = start->stored_place;
     replay->last = start->last;

@@ -22,7 +22,7 @@
 struct replay_back {
     uint64_t until_place; /* with `before`: no later event is covered */
     uint64_t bytes;       /* what its `last` events may still take */
-    uint64_t probes;      /* the pages that the probe may still read */
+    uint64_t probes;      /* the records that the probe may still read */
     uint64_t probe_place; /* the next for that; 0: it has not begun */
 };
 

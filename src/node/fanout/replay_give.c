@@ -69,6 +69,10 @@ static void give_one(struct replay *replay,
     struct shard *shard = client->shard;
     bool present = page->next_place > page->until_place;
 
+    if (s->finished) {
+        s->format->finish(s, now, replay->at, ANSWER_STREAM_FINISHED);
+        return;
+    }
     if (page->back) {
         if (page->last == 0 && s->format->live) {
             replay_trace_found(s, page->next_place, &page->at);
@@ -166,30 +170,40 @@ static bool turn_at(const struct shard *shard,
     return true;
 }
 
-/* The oldest page of `before` begins with the window, so that it reports the
- * erased and damaged events before its first one. */
-static bool take_probe(const struct shard *shard,
-                       struct replay_page *page,
-                       const struct log_page *read)
+/* No event is older than the start. A page of `before` then begins with the
+ * window, so that it reports the erased and damaged events before its first. */
+static bool none_older(const struct shard *shard, struct replay_page *page)
 {
     const struct shard_lookup *lookup = &shard->options.lookup;
     struct channel_name pattern;
     uint64_t first;
 
-    page->rest.probe_place = read->covered_place - 1;
-    page->rest.probes--;
-    page->older = read->count > 0 ||
-                  (page->rest.probes == 0 && page->rest.probe_place > 0);
-    if (!page->older && page->rest.probe_place > 0) {
-        return true;
-    }
     page->rest.probes = page->rest.probe_place = 0;
-    if (page->older || page->representative->before == NULL) {
+    if (page->representative->before == NULL) {
         return true;
     }
     subscription_pattern(page->representative->subscription, &pattern);
     first = lookup->retained_from(lookup->context, &pattern, 1);
     return first >= page->next_place || turn_at(shard, page, first);
+}
+
+static bool take_probe(const struct shard *shard,
+                       struct replay_page *page,
+                       const struct log_page *read)
+{
+    struct replay_back *rest = &page->rest;
+
+    rest->probe_place = read->covered_place - 1;
+    if (read->count == 0 && rest->probe_place == 0) {
+        return none_older(shard, page);
+    }
+    page->older = read->count > 0 || read->read_count >= rest->probes;
+    if (page->older) {
+        rest->probes = rest->probe_place = 0;
+    } else {
+        rest->probes -= read->read_count;
+    }
+    return true;
 }
 
 /* Backwards, only places are found; the events are given on the way forward.
@@ -200,6 +214,7 @@ static bool take_back(struct shard *shard,
 {
     bool full =
         page->representative->before != NULL && read->bytes > page->rest.bytes;
+    bool exhausted;
 
     if (page->probe) {
         return take_probe(shard, page, read);
@@ -214,8 +229,10 @@ static bool take_back(struct shard *shard,
     if (page->last > 0 && page->next_place > 0 && !full) {
         return true;
     }
+    exhausted = page->last > 0 && !full;
     page->last = 0;
-    return turn_at(shard, page, page->first_place);
+    return turn_at(shard, page, page->first_place) &&
+           (!exhausted || none_older(shard, page));
 }
 
 size_t replay_give(struct shard *shard,

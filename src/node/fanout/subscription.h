@@ -56,7 +56,7 @@ struct subscription {
     uint8_t more_rights; /* that it needs besides, a bit each */
     bool renewed : 1;    /* along with something else (ws_renew.h) */
     bool until_end : 1;  /* it stops at the end of a stream (stream_end.h) */
-    bool finished : 1;   /* and has stopped there */
+    bool finished : 1;   /* and has reached it */
     uint8_t ended_by;    /* enum problem: why the node is dropping it */
     struct topic_link links[];
 };

@@ -2,8 +2,7 @@
 /* Subscriptions with until=end (doc/streams.md). Such a reader has one channel,
  * and its format's `finish` is called when its stream is over:
  *
- * - Its page ends with an event that has the mark. Fan-out never delivers that
- *   event live to it, so this is the only way in which it gets one.
+ * - It gets an event that has the mark, live or at the end of a page.
  * - It has caught up, and the channel's last event has the mark.
  * - This node stored the channel's last event more than the namespace's
  *   `abandon_after` ago.
