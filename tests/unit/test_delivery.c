@@ -263,6 +263,54 @@ TAP_CASE(a_frame_is_compressed_from_128_bytes_on)
     shard_world_free(w);
 }
 
+TAP_CASE(a_batch_is_joined_and_compressed_once_for_all_its_readers)
+{
+    enum { PEERS = 20, EVENTS = 100 };
+    struct shard_world_options options = shard_world_defaults();
+    struct shard_peer *peers[PEERS];
+    const struct delivery_arena *a;
+    struct shard_world *w;
+    size_t once = 0;
+
+    options.compression = true;
+    w = shard_world_new(&options);
+    a = &w->shard->fanout->deliveries;
+    for (int i = 0; i < PEERS; i++) {
+        peers[i] = shard_world_websocket(w);
+        shard_peer_say(peers[i],
+                       "{\"type\":\"subscribe\",\"id\":\"s%d\",\"batch\":true,"
+                       "\"channel\":\"/default/a\","
+                       "\"authorization\":{\"x-api-key\":\"%s\"}}",
+                       i,
+                       w->key);
+        shard_world_turn(w);
+        (void)shard_peer_lines(peers[i]);
+    }
+    for (uint64_t place = 1; place <= EVENTS; place++) {
+        struct event *event =
+            event_new(bytes_text("/default/a"), bytes_text("7"));
+
+        event->place = place;
+        fanout_walk(w->shard, event);
+        event_unref(event);
+    }
+    for (int i = 0; i < PEERS; i++) {
+        delivery_render(peers[i]->client);
+        once = i == 0 ? a->text.len + a->deflated.len : once;
+    }
+    tap_check(a->deflated.len > 0);
+    tap_equal(a->text.len + a->deflated.len, once);
+    shard_world_outputs(w);
+    for (int i = 0; i < PEERS; i++) {
+        const char *line = shard_peer_lines(peers[i]);
+        const char *values = strchr(line, '[');
+
+        tap_equal(strspn(values + 1, "7,"), 2 * EVENTS - 1);
+        tap_check(strchr(line, '\n')[1] == '\0');
+    }
+    shard_world_free(w);
+}
+
 TAP_CASE(a_compressed_tail_is_made_once_for_all_its_subscribers)
 {
     enum { PEERS = 20 };
