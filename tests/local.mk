@@ -474,6 +474,7 @@ TESTS_MAIN = \
 	%D%/e2e/arrival.test \
 	%D%/e2e/aws_services.test \
 	%D%/e2e/backup.test \
+	%D%/e2e/backwards.test \
 	%D%/e2e/cluster_order.test \
 	%D%/e2e/engine_log.test \
 	%D%/e2e/event_source.test \
