@@ -220,6 +220,7 @@ tests_sim_weir_sim_SOURCES = %D%/sim/weir_sim.c \
 	%D%/sim/cluster_node.c \
 	%D%/sim/cluster_order.c %D%/sim/cluster_order.h \
 	%D%/sim/cluster_pages.c %D%/sim/cluster_pages.h \
+	%D%/sim/cluster_reader.c %D%/sim/cluster_reader.h \
 	%D%/sim/cluster_resume.c \
 	%D%/sim/cluster_resume.h \
 	%D%/sim/cluster_rules.c \

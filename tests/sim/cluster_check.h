@@ -33,6 +33,7 @@ struct check_fact {
     unsigned doubts; /* attempts that may have stored it */
     bool given_up;   /* with its connection */
     bool cut_off;    /* a node named it without an earlier acknowledged one */
+    bool end;        /* it ends its stream */
     enum check_fate fate;
     uint64_t sent_ms;
     uint64_t sent_at;         /* by `clock` of the check, as is the next */

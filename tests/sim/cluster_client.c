@@ -13,7 +13,8 @@
 
 #define CONTENT_BYTES_MAX 1000
 #define TRIES_MAX 10
-#define LOOK_MS 200 /* between two looks whether it has all */
+#define END_ONE_IN 5 /* publishes */
+#define LOOK_MS 200  /* between two looks whether it has all */
 
 /* One in so many steps. */
 #define LEAVE_ONE_IN 600
@@ -149,7 +150,10 @@ static void ask_publish(struct sim_client *c, struct sim_sent *s)
     struct bytes texts[CLIENT_MSG_EVENTS_MAX];
     struct bytes names[CLIENT_MSG_EVENTS_MAX];
     const struct client_request_events events = {
-        .texts = texts, .keys = s->keyed ? names : NULL, .count = s->count};
+        .texts = texts,
+        .keys = s->keyed ? names : NULL,
+        .count = s->count,
+        .end = c->all->marks_ends && s->number % END_ONE_IN == 0};
 
     for (size_t i = 0; i < s->count; i++) {
         uint64_t number = s->number + i;
@@ -163,6 +167,7 @@ static void ask_publish(struct sim_client *c, struct sim_sent *s)
         memcpy(keys[i] + 1, contents[i], (size_t)len);
         names[i] = bytes_of(keys[i], 1 + (size_t)len);
     }
+    c->all->check->facts[s->number + s->count - 1].end = events.end;
     s->asked = true;
     c->way->publish(c, s, &events);
 }

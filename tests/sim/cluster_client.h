@@ -92,6 +92,7 @@ struct sim_clients {
     uint64_t way_random; /* apart: the rest is the same without other ways */
     bool http;
     bool compression;
+    bool marks_ends;
     struct ws_deflate *deflate;
     struct buffer out; /* see sim_client_write() */
     uint64_t connections;

@@ -214,6 +214,7 @@ static void keep_text(struct disk_record *r, const struct record *record)
     r->channel[r->channel_len] = '\0';
     r->key_digest = record_key_digest(record);
     r->blank = record->blank;
+    r->end = record->end;
 }
 
 static void grow(struct disk *d)

@@ -28,6 +28,7 @@ struct disk_record {
     bool nameless;         /* and was when the disk was opened */
     bool named;            /* what it says of its name is true */
     uint64_t mended_after; /* the disk's last place when it was mended; or 0 */
+    bool end;
     uint8_t channel_len;
     char channel[DISK_CHANNEL_BYTES_MAX]; /* of what it was, if damaged */
     uint8_t blank;                        /* enum event_blank */

@@ -313,6 +313,7 @@ const char *faults_name(size_t kind)
         [FAULTS_RESUME] = "resume",
         [FAULTS_SOURCE] = "source",
         [FAULTS_ERASE] = "erase",
+        [FAULTS_READERS] = "readers",
     };
 
     if (kind < KIND_COUNT) {

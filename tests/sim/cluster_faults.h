@@ -20,6 +20,7 @@ enum {
     FAULTS_RESUME,  /* clients resume by their ids, in a third of them */
     FAULTS_SOURCE,  /* a namespace is read from an engine, in a quarter */
     FAULTS_ERASE,   /* events are erased and a window changes, in 2 of 7 */
+    FAULTS_READERS, /* cluster_reader.h, in 1 of 11 */
     FAULTS_COUNT,
 };
 

@@ -14,6 +14,7 @@ static const struct {
     {BYTES_LITERAL("cursor"), offsetof(struct message, cursor)},
     {BYTES_LITERAL("channel"), offsetof(struct message, channel)},
     {BYTES_LITERAL("next"), offsetof(struct message, next)},
+    {BYTES_LITERAL("previous"), offsetof(struct message, previous)},
     {BYTES_LITERAL("errorType"), offsetof(struct message, error_type)},
     {BYTES_LITERAL("message"), offsetof(struct message, sentence)},
     {BYTES_LITERAL("reason"), offsetof(struct message, gap.reason)},

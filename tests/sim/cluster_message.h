@@ -16,6 +16,7 @@ struct message {
     struct bytes channel;
     struct bytes cursor;
     struct bytes next;
+    struct bytes previous;
     struct bytes error_type;
     struct bytes sentence;
     struct view_gap gap;

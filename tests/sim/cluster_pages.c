@@ -178,6 +178,31 @@ static size_t copies(void *context,
     return 0;
 }
 
+/* As log_seek_newest(). */
+static int newest(void *context,
+                  struct bytes channel,
+                  uint64_t *ret_place,
+                  bool *ret_end)
+{
+    const struct disk *d = context;
+    const struct disk_record *r;
+    struct log_visible visible;
+
+    disk_show_now(d, &visible);
+    *ret_place = visible.place + 1;
+    *ret_end = false;
+    while ((*ret_place = index_before(d->index, channel, *ret_place)) > 0) {
+        r = &d->records[disk_find_place(d, *ret_place)];
+        if (r->damaged ||
+            (log_visible_covers(&visible, r->place, r->origin, r->sequence) &&
+             !disk_is_duplicate(d, r->place, NULL))) {
+            *ret_end = r->end && !r->damaged;
+            break;
+        }
+    }
+    return 0;
+}
+
 struct shard_lookup pages_lookup(struct disk *d)
 {
     return (struct shard_lookup){.context = d,
@@ -185,6 +210,7 @@ struct shard_lookup pages_lookup(struct disk *d)
                                  .knows = knows,
                                  .low_water = low_water,
                                  .seek = seek,
+                                 .newest = newest,
                                  .taken_before = taken_before,
                                  .last = last,
                                  .vector_at = vector_at,
@@ -212,6 +238,7 @@ static bool take(const struct source *source,
                                     .sequence = found->sequence,
                                     .predecessor = found->predecessor,
                                     .blank = found->blank,
+                                    .end = found->end,
                                     .key_digest = found->key_digest};
 
     taken.channel = bytes_of(found->channel, found->channel_len);
@@ -219,7 +246,10 @@ static bool take(const struct source *source,
     if (!log_visible_covers(
             &source->visible, found->place, found->origin, found->sequence)) {
         taken.state = EVENT_PENDING;
-    } else if (disk_is_duplicate(source->disk, found->place, source->after)) {
+    } else if (duplicates_hidden(&source->disk->duplicates,
+                                 found->place,
+                                 &source->visible.vector,
+                                 source->after)) {
         taken.state = EVENT_OTHER;
     }
     return log_page_take(reading, &taken);
@@ -396,6 +426,10 @@ void pages_read(const struct disk *d,
     struct source source = {.disk = d, .after = request->at};
 
     disk_show_now(d, &source.visible);
+    if (request->before != NULL) {
+        source.visible.all = false;
+        vector_limit(&source.visible.vector, request->before);
+    }
     log_page_read(
         &(struct log_page_source){.context = &source,
                                   .visible_place = source.visible.place,

@@ -393,6 +393,11 @@ static bool is_there(const struct check_view *v, const struct check_event *e)
            holds(v, v->node, e) && !gone_may_lack(c, e->number);
 }
 
+bool view_is_owed(const struct check_view *v, const struct check_event *e)
+{
+    return is_there(v, e) && !is_untold(v, e) && fact_of(v, e)->name_count == 1;
+}
+
 /* A copy is hidden from a subscriber that got another one, or a gap for it. A
  * gap may span the hidden copy like the events of other channels. */
 static bool is_past_a_copy(const struct check_view *v,

@@ -71,6 +71,10 @@ void view_next(struct check_view *v, struct bytes cursor);
 /* Whether a node must know the cursor that it has. */
 bool view_knows(const struct check_view *v, size_t node);
 
+/* Whether its node has this event for it, and nothing excuses leaving it out.
+ */
+bool view_is_owed(const struct check_view *v, const struct check_event *e);
+
 /* The number of an event that it still lacks although somebody has it; 0:
  * none. */
 uint64_t view_lacks(const struct check_view *v);

@@ -22,6 +22,7 @@
 #include "tests/sim/cluster_erase.h"
 #include "tests/sim/cluster_faults.h"
 #include "tests/sim/cluster_gone.h"
+#include "tests/sim/cluster_reader.h"
 #include "tests/sim/cluster_resume.h"
 #include "tests/sim/cluster_source.h"
 
@@ -62,6 +63,7 @@ struct sim {
     struct sim_catalog catalog;
     struct sim_copies copies;
     struct sim_erase erase;
+    struct sim_readers readers;
     struct sim_resume resume;
     struct sim_source source;
     uint64_t publish_permille;     /* a step and node */
@@ -208,6 +210,7 @@ static void step(struct sim *sim)
     bridge_step(&sim->bridge);
     sim_resume_step(&sim->resume);
     sim_erase_step(&sim->erase);
+    sim_readers_step(&sim->readers);
 }
 
 static void rage(struct sim *sim)
@@ -316,6 +319,11 @@ static bool erases(uint64_t seed)
     return seed % 7 < 2;
 }
 
+static bool has_readers(uint64_t seed)
+{
+    return seed % 11 == 7;
+}
+
 static void leave_out(struct sim *sim, uint64_t kinds)
 {
     sim->faults.without = kinds;
@@ -345,6 +353,11 @@ static void leave_out(struct sim *sim, uint64_t kinds)
                    &sim->clients,
                    sim->seed,
                    erases(sim->seed) && (kinds >> FAULTS_ERASE & 1) == 0);
+    sim_readers_init(&sim->readers,
+                     &sim->clients,
+                     sim->seed,
+                     has_readers(sim->seed) &&
+                         (kinds >> FAULTS_READERS & 1) == 0);
 }
 
 static struct sim *sim_run(uint64_t seed, const struct options *options)
@@ -407,6 +420,7 @@ static void sim_free(struct sim *sim)
     sim_resume_done(&sim->resume);
     sim_source_done(&sim->source);
     sim_erase_done(&sim->erase);
+    sim_readers_done(&sim->readers);
     clients_done(&sim->clients);
     check_done(&sim->check);
     faults_done(&sim->faults);
@@ -479,6 +493,10 @@ static int run_one(uint64_t seed, const struct options *options)
     printf("# %zu records of the source seen, %zu gaps\n",
            sim->source.seen,
            sim->source.gaps);
+    printf("# %zu pages backwards, %zu batches, %zu ends\n",
+           sim->readers.pages,
+           sim->readers.batches,
+           sim->readers.ends);
     printf("# %zu erasures\n", gone_erasure_count(&sim->check));
     printf("# %s, trace %016" PRIx64 "\n",
            holds ? "all is well" : sim->check.wrong,
@@ -523,8 +541,8 @@ static void report(bool holds, const char *name)
 }
 
 /* The seeds that once failed: a number a line, then why. Each also runs
- * without the kinds of faults that may have come after it, and with all kinds
- * if it erases. */
+ * without the kinds of faults that may have come after it, and with erasures
+ * and readers if it has those. */
 static bool kept_hold(const struct options *options)
 {
     const char *top = getenv("top_srcdir");
@@ -550,7 +568,9 @@ static bool kept_hold(const struct options *options)
             holds = seed_holds(seed, &before) && holds;
             before.without = UINT64_MAX << FAULTS_BRIDGE;
             holds = seed_holds(seed, &before) && holds;
-            holds = (!erases(seed) || seed_holds(seed, options)) && holds;
+            before.without = UINT64_MAX << FAULTS_READERS;
+            holds = (!erases(seed) || seed_holds(seed, &before)) && holds;
+            holds = (!has_readers(seed) || seed_holds(seed, options)) && holds;
         }
     }
     fclose(file);
