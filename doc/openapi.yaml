@@ -1216,7 +1216,8 @@ components:
           description: True if events or a gap follow this page, else absent.
         next: {$ref: '#/components/schemas/Cursor'}
         previous:
-          description: Present while older events are retained.
+          description: Present while older events are retained, unless the
+            request has both `after` and `wait`.
           allOf: [$ref: '#/components/schemas/Cursor']
         batches:
           type: array

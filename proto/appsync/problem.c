@@ -88,8 +88,9 @@ static const struct problem_row table[PROBLEM_COUNT] = {
     [PROBLEM_END_MISPLACED] =
         ALIKE(400,
               "BadRequestException",
-              "end can be in the query once, and only for NDJSON with channel "
-              "in the query: otherwise put it in the body of a publish"),
+              "end can be in the query once, and only with channel and the "
+              "content type application/x-ndjson: otherwise put it in the body "
+              "of a publish"),
     [PROBLEM_KEYS_MALFORMED] =
         ALIKE(400,
               "BadRequestException",
@@ -166,7 +167,7 @@ static const struct problem_row table[PROBLEM_COUNT] = {
         ALIKE(400,
               "BadRequestException",
               "before can be given once, and not with after, last, seconds, "
-              "since, all, until or wait"),
+              "since, all, until or wait: limit sets the size of its page"),
     [PROBLEM_BEFORE_BEHIND] =
         ALIKE(503,
               "ServiceUnavailable",

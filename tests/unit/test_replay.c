@@ -530,10 +530,10 @@ REPLAY_CASE(those_that_wait_for_history_share_its_page)
         replay_ask(herd[i], "channel=/default/a&last=0&wait=30");
     }
     shard_world_settle(w);
-    tap_equal(w->metrics.replay_pages, 1);
+    tap_equal(w->metrics.replay_pages, 2); /* one looks for older events */
     replay_publish(w, "/default/a", 10, 1);
     shard_world_settle(w);
-    tap_equal(w->metrics.replay_pages, 2);
+    tap_equal(w->metrics.replay_pages, 3);
     for (int i = 0; i < HERD; i++) {
         replay_page(herd[i], 10, 11);
     }

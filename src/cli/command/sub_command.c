@@ -66,7 +66,7 @@ const struct command sub_command = {
         "events that are no longer available on standard error.\n"
         "The line of a stream's last event has \"end\":true. --until end "
         "exits with\n"
-        "status 1 if a stream was abandoned.\n"
+        "status 1 if a stream was abandoned, unless --no-follow exits first.\n"
         "While older events remain, --before prints the next cursor on "
         "standard error.\n"
         "Exits with status 0 on SIGINT or SIGTERM, or when its output is "

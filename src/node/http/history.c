@@ -400,7 +400,10 @@ static void begin(struct client *client,
     if (request->options.until_end) {
         stream_end_begin(s);
     }
-    start->probes = request->begin.kind != REPLAY_ALL;
+    /* A long poll follows a channel, and must not pay for `previous`. */
+    start->probes =
+        request->begin.kind != REPLAY_ALL &&
+        (request->begin.kind != REPLAY_AFTER || request->wait_s == 0);
     replay_begin(s, start);
 }
 
