@@ -61,11 +61,11 @@ void replay_begin(struct subscription *subscription,
     replay->since_place = start->since_place;
     replay->only_retained = start->only_retained;
     replay->resumed = start->resumed;
+    replay->before =
+        start->before != NULL ? vector_compact(start->before) : NULL;
     vector_copy(&at, &start->at);
     replay_narrow(replay, &at);
     replay->at = vector_compact(&at);
-    replay->before =
-        start->before != NULL ? vector_compact(start->before) : NULL;
     replay->back.bytes = start->bytes_max;
     replay->back.probes = start->probes ? PROBE_RECORDS_MAX : 0;
     replay->tells_live = start->tells_live;

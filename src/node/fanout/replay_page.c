@@ -117,6 +117,7 @@ static void request_back(const struct shard *shard,
     if (page->probe) {
         /* Two copies of an event that `at` covers would hide each other. */
         lookup->low_water(lookup->context, bytes_of(NULL, 0), &page->begin);
+        vector_limit(&page->begin, page->representative->at);
         q->from = page->rest.probe_place;
         q->before = page->representative->at;
     } else if (q->before != NULL) {
