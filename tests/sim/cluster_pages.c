@@ -178,7 +178,7 @@ static size_t copies(void *context,
     return 0;
 }
 
-/* As log_seek_newest(). */
+/* As log_newest(). */
 static int newest(void *context,
                   struct bytes channel,
                   uint64_t *ret_place,
