@@ -71,16 +71,39 @@ function isStale(error) {
 }
 
 /**
- * Reports the client's errors, except for being offline, and null on `open`.
+ * Keeps a store's subscription until the signal, an error that closes it, or a
+ * call of `end`. Other errors go to `report`, except for being offline, and so
+ * does null when the connection opens.
+ * @template {{readonly closed: boolean, unsubscribe(): void}} S
  * @param {Weir} weir
- * @param {(error: WeirError | null) => void} report
+ * @param {AbortSignal} signal
+ * @param {object} store
+ * @param {(onError: (e: WeirError) => void, end: () => void) => S} store.open
+ * @param {(error: WeirError | null) => void} store.report
+ * @param {(subscription: S) => void} store.closed
+ * @returns {Promise<void>} It rejects with the error that closed it.
  */
-function watchErrors(weir, report) {
-    return weir.watchState((state, {error = null}) => {
-        if (state === 'open' ||
-            error && !OFFLINE_ERRORS.includes(error.errorType)) {
-            report(error);
-        }
+function keep(weir, signal, {open, report, closed}) {
+    return new Promise((resolve, reject) => {
+        const stop = () => end();
+        const subscription = open(
+            (error) => subscription.closed ? end(error) : report(error), stop);
+        const unwatch = weir.watchState((state, {error = null}) => {
+            if (state === 'open' ||
+                error && !OFFLINE_ERRORS.includes(error.errorType)) {
+                report(error);
+            }
+        });
+        /** @param {WeirError} [error] */
+        const end = (error) => {
+            unwatch();
+            signal.removeEventListener('abort', stop);
+            subscription.unsubscribe();
+            closed(subscription);
+            return error ? reject(error) : resolve();
+        };
+
+        signal.addEventListener('abort', stop);
     });
 }
 
@@ -285,8 +308,9 @@ class FeedStore extends Store {
      * @returns {Promise<void>}
      */
     #subscribe(weir, presence, signal) {
-        return new Promise((resolve, reject) => {
-            const catchUp = this.#watchCatchUp(weir);
+        const catchUp = this.#watchCatchUp(weir);
+        /** @param {(error: WeirError) => void} onError */
+        const open = (onError) => {
             /** @type {Subscription} */
             const subscription = weir.subscribe(this.channel, {
                 ...this.#cursor !== null && {replay: {after: this.#cursor}},
@@ -302,29 +326,25 @@ class FeedStore extends Store {
                     this.#previous = restart ? null : this.#previous;
                     this.#show(restart ? [] : this.snapshot.events, {gap});
                 },
-                onError: (error) =>
-                    subscription.closed ? end(error) : this.update({error}),
+                onError,
             });
-            const stop = () => end();
-            const unwatch = watchErrors(weir, (error) => this.update({error}));
-            /** @param {WeirError} [error] */
-            const end = (error) => {
-                unwatch();
-                catchUp.stop();
-                signal.removeEventListener('abort', stop);
-                subscription.unsubscribe();
-                this.#announcement?.unsubscribe();
-                this.#subscribed = false;
-                this.#cursor = this.max > 0
-                    ? subscription.cursor ?? this.#cursor : null;
-                this.update({live: false});
-                return error ? reject(error) : resolve();
-            };
 
             this.#subscribed = true;
-            signal.addEventListener('abort', stop);
             subscription.ready.then(() => subscription.closed || this.update(
                 {loading: false, live: true, error: null}), () => {});
+            return subscription;
+        };
+
+        return keep(weir, signal, {
+            open,
+            report: (error) => this.update({error}),
+            closed: ({cursor}) => {
+                catchUp.stop();
+                this.#announcement?.unsubscribe();
+                this.#subscribed = false;
+                this.#cursor = this.max > 0 ? cursor ?? this.#cursor : null;
+                this.update({live: false});
+            },
         });
     }
 }
@@ -382,9 +402,9 @@ class StreamStore extends Store {
         if (after === null) {
             this.update(empty);
         }
-        return new Promise((resolve, reject) => {
-            /** @type {Subscription<unknown[], BatchMeta>} */
-            const subscription = weir.subscribe(this.channel, {
+        return keep(weir, signal, {
+            /** @returns {Subscription<unknown[], BatchMeta>} */
+            open: (onError, end) => weir.subscribe(this.channel, {
                 replay: after === null ? {all: true} : {after},
                 until: 'end',
                 batch: true,
@@ -401,21 +421,12 @@ class StreamStore extends Store {
                 },
                 onGap: (gap) =>
                     this.update({gap, ...gap.reason === 'cursor' && empty}),
-                onError: (error) =>
-                    subscription.closed ? end(error) : this.update({error}),
-            });
-            const stop = () => end();
-            const unwatch = watchErrors(weir, (error) => this.update({error}));
-            /** @param {WeirError} [error] */
-            const end = (error) => {
-                unwatch();
-                signal.removeEventListener('abort', stop);
-                subscription.unsubscribe();
-                this.#cursor = subscription.cursor ?? this.#cursor;
-                return error ? reject(error) : resolve();
-            };
-
-            signal.addEventListener('abort', stop);
+                onError,
+            }),
+            report: (error) => this.update({error}),
+            closed: ({cursor}) => {
+                this.#cursor = cursor ?? this.#cursor;
+            },
         });
     }
 }
