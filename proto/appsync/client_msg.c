@@ -312,9 +312,11 @@ static enum problem read_object(struct msg_reading *r,
 
 static enum problem judge_events(const struct msg_reading *r)
 {
-    if ((r->mistyped & (MEMBER_EVENTS | MEMBER_END)) != 0) {
-        return (r->mistyped & MEMBER_EVENTS) != 0 ? PROBLEM_MESSAGE_MALFORMED
-                                                  : PROBLEM_END_MALFORMED;
+    if ((r->mistyped & MEMBER_EVENTS) != 0) {
+        return PROBLEM_MESSAGE_MALFORMED;
+    }
+    if ((r->mistyped & MEMBER_END) != 0) {
+        return PROBLEM_END_MALFORMED;
     }
     if (r->msg->event_count == 0) {
         return PROBLEM_EVENTS_NONE;

@@ -472,7 +472,7 @@ void log_page_read(const struct log_page_source *source,
     }
     page->failed = rc != 0;
     page->damaged =
-        request->before != NULL &&
+        request->before != NULL && !request->back &&
         (source->first_corrupt == NULL ||
          source->first_corrupt(source->context, request->at) <= r.end_place);
     log_page_memory_point(page);

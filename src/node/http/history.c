@@ -27,7 +27,7 @@
 #define HISTORY_WAIT_MS_DEFAULT 45000
 
 /* A page of `before` must not be cut short, so its events are chosen to fit.
- * It waits this long for a node that lacks some of them. */
+ * The request waits BEFORE_WAIT_MS for a node that lacks some of them. */
 #define BEFORE_BYTES_MAX ((size_t)768 << 10)
 #define BEFORE_WAIT_MS 5000
 
@@ -51,7 +51,7 @@ struct history {
     bool gapped;
     bool backward;           /* it has `before` */
     bool begun;              /* `body` has an item */
-    struct vector *previous; /* compact; NULL: no older event is retained */
+    struct vector *previous; /* compact; NULL: the response has none */
     struct answer_gap gap;
 };
 
@@ -366,6 +366,7 @@ static const struct format formats[] = {
 };
 
 static void begin(struct client *client,
+                  struct moment now,
                   const struct grant *grant,
                   const struct history_request *request,
                   struct replay_start *start)
@@ -373,7 +374,7 @@ static void begin(struct client *client,
     struct shard *shard = client->shard;
     const struct vector *before = &request->begin.after;
     struct history *h =
-        new_history(request, shard->options.history_wait_ms_max, shard->now);
+        new_history(request, shard->options.history_wait_ms_max, now);
     struct subscription *s = subscriber_add(
         client,
         grant,
@@ -394,7 +395,7 @@ static void begin(struct client *client,
         replay_find_before(
             &shard->options, before, h->limit, BEFORE_BYTES_MAX, start);
         if (!scope_covers(s->scope, &shard->fanout->vector, before)) {
-            client_timer_start(client, shard->now.mono_ms + BEFORE_WAIT_MS);
+            client_timer_start(client, now.mono_ms + BEFORE_WAIT_MS);
         }
     }
     if (request->options.until_end) {
@@ -416,7 +417,6 @@ enum problem history_open(struct client *client, struct moment now)
     struct replay_start start;
     enum problem problem = read_query(client, &request);
 
-    (void)now;
     if (problem == PROBLEM_NONE) {
         problem = authorize(client, RIGHT_HISTORY, &request.pattern, &auth);
     }
@@ -432,7 +432,7 @@ enum problem history_open(struct client *client, struct moment now)
             shard, &request.pattern, 1, &request.begin, &start);
     }
     if (problem == PROBLEM_NONE) {
-        begin(client, auth.grant, &request, &start);
+        begin(client, now, auth.grant, &request, &start);
     }
     return problem;
 }

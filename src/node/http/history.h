@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* History over HTTP: GET /event answers with a page of events
  * (doc/http.md). It is a subscription that ends with its page: one that
- * finds nothing may wait, live, for the first event. */
+ * finds nothing may wait, live, for the first event. A page of `before` is
+ * complete or an error, because its client continues only with `previous`. */
 #ifndef NODE_HTTP_HISTORY_H
 #define NODE_HTTP_HISTORY_H
 
@@ -16,7 +17,8 @@ struct client;
 enum problem history_open(struct client *client, struct moment now);
 
 /* Answer a client in CLIENT_HISTORY with what there is, be it nothing: it has
- * waited as long as it wanted, or the node stops. */
+ * waited as long as it wanted, or the node stops. With `before`, that is a 503.
+ */
 void history_timeout(struct client *client, struct moment now);
 
 /* Answer a client in CLIENT_HISTORY with what is wrong. */

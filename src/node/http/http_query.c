@@ -85,6 +85,8 @@ enum problem http_query_channel(struct client *client,
     return problem;
 }
 
+/* This does not use http_query_read(), which would reject a publish for another
+ * parameter that it cannot decode. */
 enum problem http_query_end(struct client *client, bool allowed, bool *ret)
 {
     struct bytes rest = http_request_query(client->request);

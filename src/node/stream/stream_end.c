@@ -123,14 +123,15 @@ static enum answer_stream outcome_of(const struct subscription *s,
                : ANSWER_STREAM_OPEN;
 }
 
-/* False: it has ended. */
+/* Ends the reader unless its stream is open. False: the reader has ended. */
 static bool go_on(struct subscription *s,
+                  struct moment now,
                   const struct vector *at,
                   enum answer_stream outcome)
 {
     if (outcome != ANSWER_STREAM_OPEN) {
         s->finished = true;
-        s->format->finish(s, s->client->shard->now, at, outcome);
+        s->format->finish(s, now, at, outcome);
     }
     return outcome == ANSWER_STREAM_OPEN;
 }
@@ -143,7 +144,6 @@ bool stream_end_page(struct subscription *s,
     const struct fanout *f = s->client->shard->fanout;
     enum answer_stream outcome = ANSWER_STREAM_OPEN;
 
-    (void)now;
     if (f->page.finished) {
         outcome = ANSWER_STREAM_FINISHED;
     } else if (s->until_end && present &&
@@ -154,7 +154,7 @@ bool stream_end_page(struct subscription *s,
         /* `weir explain` goes by the position at which it ended. */
         replay_advance(s->replay, f->page.next_place, at);
     }
-    return go_on(s, at, outcome);
+    return go_on(s, now, at, outcome);
 }
 
 uint64_t stream_end_due_ms(const struct shard *shard)
@@ -181,10 +181,14 @@ static void check_watch(struct stream_watch *w)
     }
     if (replay == NULL) {
         (void)go_on(s,
+                    shard->now,
                     &shard->fanout->vector,
                     outcome_of(s, shard->fanout->place, waited));
     } else if (waited && replay->last == 0 && !replay->tells_live) {
-        (void)go_on(s, replay->at, outcome_of(s, replay->from_place - 1, true));
+        (void)go_on(s,
+                    shard->now,
+                    replay->at,
+                    outcome_of(s, replay->from_place - 1, true));
     }
 }
 
