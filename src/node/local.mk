@@ -146,6 +146,8 @@ libnode_a_SOURCES = \
 	%D%/config/usage_lookup.h \
 	%D%/config/sink_loop.c \
 	%D%/config/sink_loop.h \
+	%D%/config/scope.c \
+	%D%/config/scope.h \
 	%D%/config/shard_options.h \
 	%D%/config/source_channel.c \
 	%D%/config/source_channel.h \
@@ -177,8 +179,6 @@ libnode_a_SOURCES = \
 	%D%/fanout/replay_queue.h \
 	%D%/fanout/replay_trace.c \
 	%D%/fanout/replay_trace.h \
-	%D%/fanout/scope.c \
-	%D%/fanout/scope.h \
 	%D%/fanout/subscriber.c \
 	%D%/fanout/subscriber.h \
 	%D%/fanout/subscription.c \

@@ -2,7 +2,7 @@
 /* Cursors of namespaces with a source, as the clients of one shard see them.
  * /chat has `publish`, 256 partitions and two segments; /feed is read-only, and
  * its number of partitions is not configured. */
-#include "src/node/fanout/scope.h"
+#include "src/node/config/scope.h"
 
 #include "base/alloc.h"
 #include "base/cleanup.h"

@@ -4,10 +4,10 @@
 #ifndef NODE_FANOUT_FANOUT_STATE_H
 #define NODE_FANOUT_FANOUT_STATE_H
 
+#include "src/node/config/scope.h"
 #include "src/node/fanout/delivery.h"
 #include "src/node/fanout/replay_page.h"
 #include "src/node/fanout/replay_queue.h"
-#include "src/node/fanout/scope.h"
 #include "src/node/fanout/subscription.h"
 
 struct fanout {

@@ -4,8 +4,8 @@
 
 #include "base/alloc.h"
 #include "base/larger.h"
+#include "src/node/config/scope.h"
 #include "src/node/erasure/eligibility.h"
-#include "src/node/fanout/scope.h"
 #include "src/node/fanout/subscription.h"
 
 #include <stdlib.h>

@@ -6,10 +6,10 @@
 #include "base/larger.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/apis.h"
+#include "src/node/config/scope.h"
 #include "src/node/config/shard_options.h"
 #include "src/node/erasure/erasure_table.h"
 #include "src/node/fanout/fanout_state.h"
-#include "src/node/fanout/scope.h"
 #include "src/node/fanout/subscription.h"
 
 /* By how much the clocks of two nodes may differ: an hour, as when one of them

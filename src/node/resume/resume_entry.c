@@ -7,9 +7,9 @@
 #include "base/event/event.h"
 #include "base/larger.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/config/scope.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/replay.h"
-#include "src/node/fanout/scope.h"
 #include "src/node/fanout/subscription.h"
 #include "src/node/resume/resume_state.h"
 

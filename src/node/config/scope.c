@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A scope's key in its table is its content, as 64-bit words: whether it has
  * nodes, the number of partitions, the partitions, and the required ones. */
-#include "src/node/fanout/scope.h"
+#include "src/node/config/scope.h"
 
 #include "base/alloc.h"
 #include "base/cleanup.h"
