@@ -5,6 +5,8 @@ libstorage_a_SOURCES = \
 	%D%/index/index.h \
 	%D%/index/index_channel.c \
 	%D%/index/index_channel.h \
+	%D%/index/index_latest.c \
+	%D%/index/index_latest.h \
 	%D%/index/index_prefix.c \
 	%D%/index/index_prefix.h \
 	%D%/index/index_share.c \
@@ -16,12 +18,18 @@ libstorage_a_SOURCES = \
 	%D%/index/block_set.h \
 	%D%/index/duplicates.c \
 	%D%/index/duplicates.h \
+	%D%/index/index_winner.c \
+	%D%/index/index_winner.h \
 	%D%/index/key_table.c \
 	%D%/index/key_table.h \
+	%D%/index/log_base.c \
+	%D%/index/log_base.h \
 	%D%/index/log_pruned.c \
 	%D%/index/log_pruned.h \
 	%D%/index/log_taken.c \
 	%D%/index/log_taken.h \
+	%D%/index/span_list.c \
+	%D%/index/span_list.h \
 	%D%/journal/journal.c \
 	%D%/journal/journal.h \
 	%D%/journal/journal_layout.h \
@@ -76,6 +84,8 @@ libstorage_a_SOURCES = \
 	%D%/upkeep/log_hole.c \
 	%D%/upkeep/log_lag.c \
 	%D%/upkeep/log_lag.h \
+	%D%/upkeep/log_latest.c \
+	%D%/upkeep/log_latest.h \
 	%D%/upkeep/log_lost.c \
 	%D%/upkeep/log_move.c \
 	%D%/upkeep/log_newest.c \

@@ -209,3 +209,14 @@ bool event_from_uuid(const uint8_t id[16],
         (high & ~UINT64_C(0xffff)) | (high & 0xfff) << 4 | (low >> 58 & 0xf);
     return true;
 }
+
+/* The content is valid JSON, so its first letter tells `null`. */
+bool event_removes(struct bytes content, bool end)
+{
+    size_t at = 0;
+
+    while (at < content.len && content.data[at] <= ' ') {
+        at++;
+    }
+    return end || (at < content.len && content.data[at] == 'n');
+}

@@ -51,14 +51,17 @@ struct event {
     uint64_t sequence;
     uint64_t predecessor;
     uint64_t place;
-    uint64_t time_ms;     /* the engine's, in Unix time; 0 for a node's event */
+    union {
+        uint64_t time_ms; /* of an engine's event, in Unix time */
+        uint64_t version; /* of a node's; 0: none. See event_version() */
+    };
     struct bytes channel; /* canonical: "/namespace/a/b" */
     struct bytes content; /* JSON text, as it was published */
     struct bytes key;     /* idempotency key; len 0: none */
     uint64_t key_digest;  /* in place of `key`: blank, or in a sink */
     uint8_t blank;        /* enum event_blank */
     bool gone;            /* see event_gone_of() */
-    bool duplicate;       /* not delivered: storage/index/duplicates.h */
+    bool duplicate;       /* not delivered: see commit_take() */
     bool end;             /* the last event of its channel's stream */
     uint8_t data[];       /* what the three views point into */
 };
@@ -93,6 +96,7 @@ enum event_state {
     EVENT_EXPIRED,        /* it left its channel's window */
     EVENT_EXPIRED_BEFORE, /* the same, and had when the reader began */
     EVENT_UNRETAINED,     /* its namespace has no window */
+    EVENT_OUTDATED,       /* another event is its channel's value */
     EVENT_ERASED,
     EVENT_GONE,        /* its record stands for what left the log */
     EVENT_GONE_BEFORE, /* for events that had expired when the reader began */
@@ -137,6 +141,22 @@ static inline uint64_t event_time_ms(uint64_t sequence, uint64_t time_ms)
 {
     return event_is_engine(sequence) ? time_ms : event_sequence_ms(sequence);
 }
+
+/* Where a namespace keeps the latest value of each channel, the event with the
+ * highest version wins. It is in the units of a sequence, and usually is the
+ * sequence. A node gives a higher one if its clock is behind an earlier event.
+ */
+static inline uint64_t event_version(const struct event *event)
+{
+    if (event_is_engine(event->sequence)) {
+        return event->time_ms < UINT64_MAX >> 16 ? event->time_ms << 16
+                                                 : UINT64_MAX;
+    }
+    return event->version != 0 ? event->version : event->sequence;
+}
+
+/* Whether such an event leaves its channel without a value. */
+bool event_removes(struct bytes content, bool end);
 
 /* The next sequence after `last` at wall time `wall_ms`: the clock's when it is
  * ahead, else one more than the last. So it grows even when the clock is set

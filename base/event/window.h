@@ -14,6 +14,19 @@ struct index_window {
     uint64_t events_max;
     uint64_t bytes_max; /* of records */
     uint32_t share;     /* of the namespace beside others'; 0 is 1 */
+
+    /* `keep = latest`: each channel keeps its value instead, and events_max is
+     * 1. `source` then identifies the namespace's source; 0: it has none. */
+    bool latest;
+    uint64_t source;
+};
+
+/* What a reader of values must know of their namespaces. */
+struct latest_marks {
+    bool unready;            /* the log has yet to find the values */
+    uint64_t expired_before; /* lower places are too old */
+    uint64_t thinned;   /* the last place whose superseded event was deleted */
+    uint64_t forgotten; /* the last place of a removal that was deleted */
 };
 
 /* Bounds of the windows of a namespace's channels. */

@@ -46,7 +46,8 @@ static int parse_entries(struct bytes rest, struct vector *ret)
     v.count = 0;
     while (bytes_take_u64(&rest, &origin)) {
         if (!bytes_take_u64(&rest, &sequence) || origin < least ||
-            origin > EVENT_ORIGIN_MAX || !vector_set(&v, origin, sequence)) {
+            origin > (CURSOR_SNAPSHOT | EVENT_ORIGIN_MAX) ||
+            !vector_set(&v, origin, sequence)) {
             return RC_MALFORMED;
         }
         least = origin + 1;

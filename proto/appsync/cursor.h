@@ -14,6 +14,7 @@
 #define PROTO_APPSYNC_CURSOR_H
 
 #include "base/buffer.h"
+#include "base/event/event.h"
 #include "base/event/vector.h"
 #include "base/rc.h"
 
@@ -27,5 +28,20 @@ void cursor_print(const struct vector *v, struct buffer *out);
 /* RC_MALFORMED: not such a text, or a character of it was changed.
  * RC_UNSUPPORTED: whole, but of a later version. */
 int cursor_parse(struct bytes text, struct vector *ret);
+
+/* Within a snapshot of values, a cursor has a second vector behind the first
+ * (src/node/fanout/replay_latest.h). Its origins have this bit. */
+#define CURSOR_SNAPSHOT (EVENT_ORIGIN_MAX + 1)
+
+/* How many entries belong to the first vector. */
+static inline size_t cursor_first_count(const struct vector *cursor)
+{
+    size_t count = cursor->count;
+
+    while (count > 0 && cursor->entries[count - 1].origin >= CURSOR_SNAPSHOT) {
+        count--;
+    }
+    return count;
+}
 
 #endif

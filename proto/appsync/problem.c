@@ -153,6 +153,20 @@ static const struct problem_row table[PROBLEM_COUNT] = {
         ALIKE(503,
               "ServiceUnavailable",
               "The source of the namespace has changed: subscribe again"),
+    [PROBLEM_KEEP_CHANGED] =
+        ALIKE(503,
+              "ServiceUnavailable",
+              "The namespace's keep setting has changed: subscribe again"),
+    [PROBLEM_KEEP_MIXED] = ALIKE(
+        400,
+        "BadRequestException",
+        "Channels of a namespace with keep = latest cannot share a stream "
+        "with channels of other namespaces: open a stream for each kind"),
+    [PROBLEM_KEEP_BEFORE] =
+        ALIKE(400,
+              "BadRequestException",
+              "before does not apply to a namespace with keep = latest, which "
+              "has no earlier events: read its values forwards"),
     [PROBLEM_END_MALFORMED] =
         ALIKE(400, "BadRequestException", "end must be true or false"),
     [PROBLEM_STREAM_MALFORMED] =

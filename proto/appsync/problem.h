@@ -58,6 +58,9 @@ enum problem {
     PROBLEM_CURSOR_SOURCE,  /* made for other partitions */
     PROBLEM_WRONG_CELL,     /* source.take lacks a partition of the channel */
     PROBLEM_SOURCE_CHANGED, /* while a subscription was open */
+    PROBLEM_KEEP_CHANGED,   /* likewise */
+    PROBLEM_KEEP_MIXED,     /* channels of values and of other namespaces */
+    PROBLEM_KEEP_BEFORE,    /* values cannot be read backwards */
     PROBLEM_QUERY_MALFORMED,
     PROBLEM_TOKEN_MALFORMED, /* what a token is asked for with */
     PROBLEM_SUBPROTOCOL,     /* aws-appsync-event-ws was not offered */

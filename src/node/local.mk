@@ -163,8 +163,8 @@ libnode_a_SOURCES = \
 	%D%/fanout/format.h \
 	%D%/fanout/log_page.c \
 	%D%/fanout/log_page.h \
-	%D%/fanout/log_page_dropped.c \
 	%D%/fanout/log_page_memory.c \
+	%D%/fanout/log_page_state.c \
 	%D%/fanout/replay.c \
 	%D%/fanout/replay.h \
 	%D%/fanout/replay_find.c \
@@ -173,6 +173,8 @@ libnode_a_SOURCES = \
 	%D%/fanout/replay_gap.h \
 	%D%/fanout/replay_give.c \
 	%D%/fanout/replay_give.h \
+	%D%/fanout/replay_latest.c \
+	%D%/fanout/replay_latest.h \
 	%D%/fanout/replay_page.c \
 	%D%/fanout/replay_page.h \
 	%D%/fanout/replay_queue.c \

@@ -8,8 +8,7 @@
 #include "base/check.h"
 #include "base/hash.h"
 #include "base/larger.h"
-#include "storage/index/index_channel.h"
-#include "storage/index/index_prefix.h"
+#include "storage/index/index_winner.h"
 
 #include <stdlib.h>
 
@@ -36,6 +35,7 @@ struct index *index_new(uint64_t seed)
     map_init(&i->prefixes, seed);
     i->block_space = new_space(i, bytes_of(NULL, 0));
     i->seed = seed;
+    list_init(&i->latest.spaces);
     pthread_mutex_init(&i->lock, NULL);
     return i;
 }
@@ -59,6 +59,12 @@ void index_free(struct index *i)
     if (i == NULL) {
         return;
     }
+    while (!list_empty(&i->latest.spaces)) {
+        index_winner_clear(
+            list_entry(i->latest.spaces.next, struct index_values, node)
+                ->space);
+    }
+    free(i->latest.candidates);
     map_each(&i->channels, free_channel, i);
     map_done(&i->channels);
     map_done(&i->prefixes);
@@ -92,20 +98,10 @@ struct index_space *index_channel_space(struct index *i, struct bytes name)
     return s;
 }
 
-/* Events often come in runs of one channel, which then need no hash. */
-static struct index_channel *look_up(struct index *i, struct bytes name)
-{
-    if (i->last_channel == NULL ||
-        !bytes_equal(i->last_channel->node.key, name)) {
-        i->last_channel = (void *)map_find(&i->channels, name);
-    }
-    return i->last_channel;
-}
-
 /* The channel with its window as it is now; NULL: unknown. */
 static struct index_channel *find_channel(struct index *i, struct bytes name)
 {
-    struct index_channel *c = look_up(i, name);
+    struct index_channel *c = index_channel_find(i, name);
 
     if (c != NULL) {
         index_channel_expire(c);
@@ -157,7 +153,7 @@ void index_add(struct index *i,
                uint64_t record_bytes)
 {
     INDEX_HOLD(i);
-    struct index_channel *c = look_up(i, channel);
+    struct index_channel *c = index_channel_find(i, channel);
 
     if (c == NULL) {
         c = add_channel(i, channel, place);
@@ -169,7 +165,7 @@ static void drop_empty(struct index *i, struct index_channel *c)
 {
     uint64_t *slot = i->gone_sequences;
 
-    if (c->count > 0) {
+    if (c->count > 0 || c->winner != NULL) {
         return;
     }
     if (event_is_engine(c->gone.sequence)) {
@@ -202,6 +198,9 @@ static void take_out(struct index *i,
 
     if (c == NULL) {
         return;
+    }
+    if (c->space->values != NULL) {
+        index_winner_leave(c, place);
     }
     index_share_take(i, c, place, record_bytes, alone);
     drop_empty(i, c);
@@ -375,6 +374,9 @@ static enum event_state state_of(struct index_channel *c,
                                  uint64_t place,
                                  uint64_t since)
 {
+    if (c->space->values != NULL) {
+        return index_winner_state(c, place);
+    }
     if (index_channel_keeps_none(c->space)) {
         return EVENT_UNRETAINED;
     }
@@ -402,8 +404,9 @@ uint64_t index_expired_before(struct index *i, struct bytes name_space)
     INDEX_HOLD(i);
     const struct index_space *s = index_channel_space(i, name_space);
 
-    return index_channel_keeps_none(s) ? INDEX_UNLIMITED
-                                       : larger(s->expired_before, s->from);
+    return index_channel_keeps_none(s)
+               ? INDEX_UNLIMITED
+               : larger(s->expired_before, s->first_place);
 }
 
 enum event_state index_state(struct index *i,

@@ -180,7 +180,8 @@ uint64_t index_memory(struct index *i); /* of channels and places here, about */
 /* A namespace, and where to begin with letting its oldest events go. */
 struct index_heavy {
     struct bytes name_space; /* lives as long as the index */
-    uint64_t from;           /* no event of it has a lower place */
+    uint64_t from;           /* no event that may go has a lower place */
+    bool latest;             /* it keeps values (index_latest.h) */
 };
 
 /* The namespace that has most for its share, on disk or here in memory. Of len

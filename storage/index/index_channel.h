@@ -5,6 +5,7 @@
 #ifndef STORAGE_INDEX_INDEX_CHANNEL_H
 #define STORAGE_INDEX_INDEX_CHANNEL_H
 
+#include "base/container/list.h"
 #include "base/container/map.h"
 #include "storage/hold.h"
 #include "storage/index/index.h"
@@ -32,8 +33,11 @@ struct index_space {
     uint64_t from;               /* no event of it has a lower place */
     uint64_t unknown_before; /* it may have lower places that no ring lists */
     uint64_t revision;       /* of the index when the window was set */
-    bool engine_gone;        /* a channel with an engine's events was dropped */
-    bool keeps_sizes;        /* its channels have a width of 2 */
+    uint64_t first_place;    /* like `from`, which passes over values */
+    uint64_t last_place;     /* no event of it has a higher place */
+    struct index_values *values; /* index_winner.h; NULL: it keeps none */
+    bool engine_gone; /* a channel with an engine's events was dropped */
+    bool keeps_sizes; /* its channels have a width of 2 */
     char name[];
 };
 
@@ -48,6 +52,7 @@ struct index_channel {
     struct map_node node;
     struct index_space *space;
     struct index_prefix *prefix; /* the longest that lists it; may be NULL */
+    struct index_winner *winner; /* index_winner.h; may be NULL */
     uint64_t base;               /* what the distances are counted from */
     uint64_t bytes;              /* of records */
     uint64_t expired_bytes; /* of `bytes`; counted where bytes are limited */
@@ -70,6 +75,20 @@ struct index_channel {
  * they exceed every time, and would cause gaps in other namespaces for ever. */
 #define GONE_SLOTS 65536
 
+/* For index_latest.h. The log thread reads it without the lock. */
+struct index_latest {
+    atomic_bool any;
+    bool electing;                      /* unready namespaces are being read */
+    struct list spaces;                 /* of struct index_values */
+    struct index_candidate *candidates; /* by place */
+    size_t candidate_count;
+    size_t candidate_capacity;
+    uint64_t version;   /* the highest of any node's event */
+    uint64_t last_lost; /* the highest place of an event that has lost */
+    uint64_t base_end;
+    uint64_t base_outdated;
+};
+
 struct index {
     pthread_mutex_t lock;
     atomic_uint waiting; /* threads that wait for it */
@@ -87,6 +106,7 @@ struct index {
     struct index_channel *last_channel; /* likewise */
     struct index_floor *floors;
     struct block_set marks[INDEX_TASKS];
+    struct index_latest latest;
     bool keeps_sizes;
     bool any_gone;
     uint64_t gone_sequences[GONE_SLOTS];
@@ -112,6 +132,18 @@ static inline pthread_mutex_t *index_channel_lock(struct index *i)
 
 /* The namespace of that name, made when it is not there yet. */
 struct index_space *index_channel_space(struct index *i, struct bytes name);
+
+/* NULL: unknown. Events often come in runs of one channel, which then need no
+ * hash. */
+static inline struct index_channel *index_channel_find(struct index *i,
+                                                       struct bytes name)
+{
+    if (i->last_channel == NULL ||
+        !bytes_equal(i->last_channel->node.key, name)) {
+        i->last_channel = (void *)map_find(&i->channels, name);
+    }
+    return i->last_channel;
+}
 
 /* Without places yet; `base` is the first that will come. */
 struct index_channel *index_channel_new(struct index_space *space,
@@ -191,7 +223,8 @@ static inline bool index_channel_is_floored(struct index_channel *c,
         const struct index_floor *f = &c->space->floors[n];
 
         if (place < f->expired_before ||
-            index_channel_left_by(c, &f->window, place, f->last_place)) {
+            ((c->space->values == NULL || f->window.events_max == 0) &&
+             index_channel_left_by(c, &f->window, place, f->last_place))) {
             return true;
         }
     }

@@ -4,6 +4,7 @@
 
 #include "base/hash.h"
 #include "base/larger.h"
+#include "storage/index/index_winner.h"
 
 #include <stdlib.h>
 
@@ -196,9 +197,11 @@ static uint64_t nearest(struct index_channel *c, uint64_t from, bool back)
     return rank < c->count ? index_channel_place(c, rank) : 0;
 }
 
-static void search_channel(struct search *s, struct index_channel *c)
+static void search_channel(void *context, struct index_channel *c)
 {
-    uint64_t place = c == NULL ? 0 : nearest(c, s->from, s->back);
+    struct search *s = context;
+    uint64_t place =
+        c == NULL || s->found == s->from ? 0 : nearest(c, s->from, s->back);
 
     if (place > 0) {
         offer(s, place);
@@ -216,9 +219,11 @@ static void search_blocks(struct search *s, struct index_prefix *p)
 
 /* A channel of `prefix` is in its list, or in the group of it or of a shorter
  * prefix. */
-static void search_prefix(struct search *s,
-                          struct index *i,
-                          struct bytes prefix)
+struct index_prefix *index_prefix_groups(struct index *i,
+                                         struct bytes prefix,
+                                         void (*visit)(void *context,
+                                                       struct index_channel *c),
+                                         void *context)
 {
     struct index_prefix *p = NULL;
 
@@ -230,17 +235,29 @@ static void search_prefix(struct search *s,
                                       members,
                                       INDEX_PREFIX_GROUP_MAX);
 
-        for (size_t n = 0; n < count && s->found != s->from; n++) {
+        for (size_t n = 0; n < count; n++) {
             struct index_channel *c = (void *)(uintptr_t)members[n];
 
             if (bytes_starts_with(c->node.key, prefix)) {
-                search_channel(s, c);
+                visit(context, c);
             }
         }
         p = (void *)map_find(&i->prefixes, name);
     } while (p != NULL && p->node.key.len < prefix.len);
-    if (p != NULL) {
-        search_blocks(s, p);
+    return p;
+}
+
+/* Where the events before `unknown_before` are, in a namespace with values: all
+ * of them are winners, or were. */
+static void search_winners(struct search *s, const struct index_space *space)
+{
+    for (size_t n = 0; n < 2; n++) {
+        const struct span_list *l = &space->values->spans.lists[n];
+        size_t at = span_list_next(l, span_list_rank(l, s->from), 0);
+
+        if (at < l->count && l->places[at] < space->unknown_before) {
+            offer(s, l->places[at]);
+        }
     }
 }
 
@@ -258,11 +275,19 @@ uint64_t index_prefix_nearest(struct index *i,
     if (space == NULL || (back && index_channel_keeps_none(space))) {
         return s.found;
     }
-    if (back ? space->unknown_before > 0 : from < space->unknown_before) {
+    if (!back && space->values != NULL) {
+        search_winners(&s, space);
+    } else if (back ? space->unknown_before > 0
+                    : from < space->unknown_before) {
         offer(&s, back ? space->unknown_before - 1 : from);
     }
     if (pattern.data[pattern.len - 1] == '/') {
-        search_prefix(&s, i, pattern);
+        struct index_prefix *p =
+            index_prefix_groups(i, pattern, search_channel, &s);
+
+        if (p != NULL) {
+            search_blocks(&s, p);
+        }
     } else {
         search_channel(&s, (void *)map_find(&i->channels, pattern));
     }

@@ -24,6 +24,7 @@ struct index_prefix {
     uint64_t references;          /* by channels and longer prefixes */
     uint64_t newest;              /* the highest block that was added */
     struct index_channel *blocks; /* its places are numbers of blocks */
+    struct index_spans *spans;    /* index_winner.h; may be NULL */
 };
 
 /* What a prefix takes, and a channel's entry in a group, about. */
@@ -42,5 +43,13 @@ void index_prefix_add(struct index *i, struct index_channel *c, uint64_t place);
 void index_prefix_drop(struct index *i,
                        struct index_channel *c,
                        uint64_t place);
+
+/* Visit the channels of `prefix` that are in a group. Returns the prefix that
+ * lists its other channels; NULL: there are none. */
+struct index_prefix *index_prefix_groups(struct index *i,
+                                         struct bytes prefix,
+                                         void (*visit)(void *context,
+                                                       struct index_channel *c),
+                                         void *context);
 
 #endif

@@ -4,7 +4,7 @@
 #include "base/event/event.h"
 #include "base/larger.h"
 #include "storage/index/index.h"
-#include "storage/index/index_prefix.h"
+#include "storage/index/index_winner.h"
 
 /* The ring has changed, which had that capacity before. */
 static void count_ring(struct index *i,
@@ -47,7 +47,11 @@ void index_share_add(struct index *i,
 
     if (c->space->bytes == 0 || place < c->space->from) {
         c->space->from = place;
+        c->space->first_place = c->space->bytes == 0
+                                    ? place
+                                    : smaller(place, c->space->first_place);
     }
+    c->space->last_place = larger(c->space->last_place, place);
     gone = index_channel_add(c, place, record_bytes);
     if (gone.count > 0) { /* they are still on disk */
         count_gone(i, c->space, gone);
@@ -79,10 +83,13 @@ void index_share_take(struct index *i,
 {
     uint32_t capacity = c->capacity;
 
-    if (alone) {
-        count_gone(i, c->space, index_channel_remove(c, place, record_bytes));
-    } else {
-        count_gone(i, c->space, index_channel_drop(c, place, record_bytes));
+    /* A channel's value may lie before the event. */
+    count_gone(i,
+               c->space,
+               alone || c->space->values != NULL
+                   ? index_channel_remove(c, place, record_bytes)
+                   : index_channel_drop(c, place, record_bytes));
+    if (!alone) {
         index_prefix_drop(i, c, place);
     }
     if (c->capacity != capacity) {
@@ -101,8 +108,17 @@ static void weigh(struct map_node *node, void *context)
     const struct index_space *s = map_entry(node, struct index_space, node);
     struct heaviest *h = context;
     uint32_t share = s->window.share > 0 ? s->window.share : 1;
-    uint64_t weight = (h->in_memory ? s->memory : s->bytes) / share;
+    uint64_t weight = h->in_memory ? s->memory : s->bytes;
 
+    /* Values are never evicted, so they do not count. */
+    if (s->values != NULL && s->count > 0) {
+        const struct index_latest_usage *kept = &s->values->usage;
+
+        weight -= smaller(weight,
+                          h->in_memory ? (weight / s->count + 1) * kept->count
+                                       : kept->bytes);
+    }
+    weight /= share;
     if (weight > 0 && (h->space == NULL || weight > h->weight)) {
         h->space = s;
         h->weight = weight;
@@ -118,7 +134,8 @@ struct index_heavy index_share_heaviest(struct index *i, bool in_memory)
     return h.space == NULL
                ? (struct index_heavy){.from = UINT64_MAX}
                : (struct index_heavy){.name_space = h.space->node.key,
-                                      .from = h.space->from};
+                                      .from = h.space->from,
+                                      .latest = h.space->values != NULL};
 }
 
 void index_share_walked(struct index *i,
@@ -132,6 +149,7 @@ void index_share_walked(struct index *i,
         struct index_space *s = map_entry(node, struct index_space, node);
 
         s->from = larger(s->from, place);
+        s->first_place = s->values == NULL ? s->from : s->first_place;
     }
 }
 

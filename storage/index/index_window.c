@@ -5,7 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/larger.h"
-#include "storage/index/index_channel.h"
+#include "storage/index/index_winner.h"
 
 #include <stdlib.h>
 
@@ -56,7 +56,11 @@ void index_window_set(struct index *i,
     for (size_t n = 0; n < count; n++) {
         struct index_space *s = index_channel_space(i, changes[n].name_space);
 
+        index_winner_configure(s, &changes[n].window);
         s->window = changes[n].window;
+        if (s->window.latest) {
+            s->window.events_max = s->window.bytes_max = INDEX_UNLIMITED;
+        }
         s->expired_before = changes[n].expired_before;
         any_channel |= revise(i, s);
     }

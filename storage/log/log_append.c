@@ -133,6 +133,9 @@ void log_append_settle(struct log *log,
         log_table_add(log, events[n]->place, &record);
     }
     log_find_link(log);
+    if (log->spaces.latest && log->visible.all) {
+        log_table_show(log, &log->visible);
+    }
     HOLD(&log->known_lock);
     log->last_place += count;
     log_visible_appended(log, events, count);

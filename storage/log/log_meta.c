@@ -4,6 +4,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "storage/hold.h"
+#include "storage/index/index_latest.h"
 #include "storage/log/log_state.h"
 
 #include <endian.h>
@@ -21,6 +22,8 @@
 #define KEY_NODE_PLACE "node_place"
 #define KEY_BASE_FORMAT "base_format"
 #define KEY_JOURNAL "journal"
+#define KEY_BASE_END "base_end"
+#define KEY_VERSION "version"
 
 #define VECTOR_ENTRY_BYTES (2 * sizeof(uint64_t))
 
@@ -278,6 +281,7 @@ bool log_meta_format(struct log *log,
 int log_meta_load(struct log *log, MDB_txn *txn, struct why *why)
 {
     uint64_t format;
+    uint64_t number;
 
     if (!log_meta_format(log, txn, &format, &log->journal.start)) {
         return why_set(why, RC_CORRUPT, "'%s' is not a weir log", log->dir);
@@ -309,6 +313,12 @@ int log_meta_load(struct log *log, MDB_txn *txn, struct why *why)
     }
     /* Absent where nothing was ever answered before it was on disk. */
     (void)get_u64(log, txn, KEY_RESERVED, &log->reservation.stored);
+    if (get_u64(log, txn, KEY_BASE_END, &number)) {
+        log->base_end = number;
+    }
+    if (get_u64(log, txn, KEY_VERSION, &number)) {
+        (void)index_latest_version(log->index, number);
+    }
     if (!log->format.engine ||
         !get_u64(log, txn, KEY_NODE_PLACE, &log->opened_node_place)) {
         log->opened_node_place = UINT64_MAX;
@@ -406,8 +416,17 @@ static int save(struct log *log, MDB_txn *txn, const struct vector_entry *skip)
     if (error == 0) {
         error = put_entries(log, txn, KEY_VECTOR, entries, count);
     }
+    if (error == 0 && log->spaces.latest) {
+        error =
+            put_u64(log, txn, KEY_VERSION, index_latest_version(log->index, 0));
+    }
     free(entries);
     return error;
+}
+
+int log_meta_save_base(struct log *log, MDB_txn *txn, uint64_t end)
+{
+    return put_u64(log, txn, KEY_BASE_END, end);
 }
 
 int log_meta_save(struct log *log, MDB_txn *txn)

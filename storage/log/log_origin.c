@@ -48,6 +48,7 @@ struct log_origin *log_origin_get(struct log *log, uint64_t origin)
 void log_origin_free(struct log_origin *o)
 {
     free(o->marks);
+    log_base_done(&o->base);
 }
 
 void log_origin_remove(struct log *log, struct log_origin *o)
@@ -425,6 +426,22 @@ void log_origin_forget(struct log *log, uint64_t origin, uint64_t place)
     while (o->mark_end - o->mark_begin > 1 &&
            o->marks[o->mark_begin + 1].place <= place) {
         o->mark_begin++;
+    }
+}
+
+void log_origin_base(struct log *log,
+                     uint64_t origin,
+                     uint64_t sequence,
+                     uint64_t place)
+{
+    HOLD(&log->known_lock);
+    struct log_origin *o = log_origin_get(log, origin);
+
+    if (place == 0) {
+        log_base_remove(&o->base, sequence);
+    } else {
+        log_base_add(&o->base, sequence, place);
+        o->sequence = larger(o->sequence, sequence);
     }
 }
 

@@ -17,6 +17,7 @@
 
 #include "base/event/event.h"
 #include "base/event/vector.h"
+#include "storage/index/log_base.h"
 
 struct log;
 
@@ -43,6 +44,7 @@ struct log_origin {
     size_t mark_begin;
     size_t mark_end;
     size_t mark_capacity;
+    struct log_base base;
 };
 
 /* The origin's entry; NULL: it is not known. */
@@ -146,6 +148,12 @@ void log_origin_lose_unmet(struct log *log,
 
 /* The event at `place`, at the head, has left: its mark is needed no more. */
 void log_origin_forget(struct log *log, uint64_t origin, uint64_t place);
+
+/* The event has joined the base at `place`; or with 0, it has left it. */
+void log_origin_base(struct log *log,
+                     uint64_t origin,
+                     uint64_t sequence,
+                     uint64_t place);
 
 /* The origin's low-water mark; 0: nothing is gone, or it is not known. */
 uint64_t log_origin_low(struct log *log, uint64_t origin);

@@ -61,6 +61,7 @@ struct log_keys {
 struct log_spaces {
     struct map by_name;
     struct list order; /* as in the last log_window_change() */
+    bool latest;       /* index_latest_any() */
 };
 
 /* The size of the file and of LMDB's map (log_grow.c). */
@@ -97,6 +98,13 @@ struct log_expiry {
 struct log_residue {
     bool any;
     uint64_t from; /* apart from the head, only later places were rewritten */
+};
+
+/* The way round the base (log_latest.c). */
+struct log_sweep {
+    uint64_t next;       /* place */
+    uint64_t changes;    /* of the base, that it has yet to make up for */
+    uint64_t kept_count; /* see log_latest_kept() */
 };
 
 /* Other processes that read the log (log_readers.c). */
@@ -147,6 +155,8 @@ struct log {
     uint64_t page_bytes;
     uint64_t retire_place; /* see log_partition.c; 0: no walk is under way */
 
+    _Atomic uint64_t base_end; /* see log_latest.h; any thread reads it */
+
     /* Of a node's last event when the log opened; UINT64_MAX: the last place.
      */
     uint64_t opened_node_place;
@@ -163,6 +173,7 @@ struct log {
     struct log_room room;
     struct log_budget budget;
     struct log_expiry expiry;
+    struct log_sweep sweep;
     struct log_residue residue;
     struct log_readers readers;
 

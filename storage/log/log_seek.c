@@ -49,9 +49,12 @@ uint64_t log_seek(struct log *log, const struct vector *after)
 
     for (size_t i = 0; i < log->origin_count; i++) {
         const struct log_origin *o = &log->origins[i];
-        uint64_t at = seek(log, o, vector_get(after, o->origin));
+        uint64_t sequence = vector_get(after, o->origin);
 
-        place = smaller(place, at);
+        place = smaller(place, seek(log, o, sequence));
+        if (o->base.count > 0) {
+            place = smaller(place, log_base_seek(&o->base, sequence));
+        }
     }
     return place;
 }
@@ -265,7 +268,6 @@ static uint64_t raise_by_marks_of(const struct log_origin *o,
 {
     const struct log_mark *found = log_origin_mark(o, place, true);
 
-    (void)vector_raise(ret, o->origin, o->low);
     if (o->last.place != 0 && o->last.place <= place) {
         (void)vector_raise(ret, o->origin, o->last.sequence);
         return place + 1;
@@ -279,6 +281,7 @@ static uint64_t raise_by_marks_of(const struct log_origin *o,
 
 static uint64_t raise_by_marks(struct log *log,
                                uint64_t place,
+                               bool with_gone,
                                struct vector *ret)
 {
     HOLD(&log->known_lock);
@@ -286,22 +289,29 @@ static uint64_t raise_by_marks(struct log *log,
 
     (void)vector_raise(ret, log->origin, 0);
     for (size_t i = 0; i < log->origin_count; i++) {
-        uint64_t at = raise_by_marks_of(&log->origins[i], place, ret);
+        const struct log_origin *o = &log->origins[i];
 
-        from = smaller(from, at);
+        (void)vector_raise(ret,
+                           o->origin,
+                           with_gone ? o->low
+                                     : log_base_sequence(&o->base, place));
+        from = smaller(from, raise_by_marks_of(o, place, ret));
     }
-    log_pruned_floor(&log->pruned, ret);
+    if (with_gone) {
+        log_pruned_floor(&log->pruned, ret);
+    }
     return from;
 }
 
-int log_seek_vector_at(struct log *log,
-                       uint64_t place,
-                       struct vector *ret,
-                       struct why *why)
+static int vector_at(struct log *log,
+                     uint64_t place,
+                     bool with_gone,
+                     struct vector *ret,
+                     struct why *why)
 {
     struct vector vector = {0};
     struct vector_visit r = {.vector = &vector, .last_place = place};
-    uint64_t from = raise_by_marks(log, place, &vector);
+    uint64_t from = raise_by_marks(log, place, with_gone, &vector);
     int rc;
 
     do {
@@ -314,6 +324,22 @@ int log_seek_vector_at(struct log *log,
     } while (from <= place);
     *ret = vector;
     return 0;
+}
+
+int log_seek_vector_at(struct log *log,
+                       uint64_t place,
+                       struct vector *ret,
+                       struct why *why)
+{
+    return vector_at(log, place, true, ret, why);
+}
+
+int log_seek_passed(struct log *log,
+                    uint64_t place,
+                    struct vector *ret,
+                    struct why *why)
+{
+    return vector_at(log, place, false, ret, why);
 }
 
 /* The search in one partition. */

@@ -35,6 +35,13 @@ int log_seek_vector_at(struct log *log,
                        struct vector *ret,
                        struct why *why);
 
+/* The same without what is gone, so it covers no record behind `place`, even in
+ * the base (storage/upkeep/log_latest.h). */
+int log_seek_passed(struct log *log,
+                    uint64_t place,
+                    struct vector *ret,
+                    struct why *why);
+
 /* Lower each partition in `at` to just before its first event whose time is
  * `ms` or later, or is unknown. A partition of which that leaves nothing is
  * taken out. RC_IO.

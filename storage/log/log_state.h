@@ -128,9 +128,12 @@ int log_meta_rename(struct log *log, MDB_txn *txn, uint64_t new_origin);
 /* Write the highest place and, of each origin, the highest sequence. */
 int log_meta_save(struct log *log, MDB_txn *txn);
 
-/* The same with the origins that were pruned and those that forked, and up to
- * where one is to be skipped; NULL: none is. `ret_engine`: whether the log then
- * has LOG_FORMAT_ENGINE. */
+/* Write where the base ends (storage/upkeep/log_latest.h). */
+int log_meta_save_base(struct log *log, MDB_txn *txn, uint64_t end);
+
+/* log_meta_save() with the origins that were pruned and those that forked, and
+ * up to where one is to be skipped; NULL: none is. `ret_engine`: whether the
+ * log then has LOG_FORMAT_ENGINE. */
 int log_meta_save_origins(struct log *log,
                           MDB_txn *txn,
                           const struct vector_entry *skip,
@@ -183,6 +186,13 @@ int log_scan(struct log *log,
 void log_table_add(struct log *log,
                    uint64_t place,
                    const struct record *record);
+
+/* The parts of that for namespaces with values: index_latest_add(), and
+ * index_latest_show() of what is visible, or is about to be. */
+void log_table_candidate(struct log *log,
+                         uint64_t place,
+                         const struct record *record);
+void log_table_show(struct log *log, const struct log_visible *visible);
 
 /* It no longer stands there, but at another place. */
 void log_table_remove(struct log *log,
@@ -312,7 +322,7 @@ bool log_window_is_dead(const struct log *log,
 /* Note what has gone of which nothing whole says so, after damaged records have
  * left the head, in that transaction; or were made whole there, as a step of
  * log_read_events(). */
-int log_lost_left(struct log *log, MDB_cursor *cursor);
+int log_lost_left(struct log *log, MDB_cursor *cursor, uint64_t base_end);
 int log_lost_mended(struct log *log, MDB_cursor *cursor, void *context);
 
 /* Room on disk (log_grow.c). Only the log thread, but for the last. */

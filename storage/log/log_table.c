@@ -2,7 +2,32 @@
 /* What is kept in memory of each event on disk: its place, by its channel, its
  * key and its origin. */
 #include "base/larger.h"
+#include "storage/index/index_latest.h"
 #include "storage/log/log_state.h"
+
+void log_table_candidate(struct log *log,
+                         uint64_t place,
+                         const struct record *record)
+{
+    if (!record->gone) {
+        index_latest_add(log->index,
+                         &(struct event){.origin = record->origin,
+                                         .sequence = record->sequence,
+                                         .place = place,
+                                         .time_ms = record->time_ms,
+                                         .channel = record->channel,
+                                         .content = record->content,
+                                         .blank = record->blank,
+                                         .end = record->end},
+                         record_weight(record));
+    }
+}
+
+void log_table_show(struct log *log, const struct log_visible *visible)
+{
+    index_latest_show(
+        log->index, visible->place, visible->all ? NULL : &visible->vector);
+}
 
 void log_table_add(struct log *log, uint64_t place, const struct record *record)
 {
@@ -22,7 +47,14 @@ void log_table_add(struct log *log, uint64_t place, const struct record *record)
     } else {
         index_add(log->index, record->channel, place, record_weight(record));
     }
-    log_origin_add(log, record->origin, &event);
+    if (log->spaces.latest) {
+        log_table_candidate(log, place, record);
+    }
+    if (place < log->base_end) {
+        log_origin_base(log, record->origin, record->sequence, place);
+    } else {
+        log_origin_add(log, record->origin, &event);
+    }
     log_find_add(log, record_key_digest(record), place);
 }
 

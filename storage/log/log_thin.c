@@ -99,6 +99,15 @@ void log_thin_drop(struct log *log,
     t->dropped_since = larger(t->dropped_since, since);
 }
 
+void log_thin_removed(struct log *log, const struct record *record)
+{
+    HOLD(&log->known_lock);
+    struct log_thin *t =
+        raise(log, event_namespace(record->channel), record->origin, 0);
+
+    t->nameless = larger(t->nameless, record->sequence);
+}
+
 void log_thin_evicted(struct log *log,
                       struct bytes name_space,
                       const struct vector *last)

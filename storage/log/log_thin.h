@@ -38,6 +38,9 @@ void log_thin_drop(struct log *log,
                    uint64_t place,
                    uint64_t since);
 
+/* A removal is about to leave, and nothing will tell its channel. */
+void log_thin_removed(struct log *log, const struct record *record);
+
 /* The oldest events of a namespace are about to leave, up to `last`: said
  * before the commit and all at once, as by log_origin_leave(). */
 void log_thin_evicted(struct log *log,

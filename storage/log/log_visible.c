@@ -13,6 +13,7 @@ static void copy(struct log_visible *to, const struct log_visible *from)
 
 void log_visible_set(struct log *log, const struct log_visible *visible)
 {
+    log_table_show(log, visible);
     HOLD(&log->known_lock);
 
     log->visible_ahead |= visible->all != log->visible.all ||

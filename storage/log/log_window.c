@@ -5,6 +5,7 @@
 #include "base/cleanup.h"
 #include "base/larger.h"
 #include "storage/hold.h"
+#include "storage/index/index_latest.h"
 #include "storage/index/index_window.h"
 #include "storage/log/log_state.h"
 
@@ -283,7 +284,9 @@ static bool is_same(const struct log_window *a, const struct log_window *b)
     return a->age_max_ms == b->age_max_ms &&
            a->channel.events_max == b->channel.events_max &&
            a->channel.bytes_max == b->channel.bytes_max &&
-           a->channel.share == b->channel.share;
+           a->channel.share == b->channel.share &&
+           a->channel.latest == b->channel.latest &&
+           a->channel.source == b->channel.source;
 }
 
 /* Give a namespace another window; what is too old for that is found first, so
@@ -349,12 +352,14 @@ int log_window_change(struct log *log,
     }
     list_each(node, &unnamed)
     {
-        changes[changed++] = (struct index_change){
-            .name_space = space_at(node)->node.key,
-            .window = {INDEX_UNLIMITED, INDEX_UNLIMITED, 0}};
+        changes[changed++] =
+            (struct index_change){.name_space = space_at(node)->node.key,
+                                  .window = {.events_max = INDEX_UNLIMITED,
+                                             .bytes_max = INDEX_UNLIMITED}};
     }
     index_window_set(log->index, changes, rc == 0 ? changed : 0);
     index_window_keep_sizes(log->index, false);
+    log->spaces.latest = index_latest_any(log->index);
     free_spaces(log, &unnamed);
     return rc;
 }

@@ -51,6 +51,10 @@ struct log_owed {
     uint64_t linked_from; /* the first place that a linked peer lacks; or 0 */
     uint64_t any_from;    /* the same for any member */
 
+    /* Removals from this place on must stay: a member may lack them, or have an
+     * event that loses against them and that this node lacks. 0: none must. */
+    uint64_t removals_from;
+
     /* Whether a sink still needs an event of a namespace without history. */
     bool (*to_sink)(void *context, const struct record *record);
     void *context;

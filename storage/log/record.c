@@ -149,7 +149,8 @@ void record_encode(const struct event *event, uint8_t *out)
         out = put_u64(out, event->key_digest);
     }
     if (event->time_ms > 0) {
-        check(event_is_engine(event->sequence));
+        check(event_is_engine(event->sequence) ||
+              event->version > event->sequence);
         out = put_u64(out, event->time_ms);
     }
 
@@ -251,7 +252,9 @@ static bool take_time(struct bytes *body, uint16_t flags, struct record *record)
     record->time_ms = 0;
     return (flags & RECORD_FLAG_TIME) == 0 ||
            (bytes_take_u64(body, &record->time_ms) && record->time_ms > 0 &&
-            event_is_engine(record->sequence));
+            (event_is_engine(record->sequence) ||
+             (record->time_ms > record->sequence &&
+              !event_is_engine(record->time_ms))));
 }
 
 int record_decode(struct bytes bytes, struct record *ret)

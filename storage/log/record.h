@@ -4,13 +4,13 @@
  *     u8   version (1)
  *     u8   channel_len
  *     u16  flags: 1, there is a key; 2, events were here that are gone;
- *                 4, there is an engine's time; 8, blank; 16, erased;
- *                 32, the end of a stream
+ *                 4, there is an engine's time or a node's version; 8, blank;
+ *                 16, erased; 32, the end of a stream
  *     u32  content_len
  *     u64  origin, u64 sequence, u64 predecessor
  *     channel, content
  *     u8   key_len, key: with that flag only
- *     u64  time_ms: with that flag only
+ *     u64  time_ms or version: with that flag only
  *     u64  checksum of everything before it (base/hash)
  *
  * A blank record (base/event/event.h) has no content, and content_len counts
@@ -33,7 +33,7 @@ struct record {
     uint64_t origin;
     uint64_t sequence;
     uint64_t predecessor;
-    uint64_t time_ms; /* see event_time_ms() */
+    uint64_t time_ms; /* or the version, as in struct event */
     struct bytes channel;
     struct bytes content;
     struct bytes key;    /* len 0: none */

@@ -83,13 +83,15 @@ static void raise_to_visible(struct log *log)
     }
 }
 
-/* They are not saved with what is visible. */
-static void show_partitions(struct log *log)
+/* An event that needs no copy was safe with its commit, whatever was saved as
+ * visible. The index must decide on values in the order of their places. */
+static void show_local(struct log *log)
 {
     for (size_t n = 0; n < log->origin_count; n++) {
         const struct log_origin *o = &log->origins[n];
 
-        if (event_is_engine(o->sequence)) {
+        if (event_is_engine(o->sequence) ||
+            event_origin_copies(o->origin) == 1) {
             (void)vector_raise(&log->visible.vector, o->origin, o->sequence);
         }
     }
@@ -119,12 +121,13 @@ int log_scan(struct log *log,
         tell_progress(&scan);
     } while (scan.done > done_before);
     raise_to_visible(log);
-    show_partitions(log);
+    show_local(log);
     log_origin_settle(log);
     log->visible.place = log->last_place;
     if (log->visible.all) {
         log_seek_vector(log, &log->visible.vector);
     }
+    log_table_show(log, &log->visible);
     log->expiry.spared_after = log->expiry.next_place = log->last_place;
     if (log->last_place > 0) {
         log_residue_note(log, 0); /* the last run may have left some */

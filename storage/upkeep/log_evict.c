@@ -12,6 +12,7 @@
 #include "storage/index/index_window.h"
 #include "storage/log/log_state.h"
 #include "storage/log/log_txn.h"
+#include "storage/upkeep/log_latest.h"
 
 #include <stdlib.h>
 
@@ -209,7 +210,11 @@ static bool pass(struct log *log,
     bool evicted =
         !record->gone && (drops ? has_expired(log, place, record, &since)
                                 : !log_evict_spares(&e->heavy, record));
+    enum log_latest_need need = evicted && log->spaces.latest
+                                    ? log_latest_need(log, place, record)
+                                    : LOG_LATEST_NONE;
 
+    evicted &= need <= LOG_LATEST_FORGET;
     if (!log_visible_covers(visible, place, record->origin, record->sequence) ||
         (drops &&
          (place >= e->expired_until || e->kept_count >= KEPT_COUNT_MAX)) ||
@@ -226,6 +231,9 @@ static bool pass(struct log *log,
         !join(e, place, record)) {
         return false;
     }
+    if (need == LOG_LATEST_FORGET) {
+        log_latest_forget(log, place, record);
+    }
     if (evicted) {
         e->count++;
         e->bytes += record->whole.len;
@@ -240,9 +248,10 @@ static bool pass(struct log *log,
 /* Nothing is written yet, so that what is read stays where it is. */
 static int walk(struct log *log, MDB_cursor *cursor, struct log_evict *e)
 {
-    uint64_t place =
+    uint64_t place = larger(
+        e->base_end,
         e->heavy.from -
-        smaller(e->heavy.from, e->expired_until != 0 ? LEAD_PLACES : 0);
+            smaller(e->heavy.from, e->expired_until != 0 ? LEAD_PLACES : 0));
     MDB_val value;
     struct log_visible visible;
     int error = log_txn_get(cursor, MDB_SET_RANGE, &place, &value);
@@ -472,6 +481,8 @@ void log_evict_settle(struct log *log, const struct log_evict *e)
                    e->count == 0 ? e->heavy.from + BLOCK_SET_PLACES : 0));
         return;
     }
-    index_expire_before(log->index, e->heavy.name_space, e->end);
+    if (!e->heavy.latest) {
+        index_expire_before(log->index, e->heavy.name_space, e->end);
+    }
     index_share_walked(log->index, e->heavy.name_space, e->from);
 }

@@ -35,6 +35,7 @@ struct log_evict {
     /* Not 0: expired events go instead, from `heavy.from` until this place, or
      * until the walk has passed some blocks without any. */
     uint64_t expired_until;
+    uint64_t base_end; /* the walk begins no earlier */
     size_t count_max;
     uint64_t bytes_max; /* about so much is to go */
     void (*on_evict)(void *context,

@@ -9,13 +9,15 @@
 /* How far behind the head it is looked for what came after it. */
 #define LOOK_BEHIND_MAX 4096
 
-/* No further than the place `until`. */
-static int note(struct log *log, MDB_cursor *cursor, uint64_t until)
+/* From the end of the base, and no further than the place `until`. */
+static int note(struct log *log,
+                MDB_cursor *cursor,
+                uint64_t place,
+                uint64_t until)
 {
     struct vector met = {0};
-    uint64_t place = 0;
     MDB_val value;
-    int error = log_txn_get(cursor, MDB_FIRST, &place, &value);
+    int error = log_txn_get(cursor, MDB_SET_RANGE, &place, &value);
 
     if (error != 0 && error != MDB_NOTFOUND) {
         return error;
@@ -40,14 +42,17 @@ static int note(struct log *log, MDB_cursor *cursor, uint64_t until)
 
 /* A damaged record that stays may count as gone with them, as after a start:
  * nothing says which of them was whose. */
-int log_lost_left(struct log *log, MDB_cursor *cursor)
+int log_lost_left(struct log *log, MDB_cursor *cursor, uint64_t base_end)
 {
-    return note(log, cursor, UINT64_MAX);
+    return note(log, cursor, base_end, UINT64_MAX);
 }
 
 /* What is damaged yet may be the next to be whole. */
 int log_lost_mended(struct log *log, MDB_cursor *cursor, void *context)
 {
     (void)context;
-    return note(log, cursor, log_corrupt_next(log, 0, false));
+    return note(log,
+                cursor,
+                log->base_end,
+                log_corrupt_next(log, log->base_end, false));
 }

@@ -3,6 +3,7 @@
  * have more of them with each, in every vector and every cursor, for ever. */
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/larger.h"
 #include "storage/hold.h"
 #include "storage/log/log_state.h"
 
@@ -48,8 +49,9 @@ static bool is_counted_on(const struct log *log,
 
 static bool may_go(const struct pruning *p, const struct log_origin *o)
 {
-    return o->last.place < p->first_place && o->sequence < p->before &&
-           is_of_node(p->log, o) && !is_counted_on(p->log, p->nodes, o->origin);
+    return o->last.place < p->first_place && o->base.count == 0 &&
+           o->sequence < p->before && is_of_node(p->log, o) &&
+           !is_counted_on(p->log, p->nodes, o->origin);
 }
 
 /* That had its last event before the others; NULL: all stay. */
@@ -110,6 +112,7 @@ int log_prune(struct log *log,
     log_stat(log, &stat);
     p.first_place =
         stat.first_place == 0 ? stat.last_place + 1 : stat.first_place;
+    p.first_place = larger(p.first_place, log->base_end);
     count = forget_all(&p);
     if (count == 0) {
         return 0;
@@ -140,6 +143,7 @@ uint64_t log_prune_crowd_ms(struct log *log,
 
     for (size_t n = 0; n < log->origin_count; n++) {
         if (is_of_node(log, &log->origins[n]) &&
+            log->origins[n].base.count == 0 &&
             !is_counted_on(log, nodes, log->origins[n].origin)) {
             last[count++] = log->origins[n].sequence;
         }

@@ -284,6 +284,8 @@ static void settle(struct log *log, const struct mended *m)
 
     if (!index_has(log->index, record->channel, m->place)) {
         index_add(log->index, record->channel, m->place, record_weight(record));
+        log_table_candidate(log, m->place, record);
+        log_table_show(log, &log->visible);
     }
     log_find_forget(log, record_key_digest(record), m->place);
     log_find_add(log, record_key_digest(record), m->place);

@@ -4,6 +4,7 @@
 #include "storage/upkeep/log_scrub.h"
 
 #include "base/larger.h"
+#include "storage/index/index_latest.h"
 #include "storage/index/index_window.h"
 #include "storage/log/log_state.h"
 #include "storage/log/log_txn.h"
@@ -77,6 +78,9 @@ static int scrub_block(struct scrub_step *s, MDB_cursor *cursor, uint64_t first)
 
         s->bytes += value.mv_size;
         if (blank != EVENT_NOT_BLANK) {
+            if (s->log->spaces.latest) {
+                index_latest_release(s->log->index, record.channel, place);
+            }
             value.mv_size = record_encode_blank(&record, blank, bytes).len;
             value.mv_data = bytes;
             error = log_txn_put(cursor, place, &value, MDB_CURRENT);

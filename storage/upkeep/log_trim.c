@@ -4,11 +4,13 @@
 #include "base/buffer.h"
 #include "base/check.h"
 #include "base/larger.h"
+#include "storage/index/index_latest.h"
 #include "storage/index/index_window.h"
 #include "storage/log/log_readers.h"
 #include "storage/log/log_state.h"
 #include "storage/log/log_txn.h"
 #include "storage/upkeep/log_evict.h"
+#include "storage/upkeep/log_latest.h"
 
 /* How far a corrupt head is looked past to learn how old it is. */
 #define LOOK_PAST_MAX 64
@@ -26,7 +28,10 @@ struct step {
     bool lost; /* some of what went was damaged */
     struct buffer left;
     struct buffer gone;
-    uint64_t head;    /* lower places have gone; 0: none has in this step */
+    uint64_t head;      /* lower places have gone; 0: none has in this step */
+    uint64_t base_end;  /* as it will be after the commit */
+    struct buffer kept; /* what joins the base: origin, sequence and place */
+    size_t kept_count;
     size_t heads_end; /* in `gone`: what follows was not at the head */
 
     size_t quota; /* so many go for the sake of memory, and no others then:
@@ -88,24 +93,34 @@ static void forget_gone(struct log *log, const struct step *step)
     }
 }
 
+/* The head is the first record behind the base. */
+static int get_head(MDB_cursor *cursor,
+                    const struct step *step,
+                    uint64_t *ret_place,
+                    MDB_val *ret_value)
+{
+    *ret_place = step->base_end;
+    return log_txn_get(cursor,
+                       step->base_end > 0 ? MDB_SET_RANGE : MDB_FIRST,
+                       ret_place,
+                       ret_value);
+}
+
 /* Since when the first whole record at the head counts; UINT64_MAX when there
  * is none near. Leaves the cursor somewhere behind the head. */
-static uint64_t head_since(const struct log *log, MDB_cursor *cursor)
+static uint64_t head_since(const struct step *step, MDB_cursor *cursor)
 {
-    MDB_cursor_op op = MDB_FIRST;
+    uint64_t place;
+    MDB_val value;
+    int error = get_head(cursor, step, &place, &value);
 
-    for (unsigned n = 0; n < LOOK_PAST_MAX; n++) {
-        uint64_t place = 0;
-        MDB_val value;
+    for (unsigned n = 0; error == 0 && n < LOOK_PAST_MAX; n++) {
         struct record record;
 
-        if (log_txn_get(cursor, op, &place, &value) != 0) {
-            break;
-        }
         if (log_read_record(value, &record) == 0) {
-            return log_window_since(log, place, record.sequence);
+            return log_window_since(step->log, place, record.sequence);
         }
-        op = MDB_NEXT;
+        error = log_txn_get(cursor, MDB_NEXT, &place, &value);
     }
     return UINT64_MAX;
 }
@@ -121,16 +136,19 @@ static bool over_budget(struct log *log, MDB_txn *txn)
     return window > log->budget.trim_floor;
 }
 
-static bool head_must_go(struct log *log,
-                         MDB_txn *txn,
+static bool lacks_room(MDB_txn *txn, const struct step *step)
+{
+    return step->quota > 0 ? step->count < step->quota + step->kept_count
+                           : over_budget(step->log, txn);
+}
+
+static bool head_must_go(MDB_txn *txn,
                          MDB_cursor *cursor,
                          const struct step *step)
 {
-    if (step->quota > 0 ? step->count < step->quota : over_budget(log, txn)) {
-        return true;
-    }
-    return step->older_than_ms > 0 &&
-           head_since(log, cursor) < step->older_than_ms;
+    return lacks_room(txn, step) ||
+           (step->older_than_ms > 0 &&
+            head_since(step, cursor) < step->older_than_ms);
 }
 
 /* Whether the head stays, and expired events or the oldest of another namespace
@@ -154,12 +172,28 @@ static bool is_spared(const struct step *step,
                step->older_than_ms;
 }
 
+/* `record` is zeroed when it is corrupt. */
+static void keep_head(struct step *step,
+                      uint64_t place,
+                      const struct record *record)
+{
+    const uint64_t words[] = {record->origin, record->sequence, place};
+
+    if (record->origin != 0) {
+        buffer_append(&step->kept, bytes_of(words, sizeof(words)));
+    }
+    step->kept_count++;
+    step->base_end = place + 1;
+}
+
+/* MDB_NOTFOUND also when the head has to wait. */
 static int delete_head(struct log *log, MDB_cursor *cursor, struct step *step)
 {
+    enum log_latest_need need = LOG_LATEST_NONE;
     MDB_val value;
     struct record record = {0};
-    uint64_t place = 0;
-    int error = log_txn_get(cursor, MDB_FIRST, &place, &value);
+    uint64_t place;
+    int error = get_head(cursor, step, &place, &value);
 
     if (error != 0) {
         return error;
@@ -169,21 +203,34 @@ static int delete_head(struct log *log, MDB_cursor *cursor, struct step *step)
                                       .sequence = record.sequence,
                                       .predecessor = record.predecessor};
 
-        if (is_spared(step, place, &record)) {
+        need = log->spaces.latest ? log_latest_need(log, place, &record) : need;
+        if (need == LOG_LATEST_PENDING &&
+            !lacks_room(mdb_cursor_txn(cursor), step)) {
+            return MDB_NOTFOUND;
+        }
+        if (need != LOG_LATEST_KEEP && is_spared(step, place, &record)) {
             step->spared = true;
             return 0;
         }
         buffer_append(&step->left, bytes_of(&left, sizeof(left)));
-        if (!record.gone) {
-            index_leave(
-                log->index, record.channel, record.origin, record.sequence);
-        }
+    } else if (index_latest_has(log->index, place)) {
+        need = LOG_LATEST_KEEP; /* until it is repaired or superseded */
     } else {
         step->lost = true;
     }
-    gone_add(step, place, &record);
     step->count++;
     step->head = place + 1;
+    if (need == LOG_LATEST_KEEP) {
+        keep_head(step, place, &record);
+        return 0;
+    }
+    if (need == LOG_LATEST_FORGET) {
+        log_latest_forget(log, place, &record);
+    }
+    if (record.channel.len > 0 && !record.gone) {
+        index_leave(log->index, record.channel, record.origin, record.sequence);
+    }
+    gone_add(step, place, &record);
     return mdb_cursor_del(cursor, 0);
 }
 
@@ -205,7 +252,7 @@ static int delete_heads(struct log *log,
 
     step->spared = false;
     while (error == 0 && !step->spared && step->count < step->count_max &&
-           head_must_go(log, txn, cursor, step)) {
+           head_must_go(txn, cursor, step)) {
         error = delete_head(log, cursor, step);
     }
     return error == MDB_NOTFOUND ? 0 : error;
@@ -230,8 +277,10 @@ static int evict(struct log *log,
 
     e->count_max = step->count_max - step->count;
     e->bytes_max = excess(log, txn);
-    if (step->quota > step->count) {
-        e->count_max = smaller(e->count_max, step->quota - step->count);
+    e->base_end = step->base_end;
+    if (step->quota > step->count - step->kept_count) {
+        e->count_max = smaller(e->count_max,
+                               step->quota - (step->count - step->kept_count));
         e->bytes_max = UINT64_MAX;
     }
     step->heads_end = step->gone.len;
@@ -259,7 +308,7 @@ static int delete_events(struct log *log, MDB_txn *txn, struct step *step)
     }
     log_origin_leave(log, buffer_view(&step->left));
     if (error == 0 && step->lost) {
-        error = log_lost_left(log, cursor);
+        error = log_lost_left(log, cursor, step->base_end);
     }
     mdb_cursor_close(cursor);
     return error;
@@ -302,6 +351,9 @@ static void begin(struct log *log, struct step *step)
     step->count = 0;
     step->head = 0;
     step->lost = false;
+    step->base_end = log->base_end;
+    step->kept_count = 0;
+    buffer_clear(&step->kept);
     buffer_clear(&step->left);
     buffer_clear(&step->gone);
     step->quota = memory_quota(log);
@@ -323,6 +375,9 @@ static int trim(struct log *log, struct step *step)
     error = delete_events(log, txn, step);
     if (error == 0 && step->count > 0) {
         error = log_meta_save(log, txn);
+    }
+    if (error == 0 && step->kept_count > 0) {
+        error = log_meta_save_base(log, txn, step->base_end);
     }
     if (error != 0 || step->count == 0) {
         mdb_txn_abort(txn);
@@ -353,6 +408,23 @@ static void clear_dead_readers(struct log *log)
     }
 }
 
+/* Before the marks of these records are forgotten. */
+static void extend_base(struct log *log, const struct step *step)
+{
+    struct bytes rest = buffer_view(&step->kept);
+    struct bytes one;
+    uint64_t words[3];
+
+    while (bytes_take(&rest, sizeof(words), &one)) {
+        memcpy(words, one.data, sizeof(words));
+        log_origin_base(log, words[0], words[1], words[2]);
+        log_origin_forget(log, words[0], words[2]);
+    }
+    log->base_end = step->base_end;
+    log->sweep.changes += step->kept_count;
+    log->sweep.kept_count += step->kept_count;
+}
+
 static int trim_once(struct log *log, struct step *step)
 {
     int error = trim(log, step);
@@ -370,10 +442,18 @@ static int trim_once(struct log *log, struct step *step)
     if (error != 0) {
         return error;
     }
+    if (step->head > 0) {
+        log_residue_note(log, step->base_end > 0 ? log->base_end : UINT64_MAX);
+    }
+    extend_base(log, step);
     forget_gone(log, step);
     if (step->head > 0) {
-        log_residue_note(log, UINT64_MAX);
-        index_window_unmark(log->index, INDEX_TO_SCRUB, 0, step->head);
+        uint64_t from = step->base_end + BLOCK_SET_PLACES - 1;
+
+        index_window_unmark(log->index,
+                            INDEX_TO_SCRUB,
+                            from - from % BLOCK_SET_PLACES,
+                            step->head);
         index_window_unmark(log->index, INDEX_TO_DROP, 0, step->head);
     }
     if (step->spared) {
@@ -432,9 +512,11 @@ int log_trim(struct log *log,
     clear_dead_readers(log);
     buffer_init(&step.left, count_max * sizeof(struct log_left));
     buffer_init(&step.gone, count_max * GONE_BYTES_MAX);
+    buffer_init(&step.kept, count_max * 3 * sizeof(uint64_t));
     log_evict_init(&step.evict, count_max);
     error = trim_step(log, &step, &count);
     log_evict_done(&step.evict);
+    buffer_done(&step.kept);
     buffer_done(&step.gone);
     buffer_done(&step.left);
     return error == 0 ? (int)count

@@ -147,6 +147,16 @@ static void settle_retention(struct namespace_rules *rules,
 {
     struct log_window *w = &rules->window;
 
+    if (rules->keep == NAMESPACE_KEEP_LATEST) {
+        w->channel.latest = true;
+        w->channel.source = rules->source != NULL;
+        w->channel.events_max = 1;
+        w->channel.bytes_max = INDEX_UNLIMITED;
+        if (w->age_max_ms == 24 * 3600 * 1000) {
+            w->age_max_ms = INDEX_UNLIMITED;
+        }
+        return;
+    }
     if (w->age_max_ms == 0 || w->channel.events_max == 0 ||
         w->channel.bytes_max == 0) {
         rules->history = false;

@@ -48,6 +48,10 @@ static const struct settings_entry namespace_entries[] = {
          "Retain events for history and replay. If false, events are kept only "
          "for live delivery, and a slow subscriber is told of a gap.",
          AGAIN),
+    CHOICE("keep", rules.keep, "all", "all latest",
+           "With latest, each channel keeps one value, which does not expire "
+           "unless age_max is set, and subscriptions start with the values.",
+           AGAIN),
     DURATION("age_max", rules.window.age_max_ms, "24h", 0, 3650 * DAY,
              "Retention time, also limited by log.age_max; 0 is the same as "
              "history = false.",

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "src/io/log/log_scrubber.h"
 #include "src/io/os/logger.h"
+#include "storage/index/index_latest.h"
 
 static uint64_t last_sequence(void *context, uint64_t origin)
 {
@@ -68,6 +69,19 @@ static bool is_duplicate(void *context, const struct event *event)
     return log_find_is_duplicate(context, event->place, NULL);
 }
 
+static void stamp(void *context,
+                  struct event *const *events,
+                  size_t count,
+                  size_t own_count)
+{
+    index_latest_stamp(log_index(context), events, count, own_count);
+}
+
+static void mark_lost(void *context, struct event *const *events, size_t count)
+{
+    index_latest_mark(log_index(context), events, count);
+}
+
 static uint64_t reserved(void *context)
 {
     return log_reserved(context);
@@ -76,21 +90,6 @@ static uint64_t reserved(void *context)
 static void reserve(void *context, uint64_t sequence)
 {
     log_reserve(context, sequence);
-}
-
-/* What needs no other copy was safe with its commit, visible or not. */
-static void show_local(struct log *log, struct vector *visible)
-{
-    struct vector have;
-
-    log_seek_vector(log, &have);
-    for (size_t i = 0; i < have.count; i++) {
-        uint64_t origin = have.entries[i].origin;
-
-        if (event_origin_copies(origin) == 1) {
-            (void)vector_raise(visible, origin, have.entries[i].sequence);
-        }
-    }
 }
 
 struct pending {
@@ -165,6 +164,8 @@ struct commit *log_commit_new(const struct log_thread_options *options,
                 .show = show,
                 .find_key = find_key,
                 .is_duplicate = is_duplicate,
+                .stamp = stamp,
+                .mark_lost = mark_lost,
                 .reserved = reserved,
                 .reserve = reserve},
         .alone = !options->clustered,
@@ -185,7 +186,6 @@ struct commit *log_commit_new(const struct log_thread_options *options,
     }
     log_stat(log, &stat);
     log_visible_now(log, &visible);
-    show_local(log, &visible.vector);
     commit.identity = stat.origin;
     commit.visible = visible.vector;
     commit.visible_place = visible.place;

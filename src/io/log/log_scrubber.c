@@ -14,6 +14,7 @@
 #include "storage/index/index_window.h"
 #include "storage/log/log_readers.h"
 #include "storage/upkeep/log_floor.h"
+#include "storage/upkeep/log_latest.h"
 #include "storage/upkeep/log_scrub.h"
 #include "storage/upkeep/log_wipe.h"
 
@@ -160,10 +161,11 @@ int log_scrubber_configure(struct log_scrubber *s,
 
     log_sinks_configure(&s->sinks, config, s->options.registry);
     log_window_owe(s->options.log, &s->owed);
-    return rc != 0
-               ? rc
-               : log_window_change(
-                     s->options.log, windows, count, clock_now().wall_ms, why);
+    if (rc == 0) {
+        rc = log_window_change(
+            s->options.log, windows, count, clock_now().wall_ms, why);
+    }
+    return rc != 0 ? rc : log_latest_elect(s->options.log, why);
 }
 
 enum event_blank log_scrubber_judge(void *context,
@@ -190,7 +192,7 @@ int log_scrubber_review(struct log_scrubber *s,
 {
     log_sinks_follow(&s->sinks, s->options.registry);
     s->owed.linked_from = linked_from;
-    s->owed.any_from = any_from;
+    s->owed.any_from = s->owed.removals_from = any_from;
     log_window_owe(s->options.log, &s->owed);
     return apply_floors(s, false, why);
 }

@@ -13,6 +13,7 @@
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/machine.h"
+#include "storage/upkeep/log_latest.h"
 
 #include <stdlib.h>
 #include <unistd.h>
@@ -237,10 +238,25 @@ static void save_visible(struct log_thread *t)
     }
 }
 
+static void count_trimmed(struct log_thread *t,
+                          int count,
+                          const struct why *why)
+{
+    uint64_t kept = log_latest_kept(t->options.log);
+
+    if (count == RC_IO) {
+        end_process(why);
+    }
+    if (count > 0) {
+        metrics_add(t->options.metrics, log_trimmed, (uint64_t)count - kept);
+    }
+}
+
 /* Let go of what left the window: at least as much as was appended since, so
  * that a full window stays full and no more. */
 static void trim(struct log_thread *t)
 {
+    struct log *log = t->options.log;
     uint64_t age_max_ms = t->options.age_max_ms;
     uint64_t wall_ms = clock_now().wall_ms;
     uint64_t older_than_ms =
@@ -253,17 +269,14 @@ static void trim(struct log_thread *t)
         older_than_ms = t->crowd_ms;
     }
     follow_registry(t, true);
-    if (log_window_expire(t->options.log, wall_ms, &why) != 0) {
+    if (log_window_expire(log, wall_ms, &why) != 0 ||
+        log_latest_expire(log, &why) != 0) {
         end_process(&why);
     }
+    count_trimmed(t, log_latest_sweep(log, &why), &why);
     do {
-        count = log_trim(t->options.log, older_than_ms, TRIM_EVENTS_MAX, &why);
-        if (count == RC_IO) {
-            end_process(&why);
-        }
-        if (count > 0) {
-            metrics_add(t->options.metrics, log_trimmed, (uint64_t)count);
-        }
+        count = log_trim(log, older_than_ms, TRIM_EVENTS_MAX, &why);
+        count_trimmed(t, count, &why);
     } while (count == TRIM_EVENTS_MAX && --rounds > 0);
     if (t->appended == 0) {
         save_visible(t);

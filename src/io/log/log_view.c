@@ -7,6 +7,7 @@
 #include "src/io/os/logger_flood.h"
 #include "storage/index/index.h"
 #include "storage/upkeep/log_dropped.h"
+#include "storage/upkeep/log_latest.h"
 #include "storage/upkeep/log_newest.h"
 
 static uint64_t vector(void *context, struct vector *ret)
@@ -80,41 +81,16 @@ static int vector_at(void *context, uint64_t place, struct vector *ret)
     return rc;
 }
 
-/* How many events of the channel after `place` readers do not get. */
-static uint64_t count_hidden(const struct log_view_channel *c, uint64_t place)
+static int passed(void *context, uint64_t place, struct vector *ret)
 {
-    uint64_t places[LOG_PAGE_PLACES_MAX];
-    uint64_t hidden = 0;
-    size_t count;
+    struct why why;
 
-    do {
-        count = index_after(
-            c->index, c->channel, place, places, LOG_PAGE_PLACES_MAX);
-        for (size_t i = 0; i < count; i++) {
-            place = places[i];
-            hidden +=
-                place > c->visible_place ||
-                (c->is_duplicate != NULL && c->is_duplicate(c->context, place));
-        }
-    } while (count == LOG_PAGE_PLACES_MAX);
-    return hidden;
+    return read_failed(log_seek_passed(context, place, ret, &why), &why);
 }
 
-uint64_t log_view_last(const struct log_view_channel *c, uint64_t count)
+static bool forgot(void *log, struct bytes channel, const struct vector *after)
 {
-    uint64_t hidden = count_hidden(c, c->visible_place);
-    uint64_t place = index_nth_last(c->index, c->channel, count + hidden);
-
-    while (c->is_duplicate != NULL && place > 0) {
-        uint64_t more = count_hidden(c, place - 1);
-
-        if (more <= hidden) {
-            break;
-        }
-        hidden = more;
-        place = index_nth_last(c->index, c->channel, count + hidden);
-    }
-    return place <= c->visible_place ? place : 0;
+    return log_latest_forgot(log, channel, after);
 }
 
 static bool is_duplicate(void *context, uint64_t place)
@@ -222,6 +198,8 @@ struct shard_lookup log_view_lookup(struct log *log)
         .since = seek_since,
         .last = last,
         .vector_at = vector_at,
+        .passed = passed,
+        .forgot = forgot,
         .retained_from = retained_from,
         .gone = gone,
         .holds = holds,
@@ -238,6 +216,7 @@ struct source {
     struct log_visible visible;
     struct log_page_reading *reading;
     const struct vector *after; /* NULL: no event is a duplicate */
+    uint64_t first_place; /* the base has only values, and others skip it */
 };
 
 static bool visit(uint64_t place, const struct record *record, void *context)
@@ -254,6 +233,9 @@ static bool visit(uint64_t place, const struct record *record, void *context)
                                     .end = record->end,
                                     .key_digest = record_key_digest(record)};
 
+    if (place < source->first_place) {
+        return false;
+    }
     if (!log_visible_covers(
             &source->visible, place, record->origin, record->sequence)) {
         found.state = EVENT_PENDING;
@@ -279,8 +261,13 @@ static int read_on(void *context,
     int rc;
 
     source->reading = reading;
-    rc = (back ? log_read_back : log_read)(
-        source->log, from, LOG_PAGE_BYTES_MAX, visit, source, &why);
+    rc = (back ? log_read_back
+               : log_read)(source->log,
+                           back ? from : larger(from, source->first_place),
+                           LOG_PAGE_BYTES_MAX,
+                           visit,
+                           source,
+                           &why);
     return read_failed(rc, &why);
 }
 
@@ -360,6 +347,10 @@ static int find_places(void *context,
     struct why why;
     int rc;
 
+    if (request->known != NULL) {
+        log_view_latest_places(log_index(log), request, ret);
+        return 0;
+    }
     ret->count = index_read(
         log_index(log), channel, &range, ret->list, LOG_PAGE_PLACES_MAX, &lost);
     ret->more = ret->count == LOG_PAGE_PLACES_MAX;
@@ -382,6 +373,13 @@ static int find_places(void *context,
     return read_failed(rc, &why);
 }
 
+static void marks(void *context,
+                  const struct subscription *s,
+                  struct latest_marks *ret)
+{
+    log_view_latest_marks(log_index(((struct source *)context)->log), s, ret);
+}
+
 static enum event_state state(void *context,
                               struct bytes channel,
                               uint64_t place,
@@ -396,7 +394,8 @@ static uint64_t next_corrupt(void *context, uint64_t from, bool nameless)
 {
     const struct source *source = context;
 
-    return log_corrupt_next(source->log, from, nameless);
+    return log_corrupt_next(
+        source->log, larger(from, source->first_place), nameless);
 }
 
 static uint64_t nearest(void *context,
@@ -463,13 +462,17 @@ void log_view_read_jumping(struct log *log,
         source.visible.all = false;
         vector_limit(&source.visible.vector, request->before);
     }
-    source.after = log_find_any_duplicate(log) ? request->at : NULL;
+    source.after = request->known == NULL && log_find_any_duplicate(log)
+                       ? request->at
+                       : NULL;
+    source.first_place = request->known == NULL ? log_latest_base_end(log) : 0;
     log_page_read(
         &(struct log_page_source){.context = &source,
                                   .visible_place = source.visible.place,
                                   .read = read_on,
                                   .read_places = read_places,
                                   .find_places = find_places,
+                                  .marks = marks,
                                   .state = state,
                                   .next_corrupt = next_corrupt,
                                   .dropped = dropped,

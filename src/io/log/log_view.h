@@ -38,4 +38,12 @@ uint64_t log_view_retained_from(struct index *index,
                                 const struct channel_name *patterns,
                                 size_t pattern_count);
 
+/* log_page_source.find_places() and .marks() for a page of values. */
+void log_view_latest_places(struct index *index,
+                            const struct log_page_request *request,
+                            struct log_page_places *ret);
+void log_view_latest_marks(struct index *index,
+                           const struct subscription *subscription,
+                           struct latest_marks *marks);
+
 #endif

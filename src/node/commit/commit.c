@@ -191,11 +191,14 @@ static void add_events(struct commit_turn *turn, const struct batch *batch)
 
 static void gather(struct commit_turn *turn)
 {
+    const struct commit_log *log = &turn->commit->options.log;
     size_t count = 1;
+    size_t own_count;
 
     for (size_t i = 0; i < OWN_COUNT; i++) {
         count += turn->own[i] == NULL ? 0 : turn->own[i]->event_count;
     }
+    own_count = count - 1;
     list_each(node, &turn->foreign)
     {
         count += list_entry(node, struct batch, node)->event_count;
@@ -207,6 +210,9 @@ static void gather(struct commit_turn *turn)
     }
     for (size_t i = 0; i < OWN_COUNT; i++) {
         add_events(turn, turn->own[i]);
+    }
+    if (log->stamp != NULL) {
+        log->stamp(log->context, turn->events, turn->event_count, own_count);
     }
 }
 
@@ -425,16 +431,18 @@ struct batch *commit_take(struct commit *c)
     size_t count = batch == NULL ? 0 : batch->event_count;
 
     /* A single node names no key twice, but an engine may have stored both. */
-    if (c->options.alone && count > 0 && !batch_is_engine(batch)) {
-        return batch;
-    }
-    for (size_t i = 0; i < count; i++) {
+    bool repeats = !c->options.alone || (count > 0 && batch_is_engine(batch));
+
+    for (size_t i = 0; repeats && i < count; i++) {
         struct event *event = batch->events[i];
 
         if (event->key.len > 0 && log->is_duplicate(log->context, event)) {
             event->duplicate = true;
             metrics_add(c->options.metrics, events_duplicate, 1);
         }
+    }
+    if (count > 0 && log->mark_lost != NULL) {
+        log->mark_lost(log->context, batch->events, count);
     }
     return batch;
 }

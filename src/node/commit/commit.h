@@ -64,6 +64,14 @@ struct commit_log {
      */
     bool (*is_duplicate)(void *context, const struct event *event);
 
+    /* index_latest_stamp() and index_latest_mark(), for namespaces that keep
+     * values (storage/index/index_latest.h). Both may be NULL. */
+    void (*stamp)(void *context,
+                  struct event *const *events,
+                  size_t count,
+                  size_t own_count);
+    void (*mark_lost)(void *context, struct event *const *events, size_t count);
+
     /* Names that the local origin may have given away, see log_reserve(). */
     uint64_t (*reserved)(void *context);
     void (*reserve)(void *context, uint64_t sequence);
@@ -169,7 +177,8 @@ size_t commit_under_way(const struct commit *c);
 
 /* The next batch for all shards, in the order in which each must walk them. The
  * reference is the caller's, and the batch is read only from here on. NULL: no
- * more until the next step. */
+ * more until the next step. An event is marked as a `duplicate` if it repeats a
+ * key, or has lost against its channel's value. */
 struct batch *commit_take(struct commit *c);
 
 /* How many events were appended since the last call, peers' as well; what was

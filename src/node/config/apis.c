@@ -113,3 +113,18 @@ const struct auth_rules *apis_authorizer(const struct config_snapshot *all,
     }
     return NULL;
 }
+
+size_t apis_count_latest(const struct config_snapshot *config,
+                         const struct channel_name *patterns,
+                         size_t pattern_count)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < pattern_count; i++) {
+        const struct namespace_rules *rules =
+            apis_namespace(config, channel_name_namespace(&patterns[i]));
+
+        count += rules != NULL && rules->window.channel.latest;
+    }
+    return count;
+}

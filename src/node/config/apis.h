@@ -5,6 +5,7 @@
 #define NODE_CONFIG_APIS_H
 
 #include "base/bytes.h"
+#include "proto/appsync/channel_name.h"
 #include "src/node/config/config_snapshot.h"
 
 #define APIS_NONE UINT16_MAX
@@ -37,5 +38,10 @@ const struct auth_provider *apis_provider(const struct config_snapshot *all,
                                           uint64_t source);
 const struct auth_rules *apis_authorizer(const struct config_snapshot *all,
                                          uint64_t source);
+
+/* How many of the patterns are in namespaces with `keep = latest`. */
+size_t apis_count_latest(const struct config_snapshot *config,
+                         const struct channel_name *patterns,
+                         size_t pattern_count);
 
 #endif

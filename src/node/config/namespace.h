@@ -40,10 +40,16 @@ enum namespace_resume_by {
     NAMESPACE_RESUME_BY_USER,
 };
 
+enum namespace_keep {
+    NAMESPACE_KEEP_ALL,
+    NAMESPACE_KEEP_LATEST,
+};
+
 struct namespace_rules {
     enum namespace_durability durability;
-    unsigned copies;    /* of a quorum, to EVENT_COPIES_MAX; 0 is 1 */
-    bool history;       /* whether its events can be had later */
+    unsigned copies;          /* of a quorum, to EVENT_COPIES_MAX; 0 is 1 */
+    bool history;             /* whether its events can be had later */
+    enum namespace_keep keep; /* compiled into window.channel.latest */
     uint64_t replay_ms; /* given to subscriptions that know no cursors; only
                            whole seconds of it */
     uint64_t resume_ms; /* how long they can resume; 0: they cannot */

@@ -6,6 +6,7 @@
 #include "base/alloc.h"
 #include "base/cleanup.h"
 #include "base/event/rank.h"
+#include "proto/appsync/cursor.h"
 #include "src/node/config/apis.h"
 #include "src/node/config/source_rules.h"
 
@@ -231,9 +232,10 @@ static void filter(const struct scope *scope,
     for (size_t i = 0; i < at->count; i++) {
         struct vector_entry e = at->entries[i];
 
-        if (scope_meets(scope, e.origin, e.sequence) &&
-            (event_is_engine(e.sequence) ||
-             !event_is_engine(vector_get(have, e.origin)))) {
+        if (e.origin >= CURSOR_SNAPSHOT ||
+            (scope_meets(scope, e.origin, e.sequence) &&
+             (event_is_engine(e.sequence) ||
+              !event_is_engine(vector_get(have, e.origin))))) {
             ret->entries[ret->count++] = e;
         }
     }
@@ -248,7 +250,8 @@ void scope_narrow(const struct scope *scope,
     size_t next = 0;
 
     cursor.count = 0;
-    if (scope != NULL && !scope->nodes && scope->count < at->count) {
+    if (scope != NULL && !scope->nodes && scope->count < at->count &&
+        cursor_first_count(at) == at->count) {
         pick(scope, at, &cursor);
     } else {
         filter(scope, have, at, &cursor);

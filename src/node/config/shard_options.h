@@ -74,6 +74,13 @@ struct shard_lookup {
      * cannot be read, which is logged there. */
     int (*vector_at)(void *context, uint64_t place, struct vector *ret);
 
+    /* For namespaces that keep values: log_seek_passed(), with errors as above,
+     * and log_latest_forgot(). */
+    int (*passed)(void *context, uint64_t place, struct vector *ret);
+    bool (*forgot)(void *context,
+                   struct bytes channel,
+                   const struct vector *after);
+
     /* Where what the windows hold of the patterns begins; when they hold none
      * of it, the place of the next event. */
     uint64_t (*retained_from)(void *context,

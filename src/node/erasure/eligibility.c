@@ -26,6 +26,7 @@ enum eligibility eligibility_of(struct eligibility_reader reader,
     case EVENT_GONE_BEFORE:
     case EVENT_UNRETAINED:
         return gap_if(!reader.only_retained);
+    case EVENT_OUTDATED:
     case EVENT_OTHER:
         return ELIGIBILITY_SKIP;
     case EVENT_PENDING:

@@ -28,7 +28,8 @@ struct log_page_reading {
     const struct log_page_source *source;
     const struct log_page_request *request;
     struct log_page *page;
-    struct bytes channel; /* len 0: it is a scan */
+    struct bytes channel; /* len 0: it is a scan, or has values */
+    bool listed;          /* the source says which places to read */
     uint64_t end_place;   /* nothing behind it is read */
     uint64_t last_place;  /* taken, or passed over as pending; 0: none yet */
     uint64_t count;       /* of the subscription's events */
@@ -81,7 +82,7 @@ static enum event_state state_of(const struct log_page_reading *r,
             return EVENT_OTHER;
         }
         return record->blank != EVENT_NOT_BLANK &&
-                       !log_page_dropped_matter(
+                       !log_page_state_dropped(
                            r->source, q, record->place, record->place)
                    ? EVENT_GONE_BEFORE
                    : EVENT_GONE;
@@ -111,7 +112,7 @@ static bool lost_place(const struct log_page_reading *r, uint64_t place)
     uint64_t next;
 
     if (r->next >= r->places.count || r->places.list[r->next] >= place ||
-        source->dropped == NULL) {
+        source->dropped == NULL || r->request->known != NULL) {
         return false;
     }
     next = r->places.list[r->next];
@@ -129,6 +130,7 @@ static bool pass_corrupt(struct log_page_reading *r, uint64_t place)
         uint64_t passed = r->places.list[r->next++];
 
         any |= source->next_corrupt(source->context, passed, false) == passed;
+        r->page->complete_place = source->visible_place;
     }
     r->next++;
     if (r->nameless_place < place) {
@@ -158,7 +160,7 @@ static void add(struct log_page_reading *r,
                                       .key_digest = record->key_digest,
                                       .end = record->end,
                                       .state = state};
-    if (r->channel.len > 0) {
+    if (r->listed) {
         added->after_corrupt = pass_corrupt(r, record->place);
     }
     if (state == EVENT_RETAINED && !r->request->back) {
@@ -203,6 +205,7 @@ bool log_page_take(struct log_page_reading *reading,
 {
     struct log_page_reading *r = reading;
     const struct log_page_request *q = r->request;
+    struct log_page_record value;
     enum event_state state;
 
     if (record->place > r->end_place) {
@@ -220,7 +223,13 @@ bool log_page_take(struct log_page_reading *reading,
                    r->places.list[r->next] == record->place;
         return scans_on(r, EVENT_PENDING);
     }
-    state = state_of(r, record);
+    if (q->known == NULL) {
+        state = state_of(r, record);
+    } else {
+        value = *record;
+        record = &value;
+        state = log_page_state_latest(r->source, q, r->page, &value);
+    }
     if (state == EVENT_RETAINED || !q->back) {
         add(r, record, state);
     }
@@ -262,7 +271,7 @@ static uint64_t jump_end(const struct log_page_reading *r, uint64_t from)
     bool lost;
 
     place = smaller(place, nearest(r, from));
-    lost = log_page_dropped_matter(source, r->request, from, place);
+    lost = log_page_state_dropped(source, r->request, from, place);
     for (size_t i = 0; i < r->pattern_count && source->evicted != NULL; i++) {
         lost |= source->evicted(
             source->context, channel_name_prefix(&r->patterns[i]), at);
@@ -463,9 +472,14 @@ void log_page_read(const struct log_page_source *source,
     int rc;
 
     log_page_memory_clear(page);
+    r.listed = r.channel.len > 0 || request->known != NULL;
     if (request->back) {
         rc = read_back(&r);
-    } else if (r.channel.len > 0) {
+    } else if (request->known != NULL) {
+        source->marks(source->context, request->subscription, &page->marks);
+        rc = read_channel(&r);
+        source->marks(source->context, request->subscription, &page->marks);
+    } else if (r.listed) {
         rc = read_channel(&r);
     } else {
         rc = read_scan(&r);

@@ -16,6 +16,7 @@
 #include "base/buffer.h"
 #include "base/event/event.h"
 #include "base/event/vector.h"
+#include "base/event/window.h"
 
 struct erasure_table;
 struct subscription;
@@ -33,6 +34,11 @@ struct log_page_request {
     /* The source gives what this does not cover as EVENT_PENDING. May be NULL.
      */
     const struct vector *before;
+
+    /* Not NULL: the page has the winners as of `since` (replay_latest.h), but
+     * no removal that this covers. None before `removals_from` is needed. */
+    const struct vector *known;
+    uint64_t removals_from;
 
     /* NULL: the records of all erased events are blank. */
     const struct erasure_table *erasures;
@@ -79,8 +85,10 @@ struct log_page {
     bool corrupt;           /* something was, behind the last record */
     bool damaged; /* with `before`: a record up to `until` may be corrupt */
     size_t bytes; /* what its events come to, as `bytes_max` counts them */
-    size_t read_count;  /* of the log's records that were looked at */
-    struct buffer text; /* what the records' bytes point into */
+    struct latest_marks marks; /* with `known`, from after the read */
+    uint64_t complete_place; /* it may lack a value that was superseded there */
+    size_t read_count;       /* of the log's records that were looked at */
+    struct buffer text;      /* what the records' bytes point into */
 };
 
 void log_page_init(struct log_page *page); /* allocates nothing yet */
@@ -134,6 +142,11 @@ struct log_page_source {
                        struct log_page_places *ret,
                        struct log_page_missed *ret_missed);
 
+    /* Raise `marks` to those of the namespaces, for a request with `known`. */
+    void (*marks)(void *context,
+                  const struct subscription *subscription,
+                  struct latest_marks *marks);
+
     /* Of an event that is visible. */
     enum event_state (*state)(void *context,
                               struct bytes channel,
@@ -177,11 +190,18 @@ bool log_page_take(struct log_page_reading *reading,
                    const struct log_page_record *record);
 
 /* Whether the reader may miss dropped events whose stand-ins lie between the
- * two places (log_page_dropped.c). */
-bool log_page_dropped_matter(const struct log_page_source *source,
-                             const struct log_page_request *request,
-                             uint64_t from,
-                             uint64_t to);
+ * two places. */
+bool log_page_state_dropped(const struct log_page_source *source,
+                            const struct log_page_request *request,
+                            uint64_t from,
+                            uint64_t to);
+
+/* The state of a record for a request with `known`: EVENT_RETAINED or
+ * EVENT_OTHER. A winner that is erased or expired becomes the event `null`. */
+enum event_state log_page_state_latest(const struct log_page_source *source,
+                                       const struct log_page_request *request,
+                                       struct log_page *page,
+                                       struct log_page_record *record);
 
 /* Fill a page that was initialised or read before, whose memory is used again.
  * What went wrong with the log is in `page->failed`; a record that is damaged

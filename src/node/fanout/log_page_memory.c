@@ -14,6 +14,8 @@ void log_page_memory_clear(struct log_page *page)
     page->count = 0;
     page->read_count = 0;
     page->corrupt = false;
+    page->marks = (struct latest_marks){0};
+    page->complete_place = 0;
     buffer_trim(&page->text, TEXT_KEPT_BYTES_MAX);
 }
 

@@ -68,6 +68,11 @@ void replay_begin(struct subscription *subscription,
     replay->at = vector_compact(&at);
     replay->back.bytes = start->bytes_max;
     replay->back.probes = start->probes ? PROBE_RECORDS_MAX : 0;
+    if (subscription->latest) {
+        replay->latest =
+            (struct replay_latest){.removals_from = start->removals_from,
+                                   .from_cursor = start->from_cursor};
+    }
     replay->tells_live = start->tells_live;
     replay->stored_place = start->stored_place;
     replay->last = start->last;

@@ -26,6 +26,14 @@ struct replay_back {
     uint64_t probe_place; /* the next for that; 0: it has not begun */
 };
 
+/* The state of a replay of values (replay_latest.h), whose `since_place` is its
+ * horizon. It is part of the key of a group too. */
+struct replay_latest {
+    uint64_t removals_from; /* it needs no removal at an earlier place */
+    uint64_t forgotten;     /* latest_marks.forgotten at its last page */
+    uint64_t from_cursor;   /* that is yet to be checked */
+};
+
 struct replay {
     struct list node;      /* in its client's list, the next to read first */
     struct list wait_node; /* with those that want the same page, or that wait
@@ -43,6 +51,7 @@ struct replay {
     uint64_t last; /* not 0: it reads back first, for so many events more */
     uint64_t first_place; /* with `last`: the oldest found so far */
     struct replay_back back;
+    struct replay_latest latest;
     struct vector *before; /* compact: it gets only what this covers; or NULL */
     uint64_t stored_place;
     bool tells_live;

@@ -4,12 +4,14 @@
 
 #include "base/event/event.h"
 #include "base/larger.h"
+#include "proto/appsync/cursor.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/apis.h"
 #include "src/node/config/scope.h"
 #include "src/node/config/shard_options.h"
 #include "src/node/erasure/erasure_table.h"
 #include "src/node/fanout/fanout_state.h"
+#include "src/node/fanout/replay_latest.h"
 #include "src/node/fanout/subscription.h"
 
 /* By how much the clocks of two nodes may differ: an hour, as when one of them
@@ -250,6 +252,13 @@ enum problem replay_find(const struct shard_options *options,
     if (!all_have_history(options, patterns, pattern_count)) {
         ret->since_place = present.place;
     }
+    if (request->kind == REPLAY_ALL &&
+        apis_count_latest(options->config, patterns, pattern_count) ==
+            pattern_count) {
+        ret->only_retained = true;
+        ret->since_place = present.place;
+        return PROBLEM_NONE; /* values lie below the low-water marks */
+    }
     switch (request->kind) {
     case REPLAY_NONE:
         return place_now(&present, ret);
@@ -295,26 +304,72 @@ enum problem replay_find(const struct shard_options *options,
                      options, &present, patterns, pattern_count, ret);
 }
 
+/* `start->at` is a cursor. Only a reader of values keeps its second vector. */
+static enum problem place_cursor(const struct shard *shard,
+                                 const struct scope *scope,
+                                 const struct vector *have,
+                                 bool latest,
+                                 struct replay_start *start)
+{
+    struct vector cursor;
+    enum problem problem;
+
+    start->from_cursor = start->at.count > 0;
+    if (cursor_first_count(&start->at) == start->at.count) {
+        return place_after(shard, scope, have, start);
+    }
+    vector_copy(&cursor, &start->at);
+    replay_latest_flatten(&start->at, true);
+    problem = place_after(shard, scope, have, start);
+    if (latest) {
+        start->removals_from = start->place;
+        vector_copy(&start->at, &cursor);
+        replay_latest_flatten(&cursor, false);
+        start->place = seek(&shard->options.lookup, scope, have, &cursor);
+    }
+    return problem;
+}
+
+static bool wants_snapshot(const struct replay_request *request)
+{
+    return request->kind == REPLAY_AFTER
+               ? request->after.count == 0
+               : request->kind != REPLAY_LAST || request->count > 0;
+}
+
 enum problem replay_find_scoped(struct shard *shard,
                                 const struct channel_name *patterns,
                                 size_t pattern_count,
                                 const struct replay_request *request,
                                 struct replay_start *ret)
 {
+    static const struct replay_request now = {.kind = REPLAY_NONE};
     const struct shard_options *options = &shard->options;
-    enum problem problem =
-        replay_find(options, shard->now, patterns, pattern_count, request, ret);
+    size_t latest = apis_count_latest(options->config, patterns, pattern_count);
+    bool snapshot = latest > 0 && wants_snapshot(request);
+    enum problem problem = replay_find(options,
+                                       shard->now,
+                                       patterns,
+                                       pattern_count,
+                                       snapshot ? &now : request,
+                                       ret);
     struct scope *scope = scope_get(
         &shard->fanout->scopes, options->config, patterns, pattern_count);
     struct vector have;
 
     (void)options->lookup.vector(options->lookup.context, &have);
-    if (request->kind == REPLAY_AFTER) {
-        problem = place_after(shard, scope, &have, ret);
+    if (request->kind == REPLAY_AFTER && !snapshot) {
+        problem = place_cursor(shard, scope, &have, latest > 0, ret);
     }
     scope_narrow(scope, &have, &ret->at, &ret->at);
     scope_unref(scope);
-    return problem;
+    if (latest > 0) {
+        ret->since_place = ret->stored_place;
+    }
+    if (snapshot) {
+        replay_latest_snapshot(ret);
+    }
+    return latest > 0 && latest < pattern_count ? PROBLEM_KEEP_MIXED : problem;
 }
 
 void replay_find_before(const struct shard_options *options,
@@ -345,7 +400,8 @@ bool replay_find_resumed(struct shard *shard,
     bool accepted = scope_accepts(scope, options->config, after);
     struct vector have;
 
-    *ret = (struct replay_start){.resumed = true, .first = true};
+    *ret = (struct replay_start){
+        .resumed = true, .first = true, .from_cursor = true};
     ret->stored_place = lookup->vector(lookup->context, &have);
     for (size_t i = 0; i < after->count; i++) {
         const struct vector_entry *e = &after->entries[i];

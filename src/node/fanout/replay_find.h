@@ -22,6 +22,8 @@ struct replay_start {
     bool first;      /* the subscription begins here, rather than fell behind */
     bool probes;     /* its format is told if events lie before its start */
     bool tells_live; /* and when it has read the log up to `stored_place` */
+    bool from_cursor; /* the reader has had events, maybe of other nodes */
+    uint64_t removals_from;      /* see struct replay_latest */
     uint64_t stored_place;       /* the last that was visible when it began */
     const struct vector *before; /* see replay_find_before(); may be NULL */
     size_t bytes_max;            /* with `before` */
@@ -53,7 +55,10 @@ uint64_t replay_find_since(const struct shard_options *options,
 /* As replay_find() for a client, whose cursor lists only its scope (scope.h):
  *     PROBLEM_CURSOR_UNKNOWN  the cursor is of another cluster, or of events
  *                             that this one cannot have had yet
- *     PROBLEM_CURSOR_SOURCE   see scope_accepts() */
+ *     PROBLEM_CURSOR_SOURCE   see scope_accepts()
+ *     PROBLEM_KEEP_MIXED      only some of the patterns have values
+ * Where namespaces keep values, every request but a cursor and `last` of 0
+ * begins with a snapshot (replay_latest.h). */
 enum problem replay_find_scoped(struct shard *shard,
                                 const struct channel_name *patterns,
                                 size_t pattern_count,

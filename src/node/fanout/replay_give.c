@@ -36,8 +36,11 @@ static void go_on(struct replay *replay, const struct replay_page *page)
     replay->last = page->last;
     replay->first_place = page->first_place;
     replay->back = page->rest;
+    replay->latest = page->latest;
+    replay->since_place = page->horizon;
     list_remove(&replay->node);
-    if (!page->back && replay->from_place > shard->fanout->place) {
+    if (page->waits ||
+        (!page->back && replay->from_place > shard->fanout->place)) {
         replay_queue_wait(replay);
     } else {
         replay_queue_turn(replay);
@@ -100,7 +103,12 @@ static void give_one(struct replay *replay,
         replay_trace_pass(s, &page->passes);
     }
     delivery_page_give(s, page->mark);
-    if ((replay->tells_live && !tell_live(replay, page)) ||
+    if (s->latest) {
+        replay->stored_place =
+            larger(replay->stored_place, page->complete_place);
+        present = live = live && page->next_place > replay->stored_place;
+    }
+    if (page->waits || (replay->tells_live && !tell_live(replay, page)) ||
         (s->format->lags != NULL && s->format->lags(s))) {
         live = present = false;
     }

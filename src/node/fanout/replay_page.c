@@ -10,6 +10,7 @@
 #include "src/node/fanout/format.h"
 #include "src/node/fanout/replay.h"
 #include "src/node/fanout/replay_gap.h"
+#include "src/node/fanout/replay_latest.h"
 #include "src/node/fanout/subscriber.h"
 
 /* So often a page is read again when the log is trimmed meanwhile. */
@@ -74,7 +75,12 @@ static void begin(struct shard *shard,
     page->until_place = shard->fanout->place;
     page->until_at = &shard->fanout->vector;
     begin_back(shard, page);
-    if (!page->back) {
+    page->latest = representative->latest;
+    page->horizon = representative->since_place;
+    page->waits = false;
+    if (s->latest) {
+        replay_latest_begin(shard, page);
+    } else if (!page->back) {
         replay_gap_begin(shard, page);
     }
     vector_copy(&page->begin, &page->at);
@@ -144,7 +150,9 @@ bool replay_page_next(struct shard *shard, struct log_page_request *ret)
         .until = page->until_place,
         .until_at = page->until_at,
         .before = representative->before,
-        .since = representative->since_place,
+        .since = page->horizon,
+        .known = representative->subscription->latest ? &page->known : NULL,
+        .removals_from = page->latest.removals_from,
         .at = &page->begin,
         .only_retained = representative->only_retained,
         .erasures = pending_erasures(shard),
@@ -277,7 +285,7 @@ static bool add_record(struct shard *shard,
                        const struct log_page_record *record)
 {
     struct subscription *s = page->representative->subscription;
-    bool scan = subscription_channel(s).len == 0;
+    bool scan = subscription_channel(s).len == 0 && !s->latest;
     bool meets = scope_meets(s->scope, record->origin, record->sequence);
     bool finishes = record->end && s->until_end && record->state != EVENT_OTHER;
 
@@ -354,6 +362,13 @@ bool replay_page_take(struct shard *shard,
                       struct replay_page *page,
                       const struct log_page *read)
 {
+    if (page->representative->subscription->latest) {
+        if (replay_latest_accept(shard, page, read)) {
+            add_records(shard, page, read);
+            replay_latest_end(shard, page, read);
+        }
+        return true;
+    }
     if (read->missed.count > 0) {
         add_window_gap(shard, page, &read->missed);
     }

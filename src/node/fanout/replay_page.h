@@ -44,6 +44,13 @@ struct replay_page {
     bool corrupt;                  /* something was, behind what it has */
     struct answer_gap gap;
 
+    /* Of a replay of values (replay_latest.h). */
+    struct replay_latest latest;
+    uint64_t horizon;
+    uint64_t complete_place; /* its members lack values until they pass it */
+    bool waits;              /* the log has yet to find the values */
+    struct vector known;     /* they need no removal that this covers */
+
     struct replay_trace_passes passes;
     uint64_t passed_count; /* `count` at the last of those */
 };

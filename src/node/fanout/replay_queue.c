@@ -8,10 +8,12 @@
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/format.h"
 #include "src/node/fanout/replay.h"
+#include "src/node/fanout/replay_latest.h"
 
 #include <stdlib.h>
 
 #define RETRY_MS 1000
+#define RETRY_LATEST_MS 50
 
 /* A page is no longer than this, however large the send buffers may become. */
 #define PAGE_BYTES_MAX ((uint64_t)256 << 10)
@@ -33,6 +35,7 @@ struct group_key {
     uint64_t until_end;
     uint64_t bounded;
     struct replay_back back;
+    struct replay_latest latest;
 };
 
 void replay_queue_init(struct replay_queue *queue, uint64_t seed)
@@ -92,6 +95,7 @@ static struct bytes key_of(struct replay_queue *queue,
         .until_end = replay->subscription->until_end,
         .bounded = replay->before != NULL,
         .back = replay->back,
+        .latest = replay->latest,
     };
 
     replay_queue_room(replay, &key.bytes_max, &key.count_max);
@@ -164,8 +168,13 @@ static bool lacks_before(const struct replay *replay, const struct fanout *f)
 void replay_queue_wait(struct replay *replay)
 {
     struct shard *shard = replay->subscription->client->shard;
+    struct replay_queue *queue = &shard->fanout->queue;
 
-    list_push_back(&shard->fanout->queue.walkless, &replay->wait_node);
+    list_push_back(&queue->walkless, &replay->wait_node);
+    if (replay->subscription->latest && !queue->polls) {
+        queue->polls = true;
+        queue->retry_ms = shard->now.mono_ms + RETRY_LATEST_MS;
+    }
 }
 
 void replay_queue_turn(struct replay *replay)
@@ -187,7 +196,8 @@ void replay_queue_add(struct replay *replay)
     struct client *client = replay->subscription->client;
 
     if (is_early(replay, client->shard->fanout->place) ||
-        lacks_before(replay, client->shard->fanout)) {
+        lacks_before(replay, client->shard->fanout) ||
+        replay_latest_waits(replay)) {
         replay_queue_wait(replay);
     } else {
         replay_queue_turn(replay);
@@ -201,6 +211,7 @@ void replay_queue_walked(struct shard *shard)
     struct list *node;
 
     list_init(&waited);
+    shard->fanout->queue.polls = false;
     list_splice_back(&waited, &shard->fanout->queue.walkless);
     while ((node = list_pop_front(&waited)) != NULL) {
         replay_queue_add(list_entry(node, struct replay, wait_node));
@@ -211,8 +222,9 @@ uint64_t replay_queue_due_ms(const struct shard *shard)
 {
     const struct fanout *f = shard->fanout;
 
-    return f->narrows && !list_empty(&f->queue.walkless) ? f->queue.retry_ms
-                                                         : MOMENT_NEVER;
+    return (f->narrows || f->queue.polls) && !list_empty(&f->queue.walkless)
+               ? f->queue.retry_ms
+               : MOMENT_NEVER;
 }
 
 void replay_queue_tick(struct shard *shard)

@@ -31,6 +31,7 @@ struct replay_queue {
     struct list groups_due; /* the next to read first */
     struct list walkless;   /* replays that wait for the shard to walk on */
     uint64_t retry_ms;      /* see replay_queue_tick() */
+    bool polls;             /* a replay of values waits */
     struct buffer key;      /* while a group is looked for */
 };
 
@@ -51,7 +52,9 @@ void replay_queue_wait(struct replay *replay);
 void replay_queue_walked(struct shard *shard);
 
 /* A cursor that is ahead of a quiet partition may be beyond its end. So on a
- * shard that has met a partition, waiting replays also retry once a second. */
+ * shard that has met a partition, waiting replays also retry once a second. A
+ * replay of values may wait for the log or for a time limit, and retries
+ * sooner. */
 void replay_queue_tick(struct shard *shard);
 uint64_t replay_queue_due_ms(const struct shard *shard);
 

@@ -4,6 +4,7 @@
 
 #include "src/node/auth/lease.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/config/apis.h"
 #include "src/node/config/namespace_metrics.h"
 #include "src/node/fanout/fanout.h"
 #include "src/node/fanout/fanout_state.h"
@@ -61,6 +62,9 @@ struct subscription *subscriber_add(struct client *client,
                                               params.after_place);
 
     s->format = params.format;
+    s->latest = apis_count_latest(shard->options.config,
+                                  params.patterns,
+                                  params.pattern_count) == params.pattern_count;
     subscription_set_time(s, shard->now.wall_ms);
     replay_trace_begin(s);
     s->scope = scope_get(&shard->fanout->scopes,
@@ -101,10 +105,14 @@ enum problem subscriber_review(const struct subscription *subscription)
     bool same;
 
     move_topics(subscription);
+    count = subscription_patterns(subscription, patterns);
+    if (subscription->latest !=
+        (apis_count_latest(config, patterns, count) == count)) {
+        return PROBLEM_KEEP_CHANGED;
+    }
     if (subscription->scope == NULL && config->source_count == 0) {
         return PROBLEM_NONE;
     }
-    count = subscription_patterns(subscription, patterns);
     scope = scope_get(&shard->fanout->scopes, config, patterns, count);
     same = scope == subscription->scope;
     scope_unref(scope);

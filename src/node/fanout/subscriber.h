@@ -31,7 +31,8 @@ void subscriber_cursor(const struct subscription *subscription,
                        struct vector *ret);
 
 /* After a change of the configuration: PROBLEM_NONE if its scope is the same.
- * Otherwise it must end, with PROBLEM_WRONG_CELL or PROBLEM_SOURCE_CHANGED.
+ * Otherwise it must end, with PROBLEM_WRONG_CELL, PROBLEM_SOURCE_CHANGED or
+ * PROBLEM_KEEP_CHANGED.
  * It counts in the metrics of its namespaces as they are now. */
 enum problem subscriber_review(const struct subscription *subscription);
 

@@ -116,7 +116,8 @@ static void end(struct subscription *s, struct moment now, enum problem problem)
 {
     struct client *c = s->client;
 
-    if (problem != PROBLEM_STORAGE_READ && problem != PROBLEM_SOURCE_CHANGED) {
+    if (problem != PROBLEM_STORAGE_READ && problem != PROBLEM_SOURCE_CHANGED &&
+        problem != PROBLEM_KEEP_CHANGED) {
         answer_stream_end(delivery_output(c), problem);
     }
     connection_record_problem(c, problem, 0);
@@ -279,7 +280,7 @@ static void begin(struct client *c,
         stream_end_begin(s);
     }
     if (request->begin.kind != REPLAY_NONE || start->tells_live ||
-        s->until_end) {
+        s->until_end || s->latest) {
         replay_begin(s, start);
     }
 }

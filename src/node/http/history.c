@@ -268,6 +268,11 @@ static bool is_erasure(const struct answer_gap *gap)
     return strcmp(gap->reason, "erased") == 0;
 }
 
+static bool is_reset(const struct answer_gap *gap)
+{
+    return strcmp(gap->reason, "reset") == 0;
+}
+
 /* Behind events, a gap is for the next request, whose page begins with it.
  * Erased events may lie anywhere in a chat, so they do not end the response.
  * Gaps in one response are one, which says damage if any does: its cursor need
@@ -285,7 +290,8 @@ static bool gap(struct subscription *s,
         return false;
     }
     if (h->gapped) {
-        if (strcmp(gap->reason, "corrupt") == 0 || is_erasure(&h->gap)) {
+        if (is_reset(gap) || is_erasure(&h->gap) ||
+            (strcmp(gap->reason, "corrupt") == 0 && !is_reset(&h->gap))) {
             h->gap.reason = gap->reason;
         }
         h->gap.to = gap->to;
@@ -320,11 +326,17 @@ static bool page_end(struct subscription *s,
     }
     h->count += f->page.count;
     h->full = h->count >= h->limit || h->body.len >= ITEMS_BYTES_MAX;
+    if (s->latest) { /* the end of a round, so that no channel comes twice */
+        present =
+            f->page.next_place > s->replay->stored_place && !f->page.waits;
+    }
     if (!present || waits) {
         return true;
     }
     vector_copy(&behind, at);
-    vector_merge(&behind, h->backward ? s->replay->before : &f->vector);
+    if (!s->latest) {
+        vector_merge(&behind, h->backward ? s->replay->before : &f->vector);
+    }
     answer(s->client, now, &behind, false);
     return false;
 }
@@ -403,7 +415,7 @@ static void begin(struct client *client,
     }
     /* A long poll follows a channel, and must not pay for `previous`. */
     start->probes =
-        request->begin.kind != REPLAY_ALL &&
+        !s->latest && request->begin.kind != REPLAY_ALL &&
         (request->begin.kind != REPLAY_AFTER || request->wait_s == 0);
     replay_begin(s, start);
 }
@@ -426,6 +438,10 @@ enum problem history_open(struct client *client, struct moment now)
          !handler_gate(
              client, &request.pattern, &auth.grant, 1, NULL, &problem))) {
         return problem;
+    }
+    if (problem == PROBLEM_NONE && request.backward &&
+        auth.rules->window.channel.latest) {
+        problem = PROBLEM_KEEP_BEFORE;
     }
     if (problem == PROBLEM_NONE) {
         problem = replay_find_scoped(

@@ -232,7 +232,8 @@ static int find_start(const struct sink_record *record,
 
     if (sink_record_cursor(record, ret_cursor)) {
         *ret = (struct replay_start){
-            .place = lookup->seek(lookup->context, &ret_cursor->at)};
+            .place = lookup->seek(lookup->context, &ret_cursor->at),
+            .from_cursor = true};
         vector_copy(&ret->at, &ret_cursor->at);
         return 0;
     }

@@ -62,7 +62,8 @@ void ws_end_subscription(struct subscription *s,
 
     if (!takes_late_errors(c) ||
         ((problem == PROBLEM_TOKEN_ENDED || problem == PROBLEM_AUTHORIZER ||
-          problem == PROBLEM_SOURCE_CHANGED) &&
+          problem == PROBLEM_SOURCE_CHANGED ||
+          problem == PROBLEM_KEEP_CHANGED) &&
          !s->format->cursors)) {
         ws_end_connection(c, now, problem);
         return;

@@ -53,12 +53,13 @@ static bool gap_plain(struct subscription *s,
                       struct moment now,
                       const struct answer_gap *gap)
 {
-    if (s->replay->resumed) {
+    if (s->replay->resumed || s->latest) {
         /* After a close it would resume into the same gap again. */
         resume_lost(s,
                     strcmp(gap->reason, "corrupt") == 0
                         ? "a stored event is damaged"
-                        : "events have left the retention window");
+                    : s->latest ? "removals may have left the log"
+                                : "events have left the retention window");
         return true;
     }
     shard_count(s->client->shard, gaps, 1);

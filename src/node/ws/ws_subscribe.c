@@ -4,6 +4,7 @@
 
 #include "proto/appsync/answer.h"
 #include "proto/appsync/channel_name.h"
+#include "proto/appsync/cursor.h"
 #include "proto/appsync/replay_request.h"
 #include "src/node/auth/grant.h"
 #include "src/node/client/authorize.h"
@@ -17,6 +18,7 @@
 #include "src/node/fanout/format.h"
 #include "src/node/fanout/replay.h"
 #include "src/node/fanout/replay_find.h"
+#include "src/node/fanout/replay_latest.h"
 #include "src/node/fanout/subscriber.h"
 #include "src/node/fanout/subscription.h"
 #include "src/node/handler/handler_gate.h"
@@ -73,11 +75,24 @@ static const struct replay_request *first_events(
 /* A subscription that may be new keeps the replay of its namespace.
  * Returns false as replay_find_resumed() does. */
 static bool start_resumed(struct shard *shard,
+                          const struct authorization *auth,
                           const struct channel_name *pattern,
                           const struct resume_claim *claim,
                           struct vector *confirmed,
                           struct replay_start *start)
 {
+    /* Only the same subscription, past its snapshot, has all the values. */
+    bool snapshot = auth->rules->window.channel.latest &&
+                    (claim->waits || claim->takes_sibling ||
+                     cursor_first_count(confirmed) < confirmed->count);
+
+    replay_latest_flatten(confirmed, true);
+    if (snapshot) {
+        bool complete = replay_find_resumed(shard, pattern, confirmed, start);
+
+        replay_latest_snapshot(start);
+        return complete;
+    }
     if (claim->may_be_new) {
         if (vector_covers(confirmed, &start->at)) {
             return true;
@@ -120,7 +135,8 @@ static enum problem begin(struct client *c,
         problem = replay_find_scoped(shard, pattern, 1, request, &start);
     }
     if (resumes && problem == PROBLEM_NONE) {
-        complete = start_resumed(shard, pattern, &claim, &confirmed, &start);
+        complete =
+            start_resumed(shard, auth, pattern, &claim, &confirmed, &start);
     }
     /* What was noted for this client is older than the subscription. */
     delivery_render(c);
@@ -155,7 +171,7 @@ static enum problem begin(struct client *c,
         stream_end_begin(s);
     }
     if (request->kind != REPLAY_NONE || start.resumed || start.tells_live ||
-        s->until_end) {
+        s->until_end || s->latest) {
         replay_begin(s, &start);
     }
     resume_begin(s, &claim, &start.at);

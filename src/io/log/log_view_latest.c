@@ -1,0 +1,41 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The index's part of a page of values, for the node and the simulator. */
+#include "src/io/log/log_view.h"
+#include "src/node/fanout/subscription.h"
+#include "storage/index/index_latest.h"
+
+void log_view_latest_places(struct index *index,
+                            const struct log_page_request *request,
+                            struct log_page_places *ret)
+{
+    const struct index_latest_query query = {.from = request->from,
+                                             .until = request->until,
+                                             .horizon = request->since,
+                                             .removals_from =
+                                                 request->removals_from};
+    struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
+    size_t count = subscription_patterns(request->subscription, patterns);
+
+    ret->count = 0;
+    for (size_t i = 0; i < count; i++) {
+        ret->count = index_latest_find(index,
+                                       channel_name_prefix(&patterns[i]),
+                                       &query,
+                                       ret->list,
+                                       ret->count,
+                                       LOG_PAGE_PLACES_MAX);
+    }
+    ret->more = ret->count == LOG_PAGE_PLACES_MAX;
+}
+
+void log_view_latest_marks(struct index *index,
+                           const struct subscription *subscription,
+                           struct latest_marks *marks)
+{
+    struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
+    size_t count = subscription_patterns(subscription, patterns);
+
+    for (size_t i = 0; i < count; i++) {
+        index_latest_marks(index, channel_name_view(&patterns[i]), marks);
+    }
+}

@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a record means to a page's reader, where the windows do not say. */
+#include "base/larger.h"
+#include "src/node/erasure/erasure_table.h"
+#include "src/node/fanout/log_page.h"
+#include "src/node/fanout/subscription.h"
+
+/* A stand-in does not say when its events expired. A reader that asked only for
+ * what was retained misses none of them if all had expired when it began. */
+bool log_page_state_dropped(const struct log_page_source *source,
+                            const struct log_page_request *request,
+                            uint64_t from,
+                            uint64_t to)
+{
+    struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
+    size_t count = source->dropped == NULL
+                       ? 0
+                       : subscription_patterns(request->subscription, patterns);
+
+    for (size_t i = 0; i < count; i++) {
+        struct log_page_dropped d =
+            source->dropped(source->context, channel_name_prefix(&patterns[i]));
+
+        if (from <= d.place &&
+            (!request->only_retained || from < d.aged_before ||
+             larger(d.since, smaller(to, d.place)) > request->since)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The index has chosen the records, so few need another look there. */
+enum event_state log_page_state_latest(const struct log_page_source *source,
+                                       const struct log_page_request *request,
+                                       struct log_page *page,
+                                       struct log_page_record *record)
+{
+    const struct erasure_event name = {
+        record->channel, record->origin, record->sequence, record->key_digest};
+    bool empty = record->blank != EVENT_NOT_BLANK;
+    enum event_state state = EVENT_RETAINED;
+
+    if (record->state == EVENT_GONE) { /* evicted since it was chosen */
+        page->complete_place = source->visible_place;
+        return EVENT_OTHER;
+    }
+    if (vector_get(request->at, record->origin) >= record->sequence ||
+        !subscription_matches(request->subscription, record->channel)) {
+        return EVENT_OTHER;
+    }
+    if (empty || record->place < page->marks.expired_before) {
+        state = source->state(
+            source->context, record->channel, record->place, request->since);
+    }
+    if (state == EVENT_OUTDATED) {
+        page->complete_place = source->visible_place;
+        return EVENT_OTHER;
+    }
+    if (empty || state != EVENT_RETAINED ||
+        (request->erasures != NULL &&
+         erasure_table_covers(request->erasures, &name))) {
+        record->content = bytes_text("null");
+    }
+    return event_removes(record->content, record->end) &&
+                   vector_get(request->known, record->origin) >=
+                       record->sequence
+               ? EVENT_OTHER
+               : EVENT_RETAINED;
+}

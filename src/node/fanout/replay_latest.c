@@ -1,0 +1,197 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Values lie below the low-water marks, and the events between them may have
+ * left. So the gaps of other replays do not apply. */
+#include "src/node/fanout/replay_latest.h"
+
+#include "base/larger.h"
+#include "proto/appsync/cursor.h"
+#include "src/node/client/shard_state.h"
+#include "src/node/fanout/fanout_state.h"
+#include "src/node/fanout/format.h"
+#include "src/node/fanout/replay_gap.h"
+#include "src/node/fanout/subscriber.h"
+
+#define AHEAD_WAIT_MS 5000
+
+static void make_second(struct vector *v)
+{
+    for (size_t i = 0; i < v->count; i++) {
+        v->entries[i].origin |= CURSOR_SNAPSHOT;
+    }
+}
+
+void replay_latest_snapshot(struct replay_start *start)
+{
+    make_second(&start->at);
+    start->removals_from = start->place;
+    start->place = 1;
+}
+
+void replay_latest_flatten(struct vector *cursor, bool merge)
+{
+    struct vector second;
+    size_t count = cursor_first_count(cursor);
+
+    second.count = merge ? cursor->count - count : 0;
+    for (size_t i = 0; i < second.count; i++) {
+        second.entries[i] = cursor->entries[count + i];
+        second.entries[i].origin &= ~CURSOR_SNAPSHOT;
+    }
+    cursor->count = count;
+    vector_merge(cursor, &second);
+}
+
+static bool is_ahead(const struct subscription *s, const struct vector *known)
+{
+    return !scope_covers(s->scope, &s->client->shard->fanout->vector, known);
+}
+
+bool replay_latest_waits(const struct replay *replay)
+{
+    const struct subscription *s = replay->subscription;
+    struct vector known;
+
+    if (!replay->latest.from_cursor ||
+        s->client->shard->now.mono_ms >= replay->began_ms + AHEAD_WAIT_MS) {
+        return false;
+    }
+    vector_copy(&known, replay->at);
+    replay_latest_flatten(&known, true);
+    return is_ahead(s, &known);
+}
+
+/* Widened, so that origins outside the scope count as known. */
+static void find_known(const struct shard *shard, struct replay_page *page)
+{
+    vector_copy(&page->known, &page->at);
+    replay_latest_flatten(&page->known, true);
+    scope_widen(page->representative->subscription->scope,
+                &shard->fanout->vector,
+                &page->known);
+}
+
+/* A reader without cursors keeps its state, so it gets the removals that are
+ * left. A sink cannot go back, and is only told. */
+static void reset(const struct shard *shard, struct replay_page *page)
+{
+    const struct subscription *s = page->representative->subscription;
+    const struct shard_lookup *lookup = &shard->options.lookup;
+    const struct fanout *f = shard->fanout;
+    const struct vector none = {0};
+
+    replay_gap_add(page, &none, s->format->unscoped ? "retention" : "reset");
+    if (s->format->unscoped) {
+        return;
+    }
+    if (s->format->cursors) {
+        vector_copy(&page->known, &f->vector);
+    }
+    vector_limit(&page->known, &f->vector);
+    page->latest.removals_from = lookup->seek(lookup->context, &page->known);
+    page->horizon = f->place;
+    page->next_place = 1;
+    subscriber_cursor(s, &page->known, &page->at);
+    make_second(&page->at);
+    vector_copy(&page->gap.to, &page->at);
+    find_known(shard, page);
+}
+
+static bool lacks_removal(const struct shard *shard,
+                          const struct replay_page *page)
+{
+    const struct shard_lookup *lookup = &shard->options.lookup;
+    struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
+    size_t count =
+        subscription_patterns(page->representative->subscription, patterns);
+    bool lacks = false;
+
+    for (size_t i = 0; i < count; i++) {
+        lacks |= lookup->forgot(
+            lookup->context, channel_name_view(&patterns[i]), &page->known);
+    }
+    return lacks;
+}
+
+void replay_latest_begin(const struct shard *shard, struct replay_page *page)
+{
+    find_known(shard, page);
+    if (page->latest.from_cursor || page->horizon < page->next_place) {
+        page->horizon = shard->fanout->place;
+    }
+    page->until_place = smaller(page->horizon, shard->fanout->place);
+}
+
+/* Only removals that were forgotten since the last look can be news. */
+static bool must_reset(const struct shard *shard,
+                       struct replay_page *page,
+                       const struct latest_marks *marks)
+{
+    const struct subscription *s = page->representative->subscription;
+    struct replay_latest was = page->latest;
+    struct vector known;
+
+    page->latest.from_cursor = false;
+    page->latest.forgotten = marks->forgotten;
+    if (!was.from_cursor) {
+        return marks->forgotten > was.forgotten &&
+               marks->forgotten >= larger(page->next_place, was.removals_from);
+    }
+    vector_copy(&known, &page->at);
+    replay_latest_flatten(&known, true);
+    return lacks_removal(shard, page) ||
+           (!s->format->unscoped && is_ahead(s, &known));
+}
+
+bool replay_latest_accept(const struct shard *shard,
+                          struct replay_page *page,
+                          const struct log_page *read)
+{
+    page->waits = read->marks.unready;
+    if (!page->waits && must_reset(shard, page, &read->marks)) {
+        reset(shard, page);
+    }
+    page->complete_place = page->horizon;
+    page->ended = page->waits || page->gapped;
+    return !page->ended;
+}
+
+/* The cursor passes the records that the page has skipped, so that a reader who
+ * continues from it need not read them again. */
+static void advance(const struct shard *shard, struct replay_page *page)
+{
+    const struct shard_lookup *lookup = &shard->options.lookup;
+    const struct fanout *f = shard->fanout;
+    struct vector passed;
+
+    if (page->next_place > page->horizon) {
+        replay_latest_flatten(&page->at, true);
+    }
+    if (page->next_place > f->place) {
+        replay_gap_pass(page, &f->vector);
+    } else if (lookup->passed(lookup->context, page->next_place - 1, &passed) ==
+               0) {
+        vector_limit(&passed, &f->vector);
+        replay_gap_pass(page, &passed);
+    }
+}
+
+void replay_latest_end(const struct shard *shard,
+                       struct replay_page *page,
+                       const struct log_page *read)
+{
+    const struct vector none = {0};
+
+    page->corrupt |= read->corrupt;
+    if (page->corrupt && !page->ended) {
+        page->ended = !replay_gap_fits(page);
+        if (!page->ended) {
+            replay_gap_add(page, &none, "corrupt");
+        }
+    }
+    if (!page->ended && read->covered_place >= page->next_place) {
+        page->next_place = read->covered_place + 1;
+    }
+    page->complete_place = larger(
+        page->horizon, larger(read->complete_place, read->marks.thinned));
+    advance(shard, page);
+}

@@ -1,0 +1,52 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Replays of namespaces with `keep = latest`.
+ *
+ * Such a replay reads in *rounds*. A round has a fixed end, its *horizon*, and
+ * gives each channel that has changed the event that was its winner there. So a
+ * slow reader gets every channel once in a round, however busy some are. The
+ * next round ends where the shard has walked to meanwhile.
+ *
+ * A *snapshot* is a round from the first place that leaves out removals. While
+ * it lasts, the cursor has a second vector (CURSOR_SNAPSHOT): the reader needs
+ * no removal that this covers, on any node.
+ *
+ * A reader is *reset* if it lacks a removal that the log has forgotten, or if
+ * its cursor stays ahead of this node, whose values it might have replaced
+ * already. It is told so by a gap, and a new snapshot follows. */
+#ifndef NODE_FANOUT_REPLAY_LATEST_H
+#define NODE_FANOUT_REPLAY_LATEST_H
+
+#include "base/event/vector.h"
+
+struct log_page;
+struct replay;
+struct replay_page;
+struct replay_start;
+struct shard;
+
+/* Make `start` a snapshot for a reader that needs no removal up to its `at`,
+ * which covers all before its `place`. */
+void replay_latest_snapshot(struct replay_start *start);
+
+/* Replace a cursor with what its reader knows: both of its vectors. Without
+ * `merge`, only remove the second. */
+void replay_latest_flatten(struct vector *cursor, bool merge);
+
+/* Whether the replay must wait for events that its cursor covers. */
+bool replay_latest_waits(const struct replay *replay);
+
+/* Before a page is read: begin a round if the last has ended. */
+void replay_latest_begin(const struct shard *shard, struct replay_page *page);
+
+/* Before the records of `read` are added. False: the page gets none of them,
+ * because its members were reset or must wait for the log. */
+bool replay_latest_accept(const struct shard *shard,
+                          struct replay_page *page,
+                          const struct log_page *read);
+
+/* After that: advance the page's cursor, and end the round. */
+void replay_latest_end(const struct shard *shard,
+                       struct replay_page *page,
+                       const struct log_page *read);
+
+#endif

@@ -1,0 +1,429 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Versions are a Lamport clock that all namespaces share. It follows the
+ * sequences, so it needs a field of the record only while another node's clock
+ * is ahead, and that clock never enters this node's sequences. */
+#include "storage/index/index_latest.h"
+
+#include "base/alloc.h"
+#include "base/larger.h"
+#include "storage/index/index_winner.h"
+
+bool index_latest_any(const struct index *i)
+{
+    return atomic_load_explicit(&i->latest.any, memory_order_relaxed);
+}
+
+static bool keeps_values(struct index *i, struct bytes channel)
+{
+    return index_channel_space(i, event_namespace(channel))->values != NULL;
+}
+
+/* The channel, if it is known and its namespace keeps values. */
+static struct index_channel *find(struct index *i, struct bytes channel)
+{
+    struct index_channel *c = index_channel_find(i, channel);
+
+    return c != NULL && c->space->values != NULL ? c : NULL;
+}
+
+static void stamp(struct index *i,
+                  struct event *const *events,
+                  size_t count,
+                  size_t own_count)
+{
+    INDEX_HOLD(i);
+
+    for (size_t n = 0; n < count; n++) {
+        struct event *e = events[n];
+
+        if (e->gone || event_is_engine(e->sequence) ||
+            !keeps_values(i, e->channel)) {
+            continue;
+        }
+        if (n >= count - own_count && e->sequence <= i->latest.version) {
+            e->version = i->latest.version + 1;
+        }
+        i->latest.version = larger(i->latest.version, event_version(e));
+    }
+}
+
+void index_latest_stamp(struct index *i,
+                        struct event *const *events,
+                        size_t count,
+                        size_t own_count)
+{
+    if (index_latest_any(i) && own_count > 0) {
+        stamp(i, events, count, own_count);
+    }
+}
+
+uint64_t index_latest_version(struct index *i, uint64_t at_least)
+{
+    i->latest.version = larger(i->latest.version, at_least);
+    return i->latest.version;
+}
+
+/* Only a repaired event is not the newest. */
+static struct index_candidate *add_candidate(struct index *i, uint64_t place)
+{
+    struct index_candidate *list = i->latest.candidates;
+    size_t count = i->latest.candidate_count++;
+    size_t at = count;
+
+    if (count == i->latest.candidate_capacity) {
+        i->latest.candidate_capacity = 2 * count + 64;
+        list = i->latest.candidates =
+            alloc_resize(list, i->latest.candidate_capacity * sizeof(*list));
+    }
+    for (; at > 0 && list[at - 1].winner.place >= place; at--) {
+        list[at] = list[at - 1];
+    }
+    return &list[at];
+}
+
+void index_latest_add(struct index *i,
+                      const struct event *event,
+                      uint64_t record_bytes)
+{
+    INDEX_HOLD(i);
+    struct index_channel *c = find(i, event->channel);
+    bool engine = event_is_engine(event->sequence);
+    bool removal;
+
+    if (c == NULL || (i->latest.electing && !c->space->values->marks.unready)) {
+        return;
+    }
+    removal = event->blank != EVENT_NOT_BLANK ||
+              event_removes(event->content, event->end);
+    *add_candidate(i, event->place) = (struct index_candidate){
+        .channel = c,
+        .sequence = event->sequence,
+        .winner = {.place = event->place,
+                   .version = event_version(event),
+                   .origin = event->origin,
+                   .bytes = removal ? 0 : (uint32_t)record_bytes,
+                   .removal = removal,
+                   .engine = engine}};
+    if (!engine) {
+        i->latest.version = larger(i->latest.version, event_version(event));
+    }
+}
+
+static void show(struct index *i, uint64_t place, const struct vector *visible)
+{
+    INDEX_HOLD(i);
+    size_t left = 0;
+
+    for (size_t n = 0; n < i->latest.candidate_count; n++) {
+        struct index_candidate *c = &i->latest.candidates[n];
+
+        if (c->channel == NULL) {
+            continue;
+        }
+        if (visible != NULL &&
+            (c->winner.place > place ||
+             c->sequence > vector_get(visible, c->winner.origin))) {
+            i->latest.candidates[left++] = *c;
+        } else if (!index_winner_elect(c->channel, &c->winner)) {
+            i->latest.last_lost = larger(i->latest.last_lost, c->winner.place);
+        } else if (c->winner.place <
+                   c->channel->space->values->released_before) {
+            index_winner_release(c->channel);
+        }
+    }
+    i->latest.candidate_count = left;
+}
+
+void index_latest_show(struct index *i,
+                       uint64_t place,
+                       const struct vector *visible)
+{
+    if (i->latest.candidate_count > 0) {
+        show(i, place, visible);
+    }
+}
+
+static void mark(struct index *i, struct event *e)
+{
+    INDEX_HOLD(i);
+    const struct index_space *s =
+        index_channel_space(i, event_namespace(e->channel));
+
+    if (s->values != NULL) {
+        e->duplicate = index_winner_end(s->values, e->place) == 0;
+    }
+}
+
+/* A retry with the same idempotency key can be the winner, and a reader that
+ * did not get it could keep the value that lay between the two. */
+void index_latest_mark(struct index *i,
+                       struct event *const *events,
+                       size_t count)
+{
+    for (size_t n = 0; n < count && index_latest_any(i); n++) {
+        struct event *e = events[n];
+
+        if (!e->gone && (e->duplicate || e->place <= i->latest.last_lost)) {
+            mark(i, e);
+        }
+    }
+}
+
+uint64_t index_latest_unready(struct index *i, uint64_t from)
+{
+    INDEX_HOLD(i);
+    uint64_t place = UINT64_MAX;
+
+    list_each(node, &i->latest.spaces)
+    {
+        struct index_values *v = list_entry(node, struct index_values, node);
+
+        if (v->marks.unready && from <= v->space->last_place) {
+            place = smaller(place, larger(from, v->space->first_place));
+        }
+    }
+    i->latest.electing = place != UINT64_MAX;
+    list_each(node, &i->latest.spaces)
+    {
+        list_entry(node, struct index_values, node)->marks.unready &=
+            i->latest.electing;
+    }
+    return place;
+}
+
+void index_latest_release(struct index *i, struct bytes channel, uint64_t place)
+{
+    INDEX_HOLD(i);
+    struct index_channel *c = find(i, channel);
+
+    if (c != NULL && c->winner != NULL && c->winner->place == place) {
+        index_winner_release(c);
+    }
+}
+
+size_t index_latest_expired(struct index *i, uint64_t *ret_places, size_t max)
+{
+    INDEX_HOLD(i);
+    size_t count = 0;
+
+    list_each(node, &i->latest.spaces)
+    {
+        struct index_values *v = list_entry(node, struct index_values, node);
+        const struct span_list *l = &v->spans.lists[false];
+        uint64_t until = index_winner_expired_before(v->space);
+        size_t at = span_list_rank(l, v->released_before);
+
+        while (count < max && v->released_before < until) {
+            at = span_list_next(l, at, SPAN_OPEN - 1);
+            v->released_before = until;
+            if (at < l->count && l->places[at] < until) {
+                ret_places[count++] = l->places[at];
+                v->released_before = l->places[at++] + 1;
+            }
+        }
+    }
+    return count;
+}
+
+void index_latest_forget(struct index *i, struct bytes channel, uint64_t place)
+{
+    INDEX_HOLD(i);
+    struct index_channel *c = find(i, channel);
+
+    if (c != NULL) {
+        struct latest_marks *marks = &c->space->values->marks;
+
+        marks->forgotten = larger(marks->forgotten, place);
+    }
+}
+
+uint64_t index_latest_base(struct index *i, uint64_t base_end)
+{
+    uint64_t count = i->latest.base_outdated;
+
+    i->latest.base_end = base_end;
+    i->latest.base_outdated = 0;
+    return count;
+}
+
+enum index_role index_latest_role(struct index *i,
+                                  struct bytes channel,
+                                  uint64_t place)
+{
+    INDEX_HOLD(i);
+    struct index_channel *c = index_channel_find(i, channel);
+
+    return c == NULL ? INDEX_ORDINARY : index_winner_role(c, place);
+}
+
+bool index_latest_has(struct index *i, uint64_t place)
+{
+    INDEX_HOLD(i);
+    bool found = false;
+
+    list_each(node, &i->latest.spaces)
+    {
+        found |= index_winner_end(list_entry(node, struct index_values, node),
+                                  place) == SPAN_OPEN;
+    }
+    return found;
+}
+
+/* NULL: the namespace keeps no values. */
+static struct index_values *values_of(struct index *i, struct bytes channel)
+{
+    const struct index_space *s =
+        (void *)map_find(&i->spaces, event_namespace(channel));
+
+    return s != NULL ? s->values : NULL;
+}
+
+struct search {
+    const struct index_latest_query *query;
+    const struct index_values *values;
+    uint64_t *places;
+    size_t count;
+    size_t max;
+};
+
+/* False: there is no room for it, or for any later place. */
+static bool offer(struct search *s, uint64_t place)
+{
+    size_t at = s->count;
+
+    while (at > 0 && s->places[at - 1] > place) {
+        at--;
+    }
+    if (at == s->max || place > s->query->until) {
+        return false;
+    }
+    if (place >= s->query->from && (at == 0 || s->places[at - 1] != place)) {
+        s->count += s->count < s->max;
+        memmove(s->places + at + 1,
+                s->places + at,
+                (s->count - 1 - at) * sizeof(place));
+        s->places[at] = place;
+    }
+    return true;
+}
+
+static void search_list(struct search *s,
+                        const struct span_list *l,
+                        uint64_t from)
+{
+    size_t at = span_list_rank(l, larger(from, s->query->from));
+
+    while ((at = span_list_next(l, at, s->query->horizon)) < l->count &&
+           offer(s, l->places[at])) {
+        at++;
+    }
+}
+
+static void search_spans(struct search *s, const struct index_spans *spans)
+{
+    uint64_t removals_from = s->query->removals_from;
+
+    search_list(
+        s,
+        &spans->lists[false],
+        smaller(removals_from, index_winner_expired_before(s->values->space)));
+    search_list(s, &spans->lists[true], removals_from);
+}
+
+/* The ring also has the events that lost, which are in no list. */
+static void search_channel(void *context, struct index_channel *c)
+{
+    struct search *s = context;
+    uint64_t horizon = s->query->horizon;
+
+    if (c == NULL || c->winner == NULL) {
+        return;
+    }
+    if (c->winner->place <= horizon) {
+        (void)offer(s, c->winner->place);
+        return;
+    }
+    for (uint32_t rank = index_channel_rank(c, horizon); rank-- > 0;) {
+        uint64_t place = index_channel_place(c, rank);
+        uint64_t end = index_winner_end(s->values, place);
+
+        if (end > horizon) {
+            (void)offer(s, place);
+        }
+        if (end != 0 || place < s->query->from) {
+            return;
+        }
+    }
+}
+
+size_t index_latest_find(struct index *i,
+                         struct bytes pattern,
+                         const struct index_latest_query *query,
+                         uint64_t *places,
+                         size_t count,
+                         size_t max)
+{
+    INDEX_HOLD(i);
+    struct search s = {query, values_of(i, pattern), NULL, count, max};
+
+    s.places = places;
+    if (s.values == NULL) {
+        return count;
+    }
+    if (pattern.data[pattern.len - 1] != '/') {
+        search_channel(&s, (void *)map_find(&i->channels, pattern));
+    } else if (pattern.len == s.values->space->node.key.len + 2) {
+        search_spans(&s, &s.values->spans);
+    } else {
+        const struct index_prefix *p =
+            index_prefix_groups(i, pattern, search_channel, &s);
+
+        if (p != NULL && p->spans != NULL) {
+            search_spans(&s, p->spans);
+        }
+    }
+    return s.count;
+}
+
+void index_latest_marks(struct index *i,
+                        struct bytes pattern,
+                        struct latest_marks *marks)
+{
+    INDEX_HOLD(i);
+    const struct index_values *v = values_of(i, pattern);
+
+    marks->unready |= v == NULL || v->marks.unready;
+    if (v != NULL) {
+        marks->expired_before = larger(marks->expired_before,
+                                       index_winner_expired_before(v->space));
+        marks->thinned = larger(marks->thinned, v->marks.thinned);
+        marks->forgotten = larger(marks->forgotten, v->marks.forgotten);
+    }
+}
+
+struct index_latest_usage index_latest_usage(struct index *i,
+                                             struct bytes channel,
+                                             uint64_t *ret_own)
+{
+    INDEX_HOLD(i);
+    struct index_latest_usage usage = {0};
+
+    if (channel.len > 0) {
+        const struct index_values *v = values_of(i, channel);
+        const struct index_channel *c = (void *)map_find(&i->channels, channel);
+
+        if (ret_own != NULL) {
+            *ret_own = c != NULL && c->winner != NULL ? c->winner->bytes : 0;
+        }
+        return v != NULL ? v->usage : usage;
+    }
+    list_each(node, &i->latest.spaces)
+    {
+        const struct index_values *v =
+            list_entry(node, struct index_values, node);
+
+        usage.count += v->usage.count;
+        usage.bytes += v->usage.bytes;
+    }
+    return usage;
+}

@@ -1,0 +1,135 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The values of namespaces with `keep = latest`.
+ *
+ * An event is a *candidate* from when it is stored until it becomes visible. It
+ * then wins if it has a higher version (event_version()) than its channel's
+ * winner, which it supersedes; origins break ties. Every node that has the same
+ * events thus has the same winner. The winner is the channel's value, unless it
+ * is a *removal* or has expired.
+ *
+ * The index lists each winner with the place that superseded it, for as long as
+ * its record is on disk. So a reader can get the winners as of any recent
+ * place, its *horizon*, whatever is published meanwhile. That takes about 20
+ * bytes for each event and 50 for each channel.
+ *
+ * Functions that change the index are for the log thread; the others are for
+ * any thread. */
+#ifndef STORAGE_INDEX_INDEX_LATEST_H
+#define STORAGE_INDEX_INDEX_LATEST_H
+
+#include "base/event/vector.h"
+#include "storage/index/index.h"
+
+/* Whether any namespace keeps values. It takes no lock. */
+bool index_latest_any(const struct index *i);
+
+/* Writing. */
+
+/* Give a version to each of the last `own_count` events, which this node has
+ * just named, if its sequence alone would not win against an event that is
+ * stored or stands before it in `events`. */
+void index_latest_stamp(struct index *i,
+                        struct event *const *events,
+                        size_t count,
+                        size_t own_count);
+
+/* Raise the highest version of a node's event that was ever stored, and return
+ * it. The log saves it, as that event may be deleted. */
+uint64_t index_latest_version(struct index *i, uint64_t at_least);
+
+/* After index_add(): the event is a candidate, if its namespace keeps values.
+ * Its `key` is not used, and nothing of it is kept. */
+void index_latest_add(struct index *i,
+                      const struct event *event,
+                      uint64_t record_bytes);
+
+/* Decide on the candidates up to `place` that `visible` covers; NULL: on all.
+ * Call it before readers can see them. */
+void index_latest_show(struct index *i,
+                       uint64_t place,
+                       const struct vector *visible);
+
+/* Set `duplicate` of each visible event that has lost, so that it is not
+ * delivered, and clear it of each that has won. */
+void index_latest_mark(struct index *i,
+                       struct event *const *events,
+                       size_t count);
+
+/* A namespace that has events when it begins to keep values, or changes its
+ * source, is *unready* until all of them were added as candidates, oldest
+ * first. Meanwhile no other event may be added. Returns the next place from
+ * `from` on that may have such an event; UINT64_MAX: there is none, and all
+ * namespaces are now ready. */
+uint64_t index_latest_unready(struct index *i, uint64_t from);
+
+/* The winner at `place` was erased or has expired, and leaves the quota. */
+void index_latest_release(struct index *i,
+                          struct bytes channel,
+                          uint64_t place);
+
+/* Copy out the places of up to `max` values that have expired since the last
+ * call, for index_latest_release(). Returns how many. */
+size_t index_latest_expired(struct index *i, uint64_t *ret_places, size_t max);
+
+/* The winner at `place`, which is no value, is about to leave the disk. */
+void index_latest_forget(struct index *i, struct bytes channel, uint64_t place);
+
+/* Events below `base_end` are not marked with INDEX_TO_DROP from now on.
+ * Returns how many such events were superseded since the last call. */
+uint64_t index_latest_base(struct index *i, uint64_t base_end);
+
+/* Reading. */
+
+enum index_role {
+    INDEX_ORDINARY,  /* its namespace keeps no values */
+    INDEX_CANDIDATE, /* or its namespace is unready */
+    INDEX_OUTDATED,  /* it was superseded, or has lost */
+    INDEX_VALUE,
+    INDEX_REMOVAL,      /* a winner that is a removal, erased or expired */
+    INDEX_LAST_REMOVAL, /* the same, and its channel has no other record */
+};
+
+enum index_role index_latest_role(struct index *i,
+                                  struct bytes channel,
+                                  uint64_t place);
+
+/* Whether a channel's winner is at `place`; for a damaged record. */
+bool index_latest_has(struct index *i, uint64_t place);
+
+struct index_latest_query {
+    uint64_t from;
+    uint64_t until; /* the last place to return */
+    uint64_t horizon;
+
+    /* Earlier winners that are no values may be left out. */
+    uint64_t removals_from;
+};
+
+/* Merge the places of the pattern's winners as of the horizon into `places`,
+ * which has `count` ascending entries, and keep the lowest `max`. Returns the
+ * new count. `pattern` is as for index_prefix_nearest(). The result may include
+ * the channel that has its namespace's name. */
+size_t index_latest_find(struct index *i,
+                         struct bytes pattern,
+                         const struct index_latest_query *query,
+                         uint64_t *places,
+                         size_t count,
+                         size_t max);
+
+/* Raise `marks` to those of the pattern's namespace. */
+void index_latest_marks(struct index *i,
+                        struct bytes pattern,
+                        struct latest_marks *marks);
+
+struct index_latest_usage {
+    uint64_t count; /* of values */
+    uint64_t bytes; /* of their records */
+};
+
+/* Of the namespace of `channel`, or of all if that is empty. `ret_own` is the
+ * size of the channel's value, or 0 if it has none; it may be NULL. */
+struct index_latest_usage index_latest_usage(struct index *i,
+                                             struct bytes channel,
+                                             uint64_t *ret_own);
+
+#endif

@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* One origin's records in the *base* of the log: the values and removals that
+ * trimming has passed and left in place. The events between them are gone, so
+ * the origin's marks cannot find them. An entry takes 16 to 32 bytes. A plain
+ * value; a log's is under its known_lock. */
+#ifndef STORAGE_INDEX_LOG_BASE_H
+#define STORAGE_INDEX_LOG_BASE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+struct log_base_entry {
+    uint64_t sequence;
+    uint64_t place;
+};
+
+/* Zeroed, it is empty. */
+struct log_base {
+    struct log_base_entry *entries; /* ascending */
+    size_t count;
+    size_t capacity;
+    size_t removed; /* of `count`; these still lead a search the right way */
+};
+
+void log_base_done(struct log_base *b);
+void log_base_add(struct log_base *b, uint64_t sequence, uint64_t place);
+
+/* The record has left. One that is not listed is no error. */
+void log_base_remove(struct log_base *b, uint64_t sequence);
+
+/* A place up to which no record is beyond `sequence`, and which is not beyond
+ * the first that is; UINT64_MAX: there is none. */
+uint64_t log_base_seek(const struct log_base *b, uint64_t sequence);
+
+/* The highest sequence at or before `place`; 0: none. */
+uint64_t log_base_sequence(const struct log_base *b, uint64_t place);
+
+#endif

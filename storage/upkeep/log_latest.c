@@ -1,0 +1,258 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The sweep reads first, so that a base without garbage costs no write. */
+#include "storage/upkeep/log_latest.h"
+
+#include "base/alloc.h"
+#include "base/larger.h"
+#include "storage/hold.h"
+#include "storage/index/index_latest.h"
+#include "storage/log/log_state.h"
+#include "storage/log/log_txn.h"
+
+#include <stdlib.h>
+
+/* A step of the sweep reads so many records, and four more for each that may
+ * have become garbage. That keeps garbage at about an eighth of the base. A
+ * long record counts as several. */
+#define SWEEP_MIN 256
+#define SWEEP_PER_CHANGE 4
+#define SWEEP_MAX 65536
+#define SWEEP_RECORD_BYTES 512
+
+/* Deleted in one transaction. Each may copy a page. */
+#define SWEEP_DELETED_MAX 4096
+#define SWEEP_DELETED_IN_RESERVE 64
+
+/* A walk over the places in [next, until). */
+struct walk {
+    struct log *log;
+    uint64_t next;
+    uint64_t until;
+};
+
+static bool add_candidate(uint64_t place,
+                          const struct record *record,
+                          void *context)
+{
+    struct walk *w = context;
+
+    log_table_candidate(w->log, place, record);
+    w->next = place + 1;
+    return true;
+}
+
+int log_latest_elect(struct log *log, struct why *why)
+{
+    struct walk w = {.log = log, .next = 1};
+    uint64_t from;
+
+    while ((from = index_latest_unready(log->index, w.next)) != UINT64_MAX) {
+        int rc;
+
+        w.next = UINT64_MAX;
+        rc = log_read(log, from, LOG_PAGE_BYTES_MAX, add_candidate, &w, why);
+        if (rc != 0) {
+            return rc;
+        }
+        log_table_show(log, &log->visible);
+    }
+    return 0;
+}
+
+static bool release(uint64_t place, const struct record *record, void *log)
+{
+    index_latest_release(((struct log *)log)->index, record->channel, place);
+    return true;
+}
+
+int log_latest_expire(struct log *log, struct why *why)
+{
+    uint64_t places[SWEEP_MIN];
+    size_t count;
+    int rc = 0;
+
+    while (rc == 0 && index_latest_any(log->index) &&
+           (count = index_latest_expired(log->index, places, SWEEP_MIN)) > 0) {
+        rc = log_read_places(log, places, count, release, log, why);
+    }
+    return rc;
+}
+
+enum log_latest_need log_latest_need(struct log *log,
+                                     uint64_t place,
+                                     const struct record *record)
+{
+    uint64_t owed_from = log->expiry.owed.removals_from;
+
+    if (record->gone || !index_latest_any(log->index)) {
+        return LOG_LATEST_NONE;
+    }
+    switch (index_latest_role(log->index, record->channel, place)) {
+    case INDEX_ORDINARY:
+    case INDEX_OUTDATED:
+        return LOG_LATEST_NONE;
+    case INDEX_CANDIDATE:
+        return LOG_LATEST_PENDING;
+    case INDEX_LAST_REMOVAL:
+        return owed_from == 0 || place < owed_from ? LOG_LATEST_FORGET
+                                                   : LOG_LATEST_KEEP;
+    case INDEX_VALUE:
+    case INDEX_REMOVAL:
+        break;
+    }
+    return LOG_LATEST_KEEP;
+}
+
+void log_latest_forget(struct log *log,
+                       uint64_t place,
+                       const struct record *record)
+{
+    log_thin_removed(log, record);
+    index_latest_forget(log->index, record->channel, place);
+}
+
+struct garbage {
+    uint64_t place;
+    struct record record; /* with `channel` from below, and nothing else */
+    uint8_t channel[UINT8_MAX];
+};
+
+struct sweep {
+    struct walk walk;
+    uint64_t budget;
+    size_t count;
+    struct garbage *list;
+};
+
+static bool collect(uint64_t place, const struct record *record, void *context)
+{
+    struct sweep *s = context;
+    struct log *log = s->walk.log;
+    enum log_latest_need need;
+
+    s->walk.next = place + 1;
+    if (place >= s->walk.until) {
+        return false;
+    }
+    s->budget -= smaller(s->budget, 1 + record->whole.len / SWEEP_RECORD_BYTES);
+    need = log_latest_need(log, place, record);
+    if (need == LOG_LATEST_FORGET) {
+        log_latest_forget(log, place, record);
+    }
+    if (need <= LOG_LATEST_FORGET) {
+        struct garbage *g;
+
+        s->list = s->list != NULL ? s->list
+                                  : alloc_raw(SWEEP_DELETED_MAX * sizeof(*g));
+        g = &s->list[s->count++];
+        memcpy(g->channel, record->channel.data, record->channel.len);
+        g->place = place;
+        g->record = (struct record){
+            .origin = record->origin,
+            .sequence = record->sequence,
+            .channel = bytes_of(g->channel, record->channel.len),
+            .key_digest = record_key_digest(record)};
+        g->record.removed_bytes =
+            (uint32_t)(record_weight(record) - record_weight(&g->record));
+    }
+    return s->budget > 0 && s->count < SWEEP_DELETED_MAX;
+}
+
+static int delete_records(struct log *log, const struct sweep *s)
+{
+    MDB_cursor *cursor = NULL;
+    MDB_txn *txn;
+    int error = log_flush_begin(log, &txn);
+
+    if (error != 0) {
+        return error;
+    }
+    error = mdb_cursor_open(txn, log->events, &cursor);
+    for (size_t n = 0; error == 0 && n < s->count; n++) {
+        error = log_txn_delete(cursor, s->list[n].place);
+    }
+    return log_txn_end(txn, error != 0 ? error : log_meta_save(log, txn));
+}
+
+static int delete_garbage(struct log *log, struct sweep *s, struct why *why)
+{
+    int error;
+
+    (void)log_grow_prepare(log, log->journaling.pages + 2 * s->count);
+    error = delete_records(log, s);
+    if (error == MDB_MAP_FULL) {
+        (void)log_grow_use_reserve(log);
+        s->count = smaller(s->count, SWEEP_DELETED_IN_RESERVE);
+        error = delete_records(log, s);
+    }
+    if (error != 0) {
+        return log_error_end(log, error, "cannot trim the log", why);
+    }
+    log_residue_note(log, s->list[0].place);
+    for (size_t n = 0; n < s->count; n++) {
+        const struct garbage *g = &s->list[n];
+
+        log_table_remove(log, g->place, &g->record);
+        log_origin_base(log, g->record.origin, g->record.sequence, 0);
+    }
+    return (int)s->count;
+}
+
+int log_latest_sweep(struct log *log, struct why *why)
+{
+    struct log_sweep *state = &log->sweep;
+    struct sweep s = {.walk = {log, state->next, log->base_end}};
+    int rc = 0;
+
+    if (log->base_end == 0 || log->failed) {
+        return 0;
+    }
+    state->changes += index_latest_base(log->index, log->base_end);
+    s.budget =
+        smaller(SWEEP_MIN + SWEEP_PER_CHANGE * state->changes, SWEEP_MAX);
+    state->changes -= smaller(state->changes, s.budget / SWEEP_PER_CHANGE);
+    while (rc == 0 && s.budget > 0 && s.count < SWEEP_DELETED_MAX &&
+           s.walk.next < s.walk.until) {
+        uint64_t from = s.walk.next;
+
+        s.walk.next = UINT64_MAX;
+        rc = log_read(log, from, LOG_PAGE_BYTES_MAX, collect, &s, why);
+    }
+    state->next = s.walk.next < s.walk.until ? s.walk.next : 0;
+    state->changes += s.count == SWEEP_DELETED_MAX ? SWEEP_DELETED_MAX : 0;
+    if (rc == 0 && s.count > 0) {
+        rc = delete_garbage(log, &s, why);
+    }
+    free(s.list);
+    return rc;
+}
+
+uint64_t log_latest_kept(struct log *log)
+{
+    uint64_t count = log->sweep.kept_count;
+
+    log->sweep.kept_count = 0;
+    return count;
+}
+
+uint64_t log_latest_base_end(struct log *log)
+{
+    return log->base_end;
+}
+
+bool log_latest_forgot(struct log *log,
+                       struct bytes channel,
+                       const struct vector *after)
+{
+    HOLD(&log->known_lock);
+    bool any = log_pruned_gone(&log->pruned, after);
+
+    for (size_t n = 0; n < log->origin_count; n++) {
+        const struct log_origin *o = &log->origins[n];
+        const struct log_thin t = log_thin_of(log, channel, o->origin);
+
+        any |= vector_get(after, o->origin) <
+               larger(o->nameless, larger(t.nameless, t.dropped_nameless));
+    }
+    return any;
+}

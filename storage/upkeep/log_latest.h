@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Keeping the values of namespaces with `keep = latest` on disk
+ * (storage/index/index_latest.h).
+ *
+ * A value never moves, because each origin's records must stay in order. So a
+ * trim passes over it, and goes on deleting behind it. The records that it has
+ * passed are the log's *base*. They lie below their origins' low-water marks,
+ * and only readers of values and peers read there. A sweep goes round the base
+ * and deletes what has been superseded since.
+ *
+ * A removal stays until it is trimmed, is its channel's last record, and no
+ * member can need it (log_owed.removals_from). The log then *forgets* it, and
+ * a reader that lacks it must start again. */
+#ifndef STORAGE_UPKEEP_LOG_LATEST_H
+#define STORAGE_UPKEEP_LOG_LATEST_H
+
+#include "storage/log/log.h"
+
+/* For the log thread. */
+
+/* After log_window_change(): find the values of the namespaces that are
+ * unready, which reads their records. RC_IO. */
+int log_latest_elect(struct log *log, struct why *why);
+
+/* After log_window_expire(): take expired values out of the quota. RC_IO. */
+int log_latest_expire(struct log *log, struct why *why);
+
+/* One step of the sweep, whose length follows the number of records that were
+ * added to the base or superseded there since the last. Returns how many it has
+ * deleted, or an error as log_trim(). */
+int log_latest_sweep(struct log *log, struct why *why);
+
+/* How many of the records that log_trim() has counted have joined the base
+ * instead of leaving, since the last call. */
+uint64_t log_latest_kept(struct log *log);
+
+enum log_latest_need {
+    LOG_LATEST_NONE,    /* the record may be deleted */
+    LOG_LATEST_FORGET,  /* the same, after log_latest_forget() */
+    LOG_LATEST_PENDING, /* it is not visible yet, and may become a value */
+    LOG_LATEST_KEEP,
+};
+
+enum log_latest_need log_latest_need(struct log *log,
+                                     uint64_t place,
+                                     const struct record *record);
+
+/* Tell readers that a removal is about to be deleted. */
+void log_latest_forget(struct log *log,
+                       uint64_t place,
+                       const struct record *record);
+
+/* For any thread. */
+
+/* The place behind the last record of the base; 0: it never had one. */
+uint64_t log_latest_base_end(struct log *log);
+
+/* Whether the namespace of `channel` may have had a removal that `after` does
+ * not cover and that the log lacks. A log cannot tell what it deleted before it
+ * was opened, or what its peers had deleted before it came. */
+bool log_latest_forgot(struct log *log,
+                       struct bytes channel,
+                       const struct vector *after);
+
+#endif
