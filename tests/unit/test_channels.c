@@ -301,8 +301,9 @@ static struct usage_channel after_two_sizes(uint64_t bytes_max)
 {
     struct usage_channel u;
 
-    begin(&(struct log_window){
-        bytes_text("a"), {2, bytes_max, 0}, INDEX_UNLIMITED});
+    begin(&(struct log_window){bytes_text("a"),
+                               {.events_max = 2, .bytes_max = bytes_max},
+                               INDEX_UNLIMITED});
     append((struct traffic){"/a/", 1, 2, 252, T0});
     append((struct traffic){"/a/", 1, 2, 52, T0});
     u = index_usage_channel(log_index(the_log), bytes_text("/a/00000"), 1);

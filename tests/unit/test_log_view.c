@@ -220,10 +220,10 @@ static void story_begin(struct story *s, uint64_t seed)
 {
     static const struct log_window windows[] = {
         {{(const uint8_t *)"short", 5},
-         {2, INDEX_UNLIMITED, 0},
+         {.events_max = 2, .bytes_max = INDEX_UNLIMITED},
          INDEX_UNLIMITED},
         {{(const uint8_t *)"none", 4},
-         {0, INDEX_UNLIMITED, 0},
+         {.events_max = 0, .bytes_max = INDEX_UNLIMITED},
          INDEX_UNLIMITED},
     };
 
