@@ -102,7 +102,7 @@ struct hub_link *hub_link_begin(struct hub *h,
                                .features =
                                    PEER_FEATURE_LEASES | PEER_FEATURE_SYNC |
                                    PEER_FEATURE_ENGINES | PEER_FEATURE_BLANKS |
-                                   PEER_FEATURE_ENDS};
+                                   PEER_FEATURE_ENDS | PEER_FEATURE_LATEST};
     uint8_t ephemeral[HANDSHAKE_EPHEMERAL_BYTES];
     struct hub_link *l;
 

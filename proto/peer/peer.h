@@ -88,6 +88,9 @@ enum peer_kind {
 /* It reads records that end a stream. Any other peer gets them unmarked. */
 #define PEER_FEATURE_ENDS UINT64_C(32)
 
+/* It honors `keep = latest`, and reads records that have a version. */
+#define PEER_FEATURE_LATEST UINT64_C(64)
+
 /* Who the sender is. Both vectors are without a floor (VECTOR_FLOOR), which is
  * each node's own. */
 struct peer_hello {
