@@ -11,6 +11,14 @@
 _Static_assert(sizeof(struct socket) <= 88,
                "every connection pays for a larger socket");
 
+void socket_limit_unsent(int fd, size_t bytes)
+{
+    int unsent = (int)bytes;
+
+    (void)setsockopt(
+        fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent, sizeof(unsent));
+}
+
 /* The kernel's buffers grow with the speed of a peer, to megabytes. What has
  * been sent and not acknowledged is left to it, or a fast peer far away would
  * be slow, and has an end: a peer who acknowledges nothing is given up. What
@@ -18,11 +26,9 @@ _Static_assert(sizeof(struct socket) <= 88,
  * bounded as what we keep ourselves. */
 static void bound_buffers(int fd, const struct socket_limits *limits)
 {
-    int unsent = (int)limits->unsent_bytes_max;
     int receive = (int)limits->receive_bytes_max;
 
-    (void)setsockopt(
-        fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &unsent, sizeof(unsent));
+    socket_limit_unsent(fd, limits->unsent_bytes_max);
     (void)setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &receive, sizeof(receive));
 }
 

@@ -29,6 +29,9 @@ struct socket {
  * to the connections that arrive afterwards. */
 void socket_configure(int fd, const struct socket_limits *limits);
 
+/* Change `unsent_bytes_max` of one connection. */
+void socket_limit_unsent(int fd, size_t bytes);
+
 /* Take over an accepted descriptor that has the options for `limits`; NULL when
  * the system cannot watch it (the descriptor is closed). `tls_context` may be
  * NULL. Of `events`, `closed` is socket_free(). */

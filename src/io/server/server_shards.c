@@ -101,6 +101,11 @@ static struct bytes certified(void *socket)
     return tls != NULL ? tls_certified(tls) : bytes_of(NULL, 0);
 }
 
+static void limit_unsent(void *socket, size_t bytes)
+{
+    socket_limit_unsent(((struct socket *)socket)->stream.entry.fd, bytes);
+}
+
 /* Fill in what is the node's, and what is this shard's own. */
 static void complete(struct shard_options *o,
                      struct server_common *common,
@@ -128,6 +133,7 @@ static void complete(struct shard_options *o,
     o->keys = common->shared.keys;
     o->audit = audit_log_view(&common->audit);
     o->certified = certified;
+    o->limit_unsent = limit_unsent;
     o->token_secret = common->token_secret;
     o->authority = common->authorities[index];
     o->intake = &common->intake;

@@ -213,6 +213,9 @@ void client_block(struct client *c, struct moment now)
     client_count_unsent(c, c->out.len);
     client_rare(c)->write_deadline_ms =
         now.mono_ms + c->shard->options.rules.limits->write_timeout_ms;
+    if (c->rare->backlog_ms == 0) {
+        c->rare->backlog_ms = now.mono_ms;
+    }
     move_to(&c->shard->queues.blocked, &c->rare->write_node);
 }
 

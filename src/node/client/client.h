@@ -88,7 +88,8 @@ struct client_rare {
     uint32_t delayed_bytes;
     uint8_t *delayed;
 
-    uint64_t unblocked_ms;        /* when its full socket last took bytes */
+    uint64_t backlog_ms;   /* since when `out` has not drained; 0: it has */
+    uint64_t unblocked_ms; /* when its full socket last took bytes */
     struct client_record *record; /* once it ends: connection_record.h */
 };
 

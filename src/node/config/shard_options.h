@@ -244,6 +244,9 @@ struct shard_options {
      * u64 end in Unix milliseconds, and a blob for each name. Else len 0. */
     struct bytes (*certified)(void *socket);
 
+    /* Let the kernel hold only about so many unsent bytes. May be NULL. */
+    void (*limit_unsent)(void *socket, size_t bytes);
+
     const struct config_snapshot *config;
     struct shard_rules rules;    /* the default API's; the shard copies them */
     struct authority *authority; /* this shard's own: it holds a cache */

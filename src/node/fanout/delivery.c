@@ -31,7 +31,8 @@
 
 void delivery_arena_init(struct delivery_arena *a, size_t send_buffer_max)
 {
-    *a = (struct delivery_arena){.edition = 1};
+    *a = (struct delivery_arena){.edition = 1,
+                                 .text_max = DELIVERY_CHUNK_BYTES_MAX};
     list_init(&a->clients);
     buffer_init(&a->text, ARENA_BYTES_MAX);
     buffer_init(&a->deflated, ARENA_BYTES_MAX);
@@ -56,6 +57,7 @@ void delivery_arena_clear(struct delivery_arena *a)
     check(list_empty(&a->clients));
     a->count = 0;
     a->first_count = 0;
+    a->text_max = DELIVERY_CHUNK_BYTES_MAX;
     a->suffix_count = 0;
     a->edition++;
     buffer_trim(&a->text, ARENA_KEPT_BYTES_MAX);

@@ -66,6 +66,7 @@ struct delivery_arena {
     uint32_t suffix_count;
     uint32_t suffix_capacity;
     struct buffer text;
+    size_t text_max; /* the chunk ends at this length */
     struct buffer deflated;
     struct buffer rendered; /* one client's bytes, between pull and sent */
     struct buffer begin;    /* of one subscription's batches */
@@ -86,7 +87,7 @@ void delivery_arena_clear(struct delivery_arena *a);
 static inline bool delivery_arena_full(const struct delivery_arena *a)
 {
     return a->count - a->first_count >= DELIVERY_CHUNK_COUNT_MAX ||
-           a->text.len >= DELIVERY_CHUNK_BYTES_MAX;
+           a->text.len >= a->text_max;
 }
 
 /* Make an event's suffix, in one format. Returns its index, for

@@ -19,6 +19,12 @@
 /* Leaves room in the arena for the largest event in each format. */
 #define SCOPED_BYTES_MAX ((size_t)2 << 20)
 
+/* A reader of values is slow once its output has waited so long. */
+#define BACKLOG_MS_MAX 500
+
+/* How far one chunk may take such a reader beyond its send buffer. */
+#define BURST_BYTES_MAX ((size_t)512 << 10)
+
 void fanout_narrow(struct fanout *fanout)
 {
     if (!fanout->narrows) {
@@ -178,6 +184,45 @@ static void fall_behind(struct shard *shard,
     replay_begin(s, &start);
 }
 
+/* A reader of values skips updates when it falls behind. So a burst that fills
+ * its send buffer ends the chunk instead, and its socket decides. */
+static bool note_burst(struct shard *shard,
+                       struct subscription *s,
+                       struct walked *walked)
+{
+    size_t send_buffer_max = shard->options.rules.limits->send_buffer_max;
+    struct fanout *f = shard->fanout;
+    uint32_t suffix;
+
+    if (!s->latest || s->client->blocked ||
+        !is_live(s, send_buffer_max + BURST_BYTES_MAX) ||
+        s->client->out.len > send_buffer_max ||
+        !suffix_of(f, walked, s, &suffix)) {
+        return false;
+    }
+    delivery_note(&f->deliveries, s, suffix);
+    f->deliveries.text_max = 0;
+    return true;
+}
+
+/* A send buffer holds many seconds of a slow reader's updates, which newer ones
+ * have superseded by the time that it gets them. */
+static __attribute__((noinline)) void shed_slow(struct shard *shard,
+                                                const struct topic *topic,
+                                                const struct walked *walked)
+{
+    for (size_t i = topic->live_count; i > 0; i--) {
+        struct subscription *s = topic->links[i - 1]->subscription;
+        const struct client *c = s->client;
+
+        if (c->blocked && s->latest &&
+            shard->now.mono_ms >= c->rare->backlog_ms + BACKLOG_MS_MAX &&
+            walked->event->place > s->after_place && client_subscribes(c)) {
+            fall_behind(shard, s, walked);
+        }
+    }
+}
+
 /* From the back, because one that falls behind changes places with the last
  * live one. Returns how many got no note: counting those costs a delivery
  * nothing. */
@@ -204,6 +249,8 @@ static uint32_t walk_topic(struct shard *shard,
         } else if (s->format->take != NULL &&
                    s->format->take(s->client, walked->event)) {
             others++;
+            s->after_place = walked->event->place;
+        } else if (note_burst(shard, s, walked)) {
             s->after_place = walked->event->place;
         } else {
             others++;
@@ -333,6 +380,10 @@ void fanout_walk(struct shard *shard, const struct event *event)
         uint32_t noted = topics[i]->live_count;
         uint16_t slot = topics[i]->metrics_slot;
 
+        if (topics[i]->latest && !list_empty(&shard->queues.blocked)) {
+            shed_slow(shard, topics[i], &walked);
+            noted = topics[i]->live_count;
+        }
         noted -= walk_topic(shard, topics[i], &walked);
         namespace_metrics_add(
             &shard->options, slot, namespace_deliveries, noted);

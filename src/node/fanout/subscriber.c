@@ -2,14 +2,18 @@
 /* Subscriptions with their clients, leases and replays. */
 #include "src/node/fanout/subscriber.h"
 
+#include "base/larger.h"
 #include "src/node/auth/lease.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/apis.h"
 #include "src/node/config/namespace_metrics.h"
 #include "src/node/fanout/fanout.h"
 #include "src/node/fanout/fanout_state.h"
+#include "src/node/fanout/format.h"
 #include "src/node/fanout/replay.h"
 #include "src/node/fanout/replay_trace.h"
+
+#define LATEST_UNSENT_BYTES ((size_t)16 << 10)
 
 /* A topic remembers its slot, so each gauge returns to 0. */
 static void count_topics(const struct subscription *s, int change)
@@ -49,6 +53,22 @@ static void move_topics(const struct subscription *s)
     }
 }
 
+/* Whatever waits in the socket of a reader of values can no longer be skipped.
+ */
+static void limit_lag(const struct subscription *s)
+{
+    const struct shard_options *o = &s->client->shard->options;
+
+    for (size_t i = 0; i < s->link_count; i++) {
+        s->links[i].topic->latest = true;
+    }
+    if (o->limit_unsent != NULL) {
+        o->limit_unsent(
+            s->client->socket,
+            smaller(o->rules.limits->send_buffer_max, LATEST_UNSENT_BYTES));
+    }
+}
+
 struct subscription *subscriber_add(struct client *client,
                                     const struct grant *grant,
                                     struct subscriber_params params)
@@ -65,6 +85,9 @@ struct subscription *subscriber_add(struct client *client,
     s->latest = apis_count_latest(shard->options.config,
                                   params.patterns,
                                   params.pattern_count) == params.pattern_count;
+    if (s->latest && s->format->live) {
+        limit_lag(s);
+    }
     subscription_set_time(s, shard->now.wall_ms);
     replay_trace_begin(s);
     s->scope = scope_get(&shard->fanout->scopes,

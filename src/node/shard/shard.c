@@ -345,6 +345,9 @@ static void drained(struct client *c, struct moment now, size_t taken)
 {
     if (c->out.data != NULL) {
         buffer_done(&c->out);
+        if (c->rare != NULL) {
+            c->rare->backlog_ms = 0;
+        }
     }
     if (c->state == CLIENT_CLOSING) {
         client_wait_start(c, CLIENT_WAIT_CLOSE, now);
