@@ -64,7 +64,7 @@ TAP_CASE(settings_namespaces_have_names_of_1_to_50_bytes)
     tap_equal_text(s.namespaces[2].rules.window.name_space, "A-9");
     tap_equal(s.namespaces[2].rules.durability, NAMESPACE_QUORUM);
     tap_check(s.namespaces[2].rules.history);
-    tap_equal(s.namespaces[2].rules.window.age_max_ms, 24 * 3600 * 1000);
+    tap_equal(s.namespaces[2].rules.window.age_max_ms, SETTINGS_UNSET);
     tap_equal(s.namespaces[2].rules.window.channel.events_max, 1000000);
     tap_equal(s.namespaces[2].rules.window.channel.bytes_max,
               1024 * 1024 * 1024);

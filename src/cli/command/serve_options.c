@@ -100,7 +100,8 @@ static int take_replay(const struct options *o, struct settings *s)
     if (others == NULL) {
         check(settings_add_namespace(s, name, &others, NULL) == 0);
     }
-    if (others->rules.replay_ms == 0) {
+    if (others->rules.replay_ms == 0 &&
+        others->rules.keep == NAMESPACE_KEEP_ALL) {
         check(settings_value_assign(entry, others, &usual, 1, NULL) == 0);
     }
     return take(o, "replay", entry, others);

@@ -147,15 +147,8 @@ static void settle_retention(struct namespace_rules *rules,
 {
     struct log_window *w = &rules->window;
 
-    if (rules->keep == NAMESPACE_KEEP_LATEST) {
-        w->channel.latest = true;
-        w->channel.source = rules->source != NULL;
-        w->channel.events_max = 1;
-        w->channel.bytes_max = INDEX_UNLIMITED;
-        if (w->age_max_ms == 24 * 3600 * 1000) {
-            w->age_max_ms = INDEX_UNLIMITED;
-        }
-        return;
+    if (w->age_max_ms == SETTINGS_UNSET) {
+        w->age_max_ms = SETTINGS_TYPES_AGE_MS;
     }
     if (w->age_max_ms == 0 || w->channel.events_max == 0 ||
         w->channel.bytes_max == 0) {
@@ -170,6 +163,59 @@ static void settle_retention(struct namespace_rules *rules,
     if (!rules->history || w->age_max_ms >= node->log_age_max_ms) {
         w->age_max_ms = INDEX_UNLIMITED;
     }
+}
+
+/* NULL: the namespace can keep values. A default never counts as set. */
+static const char *latest_fault(const struct namespace_rules *rules)
+{
+    const struct log_window *w = &rules->window;
+
+    if (bytes_equal_text(w->name_space, NAMESPACE_SYSTEM)) {
+        return "keep: latest is not allowed in the namespace "
+               "\"" NAMESPACE_SYSTEM "\", which holds the node's own events";
+    }
+    if (!rules->history) {
+        return "history: must be true with keep = latest, because values are "
+               "stored";
+    }
+    if (w->age_max_ms == 0) {
+        return "age_max: 0 is not allowed with keep = latest; omit it for "
+               "values that never expire";
+    }
+    if (w->channel.events_max != SETTINGS_TYPES_EVENTS &&
+        w->channel.events_max != 1) {
+        return "events_max: not allowed with keep = latest, because each "
+               "channel keeps one value";
+    }
+    if (w->channel.bytes_max != SETTINGS_TYPES_BYTES) {
+        return "bytes_max: not allowed with keep = latest, because each "
+               "channel keeps one value; log_bytes_max limits them all";
+    }
+    return NULL;
+}
+
+/* `replay` is ignored instead of refused, as a development node sets it. */
+static int settle_latest(struct compile_context *c,
+                         struct namespace_rules *rules)
+{
+    struct log_window *w = &rules->window;
+    const char *fault = latest_fault(rules);
+
+    if (fault != NULL) {
+        return compile_entry_refuse(c, "%s", fault);
+    }
+    if (w->age_max_ms == SETTINGS_UNSET) {
+        w->age_max_ms = INDEX_UNLIMITED;
+    }
+    w->channel.latest = true;
+    w->channel.events_max = 1;
+    w->channel.bytes_max = INDEX_UNLIMITED;
+
+    /* The origins of all partitions change together. */
+    w->channel.source =
+        rules->source != NULL ? rules->source->partitions[0].origin : 0;
+    rules->replay_ms = 0;
+    return 0;
 }
 
 /* NULL: the hook's settings agree with what the code exports for it. */
@@ -289,7 +335,11 @@ static int compile_namespace(struct compile_context *c, void *value)
         read_namespace(c, n, sources) != 0 || make_source(c, n) != 0) {
         return RC_MALFORMED;
     }
-    settle_retention(rules, c->node);
+    if (rules->keep == NAMESPACE_KEEP_ALL) {
+        settle_retention(rules, c->node);
+    } else if (settle_latest(c, rules) != 0) {
+        return RC_MALFORMED;
+    }
     if (c->node->retention_only) {
         return 0;
     }

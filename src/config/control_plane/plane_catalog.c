@@ -95,6 +95,7 @@ static void print_namespace(const struct shard_rules *api,
     json_edit_text(out, "durability", durabilities[n->durability]);
     json_edit_number(out, "copies", namespace_copies(n));
     json_edit_flag(out, "history", n->history);
+    json_edit_text(out, "keep", n->window.channel.latest ? "latest" : "all");
     print_limit(out, "events_max", n->window.channel.events_max);
     print_limit(out, "bytes_max", n->window.channel.bytes_max);
     print_limit(out, "age_max_ms", n->window.age_max_ms);

@@ -299,7 +299,7 @@ static void print_value(const struct settings_entry *entry,
             check(bytes_split(&rest, ' ', &word));
         }
         json_value_quote(word, out);
-    } else {
+    } else if (settings_value_number(entry, target) != SETTINGS_UNSET) {
         settings_value_print(entry, settings_value_number(entry, target), text);
         json_value_quote(bytes_text(text), out);
     }

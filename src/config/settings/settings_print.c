@@ -83,8 +83,12 @@ static void print_entry(const struct settings_entry *entry,
     settings_value_print_bounds(entry, &bounds);
     buffer_text(&bounds, entry->again ? "; reloadable)" : ")");
     print_comment(indent, buffer_view(&bounds), out);
-    if (!set && (!list || entry->optional)) {
-        buffer_printf(out, "%s#%s = %s\n", indent, name, placeholder(entry));
+    if (entry->optional || (!set && !list)) {
+        buffer_printf(out,
+                      "%s#%s = %s\n",
+                      indent,
+                      name,
+                      set ? entry->initial : placeholder(entry));
         return;
     }
     buffer_printf(out,

@@ -34,6 +34,7 @@ enum settings_type {
 };
 
 #define SETTINGS_LIST_MAX 64 /* items of the longest */
+#define SETTINGS_UNSET UINT64_MAX
 
 /* Whose a setting of struct settings is; those of other tables are the
  * cluster's, but for certificates. */
@@ -61,7 +62,9 @@ struct settings_entry {
     const char *choices; /* "debug info": separated by a space */
     const char *help;    /* one sentence */
     bool again;          /* read again while the node runs, on SIGHUP */
-    bool optional;       /* a list that is not set is not an empty one */
+    /* Not being set is a state of its own. A list is then not an empty one, and
+     * a duration is SETTINGS_UNSET: its reader applies `initial`. */
+    bool optional;
     bool patterns; /* of claim_pattern.h: ${NAME} is not the environment's */
     size_t text_bytes_max; /* of a text or an item; 0: the usual limit */
     enum settings_scope scope;

@@ -49,13 +49,15 @@ static const struct settings_entry namespace_entries[] = {
          "for live delivery, and a slow subscriber is told of a gap.",
          AGAIN),
     CHOICE("keep", rules.keep, "all", "all latest",
-           "With latest, each channel keeps one value, which does not expire "
-           "unless age_max is set, and subscriptions start with the values.",
+           "With latest, each channel keeps one value, and subscriptions start "
+           "with the values. They outlive log.age_max and a full log, and "
+           "replay has no effect.",
            AGAIN),
     DURATION("age_max", rules.window.age_max_ms, "24h", 0, 3650 * DAY,
              "Retention time, also limited by log.age_max; 0 is the same as "
-             "history = false.",
-             AGAIN),
+             "history = false. With keep = latest, values expire only if this "
+             "is set, and log.age_max does not apply.",
+             AGAIN, OPTIONAL),
     NUMBER("events_max", rules.window.channel.events_max, "1000000", 0,
            1000000000,
            "Number of newest events retained per channel; 0 is the same as "

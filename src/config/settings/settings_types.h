@@ -26,6 +26,11 @@ struct settings_hook {
     bool unknown; /* it calls a Lambda function whose URL is not known */
 };
 
+/* A namespace's defaults, as in its table. */
+#define SETTINGS_TYPES_AGE_MS (UINT64_C(24) * 3600 * 1000)
+#define SETTINGS_TYPES_EVENTS 1000000
+#define SETTINGS_TYPES_BYTES (UINT64_C(1) << 30)
+
 struct settings_namespace {
     struct namespace_rules rules; /* owns its name */
     const char *code_file;

@@ -60,6 +60,9 @@ void namespace_table_add_all(struct namespace_table *t,
     t->others = *rules;
     t->others.handler = NULL;
     t->others.source = NULL;
+    t->others.keep = NAMESPACE_KEEP_ALL; /* the log has no window for them */
+    t->others.window.channel.latest = false;
+    t->others.window.channel.source = 0;
     t->others.name = 0;
     t->others.metrics_slot = 0;
 }

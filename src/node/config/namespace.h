@@ -96,8 +96,8 @@ void namespace_table_done(struct namespace_table *t);
 void namespace_table_add(struct namespace_table *t,
                          const struct namespace_rules *rules);
 
-/* Accept every name that was not added, with these rules but no handler and
- * no source. */
+/* Accept every name that was not added, with these rules but no handler, no
+ * source and no values. */
 void namespace_table_add_all(struct namespace_table *t,
                              const struct namespace_rules *rules);
 
