@@ -200,11 +200,15 @@ static void keep(const struct plane_work *w,
         buffer_blob(&changes, bytes_text(FILE_KEY));
         buffer_blob(&changes, remembered);
     }
-    plane_floors_put(w->plane->registry,
-                     &w->change.catalog,
-                     w->plane->config,
-                     w->validated,
-                     w->node.log_age_max_ms);
+    /* A first configuration replaces only the implied namespace, which has no
+     * events here. Its floor would expire those of the cluster. */
+    if (!first) {
+        plane_floors_put(w->plane->registry,
+                         &w->change.catalog,
+                         w->plane->config,
+                         w->validated,
+                         w->node.log_age_max_ms);
+    }
     catalog_changes(&w->change.catalog, &changes);
     registry_put_all(
         w->plane->registry, w->now_ms, buffer_view(&changes), first);

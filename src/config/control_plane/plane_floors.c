@@ -54,6 +54,7 @@ void plane_floors_put(struct registry *registry,
                                        .age_max_ms = UINT64_MAX};
         const struct log_window *old;
         const struct log_window *next;
+        struct log_window ended;
 
         (void)snprintf(name,
                        sizeof(name),
@@ -74,12 +75,20 @@ void plane_floors_put(struct registry *registry,
               apis_namespace(after, bytes_text(name)) != NULL))) {
             next = &unbounded;
         }
-        floor_put(registry, now_ms, version_of(registry, r, now_ms), old, next);
+        ended = *old;
+
+        /* Values outlive log.age_max, which has bounded this window so far. */
+        if (next != NULL && next->channel.latest && !old->channel.latest) {
+            ended.age_max_ms = smaller(old->age_max_ms, log_age_max_ms);
+        }
+        floor_put(
+            registry, now_ms, version_of(registry, r, now_ms), &ended, next);
         any = true;
     }
-    if (any) {
+    if (any && after != NULL) {
         floor_sweep(registry,
                     now_ms,
-                    now_ms - smaller(now_ms, log_age_max_ms + DAY_MS));
+                    now_ms - smaller(now_ms, log_age_max_ms + DAY_MS),
+                    after);
     }
 }

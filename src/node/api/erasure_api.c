@@ -3,6 +3,7 @@
 #include "src/node/api/erasure_api.h"
 
 #include "base/cleanup.h"
+#include "base/event/event.h"
 #include "base/hash.h"
 #include "base/larger.h"
 #include "base/text.h"
@@ -11,6 +12,7 @@
 #include "src/node/client/audit.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/shard_state.h"
+#include "src/node/config/apis.h"
 #include "src/node/erasure/erasure_table.h"
 #include "src/node/erasure/erasure_text.h"
 #include "src/node/http/http_answer.h"
@@ -174,36 +176,43 @@ static enum problem ask_status(struct client *client,
         client, &erasure_topic_status, bytes_text(question), done);
 }
 
+struct oldest {
+    const struct config_snapshot *config;
+    const struct erasure *erasure;
+};
+
 static void find_oldest(struct map_node *node, void *context)
 {
     const struct erasure *e =
         &map_entry(node, struct erasure_entry, node)->erasure;
-    const struct erasure **oldest = context;
+    struct oldest *oldest = context;
 
-    if (*oldest == NULL || e->time_ms < (*oldest)->time_ms) {
-        *oldest = e;
+    if ((oldest->erasure == NULL || e->time_ms < oldest->erasure->time_ms) &&
+        !apis_keeps_values(oldest->config, event_namespace(e->pattern))) {
+        oldest->erasure = e;
     }
 }
 
-/* Forget old erasures until another fits. Every log has trimmed their events.
- */
+/* Forget old erasures until another fits. Every log has trimmed their events,
+ * unless those are values: a node that was away, or a backup, may have them. */
 static bool make_room(const struct shard *shard)
 {
     const struct shard_options *o = &shard->options;
     uint64_t kept_ms = o->log_age_max_ms + DAY_MS;
 
     for (;;) {
-        const struct erasure *oldest = NULL;
+        struct oldest oldest = {.config = o->config};
 
         erasure_table_follow(o->erasures, o->registry);
         if (o->erasures->bytes < ERASURE_TABLE_BYTES_MAX) {
             return true;
         }
         map_each(&o->erasures->entries, find_oldest, &oldest);
-        if (oldest->time_ms + kept_ms > shard->now.wall_ms) {
+        if (oldest.erasure == NULL ||
+            oldest.erasure->time_ms + kept_ms > shard->now.wall_ms) {
             return false;
         }
-        erasure_remove(o->registry, shard->now.wall_ms, oldest->id);
+        erasure_remove(o->registry, shard->now.wall_ms, oldest.erasure->id);
     }
 }
 

@@ -114,6 +114,13 @@ const struct auth_rules *apis_authorizer(const struct config_snapshot *all,
     return NULL;
 }
 
+bool apis_keeps_values(const struct config_snapshot *config, struct bytes name)
+{
+    const struct namespace_rules *rules = apis_namespace(config, name);
+
+    return rules != NULL && rules->window.channel.latest;
+}
+
 size_t apis_count_latest(const struct config_snapshot *config,
                          const struct channel_name *patterns,
                          size_t pattern_count)
@@ -121,10 +128,8 @@ size_t apis_count_latest(const struct config_snapshot *config,
     size_t count = 0;
 
     for (size_t i = 0; i < pattern_count; i++) {
-        const struct namespace_rules *rules =
-            apis_namespace(config, channel_name_namespace(&patterns[i]));
-
-        count += rules != NULL && rules->window.channel.latest;
+        count +=
+            apis_keeps_values(config, channel_name_namespace(&patterns[i]));
     }
     return count;
 }

@@ -39,6 +39,9 @@ const struct auth_provider *apis_provider(const struct config_snapshot *all,
 const struct auth_rules *apis_authorizer(const struct config_snapshot *all,
                                          uint64_t source);
 
+/* Whether the namespace has `keep = latest`; `name` may be scoped. */
+bool apis_keeps_values(const struct config_snapshot *config, struct bytes name);
+
 /* How many of the patterns are in namespaces with `keep = latest`. */
 size_t apis_count_latest(const struct config_snapshot *config,
                          const struct channel_name *patterns,

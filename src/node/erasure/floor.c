@@ -4,6 +4,8 @@
 
 #include "base/alloc.h"
 #include "base/cleanup.h"
+#include "base/larger.h"
+#include "src/node/config/apis.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -67,26 +69,27 @@ static bool is_within(const struct log_window *a, const struct log_window *b)
             a->channel.bytes_max <= b->channel.bytes_max);
 }
 
-/* Remove the floors below `prefix` from before `before_ms` that `within` lies
- * within; NULL: all of them. */
-static void remove_floors(struct registry *r,
-                          uint64_t wall_ms,
-                          const char *prefix,
-                          uint64_t before_ms,
-                          const struct log_window *within)
+static void remove_floor(struct registry *r, uint64_t wall_ms, struct bytes key)
+{
+    AUTO_FREE char *text = texts_string(key);
+
+    registry_put(r, wall_ms, text, bytes_of(NULL, 0));
+}
+
+/* Remove the floors below `prefix`, up to `wall_ms`, that `w` lies within. */
+static void remove_outdone(struct registry *r,
+                           uint64_t wall_ms,
+                           const char *prefix,
+                           const struct log_window *w)
 {
     CLEANUP(buffer_done) struct buffer copy = {.cap = SIZE_MAX / 4};
-    char text[REGISTRY_KEY_BYTES_MAX];
     struct log_floor old;
     struct bytes key;
 
     registry_copy(r, prefix, &copy);
     for (struct bytes rest = buffer_view(&copy); take(&rest, &key, &old);) {
-        if (old.until_ms < before_ms &&
-            (within == NULL || is_within(within, &old.window))) {
-            memcpy(text, key.data, key.len);
-            text[key.len] = '\0';
-            registry_put(r, wall_ms, text, bytes_of(NULL, 0));
+        if (old.until_ms <= wall_ms && is_within(w, &old.window)) {
+            remove_floor(r, wall_ms, key);
         }
     }
 }
@@ -120,10 +123,37 @@ void floor_put(struct registry *r,
     buffer_u64(&change, w.channel.bytes_max);
     registry_put_all(r, wall_ms, buffer_view(&change), true);
     key[len - 16] = '\0';
-    remove_floors(r, wall_ms, key, wall_ms + 1, &w);
+    remove_outdone(r, wall_ms, key, &w);
 }
 
-void floor_sweep(struct registry *r, uint64_t wall_ms, uint64_t before_ms)
+static int newest_first(const void *a, const void *b)
 {
-    remove_floors(r, wall_ms, FLOOR_PREFIX, before_ms, NULL);
+    uint64_t x = ((const struct log_floor *)a)->until_ms;
+    uint64_t y = ((const struct log_floor *)b)->until_ms;
+
+    return (x < y) - (x > y);
+}
+
+void floor_sweep(struct registry *r,
+                 uint64_t wall_ms,
+                 uint64_t before_ms,
+                 const struct config_snapshot *config)
+{
+    CLEANUP(floor_list_done) struct floor_list list = {0};
+    struct log_floor old;
+    struct bytes key;
+
+    floor_list_read(&list, r);
+    if (list.count <= FLOOR_COUNT_KEPT) {
+        return;
+    }
+    qsort(list.items, list.count, sizeof(old), newest_first);
+    before_ms = smaller(before_ms, list.items[FLOOR_COUNT_KEPT - 1].until_ms);
+    for (struct bytes rest = buffer_view(&list.names);
+         take(&rest, &key, &old);) {
+        if (old.until_ms < before_ms &&
+            !apis_keeps_values(config, old.window.name_space)) {
+            remove_floor(r, wall_ms, key);
+        }
+    }
 }

@@ -16,6 +16,9 @@
 #include "cluster/shared/registry.h"
 
 #define FLOOR_PREFIX "floor/"
+#define FLOOR_COUNT_KEPT 4096
+
+struct config_snapshot;
 
 /* Zeroed, it is empty. The floors of one namespace are adjacent. */
 struct floor_list {
@@ -37,7 +40,13 @@ void floor_put(struct registry *r,
                const struct log_window *before,
                const struct log_window *after);
 
-/* Remove the floors from before `before_ms`, whose events no log has. */
-void floor_sweep(struct registry *r, uint64_t wall_ms, uint64_t before_ms);
+/* Remove the floors from before `before_ms`, whose ordinary events no log has.
+ * A node that was away, or a backup, can have values of any age. So the floors
+ * of namespaces that keep values in `config` stay, and so do the newest
+ * FLOOR_COUNT_KEPT, in case a deleted namespace is created again. */
+void floor_sweep(struct registry *r,
+                 uint64_t wall_ms,
+                 uint64_t before_ms,
+                 const struct config_snapshot *config);
 
 #endif
