@@ -6,6 +6,7 @@
 #include "base/alloc.h"
 #include "base/event/event.h"
 #include "base/larger.h"
+#include "proto/appsync/cursor.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/scope.h"
 #include "src/node/fanout/fanout_state.h"
@@ -65,13 +66,21 @@ void resume_entry_free(struct resume_entry *e)
     free(e);
 }
 
+static bool is_in_snapshot(const struct resume_position *p)
+{
+    return cursor_first_count(p->at) < p->at->count;
+}
+
 bool resume_entry_covers(const struct resume_entry *e,
                          const struct resume_position *p)
 {
-    return e->confirmed == p || scope_covers(e->scope, e->confirmed->at, p->at);
+    return e->confirmed == p ||
+           (!is_in_snapshot(e->confirmed) &&
+            scope_covers(e->scope, e->confirmed->at, p->at));
 }
 
-/* A subscription can start ahead of its shard, and must not move back. */
+/* A subscription can start ahead of its shard, and must not move back. Only the
+ * second vector of a snapshot goes, when that has ended. */
 static void confirm(struct resume_entry *e, struct resume_position *p)
 {
     struct resume_position *old = e->confirmed;
@@ -85,10 +94,27 @@ static void confirm(struct resume_entry *e, struct resume_position *p)
         e->confirmed = resume_entry_ref(p);
     } else {
         vector_copy(&both, old->at);
+        if (is_in_snapshot(old) && !is_in_snapshot(p)) {
+            both.count = cursor_first_count(&both);
+            e->moved = true;
+        }
         vector_merge(&both, p->at);
         e->confirmed = resume_entry_position(&both);
     }
     resume_entry_unref(old);
+}
+
+void resume_entry_rewind(struct resume_entry *e)
+{
+    struct vector at;
+
+    vector_copy(&at, e->confirmed->at);
+    vector_limit(&at, &e->client->shard->fanout->vector);
+    resume_entry_unref(e->confirmed);
+    e->confirmed = resume_entry_position(&at);
+    if (resume_entry_owns(e)) {
+        resume_entry_write(e, RESUME_RECORD_LAGS);
+    }
 }
 
 bool resume_entry_probe(struct resume_entry *e,

@@ -62,6 +62,9 @@ bool resume_entry_probe(struct resume_entry *e,
                         uint32_t ping,
                         bool final);
 
+/* Take back what the client has confirmed beyond its shard's position. */
+void resume_entry_rewind(struct resume_entry *e);
+
 /* The client has answered that ping, and so has received the earlier ones. */
 void resume_entry_pong(struct resume_entry *e, uint32_t ping);
 

@@ -167,6 +167,15 @@ const struct vector *resume_session_confirmed(const struct subscription *s)
     return e != NULL ? e->confirmed->at : NULL;
 }
 
+void resume_session_rewind(const struct subscription *s)
+{
+    struct resume_entry *e = entry_of(s);
+
+    if (e != NULL) {
+        resume_entry_rewind(e);
+    }
+}
+
 void resume_session_drop(struct subscription *s)
 {
     struct resume_entry *e = entry_of(s);

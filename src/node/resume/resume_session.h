@@ -54,4 +54,8 @@ bool resume_session_uses(const struct client *c,
 /* What the client has confirmed. NULL: the subscription is not resumable. */
 const struct vector *resume_session_confirmed(const struct subscription *s);
 
+/* A reader of values was reset, and may now get older values than it has
+ * confirmed. It must get the newer ones again, at whichever node it resumes. */
+void resume_session_rewind(const struct subscription *s);
+
 #endif

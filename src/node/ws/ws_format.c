@@ -53,6 +53,9 @@ static bool gap_plain(struct subscription *s,
                       struct moment now,
                       const struct answer_gap *gap)
 {
+    if (strcmp(gap->reason, "reset") == 0) {
+        resume_session_rewind(s);
+    }
     if (s->replay->resumed || s->latest) {
         /* After a close it would resume into the same gap again. */
         resume_lost(s,

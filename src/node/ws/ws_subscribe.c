@@ -82,9 +82,10 @@ static bool start_resumed(struct shard *shard,
                           struct replay_start *start)
 {
     /* Only the same subscription, past its snapshot, has all the values. */
-    bool snapshot = auth->rules->window.channel.latest &&
-                    (claim->waits || claim->takes_sibling ||
-                     cursor_first_count(confirmed) < confirmed->count);
+    bool snapshot =
+        auth->rules->window.channel.latest &&
+        (claim->age != RESUME_RECORD_VALID || claim->takes_sibling ||
+         cursor_first_count(confirmed) < confirmed->count);
 
     replay_latest_flatten(confirmed, true);
     if (snapshot) {
