@@ -12,6 +12,7 @@ libcluster_a_SOURCES = \
 	%D%/hub/hub_links.c \
 	%D%/hub/hub_share.c \
 	%D%/hub/hub_state.h \
+	%D%/hub/hub_values.c \
 	%D%/hub/hub_version.c \
 	%D%/issuers/issuer_set.c \
 	%D%/issuers/issuer_set.h \

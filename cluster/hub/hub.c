@@ -33,6 +33,7 @@ struct hub_settings hub_settings_default(void)
         .clock_apart_ms_max = UINT64_C(15) * 60 * 1000,
         .copies = 2,
         .copies_timeout_ms = 5000,
+        .settle_ms = 10000,
     };
 }
 
@@ -174,6 +175,7 @@ static void tick(struct hub *h, struct moment now)
     if (now.mono_ms >= h->replication_due_ms) {
         replication_tick(h->replication, now.mono_ms);
         hub_clock_look(h, now);
+        hub_values_look(h, now.mono_ms);
         roster_expire(h->options.roster, now.mono_ms);
         h->replication_due_ms = now.mono_ms + HUB_REPLICATION_TICK_MS;
     }

@@ -48,6 +48,7 @@ struct hub_settings {
     uint64_t clock_apart_ms_max; /* see hub_clock.h; 0: no limit */
     unsigned copies;             /* that a registry change waits for, */
     uint64_t copies_timeout_ms;  /* and for how long */
+    uint64_t settle_ms;          /* see hub_values_settled() */
 };
 
 struct hub_settings hub_settings_default(void);
@@ -221,6 +222,18 @@ bool hub_ready(struct hub *h, struct moment now);
 /* Whether another node has ever been a member beside us, also before a start
  * from which we have its table. */
 bool hub_met(const struct hub *h);
+
+/* The removals of namespaces with `keep = latest` that may be forgotten. Every
+ * member had announced the events in `ret` at least `settle_ms` ago, and this
+ * node has all that they had then. Members that are dead, have left or are
+ * joining count until they are forgotten. It is empty at first, and shrinks
+ * when a node joins. */
+void hub_values_settled(const struct hub *h, struct vector *ret);
+
+/* Whether the node is linked to all live members and has caught up with them.
+ * Until then it may lack old values, also of origins that it has not met. So it
+ * must neither raise its floor nor give up a damaged value. */
+bool hub_values_complete(const struct hub *h);
 
 /* Whether a live member shares no protocol version with this node, and the
  * other members leave it without a link or with fewer than `copies` nodes. */

@@ -116,6 +116,7 @@ struct hub_link *hub_link_begin(struct hub *h,
     split_urls(h->urls, &hello);
     log->have(log->context, &hello.have);
     log->low_water(log->context, &hello.low_water);
+    hello.floor = vector_get(&hello.have, VECTOR_FLOOR);
     vector_remove(&hello.have, VECTOR_FLOOR); /* it is each node's own */
     vector_remove(&hello.low_water, VECTOR_FLOOR);
     h->options.entropy(h->options.context, ephemeral, sizeof(ephemeral));
@@ -237,6 +238,8 @@ static int take_hello(struct feed *f, const struct peer_hello *hello)
     l->run = hello->run;
     l->sync.supported = (hello->features & PEER_FEATURE_SYNC) != 0;
     l->surveys = (hello->features & PEER_FEATURE_SURVEYS) != 0;
+    l->drops_values = (hello->features & PEER_FEATURE_LATEST) == 0;
+    l->floor = hello->floor;
     l->opened_ms = f->now.mono_ms;
     l->peer = replication_open(
         h->replication, f->now.mono_ms, l->link, hello, &l->told);
@@ -289,6 +292,9 @@ static int on_frame(void *context, const struct peer_frame *frame)
         roster_greeted(h->options.roster, f->link->member);
     } else if (frame->kind == PEER_GAP) {
         replication_await(h->replication, !hub_links_with_all(h));
+    }
+    if (f->link->drops_values) {
+        replication_absent(h->replication, hub_values_member_absent(h));
     }
     h->dirty = h->dirty || frame->kind == PEER_SAFE ||
                frame->kind == PEER_HAVE || frame->kind == PEER_NOTED ||

@@ -32,6 +32,8 @@ struct hub_link {
     uint64_t member;               /* 0 before that, unless we connected */
     uint64_t run;
     uint64_t opened_ms;          /* its HELLO came */
+    uint64_t floor;              /* see struct peer_hello */
+    bool drops_values;           /* it lacks PEER_FEATURE_LATEST */
     struct vector told;          /* our vector, as our HELLO has it */
     uint64_t issuers_told;       /* the edition that the peer has had */
     uint64_t registry_told;      /* likewise */
@@ -52,6 +54,14 @@ struct hub_connect {
     uint64_t due_ms;
     uint64_t wait_ms; /* before the try after */
     bool trying;      /* or linked */
+};
+
+/* See hub_values.c. */
+struct hub_values {
+    struct vector settled;
+    struct vector common; /* what all members had when the round began */
+    struct vector needed; /* what any of them had */
+    uint64_t due_ms;
 };
 
 struct hub {
@@ -77,6 +87,7 @@ struct hub {
     struct buffer plain; /* a datagram that is not sealed */
     struct buffer news;  /* of the registry or the roster, for one frame */
     struct issuer_set issuers;
+    struct hub_values values;
     struct seal_counters seal;
     uint64_t ends[HUB_LINK_ENDS_MAX];
     uint64_t random;
@@ -134,6 +145,11 @@ void hub_copies_frame(struct hub *h,
 bool hub_copies_heard_all(const struct hub *h);
 
 uint64_t hub_copies_deadline_ms(const struct hub *h);
+
+/* hub_values.c: call the first about twice a second. The second tells whether
+ * a member that is not forgotten has no link. */
+void hub_values_look(struct hub *h, uint64_t now_ms);
+bool hub_values_member_absent(const struct hub *h);
 
 /* hub_clock.c: compare our clock with the others'. */
 void hub_clock_look(struct hub *h, struct moment now);

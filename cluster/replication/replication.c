@@ -67,6 +67,7 @@ struct replication_peer *replication_open(struct replication *r,
     peer->blanks = (hello->features & PEER_FEATURE_BLANKS) != 0;
     peer->ends = (hello->features & PEER_FEATURE_ENDS) != 0;
     peer->engines = (hello->features & PEER_FEATURE_ENGINES) != 0;
+    peer->latest = (hello->features & PEER_FEATURE_LATEST) != 0;
     if (!peer->engines) {
         vector_remove_partitions(&peer->told); /* it skipped them in HELLO */
     }
@@ -140,6 +141,11 @@ void replication_close(struct replication *r,
 void replication_await(struct replication *r, bool somebody)
 {
     r->awaits = somebody;
+}
+
+void replication_absent(struct replication *r, bool somebody)
+{
+    r->absent = somebody;
 }
 
 /* What is new since the peer was `told`, of origins whose events need so many

@@ -16,6 +16,11 @@
  * A partition of an engine is an origin without a node. It is asked of
  * whichever peer announces more of it, and has no order with other origins.
  *
+ * Values (`keep = latest`) outlive the events between them, in the *base* of a
+ * log. The sender fills each such hole with a stand-in, so that the base
+ * travels like other events. A peer of an older release deletes values, so this
+ * node avoids it as a source.
+ *
  * The words for it, here and in the files behind this:
  *     choose    whom to ask for an origin
  *     ask       one peer for it (WANT): it streams what follows what we have
@@ -55,12 +60,17 @@ struct replication_record {
     uint64_t sequence;
     uint64_t predecessor;
     bool gone; /* it stands for what left the log (base/event/event.h) */
+    bool base; /* the events before it may have been trimmed */
     struct bytes bytes;
     struct bytes
         stand_in; /* of a blank record, for an older peer; else empty */
     /* Edits a copy of `bytes` for an older peer; NULL: it has no end mark. */
     void (*remove_end)(uint8_t *record, size_t len);
+    /* The same for a node's version; the copy has all but the last 8 bytes. */
+    void (*remove_version)(uint8_t *record, size_t len);
 };
+
+#define REPLICATION_STAND_IN_BYTES_MAX 64
 
 /* Holes that are asked for at once. */
 #define REPLICATION_HOLES_MAX 64
@@ -93,6 +103,21 @@ struct replication_options {
                               const struct replication_record *r),
                 void *visitor);
 
+    /* Write a stand-in for any channel into `room`, for the events after
+     * `after` up to the predecessor of a record of the base, and return a view
+     * of it. Empty: one of them may be a damaged record, which another peer
+     * has. It may be NULL if no record is of the base. */
+    struct bytes (*stand_in)(void *context,
+                             const struct replication_record *record,
+                             uint64_t after,
+                             uint8_t room[REPLICATION_STAND_IN_BYTES_MAX]);
+
+    /* Each origin's last record in the base; it counts as safe. May be NULL. */
+    void (*base)(void *context, struct vector *ret);
+
+    /* Whether a namespace has `keep = latest`, or may be about to. NULL: no. */
+    bool (*keeps_values)(void *context);
+
     /* Events that came, to be appended; replication_committed() follows when
      * they are on disk. Those that do not follow what is there are dropped, and
      * asked for again. */
@@ -118,6 +143,10 @@ struct replication_options {
     /* Called once for a link: the node's release cannot store the engine events
      * that this log has. May be NULL. */
     void (*outdated)(void *context, uint64_t node);
+
+    /* Called once for a link: the node's release deletes values, so we wait for
+     * an absent member instead. May be NULL if `keeps_values` is. */
+    void (*distrusted)(void *context, uint64_t node);
 
     /* The holes that are known now and should be filled, up to `max`; asked
      * about twice a second, when those named before are filled or given up.
@@ -151,6 +180,10 @@ void replication_close(struct replication *r,
 /* Whether somebody who lives has no link yet, and may have what all others
  * lack: nothing is skipped then for REPLICATION_PATIENCE_MS. */
 void replication_await(struct replication *r, bool somebody);
+
+/* Before a frame from a peer without PEER_FEATURE_LATEST: whether any member
+ * has no link, even a dead one. It may have the values that the peer lacks. */
+void replication_absent(struct replication *r, bool somebody);
 
 /* What a peer says: HAVE, SAFE, WANT, STOP, EVENTS, GAP, FETCH and FETCHED;
  * ASK, GRANT and NOTED. Others are let be. */

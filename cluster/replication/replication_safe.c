@@ -119,6 +119,11 @@ void replication_safe_start(struct replication *r)
             (void)vector_raise(&r->safe, e->origin, e->sequence);
         }
     }
+    if (r->options.base != NULL) {
+        r->options.base(r->options.context, &visible);
+        vector_remove_partitions(&visible);
+        vector_merge(&r->safe, &visible);
+    }
 }
 
 void replication_safe_look(struct replication *r)

@@ -117,3 +117,44 @@ struct replication_peer *replication_source_best(
     }
     return best;
 }
+
+/* Its own events have no versions, and it sends new ones before it trims. */
+bool replication_source_doubtful(const struct replication *r,
+                                 const struct replication_peer *peer,
+                                 uint64_t origin)
+{
+    const struct replication_options *o = &r->options;
+
+    return !peer->latest && o->keeps_values != NULL &&
+           (peer->node != event_origin_node(origin) ||
+            vector_get(&r->have, origin) < vector_get(&peer->had, origin)) &&
+           o->keeps_values(o->context);
+}
+
+struct replication_peer *replication_source_keeper(const struct replication *r,
+                                                   uint64_t origin)
+{
+    uint64_t have = vector_get(&r->have, origin);
+
+    list_each(node, &r->peers)
+    {
+        struct replication_peer *peer = replication_peer_of(node);
+
+        if (peer->latest && vector_get(&peer->have, origin) > have &&
+            !lacks(peer, origin, have)) {
+            return peer;
+        }
+    }
+    return NULL;
+}
+
+bool replication_source_awaited(const struct replication *r)
+{
+    list_each(node, &r->peers)
+    {
+        if (replication_peer_of(node)->latest) {
+            return false;
+        }
+    }
+    return r->absent;
+}

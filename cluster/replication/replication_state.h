@@ -97,6 +97,8 @@ struct replication_peer {
     bool blanks;          /* it has PEER_FEATURE_BLANKS */
     bool ends;            /* it has PEER_FEATURE_ENDS */
     bool engines;         /* it has PEER_FEATURE_ENGINES */
+    bool latest;          /* it has PEER_FEATURE_LATEST */
+    bool distrusted;      /* we wait for another, and that was reported */
     bool told_partitions; /* `told` may list some */
     bool outdated;        /* that was reported */
 
@@ -128,6 +130,7 @@ struct replication {
     size_t fetch_count;
     uint64_t fetch_after;  /* of the next ones */
     bool awaits;           /* see replication_await() */
+    bool absent;           /* see replication_absent() */
     struct buffer scratch; /* one EVENTS frame */
     uint64_t now_ms;       /* of the last call */
 
@@ -248,7 +251,7 @@ void replication_want_partitions(struct replication *r,
 void replication_want_choose_all(struct replication *r, uint64_t now_ms);
 
 /* Events of the origin have come; whether they are taken, the log will say.
- * False: another peer is asked for them by now. */
+ * False: another peer is asked for them by now, or will be. */
 bool replication_want_came(struct replication *r,
                            const struct replication_peer *peer,
                            uint64_t origin);
@@ -327,6 +330,19 @@ struct replication_peer *replication_source_best(
     uint64_t origin,
     struct replication_peer *not_this);
 
+/* Whether the peer may have deleted values that follow what we have of the
+ * origin, or have them without their versions. */
+bool replication_source_doubtful(const struct replication *r,
+                                 const struct replication_peer *peer,
+                                 uint64_t origin);
+
+/* A peer that keeps values and has what follows; NULL: there is none. */
+struct replication_peer *replication_source_keeper(const struct replication *r,
+                                                   uint64_t origin);
+
+/* Whether no linked peer keeps values, while an absent member may. */
+bool replication_source_awaited(const struct replication *r);
+
 /* replication_stream.c: what a peer wants of us. */
 
 /* The peer has so much, from wherever. */
@@ -372,12 +388,18 @@ static inline bool replication_record_add(const struct replication_peer *peer,
 {
     bool replaced = r->stand_in.len > 0 && !peer->blanks;
     struct bytes bytes = replaced ? r->stand_in : r->bytes;
-    uint8_t *room = peer_events_add(writer, bytes.len);
+    bool shorter = r->remove_version != NULL && !peer->latest && !replaced;
+    uint8_t *room;
 
+    bytes.len -= shorter ? sizeof(uint64_t) : 0;
+    room = peer_events_add(writer, bytes.len);
     if (room == NULL) {
         return false;
     }
     memcpy(room, bytes.data, bytes.len);
+    if (shorter) {
+        r->remove_version(room, bytes.len);
+    }
     if (r->remove_end != NULL && !peer->ends && !replaced) {
         r->remove_end(room, bytes.len);
     }

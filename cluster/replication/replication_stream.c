@@ -65,21 +65,6 @@ static bool send_gap(struct replication_peer *peer,
     return true;
 }
 
-/* The record's predecessor was neither sent nor is it here: it was trimmed, is
- * damaged, or never came. */
-static bool bridge(struct stream_walk *w,
-                   const struct replication_record *record)
-{
-    if (!flush(w)) {
-        return false;
-    }
-    if (send_gap(w->peer, record->origin, record->predecessor)) {
-        return true;
-    }
-    w->stopped = true;
-    return false;
-}
-
 /* Events that need copies follow what the walk has passed. Those that need none
  * have no order across nodes but that of time. */
 static void write_after(struct stream_walk *w, uint64_t origin)
@@ -123,6 +108,50 @@ static bool add(struct stream_walk *w, const struct replication_record *record)
     }
     (void)vector_set(&w->peer->sent, record->origin, record->sequence);
     return true;
+}
+
+/* Add it to the frame, or to the next one. False: the link has no room. */
+static bool put(struct stream_walk *w, const struct replication_record *record)
+{
+    if (w->writing && w->origin != record->origin && !flush(w)) {
+        return false;
+    }
+    if (!add(w, record) && (!flush(w) || !add(w, record))) {
+        w->stopped = true;
+        return false;
+    }
+    return true;
+}
+
+/* The record's predecessor was neither sent nor is it here: it was trimmed, is
+ * damaged, or never came. A GAP costs the peer a transaction, and the base has
+ * a hole before nearly every record. */
+static bool bridge(struct stream_walk *w,
+                   const struct replication_record *record)
+{
+    const struct replication_options *o = &w->replication->options;
+    uint8_t room[REPLICATION_STAND_IN_BYTES_MAX];
+    struct replication_record hole = {
+        .place = record->place,
+        .origin = record->origin,
+        .sequence = record->predecessor,
+        .predecessor = vector_get(&w->peer->sent, record->origin),
+        .gone = true};
+
+    if (record->base) {
+        hole.bytes = o->stand_in(o->context, record, hole.predecessor, room);
+    }
+    if (hole.bytes.len > 0) {
+        return put(w, &hole);
+    }
+    if (!flush(w)) {
+        return false;
+    }
+    if (send_gap(w->peer, record->origin, record->predecessor)) {
+        return true;
+    }
+    w->stopped = true;
+    return false;
 }
 
 struct event_search {
@@ -208,12 +237,8 @@ static bool visit(void *context, const struct replication_record *record)
             !bridge(w, record)) {
             return false;
         }
-        if (w->writing && w->origin != record->origin && !flush(w)) {
-            return false;
-        }
         look_for_fork(w, record, vector_get(sent, record->origin));
-        if (!add(w, record) && (!flush(w) || !add(w, record))) {
-            w->stopped = true;
+        if (!put(w, record)) {
             return false;
         }
     }

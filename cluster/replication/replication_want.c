@@ -282,13 +282,40 @@ void replication_want_close(struct replication *r,
     r->want_count = kept;
 }
 
+/* Ask a peer that keeps values instead of one that may have deleted some, or
+ * wait for one. False: neither is needed or possible. */
+static bool avoid(struct replication *r, struct replication_want *want)
+{
+    struct replication_peer *peer = want->peer;
+    struct replication_peer *keeper;
+
+    if (peer->latest || !replication_source_doubtful(r, peer, want->origin)) {
+        return false;
+    }
+    keeper = replication_source_keeper(r, want->origin);
+    if (keeper != NULL) {
+        ask(r, r->now_ms, want->origin, keeper);
+        want->keep_to = vector_get(&keeper->have, want->origin);
+        return true;
+    }
+    if (!replication_source_awaited(r)) {
+        return false;
+    }
+    if (!peer->distrusted) {
+        peer->distrusted = true;
+        r->options.distrusted(r->options.context, peer->node);
+    }
+    pause(want, r->now_ms);
+    return true;
+}
+
 bool replication_want_came(struct replication *r,
                            const struct replication_peer *peer,
                            uint64_t origin)
 {
     struct replication_want *want = find(r, origin);
 
-    if (want != NULL && want->peer != peer) {
+    if (want != NULL && (want->peer != peer || avoid(r, want))) {
         return false;
     }
     if (want != NULL) {
@@ -362,7 +389,7 @@ void replication_want_gap(struct replication *r,
     }
     replication_source_note(
         r, now_ms, peer, &(struct peer_gap){told->origin, told->from, to});
-    if (want == NULL || want->peer != peer) {
+    if (want == NULL || want->peer != peer || avoid(r, want)) {
         return; /* who is asked now will say what it has */
     }
     other = replication_source_whole(r, told->origin, from, peer);

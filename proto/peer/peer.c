@@ -59,6 +59,7 @@ static bool unpack_hello(const void *from, struct peer_frame *ret)
     hello->run = message->run;
     hello->wall_ms = message->wall_ms;
     hello->features = message->features;
+    hello->floor = message->floor;
     hello->url_count = message->n_urls;
     for (size_t i = 0; i < message->n_urls; i++) {
         if (!read_text(message->urls[i], PEER_URL_BYTES_MAX, &hello->urls[i])) {

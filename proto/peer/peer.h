@@ -100,6 +100,7 @@ struct peer_hello {
     uint64_t run;  /* random, new at each start */
     uint64_t wall_ms;
     uint64_t features; /* the bits defined above */
+    uint64_t floor;    /* of `have`; 0 from a release before 0.15.0 */
     struct bytes name; /* UTF-8, for people; may be empty */
     size_t url_count;  /* where clients reach it */
     struct bytes urls[PEER_URLS_MAX];

@@ -77,6 +77,7 @@ static void pack_hello(const struct peer_frame *frame, struct buffer *out)
     message.run = hello->run;
     message.wall_ms = hello->wall_ms;
     message.features = hello->features;
+    message.floor = hello->floor;
     message.name = field_of(hello->name, PEER_NAME_BYTES_MAX);
     message.n_urls = hello->url_count;
     message.urls = urls;

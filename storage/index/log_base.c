@@ -69,6 +69,33 @@ uint64_t log_base_seek(const struct log_base *b, uint64_t sequence)
            2;
 }
 
+static struct log_base_entry entry_at(const struct log_base *b, size_t at)
+{
+    return at < b->count ? (struct log_base_entry){b->entries[at].sequence,
+                                                   b->entries[at].place / 2}
+                         : (struct log_base_entry){0};
+}
+
+struct log_base_entry log_base_next(const struct log_base *b, uint64_t sequence)
+{
+    size_t at = RANK_OF(b->entries, b->count, sequence, sequence + 1);
+
+    while (at < b->count && (b->entries[at].place & REMOVED) != 0) {
+        at++;
+    }
+    return entry_at(b, at);
+}
+
+void log_base_around(const struct log_base *b,
+                     uint64_t place,
+                     struct log_base_entry ret[2])
+{
+    size_t at = RANK_OF(b->entries, b->count, place, (place + 1) * 2);
+
+    ret[0] = entry_at(b, at > 0 ? at - 1 : b->count);
+    ret[1] = entry_at(b, at);
+}
+
 uint64_t log_base_sequence(const struct log_base *b, uint64_t place)
 {
     size_t at = RANK_OF(b->entries, b->count, place, (place + 1) * 2);

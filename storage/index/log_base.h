@@ -33,6 +33,16 @@ void log_base_remove(struct log_base *b, uint64_t sequence);
  * the first that is; UINT64_MAX: there is none. */
 uint64_t log_base_seek(const struct log_base *b, uint64_t sequence);
 
+/* The first record beyond `sequence` that has not left; zeroed: none. */
+struct log_base_entry log_base_next(const struct log_base *b,
+                                    uint64_t sequence);
+
+/* The last entry at or before `place`, and the first behind it; zeroed: there
+ * is none. Their records may have left. */
+void log_base_around(const struct log_base *b,
+                     uint64_t place,
+                     struct log_base_entry ret[2]);
+
 /* The highest sequence at or before `place`; 0: none. */
 uint64_t log_base_sequence(const struct log_base *b, uint64_t place);
 

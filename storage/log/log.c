@@ -93,6 +93,11 @@ static int stat_events(struct log *log, MDB_cursor *cursor, void *context)
     }
     stat->window_bytes = log_grow_window(log, mdb_cursor_txn(cursor));
     stat->first_place = error == 0 ? w.place : 0;
+    if (error == 0 && w.place < log->base_end) {
+        w.place = log->base_end;
+        error = log_read_first(&w);
+    }
+    stat->head_place = error == 0 ? w.place : 0;
     return error;
 }
 
@@ -123,5 +128,8 @@ void log_stat(struct log *log, struct log_stat *ret)
 
     (void)log_read_events(log, stat_events, &stat);
     stat_known(log, &stat);
+    if (stat.head_place == 0) {
+        stat.head_place = stat.last_place + 1;
+    }
     *ret = stat;
 }

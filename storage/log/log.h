@@ -32,13 +32,16 @@
  * has LOG_FORMAT_ENGINE only while it lists a partition of an engine, so that a
  * node without sources can go back to an earlier release. For the same reason
  * it has LOG_FORMAT_JOURNAL only from its first append until it is closed,
- * LOG_FORMAT_BLANK only from its first blank record, and LOG_FORMAT_END only
- * from its first record that ends a stream. */
+ * LOG_FORMAT_BLANK only from its first blank record, LOG_FORMAT_END only from
+ * its first record that ends a stream, and LOG_FORMAT_LATEST only from its
+ * first namespace with `keep = latest` or record with a version. These three
+ * are permanent, and each allows the records of those before it. */
 #define LOG_FORMAT_VERSION 2
 #define LOG_FORMAT_ENGINE 3
 #define LOG_FORMAT_JOURNAL 4
 #define LOG_FORMAT_BLANK 5
 #define LOG_FORMAT_END 6
+#define LOG_FORMAT_LATEST 7
 #define LOG_FORMAT_OLDEST 1
 
 #define LOG_PAGE_BYTES_MAX (256 * 1024)
@@ -119,6 +122,7 @@ struct log_stat {
     uint64_t last_sequence; /* highest of `origin` ever, also if trimmed */
     uint64_t reserved;      /* see log_reserve() */
     uint64_t first_place;   /* 0: empty */
+    uint64_t head_place;    /* the first behind the base, or last_place + 1 */
     uint64_t last_place;    /* highest ever used, also if trimmed */
     uint64_t event_count;
     uint64_t record_bytes;

@@ -25,8 +25,7 @@ struct batch_size {
     uint64_t record_bytes;
     uint64_t pages; /* new ones in LMDB, at most; without COPIED_PAGES */
     bool too_large;
-    uint8_t blank; /* not 0: one is blank */
-    bool end;      /* one ends a stream */
+    unsigned format; /* the permanent one that they need */
 };
 
 static struct batch_size measure(const struct log *log,
@@ -39,11 +38,15 @@ static struct batch_size measure(const struct log *log,
     uint64_t leaves;
 
     for (size_t n = 0; n < count; n++) {
-        uint64_t len = record_len(events[n]);
+        const struct event *e = events[n];
+        uint64_t len = record_len(e);
 
         size.record_bytes += len;
-        size.blank |= events[n]->blank;
-        size.end |= events[n]->end;
+        if ((e->time_ms | e->end | e->blank) != 0) {
+            size.format = (unsigned)larger(
+                size.format,
+                log_format_for(e->sequence, e->time_ms, e->end, e->blank));
+        }
         if (NODE_HEAD_BYTES + len <= half) {
             leaf_bytes += NODE_HEAD_BYTES + len;
         } else {
@@ -157,10 +160,9 @@ static int store(struct log *log,
     int error = MDB_MAP_FULL;
 
     /* Only a transaction changes the format. */
-    log->format.blank |= size.blank != 0;
-    log->format.end |= size.end;
-    if (has_room && log->format.journal && !f->moves && size.blank == 0 &&
-        (!size.end || log->format.end_stored)) {
+    log_raise_format(log, size.format);
+    if (has_room && log->format.journal && !f->moves &&
+        log->format.raised == log->format.raised_stored) {
         error = log_journal_write(log, f->events, f->count, size.record_bytes);
         log->journaling.pages += error == 0 ? size.pages : 0;
     } else if (has_room) {

@@ -150,7 +150,7 @@ int log_flush(struct log *log, const struct log_flush *f)
     log->journaling.pages = 0;
     log->journaling.node_place = 0;
     log->format.engine = r.engine;
-    log->format.end_stored = log->format.end;
+    log->format.raised_stored = log->format.raised;
     log->taken.saved = true;
     return 0;
 }

@@ -6,6 +6,7 @@
 #include "storage/hold.h"
 #include "storage/index/index_latest.h"
 #include "storage/log/log_state.h"
+#include "storage/log/log_txn.h"
 
 #include <endian.h>
 #include <stdlib.h>
@@ -27,28 +28,6 @@
 
 #define VECTOR_ENTRY_BYTES (2 * sizeof(uint64_t))
 
-static MDB_val text_val(const char *text)
-{
-    return (MDB_val){.mv_size = strlen(text),
-                     .mv_data = (void *)(uintptr_t)text};
-}
-
-static int put_bytes(struct log *log,
-                     MDB_txn *txn,
-                     const char *name,
-                     const void *data,
-                     size_t len)
-{
-    MDB_val key = text_val(name);
-    MDB_val value = {.mv_size = len};
-    int error = mdb_put(txn, log->meta, &key, &value, MDB_RESERVE);
-
-    if (error == 0) {
-        memcpy(value.mv_data, data, len);
-    }
-    return error;
-}
-
 static int put_u64(struct log *log,
                    MDB_txn *txn,
                    const char *name,
@@ -56,23 +35,7 @@ static int put_u64(struct log *log,
 {
     uint64_t little = htole64(value);
 
-    return put_bytes(log, txn, name, &little, sizeof(little));
-}
-
-/* The value of `name`; false when it is absent. */
-static bool get_bytes(struct log *log,
-                      MDB_txn *txn,
-                      const char *name,
-                      struct bytes *ret)
-{
-    MDB_val key = text_val(name);
-    MDB_val value;
-
-    if (mdb_get(txn, log->meta, &key, &value) != 0) {
-        return false;
-    }
-    *ret = bytes_of(value.mv_data, value.mv_size);
-    return true;
+    return log_txn_put_key(txn, log->meta, name, &little, sizeof(little));
 }
 
 static bool get_u64(struct log *log,
@@ -82,8 +45,8 @@ static bool get_u64(struct log *log,
 {
     struct bytes value;
 
-    return get_bytes(log, txn, name, &value) && value.len == sizeof(*ret) &&
-           bytes_take_u64(&value, ret);
+    return log_txn_get_key(txn, log->meta, name, &value) &&
+           value.len == sizeof(*ret) && bytes_take_u64(&value, ret);
 }
 
 static int put_entries(struct log *log,
@@ -99,7 +62,8 @@ static int put_entries(struct log *log,
         little[2 * n] = htole64(entries[n].origin);
         little[2 * n + 1] = htole64(entries[n].sequence);
     }
-    error = put_bytes(log, txn, name, little, count * VECTOR_ENTRY_BYTES);
+    error = log_txn_put_key(
+        txn, log->meta, name, little, count * VECTOR_ENTRY_BYTES);
     free(little);
     return error;
 }
@@ -115,7 +79,7 @@ static bool load_vector(struct log *log, MDB_txn *txn)
     struct vector_entry e;
     struct bytes value;
 
-    if (!get_bytes(log, txn, KEY_VECTOR, &value) ||
+    if (!log_txn_get_key(txn, log->meta, KEY_VECTOR, &value) ||
         value.len % VECTOR_ENTRY_BYTES != 0) {
         return false;
     }
@@ -131,7 +95,7 @@ static bool load_pruned(struct log *log, MDB_txn *txn)
     struct vector_entry last;
     struct bytes value;
 
-    if (!get_bytes(log, txn, KEY_PRUNED, &value)) {
+    if (!log_txn_get_key(txn, log->meta, KEY_PRUNED, &value)) {
         return true;
     }
     while (take_entry(&value, &last)) {
@@ -159,7 +123,7 @@ static bool load_forked(struct log *log, MDB_txn *txn)
     struct vector_entry e;
     struct bytes value;
 
-    if (!get_bytes(log, txn, KEY_FORKED, &value)) {
+    if (!log_txn_get_key(txn, log->meta, KEY_FORKED, &value)) {
         return true;
     }
     while (take_entry(&value, &e)) {
@@ -187,7 +151,7 @@ static bool load_visible(struct log *log, MDB_txn *txn)
     struct vector_entry e;
     struct bytes value;
 
-    if (!get_bytes(log, txn, KEY_SHOWN, &value)) {
+    if (!log_txn_get_key(txn, log->meta, KEY_SHOWN, &value)) {
         return true;
     }
     log->visible.all = false;
@@ -203,7 +167,7 @@ static bool load_taken(struct log *log, MDB_txn *txn)
     struct log_taken_mark mark;
     struct bytes value;
 
-    if (!get_bytes(log, txn, KEY_TAKEN, &value)) {
+    if (!log_txn_get_key(txn, log->meta, KEY_TAKEN, &value)) {
         return true;
     }
     while (bytes_take_u64(&value, &mark.place) &&
@@ -260,17 +224,18 @@ bool log_meta_format(struct log *log,
     if (!get_u64(log, txn, KEY_FORMAT, ret)) {
         return false;
     }
-    log->format.blank |= *ret == LOG_FORMAT_BLANK;
-    log->format.end |= *ret == LOG_FORMAT_END;
-    if ((*ret == LOG_FORMAT_BLANK || *ret == LOG_FORMAT_END) &&
-        (!get_u64(log, txn, KEY_BASE_FORMAT, ret) ||
-         *ret >= LOG_FORMAT_BLANK)) {
-        return false;
+    if (*ret >= LOG_FORMAT_BLANK && *ret <= LOG_FORMAT_LATEST) {
+        log->format.raised_stored = (unsigned)*ret;
+        log_raise_format(log, log->format.raised_stored);
+        if (!get_u64(log, txn, KEY_BASE_FORMAT, ret) ||
+            *ret >= LOG_FORMAT_BLANK) {
+            return false;
+        }
     }
     if (*ret != LOG_FORMAT_JOURNAL) {
         return *ret >= LOG_FORMAT_OLDEST;
     }
-    return get_bytes(log, txn, KEY_JOURNAL, &value) &&
+    return log_txn_get_key(txn, log->meta, KEY_JOURNAL, &value) &&
            bytes_take_u64(&value, &ret_journal->generation) &&
            bytes_take_u64(&value, &ret_journal->place) &&
            bytes_take_u64(&value, &ret_journal->bytes) &&
@@ -294,12 +259,11 @@ int log_meta_load(struct log *log, MDB_txn *txn, struct why *why)
                        "changed",
                        log->dir,
                        (unsigned long long)format,
-                       LOG_FORMAT_END);
+                       LOG_FORMAT_LATEST);
     }
     log->format.opened = (unsigned)format;
     log->format.engine = format == LOG_FORMAT_ENGINE;
     log->format.journal = log->journal.start.place > 0;
-    log->format.end_stored = log->format.end;
     if (!load_identity(log, txn) ||
         !get_u64(log, txn, KEY_PLACE, &log->last_place) ||
         !load_vector(log, txn) || !load_pruned(log, txn) ||
@@ -341,7 +305,7 @@ static int save_journal(struct log *log,
                                htole64(start->bytes),
                                htole64(format)};
 
-    return put_bytes(log, txn, KEY_JOURNAL, little, sizeof(little));
+    return log_txn_put_key(txn, log->meta, KEY_JOURNAL, little, sizeof(little));
 }
 
 int log_meta_save_format(struct log *log,
@@ -350,29 +314,24 @@ int log_meta_save_format(struct log *log,
                          const struct journal_start *journal)
 {
     uint64_t format = engine ? LOG_FORMAT_ENGINE : LOG_FORMAT_VERSION;
-    bool raised = log->format.blank || log->format.end;
-    MDB_val key = text_val(KEY_JOURNAL);
+    unsigned raised = log->format.raised;
+    MDB_val key = log_txn_key(KEY_JOURNAL);
     int error = journal != NULL ? save_journal(log, txn, format, journal)
                                 : mdb_del(txn, log->meta, &key, NULL);
 
     if (error == 0 || error == MDB_NOTFOUND) {
         error = put_u64(log,
                         txn,
-                        raised ? KEY_BASE_FORMAT : KEY_FORMAT,
+                        raised > 0 ? KEY_BASE_FORMAT : KEY_FORMAT,
                         journal != NULL ? LOG_FORMAT_JOURNAL : format);
     }
-    return error == 0 && raised
-               ? put_u64(log,
-                         txn,
-                         KEY_FORMAT,
-                         log->format.end ? LOG_FORMAT_END : LOG_FORMAT_BLANK)
-               : error;
+    return error == 0 && raised > 0 ? put_u64(log, txn, KEY_FORMAT, raised)
+                                    : error;
 }
 
-int log_meta_allow(struct log *log, MDB_txn *txn, bool blank, bool end)
+int log_meta_allow(struct log *log, MDB_txn *txn, unsigned format)
 {
-    log->format.blank |= blank;
-    log->format.end |= end;
+    log_raise_format(log, format);
     return log_meta_save_format(log,
                                 txn,
                                 log->format.engine,
@@ -426,7 +385,9 @@ static int save(struct log *log, MDB_txn *txn, const struct vector_entry *skip)
 
 int log_meta_save_base(struct log *log, MDB_txn *txn, uint64_t end)
 {
-    return put_u64(log, txn, KEY_BASE_END, end);
+    int error = log_meta_allow(log, txn, LOG_FORMAT_LATEST);
+
+    return error != 0 ? error : put_u64(log, txn, KEY_BASE_END, end);
 }
 
 int log_meta_save(struct log *log, MDB_txn *txn)
@@ -470,7 +431,7 @@ int log_meta_save_origins(struct log *log,
 int log_meta_save_visible(struct log *log, MDB_txn *txn)
 {
     const struct vector *visible = &log->visible.vector;
-    MDB_val key = text_val(KEY_SHOWN);
+    MDB_val key = log_txn_key(KEY_SHOWN);
     struct vector nodes;
     int error;
 
@@ -502,7 +463,7 @@ int log_meta_create(struct log *log, MDB_txn *txn, uint64_t new_origin)
 
 int log_meta_rename(struct log *log, MDB_txn *txn, uint64_t new_origin)
 {
-    MDB_val key = text_val(KEY_RESERVED);
+    MDB_val key = log_txn_key(KEY_RESERVED);
     int error = mdb_del(txn, log->meta, &key, NULL);
 
     check(event_origin_node(new_origin) == new_origin && new_origin != 0);

@@ -29,9 +29,11 @@ struct log_formats {
     unsigned opened; /* the format that log_open() found */
     bool engine;     /* LOG_FORMAT_ENGINE is on disk */
     bool journal;    /* LOG_FORMAT_JOURNAL is */
-    bool blank;      /* LOG_FORMAT_BLANK is, or is to be written */
-    bool end;        /* the same for LOG_FORMAT_END, which allows blanks too */
-    bool end_stored; /* it is on disk, so the journal may have such records */
+
+    /* The permanent format, from LOG_FORMAT_BLANK on; 0: none. The journal
+     * takes no batch until it is stored. */
+    unsigned raised;
+    unsigned raised_stored;
 };
 
 /* The journal's file, and what its records need in LMDB (log_journal.c). */

@@ -175,6 +175,21 @@ void log_seek_vector(struct log *log, struct vector *ret)
     log_pruned_floor(&log->pruned, ret);
 }
 
+void log_seek_base(struct log *log, struct vector *ret)
+{
+    HOLD(&log->known_lock);
+
+    ret->count = 0;
+    for (size_t i = 0; i < log->origin_count; i++) {
+        const struct log_origin *o = &log->origins[i];
+
+        if (o->base.count > 0) {
+            (void)vector_raise(
+                ret, o->origin, log_base_sequence(&o->base, log->base_end));
+        }
+    }
+}
+
 /* With the lock held. */
 static bool knows_node(const struct log *log, uint64_t node)
 {

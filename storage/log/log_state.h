@@ -14,6 +14,29 @@ static inline void log_residue_note(struct log *log, uint64_t place)
     log->residue.from = place < log->residue.from ? place : log->residue.from;
 }
 
+/* The next transaction that saves the format writes at least this one. */
+static inline void log_raise_format(struct log *log, unsigned format)
+{
+    if (format > log->format.raised) {
+        log->format.raised = format;
+    }
+}
+
+/* The permanent format that an event needs; 0: none. */
+static inline unsigned log_format_for(uint64_t sequence,
+                                      uint64_t time_ms,
+                                      bool end,
+                                      uint8_t blank)
+{
+    if (time_ms > 0 && !event_is_engine(sequence)) {
+        return LOG_FORMAT_LATEST;
+    }
+    if (end) {
+        return LOG_FORMAT_END;
+    }
+    return blank != EVENT_NOT_BLANK ? LOG_FORMAT_BLANK : 0;
+}
+
 /* The directory (log_directory.c). */
 
 /* The path of the file `name` in it, which the caller frees. */
@@ -146,9 +169,9 @@ int log_meta_save_format(struct log *log,
                          bool engine,
                          const struct journal_start *journal);
 
-/* Raise the format, in a transaction of log_flush_begin() that writes a blank
- * record, or one that ends a stream. */
-int log_meta_allow(struct log *log, MDB_txn *txn, bool blank, bool end);
+/* Raise the permanent format to at least this one, in a transaction of
+ * log_flush_begin(). */
+int log_meta_allow(struct log *log, MDB_txn *txn, unsigned format);
 
 /* Read the format and, of LOG_FORMAT_JOURNAL, where the journal starts; the
  * number is then that of the format without it. False: damaged. */

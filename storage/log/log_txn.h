@@ -4,6 +4,8 @@
 #ifndef STORAGE_LOG_LOG_TXN_H
 #define STORAGE_LOG_LOG_TXN_H
 
+#include "base/bytes.h"
+
 #include <lmdb.h>
 #include <stdint.h>
 #include <string.h>
@@ -67,6 +69,43 @@ static inline int log_txn_end(MDB_txn *txn, int error)
         return error;
     }
     return mdb_txn_commit(txn);
+}
+
+/* For a database whose keys are text. */
+
+static inline MDB_val log_txn_key(const char *name)
+{
+    return (MDB_val){.mv_size = strlen(name),
+                     .mv_data = (void *)(uintptr_t)name};
+}
+
+static inline int log_txn_put_key(
+    MDB_txn *txn, MDB_dbi dbi, const char *name, const void *data, size_t len)
+{
+    MDB_val key = log_txn_key(name);
+    MDB_val value = {.mv_size = len};
+    int error = mdb_put(txn, dbi, &key, &value, MDB_RESERVE);
+
+    if (error == 0) {
+        memcpy(value.mv_data, data, len);
+    }
+    return error;
+}
+
+/* False: it is absent. */
+static inline bool log_txn_get_key(MDB_txn *txn,
+                                   MDB_dbi dbi,
+                                   const char *name,
+                                   struct bytes *ret)
+{
+    MDB_val key = log_txn_key(name);
+    MDB_val value;
+
+    if (mdb_get(txn, dbi, &key, &value) != 0) {
+        return false;
+    }
+    *ret = bytes_of(value.mv_data, value.mv_size);
+    return true;
 }
 
 #endif

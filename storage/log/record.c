@@ -188,13 +188,24 @@ struct bytes record_encode_stand_in(const struct record *record,
     return bytes_of(out, record_len(&event));
 }
 
-void record_remove_end(uint8_t *record, size_t len)
+static void remove_flag(uint8_t *record, size_t len, unsigned flag)
 {
     size_t body_len = len - RECORD_CHECKSUM_BYTES;
 
     check(len > RECORD_OVERHEAD_BYTES);
-    record[RECORD_FLAGS_OFFSET] &= (uint8_t)~RECORD_FLAG_END;
+    record[RECORD_FLAGS_OFFSET] &= (uint8_t)~flag;
     (void)put_u64(record + body_len, hash_checksum(bytes_of(record, body_len)));
+}
+
+void record_remove_end(uint8_t *record, size_t len)
+{
+    remove_flag(record, len, RECORD_FLAG_END);
+}
+
+/* The checksum takes the version's place. */
+void record_remove_version(uint8_t *record, size_t len)
+{
+    remove_flag(record, len, RECORD_FLAG_TIME);
 }
 
 /* Split the checksum off the end and compare it; `body` is what is before. */

@@ -85,6 +85,15 @@ struct bytes record_encode_stand_in(const struct record *record,
  * 6 can read it. */
 void record_remove_end(uint8_t *record, size_t len);
 
+/* Make a record without a version, for releases before log format 7, from all
+ * but the last 8 bytes of an intact one that has it. */
+void record_remove_version(uint8_t *record, size_t len);
+
+static inline bool record_has_version(const struct record *record)
+{
+    return record->time_ms > 0 && !event_is_engine(record->sequence);
+}
+
 /* Write record_len() bytes. */
 void record_encode(const struct event *event, uint8_t *out);
 

@@ -158,7 +158,7 @@ static int copy_all(struct log *log, MDB_cursor *cursor, void *context)
     }
     error =
         error == 0 || error == MDB_NOTFOUND ? copy_meta(log, from, c) : error;
-    log->format.blank |= c->any_blank;
+    log_raise_format(log, c->any_blank ? LOG_FORMAT_BLANK : 0);
     if (error == 0 && with_journal) {
         error = log_flush_state(log, c->txn);
     } else if (error == 0 && (start.place != 0 || c->any_blank)) {

@@ -441,7 +441,7 @@ int log_evict(struct log *log, MDB_cursor *cursor, struct log_evict *e)
         log_thin_evicted(log, e->heavy.name_space, &e->last);
     }
     error = e->expired_until != 0
-                ? log_meta_allow(log, mdb_cursor_txn(cursor), true, false)
+                ? log_meta_allow(log, mdb_cursor_txn(cursor), LOG_FORMAT_BLANK)
                 : 0;
     error = error != 0 ? error : delete_places(cursor, buffer_view(&e->places));
     if (error != 0) {

@@ -173,6 +173,27 @@ static void add_ends(struct finding *f)
     }
 }
 
+bool log_hole_in_base(struct log *log,
+                      uint64_t origin,
+                      uint64_t sequence,
+                      uint64_t place)
+{
+    HOLD(&log->known_lock);
+    const struct log_origin *o = log_origin_find(log, origin);
+    struct log_base_entry around[2] = {{0}};
+
+    if (log->damage.count == 0) {
+        return false;
+    }
+    /* An entry beyond `sequence` was damaged since the log opened, or has left.
+     */
+    for (uint64_t at = place; o != NULL && at > 0;) {
+        log_base_around(&o->base, at - 1, around);
+        at = around[0].sequence > sequence ? around[0].place : 0;
+    }
+    return log_corrupt_between(log, around[0].place, place);
+}
+
 /* Begin a stretch at the next damaged place. 0: there is none. */
 static int begin(struct log *log, struct log_hole_walk *w, struct why *why)
 {

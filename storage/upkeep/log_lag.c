@@ -18,6 +18,16 @@ static bool lacks(struct log *log,
             log_partition_is_configured(log, e.origin));
 }
 
+/* The sequence before the origin's first record that is beyond `sequence`. */
+static uint64_t held_after(struct log *log, uint64_t origin, uint64_t sequence)
+{
+    HOLD(&log->known_lock);
+    const struct log_origin *o = log_origin_find(log, origin);
+    uint64_t value = o != NULL ? log_base_next(&o->base, sequence).sequence : 0;
+
+    return value > 0 ? value - 1 : larger(sequence, o != NULL ? o->low : 0);
+}
+
 /* A vector that covers all but what the copy lacks and the log still holds.
  * False: there is no such event. */
 static bool find_after(struct log *log,
@@ -35,8 +45,7 @@ static bool find_after(struct log *log,
         if (!lacks(log, have, e)) {
             continue;
         }
-        from =
-            larger(vector_get(have, e.origin), log_origin_low(log, e.origin));
+        from = held_after(log, e.origin, vector_get(have, e.origin));
         if (from < e.sequence) {
             any |= vector_set(ret, e.origin, from);
         }

@@ -170,6 +170,7 @@ static int delete_step(struct log *log,
         const struct record record = record_of(s->events[n]);
 
         log_table_remove(log, s->events[n]->place, &record);
+        log_origin_base(log, record.origin, record.sequence, 0);
     }
     return 0;
 }
@@ -196,7 +197,7 @@ static int delete_early(struct log *log,
     return rc;
 }
 
-/* Those whose last record was before `place`. */
+/* Those whose last record was before `place`. Only the walk passes the base. */
 static size_t forget(struct log *log,
                      const struct vector *retired,
                      uint64_t place)
@@ -205,10 +206,12 @@ static size_t forget(struct log *log,
     size_t count = 0;
 
     for (size_t n = 0; n < retired->count; n++) {
-        if (retired->entries[n].sequence < place) {
-            log_thin_forget(log, retired->entries[n].origin);
-            log_origin_remove(log,
-                              log_origin_find(log, retired->entries[n].origin));
+        struct log_origin *o = log_origin_find(log, retired->entries[n].origin);
+
+        if (retired->entries[n].sequence < place &&
+            (o->base.count == 0 || log->retire_place >= log->base_end)) {
+            log_thin_forget(log, o->origin);
+            log_origin_remove(log, o);
             count++;
         }
     }
@@ -239,11 +242,8 @@ int log_partition_retire(struct log *log,
         }
     }
     log_stat(log, &stat);
-    ret->forgotten = forget(
-        log,
-        &retired,
-        larger(log->retire_place,
-               stat.first_place == 0 ? stat.last_place + 1 : stat.first_place));
+    ret->forgotten =
+        forget(log, &retired, larger(log->retire_place, stat.head_place));
     ret->more = log->retire_place > 0 && ret->forgotten < retired.count;
     log->retire_place = ret->more ? log->retire_place : 0;
     error = ret->forgotten > 0 ? log_flush_origins(log, NULL) : 0;

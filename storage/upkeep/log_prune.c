@@ -110,9 +110,7 @@ int log_prune(struct log *log,
         return 0;
     }
     log_stat(log, &stat);
-    p.first_place =
-        stat.first_place == 0 ? stat.last_place + 1 : stat.first_place;
-    p.first_place = larger(p.first_place, log->base_end);
+    p.first_place = stat.head_place;
     count = forget_all(&p);
     if (count == 0) {
         return 0;

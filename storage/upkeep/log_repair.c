@@ -151,11 +151,12 @@ static int mend(struct repairing *r,
 {
     MDB_val value = {.mv_size = record->whole.len,
                      .mv_data = (void *)(uintptr_t)record->whole.data};
-    bool blank = record->blank != EVENT_NOT_BLANK;
+    unsigned format = log_format_for(
+        record->sequence, record->time_ms, record->end, record->blank);
     int error = set_aside(r, place);
 
-    if (error == 0 && (blank || record->end)) {
-        error = log_meta_allow(r->log, r->txn, blank, record->end);
+    if (error == 0 && format > 0) {
+        error = log_meta_allow(r->log, r->txn, format);
     }
     if (error == 0) {
         error = log_txn_put(r->cursor, place, &value, 0);

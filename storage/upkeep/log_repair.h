@@ -43,6 +43,13 @@ int log_hole_find(struct log *log,
                   size_t *ret_count,
                   struct why *why);
 
+/* Whether a damaged record may be an event of `origin` after `sequence` that
+ * lies before `place`, which is in the base. Any thread. */
+bool log_hole_in_base(struct log *log,
+                      uint64_t origin,
+                      uint64_t sequence,
+                      uint64_t place);
+
 /* Put records into a hole, in one transaction, synced; or set aside what is not
  * needed any more (whole_place; `count` is 0). A record goes where a damaged
  * one of its length is that is most like it; those that are not whole, not

@@ -126,7 +126,7 @@ static int scrub(struct scrub_step *s, size_t blocks_max)
         return 0;
     }
     return log_txn_end(
-        txn, error ? error : log_meta_allow(s->log, txn, true, false));
+        txn, error ? error : log_meta_allow(s->log, txn, LOG_FORMAT_BLANK));
 }
 
 int log_scrub_step(struct log *log, struct log_scrub *pass, struct why *why)

@@ -575,7 +575,7 @@ static int append_end(struct log *log)
 static void end_twice(struct log *log)
 {
     append_five(log);
-    tap_check(!log->format.end);
+    tap_equal(log->format.raised, 0);
     fault_io_arm(&(struct fault){.error = ENOSPC, .stays = true});
     tap_equal(append_end(log), RC_NO_SPACE);
     fault_io_disarm();
@@ -604,7 +604,7 @@ TAP_CASE(the_first_end_mark_raises_the_format_before_the_journal_has_one)
             n == 0 ? copy_of(open_read_only(dir)) : fixture_open(dir);
         size_t ends = 0;
 
-        tap_check(log->format.end_stored);
+        tap_equal(log->format.raised_stored, LOG_FORMAT_END);
         expect_events(log, 5 * BATCH + 2, 0);
         tap_equal(log_read(log, 1, LOG_PAGE_BYTES_MAX, count_ends, &ends, NULL),
                   0);

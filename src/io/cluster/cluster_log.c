@@ -3,9 +3,16 @@
 #include "src/io/cluster/cluster_log.h"
 
 #include "src/io/log/peer_batch.h"
+#include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/logger_flood.h"
+#include "storage/index/index_latest.h"
+#include "storage/upkeep/log_latest.h"
 #include "storage/upkeep/log_partition.h"
+
+/* Peers that keep up get every update. It is well below the time for which a
+ * removal outlives its last announcement (hub_values_settled()). */
+#define RECENT_MS 2000
 
 static void store(void *context, const struct peer_events *events)
 {
@@ -95,6 +102,49 @@ static void outdated(void *context, uint64_t node)
                 (unsigned long long)node);
 }
 
+static void distrusted(void *context, uint64_t node)
+{
+    (void)context;
+    logger_line(LOGGER_CLUSTER_OUTDATED,
+                "node=%016llx reason=\"its release deletes values, so this "
+                "node does not catch up from it\" action=\"start the other "
+                "members, or forget them\"",
+                (unsigned long long)node);
+}
+
+static bool keeps_values(void *context)
+{
+    const struct cluster_log *l = context;
+
+    return log_inbox_is_behind(l->inbox) || index_latest_any(log_index(l->log));
+}
+
+static void base(void *context, struct vector *ret)
+{
+    const struct cluster_log *l = context;
+
+    log_seek_base(l->log, ret);
+}
+
+static struct bytes stand_in(void *context,
+                             const struct replication_record *record,
+                             uint64_t after,
+                             uint8_t room[REPLICATION_STAND_IN_BYTES_MAX])
+{
+    const struct cluster_log *l = context;
+    const struct event event = {.origin = record->origin,
+                                .sequence = record->predecessor,
+                                .predecessor = after,
+                                .channel = bytes_text(EVENT_GONE_ANY),
+                                .gone = true};
+
+    if (log_hole_in_base(l->log, record->origin, after, record->place)) {
+        return bytes_of(NULL, 0);
+    }
+    record_encode(&event, room);
+    return bytes_of(room, record_len(&event));
+}
+
 static void have(void *context, struct vector *ret)
 {
     const struct cluster_log *l = context;
@@ -128,26 +178,63 @@ static uint64_t seek(void *context, const struct vector *after)
 struct peer_visit {
     bool (*visit)(void *visitor, const struct replication_record *r);
     void *visitor;
+    struct log *log;
+    uint64_t old_place; /* later ones are recent; 0: the log has no values */
 };
+
+/* Another peer may have forgotten the removal that superseded such a value, and
+ * a new node would then keep it. A blank record counts as a removal. */
+static bool is_removed(const struct peer_visit *r,
+                       uint64_t place,
+                       const struct record *record)
+{
+    struct index *index = log_index(r->log);
+    uint64_t value_bytes = 0;
+
+    if (place > r->old_place || record->gone ||
+        record->blank != EVENT_NOT_BLANK ||
+        index_latest_role(index, record->channel, place) != INDEX_OUTDATED) {
+        return false;
+    }
+    (void)index_latest_usage(index, record->channel, &value_bytes);
+    return value_bytes == 0;
+}
 
 static bool give(uint64_t place, const struct record *record, void *context)
 {
     const struct peer_visit *r = context;
     uint8_t room[RECORD_BLANK_BYTES_MAX];
+    uint8_t blank[RECORD_BLANK_BYTES_MAX];
     struct replication_record given = {.place = place,
                                        .origin = record->origin,
                                        .sequence = record->sequence,
                                        .predecessor = record->predecessor,
                                        .gone = record->gone,
+                                       .base =
+                                           place < log_latest_base_end(r->log),
                                        .bytes = record->whole};
+    bool removed = is_removed(r, place, record);
 
-    if (record->blank != EVENT_NOT_BLANK) {
+    if (removed) {
+        given.bytes = record_encode_blank(record, EVENT_BLANK_EXPIRED, blank);
+    }
+    if (removed || record->blank != EVENT_NOT_BLANK) {
         given.stand_in = record_encode_stand_in(record, room);
     }
     if (record->end) {
         given.remove_end = record_remove_end;
     }
+    if (record_has_version(record)) {
+        given.remove_version = record_remove_version;
+    }
     return r->visit(r->visitor, &given);
+}
+
+static uint64_t old_place(struct log *log)
+{
+    return index_latest_any(log_index(log))
+               ? log_window_taken_before(log, clock_now().wall_ms - RECENT_MS)
+               : 0;
 }
 
 static int read_log(void *context,
@@ -158,7 +245,7 @@ static int read_log(void *context,
                     void *visitor)
 {
     const struct cluster_log *l = context;
-    struct peer_visit r = {.visit = visit, .visitor = visitor};
+    struct peer_visit r = {visit, visitor, l->log, old_place(l->log)};
     struct why why;
     int rc = log_read(l->log,
                       from,
@@ -207,12 +294,16 @@ struct replication_options cluster_log_functions(struct cluster_log *l)
                                         .visible = visible,
                                         .seek = seek,
                                         .read = read_log,
+                                        .stand_in = stand_in,
+                                        .base = base,
+                                        .keeps_values = keeps_values,
                                         .store = store,
                                         .request = request,
                                         .skip = skip,
                                         .forked = forked,
                                         .wants_partition = wants_partition,
                                         .outdated = outdated,
+                                        .distrusted = distrusted,
                                         .holes = holes,
                                         .repair = repair};
 }

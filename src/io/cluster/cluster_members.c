@@ -7,6 +7,7 @@
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/logger_flood.h"
+#include "storage/index/index_latest.h"
 
 #include <stdlib.h>
 
@@ -42,6 +43,20 @@ static void tell_origins(const struct cluster_members *m)
     }
 }
 
+static bool keeps_values(const struct cluster_members *m)
+{
+    return log_inbox_is_behind(m->inbox) || index_latest_any(log_index(m->log));
+}
+
+static void tell_settled(const struct cluster_members *m, const struct hub *hub)
+{
+    struct vector settled;
+
+    hub_values_settled(hub, &settled);
+    m->inbox->removals_from = log_seek(m->log, &settled);
+    m->inbox->complete = hub_values_complete(hub);
+}
+
 void cluster_members_look(struct cluster_members *m, const struct hub *hub)
 {
     const struct membership *members = hub_membership(hub);
@@ -59,9 +74,12 @@ void cluster_members_look(struct cluster_members *m, const struct hub *hub)
         }
     }
     pthread_mutex_unlock(&m->lock);
+    tell_settled(m, hub);
     if (now_ms >= m->prune_due_ms) {
         m->prune_due_ms = now_ms + PRUNE_INTERVAL_MS;
-        prune(m, members);
+        if (!keeps_values(m) || hub_values_complete(hub)) {
+            prune(m, members);
+        }
         tell_origins(m);
     }
 }

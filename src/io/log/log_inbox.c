@@ -11,6 +11,9 @@
 
 #define GATHER_MS 5
 
+/* Of the catalog's keys in the registry. */
+#define CATALOG_KEYS "="
+
 void log_inbox_init(struct log_inbox *in)
 {
     pthread_condattr_t attributes;
@@ -29,6 +32,13 @@ void log_inbox_done(struct log_inbox *in)
     log_inbox_drop(&in->work);
     pthread_mutex_destroy(&in->mutex);
     pthread_cond_destroy(&in->wake);
+}
+
+void log_inbox_join(struct log_inbox *in, struct registry *registry)
+{
+    in->registry = registry;
+    in->edition = registry != NULL ? registry_edition(registry) : 0;
+    in->removals_from = 1;
 }
 
 void log_inbox_begin(struct log_work *work)
@@ -107,15 +117,30 @@ void log_inbox_prune(struct log_inbox *in, uint64_t *nodes, size_t count)
     unlock_and_wake(in);
 }
 
-void log_inbox_config(struct log_inbox *in, struct config_snapshot *config)
+void log_inbox_config(struct log_inbox *in,
+                      struct config_snapshot *config,
+                      uint64_t edition)
 {
     struct config_snapshot *unseen;
 
     pthread_mutex_lock(&in->mutex);
+    in->work.edition = edition;
+    if (config == NULL) {
+        pthread_mutex_unlock(&in->mutex);
+        return;
+    }
     unseen = in->work.config;
     in->work.config = config_snapshot_ref(config);
     unlock_and_wake(in);
     config_snapshot_unref(unseen);
+}
+
+bool log_inbox_is_behind(struct log_inbox *in)
+{
+    uint64_t edition = in->edition;
+
+    return in->registry != NULL &&
+           registry_changed(in->registry, CATALOG_KEYS, &edition);
 }
 
 void log_inbox_cluster(struct log_inbox *in, const struct log_cluster *cluster)
@@ -247,6 +272,7 @@ bool log_inbox_take(struct log_inbox *in,
         in->urgent = false;
         in->gather_until_ms = clock_now().mono_ms + GATHER_MS;
     }
+    ret->edition = w->edition;
     list_splice_back(&ret->batches, &w->batches);
     list_splice_back(&ret->mends, &w->mends);
     if (w->config != NULL) {

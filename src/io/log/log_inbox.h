@@ -16,6 +16,7 @@
 #include "base/container/list.h"
 #include "base/event/order.h"
 #include "base/event/vector.h"
+#include "cluster/shared/registry.h"
 #include "src/io/log/log_mend.h"
 #include "src/node/commit/batch.h"
 #include "src/node/config/config_snapshot.h"
@@ -38,6 +39,7 @@ struct log_work {
     struct config_snapshot *config; /* a reference; NULL: as before */
     uint64_t *nodes; /* see log_inbox_prune(); NULL: nothing to prune */
     size_t node_count;
+    uint64_t edition; /* see log_inbox_config() */
     bool cluster_changed;
     bool order_changed;
     struct order_state order; /* see commit_order() */
@@ -59,13 +61,22 @@ struct log_inbox {
     atomic_size_t mending;        /* mends that are not done */
     _Atomic uint64_t linked_from; /* see struct log_owed */
     _Atomic uint64_t any_from;
+    _Atomic uint64_t removals_from;
+    atomic_bool complete; /* see hub_values_complete() */
     atomic_size_t mended; /* records, ever */
+
+    struct registry *registry; /* NULL: no catalog comes from peers */
+    _Atomic uint64_t edition;  /* the last that the log thread has applied */
 
     uint64_t gather_until_ms; /* the taker's own */
 };
 
 void log_inbox_init(struct log_inbox *in);
 void log_inbox_done(struct log_inbox *in); /* frees what nobody took */
+
+/* Before the threads start, in a cluster. The log has the catalog of
+ * `registry`, which may be NULL. */
+void log_inbox_join(struct log_inbox *in, struct registry *registry);
 
 /* No work yet; and work that will not be done, freed. */
 void log_inbox_begin(struct log_work *work);
@@ -84,8 +95,15 @@ void log_inbox_mend(struct log_inbox *in, struct log_mend *mend);
  * log_prune(). Takes over `nodes`. */
 void log_inbox_prune(struct log_inbox *in, uint64_t *nodes, size_t count);
 
-/* Apply the retention of this snapshot, see log_window_change(). */
-void log_inbox_config(struct log_inbox *in, struct config_snapshot *config);
+/* Apply the retention of this snapshot, see log_window_change(); NULL: the last
+ * one still holds. It has the catalog as of this edition of the registry. */
+void log_inbox_config(struct log_inbox *in,
+                      struct config_snapshot *config,
+                      uint64_t edition);
+
+/* Whether the catalog has changes that the log has not applied. Events may then
+ * be values although the log takes them for ordinary ones. */
+bool log_inbox_is_behind(struct log_inbox *in);
 
 /* In place of what was said before. */
 void log_inbox_cluster(struct log_inbox *in, const struct log_cluster *cluster);

@@ -107,6 +107,11 @@ const struct erasure_table *log_scrubber_erasures(const struct log_scrubber *s)
     return s->erasures;
 }
 
+struct registry *log_scrubber_registry(const struct log_scrubber *s)
+{
+    return s->options.registry;
+}
+
 /* Without a later erasure, it has come as far as it has followed. */
 static void tell_progress(const struct log_scrubber *s)
 {
@@ -188,11 +193,13 @@ enum event_blank log_scrubber_judge(void *context,
 int log_scrubber_review(struct log_scrubber *s,
                         uint64_t linked_from,
                         uint64_t any_from,
+                        uint64_t removals_from,
                         struct why *why)
 {
     log_sinks_follow(&s->sinks, s->options.registry);
     s->owed.linked_from = linked_from;
-    s->owed.any_from = s->owed.removals_from = any_from;
+    s->owed.any_from = any_from;
+    s->owed.removals_from = removals_from;
     log_window_owe(s->options.log, &s->owed);
     return apply_floors(s, false, why);
 }

@@ -32,6 +32,8 @@ void log_scrubber_free(struct log_scrubber *s); /* accepts NULL */
 /* For the committer, which stores a covered event as a blank one. */
 const struct erasure_table *log_scrubber_erasures(const struct log_scrubber *s);
 
+struct registry *log_scrubber_registry(const struct log_scrubber *s);
+
 /* Take in new erasures and floors. Call it before each commit, and before the
  * windows change. */
 int log_scrubber_follow(struct log_scrubber *s, struct why *why);
@@ -53,6 +55,7 @@ enum event_blank log_scrubber_judge(void *context,
 int log_scrubber_review(struct log_scrubber *s,
                         uint64_t linked_from,
                         uint64_t any_from,
+                        uint64_t removals_from,
                         struct why *why);
 
 /* A repair is about to write records that may be erased. */

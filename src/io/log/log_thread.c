@@ -10,10 +10,10 @@
 #include "src/io/log/log_report.h"
 #include "src/io/log/log_scrubber.h"
 #include "src/io/log/log_sources.h"
+#include "src/io/log/log_trimmer.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/machine.h"
-#include "storage/upkeep/log_latest.h"
 
 #include <stdlib.h>
 #include <unistd.h>
@@ -22,7 +22,6 @@
 #define COMMITS_PER_TRIM 16
 /* Large batches trim sooner, or they would use up the file's spare room. */
 #define BYTES_PER_TRIM (LOG_BATCH_BYTES_MAX / 4)
-#define TRIM_EVENTS_MAX 4096
 
 struct log_thread {
     struct log_thread_options options;
@@ -40,14 +39,14 @@ struct log_thread {
     struct log_scrubber *own_scrubber; /* if the options have none */
     struct log_work work;              /* mends wait here for their turns */
     struct log_sources sources;
+    struct log_trimmer trimmer;
     uint64_t trimmed_ms;
     uint64_t trimmed_bytes; /* of the records that the last trim left */
-    uint64_t crowd_ms; /* what is older goes, for the room of its origins */
-    unsigned commits;  /* since the last trim */
-    size_t appended;   /* events, since then */
-    uint64_t round;    /* the last that replication was woken for */
-    bool refusing;     /* said so already */
-    bool journal_told; /* that it cannot be created */
+    unsigned commits;       /* since the last trim */
+    size_t appended;        /* events, since then */
+    uint64_t round;         /* the last that replication was woken for */
+    bool refusing;          /* said so already */
+    bool journal_told;      /* that it cannot be created */
 };
 
 /* Hand all that has come to the committer; with nothing there, and nothing left
@@ -115,13 +114,10 @@ static void note_result(struct log_thread *t, int rc, const struct why *why)
 /* A node that has caught up applies its floors before it serves readers. */
 static void follow_registry(struct log_thread *t, bool review)
 {
-    struct log_scrubber *s = t->options.scrubber;
     struct why why;
 
-    if (log_scrubber_follow(s, &why) != 0 ||
-        (review &&
-         log_scrubber_review(
-             s, t->inbox.linked_from, t->inbox.any_from, &why) != 0)) {
+    if (log_scrubber_follow(t->options.scrubber, &why) != 0 ||
+        (review && log_trimmer_review(&t->trimmer, &why) != 0)) {
         end_process(&why);
     }
 }
@@ -130,7 +126,9 @@ static void scrub(struct log_thread *t, bool busy)
 {
     struct why why;
 
-    if (log_scrubber_step(t->options.scrubber, busy, &why) != 0) {
+    if ((log_trimmer_is_unsure(&t->trimmer) &&
+         log_trimmer_review(&t->trimmer, &why) != 0) ||
+        log_scrubber_step(t->options.scrubber, busy, &why) != 0) {
         end_process(&why);
     }
 }
@@ -210,6 +208,8 @@ static void commit(struct log_thread *t, bool appends)
     log_report_lost_events(commit_take_lost(t->commit));
     deliver(t);
     if (t->work.shown != NULL) {
+        t->trimmer.joining = false;
+        t->trimmed_ms = 0; /* what was kept meanwhile goes in this turn */
         follow_registry(t, true);
         mailbox_post(t->work.shown, &(struct mail){.kind = MAIL_SHOWN}, 1);
     }
@@ -238,46 +238,14 @@ static void save_visible(struct log_thread *t)
     }
 }
 
-static void count_trimmed(struct log_thread *t,
-                          int count,
-                          const struct why *why)
-{
-    uint64_t kept = log_latest_kept(t->options.log);
-
-    if (count == RC_IO) {
-        end_process(why);
-    }
-    if (count > 0) {
-        metrics_add(t->options.metrics, log_trimmed, (uint64_t)count - kept);
-    }
-}
-
-/* Let go of what left the window: at least as much as was appended since, so
- * that a full window stays full and no more. */
 static void trim(struct log_thread *t)
 {
-    struct log *log = t->options.log;
-    uint64_t age_max_ms = t->options.age_max_ms;
-    uint64_t wall_ms = clock_now().wall_ms;
-    uint64_t older_than_ms =
-        age_max_ms == 0 || age_max_ms > wall_ms ? 0 : wall_ms - age_max_ms;
-    size_t rounds = 1 + t->appended / TRIM_EVENTS_MAX;
     struct why why = {{0}};
-    int count;
 
-    if (older_than_ms < t->crowd_ms) {
-        older_than_ms = t->crowd_ms;
-    }
     follow_registry(t, true);
-    if (log_window_expire(log, wall_ms, &why) != 0 ||
-        log_latest_expire(log, &why) != 0) {
+    if (log_trimmer_run(&t->trimmer, t->appended, t->refusing, &why) != 0) {
         end_process(&why);
     }
-    count_trimmed(t, log_latest_sweep(log, &why), &why);
-    do {
-        count = log_trim(log, older_than_ms, TRIM_EVENTS_MAX, &why);
-        count_trimmed(t, count, &why);
-    } while (count == TRIM_EVENTS_MAX && --rounds > 0);
     if (t->appended == 0) {
         save_visible(t);
     }
@@ -374,7 +342,7 @@ static void prune(struct log_thread *t)
     if (nodes.list == NULL) {
         return;
     }
-    count = log_crowd_prune(t->options.log, &nodes, &t->crowd_ms, &why);
+    count = log_crowd_prune(t->options.log, &nodes, &t->trimmer.crowd_ms, &why);
     if (count == RC_IO) {
         end_process(&why);
     }
@@ -424,6 +392,7 @@ static void *run(void *argument)
         follow_registry(t, false);
         commit(t, appends);
         change_windows(t);
+        t->inbox.edition = larger(t->inbox.edition, t->work.edition);
         mend(t);
         prune(t);
         if (trim_is_due(t)) {
@@ -451,6 +420,15 @@ struct log_thread *log_thread_new(const struct log_thread_options *options)
     }
     log_report_lost_journal(options->log);
     log_inbox_init(&t->inbox);
+    t->trimmer = (struct log_trimmer){.log = options->log,
+                                      .inbox = &t->inbox,
+                                      .scrubber = t->options.scrubber,
+                                      .metrics = options->metrics,
+                                      .age_max_ms = options->age_max_ms};
+    if (options->clustered) {
+        log_inbox_join(&t->inbox, log_scrubber_registry(t->options.scrubber));
+        t->trimmer.joining = t->inbox.registry != NULL;
+    }
     log_inbox_begin(&t->work);
     t->commit = log_commit_new(&t->options, answer, t);
     return t;

@@ -114,7 +114,7 @@ static struct usage_period period(void *context, uint64_t ms)
     uint64_t trimmed;
 
     log_stat(context, &stat);
-    trimmed = stat.first_place > 0 ? stat.first_place - 1 : stat.last_place;
+    trimmed = stat.head_place - 1;
     p.last = stat.last_place;
     p.after = last_before(context, ms, larger(taken, trimmed), p.last);
     if (trimmed > taken && p.after == trimmed) {

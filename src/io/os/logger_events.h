@@ -139,7 +139,8 @@
       WARN,                                                                    \
       "cluster.outdated",                                                      \
       "A linked node runs a release before 0.6.0, so it gets no events from "  \
-      "engines. Other events are not affected. Upgrade that node.")            \
+      "engines; or one before 0.15.0, which deletes the values of namespaces " \
+      "with keep = latest. Upgrade that node.")                                \
     X(CLUSTER_REFUSES,                                                         \
       WARN,                                                                    \
       "cluster.refuses",                                                       \

@@ -29,13 +29,16 @@ void server_control_tell_sources(const struct server_control *c)
 void server_control_follow(const struct server_control *c)
 {
     const struct server_threads *threads = c->threads;
+    uint64_t edition = registry_edition(threads->common->shared.registry);
+    bool changed = server_common_follow(threads->common);
 
-    if (!server_common_follow(threads->common)) {
+    log_inbox_config(log_thread_inbox(threads->log_thread),
+                     changed ? threads->common->config : NULL,
+                     edition);
+    if (!changed) {
         return;
     }
     server_control_tell_sources(c);
-    log_inbox_config(log_thread_inbox(threads->log_thread),
-                     threads->common->config);
     for (unsigned i = 0; i < threads->shards->count; i++) {
         const struct mail mail = {
             .kind = MAIL_RULES,

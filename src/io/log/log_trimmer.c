@@ -1,0 +1,74 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A deletion that only lacks room on the disk is tried again in the next turn.
+ */
+#include "src/io/log/log_trimmer.h"
+
+#include "base/larger.h"
+#include "src/io/os/clock.h"
+#include "storage/upkeep/log_latest.h"
+
+#define TRIM_EVENTS_MAX 4096
+
+bool log_trimmer_is_unsure(struct log_trimmer *t)
+{
+    return t->joining || log_inbox_is_behind(t->inbox);
+}
+
+int log_trimmer_review(struct log_trimmer *t, struct why *why)
+{
+    const struct log_inbox *in = t->inbox;
+
+    if (log_trimmer_is_unsure(t)) {
+        return log_scrubber_review(t->scrubber, 1, 1, 1, why);
+    }
+    return log_scrubber_review(
+        t->scrubber, in->linked_from, in->any_from, in->removals_from, why);
+}
+
+static int count_trimmed(struct log_trimmer *t, int count)
+{
+    uint64_t kept = log_latest_kept(t->log);
+
+    if (count > 0) {
+        metrics_add(t->metrics, log_trimmed, (uint64_t)count - kept);
+    }
+    return count;
+}
+
+static uint64_t older_than_ms(struct log_trimmer *t, uint64_t wall_ms)
+{
+    if (log_trimmer_is_unsure(t)) {
+        return 0;
+    }
+    return t->age_max_ms == 0 || t->age_max_ms > wall_ms
+               ? t->crowd_ms
+               : larger(t->crowd_ms, wall_ms - t->age_max_ms);
+}
+
+int log_trimmer_run(struct log_trimmer *t,
+                    size_t appended,
+                    bool refusing,
+                    struct why *why)
+{
+    uint64_t wall_ms = clock_now().wall_ms;
+    uint64_t before_ms = older_than_ms(t, wall_ms);
+    size_t rounds = 1 + appended / TRIM_EVENTS_MAX;
+    int count;
+
+    if (log_window_expire(t->log, wall_ms, why) != 0 ||
+        log_latest_expire(t->log, why) != 0) {
+        return RC_IO;
+    }
+    /* The new windows come within moments, but publishers cannot wait. */
+    if (log_inbox_is_behind(t->inbox) && (t->joining || !refusing)) {
+        return 0;
+    }
+    if (count_trimmed(t, log_latest_sweep(t->log, why)) == RC_IO) {
+        return RC_IO;
+    }
+    do {
+        count =
+            count_trimmed(t, log_trim(t->log, before_ms, TRIM_EVENTS_MAX, why));
+    } while (count == TRIM_EVENTS_MAX && --rounds > 0);
+    return count == RC_IO ? RC_IO : 0;
+}

@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Decides what the log thread deletes in one turn.
+ *
+ * Events and the catalog reach the log by different ways. A new or returning
+ * node can therefore store old values before it knows that their namespace
+ * keeps them. Nothing is deleted or scrubbed for its age until the node has
+ * heard from its peers and the log has applied their catalog. */
+#ifndef IO_LOG_LOG_TRIMMER_H
+#define IO_LOG_LOG_TRIMMER_H
+
+#include "src/io/log/log_inbox.h"
+#include "src/io/log/log_scrubber.h"
+
+struct log_trimmer {
+    struct log *log;
+    struct log_inbox *inbox;
+    struct log_scrubber *scrubber;
+    struct metrics *metrics;
+    uint64_t age_max_ms; /* 0: no limit */
+    uint64_t crowd_ms;   /* what is older goes, for the room of its origins */
+    bool joining;        /* it may not have heard of the peers' catalog yet */
+};
+
+/* Whether events that seem to have expired may be values. */
+bool log_trimmer_is_unsure(struct log_trimmer *t);
+
+/* log_scrubber_review() with what the cluster is owed. RC_IO. */
+int log_trimmer_review(struct log_trimmer *t, struct why *why);
+
+/* Delete what has left the log's limits: at least the `appended` events since
+ * the last call, so that a full log does not grow. `refusing`: appends fail for
+ * lack of room. RC_IO. */
+int log_trimmer_run(struct log_trimmer *t,
+                    size_t appended,
+                    bool refusing,
+                    struct why *why);
+
+#endif
