@@ -53,6 +53,25 @@ export interface Feed<T = any> {
 export function useSubscription<T = any>(weir: Client,
     channel: string | null | undefined, options?: FeedOptions): Feed<T>;
 
+export interface Values<T = any> {
+    /** The value of each channel. A map never changes: updates give a new one,
+     * at most every 50 ms. It keeps its values while the client is offline. */
+    readonly values: ReadonlyMap<string, T>;
+    /** True until the snapshot is complete, or the hook has given up. */
+    readonly loading: boolean;
+    /** True while the client is connected and has caught up. */
+    readonly live: boolean;
+    /** The latest error, until the hook is live again. */
+    readonly error: WeirError | null;
+    /** The latest gap: a channel may be missing or outdated. */
+    readonly gap: Gap | null;
+    readonly state: State;
+}
+
+/** The values of a channel or wildcard in a namespace with `keep = latest`. */
+export function useLatest<T = any>(weir: Client,
+    channel: string | null | undefined): Values<T>;
+
 export interface Stream<T = any> {
     /** All events so far, oldest first. */
     readonly events: readonly T[];

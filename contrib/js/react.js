@@ -1,21 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 // React hooks for weir.js; react.d.ts documents them. Rendering has no side
-// effect: a hook subscribes in an effect, and keeps its cursor when React runs
+// effect: a hook subscribes in an effect, and keeps what it has when React runs
 // that effect again.
 'use client';
 
 import {useCallback, useEffect, useMemo, useSyncExternalStore} from 'react';
 
 /** @import {BatchMeta, Subscription, Weir, WeirError} from './weir.js' */
-/** @import {Client, Feed, Member, Stream} from './react.js' */
+/** @import {Client, Feed, Member, Stream, Values} from './react.js' */
 /** @typedef {Omit<Feed, 'state' | 'loadOlder'>} Snapshot */
 
 const RETRY_MS = 2000; // doubled with each failure, up to:
 const RETRY_MS_MAX = 30000;
 const CATCH_UP_MS = 5000; // the wait for a `live` message after a reconnect
+const COPY_MS = 50; // the least time between two copies of a map of values
 const PAGE_EVENTS = 50;
 const OFFLINE_ERRORS = ['ConnectionLost', 'ConnectionTimeout'];
 const CURSOR_ERRORS = ['UnknownCursorError', 'InvalidCursorError'];
+const RESTART_GAPS = ['cursor', 'reset']; // all retained events follow
 
 /**
  * Resolves when the client opens, on the signal, or after `ms` unless null.
@@ -320,8 +322,7 @@ class FeedStore extends Store {
                 onEvent: (event, meta) => this.max > 0 &&
                     this.#show([...this.snapshot.events, {event, ...meta}]),
                 onGap: (gap) => {
-                    // After a rejected cursor, all retained events follow.
-                    const restart = gap.reason === 'cursor';
+                    const restart = RESTART_GAPS.includes(gap.reason);
 
                     this.#previous = restart ? null : this.#previous;
                     this.#show(restart ? [] : this.snapshot.events, {gap});
@@ -419,13 +420,87 @@ class StreamStore extends Store {
                     this.update({status: reason});
                     end();
                 },
-                onGap: (gap) =>
-                    this.update({gap, ...gap.reason === 'cursor' && empty}),
+                onGap: (gap) => this.update(
+                    {gap, ...RESTART_GAPS.includes(gap.reason) && empty}),
                 onError,
             }),
             report: (error) => this.update({error}),
             closed: ({cursor}) => {
                 this.#cursor = cursor ?? this.#cursor;
+            },
+        });
+    }
+}
+
+/**
+ * The values of a channel or wildcard. React needs a map that does not change,
+ * so updates that come close together share one copy and one render.
+ * @extends {Store<Omit<Values, 'state'>>}
+ */
+class LatestStore extends Store {
+    /** @type {ReadonlyMap<string, unknown> | null} It has unshown changes. */
+    #changed = null;
+    /** @type {ReturnType<typeof setTimeout> | undefined} */
+    #timer;
+
+    /** @param {string | null} channel */
+    constructor(channel) {
+        super({values: new Map(), loading: channel !== null, live: false,
+            error: null, gap: null});
+        this.channel = channel ?? '';
+    }
+
+    #show() {
+        const values = this.#changed;
+
+        clearTimeout(this.#timer);
+        this.#timer = undefined;
+        this.#changed = null;
+        if (values !== null) {
+            this.#timer = setTimeout(() => this.#show(), COPY_MS);
+            this.update({values: new Map(values), loading: false});
+        }
+    }
+
+    /**
+     * Runs until the signal or the client's close().
+     * @param {Weir} weir
+     * @param {AbortSignal} signal
+     */
+    follow(weir, signal) {
+        return retry(weir, signal, () => this.#subscribe(weir, signal),
+            (error, again) => this.update(
+                {error, loading: this.snapshot.loading && again}));
+    }
+
+    /**
+     * Resolves on the signal, or rejects with the subscription's error.
+     * @param {Weir} weir
+     * @param {AbortSignal} signal
+     * @returns {Promise<void>}
+     */
+    #subscribe(weir, signal) {
+        const unwatch = weir.watchState(() => this.update({live: false}));
+
+        return keep(weir, signal, {
+            open: (onError) => weir.latest(this.channel, {
+                onChange: (values) => {
+                    this.#changed = values;
+                    if (this.#timer === undefined) {
+                        this.#show();
+                    }
+                },
+                onLive: () => {
+                    this.#show();
+                    this.update({live: true, error: null});
+                },
+                onGap: (gap) => this.update({gap}),
+                onError,
+            }),
+            report: (error) => this.update({error}),
+            closed: () => {
+                unwatch();
+                this.update({live: false});
             },
         });
     }
@@ -494,11 +569,15 @@ export function useSubscription(weir, channel = null, options = {}) {
     }, [snapshot, state, closed, watches, loadOlder]);
 }
 
-/** @type {typeof import('./react.js').useStream} */
-export function useStream(weir, channel = null) {
-    const store = useMemo(() => new StreamStore(channel), [weir, channel]);
+/**
+ * Runs a store while the component is mounted, and returns whether the client
+ * was closed.
+ * @param {Client} weir
+ * @param {string | null} channel
+ * @param {StreamStore | LatestStore} store
+ */
+function useFollow(weir, channel, store) {
     const closed = useClient(weir, (it) => it.closeRequested, false);
-    const snapshot = useSnapshot(store);
 
     useEffect(() => {
         const abort = new AbortController();
@@ -508,6 +587,27 @@ export function useStream(weir, channel = null) {
         }
         return () => abort.abort();
     }, [weir, channel, store, closed]);
+    return closed;
+}
+
+/** @type {typeof import('./react.js').useLatest} */
+export function useLatest(weir, channel = null) {
+    const store = useMemo(() => new LatestStore(channel), [weir, channel]);
+    const state = useConnectionState(weir);
+    const snapshot = useSnapshot(store);
+    const closed = useFollow(weir, channel, store);
+
+    return useMemo(() => ({...snapshot, state,
+        live: snapshot.live && state === 'open',
+        loading: snapshot.loading && !closed}), [snapshot, state, closed]);
+}
+
+/** @type {typeof import('./react.js').useStream} */
+export function useStream(weir, channel = null) {
+    const store = useMemo(() => new StreamStore(channel), [weir, channel]);
+    const snapshot = useSnapshot(store);
+    const closed = useFollow(weir, channel, store);
+
     return useMemo(() =>
         closed && ['loading', 'streaming'].includes(snapshot.status)
             ? {...snapshot, status: 'idle'} : snapshot, [snapshot, closed]);

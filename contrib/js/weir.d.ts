@@ -99,8 +99,9 @@ export interface Gap {
      * the client did not read in time. corrupt: the server's copy is damaged.
      * erased: the events were erased, so a reload does not bring them back.
      * cursor: the server rejected the cursor, and all retained events follow.
+     * reset: with `keep = latest`, forget all values; a snapshot follows.
      * no-replay: the server cannot resume subscriptions. */
-    reason: 'retention' | 'slow' | 'corrupt' | 'erased' | 'cursor' |
+    reason: 'retention' | 'slow' | 'corrupt' | 'erased' | 'cursor' | 'reset' |
         'no-replay';
     from: string | null;
     to: string | null;
@@ -124,7 +125,7 @@ export interface SubscribeOptions<T = any, M = Meta> {
     /** With `until`, the last call. The subscription is closed by then. */
     onEnd?(end: End): void;
     /** Called when the subscription has caught up: after its replay, even an
-     * empty one, and again after each reconnect or pause. */
+     * empty one, and again after each reconnect, pause or `reset` gap. */
     onLive?(): void;
     /** Identifies this client to the other members of the channel. */
     presence?: {id?: string; info?: Json};
@@ -153,6 +154,29 @@ implements AsyncIterable<Item<T, M>> {
     pause(): void;
     resume(): void;
     [Symbol.asyncIterator](): AsyncIterator<Item<T, M>>;
+}
+
+export interface LatestOptions<T = any> {
+    /** Called for each update with its channel, and for each complete snapshot
+     * with all of its channels and those that have vanished. A channel that
+     * `values` lacks was removed. */
+    onChange?(values: ReadonlyMap<string, T>, channels: string[]): void;
+    /** Called when the map has caught up, also after each reconnect. */
+    onLive?(): void;
+    /** The map continues, but a channel may be missing or outdated until its
+     * next update. It handles the reasons "reset" and "cursor" itself. */
+    onGap?(gap: Gap): void;
+    onError?(error: WeirError): void;
+}
+
+export interface Latest<T = any> {
+    /** The value of each channel. It is always the same object, and is empty
+     * until `ready`. While the client is offline, it keeps its values. */
+    readonly values: ReadonlyMap<string, T>;
+    /** Resolves when the first snapshot is complete. */
+    readonly ready: Promise<void>;
+    readonly closed: boolean;
+    unsubscribe(): void;
 }
 
 export interface HistoryOptions {
@@ -266,6 +290,9 @@ export class Weir {
         Subscription<T[], BatchMeta>;
     subscribe<T = any>(channel: string,
         options?: SubscribeOptions<T> & {batch?: false}): Subscription<T>;
+    /** The values of a channel or wildcard in a namespace with `keep = latest`,
+     * as a map that stays current. */
+    latest<T = any>(channel: string, options?: LatestOptions<T>): Latest<T>;
     /** Publishes one event or an array of up to five. Check `failed`, or set
      * `rejectFailed`. */
     publish(channel: string, events: unknown, options?: PublishOptions):

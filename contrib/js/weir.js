@@ -28,6 +28,7 @@ const UNAUTHORIZED = 'UnauthorizedException';
 const CURSOR_ERRORS = ['UnknownCursorError', 'InvalidCursorError'];
 const BUSY_ERRORS = ['LimitExceededError', 'InternalFailure',
     'ServiceUnavailable', 'ServiceUnavailableException'];
+const NAMESPACE_CHANGED = /has changed: subscribe again$/;
 
 // What went wrong. `errorType` is the server's name for it or one of ours:
 // ApiKeyError, ConnectionLost, ConnectionTimeout, PublishTimeout,
@@ -460,6 +461,17 @@ class Flow {
         return replay && !this.began ? {replay} : {cursor: true};
     }
 
+    // Gives up the cursor, so the next subscribe asks for all retained events.
+    restart(error) {
+        const from = this.cursor;
+
+        this.refusals = 0;
+        this.cursor = null;
+        this.began = false;
+        this.gap({reason: 'cursor', from, to: null, error});
+        this.options = {...this.options, replay: {all: true}};
+    }
+
     wish() {
         const {presence, onPresence, onLive, until, batch} = this.options;
 
@@ -470,6 +482,10 @@ class Flow {
             ...until && {until},
             ...batch && {batch: true},
         };
+    }
+
+    accepted() {
+        this.resolve();
     }
 
     // The whole, what has changed, or the count alone.
@@ -664,6 +680,70 @@ export class Subscription {
     }
 }
 
+// A subscription that folds its events into a map. It collects a snapshot
+// aside, so that `values` never has only a part of one.
+class LatestFlow extends Flow {
+    /** @type {Map<string, unknown>} */
+    values = new Map();
+    /** @type {Map<string, unknown> | null} */
+    #snapshot = new Map();
+
+    /**
+     * @param {string} channel
+     * @param {import('./weir.js').LatestOptions} options
+     */
+    constructor(channel, {onChange, onLive, onGap, onError}) {
+        super(channel, {replay: {all: true}, onGap, onError,
+            onChange: onChange ?? (() => {}), onLive: onLive ?? (() => {})});
+    }
+
+    accepted() {} // `ready` waits for the snapshot
+
+    /**
+     * @param {{channel?: string, event: string, cursor: string, end?: true}}
+     * message
+     */
+    event({channel = this.channel, event, cursor, end}) {
+        const values = this.#snapshot ?? this.values;
+        const value = end ? null : JSON.parse(event);
+        const changed = value === null ? values.delete(channel)
+            : values.set(channel, value);
+
+        this.cursor = cursor;
+        if (changed && this.#snapshot === null) {
+            this.call('onChange', this.values, [channel]);
+        }
+    }
+
+    /** @param {import('./weir.js').Gap} gap */
+    gap(gap) {
+        if (gap.reason === 'reset' || gap.reason === 'cursor') {
+            this.#snapshot = new Map();
+        } else {
+            super.gap(gap);
+        }
+    }
+
+    caughtUp() {
+        const {values} = this;
+        const snapshot = this.#snapshot;
+
+        if (snapshot !== null) {
+            const vanished =
+                [...values.keys()].filter((channel) => !snapshot.has(channel));
+
+            this.#snapshot = null;
+            vanished.forEach((channel) => values.delete(channel));
+            snapshot.forEach((value, channel) => values.set(channel, value));
+            this.resolve();
+            this.call('onChange', values, [...vanished, ...snapshot.keys()]);
+        }
+        if (!this.ended) {
+            super.caughtUp();
+        }
+    }
+}
+
 export class Weir {
     #options;
     #urls;
@@ -765,10 +845,27 @@ export class Weir {
             resume: (it) => this.#resumeFlow(it),
         };
 
-        this.#flows.add(flow);
-        this.#start();
-        this.#sendSubscribe(flow);
+        this.#addFlow(flow);
         return new Subscription(flow, actions);
+    }
+
+    /**
+     * @param {string} channel
+     * @param {import('./weir.js').LatestOptions} [options]
+     * @returns {import('./weir.js').Latest}
+     */
+    latest(channel, options = {}) {
+        const flow = new LatestFlow(channel, options);
+
+        this.#addFlow(flow);
+        return {
+            values: flow.values,
+            ready: flow.ready,
+            get closed() {
+                return flow.ended;
+            },
+            unsubscribe: () => this.#endFlow(flow, null),
+        };
     }
 
     // One event, or an array of them. Resolves to {successful, failed} once they
@@ -1225,6 +1322,12 @@ export class Weir {
             break;
         case 'gap':
             flow?.skip(message);
+            // A node sends `live` once for each subscribe, and nothing else
+            // marks the end of the new snapshot.
+            if (message.reason === 'reset' && flow?.live) {
+                this.#forget(flow);
+                this.#sendSubscribe(flow);
+            }
             break;
         case 'live':
             flow?.caughtUp();
@@ -1275,6 +1378,12 @@ export class Weir {
     }
 
     // Subscriptions
+
+    #addFlow(flow) {
+        this.#flows.add(flow);
+        this.#start();
+        this.#sendSubscribe(flow);
+    }
 
     #sendSubscribe(flow) {
         if (this.#connection?.open && !flow.ended && !flow.paused &&
@@ -1360,7 +1469,7 @@ export class Weir {
         flow.retried = false;
         flow.cursor = cursor;
         this.#renewFlow(flow);
-        flow.resolve();
+        flow.accepted();
         if (blind) {
             flow.gap({reason: 'no-replay', from: null, to: null});
         }
@@ -1376,6 +1485,11 @@ export class Weir {
         }
         this.#byId.delete(flow.id);
         flow.id = null;
+        // Under the new settings, other events may be the values.
+        if (flow instanceof LatestFlow &&
+            NAMESPACE_CHANGED.test(error.message)) {
+            flow.restart(error);
+        }
         if (!CURSOR_ERRORS.includes(error.errorType) || !flow.began) {
             this.#subscribeFailed(flow, error);
             return;
@@ -1387,13 +1501,7 @@ export class Weir {
             this.#connection.end(error);
             return;
         }
-        const from = flow.cursor;
-
-        flow.refusals = 0;
-        flow.cursor = null;
-        flow.began = false;
-        flow.gap({reason: 'cursor', from, to: null, error});
-        flow.options = {...flow.options, replay: {all: true}};
+        flow.restart(error);
         this.#sendSubscribe(flow);
     }
 

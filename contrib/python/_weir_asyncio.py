@@ -16,9 +16,9 @@ except ModuleNotFoundError as missing:
     raise ImportError("weir.AsyncClient needs aiohttp: install it, or "
                       "weir-client with the extra [asyncio]") from missing
 
-from weir import (_CONNECTIONS_MAX, _SILENCE_S, Event, Gap, _Call, _Calls,
-                  _checked, _Item, _Nodes, _Request, _Subscription, _Tries,
-                  _wrap)
+from weir import (_CONNECTIONS_MAX, _SILENCE_S, Event, Gap, Refused, Update,
+                  _Call, _Calls, _checked, _Item, _Nodes, _Request,
+                  _Subscription, _Tries, _Values, _wrap)
 
 if TYPE_CHECKING:
     from typing_extensions import Concatenate, ParamSpec
@@ -94,8 +94,9 @@ class AsyncClient:
         wait for an item ends the subscription.
 
         With until="end", it stops at the end of the channel's stream, or raises
-        Abandoned. `live` adds one Live item when the replay is over. `batch`
-        yields Batch items instead of Event items."""
+        Abandoned. `live` adds a Live item when the replay is over, and when the
+        snapshot after a reset is. `batch` yields Batch items instead of Event
+        items."""
         session = self._open()
         subscription = _Subscription(self._nodes, channels, begin, until, live,
                                      batch)
@@ -116,6 +117,22 @@ class AsyncClient:
                 session.check_open()
                 pause_s = subscription.failed(error)
             await session.sleep(pause_s)
+
+    async def latest(self, *channels: str) -> AsyncGenerator[Update, None]:
+        """Follows the values of a namespace with keep = latest. Yields an
+        Update when the snapshot is complete, and then one for each change. The
+        map stays current for as long as you iterate."""
+        values = _Values()
+        while True:
+            items = self.subscribe(*channels, all=True, live=True)
+            try:
+                async for item in items:
+                    if update := values.apply(item):
+                        yield update
+            except Refused as error:
+                values.failed(error)
+            finally:
+                await items.aclose()
 
     async def _run(self, call: _Call[_T]) -> _T:
         session = self._open()

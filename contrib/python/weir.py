@@ -23,11 +23,12 @@ import logging
 import random
 import selectors
 import time
+import types
 import urllib.parse
 import uuid
 from typing import (TYPE_CHECKING, Any, Callable, Generator, Generic, Iterable,
-                    Iterator, Literal, Optional, Sequence, TypeVar, Union,
-                    get_args, overload)
+                    Iterator, Literal, Mapping, Optional, Sequence, TypeVar,
+                    Union, get_args, overload)
 
 if TYPE_CHECKING:
     import ssl
@@ -35,7 +36,7 @@ if TYPE_CHECKING:
     _P = ParamSpec("_P")
 
 __all__ = ["Abandoned", "Batch", "Client", "Event", "Gap", "Live", "Page",
-           "Refused", "channel_segment", "verify"]
+           "Refused", "Update", "channel_segment", "verify"]
 
 _T = TypeVar("_T")
 _F = TypeVar("_F", bound=Callable[..., object])
@@ -121,7 +122,8 @@ class Live:
 @dataclasses.dataclass(frozen=True)
 class Gap:
     """Events that are no longer available. `missed` is None if unknown. The
-    reason "erased" needs no reload, which would report the gap again."""
+    reason "erased" needs no reload, which would report the gap again. After
+    "reset", forget all values: a new snapshot follows."""
     reason: str
     missed: object
     cursor: str
@@ -141,6 +143,16 @@ class Page:
     previous: Optional[str] = None
     end: bool = False
     abandoned: bool = False
+
+
+@dataclasses.dataclass(frozen=True)
+class Update:
+    """`values` is a read-only view of each channel's value, which later updates
+    change. A channel in `changed` that it lacks was removed. After a `gap`, a
+    channel may be missing or outdated until its next event."""
+    values: Mapping[str, Any]
+    changed: list[str]
+    gap: Optional[Gap] = None
 
 
 _Item = Union[Event, Gap, Batch, Live]
@@ -348,6 +360,10 @@ def _is_temporary(error: Exception) -> bool:
     return isinstance(error, _BROKEN)
 
 
+class _Reopen(Exception):
+    """A subscription needs a new stream, although nothing has failed."""
+
+
 class _Subscription(_Tries):
     """Parses a subscription's streams. Each resumes where the last ended."""
 
@@ -357,6 +373,7 @@ class _Subscription(_Tries):
         super().__init__(nodes, float("inf"))
         self._channels, self._begin = begin.pop("channel", channels), begin
         self._until, self._live, self._batch = until, bool(live), bool(batch)
+        self._wants_live = self._live
         self.finished = False
         self._key, self._unparsed = "", b""
         self._key_ended: Optional[Refused] = None
@@ -371,6 +388,9 @@ class _Subscription(_Tries):
         query = _query(channel=self._channels, until=self._until,
                        live=self._live, batch=self._batch, **self._begin)
         return self.request(key, "GET", f"/event/stream?{query}")
+
+    def failed(self, error: Exception) -> float:
+        return 0 if isinstance(error, _Reopen) else super().failed(error)
 
     def feed(self, chunk: bytes) -> Iterator[_Item]:
         """Yields the items that the chunk completes, until it sets `finished`.
@@ -398,6 +418,12 @@ class _Subscription(_Tries):
                         data.get("end", False))
         elif kind == "gap":
             yield Gap(data["reason"], data.get("missed"), fields["id"])
+            # A node sends "live" once for each stream, and nothing else marks
+            # the end of the new snapshot.
+            if (data["reason"] == "reset" and self._wants_live and
+                    not self._live):
+                self._live = True
+                raise _Reopen
         elif kind == "live":
             self._live = False
             yield Live(data["cursor"])
@@ -416,6 +442,47 @@ class _Subscription(_Tries):
             self.finished = True
             if self._live:
                 yield Live(fields["id"])
+
+
+class _Values:
+    """Folds a subscription's items into a map. It collects a snapshot aside, so
+    that the map never has only a part of one."""
+
+    def __init__(self) -> None:
+        self._values: dict[str, object] = {}
+        self._view = types.MappingProxyType(self._values)
+        self._snapshot: Optional[dict[str, object]] = {}
+        self._gap: Optional[Gap] = None
+
+    def apply(self, item: _Item) -> Optional[Update]:
+        values = self._values if self._snapshot is None else self._snapshot
+        changed = []
+        if isinstance(item, Gap) and item.reason == "reset":
+            self._snapshot, self._gap = {}, None
+        elif isinstance(item, Gap):
+            self._gap = item
+        elif isinstance(item, Event):
+            changed = [item.channel]
+            if item.event is not None and not item.end:
+                values[item.channel] = item.event
+            elif values.pop(item.channel, None) is None:
+                return None
+        elif self._snapshot is not None:
+            vanished = [name for name in self._values if name not in values]
+            self._values.update(values)
+            for name in vanished:
+                del self._values[name]
+            changed, self._snapshot = [*vanished, *values], None
+        if self._snapshot is not None:
+            return None
+        gap, self._gap = self._gap, None
+        return Update(self._view, changed, gap)
+
+    def failed(self, error: Refused) -> None:
+        """Prepares for a new subscription, or raises a final error."""
+        if error.kind not in ("UnknownCursorError", "InvalidCursorError"):
+            raise error
+        self._snapshot, self._gap = {}, None
 
 
 # The synchronous client.
@@ -484,8 +551,9 @@ class Client:
         the subscription starts when you request the first item.
 
         With until="end", it stops at the end of the channel's stream, or raises
-        Abandoned. `live` adds one Live item when the replay is over. `batch`
-        yields Batch items instead of Event items."""
+        Abandoned. `live` adds a Live item when the replay is over, and when the
+        snapshot after a reset is. `batch` yields Batch items instead of Event
+        items."""
         subscription = _Subscription(self._nodes, channels, begin, until, live,
                                      batch)
         while True:
@@ -500,6 +568,19 @@ class Client:
             except Exception as error:
                 pause_s = subscription.failed(error)
             time.sleep(pause_s)
+
+    def latest(self, *channels: str) -> Generator[Update, None, None]:
+        """Follows the values of a namespace with keep = latest. Yields an
+        Update when the snapshot is complete, and then one for each change. The
+        map stays current for as long as you iterate."""
+        values = _Values()
+        while True:
+            items = self.subscribe(*channels, all=True, live=True)
+            try:
+                with contextlib.closing(items):
+                    yield from filter(None, map(values.apply, items))
+            except Refused as error:
+                values.failed(error)
 
     def _run(self, call: _Call[_T]) -> _T:
         tries, idle = _Tries(self._nodes, call.tries), self._idle

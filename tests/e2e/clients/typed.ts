@@ -2,7 +2,8 @@
 // A program of somebody who has TypeScript as strict as it gets: what the types
 // of the package allow works, and what they forbid is forbidden.
 import Default, {ApiKeyRefusedError, Weir, WeirError} from 'weir-client';
-import {usePresence, useStream, useSubscription} from 'weir-client/react';
+import {useLatest, usePresence, useStream, useSubscription}
+    from 'weir-client/react';
 import type {Gap, HistoryPage, Meta, Options, PublishResult, Replay, State,
     Subscription} from 'weir-client';
 
@@ -65,6 +66,12 @@ export function mistakes(): void {
     weir.subscribe('/a/b', {batch: true, onEvent: (_, it) => it.identifier});
     // @ts-expect-error The status is called `finished`.
     useStream(weir, null).status === 'done';
+    // @ts-expect-error Only events change the map.
+    weir.latest<number>('/a/*').values.set('/a/b', 1);
+    // @ts-expect-error A value has what its type says.
+    weir.latest<Message>('/a/*', {onChange: (it) => it.get('/a/b')?.txt});
+    // @ts-expect-error A channel may have no value.
+    useLatest<Message>(weir, '/a/*').values.get('/a/b').text;
     // @ts-expect-error There may be too many members to list.
     usePresence(undefined, null).members.length;
     // @ts-expect-error It may not be there.

@@ -13,6 +13,7 @@ const {json} = require('stream/consumers');
 const {serve} = require('./providers');
 const tap = require('./tap');
 const callbacks = require('./weir_js_callbacks');
+const latest = require('./weir_js_latest');
 const streams = require('./weir_js_streams');
 const {Weir: Node, stopAll} = require('./weir');
 
@@ -791,6 +792,7 @@ async function main() {
         'a wrong key is refused': wrongKey,
         ...callbacks({library, using, listen, arrived}),
         ...streams({using, WebSocket}),
+        ...latest({using, WebSocket}),
         'a key is renewed while the connection stays': renews,
         'a key that ends is replaced and nothing is missed': keyEnds,
         'renew() renews the subscriptions of an authorizer token':
