@@ -1,8 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A record is its time, a flag and five fields with their lengths. */
+/* A record is its time, flags and five fields with their lengths. */
 #include "proto/engine/engine_record.h"
 
 #include "base/check.h"
+
+#define TOO_LARGE 1
+#define TOMBSTONE 2
 
 #define MURMUR2_SEED UINT32_C(0x9747b28c)
 #define MURMUR2_FACTOR UINT32_C(0x5bd1e995)
@@ -10,7 +13,9 @@
 void engine_record_put(struct buffer *out, const struct engine_record *record)
 {
     buffer_u64(out, record->time_ms);
-    buffer_u8(out, record->too_large);
+    buffer_u8(out,
+              (record->too_large ? TOO_LARGE : 0) |
+                  (record->tombstone ? TOMBSTONE : 0));
     buffer_blob(out, record->key);
     buffer_blob(out, record->subject);
     buffer_blob(out, record->unique);
@@ -20,16 +25,17 @@ void engine_record_put(struct buffer *out, const struct engine_record *record)
 
 bool engine_record_take(struct bytes *rest, struct engine_record *ret)
 {
-    uint8_t too_large = 0;
+    uint8_t flags = 0;
     bool whole = bytes_take_u64(rest, &ret->time_ms) &&
-                 bytes_take_u8(rest, &too_large) &&
+                 bytes_take_u8(rest, &flags) &&
                  bytes_take_blob(rest, &ret->key) &&
                  bytes_take_blob(rest, &ret->subject) &&
                  bytes_take_blob(rest, &ret->unique) &&
                  bytes_take_blob(rest, &ret->headers) &&
                  bytes_take_blob(rest, &ret->value);
 
-    ret->too_large = too_large != 0;
+    ret->too_large = flags & TOO_LARGE;
+    ret->tombstone = flags & TOMBSTONE;
     return whole;
 }
 

@@ -18,6 +18,7 @@
 struct engine_record {
     uint64_t time_ms; /* Unix time; 0: unknown. A writer ignores it */
     bool too_large;
+    bool tombstone;       /* a writer to Kafka gives it no value */
     struct bytes key;     /* chooses the partition; len 0: none */
     struct bytes subject; /* from JetStream; a writer ignores it */
     struct bytes unique;  /* for a writer: ASCII text by which JetStream and

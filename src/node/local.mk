@@ -315,6 +315,8 @@ libnode_a_SOURCES = \
 	%D%/outcome/sink_event.h \
 	%D%/outcome/sink_ledger.c \
 	%D%/outcome/sink_ledger.h \
+	%D%/outcome/sink_pace.c \
+	%D%/outcome/sink_pace.h \
 	%D%/outcome/sink_parked.c \
 	%D%/outcome/sink_parked.h \
 	%D%/outcome/sink_redact.c \
@@ -384,8 +386,6 @@ libnode_a_SOURCES = \
 	%D%/sink/sink_check.h \
 	%D%/sink/sink_outcome.c \
 	%D%/sink/sink_outcome.h \
-	%D%/sink/sink_pace.c \
-	%D%/sink/sink_pace.h \
 	%D%/sink/sink_queue.c \
 	%D%/sink/sink_queue.h \
 	%D%/sink/sink_record.c \
@@ -394,6 +394,8 @@ libnode_a_SOURCES = \
 	%D%/sink/sink_refill.h \
 	%D%/sink/sink_sender.c \
 	%D%/sink/sink_sender.h \
+	%D%/sink/sink_start.c \
+	%D%/sink/sink_start.h \
 	%D%/sink/sink_status.c \
 	%D%/sink/sink_status.h \
 	%D%/sink/sink_table.c \

@@ -188,13 +188,15 @@ static rd_kafka_resp_err_t produce(struct kafka_write_item *item,
     uint8_t *body = item->write->body; /* the library takes no const */
     uint8_t *key =
         record->key.len > 0 ? body + (record->key.data - body) : NULL;
-    uint8_t *value = body + (record->value.data - body);
+    uint8_t *value =
+        record->tombstone ? NULL : body + (record->value.data - body);
+    size_t value_len = record->tombstone ? 0 : record->value.len;
     rd_kafka_resp_err_t error =
         rd_kafka_producev(handle,
                           RD_KAFKA_V_RKT(topic),
                           RD_KAFKA_V_PARTITION((int32_t)partition),
                           RD_KAFKA_V_KEY(key, record->key.len),
-                          RD_KAFKA_V_VALUE(value, record->value.len),
+                          RD_KAFKA_V_VALUE(value, value_len),
                           RD_KAFKA_V_HEADERS(headers),
                           RD_KAFKA_V_OPAQUE(item),
                           RD_KAFKA_V_END);

@@ -85,6 +85,21 @@ static int search(struct loop_sink *all, size_t count, struct why *why)
     return 0;
 }
 
+static size_t count_latest(const struct config_snapshot *config,
+                           const struct sink_options *sink)
+{
+    struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
+
+    sink_options_patterns(sink, patterns);
+    return apis_count_latest(config, patterns, sink->channels.count);
+}
+
+bool sink_loop_keeps_values(const struct config_snapshot *config,
+                            const struct sink_options *sink)
+{
+    return count_latest(config, sink) == sink->channels.count;
+}
+
 int sink_loop_check(const struct config_snapshot *config,
                     const struct sink_options *sink,
                     struct why *why)
@@ -93,6 +108,12 @@ int sink_loop_check(const struct config_snapshot *config,
     struct loop_sink first;
     size_t count = 0;
 
+    if (count_latest(config, sink) % sink->channels.count != 0) {
+        return why_set(why,
+                       RC_MALFORMED,
+                       "channels: a sink cannot mix namespaces that have keep "
+                       "= latest with others; define a sink for each kind");
+    }
     if (!describe(config, sink, &first)) {
         return 0;
     }

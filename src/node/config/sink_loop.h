@@ -7,8 +7,13 @@
 #include "src/node/config/config_snapshot.h"
 #include "src/node/config/sink_options.h"
 
+/* Whether all of the sink's channels are in namespaces with `keep = latest`. */
+bool sink_loop_keeps_values(const struct config_snapshot *config,
+                            const struct sink_options *sink);
+
 /* RC_MALFORMED if the checked sink closes such a loop in `config`, where it
- * replaces the sink of its name. Engines and topics are compared by name. */
+ * replaces the sink of its name, or if only some of its channels keep values.
+ * Engines and topics are compared by name. */
 int sink_loop_check(const struct config_snapshot *config,
                     const struct sink_options *sink,
                     struct why *why);

@@ -132,6 +132,10 @@ static bool must_reset(const struct shard *shard,
 
     page->latest.from_cursor = false;
     page->latest.forgotten = marks->forgotten;
+    if (s->format->unscoped && page->representative->only_retained &&
+        page->next_place == 1) {
+        return false; /* a new sink has nothing to remove */
+    }
     if (!was.from_cursor) {
         return marks->forgotten > was.forgotten &&
                marks->forgotten >= larger(page->next_place, was.removals_from);

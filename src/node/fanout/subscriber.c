@@ -129,8 +129,8 @@ enum problem subscriber_review(const struct subscription *subscription)
 
     move_topics(subscription);
     count = subscription_patterns(subscription, patterns);
-    if (subscription->latest !=
-        (apis_count_latest(config, patterns, count) == count)) {
+    if (apis_count_latest(config, patterns, count) !=
+        (subscription->latest ? count : 0)) {
         return PROBLEM_KEEP_CHANGED;
     }
     if (subscription->scope == NULL && config->source_count == 0) {

@@ -63,6 +63,7 @@ static enum problem show(const struct sink_request *r)
     return PROBLEM_NONE;
 }
 
+/* A sink of values starts with all of them, as every reader does. */
 static enum problem find(const struct sink_request *r,
                          const struct sink_options *o,
                          const struct replay_request *from,
@@ -70,7 +71,11 @@ static enum problem find(const struct sink_request *r,
 {
     struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
     const struct shard *shard = r->record.shard;
+    static const struct replay_request all = {.kind = REPLAY_ALL};
 
+    if (sink_loop_keeps_values(shard->options.config, o)) {
+        from = &all;
+    }
     sink_options_patterns(o, patterns);
     return replay_find(
         &shard->options, shard->now, patterns, o->channels.count, from, ret);
@@ -87,7 +92,7 @@ static int check_engine(const struct config_snapshot *config,
             return sink_loop_check(config, o, why);
         }
     }
-    return engine == NULL ? 0
+    return engine == NULL ? sink_loop_check(config, o, why)
                           : why_set(why,
                                     RC_MALFORMED,
                                     "engine: the node's configuration file "
@@ -271,7 +276,11 @@ static enum problem rewind_sink(const struct sink_request *r)
                   "{\"time_ms\":%" PRIu64 ",\"moved\":%s",
                   from.count,
                   vector_covers(&start.at, &cursor.at) ? "false" : "true");
-    sink_status_reach(r->record.shard, &r->config->options, from.count, r->out);
+    if (!sink_loop_keeps_values(r->record.shard->options.config,
+                                &r->config->options)) {
+        sink_status_reach(
+            r->record.shard, &r->config->options, from.count, r->out);
+    }
     buffer_u8(r->out, '}');
     vector_limit(&cursor.at, &start.at);
     sink_record_put_begin(&r->record, &cursor.at);

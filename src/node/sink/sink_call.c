@@ -8,6 +8,7 @@
 #include "proto/appsync/cursor.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/common/engine_call.h"
+#include "src/node/config/apis.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/outcome/sink_copies.h"
 
@@ -105,7 +106,16 @@ void sink_call_duplicate(const struct sink_sender *s, const struct event *event)
     sink_record_put(s->record, SINK_RECORD_SENT, "", buffer_view(&list));
 }
 
-static void add_event(const struct event *event,
+static bool is_tombstone(const struct sink_record *r,
+                         const struct channel_name *channel,
+                         struct bytes content)
+{
+    return event_removes(content, false) &&
+           apis_count_latest(r->shard->options.config, channel, 1) > 0;
+}
+
+static void add_event(const struct sink_record *r,
+                      const struct event *event,
                       uint64_t rewind,
                       struct buffer *headers,
                       struct call *call)
@@ -120,6 +130,7 @@ static void add_event(const struct event *event,
     if (event->channel.len > 0) {
         channel_name_of(event->channel, &scoped);
         record.key = channel_name_view(channel_name_unscoped(&scoped, &room));
+        record.tombstone = is_tombstone(r, &scoped, event->content);
         engine_record_add_header(
             headers, bytes_text(ENGINE_RECORD_CHANNEL), record.key);
     } else {
@@ -158,7 +169,7 @@ static void add_records(const struct sink_record *r,
             rewind != 0 && (e->channel.len == 0 ||
                             e->sequence <= vector_get(&existed, e->origin));
 
-        add_event(e, replayed ? rewind : 0, &headers, call);
+        add_event(r, e, replayed ? rewind : 0, &headers, call);
     }
 }
 

@@ -59,12 +59,16 @@ static bool page_end(struct subscription *s,
                      bool present)
 {
     struct sink_refill *r = s->client->socket;
+    const struct replay_page *page = &s->client->shard->fanout->page;
 
     (void)now;
+    if (s->latest && (page->waits || (page->gapped && page->count == 0))) {
+        return true; /* another subscription would get the same page again */
+    }
     sink_queue_refilled(&r->sender->queue,
                         r->lane,
                         present || r->caught_up ? NULL : at,
-                        s->client->shard->fanout->page.next_place);
+                        page->next_place);
     r->lane = NULL;
     subscriber_drop(s);
     r->sender->answered(r->sender);

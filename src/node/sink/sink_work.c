@@ -10,7 +10,6 @@
 #include "cluster/shared/registry.h"
 #include "proto/appsync/answer.h"
 #include "proto/appsync/channel_name.h"
-#include "proto/appsync/replay_request.h"
 #include "src/node/client/client.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/shard_options.h"
@@ -31,6 +30,7 @@
 #include "src/node/sink/sink_queue.h"
 #include "src/node/sink/sink_refill.h"
 #include "src/node/sink/sink_sender.h"
+#include "src/node/sink/sink_start.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -48,6 +48,7 @@ struct sink_work {
     struct client *client;
     struct subscription *subscription; /* NULL: it stops */
     bool halted;                       /* and not gently */
+    bool latest;                       /* its channels keep values */
     uint64_t begin;
     uint64_t resume; /* the version of that record that was seen last */
     uint64_t ledger; /* the version that it wrote last */
@@ -217,41 +218,6 @@ void sink_work_forgotten(struct sink_work *w, const struct vector *ends)
     }
 }
 
-/* Without a cursor it begins with what the windows hold: that is the same on
- * every node that may come to begin it, which "now" would not be. Only that
- * start is `only_retained`. */
-static int find_start(const struct sink_record *record,
-                      const struct sink_options *options,
-                      const struct channel_name *patterns,
-                      struct sink_cursor *ret_cursor,
-                      struct replay_start *ret)
-{
-    const struct shard *shard = record->shard;
-    const struct shard_lookup *lookup = &shard->options.lookup;
-    struct replay_request request = {.kind = REPLAY_ALL};
-
-    if (sink_record_cursor(record, ret_cursor)) {
-        *ret = (struct replay_start){
-            .place = lookup->seek(lookup->context, &ret_cursor->at),
-            .from_cursor = true};
-        vector_copy(&ret->at, &ret_cursor->at);
-        return 0;
-    }
-    if (sink_options_since(options, &request.count)) {
-        request.kind = REPLAY_SINCE;
-    }
-    if (replay_find(&shard->options,
-                    shard->now,
-                    patterns,
-                    options->channels.count,
-                    &request,
-                    ret) != PROBLEM_NONE) {
-        return RC_IO;
-    }
-    vector_copy(&ret_cursor->at, &ret->at);
-    return 0;
-}
-
 /* The very first reading skips what has expired by now without a gap, so the
  * ledger makes no claim about the events that exist already. */
 static void open_ledger(struct sink_work *w,
@@ -308,7 +274,7 @@ struct sink_work *sink_work_new(const struct sink_record *record,
         return NULL;
     }
     sink_options_patterns(options, patterns);
-    if (find_start(record, options, patterns, &cursor, &start) != 0) {
+    if (sink_start_find(record, options, &cursor, &start) != 0) {
         (void)why_set(why, RC_IO, "the log cannot be read");
         return NULL;
     }
@@ -322,6 +288,7 @@ struct sink_work *sink_work_new(const struct sink_record *record,
                                    .patterns = patterns,
                                    .pattern_count = options->channels.count,
                                    .after_place = shard->fanout->place});
+    w->latest = w->subscription->latest;
     replay_begin(w->subscription, &start);
     if (replay_lacks_forgotten(w->subscription->replay, &start.at)) {
         tell_forgotten(w);
@@ -414,6 +381,13 @@ static void keep_cursor(struct sink_work *w)
     }
     if (kept.begin == w->begin) {
         sink_record_raise_totals(s->record, s->totals);
+    }
+    if (kept.begin == w->begin && w->latest && w->halted) {
+        /* Its last requests may have overwritten another node's newer ones. */
+        if (s->call_count == 0) {
+            sink_start_go_back(s->record, s->options, mine, &kept);
+        }
+        return;
     }
     if (kept.begin != w->begin ||
         (!shrunk && s->delivered <= kept.delivered && s->gaps <= kept.gaps &&
