@@ -83,7 +83,8 @@ static struct index_candidate *add_candidate(struct index *i, uint64_t place)
 
 void index_latest_add(struct index *i,
                       const struct event *event,
-                      uint64_t record_bytes)
+                      uint64_t record_bytes,
+                      bool retired)
 {
     INDEX_HOLD(i);
     struct index_channel *c = find(i, event->channel);
@@ -103,7 +104,8 @@ void index_latest_add(struct index *i,
                    .origin = event->origin,
                    .bytes = removal ? 0 : (uint32_t)record_bytes,
                    .removal = removal,
-                   .engine = engine}};
+                   .engine = engine,
+                   .retired = retired}};
     if (!engine) {
         i->latest.version = larger(i->latest.version, event_version(event));
     }

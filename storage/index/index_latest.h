@@ -38,10 +38,12 @@ void index_latest_stamp(struct index *i,
 uint64_t index_latest_version(struct index *i, uint64_t at_least);
 
 /* After index_add(): the event is a candidate, if its namespace keeps values.
- * Its `key` is not used, and nothing of it is kept. */
+ * Its `key` is not used, and nothing of it is kept. It loses if it is of a
+ * `retired` partition (storage/upkeep/log_partition.h). */
 void index_latest_add(struct index *i,
                       const struct event *event,
-                      uint64_t record_bytes);
+                      uint64_t record_bytes,
+                      bool retired);
 
 /* Decide on the candidates up to `place` that `visible` covers; NULL: on all.
  * Call it before readers can see them. */

@@ -178,8 +178,8 @@ bool index_winner_elect(struct index_channel *c, const struct index_winner *w)
     struct index_space *s = c->space;
     struct index_winner *old = c->winner;
 
-    /* Readers get no event from before the namespace got or lost its source. */
-    if (w->engine != (s->window.source != 0) ||
+    /* Readers get no event from before the namespace's source changed. */
+    if (w->engine != (s->window.source != 0) || w->retired ||
         (old != NULL && !beats(w, old))) {
         mark_outdated(s->index, w->place);
         return false;

@@ -15,6 +15,7 @@ struct index_winner {
     uint32_t bytes; /* of its record; 0: it is no value, or no longer one */
     bool removal;   /* it is in the lists of removals */
     bool engine;
+    bool retired;
 };
 
 struct index_candidate {

@@ -19,7 +19,10 @@ void log_table_candidate(struct log *log,
                                          .content = record->content,
                                          .blank = record->blank,
                                          .end = record->end},
-                         record_weight(record));
+                         record_weight(record),
+                         event_is_engine(record->sequence) &&
+                             log->configured != NULL &&
+                             !log_origin_is_configured(log, record->origin));
     }
 }
 

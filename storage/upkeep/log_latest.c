@@ -240,6 +240,14 @@ uint64_t log_latest_base_end(struct log *log)
     return log->base_end;
 }
 
+bool log_latest_overfull(struct log *log)
+{
+    struct index_latest_usage usage =
+        index_latest_usage(log->index, bytes_of(NULL, 0), NULL);
+
+    return usage.bytes > log->budget.bytes_max / 8 * 3;
+}
+
 bool log_latest_forgot(struct log *log,
                        struct bytes channel,
                        const struct vector *after)

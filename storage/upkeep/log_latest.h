@@ -55,6 +55,10 @@ void log_latest_forget(struct log *log,
 /* The place behind the last record of the base; 0: it never had one. */
 uint64_t log_latest_base_end(struct log *log);
 
+/* Whether values take so much more than their quota that sources, which cannot
+ * be refused, must pause. */
+bool log_latest_overfull(struct log *log);
+
 /* Whether the namespace of `channel` may have had a removal that `after` does
  * not cover and that the log lacks. A log cannot tell what it deleted before it
  * was opened, or what its peers had deleted before it came. */

@@ -210,10 +210,11 @@ static int settle_latest(struct compile_context *c,
     w->channel.latest = true;
     w->channel.events_max = 1;
     w->channel.bytes_max = INDEX_UNLIMITED;
+    for (size_t i = 0; rules->source != NULL && i < rules->source->count; i++) {
+        const struct source_partition *p = &rules->source->partitions[i];
 
-    /* The origins of all partitions change together. */
-    w->channel.source =
-        rules->source != NULL ? rules->source->partitions[0].origin : 0;
+        w->channel.source ^= p->taken ? p->origin : 0;
+    }
     rules->replay_ms = 0;
     return 0;
 }

@@ -70,12 +70,13 @@ int settings_source_compile(const struct settings_namespace *n,
                             struct why *why)
 {
     const char *fault = namespace_fault(&n->rules);
+    struct source_options options = n->source;
 
+    options.latest = n->rules.keep == NAMESPACE_KEEP_LATEST;
     fault = fault != NULL ? fault : source_fault(&n->source);
-    return fault != NULL
-               ? why_set(why, RC_MALFORMED, "%s", fault)
-               : source_rules_new(
-                     n->rules.window.name_space, &n->source, ret, why);
+    return fault != NULL ? why_set(why, RC_MALFORMED, "%s", fault)
+                         : source_rules_new(
+                               n->rules.window.name_space, &options, ret, why);
 }
 
 /* A source that asks the engine has at least one. */

@@ -8,6 +8,7 @@
 #include "src/io/engine/source_lines.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger_flood.h"
+#include "storage/upkeep/log_latest.h"
 
 #include <stdlib.h>
 
@@ -100,11 +101,25 @@ static void on_hold(uv_timer_t *timer)
     }
 }
 
+/* Values are never evicted, so they would crowd out all other events. */
+static void limit_values(struct source_feed *f)
+{
+    if (f->lines.source->options.latest) {
+        source_reader_pause(
+            f->reader,
+            log_latest_overfull(f->shared->log)
+                ? "paused, because the node's values exceed their quota: raise "
+                  "log.bytes_max or log.index_bytes_max, or erase values"
+                : NULL);
+    }
+}
+
 static void on_pause(void *context)
 {
     struct source_feed *f = context;
 
     source_reader_flush(f->reader);
+    limit_values(f);
     engine_link_flush(f->link);
     if (intake_over(&f->shared->intake, 1)) {
         engine_link_hold(f->link, true);
@@ -213,6 +228,7 @@ void source_feed_engine(struct source_feed *f,
 
 void source_feed_tick(struct source_feed *f, struct moment now)
 {
+    limit_values(f);
     source_reader_tick(
         f->reader, now, uv_is_active((uv_handle_t *)&f->hold) != 0);
     source_lines_tick(&f->lines, now.mono_ms);

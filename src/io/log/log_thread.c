@@ -271,11 +271,12 @@ static void change_windows(struct log_thread *t)
     if (t->work.config == NULL) {
         return;
     }
+    /* First, because only configured partitions give values. */
+    log_sources_configure(t->options.log, t->work.config);
     if (log_scrubber_configure(t->options.scrubber, t->work.config, &why) !=
         0) {
         end_process(&why);
     }
-    log_sources_configure(t->options.log, t->work.config);
     if (t->work.config->source_count > 0) {
         wake_cluster(t);
     }

@@ -371,6 +371,7 @@ struct lane_write {
     struct call *call;
     struct bytes channel; /* without the API's ID */
     struct bytes key;     /* of its records */
+    bool deletes;         /* `null` is a tombstone */
     struct repeats repeats;
     struct buffer headers;
     struct buffer unique;
@@ -423,11 +424,14 @@ static void add_event(struct lane_write *w, struct event *event)
         buffer_u8(&w->unique, '-');
         buffer_decimal(&w->unique, ++w->lane->engine->unique_count);
     }
-    engine_call_add(w->call,
-                    &(struct engine_record){.key = w->key,
-                                            .unique = buffer_view(&w->unique),
-                                            .headers = buffer_view(&w->headers),
-                                            .value = event->content});
+    engine_call_add(
+        w->call,
+        &(struct engine_record){
+            .tombstone = w->deletes && event_removes(event->content, false),
+            .key = w->key,
+            .unique = buffer_view(&w->unique),
+            .headers = buffer_view(&w->headers),
+            .value = event->content});
 }
 
 static void fill(struct lane_write *w)
@@ -476,6 +480,7 @@ static void begin_write(struct engine_lane *lane,
     }
     w.channel = channel_name_view(channel_name_unscoped(&lane->channel, &room));
     w.key = source_rules_key(source, w.channel);
+    w.deletes = source->options.latest && w.key.len == w.channel.len;
     lane->origin =
         source->partitions[source_rules_partition(source, w.channel)].origin;
     lane->had = vector_get(had, lane->origin);

@@ -25,7 +25,8 @@ static uint64_t origin_of(const struct source_rules *s, uint32_t partition)
     buffer_blob(&name, bytes_text(s->name_space));
     buffer_blob(&name, bytes_text(o->topic));
     buffer_blob(&name, bytes_text(o->channel != NULL ? o->channel : ""));
-    buffer_u8(&name, o->publish);
+    /* Tombstones make other events, and values need the older records. */
+    buffer_u8(&name, (uint8_t)(o->publish | o->latest << 1));
     buffer_u64(&name, o->generation);
     buffer_u32(&name, partition);
     return event_origin_new(hash_checksum(buffer_view(&name)));

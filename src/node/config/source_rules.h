@@ -25,6 +25,7 @@ struct source_options {
     const char *topic;
     const char *channel; /* a pattern; NULL: the header weir-channel */
     bool publish;
+    bool latest;         /* the namespace has `keep = latest` */
     uint64_t partitions; /* 0: ask the engine */
     uint64_t segments;
     struct texts take; /* numbers and ranges; none: all */

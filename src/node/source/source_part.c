@@ -96,7 +96,8 @@ static void consider_start(struct source_reader *r, struct source_part *p)
 {
     uint64_t rank;
 
-    if (!r->linked || p->serial != 0 || !p->fresh || p->stored < p->sent) {
+    if (!r->linked || r->paused || p->serial != 0 || !p->fresh ||
+        p->stored < p->sent) {
         return;
     }
     if (p->stopped) {

@@ -209,6 +209,17 @@ void source_reader_unlinked(struct source_reader *r, const char *reason)
     }
 }
 
+void source_reader_pause(struct source_reader *r, const char *reason)
+{
+    r->paused = reason != NULL;
+    if (r->paused) {
+        for (size_t i = 0; i < r->count; i++) {
+            source_read_end(r, &r->parts[i]);
+        }
+        fail_all(r, reason);
+    }
+}
+
 static void add_part(struct source_reader *r, uint32_t index)
 {
     struct source_part *p = &r->parts[r->count++];

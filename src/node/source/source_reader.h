@@ -104,6 +104,10 @@ void source_reader_retire(struct source_reader *r, struct moment now);
 void source_reader_linked(struct source_reader *r);
 void source_reader_unlinked(struct source_reader *r, const char *reason);
 
+/* Read no records, and count as failed for `reason`, until that is NULL. Call
+ * it before every tick. */
+void source_reader_pause(struct source_reader *r, const char *reason);
+
 /* A frame of the program. Events gather until source_reader_flush(). The caller
  * stops giving frames while the intake is full. */
 void source_reader_frame(struct source_reader *r,

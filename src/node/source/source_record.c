@@ -60,9 +60,14 @@ struct event *source_record_event(const struct source_rules *rules,
     struct channel_name channel;
     struct event *event;
 
-    *ret_reason = engine_record_take(&body, &record)
-                      ? value_fault(&record)
-                      : "the engine program sent a malformed record";
+    if (!engine_record_take(&body, &record)) {
+        *ret_reason = "the engine program sent a malformed record";
+        return NULL;
+    }
+    if (rules->options.latest && record.value.len == 0) {
+        record.value = bytes_text("null");
+    }
+    *ret_reason = value_fault(&record);
     if (*ret_reason != NULL) {
         return NULL;
     }

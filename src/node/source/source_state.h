@@ -80,6 +80,7 @@ struct source_reader {
     uint64_t asked_mono_ms;
     bool counted; /* PARTITIONS has come for it */
 
+    bool paused; /* no READ starts */
     bool failing;
     bool ever_failed;
     uint64_t failed_ms; /* the last failure */

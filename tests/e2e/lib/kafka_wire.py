@@ -86,8 +86,9 @@ class Input(io.BytesIO):
         number |= byte << shift
         return number >> 1 ^ -(number & 1)
 
-    def field(self):
-        return self.read(max(self.varint(), 0))
+    def field(self, null=b""):
+        length = self.varint()
+        return null if length < 0 else self.read(length)
 
     def first_partition(self):
         """Skips to the error code of a response's only partition."""
@@ -122,7 +123,7 @@ def records_of(offset, data):
     for _ in range(0 if attributes & CONTROL else count):
         record = Input(rest.field()[1:])
         time_ms, number = first_ms + record.varint(), record.varint()
-        key, value = record.field(), record.field()
+        key, value = record.field(), record.field(null=None)
         headers = tuple((record.field(), record.field())
                         for _ in range(record.varint()))
         found.append((offset + number + 1,
