@@ -12,7 +12,7 @@ BENCH_TARGETS = $(BUDGET_TARGETS) %D%/bench_auth %D%/load
 	%D%/load_traffic.c
 EXTRA_DIST += %D%/bridge_ratios %D%/budget %D%/budget.json %D%/catch_up \
 	%D%/compare %D%/comparison %D%/engine_ratios %D%/hostile \
-	%D%/erasure_ratios %D%/monitoring %D%/order_ratios \
+	%D%/erasure_ratios %D%/latest %D%/monitoring %D%/order_ratios \
 	%D%/slow_subscribers
 E2E_TESTS += tests/e2e/compare.test
 $(BENCH_TARGETS): FLOOR = $(LINK_PROGRAM)
@@ -49,6 +49,12 @@ COMPARE_OPTIONS =
 compare: all
 	@$(MAKE) $(AM_MAKEFLAGS) -s %D%/load
 	@$(AM_TESTS_ENVIRONMENT) $(srcdir)/%D%/compare $(COMPARE_OPTIONS)
+
+# What keep = latest costs; LATEST_OPTIONS names parts of tests/bench/latest.
+LATEST_OPTIONS =
+.PHONY: bench-latest
+bench-latest: all
+	@$(AM_TESTS_ENVIRONMENT) $(srcdir)/%D%/latest $(LATEST_OPTIONS)
 
 # Instruction counts against budget.json; BUDGET_OPTIONS=--write renews it.
 BUDGET_OPTIONS =
