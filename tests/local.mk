@@ -327,6 +327,7 @@ UNIT_IO = \
 	%D%/unit/test_liveness \
 	%D%/unit/test_log_thread \
 	%D%/unit/test_log_locate \
+	%D%/unit/test_log_latest \
 	%D%/unit/test_log_view \
 	%D%/unit/test_channels \
 	%D%/unit/test_logger \
@@ -609,6 +610,7 @@ E2E_TESTS = \
 	%D%/e2e/source_cursors.test \
 	%D%/e2e/stack_guards.test \
 	%D%/e2e/status.test \
+	%D%/e2e/latest.test \
 	%D%/e2e/streams.test \
 	%D%/e2e/supervisor.test \
 	%D%/e2e/surveys.test \

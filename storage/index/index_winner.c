@@ -9,8 +9,6 @@
 
 #include <stdlib.h>
 
-#define WINNER_BYTES (sizeof(struct index_winner) + 16) /* with malloc()'s */
-
 static void charge(struct index_space *s, uint64_t bytes)
 {
     s->index->memory += bytes;
@@ -95,7 +93,7 @@ void index_winner_release(struct index_channel *c)
 static void drop_winner(struct index_channel *c)
 {
     index_winner_release(c);
-    charge(c->space, -WINNER_BYTES);
+    charge(c->space, -INDEX_WINNER_BYTES);
     free(c->winner);
     c->winner = NULL;
 }
@@ -190,7 +188,7 @@ bool index_winner_elect(struct index_channel *c, const struct index_winner *w)
         index_winner_release(c);
     } else {
         c->winner = alloc_raw(sizeof(*w));
-        charge(s, WINNER_BYTES);
+        charge(s, INDEX_WINNER_BYTES);
     }
     *c->winner = *w;
     (void)change(c, w->removal, w->place, SPAN_OPEN);

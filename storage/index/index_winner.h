@@ -18,6 +18,9 @@ struct index_winner {
     bool retired;
 };
 
+/* With what malloc() adds. */
+#define INDEX_WINNER_BYTES (sizeof(struct index_winner) + 16)
+
 struct index_candidate {
     struct index_channel *channel; /* NULL: it has left its place */
     uint64_t sequence;

@@ -105,7 +105,7 @@ void log_thin_removed(struct log *log, const struct record *record)
     struct log_thin *t =
         raise(log, event_namespace(record->channel), record->origin, 0);
 
-    t->nameless = larger(t->nameless, record->sequence);
+    t->removed = larger(t->removed, record->sequence);
 }
 
 void log_thin_evicted(struct log *log,
@@ -142,6 +142,7 @@ struct log_thin log_thin_of(const struct log *log,
         }
         ret.sequence = larger(ret.sequence, t->sequence);
         ret.nameless = larger(ret.nameless, t->nameless);
+        ret.removed = larger(ret.removed, t->removed);
         ret.dropped = larger(ret.dropped, t->dropped);
         ret.dropped_nameless =
             larger(ret.dropped_nameless, t->dropped_nameless);

@@ -22,6 +22,8 @@ struct log_thin {
     uint64_t dropped_nameless;
     uint64_t dropped_place; /* no stand-in for them has a later place */
     uint64_t dropped_since; /* all had expired when the log ended there */
+
+    uint64_t removed; /* the last removal of a value that was forgotten */
 };
 
 void log_thin_done(struct log *log);
@@ -38,7 +40,7 @@ void log_thin_drop(struct log *log,
                    uint64_t place,
                    uint64_t since);
 
-/* A removal is about to leave, and nothing will tell its channel. */
+/* A removal is about to be forgotten (storage/upkeep/log_latest.h). */
 void log_thin_removed(struct log *log, const struct record *record);
 
 /* The oldest events of a namespace are about to leave, up to `last`: said

@@ -142,6 +142,8 @@ static bool collect(uint64_t place, const struct record *record, void *context)
     if (need <= LOG_LATEST_FORGET) {
         struct garbage *g;
 
+        index_leave(
+            log->index, record->channel, record->origin, record->sequence);
         s->list = s->list != NULL ? s->list
                                   : alloc_raw(SWEEP_DELETED_MAX * sizeof(*g));
         g = &s->list[s->count++];
@@ -260,7 +262,8 @@ bool log_latest_forgot(struct log *log,
         const struct log_thin t = log_thin_of(log, channel, o->origin);
 
         any |= vector_get(after, o->origin) <
-               larger(o->nameless, larger(t.nameless, t.dropped_nameless));
+               larger(larger(o->nameless, t.removed),
+                      larger(t.nameless, t.dropped_nameless));
     }
     return any;
 }

@@ -56,6 +56,11 @@ static void check_origin(struct checking *c,
 
     check(o != NULL && event->place <= c->log->last_place);
     last = &c->last[o - c->log->origins];
+    if (event->place < c->log->base_end) {
+        check(log_base_seek(&o->base, event->sequence - 1) == event->place);
+        check(event->sequence <= o->low);
+        return;
+    }
     check_chain(c->log, o, last, event);
     check_mark(o, event);
     *last = *event;

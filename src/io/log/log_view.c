@@ -216,7 +216,7 @@ struct source {
     struct log_visible visible;
     struct log_page_reading *reading;
     const struct vector *after; /* NULL: no event is a duplicate */
-    uint64_t first_place; /* the base has only values, and others skip it */
+    uint64_t first_place;       /* the base has only values, so scans skip it */
 };
 
 static bool visit(uint64_t place, const struct record *record, void *context)
@@ -233,9 +233,6 @@ static bool visit(uint64_t place, const struct record *record, void *context)
                                     .end = record->end,
                                     .key_digest = record_key_digest(record)};
 
-    if (place < source->first_place) {
-        return false;
-    }
     if (!log_visible_covers(
             &source->visible, place, record->origin, record->sequence)) {
         found.state = EVENT_PENDING;
@@ -251,6 +248,14 @@ static bool visit(uint64_t place, const struct record *record, void *context)
     return log_page_take(source->reading, &found);
 }
 
+static bool visit_back(uint64_t place,
+                       const struct record *record,
+                       void *source)
+{
+    return place >= ((struct source *)source)->first_place &&
+           visit(place, record, source);
+}
+
 static int read_on(void *context,
                    uint64_t from,
                    bool back,
@@ -261,13 +266,18 @@ static int read_on(void *context,
     int rc;
 
     source->reading = reading;
-    rc = (back ? log_read_back
-               : log_read)(source->log,
-                           back ? from : larger(from, source->first_place),
-                           LOG_PAGE_BYTES_MAX,
-                           visit,
-                           source,
-                           &why);
+    rc = back ? log_read_back(source->log,
+                              from,
+                              LOG_PAGE_BYTES_MAX,
+                              visit_back,
+                              source,
+                              &why)
+              : log_read(source->log,
+                         larger(from, source->first_place),
+                         LOG_PAGE_BYTES_MAX,
+                         visit,
+                         source,
+                         &why);
     return read_failed(rc, &why);
 }
 

@@ -13,8 +13,11 @@
 
 #define AHEAD_WAIT_MS 5000
 
+/* The first vector may need as many entries, and must have them. Without the
+ * others, a reader is only reset sooner. */
 static void make_second(struct vector *v)
 {
+    v->count = smaller(v->count, VECTOR_ORIGINS_MAX - v->count);
     for (size_t i = 0; i < v->count; i++) {
         v->entries[i].origin |= CURSOR_SNAPSHOT;
     }

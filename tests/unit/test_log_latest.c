@@ -1,0 +1,396 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Values in a real log, against a model that remembers every winner. */
+#include "storage/upkeep/log_latest.h"
+
+#include "base/larger.h"
+#include "base/splitmix.h"
+#include "storage/index/index_latest.h"
+#include "storage/index/span_list.h"
+#include "tests/lib/log_fixture.h"
+
+enum { ORIGINS = 3, CHANNELS = 400, PLACES = 24000, PAGE = 50 };
+
+#define ORIGIN(n) (FIXTURE_ORIGIN + 8 * (uint64_t)(n) + 1)
+
+struct model_event {
+    uint64_t origin;
+    uint64_t sequence;
+    uint64_t version;
+    uint64_t end; /* as in span_list.h; 0: it never won */
+    unsigned channel;
+    bool removal;
+    bool on_disk;
+};
+
+struct model {
+    struct log *log;
+    struct log_options options;
+    struct log_window window;
+    uint64_t random;
+    uint64_t last;
+    uint64_t clocks[ORIGINS];
+    uint64_t previous[ORIGINS];
+    uint64_t winners[CHANNELS];
+    char names[CHANNELS][32];
+    struct model_event events[PLACES + FIXTURE_BATCH_MAX];
+};
+
+/* The first 100 are of an ordinary namespace. "/v/big/" has more channels than
+ * a group, and "/v/big/7/" has few. */
+static bool keeps(unsigned channel)
+{
+    return channel >= 100;
+}
+
+static void name_channels(struct model *m)
+{
+    for (unsigned n = 0; n < CHANNELS; n++) {
+        (void)snprintf(m->names[n],
+                       sizeof(m->names[n]),
+                       "%s/%u/%u",
+                       !keeps(n)    ? "/plain"
+                       : n % 2 == 0 ? "/v"
+                                    : "/v/big",
+                       n % 11,
+                       n);
+    }
+}
+
+static void open_model(struct model *m)
+{
+    struct why why;
+
+    m->log = fixture_open_with(&m->options);
+    tap_equal(log_window_change(m->log, &m->window, 1, 0, &why), 0);
+    tap_equal(log_latest_elect(m->log, &why), 0);
+}
+
+static struct model *new_model(uint64_t seed)
+{
+    struct model *m = alloc_zero(sizeof(*m));
+
+    m->random = seed;
+    m->options = fixture_options(fixture_dir());
+    m->options.bytes_max = LOG_BYTES_MIN;
+    m->window = (struct log_window){.name_space = bytes_text("v"),
+                                    .channel = {.events_max = 1,
+                                                .bytes_max = INDEX_UNLIMITED,
+                                                .latest = true},
+                                    .age_max_ms = INDEX_UNLIMITED};
+    name_channels(m);
+    open_model(m);
+    return m;
+}
+
+static void elect(struct model *m, uint64_t place)
+{
+    struct model_event *e = &m->events[place];
+    struct model_event *old = &m->events[m->winners[e->channel]];
+
+    if (keeps(e->channel) &&
+        (e->version != old->version ? e->version > old->version
+                                    : e->origin >= old->origin)) {
+        old->end = m->winners[e->channel] != 0 ? place : 0;
+        e->end = SPAN_OPEN;
+        m->winners[e->channel] = place;
+    }
+}
+
+/* Most events go to few channels, so the others' values grow old. */
+static struct event *next_event(struct model *m, unsigned origin)
+{
+    unsigned channel = (unsigned)splitmix_below(
+        &m->random, splitmix_below(&m->random, 20) == 0 ? CHANNELS : 130);
+    bool removal = splitmix_below(&m->random, 6) == 0;
+    char content[256];
+    struct event *e = event_new(
+        bytes_text(m->names[channel]),
+        removal ? bytes_text(" null")
+                : bytes_of(content, fixture_content(m->last, 200, content)));
+
+    m->clocks[origin] = larger(m->clocks[origin] + 1,
+                               m->last * 4 + splitmix_below(&m->random, 200));
+    e->origin = ORIGIN(origin);
+    e->predecessor = m->previous[origin];
+    e->sequence = m->previous[origin] = m->clocks[origin];
+    e->version = splitmix_below(&m->random, 9) == 0 ? e->sequence + 300 : 0;
+    m->events[++m->last] = (struct model_event){.origin = e->origin,
+                                                .sequence = e->sequence,
+                                                .version = event_version(e),
+                                                .channel = channel,
+                                                .removal = removal};
+    return e;
+}
+
+static void append(struct model *m)
+{
+    unsigned origin = (unsigned)splitmix_below(&m->random, ORIGINS);
+    size_t count = 1 + splitmix_below(&m->random, FIXTURE_BATCH_MAX - 1);
+    struct event *events[FIXTURE_BATCH_MAX];
+    struct why why;
+
+    for (size_t n = 0; n < count; n++) {
+        events[n] = next_event(m, origin);
+        elect(m, m->last);
+    }
+    tap_equal(log_append(m->log, events, count, &why), 0);
+    index_latest_mark(log_index(m->log), events, count);
+    for (size_t n = 0; n < count; n++) {
+        const struct model_event *e = &m->events[events[n]->place];
+
+        tap_equal(events[n]->duplicate, keeps(e->channel) && e->end == 0);
+        event_unref(events[n]);
+    }
+}
+
+struct listing {
+    struct model *model;
+    uint64_t next;
+};
+
+static bool note(uint64_t place, const struct record *record, void *context)
+{
+    struct listing *l = context;
+
+    l->model->events[place].on_disk = !record->gone;
+    l->next = place + 1;
+    return true;
+}
+
+/* A value is always there. A removal may have left, as its channel's last. */
+static void check_disk(struct model *m)
+{
+    struct listing l = {m, 1};
+    uint64_t count = 0;
+    struct why why;
+
+    for (uint64_t place = 1; place <= m->last; place++) {
+        m->events[place].on_disk = false;
+    }
+    for (uint64_t from = 0; from < l.next;) {
+        from = l.next;
+        tap_equal(log_read(m->log, from, LOG_PAGE_BYTES_MAX, note, &l, &why),
+                  0);
+    }
+    for (unsigned n = 0; n < CHANNELS; n++) {
+        const struct model_event *e = &m->events[m->winners[n]];
+
+        if (m->winners[n] != 0 && !e->on_disk) {
+            const struct vector none = {0};
+
+            tap_check(e->removal);
+            tap_equal(index_before(log_index(m->log),
+                                   bytes_text(m->names[n]),
+                                   m->winners[n]),
+                      0);
+            tap_check(log_latest_forgot(m->log, bytes_text("/v"), &none));
+            m->winners[n] = 0;
+        }
+        count += m->winners[n] != 0 && !e->removal;
+    }
+    tap_equal(
+        index_latest_usage(log_index(m->log), bytes_text("/v"), NULL).count,
+        count);
+    log_check(m->log);
+}
+
+static void check_find(struct model *m, const char *pattern, uint64_t horizon)
+{
+    struct index_latest_query query = {
+        .from = 1, .until = horizon, .horizon = horizon};
+    bool wildcard = pattern[strlen(pattern) - 1] == '/';
+    uint64_t places[PAGE];
+    size_t count = 0;
+    size_t at = 0;
+
+    for (uint64_t place = 1; place <= horizon + 1; place++) {
+        const struct model_event *e = &m->events[place];
+
+        if (place <= horizon && (!e->on_disk || e->end <= horizon ||
+                                 strncmp(m->names[e->channel],
+                                         pattern,
+                                         strlen(pattern) + !wildcard) != 0)) {
+            continue;
+        }
+        if (at == count) {
+            count = index_latest_find(log_index(m->log),
+                                      bytes_text(pattern),
+                                      &query,
+                                      places,
+                                      0,
+                                      PAGE);
+            at = 0;
+        }
+        tap_equal(at < count ? places[at++] : horizon + 1, place);
+        query.from = place + 1;
+    }
+}
+
+/* A reader that has passed `place` finds the records behind it, and no more
+ * than a few before it. */
+static void check_seek(struct model *m, uint64_t place)
+{
+    struct vector at;
+    struct why why;
+    uint64_t from;
+    size_t again = 0;
+
+    tap_equal(log_seek_passed(m->log, place, &at, &why), 0);
+    from = log_seek(m->log, &at);
+    for (uint64_t n = 1; n <= m->last; n++) {
+        const struct model_event *e = &m->events[n];
+
+        if (e->on_disk) {
+            tap_equal(vector_get(&at, e->origin) >= e->sequence, n <= place);
+            tap_check(n <= place || n >= from);
+            again += n <= place && n >= from;
+        }
+    }
+    tap_check(again <= LOG_SEEK_SLACK);
+}
+
+/* After a start, the winners that were superseded are not the same, as the
+ * events that beat some of them have left. */
+static void run(uint64_t seed)
+{
+    struct model *m = new_model(seed);
+    uint64_t opened = 0;
+    struct why why;
+
+    for (unsigned step = 1; m->last < PLACES; step++) {
+        append(m);
+        tap_check(log_latest_sweep(m->log, &why) >= 0);
+        tap_check(log_trim(m->log, 0, 200, &why) >= 0);
+        check_disk(m);
+        if (step % 250 == 0) {
+            fixture_close(m->log);
+            open_model(m);
+            opened = m->last;
+        }
+        if (step % 5 == 0) {
+            uint64_t horizon =
+                m->last -
+                splitmix_below(&m->random, smaller(m->last - opened, 3000) + 1);
+
+            check_find(m, "/v/", horizon);
+            check_find(m, "/v/big/", horizon);
+            check_find(m, "/v/big/7/", horizon);
+            check_find(m, m->names[100 + step % 40], horizon);
+            check_seek(m, splitmix_below(&m->random, m->last));
+        }
+    }
+    tap_check(log_latest_base_end(m->log) > 0);
+    fixture_close(m->log);
+    free(m);
+}
+
+TAP_CASE(a_full_log_keeps_every_value_and_finds_it_as_of_any_place)
+{
+    run(1);
+}
+
+TAP_CASE(a_removal_stays_while_a_member_may_need_it)
+{
+    struct model *m = new_model(2);
+    struct why why;
+
+    log_window_owe(m->log, &(struct log_owed){.removals_from = 1});
+    while (m->last < 2000) {
+        append(m);
+    }
+    while (log_trim(m->log, UINT64_MAX, 1000, &why) > 0) {
+    }
+    tap_equal(log_latest_sweep(m->log, &why), 0);
+    for (unsigned n = 0; n < CHANNELS; n++) {
+        tap_equal(index_before(
+                      log_index(m->log), bytes_text(m->names[n]), UINT64_MAX),
+                  m->winners[n]);
+    }
+    log_window_owe(m->log, &(struct log_owed){0});
+    for (unsigned n = 0; n < 4; n++) {
+        tap_check(log_latest_sweep(m->log, &why) >= 0);
+    }
+    check_disk(m);
+    tap_equal(
+        index_count(log_index(m->log)),
+        index_latest_usage(log_index(m->log), bytes_text(""), NULL).count);
+    fixture_close(m->log);
+    free(m);
+}
+
+static struct event *value_of(uint64_t origin, uint64_t sequence)
+{
+    struct event *e = event_new(bytes_text("/v/a"), bytes_text("1"));
+
+    e->origin = origin;
+    e->sequence = sequence;
+    return e;
+}
+
+TAP_CASE(an_event_wins_once_it_is_visible_and_beats_a_clock_that_is_ahead)
+{
+    struct model *m = new_model(3);
+    struct index *index = log_index(m->log);
+    struct event *events[] = {value_of(ORIGIN(1), 9000),
+                              value_of(ORIGIN(0), 5)};
+    struct log_visible visible = {0};
+    struct why why;
+
+    log_visible_set(m->log, &visible);
+    index_latest_stamp(index, events, 2, 1);
+    tap_equal(events[0]->version, 0);
+    tap_equal(events[1]->version, 9001);
+    tap_equal(log_append(m->log, events, 2, &why), 0);
+    tap_equal(log_trim(m->log, UINT64_MAX, 10, &why), 0);
+    for (uint64_t n = 0; n < 2; n++) {
+        tap_equal(index_latest_role(index, events[n]->channel, n + 1),
+                  INDEX_CANDIDATE);
+        visible.place = n + 1;
+        tap_check(vector_raise(
+            &visible.vector, events[n]->origin, events[n]->sequence));
+        log_visible_set(m->log, &visible);
+        tap_equal(index_latest_role(index, events[n]->channel, n + 1),
+                  INDEX_VALUE);
+    }
+    tap_equal(index_latest_role(index, events[0]->channel, 1), INDEX_OUTDATED);
+    event_unref(events[0]);
+    event_unref(events[1]);
+    fixture_close(m->log);
+    free(m);
+}
+
+TAP_CASE(a_list_of_spans_finds_what_a_plain_search_finds)
+{
+    enum { COUNT = 6000 };
+    static uint64_t ends[COUNT + 1];
+    struct span_list list = {0};
+    uint64_t random = 4;
+
+    for (uint64_t now = 1; now <= COUNT; now++) {
+        uint64_t place = 1 + splitmix_below(&random, now);
+        uint64_t horizon = splitmix_below(&random, 2 * now);
+        size_t at;
+
+        span_list_add(&list, now);
+        ends[now] = SPAN_OPEN;
+        if (ends[place] == 0 && now % 50 == 0) {
+            span_list_add(&list, place);
+            ends[place] = SPAN_OPEN;
+        }
+        for (uint64_t n = place; n < now && n < place + 40; n++) {
+            uint64_t end = ends[n] == SPAN_OPEN ? now : ends[n] * (n % 3 != 0);
+
+            tap_equal(span_list_close(&list, n, end), ends[n]);
+            ends[n] = end;
+        }
+        place = 1 + splitmix_below(&random, now);
+        at = span_list_next(&list, span_list_rank(&list, place), horizon);
+        while (ends[place] <= horizon) {
+            place++;
+        }
+        tap_equal(list.places[at], place);
+    }
+    span_list_done(&list);
+}
+
+TAP_MAIN()
