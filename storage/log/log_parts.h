@@ -106,7 +106,7 @@ struct log_residue {
 struct log_sweep {
     uint64_t next;       /* place */
     uint64_t changes;    /* of the base, that it has yet to make up for */
-    uint64_t kept_count; /* see log_latest_kept() */
+    uint64_t kept_count; /* see log_latest_take_kept() */
 };
 
 /* Other processes that read the log (log_readers.c). */

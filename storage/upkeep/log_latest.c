@@ -229,7 +229,36 @@ int log_latest_sweep(struct log *log, struct why *why)
     return rc;
 }
 
-uint64_t log_latest_kept(struct log *log)
+void log_latest_keep(struct log_latest_kept *kept,
+                     uint64_t place,
+                     const struct record *record)
+{
+    const uint64_t words[] = {record->origin, record->sequence, place};
+
+    if (record->origin != 0) {
+        buffer_append(&kept->names, bytes_of(words, sizeof(words)));
+    }
+    kept->count++;
+    kept->base_end = place + 1;
+}
+
+void log_latest_extend(struct log *log, const struct log_latest_kept *kept)
+{
+    struct bytes rest = buffer_view(&kept->names);
+    struct bytes one;
+    uint64_t words[3];
+
+    while (bytes_take(&rest, sizeof(words), &one)) {
+        memcpy(words, one.data, sizeof(words));
+        log_origin_base(log, words[0], words[1], words[2]);
+        log_origin_forget(log, words[0], words[2]);
+    }
+    log->base_end = kept->base_end;
+    log->sweep.changes += kept->count;
+    log->sweep.kept_count += kept->count;
+}
+
+uint64_t log_latest_take_kept(struct log *log)
 {
     uint64_t count = log->sweep.kept_count;
 

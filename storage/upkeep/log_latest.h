@@ -14,6 +14,7 @@
 #ifndef STORAGE_UPKEEP_LOG_LATEST_H
 #define STORAGE_UPKEEP_LOG_LATEST_H
 
+#include "base/buffer.h"
 #include "storage/log/log.h"
 
 /* For the log thread. */
@@ -32,7 +33,7 @@ int log_latest_sweep(struct log *log, struct why *why);
 
 /* How many of the records that log_trim() has counted have joined the base
  * instead of leaving, since the last call. */
-uint64_t log_latest_kept(struct log *log);
+uint64_t log_latest_take_kept(struct log *log);
 
 enum log_latest_need {
     LOG_LATEST_NONE,    /* the record may be deleted */
@@ -49,6 +50,21 @@ enum log_latest_need log_latest_need(struct log *log,
 void log_latest_forget(struct log *log,
                        uint64_t place,
                        const struct record *record);
+
+/* The records that one step of a trim adds to the base. */
+struct log_latest_kept {
+    uint64_t base_end; /* as it will be after the commit */
+    size_t count;
+    struct buffer names; /* origin, sequence and place of each */
+};
+
+/* Add the log's head to them. `record` is zeroed if it is damaged. */
+void log_latest_keep(struct log_latest_kept *kept,
+                     uint64_t place,
+                     const struct record *record);
+
+/* The step was committed. Call it before the origins' marks are forgotten. */
+void log_latest_extend(struct log *log, const struct log_latest_kept *kept);
 
 /* For any thread. */
 

@@ -28,10 +28,8 @@ struct step {
     bool lost; /* some of what went was damaged */
     struct buffer left;
     struct buffer gone;
-    uint64_t head;      /* lower places have gone; 0: none has in this step */
-    uint64_t base_end;  /* as it will be after the commit */
-    struct buffer kept; /* what joins the base: origin, sequence and place */
-    size_t kept_count;
+    uint64_t head; /* lower places have gone; 0: none has in this step */
+    struct log_latest_kept kept; /* part of `count` */
     size_t heads_end; /* in `gone`: what follows was not at the head */
 
     size_t quota; /* so many go for the sake of memory, and no others then:
@@ -99,9 +97,9 @@ static int get_head(MDB_cursor *cursor,
                     uint64_t *ret_place,
                     MDB_val *ret_value)
 {
-    *ret_place = step->base_end;
+    *ret_place = step->kept.base_end;
     return log_txn_get(cursor,
-                       step->base_end > 0 ? MDB_SET_RANGE : MDB_FIRST,
+                       step->kept.base_end > 0 ? MDB_SET_RANGE : MDB_FIRST,
                        ret_place,
                        ret_value);
 }
@@ -138,7 +136,7 @@ static bool over_budget(struct log *log, MDB_txn *txn)
 
 static bool lacks_room(MDB_txn *txn, const struct step *step)
 {
-    return step->quota > 0 ? step->count < step->quota + step->kept_count
+    return step->quota > 0 ? step->count < step->quota + step->kept.count
                            : over_budget(step->log, txn);
 }
 
@@ -170,20 +168,6 @@ static bool is_spared(const struct step *step,
                 : log_evict_spares(&step->evict.heavy, record)) &&
            log_window_since(log, place, record->sequence) >=
                step->older_than_ms;
-}
-
-/* `record` is zeroed when it is corrupt. */
-static void keep_head(struct step *step,
-                      uint64_t place,
-                      const struct record *record)
-{
-    const uint64_t words[] = {record->origin, record->sequence, place};
-
-    if (record->origin != 0) {
-        buffer_append(&step->kept, bytes_of(words, sizeof(words)));
-    }
-    step->kept_count++;
-    step->base_end = place + 1;
 }
 
 /* MDB_NOTFOUND also when the head has to wait. */
@@ -221,7 +205,7 @@ static int delete_head(struct log *log, MDB_cursor *cursor, struct step *step)
     step->count++;
     step->head = place + 1;
     if (need == LOG_LATEST_KEEP) {
-        keep_head(step, place, &record);
+        log_latest_keep(&step->kept, place, &record);
         return 0;
     }
     if (need == LOG_LATEST_FORGET) {
@@ -277,10 +261,10 @@ static int evict(struct log *log,
 
     e->count_max = step->count_max - step->count;
     e->bytes_max = excess(log, txn);
-    e->base_end = step->base_end;
-    if (step->quota > step->count - step->kept_count) {
+    e->base_end = step->kept.base_end;
+    if (step->quota > step->count - step->kept.count) {
         e->count_max = smaller(e->count_max,
-                               step->quota - (step->count - step->kept_count));
+                               step->quota - (step->count - step->kept.count));
         e->bytes_max = UINT64_MAX;
     }
     step->heads_end = step->gone.len;
@@ -308,7 +292,7 @@ static int delete_events(struct log *log, MDB_txn *txn, struct step *step)
     }
     log_origin_leave(log, buffer_view(&step->left));
     if (error == 0 && step->lost) {
-        error = log_lost_left(log, cursor, step->base_end);
+        error = log_lost_left(log, cursor, step->kept.base_end);
     }
     mdb_cursor_close(cursor);
     return error;
@@ -351,9 +335,9 @@ static void begin(struct log *log, struct step *step)
     step->count = 0;
     step->head = 0;
     step->lost = false;
-    step->base_end = log->base_end;
-    step->kept_count = 0;
-    buffer_clear(&step->kept);
+    step->kept.base_end = log->base_end;
+    step->kept.count = 0;
+    buffer_clear(&step->kept.names);
     buffer_clear(&step->left);
     buffer_clear(&step->gone);
     step->quota = memory_quota(log);
@@ -376,8 +360,8 @@ static int trim(struct log *log, struct step *step)
     if (error == 0 && step->count > 0) {
         error = log_meta_save(log, txn);
     }
-    if (error == 0 && step->kept_count > 0) {
-        error = log_meta_save_base(log, txn, step->base_end);
+    if (error == 0 && step->kept.count > 0) {
+        error = log_meta_save_base(log, txn, step->kept.base_end);
     }
     if (error != 0 || step->count == 0) {
         mdb_txn_abort(txn);
@@ -408,23 +392,6 @@ static void clear_dead_readers(struct log *log)
     }
 }
 
-/* Before the marks of these records are forgotten. */
-static void extend_base(struct log *log, const struct step *step)
-{
-    struct bytes rest = buffer_view(&step->kept);
-    struct bytes one;
-    uint64_t words[3];
-
-    while (bytes_take(&rest, sizeof(words), &one)) {
-        memcpy(words, one.data, sizeof(words));
-        log_origin_base(log, words[0], words[1], words[2]);
-        log_origin_forget(log, words[0], words[2]);
-    }
-    log->base_end = step->base_end;
-    log->sweep.changes += step->kept_count;
-    log->sweep.kept_count += step->kept_count;
-}
-
 static int trim_once(struct log *log, struct step *step)
 {
     int error = trim(log, step);
@@ -443,12 +410,13 @@ static int trim_once(struct log *log, struct step *step)
         return error;
     }
     if (step->head > 0) {
-        log_residue_note(log, step->base_end > 0 ? log->base_end : UINT64_MAX);
+        log_residue_note(log,
+                         step->kept.base_end > 0 ? log->base_end : UINT64_MAX);
     }
-    extend_base(log, step);
+    log_latest_extend(log, &step->kept);
     forget_gone(log, step);
     if (step->head > 0) {
-        uint64_t from = step->base_end + BLOCK_SET_PLACES - 1;
+        uint64_t from = step->kept.base_end + BLOCK_SET_PLACES - 1;
 
         index_window_unmark(log->index,
                             INDEX_TO_SCRUB,
@@ -512,11 +480,11 @@ int log_trim(struct log *log,
     clear_dead_readers(log);
     buffer_init(&step.left, count_max * sizeof(struct log_left));
     buffer_init(&step.gone, count_max * GONE_BYTES_MAX);
-    buffer_init(&step.kept, count_max * 3 * sizeof(uint64_t));
+    buffer_init(&step.kept.names, count_max * 3 * sizeof(uint64_t));
     log_evict_init(&step.evict, count_max);
     error = trim_step(log, &step, &count);
     log_evict_done(&step.evict);
-    buffer_done(&step.kept);
+    buffer_done(&step.kept.names);
     buffer_done(&step.gone);
     buffer_done(&step.left);
     return error == 0 ? (int)count

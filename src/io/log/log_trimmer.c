@@ -27,7 +27,7 @@ int log_trimmer_review(struct log_trimmer *t, struct why *why)
 
 static int count_trimmed(struct log_trimmer *t, int count)
 {
-    uint64_t kept = log_latest_kept(t->log);
+    uint64_t kept = log_latest_take_kept(t->log);
 
     if (count > 0) {
         metrics_add(t->metrics, log_trimmed, (uint64_t)count - kept);

@@ -88,11 +88,6 @@ static int passed(void *context, uint64_t place, struct vector *ret)
     return read_failed(log_seek_passed(context, place, ret, &why), &why);
 }
 
-static bool forgot(void *log, struct bytes channel, const struct vector *after)
-{
-    return log_latest_forgot(log, channel, after);
-}
-
 static bool is_duplicate(void *context, uint64_t place)
 {
     return log_find_is_duplicate(context, place, NULL);
@@ -199,7 +194,7 @@ struct shard_lookup log_view_lookup(struct log *log)
         .last = last,
         .vector_at = vector_at,
         .passed = passed,
-        .forgot = forgot,
+        .forgot = log_view_latest_forgot,
         .retained_from = retained_from,
         .gone = gone,
         .holds = holds,

@@ -46,4 +46,9 @@ void log_view_latest_marks(struct index *index,
                            const struct subscription *subscription,
                            struct latest_marks *marks);
 
+/* shard_lookup.forgot() of a real log. */
+bool log_view_latest_forgot(void *log,
+                            struct bytes channel,
+                            const struct vector *after);
+
 #endif

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The index's part of a page of values, for the node and the simulator. */
+/* The simulator reads pages of values with the first two functions too. */
 #include "src/io/log/log_view.h"
 #include "src/node/fanout/subscription.h"
 #include "storage/index/index_latest.h"
+#include "storage/upkeep/log_latest.h"
 
 void log_view_latest_places(struct index *index,
                             const struct log_page_request *request,
@@ -38,4 +39,11 @@ void log_view_latest_marks(struct index *index,
     for (size_t i = 0; i < count; i++) {
         index_latest_marks(index, channel_name_view(&patterns[i]), marks);
     }
+}
+
+bool log_view_latest_forgot(void *log,
+                            struct bytes channel,
+                            const struct vector *after)
+{
+    return log_latest_forgot(log, channel, after);
 }
