@@ -197,6 +197,7 @@ SIM_CLUSTER = %D%/sim/weir_sim
 EXTRA_DIST += %D%/sim/faults %D%/sim/planted %D%/sim/seeds %D%/sim/swarm \
 	%D%/sim/tuned
 tests_sim_weir_sim_SOURCES = %D%/sim/weir_sim.c \
+	%D%/sim/cluster_base.c %D%/sim/cluster_base.h \
 	%D%/sim/cluster_bridge.c %D%/sim/cluster_bridge.h \
 	%D%/sim/cluster_catalog.c %D%/sim/cluster_catalog.h \
 	%D%/sim/cluster_copies.c %D%/sim/cluster_copies.h \
@@ -214,6 +215,8 @@ tests_sim_weir_sim_SOURCES = %D%/sim/weir_sim.c \
 	%D%/sim/cluster_faults.c %D%/sim/cluster_faults.h \
 	%D%/sim/cluster_http.c \
 	%D%/sim/cluster_issuers.c \
+	%D%/sim/cluster_latest.c %D%/sim/cluster_latest.h \
+	%D%/sim/cluster_map.c %D%/sim/cluster_map.h \
 	%D%/sim/cluster_mend.c %D%/sim/cluster_mend.h \
 	%D%/sim/cluster_message.c %D%/sim/cluster_message.h \
 	%D%/sim/cluster_net.c %D%/sim/cluster_net.h \

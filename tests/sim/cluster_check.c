@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/event/vector.h"
 #include "tests/sim/cluster_gone.h"
+#include "tests/sim/cluster_latest.h"
 #include "tests/sim/cluster_order.h"
 #include "tests/sim/cluster_view.h"
 
@@ -81,7 +82,14 @@ void check_done(struct check *c)
 uint64_t check_number(struct bytes content)
 {
     uint64_t number = 0;
+    size_t spaces = 0;
 
+    while (spaces < content.len && content.data[spaces] == ' ') {
+        spaces++;
+    }
+    if (bytes_starts_with(bytes_from(content, spaces), bytes_text("null"))) {
+        return spaces * CHECK_NULL_BASE + content.len - spaces - strlen("null");
+    }
     for (size_t i = 0;
          i < content.len && content.data[i] >= '0' && content.data[i] <= '9';
          i++) {
@@ -389,6 +397,9 @@ static bool meet_record(void *context, const struct replication_record *r)
         return true; /* nobody published it: see cluster_source.h */
     }
     check(record_decode(r->bytes, &record) == 0);
+    if (record.gone) {
+        return true;
+    }
     e = meet(c,
              record.blank == EVENT_NOT_BLANK ? check_number(record.content)
                                              : number_of_blank(c, &record),
@@ -397,7 +408,9 @@ static bool meet_record(void *context, const struct replication_record *r)
     if (e == NULL) {
         return false;
     }
-    if (record.blank != EVENT_NOT_BLANK) {
+    if (c->facts[e->number].channel >= WORLD_CHANNELS) {
+        latest_stored(c, scan->node, e, &record);
+    } else if (record.blank != EVENT_NOT_BLANK) {
         gone_blank(c, scan->node, e, record.blank);
     }
     if (!e->stored) {
@@ -439,6 +452,7 @@ void check_started(struct check *c, size_t node)
 static void note_left(struct check *c, size_t node)
 {
     vector_merge(&c->left[node], &c->world->nodes[node].disk.low);
+    vector_merge(&c->left[node], &c->world->nodes[node].disk.base.evicted);
     vector_merge(&c->left_ever, &c->left[node]);
 }
 
@@ -755,7 +769,8 @@ void check_damaged(struct check *c, size_t node)
     for (size_t i = 0; i < c->event_count; i++) {
         struct check_event *e = &c->events[i];
         bool back = e->sequence > vector_get(&d->have, e->origin);
-        bool kept = e->sequence > vector_get(&d->low, e->origin) ||
+        bool kept = (e->sequence > vector_get(&d->low, e->origin) &&
+                     !disk_stands_in(d, e->origin, e->sequence)) ||
                     disk_place(d, e->origin, e->sequence) != 0;
 
         if (back || (kept && !disk_holds(d, e->origin, e->sequence))) {
@@ -766,11 +781,15 @@ void check_damaged(struct check *c, size_t node)
         if (back) {
             e->had &= ~(1u << node);
         }
+        if (back || (kept && !disk_holds(d, e->origin, e->sequence))) {
+            latest_lost(c, node, e, !back);
+        }
     }
 }
 
 void check_replaced(struct check *c, size_t node)
 {
+    c->unowed[node] = false;
     check_damaged(c, node);
     c->lost_ever = alloc_resize(c->lost_ever,
                                 (c->lost_count + 1) * sizeof(c->lost_ever[0]));
@@ -786,7 +805,8 @@ static bool has(const struct check *c, size_t node, const struct check_event *e)
 
     return vector_get(&d->low, e->origin) >= e->sequence ||
            vector_get(&d->damaged, e->origin) >= e->sequence ||
-           disk_place(d, e->origin, e->sequence) != 0;
+           disk_place(d, e->origin, e->sequence) != 0 ||
+           disk_stands_in(d, e->origin, e->sequence);
 }
 
 void check_nothing_lost(struct check *c)

@@ -14,6 +14,7 @@
 
 #define CHECK_TEXT_BYTES 200
 #define CHECK_NAMES_MAX 32
+#define CHECK_NULL_BASE 64
 #define CHECK_VIEWS 18
 #define CHECK_CONNECTIONS_MAX 1024
 #define CHECK_ORIGINS_MAX VECTOR_ORIGINS_MAX
@@ -58,6 +59,12 @@ struct check_event {
     bool not_visible; /* and had not shown it */
     unsigned had;     /* of disks, a bit each: have had it, or have it */
     unsigned holders; /* had it when it was safe, and have not lost it since */
+
+    /* For cluster_latest.h. */
+    uint64_t version; /* 0: its namespace keeps no values */
+    unsigned known;   /* as `had`, without disks that have damaged it */
+    bool blank;       /* on some disk */
+    bool forgotten;   /* by some node */
 };
 
 /* The events of an origin, by their sequences. */
@@ -109,6 +116,14 @@ struct check {
     size_t doubled;  /* and that were not, as they may */
     size_t seen;
     size_t gaps;
+
+    /* For cluster_latest.h. */
+    const struct check_event *winners[WORLD_ALL_CHANNELS]; /* on any disk */
+    uint64_t lost_versions[WORLD_ALL_CHANNELS]; /* the highest of each */
+    size_t versions_given;                      /* that are no sequences */
+    size_t forgotten;                           /* removals */
+    bool unowed[WORLD_NODES_MAX]; /* it was set back, or forgotten by others */
+    size_t folded;                /* events, into maps */
 };
 
 void check_init(struct check *c, struct world *w, uint64_t fact_max);
@@ -140,7 +155,8 @@ void check_stored_as(struct check *c,
                      uint64_t sequence);
 void check_refused(struct check *c, uint64_t number);
 
-/* The number that a content is. */
+/* The number that a content is. That of `null` is the count of spaces before it
+ * times CHECK_NULL_BASE, plus the count of those behind it. */
 uint64_t check_number(struct bytes content);
 
 /* The events of `origin` behind `after`, up to `until`: where in its list. */

@@ -6,6 +6,7 @@
 #include "base/event/event.h"
 #include "base/splitmix.h"
 #include "proto/ws/ws_deflate.h"
+#include "tests/sim/cluster_latest.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -153,7 +154,8 @@ static void ask_publish(struct sim_client *c, struct sim_sent *s)
         .texts = texts,
         .keys = s->keyed ? names : NULL,
         .count = s->count,
-        .end = c->all->marks_ends && s->number % END_ONE_IN == 0};
+        .end = (c->all->marks_ends || s->channel >= WORLD_CHANNELS) &&
+               s->number % END_ONE_IN == 0};
 
     for (size_t i = 0; i < s->count; i++) {
         uint64_t number = s->number + i;
@@ -166,6 +168,10 @@ static void ask_publish(struct sim_client *c, struct sim_sent *s)
         keys[i][0] = 'k';
         memcpy(keys[i] + 1, contents[i], (size_t)len);
         names[i] = bytes_of(keys[i], 1 + (size_t)len);
+        if (latest_is_null(s->channel, number)) {
+            texts[i].len =
+                latest_print_null(number, contents[i], sizeof(contents[i]));
+        }
     }
     c->all->check->facts[s->number + s->count - 1].end = events.end;
     s->asked = true;
@@ -189,6 +195,9 @@ static void publish(struct sim_client *c)
             continue;
         }
         s->channel = below(c->all, WORLD_CHANNELS);
+        if (c->all->world->keeps_values && below(c->all, 4) > 0) {
+            s->channel = latest_choose_channel(&c->all->random);
+        }
         s->count = below(c->all, 2) == 0
                        ? 1
                        : 1 + below(c->all, CLIENT_MSG_EVENTS_MAX);

@@ -7,7 +7,9 @@
 #include "base/event/event.h"
 #include "base/event/vector.h"
 #include "base/splitmix.h"
+#include "storage/index/index_latest.h"
 #include "storage/index/index_window.h"
+#include "tests/sim/cluster_base.h"
 
 #include <stdlib.h>
 
@@ -43,6 +45,7 @@ void disk_done(struct disk *d)
     for (size_t i = 0; i < d->count; i++) {
         free(d->records[i].bytes);
     }
+    base_done(&d->base);
     buffer_done(&d->registry);
     free(d->room);
     index_free(d->index);
@@ -58,6 +61,7 @@ void disk_copy(struct disk *to, const struct disk *from)
     to->capacity = from->count + 1;
     to->fault = DISK_GOOD;
     to->index = NULL;
+    base_copy(&to->base, &from->base);
     to->duplicates = (struct duplicates){0};
     buffer_init(&to->registry, SIZE_MAX / 4);
     buffer_append(&to->registry, buffer_view(&from->registry));
@@ -120,12 +124,13 @@ static void open_index(struct disk *d)
 
         index_window_set(d->index, &change, 1);
     }
+    base_open(d);
     for (size_t i = 0; i < d->count; i++) {
         struct disk_record *r = &d->records[i];
 
         r->nameless = r->damaged;
         if (!r->damaged) {
-            index_add(d->index, channel_of(r), r->place, r->len);
+            base_index(d, r);
             link_duplicates(d, r, i);
         }
     }
@@ -174,6 +179,25 @@ static void find_low(struct disk *d, uint64_t origin)
     }
 }
 
+static void elect(struct disk *d)
+{
+    index_latest_show(
+        d->index, d->visible.place, d->visible.all ? NULL : &d->visible.vector);
+}
+
+/* As log_scan(): an event that needs no copy was safe with its commit. */
+static void elect_stored(struct disk *d)
+{
+    for (size_t i = 0; i < d->have.count; i++) {
+        const struct vector_entry *e = &d->have.entries[i];
+
+        if (event_origin_copies(e->origin) == 1) {
+            set(&d->visible.vector, e->origin, e->sequence);
+        }
+    }
+    elect(d);
+}
+
 void disk_open(struct disk *d)
 {
     d->fault = DISK_GOOD;
@@ -192,6 +216,9 @@ void disk_open(struct disk *d)
     disk_expect(d, d->identity);
     d->visible = (struct log_visible){
         .all = !d->visible_saved, .place = d->last_place, .vector = d->kept};
+    if (index_latest_any(d->index)) {
+        elect_stored(d);
+    }
 }
 
 void disk_expect(struct disk *d, uint64_t origin)
@@ -215,6 +242,7 @@ static void keep_text(struct disk_record *r, const struct record *record)
     r->key_digest = record_key_digest(record);
     r->blank = record->blank;
     r->end = record->end;
+    r->gone = record->gone;
 }
 
 static void grow(struct disk *d)
@@ -248,7 +276,7 @@ static void add(struct disk *d, struct event *event)
     r->bytes = alloc_raw(r->len);
     record_encode(event, r->bytes);
     keep_text(r, &record);
-    index_add(d->index, event->channel, r->place, r->len);
+    base_index(d, r);
     link_duplicates(d, r, d->count);
     set(&d->have, event->origin, event->sequence);
     if (!vector_knows(&d->low, event->origin)) {
@@ -259,7 +287,8 @@ static void add(struct disk *d, struct event *event)
 static void keep_visible(struct disk *d)
 {
     d->visible_saved = !d->visible.all;
-    d->kept = d->visible.vector;
+    vector_copy(&d->kept, &d->visible.vector);
+    d->base.version = index_latest_version(d->index, 0);
 }
 
 static int fails(struct disk *d, struct why *why)
@@ -298,6 +327,7 @@ static int append(void *context,
         check(events[i]->sequence > events[i]->predecessor);
         add(d, events[i]);
     }
+    elect(d);
     keep_visible(d);
     if (d->reserved < d->reserve) {
         d->reserved = d->reserve;
@@ -393,6 +423,7 @@ static void show(void *context,
     d->visible.all = all;
     d->visible.place = place;
     vector_copy(&d->visible.vector, visible);
+    elect(d);
 }
 
 static int find_key(void *context,
@@ -424,6 +455,20 @@ static bool is_duplicate(void *context, const struct event *event)
     return disk_is_duplicate(context, event->place, NULL);
 }
 
+static void stamp(void *context,
+                  struct event *const *events,
+                  size_t count,
+                  size_t own_count)
+{
+    index_latest_stamp(
+        ((struct disk *)context)->index, events, count, own_count);
+}
+
+static void mark_lost(void *context, struct event *const *events, size_t count)
+{
+    index_latest_mark(((struct disk *)context)->index, events, count);
+}
+
 static uint64_t reserved(void *context)
 {
     const struct disk *d = context;
@@ -448,6 +493,8 @@ struct commit_log disk_commit_log(struct disk *d)
                                .show = show,
                                .find_key = find_key,
                                .is_duplicate = is_duplicate,
+                               .stamp = stamp,
+                               .mark_lost = mark_lost,
                                .reserved = reserved,
                                .reserve = reserve};
 }
@@ -457,6 +504,13 @@ uint64_t disk_seek(struct disk *d, const struct vector *after)
     uint64_t slack = splitmix_below(&d->random, SEEK_SLACK);
     struct vector_entry known[SEEK_KNOWN] = {{0}};
 
+    for (size_t i = 0; i < d->base.count; i++) {
+        const struct disk_record *r = &d->base.records[i];
+
+        if (!r->nameless && r->sequence > vector_get(after, r->origin)) {
+            return r->place;
+        }
+    }
     for (size_t i = 0; i < d->count; i++) {
         const struct disk_record *r = &d->records[i];
         struct vector_entry *e = &known[r->origin % SEEK_KNOWN];
@@ -477,15 +531,23 @@ void disk_read(struct disk *d,
                bool (*visit)(void *visitor, const struct replication_record *r),
                void *visitor)
 {
+    size_t base = d->base.count;
     size_t bytes = 0;
+    size_t i = 0;
 
-    for (size_t i = disk_find_place(d, from); i < d->count; i++) {
-        const struct disk_record *r = &d->records[i];
+    while (i < base && d->base.records[i].place < from) {
+        i++;
+    }
+    for (i += disk_find_place(d, from); i < base + d->count; i++) {
+        const struct disk_record *r =
+            i < base ? &d->base.records[i] : &d->records[i - base];
         const struct replication_record given = {
             .place = r->place,
             .origin = r->origin,
             .sequence = r->sequence,
             .predecessor = r->predecessor,
+            .gone = r->gone,
+            .base = i < base,
             .bytes = bytes_of(r->bytes, r->len)};
 
         if (r->damaged) {
@@ -518,7 +580,7 @@ static const struct disk_record *find_record(const struct disk *d,
     for (size_t i = 0; i < d->count; i++) {
         const struct disk_record *r = &d->records[i];
 
-        if (r->origin == origin && r->sequence == sequence) {
+        if (r->origin == origin && r->sequence == sequence && !r->gone) {
             return r;
         }
     }
@@ -537,6 +599,19 @@ bool disk_holds(const struct disk *d, uint64_t origin, uint64_t sequence)
     const struct disk_record *r = find_record(d, origin, sequence);
 
     return r != NULL && !r->damaged;
+}
+
+bool disk_stands_in(const struct disk *d, uint64_t origin, uint64_t sequence)
+{
+    for (size_t i = 0; d->base.any_gone && i < d->count; i++) {
+        const struct disk_record *r = &d->records[i];
+
+        if (r->gone && r->origin == origin && r->predecessor < sequence &&
+            sequence <= r->sequence) {
+            return true;
+        }
+    }
+    return false;
 }
 
 bool disk_held_at(const struct disk *d,
@@ -592,8 +667,12 @@ void disk_trim(struct disk *d)
     bool lost = false;
 
     for (; d->count - gone > d->window_max; gone++) {
-        const struct disk_record *r = &d->records[gone];
+        struct disk_record *r = &d->records[gone];
+        enum log_latest_need need = base_need(d, r);
 
+        if (need == LOG_LATEST_PENDING) {
+            break;
+        }
         lost |= r->damaged;
         if (r->damaged) {
             set(&d->damaged, r->origin, r->sequence);
@@ -602,6 +681,13 @@ void disk_trim(struct disk *d)
                 know_low(d, r->origin, r->predecessor);
             }
             set(&d->low, r->origin, r->sequence);
+        }
+        if (need == LOG_LATEST_FORGET) {
+            base_forget(d, r);
+        }
+        if (need == LOG_LATEST_KEEP) {
+            base_keep(d, r);
+        } else if (!r->damaged && !r->gone) {
             index_leave(d->index, channel_of(r), r->origin, r->sequence);
             index_drop_first(d->index, channel_of(r), r->place, r->len);
         }
@@ -609,6 +695,10 @@ void disk_trim(struct disk *d)
     drop(d, 0, gone);
     if (lost) {
         note_lost(d, true);
+    }
+    if (index_latest_any(d->index)) {
+        base_sweep(d);
+        keep_visible(d); /* so no deleted event wins after a restart */
     }
 }
 
@@ -628,9 +718,6 @@ void disk_mend(struct disk *d,
         index_remove(d->index, channel_of(r), r->place, r->len);
         r->nameless = true;
     }
-    if (r->nameless) {
-        index_add(d->index, record->channel, r->place, r->len);
-    }
     r->origin = record->origin;
     r->sequence = record->sequence;
     r->predecessor = record->predecessor;
@@ -638,6 +725,10 @@ void disk_mend(struct disk *d,
     r->bytes = alloc_resize(r->bytes, r->len);
     memcpy(r->bytes, record->whole.data, r->len);
     keep_text(r, record);
+    if (r->nameless) {
+        base_index(d, r);
+        elect(d);
+    }
     index_window_mark(d->index, INDEX_TO_SCRUB, r->place);
     r->damaged = false;
     r->nameless = false;

@@ -29,10 +29,26 @@ struct disk_record {
     bool named;            /* what it says of its name is true */
     uint64_t mended_after; /* the disk's last place when it was mended; or 0 */
     bool end;
+    bool gone; /* a stand-in */
     uint8_t channel_len;
     char channel[DISK_CHANNEL_BYTES_MAX]; /* of what it was, if damaged */
     uint8_t blank;                        /* enum event_blank */
     uint64_t key_digest;                  /* 0: it has no key */
+};
+
+/* See cluster_base.h. */
+struct disk_base {
+    struct disk_record *records; /* by place */
+    size_t count;
+    uint64_t version; /* index_latest_version(), as saved */
+    bool any_gone;    /* the disk has had a stand-in */
+
+    /* Of who has it open. */
+    void (*forgets)(void *context, const struct disk_record *removal);
+    void *context;
+    struct vector forgotten; /* up to there, a removal may be missing */
+    struct vector evicted;   /* and any event, as stand-ins of peers say */
+    uint64_t removals_from;  /* those before this place may be forgotten */
 };
 
 enum disk_fault {
@@ -48,6 +64,7 @@ struct disk {
     struct disk_record *records; /* in it, by place */
     size_t count;
     size_t capacity;
+    struct disk_base base;
     uint64_t last_place;
     struct vector have;
     bool visible_saved;
@@ -92,7 +109,8 @@ void disk_open(struct disk *d);
 struct commit_log disk_commit_log(struct disk *d);
 uint64_t disk_seek(struct disk *d, const struct vector *after);
 
-/* Visit whole records from place `from` on; `visit` as for replication. */
+/* Visit whole records from place `from` on, also of the base; `visit` as for
+ * replication. */
 void disk_read(struct disk *d,
                uint64_t from,
                size_t bytes_max,
@@ -125,7 +143,10 @@ uint64_t disk_place(const struct disk *d, uint64_t origin, uint64_t sequence);
 /* Whether a whole record of that name is there. */
 bool disk_holds(const struct disk *d, uint64_t origin, uint64_t sequence);
 
-/* Drop the oldest beyond the window. */
+/* Whether a stand-in has taken that event's place. */
+bool disk_stands_in(const struct disk *d, uint64_t origin, uint64_t sequence);
+
+/* Drop the oldest beyond the window, or move them to the base. */
 void disk_trim(struct disk *d);
 
 /* `r`, which is damaged, is that record from now on. */

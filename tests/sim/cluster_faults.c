@@ -209,6 +209,7 @@ static void strike_set_back(struct faults *f, size_t node)
     } while (start_others(w, node));
     disk_done(&w->nodes[node].disk);
     disk_copy(&w->nodes[node].disk, &f->copies[node]);
+    f->check->unowed[node] = true;
     check_damaged(f->check, node);
     if (!world_runs(w, node)) {
         world_start(w, node, true, false);
@@ -236,6 +237,7 @@ static void strike_forget(struct faults *f, size_t node)
 
         if (world_forget(w, node, w->nodes[other].identity)) {
             tell(f, node, "is told to forget %" PRIu64, other);
+            f->check->unowed[other] = true;
             return;
         }
     }
@@ -314,6 +316,7 @@ const char *faults_name(size_t kind)
         [FAULTS_SOURCE] = "source",
         [FAULTS_ERASE] = "erase",
         [FAULTS_READERS] = "readers",
+        [FAULTS_LATEST] = "latest",
     };
 
     if (kind < KIND_COUNT) {

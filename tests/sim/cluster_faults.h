@@ -21,6 +21,7 @@ enum {
     FAULTS_SOURCE,  /* a namespace is read from an engine, in a quarter */
     FAULTS_ERASE,   /* events are erased and a window changes, in 2 of 7 */
     FAULTS_READERS, /* cluster_reader.h, in 1 of 11 */
+    FAULTS_LATEST,  /* cluster_latest.h; weir_sim.c says in which seeds */
     FAULTS_COUNT,
 };
 

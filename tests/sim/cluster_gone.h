@@ -45,7 +45,7 @@ struct gone_key {
 struct gone_erasure {
     struct gone_request request;
     struct gone_key known;
-    bool matches[WORLD_CHANNELS];
+    bool matches[WORLD_ALL_CHANNELS];
     bool had_key[GONE_NAMED_MAX];   /* the node that was asked had the event */
     uint64_t runs[WORLD_NODES_MAX]; /* when it was sent */
     uint64_t sent_at;               /* by the check's clock, as is the next */

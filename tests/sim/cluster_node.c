@@ -15,6 +15,7 @@
 #include "proto/appsync/cursor.h"
 #include "src/io/log/peer_batch.h"
 #include "tests/lib/hub_check.h"
+#include "tests/sim/cluster_base.h"
 #include "tests/sim/cluster_mend.h"
 #include "tests/sim/cluster_survey.h"
 #include "tests/sim/cluster_world.h"
@@ -23,6 +24,7 @@
 #include <stdlib.h>
 
 #define REPAIR_MS 1500 /* between two looks for holes */
+#define RECENT_MS 1000 /* for which a removed value is still sent whole */
 #define IDLE_MS 1000   /* then the log thread steps although nothing has come */
 
 static void have(void *context, struct vector *ret)
@@ -62,6 +64,31 @@ static uint64_t seek(void *context, const struct vector *after)
     return disk_seek(&n->disk, after);
 }
 
+struct peer_visit {
+    bool (*visit)(void *visitor, const struct replication_record *r);
+    void *visitor;
+    struct disk *disk;
+    uint64_t old_place;
+};
+
+/* As src/io/cluster/cluster_log. */
+static bool give(void *context, const struct replication_record *r)
+{
+    const struct peer_visit *v = context;
+    struct replication_record given = *r;
+    uint8_t blank[RECORD_BLANK_BYTES_MAX];
+    struct record record;
+
+    if (r->place <= v->old_place) {
+        check(record_decode(r->bytes, &record) == 0);
+        if (base_is_removed(v->disk, r->place, &record)) {
+            given.bytes =
+                record_encode_blank(&record, EVENT_BLANK_EXPIRED, blank);
+        }
+    }
+    return v->visit(v->visitor, &given);
+}
+
 static int read(void *context,
                 uint64_t from,
                 size_t bytes_max,
@@ -70,9 +97,30 @@ static int read(void *context,
                 void *visitor)
 {
     struct world_node *n = context;
+    struct peer_visit v = {visit, visitor, &n->disk, 0};
 
-    disk_read(&n->disk, from, bytes_max, visit, visitor);
+    if (n->world->keeps_values) {
+        v.old_place = log_taken_before(
+            &n->disk.taken,
+            world_moment(n->world, n->index).wall_ms - RECENT_MS);
+    }
+    disk_read(&n->disk, from, bytes_max, give, &v);
     return 0;
+}
+
+static struct bytes stand_in(void *context,
+                             const struct replication_record *record,
+                             uint64_t after,
+                             uint8_t room[REPLICATION_STAND_IN_BYTES_MAX])
+{
+    const struct world_node *n = context;
+
+    return base_stand_in(&n->disk, record, after, room);
+}
+
+static void base(void *context, struct vector *ret)
+{
+    base_vector(&((const struct world_node *)context)->disk, ret);
 }
 
 static void take_batch(struct world_node *n, struct batch *batch)
@@ -201,6 +249,8 @@ static void begin_hub(struct world *w, struct world_node *n, bool joins)
                         .visible = visible_now,
                         .seek = seek,
                         .read = read,
+                        .stand_in = stand_in,
+                        .base = base,
                         .store = store,
                         .request = request,
                         .skip = skip,
@@ -349,6 +399,13 @@ static void begin_shared(struct world *w, struct world_node *n)
     list_init(&n->jobs);
 }
 
+static void forgets(void *context, const struct disk_record *removal)
+{
+    const struct world_node *n = context;
+
+    n->world->watcher.forgot(n->world->watcher.context, n->index, removal);
+}
+
 void world_node_begin(struct world *w, size_t node, bool joins)
 {
     struct world_node *n = &w->nodes[node];
@@ -376,6 +433,8 @@ void world_node_begin(struct world *w, size_t node, bool joins)
     n->repair_ms = 0;
     world_rules_begin(w, n);
     disk_open(&n->disk);
+    n->disk.base.forgets = forgets;
+    n->disk.base.context = n;
     begin_shared(w, n);
     scrub_begin(n);
     begin_commit(w, n);
@@ -713,6 +772,7 @@ void world_node_stored(struct world *w, size_t node)
     while ((batch = commit_take(n->commit)) != NULL) {
         tell_batch(w, n, batch);
     }
+    scrub_values(n);
     disk_trim(&n->disk);
     scrub_step(n);
     (void)commit_take_appended(n->commit);

@@ -3,6 +3,7 @@
 #include "tests/sim/cluster_pages.h"
 
 #include "src/io/log/log_view.h"
+#include "tests/sim/cluster_base.h"
 
 static uint64_t vector(void *context, struct vector *ret)
 {
@@ -25,13 +26,15 @@ static void low_water(void *context, struct bytes channel, struct vector *ret)
 {
     const struct disk *d = context;
 
-    (void)channel;
     *ret = (struct vector){0};
     for (size_t i = 0; i < d->low.count; i++) {
         if (d->low.entries[i].sequence > 0) {
             (void)vector_raise(
                 ret, d->low.entries[i].origin, d->low.entries[i].sequence);
         }
+    }
+    if (channel.len > 0) {
+        vector_merge(ret, &d->base.evicted);
     }
 }
 
@@ -68,18 +71,25 @@ static uint64_t last(void *context, struct bytes channel, uint64_t count)
         count);
 }
 
+static void raise_to(const struct disk_record *records,
+                     size_t count,
+                     uint64_t place,
+                     struct vector *ret)
+{
+    for (size_t i = 0; i < count && records[i].place <= place; i++) {
+        if (!records[i].damaged) {
+            (void)vector_raise(ret, records[i].origin, records[i].sequence);
+        }
+    }
+}
+
 static void vector_on_disk(const struct disk *d,
                            uint64_t place,
                            struct vector *ret)
 {
     low_water((void *)(uintptr_t)d, bytes_of(NULL, 0), ret);
     (void)vector_raise(ret, d->identity, 0);
-    for (size_t i = 0; i < d->count && d->records[i].place <= place; i++) {
-        if (!d->records[i].damaged) {
-            (void)vector_raise(
-                ret, d->records[i].origin, d->records[i].sequence);
-        }
-    }
+    raise_to(d->records, d->count, place, ret);
 }
 
 static int vector_at(void *context, uint64_t place, struct vector *ret)
@@ -91,6 +101,28 @@ static int vector_at(void *context, uint64_t place, struct vector *ret)
     disk_show_now(d, &visible);
     vector_limit(ret, &visible.vector);
     return 0;
+}
+
+/* As log_seek_passed(). */
+static int passed(void *context, uint64_t place, struct vector *ret)
+{
+    const struct disk *d = context;
+
+    ret->count = 0;
+    (void)vector_raise(ret, d->identity, 0);
+    raise_to(d->base.records, d->base.count, place, ret);
+    raise_to(d->records, d->count, place, ret);
+    return 0;
+}
+
+/* As log_latest_forgot(), but for all namespaces together. */
+static bool forgot(void *disk, struct bytes channel, const struct vector *after)
+{
+    const struct disk *d = disk;
+
+    (void)channel;
+    return !vector_covers(after, &d->nameless) ||
+           !vector_covers(after, &d->base.forgotten);
 }
 
 static uint64_t retained_from(void *context,
@@ -115,6 +147,9 @@ static bool gone(void *context,
 
     if (channel.len > 0) {
         left = index_gone(d->index, channel);
+        if (!vector_covers(after, &d->base.evicted)) {
+            return true;
+        }
     }
     for (size_t i = 0; i < d->low.count; i++) {
         const struct vector_entry *low = &d->low.entries[i];
@@ -214,6 +249,8 @@ struct shard_lookup pages_lookup(struct disk *d)
                                  .taken_before = taken_before,
                                  .last = last,
                                  .vector_at = vector_at,
+                                 .passed = passed,
+                                 .forgot = forgot,
                                  .retained_from = retained_from,
                                  .gone = gone,
                                  .locate = locate,
@@ -226,6 +263,7 @@ struct source {
     const struct disk *disk;
     struct log_visible visible;
     const struct vector *after;
+    bool values; /* it reads the base too, and hides no duplicates */
 };
 
 /* False: it is the last to be given. */
@@ -246,10 +284,12 @@ static bool take(const struct source *source,
     if (!log_visible_covers(
             &source->visible, found->place, found->origin, found->sequence)) {
         taken.state = EVENT_PENDING;
-    } else if (duplicates_hidden(&source->disk->duplicates,
-                                 found->place,
-                                 &source->visible.vector,
-                                 source->after)) {
+    } else if (found->gone) {
+        taken.state = EVENT_GONE;
+    } else if (!source->values && duplicates_hidden(&source->disk->duplicates,
+                                                    found->place,
+                                                    &source->visible.vector,
+                                                    source->after)) {
         taken.state = EVENT_OTHER;
     }
     return log_page_take(reading, &taken);
@@ -292,9 +332,12 @@ static int read_places(void *context,
 
     for (size_t n = 0; n < places->count; n++) {
         size_t i = disk_find_place(d, places->list[n]);
+        const struct disk_record *r =
+            i < d->count && d->records[i].place == places->list[n]
+                ? &d->records[i]
+                : base_find(d, places->list[n]);
 
-        if (i < d->count && d->records[i].place == places->list[n] &&
-            !d->records[i].damaged && !take(source, &d->records[i], reading)) {
+        if (r != NULL && !r->damaged && !take(source, r, reading)) {
             break;
         }
     }
@@ -351,6 +394,12 @@ static int find_places(void *context,
                                       .until = request->until};
     struct index_lost lost;
 
+    if (source->values) {
+        log_view_latest_places(source->disk->index, request, ret);
+        ret->more = ret->count >= PAGES_PLACES_MAX;
+        ret->count = ret->more ? PAGES_PLACES_MAX : ret->count;
+        return 0;
+    }
     ret->count = index_read(source->disk->index,
                             channel,
                             &range,
@@ -362,6 +411,13 @@ static int find_places(void *context,
         find_missed(source, channel, request, &lost, ret_missed);
     }
     return 0;
+}
+
+static void marks(void *context,
+                  const struct subscription *s,
+                  struct latest_marks *ret)
+{
+    log_view_latest_marks(((struct source *)context)->disk->index, s, ret);
 }
 
 static enum event_state state(void *context,
@@ -379,6 +435,13 @@ static uint64_t next_corrupt(void *context, uint64_t from, bool nameless)
     const struct source *source = context;
     const struct disk *d = source->disk;
 
+    for (size_t i = 0; source->values && i < d->base.count; i++) {
+        const struct disk_record *r = &d->base.records[i];
+
+        if (r->place >= from && (nameless ? r->nameless : r->damaged)) {
+            return r->place;
+        }
+    }
     for (size_t i = disk_find_place(d, from); i < d->count; i++) {
         if (nameless ? d->records[i].nameless : d->records[i].damaged) {
             return d->records[i].place;
@@ -411,6 +474,14 @@ static uint64_t first_corrupt(void *context, const struct vector *at)
     return UINT64_MAX;
 }
 
+static bool evicted(void *context,
+                    struct bytes pattern,
+                    const struct vector *at)
+{
+    (void)pattern;
+    return !vector_covers(at, &((struct source *)context)->disk->base.evicted);
+}
+
 static int page_vector_at(void *context, uint64_t place, struct vector *ret)
 {
     const struct source *source = context;
@@ -423,7 +494,8 @@ void pages_read(const struct disk *d,
                 const struct log_page_request *request,
                 struct log_page *page)
 {
-    struct source source = {.disk = d, .after = request->at};
+    struct source source = {
+        .disk = d, .after = request->at, .values = request->known != NULL};
 
     disk_show_now(d, &source.visible);
     if (request->before != NULL) {
@@ -436,11 +508,13 @@ void pages_read(const struct disk *d,
                                   .read = read_on,
                                   .read_places = read_places,
                                   .find_places = find_places,
+                                  .marks = marks,
                                   .state = state,
                                   .next_corrupt = next_corrupt,
                                   .jump_min = PAGES_JUMP_MIN,
                                   .nearest = nearest,
                                   .first_corrupt = first_corrupt,
+                                  .evicted = evicted,
                                   .vector_at = page_vector_at},
         request,
         page);

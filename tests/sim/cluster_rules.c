@@ -13,6 +13,10 @@
 #include <inttypes.h>
 #include <sodium.h>
 
+#define SETTLE_MS                                              \
+    3000 /* short, so that removals are forgotten under faults \
+          */
+
 #define BY_KEY "[{\"authType\":\"API_KEY\"}]"
 #define BY_EITHER \
     "[{\"authType\":\"API_KEY\"},{\"authType\":\"OPENID_CONNECT\"}]"
@@ -20,15 +24,19 @@
     "{\"issuer\":\"" USER_TOKEN_ISSUER "\",\"subscribe\":[\"*\"]," \
     "\"secrets\":[\"" USER_TOKEN_SECRET "\"]}"
 
-const struct world_namespace world_namespaces[WORLD_NAMESPACES] = {
+const struct world_namespace world_namespaces[WORLD_ALL_NAMESPACES] = {
     {"quorum", NAMESPACE_QUORUM, 2, INDEX_UNLIMITED},
     {"disk", NAMESPACE_DISK, 1, INDEX_UNLIMITED},
     {"memory", NAMESPACE_MEMORY, 1, INDEX_UNLIMITED},
     {"short", NAMESPACE_QUORUM, 3, 12},
     {"live", NAMESPACE_DISK, 1, 0},
+    {"prices", NAMESPACE_QUORUM, 2, INDEX_UNLIMITED},
+    {"states", NAMESPACE_DISK, 1, INDEX_UNLIMITED},
 };
 
-const char *const world_channels[WORLD_CHANNELS] = {
+#define VALUES(n) "/prices/" #n, "/states/" #n, "/prices/b/" #n, "/states/b/" #n
+
+const char *const world_channels[WORLD_ALL_CHANNELS] = {
     "/quorum/a",
     "/quorum/b/c",
     "/disk/a",
@@ -36,6 +44,16 @@ const char *const world_channels[WORLD_CHANNELS] = {
     "/memory/a",
     "/short/a",
     "/live/a",
+    VALUES(0),
+    VALUES(1),
+    VALUES(2),
+    VALUES(3),
+    VALUES(4),
+    VALUES(5),
+    VALUES(6),
+    VALUES(7),
+    VALUES(8),
+    VALUES(9),
 };
 
 static const struct shard_limits limits = {
@@ -88,7 +106,7 @@ static void make_key(struct world *w)
 
 const struct world_namespace *world_rules_of(const char *channel)
 {
-    for (size_t i = 0; i < WORLD_NAMESPACES; i++) {
+    for (size_t i = 0; i < WORLD_ALL_NAMESPACES; i++) {
         size_t len = strlen(world_namespaces[i].name);
 
         if (strncmp(channel + 1, world_namespaces[i].name, len) == 0) {
@@ -119,8 +137,14 @@ static void change(struct world *w, struct world_namespace *n)
     }
 }
 
+static size_t namespace_count(const struct world *w)
+{
+    return w->keeps_values ? WORLD_ALL_NAMESPACES : WORLD_NAMESPACES;
+}
+
 static void put_namespace(const struct world *w,
                           const struct world_namespace *n,
+                          bool latest,
                           struct catalog *catalog)
 {
     static const char *const durabilities[] = {[NAMESPACE_QUORUM] = "quorum",
@@ -142,7 +166,7 @@ static void put_namespace(const struct world *w,
     if (n->window_max > 0 && n->window_max != INDEX_UNLIMITED) {
         buffer_printf(&spec, ",\"events_max\":%" PRIu64, n->window_max);
     }
-    buffer_text(&spec, "}}");
+    buffer_text(&spec, latest ? ",\"keep\":\"latest\"}}" : "}}");
     (void)catalog_put(catalog,
                       &(struct resource){.kind = RESOURCE_NAMESPACE,
                                          .api = API_ID_DEFAULT,
@@ -174,10 +198,9 @@ static void compile(struct world *w, struct world_node *n)
     CLEANUP(catalog_done) struct catalog catalog = {0};
     struct config_snapshot *previous = n->compiled;
     AUTO_FREE struct log_window *windows = NULL;
-    size_t count;
 
-    for (size_t i = 0; i < WORLD_NAMESPACES; i++) {
-        put_namespace(w, &n->namespaces[i], &catalog);
+    for (size_t i = 0; i < namespace_count(w); i++) {
+        put_namespace(w, &n->namespaces[i], i >= WORLD_NAMESPACES, &catalog);
     }
     if (w->config_node.engine_count > 0) {
         (void)catalog_put(&catalog, &source);
@@ -185,10 +208,10 @@ static void compile(struct world *w, struct world_node *n)
     (void)catalog_put(&catalog, &api);
     n->compiled = config_compile(&catalog, &w->config_node, previous);
     config_snapshot_unref(previous);
-    windows = config_snapshot_windows(n->compiled, &count);
+    windows = config_snapshot_windows(n->compiled, &n->window_count);
     check(n->compiled->error_count == 0 &&
-          count == WORLD_NAMESPACES + w->config_node.engine_count);
-    memcpy(n->windows, windows, count * sizeof(*windows));
+          n->window_count == namespace_count(w) + w->config_node.engine_count);
+    memcpy(n->windows, windows, n->window_count * sizeof(*windows));
 }
 
 void world_rules_add_source(struct world *w)
@@ -202,9 +225,18 @@ void world_rules_add_source(struct world *w)
     }
 }
 
+void world_rules_add_values(struct world *w)
+{
+    w->keeps_values = true;
+    w->settings.settle_ms = SETTLE_MS;
+    for (size_t i = 0; i < w->count; i++) {
+        world_rules_begin(w, &w->nodes[i]);
+    }
+}
+
 void world_rules_begin(struct world *w, struct world_node *n)
 {
-    for (size_t i = 0; i < WORLD_NAMESPACES; i++) {
+    for (size_t i = 0; i < namespace_count(w); i++) {
         struct world_namespace *told = &n->namespaces[i];
 
         *told = world_namespaces[i];

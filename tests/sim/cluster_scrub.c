@@ -6,11 +6,14 @@
 #include "base/check.h"
 #include "base/cleanup.h"
 #include "base/larger.h"
+#include "storage/index/index_latest.h"
 #include "storage/index/index_window.h"
+#include "tests/sim/cluster_base.h"
 #include "tests/sim/cluster_world.h"
 
 #define PASS_MS_MAX 6000 /* between two regular passes */
 #define URGENT_ONE_IN 20 /* turns */
+#define THIN_ONE_IN 30   /* turns */
 #define GRACE_MS 8000    /* for which an expired event keeps its content */
 
 struct log_window scrub_window(struct registry *r)
@@ -183,6 +186,56 @@ static void pass(struct world_node *n)
     }
     s->pass_ms = n->world->now_ms + world_below(n->world, PASS_MS_MAX);
     tell_progress(s);
+}
+
+/* The first place of an event that some node lacks, or some linked node. */
+static uint64_t first_lacked(struct world_node *n, bool linked)
+{
+    uint64_t place = n->disk.last_place + 1;
+
+    for (size_t i = 0; i < n->world->count; i++) {
+        const struct world_node *peer = &n->world->nodes[i];
+        struct hub_link_stat stat;
+
+        hub_link_stat(n->hub, peer->identity, &stat);
+        if (peer != n && (stat.open || !linked)) {
+            place = smaller(place, disk_seek(&n->disk, &peer->disk.have));
+        }
+    }
+    return place;
+}
+
+void scrub_values(struct world_node *n)
+{
+    struct disk *d = &n->disk;
+    struct vector settled;
+    bool drops;
+    uint64_t until;
+
+    if (!n->world->keeps_values || d->fault != DISK_GOOD ||
+        world_below(n->world, THIN_ONE_IN) != 0) {
+        return;
+    }
+    hub_values_settled(n->hub, &settled);
+    d->base.removals_from = disk_seek(d, &settled);
+    drops = world_below(n->world, 2) == 0;
+    until = first_lacked(n, drops);
+    until -= world_below(n->world, smaller(until, d->window_max));
+    for (size_t i = 0; i < d->count && d->records[i].place < until; i++) {
+        struct disk_record *r = &d->records[i];
+
+        if (r->damaged || r->gone ||
+            index_latest_role(d->index,
+                              bytes_of(r->channel, r->channel_len),
+                              r->place) != INDEX_OUTDATED) {
+            continue;
+        }
+        if (drops) {
+            base_drop(d, r);
+        } else if (r->blank == EVENT_NOT_BLANK) {
+            disk_blank(r, EVENT_BLANK_EXPIRED);
+        }
+    }
 }
 
 void scrub_step(struct world_node *n)

@@ -41,4 +41,8 @@ void scrub_follow(struct world_node *n);
 void scrub_repairing(struct world_node *n);
 void scrub_step(struct world_node *n);
 
+/* At times, blank or drop superseded events of namespaces with `keep = latest`,
+ * and find out which removals may be forgotten. Call it before a trim. */
+void scrub_values(struct world_node *n);
+
 #endif

@@ -57,7 +57,8 @@ static const struct disk_record *missing(const struct disk *a,
         size_t tried = 0;
 
         if (vector_get(&b->low, r->origin) >= r->sequence ||
-            vector_get(&b->damaged, r->origin) >= r->sequence || r->damaged) {
+            vector_get(&b->damaged, r->origin) >= r->sequence || r->damaged ||
+            r->gone) {
             continue;
         }
         /* They are in nearly the same order. */
@@ -66,7 +67,7 @@ static const struct disk_record *missing(const struct disk *a,
             k = k + 1 < b->count ? k + 1 : 0;
             tried++;
         }
-        if (tried == b->count) {
+        if (tried == b->count && !disk_stands_in(b, r->origin, r->sequence)) {
             return r;
         }
     }

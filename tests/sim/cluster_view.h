@@ -21,7 +21,7 @@ struct check_view {
     size_t index;
     enum view_begin begin;
     const char *pattern;
-    bool matches[WORLD_CHANNELS];
+    bool matches[WORLD_ALL_CHANNELS];
     bool on;
     bool begun;
     size_t node;

@@ -123,7 +123,7 @@ static void give_disk(struct world *w, struct world_node *n)
               n->identity,
               60 + world_below(w, 600),
               n->windows,
-              WORLD_NAMESPACES + n->compiled->source_count);
+              n->window_count);
     n->has_disk = true;
 }
 

@@ -39,11 +39,17 @@ struct world_namespace {
     uint64_t window_max; /* events a channel; 0: no history */
 };
 
+/* Those with `keep = latest` follow the others, as do their channels. They
+ * exist only in a world that `keeps_values`. */
 #define WORLD_NAMESPACES 5
-extern const struct world_namespace world_namespaces[WORLD_NAMESPACES];
+#define WORLD_VALUE_NAMESPACES 2
+#define WORLD_ALL_NAMESPACES (WORLD_NAMESPACES + WORLD_VALUE_NAMESPACES)
+extern const struct world_namespace world_namespaces[WORLD_ALL_NAMESPACES];
 
 #define WORLD_CHANNELS 7
-extern const char *const world_channels[WORLD_CHANNELS];
+#define WORLD_VALUE_CHANNELS 40
+#define WORLD_ALL_CHANNELS (WORLD_CHANNELS + WORLD_VALUE_CHANNELS)
+extern const char *const world_channels[WORLD_ALL_CHANNELS];
 const struct world_namespace *world_rules_of(const char *channel);
 
 struct world_faults {
@@ -89,10 +95,11 @@ struct world_node {
     uint64_t started_ms;
     uint64_t linked_ms[WORLD_NODES_MAX]; /* when it last linked with each */
     uint64_t paused_until_ms;
-    struct world_namespace namespaces[WORLD_NAMESPACES]; /* as configured */
+    struct world_namespace namespaces[WORLD_ALL_NAMESPACES]; /* as configured */
     struct config_snapshot *compiled; /* from those; outlives the process */
     struct config_snapshot config;    /* borrows that, and adds the sink */
-    struct log_window windows[WORLD_NAMESPACES + 1]; /* and a source's */
+    struct log_window windows[WORLD_ALL_NAMESPACES + 1]; /* and a source's */
+    size_t window_count;
     struct hub *hub;
     struct commit *commit;
     struct registry *registry;
@@ -146,6 +153,7 @@ struct world_watcher {
                     uint64_t to);
     void (*page)(void *context, size_t node, const struct log_page *page);
     void (*scrubbed)(void *context, size_t node, const struct disk_record *r);
+    void (*forgot)(void *context, size_t node, const struct disk_record *r);
     void (*surveyed)(void *context, size_t node, const struct survey_tally *t);
     void (*told)(void *context, size_t node, const char *text);
     void (*wrong)(void *context, size_t node, const char *text);
@@ -175,6 +183,7 @@ struct world {
     struct world_watcher watcher;
     struct world_clients clients;
     bool erases;       /* and changes a window: cluster_erase.h */
+    bool keeps_values; /* cluster_latest.h */
     bool rules_change; /* when a node starts */
     uint64_t rules_random;
     struct config_sink
@@ -275,6 +284,9 @@ void world_rules_done(struct world *w);
 
 /* Before a node starts: all have the namespace "engine", with a source. */
 void world_rules_add_source(struct world *w);
+
+/* Likewise: all have the namespaces with `keep = latest`. */
+void world_rules_add_values(struct world *w);
 
 /* The namespaces of a process that starts, and what it was configured to
  * promise for a channel. That does not come from the compiler, so it can check

@@ -22,6 +22,7 @@
 #include "tests/sim/cluster_erase.h"
 #include "tests/sim/cluster_faults.h"
 #include "tests/sim/cluster_gone.h"
+#include "tests/sim/cluster_map.h"
 #include "tests/sim/cluster_reader.h"
 #include "tests/sim/cluster_resume.h"
 #include "tests/sim/cluster_source.h"
@@ -35,6 +36,8 @@
 #define SIM_SEEDS 300
 #define SIM_SEEDS_SANITIZED 40 /* each takes ten times as long */
 #define SIM_SEEDS_PER_LINE 20
+#define SIM_VALUES_FIRST UINT64_C(1000000000000000000)
+#define SIM_VALUES_SEEDS 40
 #define SIM_RAGE_MS 40000
 #define SIM_SETTLE_MS 120000
 #define SIM_STEP_MS 10
@@ -63,6 +66,7 @@ struct sim {
     struct sim_catalog catalog;
     struct sim_copies copies;
     struct sim_erase erase;
+    struct sim_maps maps;
     struct sim_readers readers;
     struct sim_resume resume;
     struct sim_source source;
@@ -181,6 +185,11 @@ static void on_scrubbed(void *context, size_t node, const struct disk_record *r)
     gone_scrubbed(&((struct sim *)context)->check, node, r);
 }
 
+static void on_forgot(void *context, size_t node, const struct disk_record *r)
+{
+    latest_forgot(&((struct sim *)context)->check, node, r);
+}
+
 static void on_surveyed(void *context,
                         size_t node,
                         const struct survey_tally *t)
@@ -211,6 +220,7 @@ static void step(struct sim *sim)
     sim_resume_step(&sim->resume);
     sim_erase_step(&sim->erase);
     sim_readers_step(&sim->readers);
+    sim_maps_step(&sim->maps);
 }
 
 static void rage(struct sim *sim)
@@ -263,7 +273,8 @@ static void settle(struct sim *sim)
                    sim_catalog_settled(&sim->catalog, text) &&
                    sim_resume_settled(&sim->resume, text) &&
                    sim_erase_settled(&sim->erase, text) &&
-                   sim_source_settled(&sim->source, text)) {
+                   sim_source_settled(&sim->source, text) &&
+                   sim_maps_settled(&sim->maps, text)) {
             tell(sim, "all is settled");
             return;
         }
@@ -324,8 +335,24 @@ static bool has_readers(uint64_t seed)
     return seed % 11 == 7;
 }
 
+/* All seeds from SIM_VALUES_FIRST on, and some of those of a swarm. Lower ones
+ * stay as they are, because tests/sim/faults names them. */
+static bool keeps_values(uint64_t seed)
+{
+    return seed >= SIM_VALUES_FIRST || (seed > UINT32_MAX && seed % 13 < 2);
+}
+
 static void leave_out(struct sim *sim, uint64_t kinds)
 {
+    bool values = keeps_values(sim->seed) && (kinds >> FAULTS_LATEST & 1) == 0;
+    bool resumes =
+        (sim->seed % 3 == 2 || values) && (kinds >> FAULTS_RESUME & 1) == 0;
+
+    if (values) { /* their checks expect every event */
+        kinds |= 1 << FAULTS_BRIDGE | 1 << FAULTS_ERASE;
+        world_rules_add_values(&sim->world);
+    }
+    sim_maps_init(&sim->maps, &sim->clients, sim->seed, resumes);
     sim->faults.without = kinds;
     sim->faults.storm &= (kinds >> FAULTS_STORM & 1) == 0;
     sim->clients.http = (kinds >> FAULTS_HTTP & 1) == 0;
@@ -341,10 +368,7 @@ static void leave_out(struct sim *sim, uint64_t kinds)
                      sim->seed % 5 == 1 && (kinds >> FAULTS_CATALOG & 1) == 0);
     sim->copies =
         (struct sim_copies){.check = &sim->check, .random = sim->seed};
-    sim_resume_init(&sim->resume,
-                    &sim->clients,
-                    sim->seed,
-                    sim->seed % 3 == 2 && (kinds >> FAULTS_RESUME & 1) == 0);
+    sim_resume_init(&sim->resume, &sim->clients, sim->seed, resumes);
     sim_source_init(&sim->source,
                     &sim->clients,
                     sim->seed,
@@ -374,6 +398,7 @@ static struct sim *sim_run(uint64_t seed, const struct options *options)
                                     .skipped = on_skipped,
                                     .page = on_page,
                                     .scrubbed = on_scrubbed,
+                                    .forgot = on_forgot,
                                     .surveyed = on_surveyed,
                                     .told = on_told,
                                     .wrong = on_wrong};
@@ -421,6 +446,7 @@ static void sim_free(struct sim *sim)
     sim_source_done(&sim->source);
     sim_erase_done(&sim->erase);
     sim_readers_done(&sim->readers);
+    sim_maps_done(&sim->maps);
     clients_done(&sim->clients);
     check_done(&sim->check);
     faults_done(&sim->faults);
@@ -497,6 +523,13 @@ static int run_one(uint64_t seed, const struct options *options)
            sim->readers.pages,
            sim->readers.batches,
            sim->readers.ends);
+    printf("# %zu events in maps, %zu resets, %zu moves within a snapshot, %zu "
+           "versions given, %zu removals forgotten\n",
+           sim->check.folded,
+           sim->maps.resets,
+           sim->maps.moved,
+           sim->check.versions_given,
+           sim->check.forgotten);
     printf("# %zu erasures\n", gone_erasure_count(&sim->check));
     printf("# %s, trace %016" PRIx64 "\n",
            holds ? "all is well" : sim->check.wrong,
@@ -541,8 +574,9 @@ static void report(bool holds, const char *name)
 }
 
 /* The seeds that once failed: a number a line, then why. Each also runs
- * without the kinds of faults that may have come after it, and with erasures
- * and readers if it has those. */
+ * without the kinds of faults that may have come after it, and with erasures,
+ * readers and values if it has those. One from SIM_VALUES_FIRST on runs only as
+ * it is. */
 static bool kept_hold(const struct options *options)
 {
     const char *top = getenv("top_srcdir");
@@ -562,6 +596,10 @@ static bool kept_hold(const struct options *options)
         if (line[0] >= '0' && line[0] <= '9') {
             uint64_t seed = strtoull(line, NULL, 10);
 
+            if (seed >= SIM_VALUES_FIRST) {
+                holds = seed_holds(seed, options) && holds;
+                continue;
+            }
             before.without = UINT64_MAX << FAULTS_REPLACE;
             holds = seed_holds(seed, &before) && holds;
             before.without = UINT64_MAX << FAULTS_HTTP;
@@ -570,7 +608,9 @@ static bool kept_hold(const struct options *options)
             holds = seed_holds(seed, &before) && holds;
             before.without = UINT64_MAX << FAULTS_READERS;
             holds = (!erases(seed) || seed_holds(seed, &before)) && holds;
-            holds = (!has_readers(seed) || seed_holds(seed, options)) && holds;
+            before.without = UINT64_MAX << FAULTS_LATEST;
+            holds = (!has_readers(seed) || seed_holds(seed, &before)) && holds;
+            holds = (!keeps_values(seed) || seed_holds(seed, options)) && holds;
         }
     }
     fclose(file);
@@ -586,7 +626,7 @@ static int run_all(const struct options *options)
     char name[SIM_LINE_BYTES];
 
     seeds = brief ? SIM_SEEDS_PER_LINE : seeds;
-    printf("1..%" PRIu64 "\n", seeds / SIM_SEEDS_PER_LINE + (brief ? 1 : 2));
+    printf("1..%" PRIu64 "\n", seeds / SIM_SEEDS_PER_LINE + (brief ? 2 : 3));
     report(repeats(1), "the same seed gives the same trace");
     if (!brief) {
         report(kept_hold(options), "seeds that once failed");
@@ -602,6 +642,9 @@ static int run_all(const struct options *options)
                  last);
         report(range_holds(seed, last, options), name);
     }
+    seeds = brief || sanitized ? SIM_VALUES_SEEDS / 8 : SIM_VALUES_SEEDS;
+    report(range_holds(SIM_VALUES_FIRST + 1, SIM_VALUES_FIRST + seeds, options),
+           "all readers of values end with the same map");
     return failed ? EXIT_FAILURE : EXIT_SUCCESS;
 }
 

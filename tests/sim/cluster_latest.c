@@ -1,0 +1,361 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Versions are read from the records, and checked when a node gives them. All
+ * other checks can then compare versions. */
+#include "tests/sim/cluster_latest.h"
+
+#include "base/larger.h"
+#include "base/splitmix.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#define NULL_ONE_IN 7 /* writes */
+
+/* Low channels are busy, and high ones are quiet for long enough to reach the
+ * base. */
+size_t latest_choose_channel(uint64_t *random)
+{
+    uint64_t rank = WORLD_VALUE_CHANNELS;
+
+    for (int i = 0; i < 3; i++) {
+        rank = 1 + splitmix_below(random, rank);
+    }
+    return WORLD_CHANNELS + (splitmix_below(random, 4) == 0
+                                 ? splitmix_below(random, WORLD_VALUE_CHANNELS)
+                                 : rank - 1);
+}
+
+bool latest_is_null(size_t channel, uint64_t number)
+{
+    return channel >= WORLD_CHANNELS && number % NULL_ONE_IN == 0;
+}
+
+size_t latest_print_null(uint64_t number, char *ret, size_t size)
+{
+    return (size_t)snprintf(ret,
+                            size,
+                            "%*snull%*s",
+                            (int)(number / CHECK_NULL_BASE),
+                            "",
+                            (int)(number % CHECK_NULL_BASE),
+                            "");
+}
+
+static size_t channel_of(const struct check *c, const struct check_event *e)
+{
+    return c->facts[e->number].channel;
+}
+
+static bool removes(const struct check *c, const struct check_event *e)
+{
+    return c->facts[e->number].end ||
+           latest_is_null(channel_of(c, e), e->number);
+}
+
+/* Either may be NULL, which is older than any event. */
+static bool beats(const struct check_event *a, const struct check_event *b)
+{
+    if (a == NULL || b == NULL) {
+        return a != NULL;
+    }
+    return a->version != b->version ? a->version > b->version
+                                    : a->origin > b->origin;
+}
+
+static bool is_excused(const struct check *c, const struct check_event *e)
+{
+    return e != NULL && e->version <= c->lost_versions[channel_of(c, e)];
+}
+
+static bool is_known(const struct check_event *e, size_t node)
+{
+    return (e->known >> node & 1) != 0;
+}
+
+static uint64_t number_of(const struct check_event *e)
+{
+    return e != NULL ? e->number : 0;
+}
+
+static void check_wins(struct check *c,
+                       size_t node,
+                       const struct check_event *e)
+{
+    for (size_t i = 0; i < c->event_count; i++) {
+        const struct check_event *other = &c->events[i];
+
+        if (is_known(other, node) && other != e &&
+            channel_of(c, other) == channel_of(c, e) && !beats(e, other)) {
+            check_wrong(c,
+                        "node %zu takes event %" PRIu64
+                        ", which loses against its event %" PRIu64,
+                        node,
+                        e->number,
+                        other->number);
+        }
+    }
+}
+
+void latest_stored(struct check *c,
+                   size_t node,
+                   struct check_event *e,
+                   const struct record *record)
+{
+    uint64_t version = record->time_ms != 0 ? record->time_ms : e->sequence;
+
+    if (e->stored && version != e->version) {
+        check_wrong(c, "event %" PRIu64 " has two versions", e->number);
+    }
+    c->versions_given += !e->stored && version != e->sequence;
+    e->version = version;
+    e->blank |= record->blank != EVENT_NOT_BLANK;
+    if (!is_known(e, node)) {
+        e->known |= 1u << node;
+        check_tell(c,
+                   node,
+                   "stores event %" PRIu64 " of %s, %" PRIx64 "/%" PRIx64,
+                   e->number,
+                   world_channels[channel_of(c, e)],
+                   e->origin,
+                   e->sequence);
+    }
+    if (!e->stored) {
+        const struct check_event **winner = &c->winners[channel_of(c, e)];
+
+        check_wins(c, node, e);
+        *winner = beats(e, *winner) ? e : *winner;
+    }
+}
+
+static void excuse(struct check *c, const struct check_event *e)
+{
+    uint64_t *version = &c->lost_versions[channel_of(c, e)];
+
+    *version = larger(*version, e->version);
+}
+
+void latest_lost(struct check *c,
+                 size_t node,
+                 struct check_event *e,
+                 bool damaged)
+{
+    e->known &= ~(1u << node);
+    if (damaged || e->had == 0 || (e->forgotten && c->unowed[node])) {
+        excuse(c, e);
+    }
+}
+
+void latest_forgot(struct check *c, size_t node, const struct disk_record *r)
+{
+    const struct world_node *nodes = c->world->nodes;
+    struct check_event *e = check_find(c, r->origin, r->sequence);
+
+    check_tell(c, node, "forgets event %" PRIu64, e->number);
+    e->forgotten = true;
+    c->forgotten++;
+    for (size_t i = 0; i < c->world->count; i++) {
+        if ((c->unowed[i] || c->unowed[node]) &&
+            (vector_get(&nodes[i].disk.have, e->origin) < e->sequence ||
+             !vector_covers(&nodes[node].disk.have, &nodes[i].disk.have))) {
+            excuse(c, e);
+        }
+    }
+}
+
+static bool matches(const struct latest_map *m, size_t channel)
+{
+    size_t len = strcspn(m->pattern, "*");
+
+    return m->pattern[len] == '*'
+               ? strncmp(world_channels[channel], m->pattern, len) == 0
+               : strcmp(world_channels[channel], m->pattern) == 0;
+}
+
+void latest_clear(struct latest_map *m)
+{
+    for (size_t i = 0; i < WORLD_ALL_CHANNELS; i++) {
+        m->entries[i] = (struct latest_entry){.shown = m->entries[i].shown};
+    }
+}
+
+void latest_asks(struct latest_map *m, size_t node, const struct vector *at)
+{
+    const struct check *c = m->check;
+    const struct vector *walked = &c->world->nodes[node].walked;
+
+    m->node = node;
+    for (size_t i = 0; i < WORLD_ALL_CHANNELS; i++) {
+        m->entries[i].shown = NULL;
+    }
+    for (size_t i = c->event_count; i-- > 0;) {
+        const struct check_event *e = &c->events[i];
+        struct latest_entry *entry = &m->entries[channel_of(c, e)];
+
+        if (is_known(e, node) && beats(e, entry->shown) &&
+            e->sequence <= vector_get(walked, e->origin)) {
+            entry->shown = e;
+        }
+    }
+    /* A cursor passes superseded events. If it then moves to a node that lacks
+     * the successor, its reader gets that only after `live`. */
+    for (size_t i = WORLD_CHANNELS; i < WORLD_ALL_CHANNELS; i++) {
+        const struct check_event *e = m->entries[i].shown;
+
+        if (e != NULL && e->sequence <= vector_get(at, e->origin) &&
+            e != c->winners[i]) {
+            m->entries[i].shown = NULL;
+        }
+    }
+}
+
+/* The oldest event of the channel, not older than `floor`, that has that
+ * number; with 0, that a reader may get as `null`. A superseded event may be
+ * blank at a node that does not have its successor yet. */
+static const struct check_event *find(const struct check *c,
+                                      size_t channel,
+                                      uint64_t number,
+                                      const struct check_event *floor)
+{
+    const struct check_fact *fact = &c->facts[number];
+    size_t count = number != 0 ? fact->name_count : c->event_count;
+    const struct check_event *found = NULL;
+
+    for (size_t i = 0; i < count; i++) {
+        const struct check_event *e =
+            &c->events[number != 0 ? fact->names[i] : i];
+
+        if (e->stored && channel_of(c, e) == channel && !beats(floor, e) &&
+            (number != 0 || removes(c, e) || e->blank) &&
+            (found == NULL || beats(found, e))) {
+            found = e;
+        }
+    }
+    return found;
+}
+
+static void wrong(const struct latest_map *m,
+                  size_t channel,
+                  const char *what,
+                  uint64_t number,
+                  const struct check_event *other)
+{
+    check_wrong(m->check,
+                "map %zu (%s) at node %zu: %s: %s (%" PRIu64 ", %" PRIu64 ")",
+                m->index,
+                m->pattern,
+                m->node,
+                world_channels[channel],
+                what,
+                number,
+                number_of(other));
+}
+
+/* 0: it is none of the reader's. */
+static size_t find_channel(const struct latest_map *m,
+                           struct bytes name,
+                           uint64_t number)
+{
+    const struct check *c = m->check;
+
+    for (size_t i = WORLD_CHANNELS; i < WORLD_ALL_CHANNELS; i++) {
+        if (number <= c->fact_count &&
+            (number == 0 || c->facts[number].channel == i) &&
+            (name.len == 0 || bytes_equal_text(name, world_channels[i])) &&
+            matches(m, i)) {
+            return i;
+        }
+    }
+    return 0;
+}
+
+/* A node that catches up may be told that a superseded event has gone before it
+ * gets the successor. The ordering guarantee has the same exception. */
+static bool may_go_back(const struct latest_map *m, const struct check_event *e)
+{
+    const struct check *c = m->check;
+
+    return is_excused(c, e) ||
+           (e != NULL && e != c->winners[channel_of(c, e)] &&
+            !is_known(e, m->node) &&
+            e->sequence <=
+                vector_get(&c->world->nodes[m->node].walked, e->origin));
+}
+
+bool latest_given(struct latest_map *m,
+                  struct bytes channel,
+                  struct bytes content)
+{
+    struct check *c = m->check;
+    uint64_t number = check_number(content);
+    size_t i = find_channel(m, channel, number);
+    struct latest_entry *entry = &m->entries[i];
+    const struct check_event *e;
+    bool again;
+
+    if (number == 0 && channel.len == 0 && strchr(m->pattern, '*') != NULL) {
+        return false; /* a blank event, and its successor will follow */
+    }
+    check_tell(c,
+               m->node,
+               "map %zu gets event %" PRIu64 " of %s",
+               m->index,
+               number,
+               world_channels[i]);
+    e = find(c, i, number, entry->floor);
+    if (e == NULL && may_go_back(m, entry->floor)) {
+        e = find(c, i, number, NULL);
+    }
+    if (i == 0 || e == NULL) {
+        wrong(m, i, i == 0 ? "not its own" : "goes back", number, entry->floor);
+        return false;
+    }
+    again = number != 0 && number == number_of(entry->event);
+    entry->event = entry->floor = e;
+    entry->has_value = number != 0 && !removes(c, e);
+    entry->may_be_stale = false;
+    c->folded++;
+    return again;
+}
+
+void latest_live(struct latest_map *m)
+{
+    for (size_t i = WORLD_CHANNELS; i < WORLD_ALL_CHANNELS; i++) {
+        const struct latest_entry *entry = &m->entries[i];
+        uint64_t number = entry->has_value ? entry->event->number : 0;
+
+        if (entry->shown != NULL && matches(m, i) &&
+            !is_excused(m->check, entry->shown) &&
+            find(m->check, i, number, entry->shown) == NULL) {
+            wrong(m, i, "is behind at live", number, entry->shown);
+        }
+    }
+}
+
+bool latest_is_final(const struct latest_map *m, char ret[CHECK_TEXT_BYTES])
+{
+    const struct check *c = m->check;
+
+    for (size_t i = WORLD_CHANNELS; i < WORLD_ALL_CHANNELS; i++) {
+        const struct latest_entry *entry = &m->entries[i];
+        const struct check_event *e = c->winners[i];
+        uint64_t has = entry->has_value ? entry->event->number : 0;
+        uint64_t due = e != NULL && !removes(c, e) ? e->number : 0;
+
+        if (has != due && matches(m, i) && !is_excused(c, e) &&
+            !(due == 0 && entry->may_be_stale)) {
+            snprintf(ret,
+                     CHECK_TEXT_BYTES,
+                     "map %zu (%s) at node %zu has %" PRIu64 " for %s, where "
+                     "%s %" PRIu64 " wins",
+                     m->index,
+                     m->pattern,
+                     m->node,
+                     has,
+                     world_channels[i],
+                     due != 0 ? "value" : "removal",
+                     number_of(e));
+            return false;
+        }
+    }
+    return true;
+}

@@ -1,0 +1,70 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Readers of namespaces with `keep = latest`, which fold their events into maps
+ * (cluster_latest.h). They read slowly at times, and move to any node, often in
+ * the middle of a snapshot.
+ *
+ * A plain reader is not told of a reset, so it may keep a removed value if its
+ * node has counted a loss. After the faults it reconnects once more, and must
+ * get nothing again. The auditor then takes a new snapshot of each namespace at
+ * each node. */
+#ifndef TESTS_SIM_CLUSTER_MAP_H
+#define TESTS_SIM_CLUSTER_MAP_H
+
+#include "base/text.h"
+#include "tests/sim/cluster_client.h"
+#include "tests/sim/cluster_latest.h"
+
+#define SIM_MAPS 8
+
+enum sim_map_kind {
+    MAP_CURSORS, /* on a WebSocket */
+    MAP_PLAIN,   /* the same without cursors; it resumes by its id */
+    MAP_STREAM,
+    MAP_PAGES,
+    MAP_AUDITOR, /* as MAP_CURSORS */
+};
+
+struct sim_map {
+    struct sim_client client; /* first: the world's callbacks get this */
+    struct sim_maps *all;
+    enum sim_map_kind kind;
+    struct latest_map map;
+    bool subscribed;
+    bool live;
+    bool known; /* the node knew all origins of its cursor when it asked */
+    unsigned refusals;
+    size_t cursor_len;
+    char cursor[CURSOR_TEXT_MAX];
+
+    /* Of a plain one. */
+    char id[TEXT_UUID_LEN + 1];
+    size_t shard;
+    uint64_t losses;   /* that its shard had counted at the last look */
+    uint64_t event_ms; /* when it last subscribed or got an event */
+    bool exact;        /* it must get no event that it has */
+};
+
+struct sim_maps {
+    struct sim_clients *clients; /* NULL: this seed has no such namespaces */
+    uint64_t random;
+    size_t audits;          /* snapshots that the auditor has checked */
+    uint64_t audited_count; /* of published events, when it began */
+    size_t resets;
+    size_t moved; /* cursors from within a snapshot that were used again */
+    struct sim_map list[SIM_MAPS];
+};
+
+/* Before any node starts. Plain readers need the clients of cluster_resume.h,
+ * which have the nodes save and exchange their records. */
+void sim_maps_init(struct sim_maps *all,
+                   struct sim_clients *clients,
+                   uint64_t seed,
+                   bool resumes);
+void sim_maps_done(struct sim_maps *all);
+void sim_maps_step(struct sim_maps *all);
+
+/* Once the nodes agree: whether all maps are final and all snapshots are
+ * audited; otherwise `ret` says what is not. */
+bool sim_maps_settled(struct sim_maps *all, char ret[CHECK_TEXT_BYTES]);
+
+#endif
