@@ -192,6 +192,8 @@ libprogram_a_SOURCES = \
 	%D%/config/compile/compile_sink.c \
 	%D%/config/compile/compile_sources.c \
 	%D%/config/compile/compile_sources.h \
+	%D%/config/compile/compile_unserved.c \
+	%D%/config/compile/compile_unserved.h \
 	%D%/config/compile/config_compile.c \
 	%D%/config/compile/config_compile.h \
 	%D%/config/control_plane/plane.c \

@@ -11,6 +11,7 @@
 #include "src/config/catalog/grounds.h"
 #include "src/config/compile/compile_kinds.h"
 #include "src/config/compile/compile_sources.h"
+#include "src/config/compile/compile_unserved.h"
 #include "src/node/config/config_sink.h"
 
 #include <stdlib.h>
@@ -397,6 +398,7 @@ static void destroy(struct config_snapshot *s)
     free(s->apis);
     free(s->sinks);
     free(s->sources);
+    compile_unserved_done(s);
     texts_done(&s->engines);
     compile_sources_errors_done(&result->source_errors);
     free(s->errors);
@@ -454,6 +456,7 @@ struct config_snapshot *config_compile(const struct catalog *catalog,
         }
     }
     finish(result, node);
+    compile_unserved_list(&result->snapshot, catalog);
     compile_sources_list(&result->snapshot, catalog, &result->source_errors);
     return &result->snapshot;
 }

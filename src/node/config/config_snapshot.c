@@ -21,7 +21,7 @@ struct log_window *config_snapshot_windows(const struct config_snapshot *s,
                                            size_t *ret_count)
 {
     struct log_window *ret;
-    size_t count = 0;
+    size_t count = s->unserved_count;
 
     for (size_t i = 0; i < s->api_count; i++) {
         count += s->apis[i].namespaces->count;
@@ -32,6 +32,9 @@ struct log_window *config_snapshot_windows(const struct config_snapshot *s,
         for (size_t k = 0; k < s->apis[i].namespaces->count; k++) {
             ret[(*ret_count)++] = s->apis[i].namespaces->items[k]->window;
         }
+    }
+    for (size_t i = 0; i < s->unserved_count; i++) {
+        ret[(*ret_count)++] = s->unserved[i];
     }
     return ret;
 }

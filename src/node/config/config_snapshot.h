@@ -73,6 +73,11 @@ struct config_snapshot {
     size_t source_count;
     struct texts engines; /* the names in this node's file */
 
+    /* Of namespaces that keep values and are not served because of an error.
+     * Without a window, the log would delete their values. */
+    struct log_window *unserved;
+    size_t unserved_count;
+
     const struct config_error **errors; /* see config_compile.h */
     size_t error_count;
     size_t resource_count; /* in the catalog */

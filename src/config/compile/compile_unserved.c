@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Each window owns its name. */
+#include "src/config/compile/compile_unserved.h"
+
+#include "base/alloc.h"
+#include "proto/json/json_value.h"
+#include "src/node/config/apis.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+/* A tag overrides the settings of a file. */
+static struct bytes setting(struct bytes spec,
+                            const char *tag,
+                            const char *path)
+{
+    struct bytes value = json_value_find(json_value_find(spec, "tags"), tag);
+
+    return value.len > 0 ? value : json_value_at(spec, path);
+}
+
+static void add(struct config_snapshot *s, const struct resource *r)
+{
+    bool scoped = strcmp(r->api, API_ID_DEFAULT) != 0;
+    struct bytes topic =
+        setting(r->spec, "weir:source.topic", "settings.source.topic");
+    char name[2 * CHANNEL_NAME_NAMESPACE_BYTES_MAX];
+    const struct namespace_rules *served;
+
+    (void)snprintf(name,
+                   sizeof(name),
+                   "%s%s%s",
+                   scoped ? r->api : "",
+                   scoped ? "." : "",
+                   r->name);
+    served = apis_namespace(s, bytes_text(name));
+    if (served != NULL && bytes_equal_text(served->window.name_space, name)) {
+        return;
+    }
+    s->unserved = alloc_resize(s->unserved,
+                               (s->unserved_count + 1) * sizeof(*s->unserved));
+    s->unserved[s->unserved_count++] =
+        (struct log_window){.name_space = bytes_text(alloc_text(name)),
+                            .channel = {.events_max = 1,
+                                        .bytes_max = INDEX_UNLIMITED,
+                                        .latest = true,
+                                        .source = topic.len > 0},
+                            .age_max_ms = INDEX_UNLIMITED};
+}
+
+void compile_unserved_list(struct config_snapshot *s,
+                           const struct catalog *catalog)
+{
+    for (size_t i = 0; s->unusable_count > 0 && i < catalog->all.count; i++) {
+        const struct resource *r = catalog->all.items[i];
+
+        if (r->kind == RESOURCE_NAMESPACE &&
+            json_value_is(setting(r->spec, "weir:keep", "settings.keep"),
+                          "latest")) {
+            add(s, r);
+        }
+    }
+}
+
+void compile_unserved_done(struct config_snapshot *s)
+{
+    for (size_t i = 0; i < s->unserved_count; i++) {
+        free((void *)(uintptr_t)s->unserved[i].name_space.data);
+    }
+    free(s->unserved);
+}

@@ -1,0 +1,16 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Keeps the values of namespaces that a node cannot compile. The error may be
+ * in any setting, or in the API, so only `keep` and `source` are read. */
+#ifndef CONFIG_COMPILE_COMPILE_UNSERVED_H
+#define CONFIG_COMPILE_COMPILE_UNSERVED_H
+
+#include "src/config/catalog/catalog.h"
+#include "src/node/config/config_snapshot.h"
+
+/* Fill `unserved` of a snapshot that has its APIs. No value expires there. */
+void compile_unserved_list(struct config_snapshot *s,
+                           const struct catalog *catalog);
+
+void compile_unserved_done(struct config_snapshot *s);
+
+#endif
