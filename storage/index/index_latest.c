@@ -271,6 +271,36 @@ bool index_latest_has(struct index *i, uint64_t place)
     return found;
 }
 
+struct owner {
+    uint64_t place;
+    struct bytes name;
+};
+
+static void find_owner(struct map_node *node, void *context)
+{
+    struct index_channel *c = map_entry(node, struct index_channel, node);
+    struct owner *o = context;
+    uint32_t rank = index_channel_rank(c, o->place);
+
+    if (rank > 0 && index_channel_place(c, rank - 1) == o->place) {
+        o->name = node->key;
+    }
+}
+
+size_t index_latest_channel(struct index *i,
+                            uint64_t place,
+                            uint8_t ret[UINT8_MAX])
+{
+    INDEX_HOLD(i);
+    struct owner o = {.place = place};
+
+    map_each(&i->channels, find_owner, &o);
+    if (o.name.len > 0) {
+        memcpy(ret, o.name.data, o.name.len);
+    }
+    return o.name.len;
+}
+
 /* NULL: the namespace keeps no values. */
 static struct index_values *values_of(struct index *i, struct bytes channel)
 {

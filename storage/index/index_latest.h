@@ -98,6 +98,12 @@ enum index_role index_latest_role(struct index *i,
 /* Whether a channel's winner is at `place`; for a damaged record. */
 bool index_latest_has(struct index *i, uint64_t place);
 
+/* Copy out the name of the channel that has `place`, and return its length; 0:
+ * none has. It visits every channel, so it is only for a damaged record. */
+size_t index_latest_channel(struct index *i,
+                            uint64_t place,
+                            uint8_t ret[UINT8_MAX]);
+
 struct index_latest_query {
     uint64_t from;
     uint64_t until; /* the last place to return */

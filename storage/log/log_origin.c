@@ -219,6 +219,19 @@ void log_origin_settle(struct log *log)
     }
 }
 
+static bool fits_base(const struct log_origin *o,
+                      uint64_t sequence,
+                      uint64_t place)
+{
+    struct log_base_entry around[2];
+
+    log_base_around(&o->base, place, around);
+    return around[0].place == place
+               ? around[0].sequence == sequence
+               : around[0].sequence < sequence &&
+                     (around[1].place == 0 || around[1].sequence > sequence);
+}
+
 bool log_origin_fits(struct log *log,
                      uint64_t origin,
                      uint64_t sequence,
@@ -231,6 +244,9 @@ bool log_origin_fits(struct log *log,
 
     if (o == NULL) {
         return false;
+    }
+    if (place < log->base_end) {
+        return fits_base(o, sequence, place);
     }
     older = o->last.sequence < sequence
                 ? &o->last
@@ -439,7 +455,7 @@ void log_origin_base(struct log *log,
 
     if (place == 0) {
         log_base_remove(&o->base, sequence);
-    } else {
+    } else if (log_base_sequence(&o->base, place) != sequence) {
         log_base_add(&o->base, sequence, place);
         o->sequence = larger(o->sequence, sequence);
     }

@@ -121,7 +121,8 @@ struct log_readers {
 /* A record that does not pass its checks. */
 struct log_corrupt {
     uint64_t place;
-    bool nameless; /* its channel is not known */
+    uint64_t found_ms; /* in the base, by log_latest_give_up(); 0: not yet */
+    bool nameless;     /* its channel is not known */
 };
 
 /* All such records, under known_lock (log_corrupt.c). */

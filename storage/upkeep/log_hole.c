@@ -54,6 +54,53 @@ static uint64_t after_place(const struct log_hole_walk *w, uint64_t origin)
     return place > 0 ? place : w->begin_place - 1;
 }
 
+/* The events of an origin that could lie at `place`, which is in the base. */
+static struct hole between_values(const struct log *log,
+                                  const struct log_origin *o,
+                                  uint64_t place)
+{
+    struct hole hole = {.origin = o->origin, .until_place = log->base_end};
+    struct log_base_entry around[2];
+
+    log_base_around(&o->base, place, around);
+    hole.after = around[0].sequence;
+    hole.after_place = around[0].place;
+    hole.until = o->last.place < log->base_end ? o->sequence : o->low;
+    if (around[0].place == place) { /* it was intact when the log opened */
+        hole.until = hole.after--;
+        hole.after_place = place - 1;
+        hole.until_place = place + 1;
+    } else if (around[1].place != 0) {
+        hole.until = around[1].sequence - 1;
+        hole.until_place = around[1].place;
+    }
+    return hole;
+}
+
+/* The base has no chains. The event that the record names comes first, as a
+ * peer that trims later may have too much between two values for one response.
+ */
+static void add_values(struct finding *f, uint64_t place, struct hole named)
+{
+    HOLD(&f->log->known_lock);
+    const struct log_origin *o = log_origin_find(f->log, named.origin);
+    struct hole hole;
+
+    if (o != NULL) {
+        hole = between_values(f->log, o, place);
+        if (named.until > hole.after && named.until <= hole.until) {
+            add(f, &named);
+        }
+    }
+    for (size_t n = 0; n < f->log->origin_count; n++) {
+        hole = between_values(f->log, &f->log->origins[n], place);
+        if (hole.until > hole.after &&
+            !log_corrupt_between(f->log, hole.after_place, place)) {
+            add(f, &hole);
+        }
+    }
+}
+
 static void pass_damaged(struct finding *f, uint64_t place, MDB_val value)
 {
     struct log_hole_walk *w = f->walk;
@@ -61,11 +108,17 @@ static void pass_damaged(struct finding *f, uint64_t place, MDB_val value)
 
     log_corrupt_note(f->log, place);
     w->damaged_place = place;
-    if (!name_of(value, &named.origin, &named.until) ||
-        !vector_knows(&w->after, named.origin)) {
-        return;
+    if (!name_of(value, &named.origin, &named.until)) {
+        named.origin = 0;
     }
     named.after = named.until - 1;
+    if (place < f->log->base_end) {
+        add_values(f, place, named);
+        return;
+    }
+    if (named.origin == 0 || !vector_knows(&w->after, named.origin)) {
+        return;
+    }
     if (vector_get(&w->after, named.origin) == named.until &&
         log_origin_low(f->log, named.origin) == named.until &&
         log_origin_fits(f->log, named.origin, named.until, place)) {

@@ -3,6 +3,7 @@
 #include "storage/upkeep/log_latest.h"
 
 #include "base/alloc.h"
+#include "base/event/rank.h"
 #include "base/larger.h"
 #include "storage/hold.h"
 #include "storage/index/index_latest.h"
@@ -22,6 +23,8 @@
 /* Deleted in one transaction. Each may copy a page. */
 #define SWEEP_DELETED_MAX 4096
 #define SWEEP_DELETED_IN_RESERVE 64
+
+#define GIVEN_UP_MAX 64
 
 /* A walk over the places in [next, until). */
 struct walk {
@@ -256,6 +259,119 @@ void log_latest_extend(struct log *log, const struct log_latest_kept *kept)
     log->base_end = kept->base_end;
     log->sweep.changes += kept->count;
     log->sweep.kept_count += kept->count;
+}
+
+enum log_latest_need log_latest_need_damaged(struct log *log, uint64_t place)
+{
+    log_corrupt_note(log, place);
+    return index_latest_has(log->index, place) ||
+                   (log->spaces.latest &&
+                    log_corrupt_next(log, place, true) == place)
+               ? LOG_LATEST_KEEP
+               : LOG_LATEST_NONE;
+}
+
+static bool is_overdue(struct log *log,
+                       uint64_t place,
+                       uint64_t now_ms,
+                       uint64_t keep_ms)
+{
+    HOLD(&log->known_lock);
+    struct log_corrupt *c = &log->damage.records[RANK_OF(
+        log->damage.records, log->damage.count, place, place)];
+
+    c->found_ms = c->found_ms > 0 ? c->found_ms : now_ms;
+    return now_ms - c->found_ms >= keep_ms;
+}
+
+static void leave_base(struct log *log, uint64_t place)
+{
+    HOLD(&log->known_lock);
+
+    for (size_t n = 0; n < log->origin_count; n++) {
+        struct log_base *b = &log->origins[n].base;
+        struct log_base_entry around[2];
+
+        log_base_around(b, place, around);
+        if (around[0].place == place) {
+            log_base_remove(b, around[0].sequence);
+        }
+    }
+}
+
+/* MDB_NOTFOUND: a reader with an old snapshot has reported a record that was
+ * repaired or deleted since. */
+static int measure(struct log *log, MDB_cursor *cursor, void *context)
+{
+    struct garbage *g = context;
+    struct record record;
+    MDB_val value;
+    int error = log_txn_get(cursor, MDB_SET_KEY, &g->place, &value);
+
+    if (error == 0 && log_read_record(value, &record) == 0) {
+        error = MDB_NOTFOUND;
+    }
+    if (error == MDB_NOTFOUND) {
+        log_corrupt_forget(log, g->place);
+    } else if (error == 0 && value.mv_size <= LOG_RECORD_BYTES_MAX) {
+        g->record.removed_bytes = (uint32_t)value.mv_size;
+    }
+    return error;
+}
+
+/* The index lists a record that was intact when the log opened. */
+static void forget_damaged(struct log *log, struct garbage *g)
+{
+    size_t len = log_corrupt_next(log, g->place, true) == g->place
+                     ? 0
+                     : index_latest_channel(log->index, g->place, g->channel);
+
+    if (len > 0) {
+        index_remove(log->index,
+                     bytes_of(g->channel, len),
+                     g->place,
+                     g->record.removed_bytes);
+    }
+    leave_base(log, g->place);
+    log_corrupt_forget(log, g->place);
+}
+
+int log_latest_give_up(struct log *log,
+                       uint64_t now_ms,
+                       uint64_t keep_ms,
+                       struct why *why)
+{
+    struct garbage list[GIVEN_UP_MAX];
+    struct sweep s = {.list = list};
+    uint64_t place = 0;
+    bool searches = false;
+    int error;
+
+    while (!log->failed && s.count < GIVEN_UP_MAX &&
+           (place = log_corrupt_next(log, place + 1, false)) < log->base_end) {
+        bool named = log_corrupt_next(log, place, true) != place;
+
+        /* Finding a record's channel visits all of them, so one is enough. */
+        if ((is_overdue(log, place, now_ms, keep_ms) ||
+             log_latest_need_damaged(log, place) == LOG_LATEST_NONE) &&
+            !(named && searches)) {
+            list[s.count] = (struct garbage){.place = place};
+            s.count += log_read_events(log, measure, &list[s.count]) == 0;
+            searches |= named;
+        }
+    }
+    if (s.count == 0) {
+        return 0;
+    }
+    error = delete_records(log, &s);
+    if (error != 0) {
+        return log_error_end(log, error, "cannot trim the log", why);
+    }
+    log_residue_note(log, list[0].place);
+    for (size_t n = 0; n < s.count; n++) {
+        forget_damaged(log, &list[n]);
+    }
+    return (int)s.count;
 }
 
 uint64_t log_latest_take_kept(struct log *log)

@@ -46,6 +46,19 @@ enum log_latest_need log_latest_need(struct log *log,
                                      uint64_t place,
                                      const struct record *record);
 
+/* The same for a damaged record. It stays if it is a winner, or if it was never
+ * read and may be one, until it is repaired or log_latest_give_up() deletes it.
+ */
+enum log_latest_need log_latest_need_damaged(struct log *log, uint64_t place);
+
+/* Delete damaged records of the base that are superseded, or that an earlier
+ * call found at least `keep_ms` before `now_ms` (monotonic, above 0). Returns
+ * how many, or an error as log_trim(). */
+int log_latest_give_up(struct log *log,
+                       uint64_t now_ms,
+                       uint64_t keep_ms,
+                       struct why *why);
+
 /* Tell readers that a removal is about to be deleted. */
 void log_latest_forget(struct log *log,
                        uint64_t place,

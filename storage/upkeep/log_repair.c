@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "storage/index/index_latest.h"
 #include "storage/index/index_window.h"
 #include "storage/log/log_origin.h"
 #include "storage/log/log_seek.h"
@@ -47,6 +48,9 @@ static bool is_there(const struct repairing *r)
                log_read_record(value, &record) == 0 &&
                record.origin == hole->origin && record.sequence == hole->until;
     }
+    if (hole->until_place <= r->log->base_end) {
+        return true; /* log_origin_fits() checks each record */
+    }
     if (hole->until_place == UINT64_MAX) {
         return log_seek_last(r->log, hole->origin) == hole->until;
     }
@@ -57,6 +61,26 @@ static bool is_there(const struct repairing *r)
     }
     return hole->until_place - hole->after_place == 2 &&
            log_origin_low(r->log, hole->origin) == hole->until;
+}
+
+/* Only the length is left to compare. A peer may still have superseded events
+ * between two values, and one of them must not pass for the lost value. */
+static bool is_guess(const struct repairing *r,
+                     uint64_t place,
+                     MDB_val value,
+                     const struct record *record)
+{
+    uint64_t value_bytes = 0;
+
+    if (place >= r->log->base_end ||
+        memcmp((const uint8_t *)value.mv_data + RECORD_NAME_OFFSET,
+               record->whole.data + RECORD_NAME_OFFSET,
+               RECORD_NAME_BYTES) == 0 ||
+        index_has(r->log->index, record->channel, place)) {
+        return false;
+    }
+    (void)index_latest_usage(r->log->index, record->channel, &value_bytes);
+    return value_bytes > 0 || record->blank != EVENT_NOT_BLANK;
 }
 
 static size_t apart(MDB_val value, const struct record *record)
@@ -99,7 +123,8 @@ static uint64_t find_place(const struct repairing *r,
         size_t now;
 
         if (!get(r, place, &value) || !may_have_been(value, record) ||
-            log_read_record(value, &whole) == 0) {
+            log_read_record(value, &whole) == 0 ||
+            is_guess(r, place, value, record)) {
             continue;
         }
         now = apart(value, record);
@@ -292,7 +317,11 @@ static void settle(struct log *log, const struct mended *m)
     log_find_add(log, record_key_digest(record), m->place);
     log_find_link(log);
     index_window_mark(log->index, INDEX_TO_SCRUB, m->place);
-    log_origin_insert(log, record->origin, &event);
+    if (m->place < log->base_end) {
+        log_origin_base(log, record->origin, record->sequence, m->place);
+    } else {
+        log_origin_insert(log, record->origin, &event);
+    }
 }
 
 static bool remove_cleared(uint64_t whole_place,

@@ -8,6 +8,9 @@
  * missing. An origin's first record has none before it: there the head of a
  * damaged record is believed, if it names just the event that is missed.
  *
+ * In the base (log_latest.h), trimming has broken the chains. A damaged record
+ * may there be any event that lies between its origin's neighboring values.
+ *
  * What is missing at an origin's end is a hole where the log knows that it had
  * it. Else it comes again as what is new comes. Then a damaged record may name
  * an event that stands, whole, further on: it is needed no more. */

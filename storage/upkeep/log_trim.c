@@ -197,9 +197,8 @@ static int delete_head(struct log *log, MDB_cursor *cursor, struct step *step)
             return 0;
         }
         buffer_append(&step->left, bytes_of(&left, sizeof(left)));
-    } else if (index_latest_has(log->index, place)) {
-        need = LOG_LATEST_KEEP; /* until it is repaired or superseded */
     } else {
+        need = log_latest_need_damaged(log, place);
         step->lost = true;
     }
     step->count++;

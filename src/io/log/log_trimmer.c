@@ -5,9 +5,14 @@
 
 #include "base/larger.h"
 #include "src/io/os/clock.h"
+#include "src/io/os/logger.h"
 #include "storage/upkeep/log_latest.h"
 
 #define TRIM_EVENTS_MAX 4096
+
+/* A damaged value stays for log.age_max, but at least until the peers have been
+ * asked for it twice (src/io/cluster/cluster_repair.c). */
+#define DAMAGED_MS_MIN 25000
 
 bool log_trimmer_is_unsure(struct log_trimmer *t)
 {
@@ -45,6 +50,26 @@ static uint64_t older_than_ms(struct log_trimmer *t, uint64_t wall_ms)
                : larger(t->crowd_ms, wall_ms - t->age_max_ms);
 }
 
+static int give_up(struct log_trimmer *t, struct why *why)
+{
+    bool may_lose =
+        t->age_max_ms > 0 && (t->inbox->registry == NULL || t->inbox->complete);
+    int count = log_latest_give_up(
+        t->log,
+        clock_now().mono_ms,
+        may_lose ? larger(t->age_max_ms, DAMAGED_MS_MIN) : UINT64_MAX,
+        why);
+
+    if (count > 0) {
+        logger_line(LOGGER_LOG_UNREPAIRED,
+                    "records=%d reason=\"corrupt records among the values were "
+                    "superseded or not repaired in time\" action=\"the node "
+                    "has deleted them\"",
+                    count);
+    }
+    return count;
+}
+
 int log_trimmer_run(struct log_trimmer *t,
                     size_t appended,
                     bool refusing,
@@ -63,7 +88,8 @@ int log_trimmer_run(struct log_trimmer *t,
     if (log_inbox_is_behind(t->inbox) && (t->joining || !refusing)) {
         return 0;
     }
-    if (count_trimmed(t, log_latest_sweep(t->log, why)) == RC_IO) {
+    if (count_trimmed(t, log_latest_sweep(t->log, why)) == RC_IO ||
+        give_up(t, why) == RC_IO) {
         return RC_IO;
     }
     do {

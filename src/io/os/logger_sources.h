@@ -139,6 +139,7 @@
       WARN,                                                                    \
       "log.unrepaired",                                                        \
       "Some records are corrupt and no reachable node has an intact copy. "    \
-      "The node keeps requesting them; start any nodes that are down.")
+      "The node keeps requesting them; start any nodes that are down. A "      \
+      "corrupt value is deleted after log.age_max.")
 
 #endif
