@@ -106,7 +106,7 @@ paths:
         - name: before
           in: query
           description: The last `limit` events up to this cursor. Not with
-            `wait` or `until`.
+            `wait` or `until`, nor in a namespace with `keep = latest`.
           schema: {$ref: '#/components/schemas/Cursor'}
         - $ref: '#/components/parameters/until'
         - $ref: '#/components/parameters/batch'
@@ -1265,10 +1265,12 @@ components:
       pattern: '^[A-Za-z0-9_-]+(\.end)?$'
     Gap:
       type: object
-      description: The events after `from`, up to `to`, are not available.
+      description: The events after `from`, up to `to`, are not available. With
+        `reset`, in a namespace with `keep = latest`, the reader must clear its
+        values, and a new snapshot follows.
       required: [reason, from, to]
       properties:
-        reason: {type: string, enum: [retention, slow, erased, corrupt]}
+        reason: {type: string, enum: [retention, slow, erased, corrupt, reset]}
         from: {$ref: '#/components/schemas/Cursor'}
         to: {$ref: '#/components/schemas/Cursor'}
         missed:

@@ -8,6 +8,8 @@
 #include "storage/index/span_list.h"
 #include "tests/lib/log_fixture.h"
 
+#include <inttypes.h>
+
 enum { ORIGINS = 3, CHANNELS = 400, PLACES = 24000, PAGE = 50 };
 
 #define ORIGIN(n) (FIXTURE_ORIGIN + 8 * (uint64_t)(n) + 1)
@@ -314,6 +316,43 @@ TAP_CASE(a_removal_stays_while_a_member_may_need_it)
     tap_equal(
         index_count(log_index(m->log)),
         index_latest_usage(log_index(m->log), bytes_text(""), NULL).count);
+    fixture_close(m->log);
+    free(m);
+}
+
+/* LMDB lets a page stay a quarter full, and the quota counts only records. */
+TAP_CASE(values_that_a_trim_has_passed_take_little_more_than_their_bytes)
+{
+    struct model *m = new_model(5);
+    struct event *events[FIXTURE_BATCH_MAX];
+    struct log_stat stat;
+    struct why why;
+
+    for (uint64_t sequence = 1; sequence < 400 * FIXTURE_BATCH_MAX;) {
+        for (size_t n = 0; n < FIXTURE_BATCH_MAX; n++, sequence++) {
+            char name[32];
+            char content[256];
+
+            (void)snprintf(name, sizeof(name), "/%s/%" PRIu64,
+                           sequence % 20 == 0 ? "v" : "plain", sequence);
+            events[n] = event_new(bytes_text(name),
+                bytes_of(content, fixture_content(sequence, 100, content)));
+            events[n]->origin = ORIGIN(0);
+            events[n]->sequence = sequence;
+            events[n]->predecessor = sequence - 1;
+        }
+        tap_equal(log_append(m->log, events, FIXTURE_BATCH_MAX, &why), 0);
+        for (size_t n = 0; n < FIXTURE_BATCH_MAX; n++) {
+            event_unref(events[n]);
+        }
+        tap_check(log_trim(m->log, 0, 4096, &why) >= 0);
+    }
+    while (log_trim(m->log, UINT64_MAX, 4096, &why) > 0) {
+    }
+    log_stat(m->log, &stat);
+    tap_equal(stat.event_count, 400 * FIXTURE_BATCH_MAX / 20);
+    printf("# %d %d\n", (int)stat.window_bytes, (int)stat.record_bytes);
+    tap_check(stat.window_bytes < 5 * stat.record_bytes / 2);
     fixture_close(m->log);
     free(m);
 }
