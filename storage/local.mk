@@ -90,6 +90,7 @@ libstorage_a_SOURCES = \
 	%D%/upkeep/log_move.c \
 	%D%/upkeep/log_newest.c \
 	%D%/upkeep/log_newest.h \
+	%D%/upkeep/log_pack.c \
 	%D%/upkeep/log_partition.c \
 	%D%/upkeep/log_partition.h \
 	%D%/upkeep/log_prune.c \

@@ -207,6 +207,7 @@ int log_latest_sweep(struct log *log, struct why *why)
 {
     struct log_sweep *state = &log->sweep;
     struct sweep s = {.walk = {log, state->next, log->base_end}};
+    uint64_t first = state->next;
     int rc = 0;
 
     if (log->base_end == 0 || log->failed) {
@@ -229,6 +230,12 @@ int log_latest_sweep(struct log *log, struct why *why)
         rc = delete_garbage(log, &s, why);
     }
     free(s.list);
+    if (rc >= 0) {
+        int failed =
+            log_pack(log, first, smaller(s.walk.next, s.walk.until), why);
+
+        rc = failed == RC_IO ? failed : rc;
+    }
     return rc;
 }
 

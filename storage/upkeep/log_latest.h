@@ -31,6 +31,10 @@ int log_latest_expire(struct log *log, struct why *why);
  * deleted, or an error as log_trim(). */
 int log_latest_sweep(struct log *log, struct why *why);
 
+/* Rewrite the records in [from, until) where their pages are mostly empty, for
+ * the sweep. Errors as log_trim(). */
+int log_pack(struct log *log, uint64_t from, uint64_t until, struct why *why);
+
 /* How many of the records that log_trim() has counted have joined the base
  * instead of leaving, since the last call. */
 uint64_t log_latest_take_kept(struct log *log);

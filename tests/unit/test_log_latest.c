@@ -6,6 +6,7 @@
 #include "base/splitmix.h"
 #include "storage/index/index_latest.h"
 #include "storage/index/span_list.h"
+#include "storage/log/log_parts.h"
 #include "tests/lib/log_fixture.h"
 
 #include <inttypes.h>
@@ -320,23 +321,42 @@ TAP_CASE(a_removal_stays_while_a_member_may_need_it)
     free(m);
 }
 
-/* LMDB lets a page stay a quarter full, and the quota counts only records. */
-TAP_CASE(values_that_a_trim_has_passed_take_little_more_than_their_bytes)
+static uint64_t sweep_round(struct log *log)
+{
+    MDB_envinfo info;
+    struct why why;
+
+    for (unsigned n = 0; n < 16; n++) {
+        tap_equal(log_latest_sweep(log, &why), 0);
+    }
+    tap_equal(mdb_env_info(log->env, &info), 0);
+    return info.me_last_txnid;
+}
+
+/* One event in 20 is a value. */
+static void check_packed(size_t content_bytes, uint64_t batch_count)
 {
     struct model *m = new_model(5);
+    uint64_t count = batch_count * FIXTURE_BATCH_MAX;
+    uint64_t transaction;
     struct event *events[FIXTURE_BATCH_MAX];
     struct log_stat stat;
     struct why why;
 
-    for (uint64_t sequence = 1; sequence < 400 * FIXTURE_BATCH_MAX;) {
+    for (uint64_t sequence = 1; sequence < count;) {
         for (size_t n = 0; n < FIXTURE_BATCH_MAX; n++, sequence++) {
             char name[32];
-            char content[256];
+            char content[2048];
 
-            (void)snprintf(name, sizeof(name), "/%s/%" PRIu64,
-                           sequence % 20 == 0 ? "v" : "plain", sequence);
-            events[n] = event_new(bytes_text(name),
-                bytes_of(content, fixture_content(sequence, 100, content)));
+            (void)snprintf(name,
+                           sizeof(name),
+                           "/%s/%" PRIu64,
+                           sequence % 20 == 0 ? "v" : "plain",
+                           sequence);
+            events[n] = event_new(
+                bytes_text(name),
+                bytes_of(content,
+                         fixture_content(sequence, content_bytes, content)));
             events[n]->origin = ORIGIN(0);
             events[n]->sequence = sequence;
             events[n]->predecessor = sequence - 1;
@@ -345,16 +365,28 @@ TAP_CASE(values_that_a_trim_has_passed_take_little_more_than_their_bytes)
         for (size_t n = 0; n < FIXTURE_BATCH_MAX; n++) {
             event_unref(events[n]);
         }
+        tap_check(log_latest_sweep(m->log, &why) >= 0);
         tap_check(log_trim(m->log, 0, 4096, &why) >= 0);
     }
     while (log_trim(m->log, UINT64_MAX, 4096, &why) > 0) {
     }
+    transaction = sweep_round(m->log);
+    tap_equal(sweep_round(m->log), transaction);
     log_stat(m->log, &stat);
-    tap_equal(stat.event_count, 400 * FIXTURE_BATCH_MAX / 20);
-    printf("# %d %d\n", (int)stat.window_bytes, (int)stat.record_bytes);
+    tap_equal(stat.event_count, count / 20);
     tap_check(stat.window_bytes < 5 * stat.record_bytes / 2);
     fixture_close(m->log);
     free(m);
+}
+
+/* LMDB lets a page stay a quarter full, and the quota counts only records. */
+TAP_CASE(values_that_a_trim_has_passed_are_packed_once)
+{
+    check_packed(10, 600);
+    check_packed(100, 400);
+    check_packed(950, 70);
+    check_packed(1250, 50);
+    check_packed(1700, 40);
 }
 
 static struct event *value_of(uint64_t origin, uint64_t sequence)
