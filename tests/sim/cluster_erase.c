@@ -6,6 +6,7 @@
 #include "base/splitmix.h"
 #include "base/text.h"
 #include "tests/sim/cluster_gone.h"
+#include "tests/sim/cluster_latest.h"
 #include "tests/sim/cluster_survey.h"
 
 #include <stdio.h>
@@ -69,6 +70,9 @@ static size_t choose_channel(struct sim_erase *e)
     const struct check *c = e->client.all->check;
     uint64_t n = below(e, 3) == 0 ? c->fact_count : 0;
 
+    if (n == 0 && c->world->keeps_values && below(e, 4) > 0) {
+        return latest_choose_channel(&e->random);
+    }
     while (n > 0 && c->facts[n].name_count < 2) {
         n--;
     }
@@ -127,10 +131,13 @@ static void erase(struct sim_erase *e)
     struct sim_client *c = &e->client;
     struct world *w = c->all->world;
     size_t channel = choose_channel(e);
-    struct gone_request r = {
-        .node = below(e, w->count),
-        .pattern = (below(e, 3) == 0 ? wildcards : world_channels)[channel]};
+    struct gone_request r = {.node = below(e, w->count),
+                             .pattern = world_channels[channel]};
 
+    if (below(e, 3) == 0) {
+        r.pattern =
+            channel < WORLD_CHANNELS ? wildcards[channel] : "/prices/b/*";
+    }
     if (below(e, 2) == 0) {
         choose_events(e, channel, &r);
     }

@@ -8,6 +8,7 @@
 #include "base/larger.h"
 #include "proto/json/json_value.h"
 #include "src/node/monitor/survey/survey_tally.h"
+#include "tests/sim/cluster_base.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -47,7 +48,7 @@ void gone_sent(struct check *c, const struct gone_request *request)
 
     check(c->gone->erasure_count < GONE_RECORDS_MAX);
     *r = (struct gone_erasure){.request = *request, .sent_at = ++c->clock};
-    for (size_t i = 0; i < WORLD_CHANNELS; i++) {
+    for (size_t i = 0; i < WORLD_ALL_CHANNELS; i++) {
         r->matches[i] = strncmp(world_channels[i],
                                 request->pattern,
                                 strcspn(request->pattern, "*")) == 0;
@@ -327,6 +328,7 @@ void gone_delivered(struct check *c,
 void gone_page(struct check *c, size_t node, const struct log_page *page)
 {
     const struct world_node *n = &c->world->nodes[node];
+    bool values = false;
 
     for (size_t i = 0; c->gone != NULL && i < page->count; i++) {
         const struct log_page_record *found = &page->records[i];
@@ -337,13 +339,20 @@ void gone_page(struct check *c, size_t node, const struct log_page *page)
             event_is_engine(found->sequence)) {
             continue;
         }
-        r = &n->disk.records[disk_find_place(&n->disk, found->place)];
-        e = check_find(c, r->origin, r->sequence);
+        e = check_find(c, found->origin, found->sequence);
+        values = e->version != 0;
+        if (values && bytes_equal_text(found->content, "null")) {
+            continue;
+        }
+        r = base_find(&n->disk, found->place);
+        r = r != NULL
+                ? r
+                : &n->disk.records[disk_find_place(&n->disk, found->place)];
         if (r->blank != EVENT_NOT_BLANK || is_hidden(c, node, e, UINT64_MAX)) {
             tell_returned(c, node, e->number);
         }
     }
-    if (c->gone != NULL) {
+    if (c->gone != NULL && !values) {
         gone_check_window(c, node, page);
     }
 }
@@ -360,12 +369,13 @@ bool gone_settled(struct check *c, char ret[CHECK_TEXT_BYTES])
                 return UNSETTLED("nodes 0 and %zu differ in erasure %zu", i, k);
             }
         }
-        for (size_t k = 0; k < d->count; k++) {
-            const struct disk_record *r = &d->records[k];
+        for (size_t k = 0; k < d->count + d->base.count; k++) {
+            const struct disk_record *r =
+                k < d->count ? &d->records[k] : &d->base.records[k - d->count];
             const struct check_event *e = check_find(c, r->origin, r->sequence);
 
-            if (e != NULL && !r->damaged && r->blank == EVENT_NOT_BLANK &&
-                is_hidden(c, i, e, UINT64_MAX)) {
+            if (e != NULL && !r->damaged && !r->gone &&
+                r->blank == EVENT_NOT_BLANK && is_hidden(c, i, e, UINT64_MAX)) {
                 return UNSETTLED(
                     "node %zu has erased event %" PRIu64, i, e->number);
             }

@@ -5,6 +5,7 @@
 
 #include "base/larger.h"
 #include "base/splitmix.h"
+#include "tests/sim/cluster_gone.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -178,12 +179,20 @@ void latest_clear(struct latest_map *m)
     }
 }
 
+void latest_doubt(struct latest_map *m)
+{
+    for (size_t i = 0; i < WORLD_ALL_CHANNELS; i++) {
+        m->entries[i].may_be_stale = true;
+    }
+}
+
 void latest_asks(struct latest_map *m, size_t node, const struct vector *at)
 {
     const struct check *c = m->check;
     const struct vector *walked = &c->world->nodes[node].walked;
 
     m->node = node;
+    m->asked_ms = c->world->now_ms;
     for (size_t i = 0; i < WORLD_ALL_CHANNELS; i++) {
         m->entries[i].shown = NULL;
     }
@@ -225,7 +234,8 @@ static const struct check_event *find(const struct check *c,
             &c->events[number != 0 ? fact->names[i] : i];
 
         if (e->stored && channel_of(c, e) == channel && !beats(floor, e) &&
-            (number != 0 || removes(c, e) || e->blank) &&
+            (number != 0 || removes(c, e) || e->blank ||
+             gone_may_be_erased(c, e)) &&
             (found == NULL || beats(found, e))) {
             found = e;
         }
@@ -293,7 +303,8 @@ bool latest_given(struct latest_map *m,
     bool again;
 
     if (number == 0 && channel.len == 0 && strchr(m->pattern, '*') != NULL) {
-        return false; /* a blank event, and its successor will follow */
+        latest_doubt(m); /* it cannot tell which value was erased */
+        return false;
     }
     check_tell(c,
                m->node,
@@ -308,6 +319,9 @@ bool latest_given(struct latest_map *m,
     if (i == 0 || e == NULL) {
         wrong(m, i, i == 0 ? "not its own" : "goes back", number, entry->floor);
         return false;
+    }
+    if (number != 0) {
+        gone_delivered(c, m->node, number, NULL, m->asked_ms);
     }
     again = number != 0 && number == number_of(entry->event);
     entry->event = entry->floor = e;
@@ -341,8 +355,11 @@ bool latest_is_final(const struct latest_map *m, char ret[CHECK_TEXT_BYTES])
         uint64_t has = entry->has_value ? entry->event->number : 0;
         uint64_t due = e != NULL && !removes(c, e) ? e->number : 0;
 
-        if (has != due && matches(m, i) && !is_excused(c, e) &&
-            !(due == 0 && entry->may_be_stale)) {
+        if (e != NULL && (has == 0 || entry->may_be_stale) &&
+            (due == 0 || gone_may_be_erased(c, e))) {
+            continue;
+        }
+        if (has != due && matches(m, i) && !is_excused(c, e)) {
             snprintf(ret,
                      CHECK_TEXT_BYTES,
                      "map %zu (%s) at node %zu has %" PRIu64 " for %s, where "

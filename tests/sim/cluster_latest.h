@@ -7,7 +7,8 @@
  *
  * A reader folds its events into a map. No entry goes back to an earlier write.
  * At `live` the map is as new as the node was when the reader asked, and in the
- * end every map has each channel's winner.
+ * end every map has each channel's winner. If that is erased, the map may have
+ * it or nothing, but no older value.
  *
  * If a disk damages an event, or the last disk that has it is lost, its channel
  * is excused until a later write wins. So it is if a removal is forgotten that
@@ -57,11 +58,15 @@ struct latest_map {
     struct check *check;
     size_t index;
     size_t node;
+    uint64_t asked_ms;
     const char *pattern;
     struct latest_entry entries[WORLD_ALL_CHANNELS];
 };
 
 void latest_clear(struct latest_map *m);
+
+/* A plain reader may have missed removals. */
+void latest_doubt(struct latest_map *m);
 
 /* The reader sends a request to `node`, with the cursor `at`. */
 void latest_asks(struct latest_map *m, size_t node, const struct vector *at);

@@ -462,8 +462,8 @@ static void note_losses(struct sim_map *r)
                           .shards[r->shard]
                           .metrics.resumes_lost;
 
-    for (size_t i = 0; losses > r->losses && i < WORLD_ALL_CHANNELS; i++) {
-        r->map.entries[i].may_be_stale = true;
+    if (losses > r->losses) {
+        latest_doubt(&r->map);
     }
     r->losses = losses;
 }

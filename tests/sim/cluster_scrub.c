@@ -136,15 +136,16 @@ static bool scrub_record(struct world_node *n, struct disk_record *r)
                                         r->key_digest};
     const struct world_watcher *watcher = &n->world->watcher;
     struct disk *d = &n->disk;
+    enum event_state state = index_state(d->index, event.channel, r->place, 0);
 
-    if (r->damaged || r->blank != EVENT_NOT_BLANK) {
+    if (r->damaged || r->gone || r->blank != EVENT_NOT_BLANK) {
         return true;
     }
     if (erasure_table_covers(n->scrub.erasures, &event)) {
+        index_latest_release(d->index, event.channel, r->place);
         disk_blank(r, EVENT_BLANK_ERASED);
-    } else if (index_state(d->index, event.channel, r->place, 0) ==
-               EVENT_RETAINED) {
-        return true;
+    } else if (state == EVENT_RETAINED || state == EVENT_OUTDATED) {
+        return true; /* see scrub_values() for the latter */
     } else if (since_ms(d, r) + GRACE_MS <
                    world_moment(n->world, n->index).wall_ms &&
                r->sequence <= vector_get(&n->walked, r->origin)) {
@@ -175,6 +176,11 @@ static void pass(struct world_node *n)
         bool done = true;
 
         end = block + BLOCK_SET_PLACES;
+        for (size_t i = 0; i < d->base.count; i++) {
+            struct disk_record *r = &d->base.records[i];
+
+            done &= r->place < block || r->place >= end || scrub_record(n, r);
+        }
         for (size_t i = disk_find_place(d, block);
              i < d->count && d->records[i].place < end;
              i++) {

@@ -348,8 +348,8 @@ static void leave_out(struct sim *sim, uint64_t kinds)
     bool resumes =
         (sim->seed % 3 == 2 || values) && (kinds >> FAULTS_RESUME & 1) == 0;
 
-    if (values) { /* their checks expect every event */
-        kinds |= 1 << FAULTS_BRIDGE | 1 << FAULTS_ERASE;
+    if (values) {
+        kinds |= 1 << FAULTS_BRIDGE; /* its checks expect every event */
         world_rules_add_values(&sim->world);
     }
     sim_maps_init(&sim->maps, &sim->clients, sim->seed, resumes);
