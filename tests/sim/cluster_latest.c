@@ -149,15 +149,19 @@ void latest_lost(struct check *c,
 void latest_forgot(struct check *c, size_t node, const struct disk_record *r)
 {
     const struct world_node *nodes = c->world->nodes;
+    const struct disk *d = &nodes[node].disk;
     struct check_event *e = check_find(c, r->origin, r->sequence);
 
     check_tell(c, node, "forgets event %" PRIu64, e->number);
     e->forgotten = true;
     c->forgotten++;
     for (size_t i = 0; i < c->world->count; i++) {
-        if ((c->unowed[i] || c->unowed[node]) &&
-            (vector_get(&nodes[i].disk.have, e->origin) < e->sequence ||
-             !vector_covers(&nodes[node].disk.have, &nodes[i].disk.have))) {
+        const struct vector *have = &nodes[i].disk.have;
+        bool unowed = c->unowed[i] || c->unowed[node];
+        bool stranger = !vector_knows(&d->expected, nodes[i].identity);
+
+        if ((unowed && vector_get(have, e->origin) < e->sequence) ||
+            ((unowed || stranger) && !vector_covers(&d->have, have))) {
             excuse(c, e);
         }
     }

@@ -501,7 +501,9 @@ void sim_maps_step(struct sim_maps *all)
 static bool is_settled(struct sim_map *r, char ret[CHECK_TEXT_BYTES])
 {
     uint64_t quiet_ms = world_of(r)->now_ms - r->event_ms;
-    bool connected = r->subscribed && r->client.state != SIM_CLIENT_AWAY;
+    bool connected =
+        r->subscribed && r->client.state != SIM_CLIENT_AWAY &&
+        r->client.socket->other->run == world_of(r)->nodes[r->client.node].run;
 
     if (!latest_is_final(&r->map, ret)) {
         return false;
