@@ -263,6 +263,7 @@ const struct seal_counters *hub_seal_counters(const struct hub *h);
 
 struct hub_link_stat {
     bool open;       /* else the rest is zero */
+    bool latest;     /* the member has PEER_FEATURE_LATEST */
     uint64_t lag_ms; /* the round trip of the last ping */
     size_t inflight_bytes;
     struct vector have; /* on the member's disk, as it said */

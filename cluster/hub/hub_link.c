@@ -412,11 +412,13 @@ void hub_link_stat(const struct hub *h,
     const struct hub_link *l = hub_links_find(h, node);
 
     ret->open = false;
+    ret->latest = false;
     ret->lag_ms = 0;
     ret->inflight_bytes = 0;
     ret->have.count = 0;
     if (l != NULL && l->peer != NULL) {
         ret->open = true;
+        ret->latest = !l->drops_values;
         ret->lag_ms = link_lag_ms(l->link);
         ret->inflight_bytes = link_inflight_bytes(l->link);
         vector_copy(&ret->have, replication_peer_have(l->peer));

@@ -17,10 +17,12 @@
 #include "src/config/load/settings_load.h"
 #include "src/config/template/stack.h"
 #include "src/io/backend/worker.h"
+#include "src/io/cluster/cluster_latest.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/node/api/control_api.h"
 #include "src/node/auth/token.h"
+#include "src/node/config/apis.h"
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -63,6 +65,49 @@ static int try_code(void *context,
     return rc != 0 ? rc : worker_try(&w->worker, use, ret, why);
 }
 
+/* The first namespace that keeps values in `next`, and not in `before`. */
+static const struct resource *find_new_latest(
+    const struct config_snapshot *next,
+    const struct config_snapshot *before,
+    const struct catalog *c)
+{
+    for (size_t i = 0; i < next->api_count; i++) {
+        const struct shard_rules *api = apis_at(next, i);
+
+        for (size_t k = 0; k < api->namespaces->count; k++) {
+            const struct log_window *w = &api->namespaces->items[k]->window;
+
+            if (w->channel.latest &&
+                !apis_keeps_values(before, w->name_space)) {
+                AUTO_FREE char *name =
+                    texts_string(channel_name_without_api(w->name_space));
+
+                return catalog_find(
+                    c, RESOURCE_NAMESPACE, api_shown_id(&api->api), name);
+            }
+        }
+    }
+    return NULL;
+}
+
+/* The namespace that a member could not serve; NULL: there is none. */
+static const struct resource *check_members(const struct plane_work *w,
+                                            const struct catalog *c,
+                                            struct why *why)
+{
+    const struct plane *p = w->plane;
+    const struct resource *r = p->members_file != NULL
+                                   ? find_new_latest(w->validated, p->config, c)
+                                   : NULL;
+
+    if (r == NULL ||
+        cluster_latest_check(p->registry, p->members_file, why) == 0) {
+        return NULL;
+    }
+    (void)why_wrap(why, RC_UNSUPPORTED, "keep = latest");
+    return r;
+}
+
 static const struct resource *validate(void *context,
                                        const struct catalog *c,
                                        struct why *why)
@@ -75,7 +120,10 @@ static const struct resource *validate(void *context,
     w->validated = config_compile(c, &w->node, before);
     error = config_compile_new_error(w->validated, before, !w->from_file);
     if (error == NULL) {
-        return compile_sources_find_moved(w->validated, before, c, why);
+        const struct resource *moved =
+            compile_sources_find_moved(w->validated, before, c, why);
+
+        return moved != NULL ? moved : check_members(w, c, why);
     }
     *why = error->why;
     return catalog_same(c, error->resource);

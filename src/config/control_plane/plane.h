@@ -18,6 +18,7 @@ struct plane_source {
 struct plane {
     struct plane_source file; /* in effect */
     struct config_node node;  /* from that file */
+    const char *members_file; /* NULL: the node has no cluster */
     struct registry *registry;
     uint8_t *issuer;        /* of listed keys: alloc_secret() */
     struct address clients; /* where they come in */

@@ -100,7 +100,7 @@ static void on_status_timer(uv_timer_t *timer)
     metrics_set(c->options.metrics,
                 cluster_clock_apart_ms,
                 (uint64_t)llabs(clock_ahead_ms(c)));
-    cluster_members_look(&c->members, c->inlet.hub);
+    cluster_members_look(&c->members, c->inlet.hub, c->options.registry);
     cluster_strangers_count(
         c->inlet.hub, c->options.metrics, &c->strangers_told);
     c->status_soon = false;

@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "src/io/cluster/cluster_latest.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/logger_flood.h"
@@ -57,7 +58,23 @@ static void tell_settled(const struct cluster_members *m, const struct hub *hub)
     m->inbox->complete = hub_values_complete(hub);
 }
 
-void cluster_members_look(struct cluster_members *m, const struct hub *hub)
+static void note_releases(const struct hub *hub, struct registry *registry)
+{
+    const struct membership *members = hub_membership(hub);
+    const struct gossip_member *at;
+    struct hub_link_stat stat;
+
+    for (size_t i = 0; (at = membership_at(members, i)) != NULL; i++) {
+        hub_link_stat(hub, at->id, &stat);
+        if (stat.open) {
+            cluster_latest_note(registry, at->id, stat.latest);
+        }
+    }
+}
+
+void cluster_members_look(struct cluster_members *m,
+                          const struct hub *hub,
+                          struct registry *registry)
 {
     const struct membership *members = hub_membership(hub);
     uint64_t now_ms = clock_now().mono_ms;
@@ -74,12 +91,14 @@ void cluster_members_look(struct cluster_members *m, const struct hub *hub)
         }
     }
     pthread_mutex_unlock(&m->lock);
+    note_releases(hub, registry);
     tell_settled(m, hub);
     if (now_ms >= m->prune_due_ms) {
         m->prune_due_ms = now_ms + PRUNE_INTERVAL_MS;
         if (!keeps_values(m) || hub_values_complete(hub)) {
             prune(m, members);
         }
+        cluster_latest_prune(registry, members);
         tell_origins(m);
     }
 }

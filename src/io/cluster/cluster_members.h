@@ -51,7 +51,9 @@ void cluster_members_done(struct cluster_members *m);
 /* Take in what the hub knows now; once a minute, have the log forget origins
  * that will send nothing more. From the cluster's thread, a few times a second.
  */
-void cluster_members_look(struct cluster_members *m, const struct hub *hub);
+void cluster_members_look(struct cluster_members *m,
+                          const struct hub *hub,
+                          struct registry *registry);
 
 /* Update `lags`, from the cluster's thread. Events that came after the previous
  * call count as in transit, so members that keep up cost no read of the log. */

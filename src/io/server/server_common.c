@@ -7,6 +7,7 @@
 #include "base/cleanup.h"
 #include "base/larger.h"
 #include "src/io/backend/worker.h"
+#include "src/io/cluster/cluster_latest.h"
 #include "src/io/log/log_scrubber.h"
 #include "src/io/log/log_sources.h"
 #include "src/io/os/clock.h"
@@ -238,6 +239,9 @@ int server_common_open(struct server_common *c,
         c->node = stat.origin;
         rc = server_shared_open(
             &c->shared, c->node, options->log.dir, &c->progress, why);
+    }
+    if (rc == 0 && options->cluster != NULL) {
+        cluster_latest_note(c->shared.registry, c->node, true);
     }
     if (rc == 0) {
         token_secret_find(options->cluster != NULL ? options->cluster->secret
