@@ -6,6 +6,9 @@
 
 #include "base/bytes.h"
 
+/* Of a record, besides its channel, content and key (storage/log/record.h). */
+#define USAGE_RECORD_BYTES 40
+
 struct usage_channel {
     uint64_t events; /* retained */
     uint64_t bytes;
@@ -23,6 +26,19 @@ struct usage_namespace {
     uint64_t events;
     uint64_t bytes;
 };
+
+/* The values of namespaces with `keep = latest`. */
+struct usage_values {
+    uint64_t count;
+    uint64_t bytes;
+    uint64_t memory; /* in the index, about */
+};
+
+/* A node's value quota, from log.bytes_max and log.index_bytes_max. Values are
+ * never evicted, and pages that they share with deleted records are partly
+ * empty, so they get only a part of the log. */
+#define USAGE_VALUES_BYTES_MAX(log_bytes_max) ((log_bytes_max) / 4)
+#define USAGE_VALUES_MEMORY_MAX(index_bytes_max) ((index_bytes_max) / 4 * 3)
 
 typedef void usage_visit(const struct usage_namespace *usage, void *context);
 

@@ -403,7 +403,7 @@ static const struct problem_row table[PROBLEM_COUNT] = {
         ALIKE(409,
               "ConflictException",
               "The erasure limit is reached: an erasure makes room a day after "
-              "log.age_max has passed"),
+              "log.age_max has passed, unless its namespace keeps values"),
     [PROBLEM_ERASURE_UNKNOWN] = ALIKE(
         404, "NotFoundException", "The channel has no erasure with this id"),
     [PROBLEM_QUESTION_MALFORMED] =

@@ -6,18 +6,20 @@
 #define PROTO_APPSYNC_PROBLEM_H
 
 /* X(name, the setting that its refusal names) */
-#define PROBLEM_LIMIT_MAP(X)                                              \
-    X(CONNECTION_PUBLISHES, "limits.connection_publishes_per_second")     \
-    X(KEY_EVENTS, "limits.key_events_per_second, or the key's own limit") \
-    X(KEY_BYTES, "limits.key_bytes_per_second, or the key's own limit")   \
-    X(ADDRESS_EVENTS, "limits.address_events_per_second")                 \
-    X(ADDRESS_BYTES, "limits.address_bytes_per_second")                   \
-    X(NAMESPACE_EVENTS, "the namespace's events_per_second")              \
-    X(NAMESPACE_BYTES, "the namespace's bytes_per_second")                \
-    X(NAMESPACE_LOG, "the namespace's log_bytes_max")                     \
-    X(NAMESPACE_CHANNELS, "the namespace's channels_max")                 \
-    X(ADDRESS_CONNECTIONS, "limits.address_connections_max")              \
-    X(ADDRESS_CONNECTS, "limits.address_connections_per_second")          \
+#define PROBLEM_LIMIT_MAP(X)                                                  \
+    X(CONNECTION_PUBLISHES, "limits.connection_publishes_per_second")         \
+    X(KEY_EVENTS, "limits.key_events_per_second, or the key's own limit")     \
+    X(KEY_BYTES, "limits.key_bytes_per_second, or the key's own limit")       \
+    X(ADDRESS_EVENTS, "limits.address_events_per_second")                     \
+    X(ADDRESS_BYTES, "limits.address_bytes_per_second")                       \
+    X(NAMESPACE_EVENTS, "the namespace's events_per_second")                  \
+    X(NAMESPACE_BYTES, "the namespace's bytes_per_second")                    \
+    X(NAMESPACE_LOG, "the namespace's log_bytes_max")                         \
+    X(NAMESPACE_CHANNELS, "the namespace's channels_max")                     \
+    X(VALUE_BYTES, "the value quota, a quarter of log.bytes_max")             \
+    X(VALUE_MEMORY, "the value quota, three quarters of log.index_bytes_max") \
+    X(ADDRESS_CONNECTIONS, "limits.address_connections_max")                  \
+    X(ADDRESS_CONNECTS, "limits.address_connections_per_second")              \
     X(WEBSOCKETS, "limits.websockets_per_second")
 
 enum problem {

@@ -95,6 +95,8 @@ libnode_a_SOURCES = \
 	%D%/commit/publish_accept.h \
 	%D%/commit/publish_engine.c \
 	%D%/commit/publish_engine.h \
+	%D%/commit/publish_quota.c \
+	%D%/commit/publish_quota.h \
 	%D%/commit/repeats.c \
 	%D%/commit/repeats.h \
 	%D%/commit/sequencer.c \

@@ -433,12 +433,12 @@ void index_latest_marks(struct index *i,
     }
 }
 
-struct index_latest_usage index_latest_usage(struct index *i,
-                                             struct bytes channel,
-                                             uint64_t *ret_own)
+struct usage_values index_latest_usage(struct index *i,
+                                       struct bytes channel,
+                                       uint64_t *ret_own)
 {
     INDEX_HOLD(i);
-    struct index_latest_usage usage = {0};
+    struct usage_values usage = {0};
 
     if (channel.len > 0) {
         const struct index_values *v = values_of(i, channel);
@@ -456,6 +456,7 @@ struct index_latest_usage index_latest_usage(struct index *i,
 
         usage.count += v->usage.count;
         usage.bytes += v->usage.bytes;
+        usage.memory += v->usage.memory;
     }
     return usage;
 }

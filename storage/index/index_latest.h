@@ -17,6 +17,7 @@
 #ifndef STORAGE_INDEX_INDEX_LATEST_H
 #define STORAGE_INDEX_INDEX_LATEST_H
 
+#include "base/event/usage.h"
 #include "base/event/vector.h"
 #include "storage/index/index.h"
 
@@ -129,15 +130,10 @@ void index_latest_marks(struct index *i,
                         struct bytes pattern,
                         struct latest_marks *marks);
 
-struct index_latest_usage {
-    uint64_t count; /* of values */
-    uint64_t bytes; /* of their records */
-};
-
 /* Of the namespace of `channel`, or of all if that is empty. `ret_own` is the
  * size of the channel's value, or 0 if it has none; it may be NULL. */
-struct index_latest_usage index_latest_usage(struct index *i,
-                                             struct bytes channel,
-                                             uint64_t *ret_own);
+struct usage_values index_latest_usage(struct index *i,
+                                       struct bytes channel,
+                                       uint64_t *ret_own);
 
 #endif

@@ -112,7 +112,7 @@ static void weigh(struct map_node *node, void *context)
 
     /* Values are never evicted, so they do not count. */
     if (s->values != NULL && s->count > 0) {
-        const struct index_latest_usage *kept = &s->values->usage;
+        const struct usage_values *kept = &s->values->usage;
 
         weight -= smaller(weight,
                           h->in_memory ? (weight / s->count + 1) * kept->count

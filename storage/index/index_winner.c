@@ -9,6 +9,15 @@
 
 #include <stdlib.h>
 
+/* What the index needs for a channel whose only event is its value, without
+ * the channel's name. */
+#define VALUE_MEMORY 240
+
+static uint64_t value_memory(const struct index_channel *c)
+{
+    return c->winner->bytes > 0 ? VALUE_MEMORY + c->node.key.len : 0;
+}
+
 static void charge(struct index_space *s, uint64_t bytes)
 {
     s->index->memory += bytes;
@@ -83,10 +92,11 @@ static uint64_t change(struct index_channel *c,
 
 void index_winner_release(struct index_channel *c)
 {
-    struct index_latest_usage *usage = &c->space->values->usage;
+    struct usage_values *usage = &c->space->values->usage;
 
     usage->count -= c->winner->bytes > 0;
     usage->bytes -= c->winner->bytes;
+    usage->memory -= value_memory(c);
     c->winner->bytes = 0;
 }
 
@@ -194,6 +204,7 @@ bool index_winner_elect(struct index_channel *c, const struct index_winner *w)
     (void)change(c, w->removal, w->place, SPAN_OPEN);
     s->values->usage.count += w->bytes > 0;
     s->values->usage.bytes += w->bytes;
+    s->values->usage.memory += value_memory(c);
     return true;
 }
 

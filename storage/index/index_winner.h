@@ -38,7 +38,7 @@ struct index_values {
     struct list node; /* in the index's list */
     struct index_space *space;
     struct index_spans spans;
-    struct index_latest_usage usage;
+    struct usage_values usage;
     struct latest_marks marks; /* without `expired_before` */
     uint64_t released_before;  /* see index_latest_expired() */
 };

@@ -396,10 +396,10 @@ uint64_t log_latest_base_end(struct log *log)
 
 bool log_latest_overfull(struct log *log)
 {
-    struct index_latest_usage usage =
+    struct usage_values usage =
         index_latest_usage(log->index, bytes_of(NULL, 0), NULL);
 
-    return usage.bytes > log->budget.bytes_max / 8 * 3;
+    return usage.bytes > USAGE_VALUES_BYTES_MAX(log->budget.bytes_max) / 2 * 3;
 }
 
 bool log_latest_forgot(struct log *log,

@@ -12,7 +12,7 @@ struct sum {
     uint64_t count;
     uint64_t bytes;
     uint64_t memory;
-    struct index_latest_usage values;
+    struct usage_values values;
 };
 
 static uint64_t spans_memory(const struct index_spans *spans)

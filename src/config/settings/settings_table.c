@@ -289,11 +289,11 @@ static const struct settings_entry node_entries[] = {
 
     SIZE("log.bytes_max", server.log.bytes_max, "1G", 16 * M, 16 * 1024 * G,
          "Maximum size of the events on disk. Above it, the oldest events are "
-         "deleted; see log_share."),
+         "deleted; see log_share. The values of keep = latest get a quarter."),
     SIZE("log.index_bytes_max", server.log.index_bytes_max,
          "256M", 1 * M, 64 * G,
          "Maximum memory for the channel index. Above it, the oldest events "
-         "are deleted."),
+         "are deleted. The values of keep = latest get three quarters."),
     DURATION("log.age_max", server.log_thread.age_max_ms,
              "24h", 1 * SECOND, 3650 * DAY,
              "Maximum retention time of events."),

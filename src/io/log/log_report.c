@@ -3,6 +3,7 @@
 #include "src/io/log/log_report.h"
 
 #include "src/io/os/logger.h"
+#include "storage/index/index_latest.h"
 
 #include <string.h>
 
@@ -22,6 +23,8 @@ void log_report_state(struct log *log,
                       struct metrics *metrics,
                       bool *journal_told)
 {
+    struct usage_values values =
+        index_latest_usage(log_index(log), bytes_of(NULL, 0), NULL);
     struct log_stat stat;
 
     log_stat(log, &stat);
@@ -33,6 +36,9 @@ void log_report_state(struct log *log,
     metrics_set(metrics, log_evicted, stat.evicted_count);
     metrics_set(metrics, log_index_bytes, stat.index_bytes);
     metrics_set(metrics, log_index_bytes_max, stat.index_bytes_max);
+    metrics_set(metrics, log_values, values.count);
+    metrics_set(metrics, log_value_bytes, values.bytes);
+    metrics_set(metrics, log_value_index_bytes, values.memory);
     warn_no_journal(journal_told, stat.journal_error);
 }
 

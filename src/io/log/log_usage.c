@@ -5,9 +5,13 @@
 #include "base/larger.h"
 #include "src/io/os/logger_flood.h"
 #include "storage/index/index.h"
+#include "storage/index/index_latest.h"
 #include "storage/index/index_usage.h"
 #include "storage/index/log_taken.h"
 #include "storage/log/log.h"
+
+_Static_assert(USAGE_RECORD_BYTES == RECORD_OVERHEAD_BYTES,
+               "the quota measures records");
 
 static bool names(void *context, struct map_scan *scan, struct buffer *out)
 {
@@ -24,6 +28,13 @@ static struct usage_channel channel(void *context,
 static void namespaces(void *context, usage_visit *visit, void *visit_context)
 {
     index_usage_namespaces(log_index(context), visit, visit_context);
+}
+
+static struct usage_values values(void *context,
+                                  struct bytes name,
+                                  uint64_t *ret_own)
+{
+    return index_latest_usage(log_index(context), name, ret_own);
 }
 
 struct found {
@@ -129,6 +140,7 @@ const struct usage_lookup log_usage_lookup = {
     .names = names,
     .channel = channel,
     .namespaces = namespaces,
+    .values = values,
     .event = event,
     .next = next,
     .period = period,

@@ -2,6 +2,7 @@
 /* What a shard's options are made of. */
 #include "src/io/server/server_shards.h"
 
+#include "base/event/usage.h"
 #include "proto/proxy/ip.h"
 #include "src/io/log/log_locate.h"
 #include "src/io/log/log_view.h"
@@ -127,6 +128,10 @@ static void complete(struct shard_options *o,
     o->registry = common->shared.registry;
     o->progress = &common->progress;
     o->log_age_max_ms = common->options->log_thread.age_max_ms;
+    o->values_bytes_max =
+        USAGE_VALUES_BYTES_MAX(common->options->log.bytes_max);
+    o->values_memory_max =
+        USAGE_VALUES_MEMORY_MAX(common->options->log.index_bytes_max);
     o->roster = common->shared.roster;
     o->resumes = common->shared.resumes;
     o->limiter = common->shared.limiter;

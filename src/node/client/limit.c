@@ -136,7 +136,8 @@ static enum problem pay_rates(const struct client *c,
     return pay(c, &bill, use);
 }
 
-/* By what is in the log: publishes on their way there are not counted. */
+/* By what is in the log: publishes on their way there are not counted. Values
+ * are checked after their handler, by publish_quota_check(). */
 static enum problem find_room(const struct client *c,
                               const struct namespace_rules *rules,
                               const struct channel_name *channel)
@@ -145,7 +146,8 @@ static enum problem find_room(const struct client *c,
     uint64_t channels;
     uint64_t bytes;
 
-    if (rules->log_bytes_max == 0 && rules->channels_max == 0) {
+    if ((rules->log_bytes_max == 0 && rules->channels_max == 0) ||
+        rules->window.channel.latest) {
         return PROBLEM_NONE;
     }
     bytes = log->holds(log->context, channel_name_view(channel), &channels);

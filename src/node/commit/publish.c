@@ -42,6 +42,7 @@ void publish_init(struct publish *p,
     p->reach = 0;
     p->early = false;
     p->to_engine = false;
+    p->latest = false;
     p->handled = false;
     p->metrics_slot = 0;
     p->count = 0;

@@ -54,6 +54,7 @@ struct publish {
     unsigned reach;       /* how many nodes there were for them */
     bool early;           /* answered before its events are on disk */
     bool to_engine;       /* and not to the log (publish_engine.h) */
+    bool latest;          /* its namespace keeps values (publish_quota.h) */
     bool handled;         /* a handler was invoked for it */
     enum problem problem; /* of the whole request; PROBLEM_NONE: see items */
     struct problem_words *words; /* of that; owned, as those of items */

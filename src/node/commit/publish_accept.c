@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/splitmix.h"
+#include "src/node/commit/publish_quota.h"
 #include "src/node/common/intake.h"
 #include "src/node/common/metrics.h"
 #include "src/node/config/apis.h"
@@ -76,6 +77,7 @@ enum problem publish_accept_make(struct publish_accept *accept,
     p->metrics_slot = namespace_metrics_slot(accept->options->metrics, rules);
     p->copies = namespace_copies(rules);
     p->early = rules->durability == NAMESPACE_MEMORY;
+    p->latest = rules->window.channel.latest;
     p->to_engine = rules->source != NULL;
     if (p->to_engine && publish_engine_permits(rules) != PROBLEM_NONE) {
         publish_free(p);
@@ -115,6 +117,13 @@ enum problem publish_accept_queue(struct publish_accept *accept,
 {
     if (publish->bytes > PUBLISH_BYTES_MAX) {
         return PROBLEM_BODY_TOO_LARGE;
+    }
+    if (publish->latest) {
+        enum problem problem = publish_quota_check(accept->options, publish);
+
+        if (problem != PROBLEM_NONE) {
+            return problem;
+        }
     }
     if (publish->to_engine && publish_event_count(publish) > 0) {
         return publish_engine_queue(&accept->engine, publish);

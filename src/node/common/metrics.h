@@ -156,6 +156,7 @@
     X(limited_namespace_channels,                                              \
       "counter",                                                               \
       "Refusals by a namespace's channels_max")                                \
+    X(limited_values, "counter", "Refusals by the node's value quota")         \
     X(limited_address_connections,                                             \
       "counter",                                                               \
       "Refusals by limits.address_connections_max")                            \
@@ -225,6 +226,9 @@
       "counter",                                                               \
       "Events deleted early because their namespace exceeded its log_share")   \
     X(log_index_bytes, "gauge", "Approximate memory used by the log index")    \
+    X(log_values, "gauge", "Channels that have a value, with keep = latest")   \
+    X(log_value_bytes, "gauge", "Bytes of the values' records")                \
+    X(log_value_index_bytes, "gauge", "Index memory that the values need")     \
     X(log_index_bytes_max, "gauge", "Value of log.index_bytes_max")            \
     X(disk_free_bytes, "gauge", "Free space on the file system of data_dir")   \
     X(disk_size_bytes, "gauge", "Size of the file system of data_dir")         \
@@ -352,13 +356,13 @@
       "Events of a namespace in the log, expired or not")                   \
     X(namespace_log_bytes,                                                  \
       "gauge",                                                              \
-      "Bytes of a namespace's records in the log")                          \
+      "Bytes of a namespace's records in the log, or of its values")        \
     X(namespace_log_bytes_max,                                              \
       "gauge",                                                              \
       "Value of a namespace's log_bytes_max, if it is set")                 \
     X(namespace_channels,                                                   \
       "gauge",                                                              \
-      "Channels of a namespace that have events in the log")                \
+      "Channels of a namespace that have events in the log, or a value")    \
     X(namespace_channels_max,                                               \
       "gauge",                                                              \
       "Value of a namespace's channels_max, if it is set")

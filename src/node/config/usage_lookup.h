@@ -34,6 +34,11 @@ struct usage_lookup {
                                     uint64_t after);
     void (*namespaces)(void *context, usage_visit *visit, void *visit_context);
 
+    /* As index_latest_usage(). */
+    struct usage_values (*values)(void *context,
+                                  struct bytes channel,
+                                  uint64_t *ret_own);
+
     /* Reads one record. False: no intact event is at that place. */
     bool (*event)(void *context, uint64_t place, struct usage_event *ret);
 

@@ -194,6 +194,7 @@ static void pass_on(const struct handler_held *held)
 
         if (rules != NULL) {
             p->to_engine = rules->source != NULL;
+            p->latest = rules->window.channel.latest;
         }
         p->problem = publish_accept_queue(shard->publishes, p);
         if (p->problem == PROBLEM_NONE) {

@@ -5,6 +5,7 @@
 
 #include "base/alloc.h"
 #include "base/cleanup.h"
+#include "base/event/usage.h"
 #include "base/larger.h"
 #include "proto/json/json_value.h"
 #include "src/node/monitor/health/health_flows.h"
@@ -332,6 +333,40 @@ static void check_disk(struct health *h, const struct health_node *n)
     }
 }
 
+static void check_quota(struct health *h,
+                        const struct health_node *n,
+                        uint64_t used,
+                        uint64_t max,
+                        const char *setting)
+{
+    if (max > 0 && used >= max / 10 * 9) {
+        health_list_add(&h->list,
+                        HEALTH_WARNING,
+                        "values_full",
+                        about_node(n),
+                        "Node %s uses %" PRIu64 "%% of its value quota, at "
+                        "which it refuses new channels. Remove values, or "
+                        "raise %s.",
+                        n->name,
+                        used * 100 / max,
+                        setting);
+    }
+}
+
+static void check_values(struct health *h, const struct health_node *n)
+{
+    check_quota(h,
+                n,
+                gauge(n, "log_value_bytes"),
+                USAGE_VALUES_BYTES_MAX(gauge(n, "log_window_bytes_max")),
+                "log.bytes_max");
+    check_quota(h,
+                n,
+                gauge(n, "log_value_index_bytes"),
+                USAGE_VALUES_MEMORY_MAX(gauge(n, "log_index_bytes_max")),
+                "log.index_bytes_max");
+}
+
 static void check_certificate(struct health *h, const struct health_node *n)
 {
     uint64_t expiry_s = gauge(n, "certificate_expiry_timestamp_seconds");
@@ -421,6 +456,7 @@ void health_write(struct bytes stats,
         check_missing(h, &h->nodes[i], is[2]);
         check_service(h, &h->nodes[i]);
         check_disk(h, &h->nodes[i]);
+        check_values(h, &h->nodes[i]);
         check_certificate(h, &h->nodes[i]);
         check_links(h, i);
     }
