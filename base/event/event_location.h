@@ -12,6 +12,7 @@ enum event_location_state {
     EVENT_LOCATION_UNRETAINED, /* its namespace has no history */
     EVENT_LOCATION_OUT_OF_WINDOW,
     EVENT_LOCATION_TOO_OLD,
+    EVENT_LOCATION_SUPERSEDED, /* its channel has a newer value or removal */
     EVENT_LOCATION_ERASED,
 
     /* The log has passed its sequence, and cannot say whether it existed. */
@@ -37,6 +38,8 @@ struct event_location {
     bool keyed;          /* it has an idempotency key */
     bool repeated;       /* another event has that key too */
     bool duplicate;      /* that one is earlier here, so this one is hidden */
+    bool lost;           /* it was superseded when it arrived here */
+    bool removal;        /* it has left its channel without a value */
     struct vector_entry first; /* that event; origin 0: not known */
     uint8_t channel_len;
     char channel[UINT8_MAX];

@@ -19,7 +19,8 @@ struct usage_channel {
     uint64_t recent;     /* events on disk after a given place */
 };
 
-/* On disk, with the events that have expired. */
+/* On disk, with the events that have expired. With `keep = latest`, `channels`
+ * and `bytes` are those of the values, which its quotas count. */
 struct usage_namespace {
     struct bytes name;
     uint64_t channels;

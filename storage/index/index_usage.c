@@ -2,11 +2,21 @@
 /* Names are copied out, so that the caller's work on them holds no lock. */
 #include "storage/index/index_usage.h"
 
-#include "storage/index/index_channel.h"
+#include "storage/index/index_winner.h"
+
+/* A channel without a value is not listed, whatever records it has. */
+static bool is_listed(struct index_channel *c)
+{
+    return c->space->values == NULL ||
+           (c->winner != NULL &&
+            index_winner_role(c, c->winner->place) == INDEX_VALUE);
+}
 
 static void copy_name(struct map_node *node, void *context)
 {
-    buffer_blob(context, node->key);
+    if (is_listed(map_entry(node, struct index_channel, node))) {
+        buffer_blob(context, node->key);
+    }
 }
 
 bool index_usage_names(struct index *i,
@@ -25,6 +35,11 @@ bool index_usage_names(struct index *i,
 /* A channel keeps the size of each record only if its window limits bytes. */
 static void find_retained(struct index_channel *c, struct usage_channel *u)
 {
+    if (c->winner != NULL) {
+        u->events = 1;
+        u->bytes = c->winner->bytes;
+        return;
+    }
     index_channel_expire(c);
     u->events = c->count - c->expired;
     if (c->width == 2) {
@@ -44,11 +59,12 @@ struct usage_channel index_usage_channel(struct index *i,
     struct index_channel *c = (void *)map_find(&i->channels, channel);
     struct usage_channel u = {0};
 
-    if (c != NULL) {
+    if (c != NULL && is_listed(c)) {
         find_retained(c, &u);
         u.disk_events = c->count;
         u.disk_bytes = c->bytes;
-        u.last_place = index_channel_place(c, c->count - 1);
+        u.last_place = c->winner != NULL ? c->winner->place
+                                         : index_channel_place(c, c->count - 1);
         u.recent = c->count - index_channel_rank(c, after);
     }
     return u;
@@ -63,13 +79,17 @@ static void visit_space(struct map_node *node, void *context)
 {
     const struct index_space *s = map_entry(node, struct index_space, node);
     const struct space_visit *v = context;
+    struct usage_namespace u = {.name = node->key,
+                                .channels = s->channel_count,
+                                .events = s->count,
+                                .bytes = s->bytes};
 
+    if (s->values != NULL) {
+        u.channels = s->values->usage.count;
+        u.bytes = s->values->usage.bytes;
+    }
     if (s->channel_count > 0) {
-        v->visit(&(struct usage_namespace){.name = node->key,
-                                           .channels = s->channel_count,
-                                           .events = s->count,
-                                           .bytes = s->bytes},
-                 v->context);
+        v->visit(&u, v->context);
     }
 }
 

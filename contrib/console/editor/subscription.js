@@ -26,6 +26,11 @@ function words(replay) {
 }
 
 function gapRow(pattern, gap) {
+    if (gap.reason === 'reset') {
+        return note('gap', element('strong', '', 'Reset'),
+            element('span', '', 'The current values follow, and replace all ' +
+                'earlier ones'), element('code', '', pattern));
+    }
     const [some, be] = gap.missed === undefined ? ['Events', 'are']
         : [many(gap.missed, 'event'), gap.missed === 1 ? 'is' : 'are'];
     const why = {

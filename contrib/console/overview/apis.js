@@ -13,6 +13,7 @@ import {ago, badge, banner, bytes, capitalized, card, catalog, code, copyable,
  * @property {string} durability
  * @property {number} copies
  * @property {boolean} history
+ * @property {string} keep
  * @property {number | null} events_max
  * @property {number | null} bytes_max
  * @property {number | null} age_max_ms
@@ -97,9 +98,10 @@ function faults(all, total = all.length) {
  * @param {Namespace} namespace
  * @returns {Content}
  */
-function retention({history, events_max, bytes_max, age_max_ms}) {
+function retention({history, keep, events_max, bytes_max, age_max_ms}) {
     return !history ? soft('no history') : [
-        events_max !== null && plural(events_max, 'event'),
+        keep === 'latest' ? 'latest value'
+            : events_max !== null && plural(events_max, 'event'),
         bytes_max !== null && bytes(bytes_max),
         age_max_ms !== null && duration(age_max_ms),
     ].filter(Boolean).join(', ') || 'until the log is full';

@@ -111,6 +111,14 @@ void sub_output_gap(const struct server_msg *msg, struct bytes channel)
 {
     char count[40] = "events";
 
+    if (bytes_equal_text(msg->reason, "reset")) {
+        say_line("weir",
+                 "reset of %.*s: discard its earlier values; the current ones "
+                 "follow",
+                 (int)channel.len,
+                 (const char *)channel.data);
+        return;
+    }
     if (msg->missed != SERVER_MSG_MISSED_UNKNOWN) {
         (void)snprintf(count,
                        sizeof(count),

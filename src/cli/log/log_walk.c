@@ -6,9 +6,11 @@
 #include "base/check.h"
 #include "base/cleanup.h"
 #include "base/input/timestamp.h"
+#include "base/larger.h"
 #include "base/text.h"
 #include "src/cli/args/say.h"
 #include "src/io/log/log_scrubber.h"
+#include "storage/upkeep/log_latest.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -39,6 +41,9 @@ static void add_line(struct log_walk *w, uint64_t place, const struct record *r)
                   time);
     say_quote(r->channel, &w->page);
     buffer_printf(&w->page, ",\"bytes\":%zu", r->content.len);
+    if (r->time_ms != 0 && !event_is_engine(r->sequence)) {
+        buffer_printf(&w->page, ",\"version\":\"%016" PRIx64 "\"", r->time_ms);
+    }
     if (r->end) {
         buffer_text(&w->page, ",\"end\":true");
     }
@@ -119,17 +124,53 @@ static int end_page(struct log_walk *w,
     return 0;
 }
 
-/* Places are without holes but for what was trimmed at the head. */
-static int walk_all(struct log_walk *w, struct why *why)
+/* A walk over `left` records. */
+struct skip {
+    uint64_t left;
+    uint64_t place; /* behind the last that it has passed */
+};
+
+static bool skip_one(uint64_t place, const struct record *r, void *context)
+{
+    struct skip *s = context;
+
+    (void)r;
+    s->place = place + 1;
+    return --s->left > 0;
+}
+
+/* Where the last `left` events begin. The base has a record only at some of its
+ * places, so if they reach into it, the earlier ones are counted off. */
+static int find_start(const struct log_walk *w, uint64_t *ret, struct why *why)
 {
     struct log_stat stat;
-    uint64_t place;
-    int rc;
+    struct skip s;
+    uint64_t from = 0;
+    int rc = 0;
 
     log_stat(w->log, &stat);
-    place = stat.last_place > w->left ? stat.last_place - w->left + 1 : 1;
-    if (place < stat.first_place) {
-        place = stat.first_place;
+    *ret = larger(stat.last_place - smaller(w->left, stat.last_place) + 1,
+                  stat.first_place);
+    if (*ret >= log_latest_base_end(w->log)) {
+        return 0;
+    }
+    s = (struct skip){stat.event_count - smaller(w->left, stat.event_count),
+                      stat.first_place};
+    while (rc == 0 && s.left > 0 && s.place > from) {
+        from = s.place;
+        rc = log_read(w->log, from, LOG_PAGE_BYTES_MAX, skip_one, &s, why);
+    }
+    *ret = smaller(*ret, s.place);
+    return rc;
+}
+
+static int walk_all(struct log_walk *w, struct why *why)
+{
+    uint64_t place;
+    int rc = find_start(w, &place, why);
+
+    if (rc != 0) {
+        return rc;
     }
     do {
         w->first = 0;

@@ -4,6 +4,7 @@
 #include "src/io/log/log_locate.h"
 
 #include "src/io/os/logger_flood.h"
+#include "storage/index/index_latest.h"
 #include "storage/log/log.h"
 
 /* log_seek() leads nearer than this, unless records are damaged. */
@@ -93,12 +94,33 @@ static enum event_location_state state_of(struct log *log,
     if (state == EVENT_RETAINED && s->blank == EVENT_NOT_BLANK) {
         return EVENT_LOCATION_RETAINED;
     }
+    if (state == EVENT_OUTDATED) {
+        return EVENT_LOCATION_SUPERSEDED;
+    }
     if (state == EVENT_UNRETAINED) {
         return EVENT_LOCATION_UNRETAINED;
     }
     return place < index_expired_before(index, event_namespace(channel))
                ? EVENT_LOCATION_TOO_OLD
                : EVENT_LOCATION_OUT_OF_WINDOW;
+}
+
+/* False: its namespace keeps no values. One that does hides no duplicates. */
+static bool describe_value(struct log *log,
+                           struct bytes channel,
+                           struct event_location *l)
+{
+    enum index_role role = index_latest_role(log_index(log), channel, l->place);
+    struct event event = {
+        .channel = channel, .place = l->place, .duplicate = true};
+
+    if (role == INDEX_OUTDATED) {
+        index_latest_mark(log_index(log), (struct event *[]){&event}, 1);
+        l->lost = event.duplicate;
+    }
+    l->removal = l->state == EVENT_LOCATION_RETAINED &&
+                 (role == INDEX_REMOVAL || role == INDEX_LAST_REMOVAL);
+    return role != INDEX_ORDINARY;
 }
 
 static void describe(struct log *log, const struct locating *s)
@@ -109,6 +131,9 @@ static void describe(struct log *log, const struct locating *s)
 
     (void)vector_set(&all, VECTOR_FLOOR, UINT64_MAX);
     l->state = state_of(log, s, channel);
+    if (describe_value(log, channel, l)) {
+        return;
+    }
     l->repeated = l->keyed && log_find_is_duplicate(log, l->place, &all);
     l->duplicate = l->repeated && l->state != EVENT_LOCATION_PENDING &&
                    log_find_is_duplicate(log, l->place, NULL);

@@ -30,6 +30,9 @@ static const struct verdict_row locations[] = {
     [EVENT_LOCATION_TOO_OLD] = {"expired_age", EXPLAIN_INFO,
         "The event has expired, because it is older than the namespace's "
         "age_max."},
+    [EVENT_LOCATION_SUPERSEDED] = {"superseded", EXPLAIN_INFO,
+        "A newer event of its channel has superseded it, and the namespace "
+        "keeps only the latest."},
     [EVENT_LOCATION_ERASED] = {"erased", EXPLAIN_INFO,
         "The event was erased."},
     [EVENT_LOCATION_DROPPED] = {"expired_dropped", EXPLAIN_INFO,

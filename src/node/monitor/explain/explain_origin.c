@@ -107,6 +107,7 @@ static void judge_recorded(struct explain_origin *o)
         explain_words_add(
             v, " %zu %s it.", held, held == 1 ? "node holds" : "nodes hold");
     } else if (!as_a_node_says(o, "not_retained", "not_retained") &&
+               !as_a_node_says(o, "superseded", "superseded") &&
                !as_a_node_says(o, "expired_age", "expired") &&
                !as_a_node_says(o, "expired_window", "expired")) {
         set_accepted(o, "awaiting_copies", EXPLAIN_WAITING);

@@ -20,6 +20,7 @@ static enum explain_level level_of_sink(struct bytes sink)
         {"delivered", EXPLAIN_GOOD},
         {"before_start", EXPLAIN_INFO},
         {"erased", EXPLAIN_INFO},
+        {"superseded", EXPLAIN_INFO},
         {"pending", EXPLAIN_WAITING},
         {"retrying", EXPLAIN_WAITING},
         {"parked", EXPLAIN_BAD},
@@ -184,6 +185,13 @@ static void judge_user(const struct explain_origin *o,
                           "pending",
                           EXPLAIN_WAITING,
                           "The event is still on its way to user %s.",
+                          user);
+        explain_words_add_json(v, json_value_find(best, "message"));
+    } else if (json_value_is(json_value_find(best, "code"), "superseded")) {
+        explain_words_set(v,
+                          "superseded",
+                          EXPLAIN_INFO,
+                          "User %s may have got only a newer value.",
                           user);
         explain_words_add_json(v, json_value_find(best, "message"));
     } else if (json_value_is(level, "unknown")) {

@@ -103,6 +103,10 @@ static void judge_sent(const struct judging *q, struct replay_trace_verdict v)
         unknown(q,
                 "The namespace's source has changed since the event, so a "
                 "replay may have skipped it.");
+    } else if (q->subject->location->removal && v.replayed) {
+        unknown(q,
+                "It is a removal, which a snapshot leaves out. Only a "
+                "subscription that had begun or resumed before it got it.");
     } else if (q->subject->location->repeated && v.replayed) {
         (void)find(q,
                    "duplicate",
@@ -251,6 +255,21 @@ static void judge(const struct judging *q, struct replay_trace_verdict v)
     check_unreachable();
 }
 
+/* Whether a newer value took its place, or may have. It did not if the event
+ * went out live, or if the subscription ended first. */
+static bool is_superseded(const struct judging *q,
+                          struct replay_trace_verdict v)
+{
+    const struct event_location *l = q->subject->location;
+    bool sent = v.fate == REPLAY_TRACE_SENT || v.fate == REPLAY_TRACE_CONFIRMED;
+
+    if (l->state != EVENT_LOCATION_SUPERSEDED ||
+        (v.fate == REPLAY_TRACE_AHEAD && q->record->ended_ms != 0)) {
+        return false;
+    }
+    return l->lost || v.replayed || !sent;
+}
+
 static bool is_yet_to_come(enum event_location_state state)
 {
     return state == EVENT_LOCATION_PENDING || state == EVENT_LOCATION_AHEAD ||
@@ -285,6 +304,16 @@ void explain_subscription(const struct explain_subject *subject,
                    EXPLAIN_WEIGHT_MISSED,
                    "An earlier event has the same idempotency key, and the "
                    "node sends only that one.");
+    } else if (is_superseded(&q, v)) {
+        find(&q,
+             "superseded",
+             EXPLAIN_WEIGHT_UNKNOWN,
+             l->lost
+                 ? "A newer event of its channel had reached the node first, "
+                   "so it was not sent."
+                 : "A newer event has superseded it. A subscription that "
+                   "began later, or was behind, gets only the newest.")
+            ->level = EXPLAIN_INFO;
     } else if (!to_come || !due) {
         judge(&q, v);
     } else if (record->ended_ms != 0) {

@@ -88,6 +88,7 @@ static bool next_sink(struct shard *shard, struct survey_part *part)
         .channel = channel_name_view(&s->channel),
         .admin = json_value_true(json_value_find(part->question, "admin")),
         .key_digest = s->location.key_digest,
+        .superseded = s->location.state == EVENT_LOCATION_SUPERSEDED,
         .erased = s->location.state == EVENT_LOCATION_ERASED};
 
     return !s->location.duplicate &&

@@ -50,6 +50,7 @@ struct fate_query {
     char id[TEXT_UUID_LEN + 1];
     struct sink_parking parking;
     bool erased;
+    bool superseded;
 };
 
 static struct fate fate_of(const char *state,
@@ -105,6 +106,12 @@ static struct fate passed(const struct fate_query *q,
     struct fate f = fate_of(
         "dropped", rank, "An operator dropped the event while it was parked.");
 
+    if (entry == SINK_LEDGER_DELIVERED && q->superseded) {
+        return fate_of("superseded",
+                       rank,
+                       "A newer event has superseded it. The sink delivered "
+                       "it if it kept up, and otherwise only the newest.");
+    }
     if (entry == SINK_LEDGER_DELIVERED) {
         return fate_of("delivered", rank, "The sink delivered the event.");
     }
@@ -358,7 +365,8 @@ bool sink_fate_next(struct shard *shard,
                     struct buffer *out)
 {
     struct fate_query q = {.name = {event->origin, event->sequence},
-                           .channel = event->channel};
+                           .channel = event->channel,
+                           .superseded = event->superseded};
     uint8_t id[16];
 
     if (shard->sinks == NULL || event->channel.len == 0) {

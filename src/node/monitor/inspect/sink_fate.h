@@ -26,6 +26,7 @@ struct sink_fate_event {
     bool admin;           /* who asks */
     uint64_t key_digest;  /* 0: it has no key, or the log lacks it */
     bool erased;          /* by its record */
+    bool superseded;
 };
 
 /* In a node's first shard; in any other it appends nothing. Append to an open
