@@ -78,10 +78,23 @@ int cluster_table_read(const char *path, struct buffer *ret, struct why *why)
     return 0;
 }
 
+/* The hub's does not change when a member that has left is forgotten. */
+static uint64_t digest_of(const struct hub *hub)
+{
+    uint64_t digest = hub_table_digest(hub);
+    const struct gossip_member *m;
+
+    for (size_t i = 0; (m = membership_at(hub_membership(hub), i)) != NULL;
+         i++) {
+        digest += m->state == GOSSIP_LEFT ? m->id : 0;
+    }
+    return digest;
+}
+
 void cluster_table_save(struct cluster_table *t, const struct hub *hub)
 {
     CLEANUP(buffer_done) struct buffer table;
-    uint64_t digest = hub_table_digest(hub);
+    uint64_t digest = digest_of(hub);
     struct why why;
 
     buffer_init(&table, CLUSTER_TABLE_BYTES_MAX);

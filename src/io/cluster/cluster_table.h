@@ -18,7 +18,7 @@
 struct cluster_table {
     const char *path;
     struct metrics *metrics;
-    uint64_t digest; /* hub_table_digest() of what is in the file; 0: none */
+    uint64_t digest;      /* of what is in the file; 0: none */
     uint64_t save_due_ms; /* not before */
 };
 
