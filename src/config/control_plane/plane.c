@@ -23,6 +23,7 @@
 #include "src/node/api/control_api.h"
 #include "src/node/auth/token.h"
 #include "src/node/config/apis.h"
+#include "src/node/erasure/floor.h"
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -369,6 +370,7 @@ static struct config_snapshot *current_config(void *context)
     p->logged_sum = p->catalog.sum;
     if (check_format(&p->catalog, &why) == 0) {
         plane_report_changed(p, &p->catalog);
+        floor_note_latest(p->registry, clock_now().wall_ms, p->config);
     } else {
         logger_line(
             LOGGER_CATALOG_FAULT,

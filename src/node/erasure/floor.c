@@ -11,6 +11,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#define VERSION_LATEST 0
+#define VERSION_LATEST_TEXT "/0000000000000000"
+
 /* Take the next readable floor from a registry_copy(). */
 static bool take(struct bytes *copy,
                  struct bytes *ret_key,
@@ -88,10 +91,46 @@ static void remove_outdone(struct registry *r,
 
     registry_copy(r, prefix, &copy);
     for (struct bytes rest = buffer_view(&copy); take(&rest, &key, &old);) {
-        if (old.until_ms <= wall_ms && is_within(w, &old.window)) {
+        if (old.until_ms <= wall_ms && is_within(w, &old.window) &&
+            !bytes_ends_with(key, bytes_text(VERSION_LATEST_TEXT))) {
             remove_floor(r, wall_ms, key);
         }
     }
+}
+
+/* False: the key has a value already, or was removed. */
+static bool store(struct registry *r,
+                  uint64_t wall_ms,
+                  uint64_t version,
+                  const struct log_window *w)
+{
+    CLEANUP(buffer_done) struct buffer change = {.cap = SIZE_MAX / 4};
+    char key[REGISTRY_KEY_BYTES_MAX];
+    int len = snprintf(key,
+                       sizeof(key),
+                       FLOOR_PREFIX "%.*s/%016" PRIx64,
+                       (int)w->name_space.len,
+                       (const char *)w->name_space.data,
+                       version);
+
+    if (registry_get(r, key, NULL) != 0) {
+        return false;
+    }
+    buffer_blob(&change, bytes_text(key));
+    buffer_u32(&change, 4 * sizeof(uint64_t));
+    buffer_u64(&change, wall_ms + 1);
+    buffer_u64(&change, w->age_max_ms);
+    buffer_u64(&change, w->channel.events_max);
+    buffer_u64(&change, w->channel.bytes_max);
+    registry_put_all(r, wall_ms, buffer_view(&change), true);
+    if (registry_get(r, key, NULL) == 0) {
+        return false;
+    }
+    if (version != VERSION_LATEST) {
+        key[len - 16] = '\0';
+        remove_outdone(r, wall_ms, key, w);
+    }
+    return true;
 }
 
 void floor_put(struct registry *r,
@@ -100,30 +139,37 @@ void floor_put(struct registry *r,
                const struct log_window *before,
                const struct log_window *after)
 {
-    CLEANUP(buffer_done) struct buffer change = {.cap = SIZE_MAX / 4};
-    char key[REGISTRY_KEY_BYTES_MAX];
+    bool begins =
+        after != NULL && after->channel.latest && !before->channel.latest;
     struct log_window w = *before;
-    int len = snprintf(key,
-                       sizeof(key),
-                       FLOOR_PREFIX "%.*s/%016" PRIx64,
-                       (int)w.name_space.len,
-                       (const char *)w.name_space.data,
-                       version);
 
-    if ((after != NULL && is_within(after, before)) ||
-        registry_get(r, key, NULL) != 0) {
+    if (after != NULL && is_within(after, before)) {
         return;
     }
     w.channel.events_max = after != NULL ? w.channel.events_max : 0;
-    buffer_blob(&change, bytes_text(key));
-    buffer_u32(&change, 4 * sizeof(uint64_t));
-    buffer_u64(&change, wall_ms + 1);
-    buffer_u64(&change, w.age_max_ms);
-    buffer_u64(&change, w.channel.events_max);
-    buffer_u64(&change, w.channel.bytes_max);
-    registry_put_all(r, wall_ms, buffer_view(&change), true);
-    key[len - 16] = '\0';
-    remove_outdone(r, wall_ms, key, &w);
+    if (!begins || !store(r, wall_ms, VERSION_LATEST, &w)) {
+        (void)store(r, wall_ms, version, &w);
+    }
+}
+
+void floor_note_latest(struct registry *r,
+                       uint64_t wall_ms,
+                       const struct config_snapshot *config)
+{
+    struct log_window w = {
+        .channel = {.events_max = UINT32_MAX, .bytes_max = INDEX_UNLIMITED},
+        .age_max_ms = INDEX_UNLIMITED};
+
+    for (size_t i = 0; i < config->api_count; i++) {
+        const struct namespace_table *t = apis_at(config, i)->namespaces;
+
+        for (size_t k = 0; k < t->count; k++) {
+            if (t->items[k]->window.channel.latest) {
+                w.name_space = t->items[k]->window.name_space;
+                (void)store(r, wall_ms, VERSION_LATEST, &w);
+            }
+        }
+    }
 }
 
 static int newest_first(const void *a, const void *b)

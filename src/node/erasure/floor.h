@@ -7,7 +7,10 @@
  *                                   bytes_max
  *
  * VERSION names the definition that was replaced. A node that repeats a change
- * before it has heard of it writes the same key, and the earlier time wins. */
+ * before it has heard of it writes the same key, and the earlier time wins.
+ *
+ * VERSION is 0 when a namespace first keeps values. So a node that makes that
+ * change long after its cluster, from whatever definition, expires no value. */
 #ifndef NODE_ERASURE_FLOOR_H
 #define NODE_ERASURE_FLOOR_H
 
@@ -39,6 +42,12 @@ void floor_put(struct registry *r,
                uint64_t version,
                const struct log_window *before,
                const struct log_window *after);
+
+/* Give version 0 a floor that expires nothing, for each namespace that keeps
+ * values and has none. */
+void floor_note_latest(struct registry *r,
+                       uint64_t wall_ms,
+                       const struct config_snapshot *config);
 
 /* Remove the floors from before `before_ms`, whose ordinary events no log has.
  * A node that was away, or a backup, can have values of any age. So the floors

@@ -103,7 +103,8 @@ static void judge_sent(const struct judging *q, struct replay_trace_verdict v)
         unknown(q,
                 "The namespace's source has changed since the event, so a "
                 "replay may have skipped it.");
-    } else if (q->subject->location->removal && v.replayed) {
+    } else if (q->subject->location->removal && v.replayed &&
+               q->subscription->began_ms >= q->subject->time_ms) {
         unknown(q,
                 "It is a removal, which a snapshot leaves out. Only a "
                 "subscription that had begun or resumed before it got it.");
