@@ -39,8 +39,6 @@ libio_a_SOURCES = \
 	%D%/cluster/cluster_inlet.h \
 	%D%/cluster/cluster_issuers.c \
 	%D%/cluster/cluster_issuers.h \
-	%D%/cluster/cluster_latest.c \
-	%D%/cluster/cluster_latest.h \
 	%D%/cluster/cluster_log.c \
 	%D%/cluster/cluster_log.h \
 	%D%/cluster/cluster_loop.c \

@@ -2,7 +2,6 @@
 /* Erasures and floors as they go through a registry. */
 #include "base/cleanup.h"
 #include "base/splitmix.h"
-#include "src/node/config/apis.h"
 #include "src/node/erasure/erasure_table.h"
 #include "src/node/erasure/erasure_text.h"
 #include "src/node/erasure/floor.h"
@@ -181,20 +180,19 @@ static void delete_namespace(struct registry *r, const char *name, uint64_t ms)
         r, ms, ms, &(struct log_window){.name_space = bytes_text(name)}, NULL);
 }
 
+static bool is_named(const void *name, struct bytes name_space)
+{
+    return bytes_equal_text(name_space, name);
+}
+
 TAP_CASE(a_sweep_spares_recent_floors_the_newest_and_those_of_values)
 {
     struct registry *r = registry_new(NEAR, (struct guard){0});
-    const struct namespace_rules prices = {
-        .window = {.name_space = bytes_text("prices"), .channel.latest = true}};
-    struct namespace_table table = {0};
-    struct shard_rules api = {.namespaces = &table};
-    const struct config_snapshot config = {.apis = &api, .api_count = 1};
 
-    namespace_table_add(&table, &prices);
     delete_namespace(r, "prices", 10);
     delete_namespace(r, "old", 20);
     delete_namespace(r, "recent", 30);
-    floor_sweep(r, 40, 40, &config);
+    floor_sweep(r, 40, 40, is_named, "prices");
     tap_equal(registry_count(r, FLOOR_PREFIX), 3);
     for (unsigned i = 0; i < FLOOR_COUNT_KEPT; i++) {
         char name[16];
@@ -202,13 +200,12 @@ TAP_CASE(a_sweep_spares_recent_floors_the_newest_and_those_of_values)
         (void)snprintf(name, sizeof(name), "n%u", i);
         delete_namespace(r, name, 100 + i);
     }
-    floor_sweep(r, 9000, 25, &config);
+    floor_sweep(r, 9000, 25, is_named, "prices");
     tap_equal(registry_count(r, FLOOR_PREFIX "old/"), 0);
     tap_equal(registry_count(r, FLOOR_PREFIX), FLOOR_COUNT_KEPT + 2);
-    floor_sweep(r, 9001, 9001, &config);
+    floor_sweep(r, 9001, 9001, is_named, "prices");
     tap_equal(registry_count(r, FLOOR_PREFIX "prices/"), 1);
     tap_equal(registry_count(r, FLOOR_PREFIX), FLOOR_COUNT_KEPT + 1);
-    namespace_table_done(&table);
     registry_free(r);
 }
 

@@ -17,13 +17,12 @@
 #include "src/config/load/settings_load.h"
 #include "src/config/template/stack.h"
 #include "src/io/backend/worker.h"
-#include "src/io/cluster/cluster_latest.h"
+#include "src/io/cluster/cluster_table.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/node/api/control_api.h"
 #include "src/node/auth/token.h"
 #include "src/node/config/apis.h"
-#include "src/node/erasure/floor.h"
 
 #include <inttypes.h>
 #include <sodium.h>
@@ -102,7 +101,7 @@ static const struct resource *check_members(const struct plane_work *w,
                                    : NULL;
 
     if (r == NULL ||
-        cluster_latest_check(p->registry, p->members_file, why) == 0) {
+        cluster_table_check_latest(p->registry, p->members_file, why) == 0) {
         return NULL;
     }
     (void)why_wrap(why, RC_UNSUPPORTED, "keep = latest");
@@ -370,7 +369,7 @@ static struct config_snapshot *current_config(void *context)
     p->logged_sum = p->catalog.sum;
     if (check_format(&p->catalog, &why) == 0) {
         plane_report_changed(p, &p->catalog);
-        floor_note_latest(p->registry, clock_now().wall_ms, p->config);
+        plane_floors_note(p->registry, p->config);
     } else {
         logger_line(
             LOGGER_CATALOG_FAULT,

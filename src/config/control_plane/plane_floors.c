@@ -37,6 +37,11 @@ static uint64_t version_of(struct registry *registry,
     return r->implied ? now_ms : registry_get(registry, key, NULL);
 }
 
+static bool keeps_values(const void *config, struct bytes name_space)
+{
+    return apis_keeps_values(config, name_space);
+}
+
 void plane_floors_put(struct registry *registry,
                       const struct catalog *draft,
                       const struct config_snapshot *before,
@@ -89,6 +94,23 @@ void plane_floors_put(struct registry *registry,
         floor_sweep(registry,
                     now_ms,
                     now_ms - smaller(now_ms, log_age_max_ms + DAY_MS),
+                    keeps_values,
                     after);
+    }
+}
+
+void plane_floors_note(struct registry *registry,
+                       const struct config_snapshot *config)
+{
+    for (size_t i = 0; i < config->api_count; i++) {
+        const struct namespace_table *t = apis_at(config, i)->namespaces;
+
+        for (size_t k = 0; k < t->count; k++) {
+            const struct log_window *w = &t->items[k]->window;
+
+            if (w->channel.latest) {
+                floor_note_latest(registry, clock_now().wall_ms, w->name_space);
+            }
+        }
     }
 }

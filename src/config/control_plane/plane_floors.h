@@ -15,4 +15,8 @@ void plane_floors_put(struct registry *registry,
                       const struct config_snapshot *after,
                       uint64_t log_age_max_ms);
 
+/* floor_note_latest() for each namespace that keeps values. */
+void plane_floors_note(struct registry *registry,
+                       const struct config_snapshot *config);
+
 #endif

@@ -112,7 +112,8 @@ static const struct settings_entry namespace_entries[] = {
     SIZE("log_bytes_max", rules.log_bytes_max, "0", 0, 16 * 1024 * G,
          "Disk quota of the namespace. Events count until log.age_max, and "
          "publishes above the quota are refused; 0 means no limit. With "
-         "keep = latest, values count, and only new channels are refused.", AGAIN),
+         "keep = latest, values count, and only new channels are refused.",
+         AGAIN),
     NUMBER("channels_max", rules.channels_max, "0", 0, 1000000000,
            "Maximum number of channels with events on disk, or with a value if "
            "keep = latest; 0 means no limit.", AGAIN),

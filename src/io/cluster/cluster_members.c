@@ -4,7 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
-#include "src/io/cluster/cluster_latest.h"
+#include "src/io/cluster/cluster_table.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/logger_flood.h"
@@ -67,7 +67,7 @@ static void note_releases(const struct hub *hub, struct registry *registry)
     for (size_t i = 0; (at = membership_at(members, i)) != NULL; i++) {
         hub_link_stat(hub, at->id, &stat);
         if (stat.open) {
-            cluster_latest_note(registry, at->id, stat.latest);
+            cluster_table_note_latest(registry, at->id, stat.latest);
         }
     }
 }
@@ -98,7 +98,7 @@ void cluster_members_look(struct cluster_members *m,
         if (!keeps_values(m) || hub_values_complete(hub)) {
             prune(m, members);
         }
-        cluster_latest_prune(registry, members);
+        cluster_table_prune_latest(registry, members);
         tell_origins(m);
     }
 }

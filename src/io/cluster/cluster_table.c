@@ -4,11 +4,18 @@
 
 #include "base/cleanup.h"
 #include "base/event/event.h"
+#include "base/text.h"
+#include "src/io/cluster/cluster_address.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/file.h"
 #include "src/io/os/logger.h"
 
+#include <inttypes.h>
+#include <stdio.h>
+
 #define SAVE_RETRY_MS 5000
+
+#define LATEST_PREFIX "latest/"
 
 #define HEADER_NAME "weir members "
 
@@ -111,4 +118,87 @@ void cluster_table_save(struct cluster_table *t, const struct hub *hub)
         logger_line(LOGGER_CLUSTER_TABLE, "reason=\"%s\"", why.text);
     }
     metrics_set(t->metrics, file_since_ms, 0);
+}
+
+struct latest_key {
+    char text[REGISTRY_KEY_BYTES_MAX];
+};
+
+static struct latest_key key_of(uint64_t node)
+{
+    struct latest_key key;
+
+    (void)snprintf(
+        key.text, sizeof(key.text), LATEST_PREFIX "%016" PRIx64, node);
+    return key;
+}
+
+static bool is_noted(struct registry *r, uint64_t node)
+{
+    return registry_get(r, key_of(node).text, NULL) != 0;
+}
+
+void cluster_table_note_latest(struct registry *r, uint64_t node, bool honors)
+{
+    if (is_noted(r, node) != honors) {
+        registry_put(
+            r, clock_now().wall_ms, key_of(node).text, bytes_of("\1", honors));
+    }
+}
+
+void cluster_table_prune_latest(struct registry *r,
+                                const struct membership *members)
+{
+    char name[REGISTRY_KEY_BYTES_MAX] = "";
+    uint64_t node;
+
+    while (registry_next(r, LATEST_PREFIX, name)) {
+        if (text_hex_u64(bytes_text(name), &node) &&
+            membership_find(members, node) == NULL) {
+            registry_forget(r, key_of(node).text);
+        }
+    }
+}
+
+struct older_search {
+    struct registry *registry;
+    uint64_t node; /* the first that has no key; 0: none */
+    char address[CLUSTER_ADDRESS_TEXT_BYTES];
+};
+
+static void find_older(void *context, const struct gossip_member *member)
+{
+    struct older_search *s = context;
+
+    if (s->node == 0 && member->state != GOSSIP_FORGOTTEN &&
+        !is_noted(s->registry, member->id)) {
+        s->node = member->id;
+        cluster_address_print(&member->address, s->address);
+    }
+}
+
+/* From the file, because a starting node reads its configuration before it has
+ * a hub. */
+int cluster_table_check_latest(struct registry *r,
+                               const char *table_file,
+                               struct why *why)
+{
+    CLEANUP(buffer_done) struct buffer table = {.cap = CLUSTER_TABLE_BYTES_MAX};
+    struct older_search s = {.registry = r};
+    int rc = cluster_table_read(table_file, &table, why);
+
+    if (rc != 0) {
+        return rc;
+    }
+    (void)gossip_table_read(buffer_view(&table), find_older, &s);
+    return s.node == 0
+               ? 0
+               : why_set(why,
+                         RC_UNSUPPORTED,
+                         "the member %016" PRIx64 " at %s was last seen with a "
+                         "release before 0.15.0, which cannot keep values; "
+                         "upgrade every node before you set this, or remove a "
+                         "member that is gone with 'weir cluster forget'",
+                         s.node,
+                         s.address);
 }

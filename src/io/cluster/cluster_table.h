@@ -30,4 +30,22 @@ int cluster_table_read(const char *path, struct buffer *ret, struct why *why);
  * tried again some seconds later. */
 void cluster_table_save(struct cluster_table *t, const struct hub *hub);
 
+/* Which members honor `keep = latest`. Each that does has a key in the shared
+ * registry, so a node also knows it at its start, and of members that are down:
+ *
+ *     "latest/" and its ID, in hex     u8 1
+ *
+ * A member writes its own key. Its peers remove it after a rollback. */
+void cluster_table_note_latest(struct registry *r, uint64_t node, bool honors);
+
+/* Delete this node's copy of the keys of nodes that are no members. */
+void cluster_table_prune_latest(struct registry *r,
+                                const struct membership *members);
+
+/* RC_UNSUPPORTED, and a sentence that names it: a member in `table_file` that
+ * is not forgotten has no key. Other errors as cluster_table_read(). */
+int cluster_table_check_latest(struct registry *r,
+                               const char *table_file,
+                               struct why *why);
+
 #endif

@@ -7,7 +7,7 @@
 #include "base/cleanup.h"
 #include "base/larger.h"
 #include "src/io/backend/worker.h"
-#include "src/io/cluster/cluster_latest.h"
+#include "src/io/cluster/cluster_table.h"
 #include "src/io/log/log_scrubber.h"
 #include "src/io/log/log_sources.h"
 #include "src/io/os/clock.h"
@@ -241,7 +241,7 @@ int server_common_open(struct server_common *c,
             &c->shared, c->node, options->log.dir, &c->progress, why);
     }
     if (rc == 0 && options->cluster != NULL) {
-        cluster_latest_note(c->shared.registry, c->node, true);
+        cluster_table_note_latest(c->shared.registry, c->node, true);
     }
     if (rc == 0) {
         token_secret_find(options->cluster != NULL ? options->cluster->secret

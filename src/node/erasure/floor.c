@@ -5,7 +5,7 @@
 #include "base/alloc.h"
 #include "base/cleanup.h"
 #include "base/larger.h"
-#include "src/node/config/apis.h"
+#include "base/texts.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -154,22 +154,14 @@ void floor_put(struct registry *r,
 
 void floor_note_latest(struct registry *r,
                        uint64_t wall_ms,
-                       const struct config_snapshot *config)
+                       struct bytes name_space)
 {
-    struct log_window w = {
+    const struct log_window w = {
+        .name_space = name_space,
         .channel = {.events_max = UINT32_MAX, .bytes_max = INDEX_UNLIMITED},
         .age_max_ms = INDEX_UNLIMITED};
 
-    for (size_t i = 0; i < config->api_count; i++) {
-        const struct namespace_table *t = apis_at(config, i)->namespaces;
-
-        for (size_t k = 0; k < t->count; k++) {
-            if (t->items[k]->window.channel.latest) {
-                w.name_space = t->items[k]->window.name_space;
-                (void)store(r, wall_ms, VERSION_LATEST, &w);
-            }
-        }
-    }
+    (void)store(r, wall_ms, VERSION_LATEST, &w);
 }
 
 static int newest_first(const void *a, const void *b)
@@ -183,7 +175,8 @@ static int newest_first(const void *a, const void *b)
 void floor_sweep(struct registry *r,
                  uint64_t wall_ms,
                  uint64_t before_ms,
-                 const struct config_snapshot *config)
+                 floor_keeps_values *keeps_values,
+                 const void *context)
 {
     CLEANUP(floor_list_done) struct floor_list list = {0};
     struct log_floor old;
@@ -198,7 +191,7 @@ void floor_sweep(struct registry *r,
     for (struct bytes rest = buffer_view(&list.names);
          take(&rest, &key, &old);) {
         if (old.until_ms < before_ms &&
-            !apis_keeps_values(config, old.window.name_space)) {
+            !keeps_values(context, old.window.name_space)) {
             remove_floor(r, wall_ms, key);
         }
     }

@@ -21,8 +21,6 @@
 #define FLOOR_PREFIX "floor/"
 #define FLOOR_COUNT_KEPT 4096
 
-struct config_snapshot;
-
 /* Zeroed, it is empty. The floors of one namespace are adjacent. */
 struct floor_list {
     struct log_floor *items;
@@ -43,19 +41,22 @@ void floor_put(struct registry *r,
                const struct log_window *before,
                const struct log_window *after);
 
-/* Give version 0 a floor that expires nothing, for each namespace that keeps
- * values and has none. */
+/* The namespace keeps values. If it has no floor of version 0, store one that
+ * expires nothing. */
 void floor_note_latest(struct registry *r,
                        uint64_t wall_ms,
-                       const struct config_snapshot *config);
+                       struct bytes name_space);
+
+typedef bool floor_keeps_values(const void *context, struct bytes name_space);
 
 /* Remove the floors from before `before_ms`, whose ordinary events no log has.
  * A node that was away, or a backup, can have values of any age. So the floors
- * of namespaces that keep values in `config` stay, and so do the newest
+ * of namespaces that keep values stay, and so do the newest
  * FLOOR_COUNT_KEPT, in case a deleted namespace is created again. */
 void floor_sweep(struct registry *r,
                  uint64_t wall_ms,
                  uint64_t before_ms,
-                 const struct config_snapshot *config);
+                 floor_keeps_values *keeps_values,
+                 const void *context);
 
 #endif
