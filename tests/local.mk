@@ -128,6 +128,7 @@ UNIT_STORAGE = \
 	%D%/fault/test_log_readers \
 	%D%/fault/test_log_repair \
 	%D%/fault/test_log_scrub \
+	%D%/fault/test_log_values \
 	%D%/fault/test_log_storm \
 	%D%/unit/test_index \
 	%D%/unit/test_block_set \
@@ -170,6 +171,7 @@ UNIT_CLUSTER = \
 	%D%/unit/test_hub_clock \
 	%D%/unit/test_hub_copies \
 	%D%/unit/test_hub_survey \
+	%D%/unit/test_hub_values \
 	%D%/unit/test_inflight \
 	%D%/unit/test_issuer_set \
 	%D%/unit/test_link \

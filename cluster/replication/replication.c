@@ -72,6 +72,12 @@ struct replication_peer *replication_open(struct replication *r,
         vector_remove_partitions(&peer->told); /* it skipped them in HELLO */
     }
     peer->told_partitions = lists_partitions(&peer->told);
+    if (r->options.opened != NULL) {
+        struct vector have = hello->have;
+
+        (void)vector_raise(&have, VECTOR_FLOOR, hello->floor);
+        r->options.opened(r->options.context, peer->node, &have);
+    }
     replication_lease_open(r, peer, hello);
     list_push_back(&r->peers, &peer->entry);
     replication_prune(r);

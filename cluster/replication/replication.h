@@ -148,6 +148,9 @@ struct replication_options {
      * an absent member instead. May be NULL if `keeps_values` is. */
     void (*distrusted)(void *context, uint64_t node);
 
+    /* A link has opened to a node that has this, and its floor. May be NULL. */
+    void (*opened)(void *context, uint64_t node, const struct vector *have);
+
     /* The holes that are known now and should be filled, up to `max`; asked
      * about twice a second, when those named before are filled or given up.
      * NULL: damage stays. */

@@ -6,7 +6,13 @@
  * ORDER_PROMISE_MS afterwards it acknowledges none of its own events until the
  * asking node has confirmed that it knows of them (NOTED). Only nodes that take
  * publishes ask, so the others cost nothing and delay nobody. Renewals travel
- * with HAVE frames, so a lease lapses when the cluster has few events. */
+ * with HAVE frames, so a lease lapses when the cluster has few events.
+ *
+ * An acknowledged event is on two nodes, so a round can end without one peer
+ * that has the same links as this node, if all others respond. ASK and GRANT
+ * carry a digest of the sender's links, and a new link carries no events and
+ * confirms no copies until the other peers have responded to an ASK or are cut
+ * off. After a pause, a node starts a round and asks for the digests again. */
 #include "cluster/replication/replication_state.h"
 
 #include "base/larger.h"

@@ -23,6 +23,10 @@
  * from one that was complete and was damaged later. Clients cannot forge an
  * entry within a record, because they do not know the generation.
  *
+ * A last entry is torn if it has an invalid head or an unwritten sector. An
+ * invalid head that has the right generation and fits into one sector cannot be
+ * torn, so as the last entry it counts as one damaged record.
+ *
  * The journal keeps an image of the file in memory, from which it writes and
  * from which readers get the records. One thread writes. Others may call the
  * functions under "Reading" meanwhile, but not during journal_restart().

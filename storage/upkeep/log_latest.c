@@ -112,6 +112,10 @@ void log_latest_forget(struct log *log,
 {
     log_thin_removed(log, record);
     index_latest_forget(log->index, record->channel, place);
+    HOLD(&log->known_lock);
+    struct log_origin *o = log_origin_get(log, record->origin);
+
+    o->forgotten = larger(o->forgotten, record->sequence);
 }
 
 struct garbage {
@@ -418,4 +422,20 @@ bool log_latest_forgot(struct log *log,
                       larger(t.nameless, t.dropped_nameless));
     }
     return any;
+}
+
+bool log_latest_outlived(struct log *log, const struct vector *have)
+{
+    HOLD(&log->known_lock);
+    bool shares = false;
+    bool lacks = false;
+
+    for (size_t n = 0; n < log->origin_count; n++) {
+        const struct log_origin *o = &log->origins[n];
+        uint64_t sequence = vector_get(have, o->origin);
+
+        shares |= sequence > 0 && o->sequence > 0;
+        lacks |= sequence < o->forgotten;
+    }
+    return shares && lacks;
 }

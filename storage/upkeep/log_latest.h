@@ -99,4 +99,8 @@ bool log_latest_forgot(struct log *log,
                        struct bytes channel,
                        const struct vector *after);
 
+/* Whether a copy that has `have` shares events with the log, and lacks a
+ * removal that the log has forgotten since it was opened. */
+bool log_latest_outlived(struct log *log, const struct vector *have);
+
 #endif

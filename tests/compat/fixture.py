@@ -55,6 +55,12 @@ def window(events_max, scrub_after):
             f'namespace "default" {{ events_max = {events_max} }}\n')
 
 
+def latest(age_max):
+    """For the directory "latest"."""
+    return (f"log.age_max = {age_max}\n"
+            'namespace "default" {}\nnamespace "v" { keep = latest }\n')
+
+
 _owned = set()
 
 

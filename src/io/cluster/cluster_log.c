@@ -112,6 +112,20 @@ static void distrusted(void *context, uint64_t node)
                 (unsigned long long)node);
 }
 
+static void opened(void *context, uint64_t node, const struct vector *have)
+{
+    const struct cluster_log *l = context;
+
+    if (log_latest_outlived(l->log, have)) {
+        logger_line(
+            LOGGER_CLUSTER_STALE,
+            "node=%016llx reason=\"it lacks removals that this node has "
+            "forgotten, so it may serve removed values\" "
+            "action=\"restart it with an empty data directory\"",
+            (unsigned long long)node);
+    }
+}
+
 static bool keeps_values(void *context)
 {
     const struct cluster_log *l = context;
@@ -304,6 +318,7 @@ struct replication_options cluster_log_functions(struct cluster_log *l)
                                         .wants_partition = wants_partition,
                                         .outdated = outdated,
                                         .distrusted = distrusted,
+                                        .opened = opened,
                                         .holes = holes,
                                         .repair = repair};
 }

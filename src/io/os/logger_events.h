@@ -141,6 +141,11 @@
       "A linked node runs a release before 0.6.0, so it gets no events from "  \
       "engines; or one before 0.15.0, which deletes the values of namespaces " \
       "with keep = latest. Upgrade that node.")                                \
+    X(CLUSTER_STALE,                                                           \
+      WARN,                                                                    \
+      "cluster.stale",                                                         \
+      "A forgotten member or an old backup has joined, and may serve values "  \
+      "that were removed meanwhile. Restart it with an empty data directory.") \
     X(CLUSTER_REFUSES,                                                         \
       WARN,                                                                    \
       "cluster.refuses",                                                       \

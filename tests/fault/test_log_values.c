@@ -1,0 +1,138 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The format of a log with values, and values that cannot be repaired. */
+#include "storage/index/index_latest.h"
+#include "storage/log/log_state.h"
+#include "storage/upkeep/log_latest.h"
+#include "storage/upkeep/log_repair.h"
+#include "tests/lib/damage.h"
+#include "tests/lib/log_fixture.h"
+#include "tests/lib/tap.h"
+
+#define KEEP_MS 1000
+
+static void keep_values(struct log *log)
+{
+    const struct log_window window = {.name_space = bytes_text("v"),
+                                      .channel = {.events_max = 1,
+                                                  .bytes_max = INDEX_UNLIMITED,
+                                                  .latest = true},
+                                      .age_max_ms = INDEX_UNLIMITED};
+
+    tap_equal(log_window_change(log, &window, 1, 0, NULL), 0);
+    tap_equal(log_latest_elect(log, NULL), 0);
+}
+
+static void put(struct log *log, const char *channel, const char *content)
+{
+    struct event *event = event_new(bytes_text(channel), bytes_text(content));
+
+    event->origin = FIXTURE_ORIGIN;
+    event->predecessor = log_seek_last(log, FIXTURE_ORIGIN);
+    event->sequence = event->predecessor + 1;
+    event->version = strcmp(content, "\"ahead\"") == 0 ? 1000 : 0;
+    tap_equal(log_append(log, &event, 1, NULL), 0);
+    event_unref(event);
+}
+
+/* The values are at the places 1, 3 and 5, as are their sequences. */
+static struct log *with_base(const char *dir)
+{
+    struct log *log = fixture_open(dir);
+
+    keep_values(log);
+    put(log, "/v/a", "\"first\"");
+    put(log, "/other/a", "1");
+    put(log, "/v/b", "\"second\"");
+    put(log, "/other/a", "2");
+    put(log, "/v/c", "\"third\"");
+    (void)fixture_trim_all(log, UINT64_MAX);
+    tap_equal(log_latest_base_end(log), 6);
+    return log;
+}
+
+static uint64_t value_count(struct log *log)
+{
+    return index_latest_usage(log_index(log), bytes_text("/v/a"), NULL).count;
+}
+
+TAP_CASE(a_namespace_with_values_raises_the_format_without_an_event)
+{
+    const char *dir = fixture_dir();
+    struct log *log = fixture_open(dir);
+
+    keep_values(log);
+    log_close(log);
+    log = fixture_open(dir);
+    tap_equal(log->format.raised_stored, LOG_FORMAT_LATEST);
+    log_close(log);
+}
+
+TAP_CASE(the_first_version_raises_the_format_before_the_journal_has_one)
+{
+    struct log *log = fixture_open(fixture_dir());
+
+    put(log, "/v/a", "1");
+    put(log, "/v/a", "2");
+    tap_check(log_append_waits(log));
+    put(log, "/v/a", "\"ahead\"");
+    tap_check(!log_append_waits(log));
+    tap_equal(log->format.raised_stored, LOG_FORMAT_LATEST);
+    put(log, "/v/a", "\"ahead\"");
+    tap_check(log_append_waits(log));
+    log_close(log);
+}
+
+TAP_CASE(a_damaged_value_is_deleted_when_its_time_is_over)
+{
+    for (int restarts = 0; restarts < 2; restarts++) {
+        const char *dir = fixture_dir();
+        struct log *log = with_base(dir);
+
+        tap_check(damage_flip(dir, "second", 1) > 0);
+        if (restarts > 0) {
+            log_close(log);
+            keep_values(log = fixture_open(dir));
+        }
+        tap_equal(log_latest_sweep(log, NULL), 0);
+        tap_check(!log_hole_in_base(log, FIXTURE_ORIGIN, 0, 1));
+        tap_check(log_hole_in_base(log, FIXTURE_ORIGIN, 1, 5));
+        tap_equal(log_latest_give_up(log, 1, KEEP_MS, NULL), 0);
+        tap_equal(log_latest_give_up(log, KEEP_MS, KEEP_MS, NULL), 0);
+        tap_equal(fixture_stat(log).corrupt_count, 1);
+        tap_equal(log_latest_give_up(log, 1 + KEEP_MS, KEEP_MS, NULL), 1);
+        tap_check(!log_hole_in_base(log, FIXTURE_ORIGIN, 1, 5));
+        tap_equal(fixture_stat(log).corrupt_count, 0);
+        tap_equal(fixture_stat(log).event_count, 2);
+        tap_equal(value_count(log), 2);
+        log_close(log);
+    }
+}
+
+TAP_CASE(a_damaged_value_is_deleted_when_it_is_superseded)
+{
+    const char *dir = fixture_dir();
+    struct log *log = with_base(dir);
+
+    tap_check(damage_flip(dir, "/v/b", 1) > 0);
+    tap_equal(log_latest_sweep(log, NULL), 0);
+    put(log, "/v/b", "3");
+    tap_equal(log_latest_give_up(log, 1, UINT64_MAX, NULL), 1);
+    tap_equal(fixture_stat(log).event_count, 3);
+    tap_equal(value_count(log), 3);
+    log_close(log);
+}
+
+TAP_CASE(a_late_report_of_damage_deletes_no_intact_value)
+{
+    struct log *log = with_base(fixture_dir());
+
+    for (uint64_t place = 2; place <= 3; place++) {
+        log_corrupt_note(log, place);
+        tap_equal(log_latest_give_up(log, 1, 0, NULL), 0);
+        tap_equal(fixture_stat(log).corrupt_count, 0);
+    }
+    tap_equal(value_count(log), 3);
+    log_close(log);
+}
+
+TAP_MAIN()
