@@ -379,4 +379,36 @@ TAP_CASE(the_tag_any_syntax_reaches_the_trial_and_the_compiled_code)
     catalog_done(&change.catalog);
 }
 
+TAP_CASE(a_namespace_with_an_error_keeps_its_window_of_values)
+{
+    static const struct {
+        const char *spec;
+        size_t count;
+        bool source;
+    } cases[] = {
+        {"{'tags':{'weir:keep':'latest'}}", 0, false},
+        {"{'tags':{'weir:new':'1'}}", 0, false},
+        {"{'tags':{'weir:new':'1','weir:keep':'latest'}}", 1, false},
+        {"{'tags':{'weir:keep':'latest','weir:source.topic':'t'}}", 1, true},
+        {"{'settings':{'keep':'latest','source.topic':'t'}}", 1, true},
+    };
+    CLEANUP(bench_done) struct bench b;
+
+    bench_init(&b);
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        struct config_snapshot *s;
+
+        put(&b.catalog,
+            &(struct item){RESOURCE_NAMESPACE, B, "v", cases[i].spec, ""});
+        s = compile(&b.catalog, &b.node, b.config);
+        tap_equal(s->unserved_count, cases[i].count);
+        if (s->unserved_count > 0) {
+            tap_equal_text(s->unserved->name_space, B ".v");
+            tap_check(s->unserved->channel.latest);
+            tap_equal(s->unserved->channel.source, cases[i].source);
+        }
+        config_snapshot_unref(s);
+    }
+}
+
 TAP_MAIN()

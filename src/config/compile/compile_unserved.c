@@ -10,20 +10,19 @@
 #include <stdlib.h>
 
 /* A tag overrides the settings of a file. */
-static struct bytes setting(struct bytes spec,
-                            const char *tag,
-                            const char *path)
+static struct bytes setting(struct bytes spec, const char *tag)
 {
     struct bytes value = json_value_find(json_value_find(spec, "tags"), tag);
 
-    return value.len > 0 ? value : json_value_at(spec, path);
+    return value.len > 0 ? value
+                         : json_value_find(json_value_find(spec, "settings"),
+                                           strchr(tag, ':') + 1);
 }
 
 static void add(struct config_snapshot *s, const struct resource *r)
 {
     bool scoped = strcmp(r->api, API_ID_DEFAULT) != 0;
-    struct bytes topic =
-        setting(r->spec, "weir:source.topic", "settings.source.topic");
+    struct bytes topic = setting(r->spec, "weir:source.topic");
     char name[2 * CHANNEL_NAME_NAMESPACE_BYTES_MAX];
     const struct namespace_rules *served;
 
@@ -55,8 +54,7 @@ void compile_unserved_list(struct config_snapshot *s,
         const struct resource *r = catalog->all.items[i];
 
         if (r->kind == RESOURCE_NAMESPACE &&
-            json_value_is(setting(r->spec, "weir:keep", "settings.keep"),
-                          "latest")) {
+            json_value_is(setting(r->spec, "weir:keep"), "latest")) {
             add(s, r);
         }
     }
