@@ -1,0 +1,42 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Old events stay until the log has the catalog of the node's peers. */
+#include "src/io/log/log_trimmer.h"
+#include "tests/lib/log_fixture.h"
+#include "tests/lib/tap.h"
+
+static uint64_t left_after_a_turn(struct log_trimmer *t, bool refusing)
+{
+    tap_equal(log_trimmer_run(t, 0, refusing, NULL), 0);
+    return fixture_stat(t->log).event_count;
+}
+
+TAP_CASE(nothing_is_trimmed_for_its_age_before_the_catalog_is_applied)
+{
+    static struct log_inbox inbox;
+    static struct metrics metrics;
+    struct registry *registry = registry_new(8, (struct guard){0});
+    struct log_trimmer t = {.log = fixture_open(fixture_of_ten()),
+                            .inbox = &inbox,
+                            .metrics = &metrics,
+                            .age_max_ms = 1000,
+                            .joining = true};
+
+    log_inbox_init(&inbox);
+    log_inbox_join(&inbox, registry);
+    tap_equal(left_after_a_turn(&t, false), 10);
+
+    t.joining = false;
+    registry_put(registry, 1, "=namespace/v/00", bytes_text("latest"));
+    tap_equal(left_after_a_turn(&t, false), 10);
+    tap_equal(left_after_a_turn(&t, true), 10);
+
+    inbox.edition = registry_edition(registry);
+    registry_put(registry, 2, "cursor/s/", bytes_text("no catalog key"));
+    tap_equal(left_after_a_turn(&t, false), 0);
+
+    log_inbox_done(&inbox);
+    registry_free(registry);
+    fixture_close(t.log);
+}
+
+TAP_MAIN()
