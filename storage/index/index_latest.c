@@ -94,6 +94,7 @@ void index_latest_add(struct index *i,
     if (c == NULL || (i->latest.electing && !c->space->values->marks.unready)) {
         return;
     }
+    __builtin_prefetch(c->winner); /* for index_winner_elect() */
     removal = event->blank != EVENT_NOT_BLANK ||
               event_removes(event->content, event->end);
     *add_candidate(i, event->place) = (struct index_candidate){
