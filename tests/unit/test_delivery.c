@@ -163,7 +163,7 @@ TAP_CASE(a_batch_larger_than_a_chunk_leaves_in_several_writes_of_bounded_size)
 
 TAP_CASE(an_arena_is_full_at_its_bounds_and_not_before)
 {
-    struct delivery_arena a = {0};
+    struct delivery_arena a = {.text_max = DELIVERY_CHUNK_BYTES_MAX};
 
     tap_check(!delivery_arena_full(&a));
     a.count = DELIVERY_CHUNK_COUNT_MAX - 1;
