@@ -403,7 +403,11 @@ bool log_latest_overfull(struct log *log)
     struct usage_values usage =
         index_latest_usage(log->index, bytes_of(NULL, 0), NULL);
 
-    return usage.bytes > USAGE_VALUES_BYTES_MAX(log->budget.bytes_max) / 2 * 3;
+    return usage.bytes >
+               USAGE_VALUES_BYTES_MAX(log->budget.bytes_max) / 2 * 3 ||
+           (log->budget.index_bytes_max > 0 &&
+            usage.memory >
+                USAGE_VALUES_MEMORY_MAX(log->budget.index_bytes_max) / 6 * 7);
 }
 
 bool log_latest_forgot(struct log *log,
