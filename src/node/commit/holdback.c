@@ -87,8 +87,9 @@ void holdback_clear(struct holdback *h)
 }
 
 /* Replication asks for what follows the log, so a second copy replaces whole
- * batches. */
-static void drop_from(struct holdback *h, struct queue *q, uint64_t sequence)
+ * batches. Two peers' stand-ins may end at different events, so whatever
+ * follows the predecessor of the new batch goes. */
+static void drop_after(struct holdback *h, struct queue *q, uint64_t sequence)
 {
     struct list *node = q->batches.prev;
 
@@ -99,7 +100,7 @@ static void drop_from(struct holdback *h, struct queue *q, uint64_t sequence)
         if (b->event_count == 0) {
             continue;
         }
-        if (b->events[0]->sequence < sequence) {
+        if (b->events[0]->sequence <= sequence) {
             return;
         }
         batch_unref(take_out(h, b));
@@ -123,7 +124,7 @@ void holdback_add(struct holdback *h, struct batch *batch)
         list_push_back(&h->queues, &q->node);
     }
     if (q->waits && batch->event_count > 0) {
-        drop_from(h, q, batch->events[0]->sequence);
+        drop_after(h, q, batch->events[0]->predecessor);
     }
     list_push_back(&q->batches, &batch->node);
 }
