@@ -190,6 +190,16 @@ void latest_doubt(struct latest_map *m)
     }
 }
 
+void latest_resumes(struct latest_map *m, bool same)
+{
+    for (size_t i = 0; i < WORLD_ALL_CHANNELS; i++) {
+        struct latest_entry *entry = &m->entries[i];
+
+        entry->floor = NULL;
+        entry->may_be_old |= !same && beats(entry->newest, entry->event);
+    }
+}
+
 void latest_asks(struct latest_map *m, size_t node, const struct vector *at)
 {
     const struct check *c = m->check;
@@ -331,6 +341,10 @@ bool latest_given(struct latest_map *m,
     entry->event = entry->floor = e;
     entry->has_value = number != 0 && !removes(c, e);
     entry->may_be_stale = false;
+    if (!beats(entry->newest, e)) {
+        entry->newest = e;
+        entry->may_be_old = false;
+    }
     c->folded++;
     return again;
 }
@@ -363,7 +377,8 @@ bool latest_is_final(const struct latest_map *m, char ret[CHECK_TEXT_BYTES])
             (due == 0 || gone_may_be_erased(c, e))) {
             continue;
         }
-        if (has != due && matches(m, i) && !is_excused(c, e)) {
+        if (has != due && matches(m, i) && !is_excused(c, e) &&
+            !(entry->may_be_old && entry->newest == e)) {
             snprintf(ret,
                      CHECK_TEXT_BYTES,
                      "map %zu (%s) at node %zu has %" PRIu64 " for %s, where "

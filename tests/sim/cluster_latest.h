@@ -47,9 +47,11 @@ void latest_forgot(struct check *c, size_t node, const struct disk_record *r);
 /* Readers. */
 
 struct latest_entry {
-    const struct check_event *event; /* the last that it got; NULL: none */
-    const struct check_event *floor; /* the next must not be older */
-    const struct check_event *shown; /* the node's winner when it asked */
+    const struct check_event *event;  /* the last that it got; NULL: none */
+    const struct check_event *floor;  /* the next must not be older */
+    const struct check_event *shown;  /* the node's winner when it asked */
+    const struct check_event *newest; /* of all that it got */
+    bool may_be_old;                  /* see latest_resumes() */
     bool has_value;
     bool may_be_stale; /* it may have missed a removal, and was not told */
 };
@@ -67,6 +69,12 @@ void latest_clear(struct latest_map *m);
 
 /* A plain reader may have missed removals. */
 void latest_doubt(struct latest_map *m);
+
+/* A plain reader resumes. The node may know an older position than it has, and
+ * send it older values. If its last node did so, and this one has another
+ * position than that (`same` is false), it may keep them until the next write.
+ */
+void latest_resumes(struct latest_map *m, bool same);
 
 /* The reader sends a request to `node`, with the cursor `at`. */
 void latest_asks(struct latest_map *m, size_t node, const struct vector *at);

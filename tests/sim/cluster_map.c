@@ -19,9 +19,7 @@
 #define TRIES_MAX 10
 #define LIMIT_MAX 12
 #define DEAF_MS 20000
-
-/* Longer than a reader that is ahead waits for its reset, plus a ping. */
-#define QUIET_MS 10000
+#define QUIET_MS 5000 /* by then it has confirmed all that it got */
 
 static const char *const wildcards[] = {
     "/prices/*", "/states/*", "/prices/b/*", "/states/b/*"};
@@ -86,8 +84,8 @@ static void leave(struct sim_map *r, bool silent, uint64_t away_ms)
     r->client.next_ms = world_of(r)->now_ms + below(r, away_ms);
 }
 
-/* The key of its highest resume claim at the node, and the version of that
- * record; 0: there is none. */
+/* The version of its resume record with the highest claim at the node; 0: there
+ * is none. */
 static uint64_t find_record(const struct sim_map *r, size_t node)
 {
     const struct world *w = world_of(r);
@@ -172,7 +170,8 @@ static void take_live(struct sim_map *r, struct bytes cursor)
 /* False: it has left. */
 static bool take_event(struct sim_map *r, const struct message *m)
 {
-    if (latest_given(&r->map, m->channel, m->event) && r->exact) {
+    if (latest_given(&r->map, m->channel, m->event) &&
+        r->phase == SIM_RESUME_EXACT) {
         sim_client_wrong(&r->client, "a resumed value again", m->text);
     }
     r->event_ms = world_of(r)->now_ms;
@@ -372,16 +371,14 @@ static void send_request(struct sim_map *r)
     sim_client_write(&r->client);
 }
 
-/* Its confirmed position may be older than what it has, so the node may send it
- * older values first. */
 static void resume(struct sim_map *r, size_t node)
 {
-    if (find_record(r, node) == 0) {
+    uint64_t version = find_record(r, node);
+
+    if (version == 0) {
         choose(r);
     }
-    for (size_t i = 0; i < WORLD_ALL_CHANNELS; i++) {
-        r->map.entries[i].floor = NULL;
-    }
+    latest_resumes(&r->map, version == find_record(r, r->client.node));
     r->losses = world_of(r)->nodes[node].shards[r->shard].metrics.resumes_lost;
 }
 
@@ -512,12 +509,18 @@ static bool is_settled(struct sim_map *r, char ret[CHECK_TEXT_BYTES])
     if (r->kind != MAP_PLAIN) {
         return r->kind == MAP_PAGES || (connected && r->live);
     }
-    if (connected && !r->exact && quiet_ms >= QUIET_MS) {
-        leave(r, true, 100);
-        r->exact = true;
-        return false;
+    if (!connected || r->phase == SIM_RESUME_EXACT) {
+        return connected && quiet_ms >= 200;
     }
-    return connected && r->exact && quiet_ms >= 200;
+    if (r->phase == SIM_RESUME_FAULTS) {
+        leave(r, false, 100);
+        choose(r);
+        r->phase = SIM_RESUME_FRESH;
+    } else if (quiet_ms >= QUIET_MS) {
+        leave(r, true, 100);
+        r->phase = SIM_RESUME_EXACT;
+    }
+    return false;
 }
 
 static bool audit(struct sim_maps *all, char ret[CHECK_TEXT_BYTES])

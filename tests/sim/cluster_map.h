@@ -4,15 +4,16 @@
  * the middle of a snapshot.
  *
  * A plain reader is not told of a reset, so it may keep a removed value if its
- * node has counted a loss. After the faults it reconnects once more, and must
- * get nothing again. The auditor then takes a new snapshot of each namespace at
- * each node. */
+ * node has counted a loss. After the faults it takes a new id, reconnects,
+ * and must get nothing again. The auditor then takes a new snapshot of each
+ * namespace at each node. */
 #ifndef TESTS_SIM_CLUSTER_MAP_H
 #define TESTS_SIM_CLUSTER_MAP_H
 
 #include "base/text.h"
 #include "tests/sim/cluster_client.h"
 #include "tests/sim/cluster_latest.h"
+#include "tests/sim/cluster_resume.h"
 
 #define SIM_MAPS 8
 
@@ -41,7 +42,7 @@ struct sim_map {
     size_t shard;
     uint64_t losses;   /* that its shard had counted at the last look */
     uint64_t event_ms; /* when it last subscribed or got an event */
-    bool exact;        /* it must get no event that it has */
+    enum sim_resume_phase phase;
 };
 
 struct sim_maps {

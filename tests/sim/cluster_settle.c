@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Whether all have come to rest, and have the same. */
+#include "tests/sim/cluster_base.h"
 #include "tests/sim/cluster_mend.h"
 #include "tests/sim/cluster_view.h"
 
@@ -74,13 +75,21 @@ static const struct disk_record *missing(const struct disk *a,
     return NULL;
 }
 
+/* A blank record fits only where the damage has spared the name. */
+static bool is_sent_blank(struct disk *d, const struct disk_record *r)
+{
+    struct record record;
+
+    return record_decode(bytes_of(r->bytes, r->len), &record) == 0 &&
+           base_is_removed(d, r->place, &record);
+}
+
 /* Whether `from` has what a hole lacks. */
-static bool can_fill(struct disk *d,
-                     const struct hole *hole,
-                     const struct disk *from)
+static bool can_fill(struct disk *d, const struct hole *hole, struct disk *from)
 {
     for (size_t i = 0; i < from->count; i++) {
-        if (mend_fits(d, hole, &from->records[i])) {
+        if (mend_fits(d, hole, &from->records[i]) &&
+            !is_sent_blank(from, &from->records[i])) {
             return true;
         }
     }
