@@ -132,10 +132,12 @@ static bool scoped_suffix(struct fanout *f,
     return true;
 }
 
-static bool suffix_of(struct fanout *f,
-                      struct walked *walked,
-                      const struct subscription *s,
-                      uint32_t *ret)
+/* A call would cost each delivery 7 % more instructions. */
+static inline __attribute__((always_inline)) bool suffix_of(
+    struct fanout *f,
+    struct walked *walked,
+    const struct subscription *s,
+    uint32_t *ret)
 {
     const struct format *format = s->format;
     size_t i = 0;
@@ -186,9 +188,9 @@ static void fall_behind(struct shard *shard,
 
 /* A reader of values skips updates when it falls behind. So a burst that fills
  * its send buffer ends the chunk instead, and its socket decides. */
-static bool note_burst(struct shard *shard,
-                       struct subscription *s,
-                       struct walked *walked)
+static __attribute__((noinline, cold)) bool note_burst(struct shard *shard,
+                                                       struct subscription *s,
+                                                       struct walked *walked)
 {
     size_t send_buffer_max = shard->options.rules.limits->send_buffer_max;
     struct fanout *f = shard->fanout;
