@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/event/event.h"
 #include "base/hash.h"
+#include "base/larger.h"
 #include "base/text.h"
 
 #define CURSOR_VERSION 1
@@ -81,4 +82,28 @@ int cursor_parse(struct bytes text, struct vector *ret)
     }
     return version == CURSOR_VERSION ? parse_entries(body, ret)
                                      : RC_UNSUPPORTED;
+}
+
+/* The first vector may need as many entries, and must have them. Without the
+ * others, a reader is only reset sooner. */
+void cursor_make_second(struct vector *v)
+{
+    v->count = smaller(v->count, VECTOR_ORIGINS_MAX - v->count);
+    for (size_t i = 0; i < v->count; i++) {
+        v->entries[i].origin |= CURSOR_SNAPSHOT;
+    }
+}
+
+void cursor_flatten(struct vector *cursor, bool merge)
+{
+    struct vector second;
+    size_t count = cursor_first_count(cursor);
+
+    second.count = merge ? cursor->count - count : 0;
+    for (size_t i = 0; i < second.count; i++) {
+        second.entries[i] = cursor->entries[count + i];
+        second.entries[i].origin &= ~CURSOR_SNAPSHOT;
+    }
+    cursor->count = count;
+    vector_merge(cursor, &second);
 }

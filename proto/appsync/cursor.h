@@ -44,4 +44,10 @@ static inline size_t cursor_first_count(const struct vector *cursor)
     return count;
 }
 
+/* Turn a vector into a cursor that has it as its second, and no first. */
+void cursor_make_second(struct vector *v);
+
+/* Remove the second vector. With `merge`, the first then covers it too. */
+void cursor_flatten(struct vector *cursor, bool merge);
+
 #endif

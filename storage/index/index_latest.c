@@ -311,7 +311,7 @@ static struct index_values *values_of(struct index *i, struct bytes channel)
     return s != NULL ? s->values : NULL;
 }
 
-struct search {
+struct winner_search {
     const struct index_latest_query *query;
     const struct index_values *values;
     uint64_t *places;
@@ -320,7 +320,7 @@ struct search {
 };
 
 /* False: there is no room for it, or for any later place. */
-static bool offer(struct search *s, uint64_t place)
+static bool offer(struct winner_search *s, uint64_t place)
 {
     size_t at = s->count;
 
@@ -340,7 +340,7 @@ static bool offer(struct search *s, uint64_t place)
     return true;
 }
 
-static void search_list(struct search *s,
+static void search_list(struct winner_search *s,
                         const struct span_list *l,
                         uint64_t from)
 {
@@ -352,7 +352,8 @@ static void search_list(struct search *s,
     }
 }
 
-static void search_spans(struct search *s, const struct index_spans *spans)
+static void search_spans(struct winner_search *s,
+                         const struct index_spans *spans)
 {
     uint64_t removals_from = s->query->removals_from;
 
@@ -366,7 +367,7 @@ static void search_spans(struct search *s, const struct index_spans *spans)
 /* The ring also has the events that lost, which are in no list. */
 static void search_channel(void *context, struct index_channel *c)
 {
-    struct search *s = context;
+    struct winner_search *s = context;
     uint64_t horizon = s->query->horizon;
 
     if (c == NULL || c->winner == NULL) {
@@ -397,7 +398,7 @@ size_t index_latest_find(struct index *i,
                          size_t max)
 {
     INDEX_HOLD(i);
-    struct search s = {query, values_of(i, pattern), NULL, count, max};
+    struct winner_search s = {query, values_of(i, pattern), NULL, count, max};
 
     s.places = places;
     if (s.values == NULL) {

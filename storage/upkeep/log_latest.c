@@ -27,7 +27,7 @@
 #define GIVEN_UP_MAX 64
 
 /* A walk over the places in [next, until). */
-struct walk {
+struct record_walk {
     struct log *log;
     uint64_t next;
     uint64_t until;
@@ -37,7 +37,7 @@ static bool add_candidate(uint64_t place,
                           const struct record *record,
                           void *context)
 {
-    struct walk *w = context;
+    struct record_walk *w = context;
 
     log_table_candidate(w->log, place, record);
     w->next = place + 1;
@@ -46,7 +46,7 @@ static bool add_candidate(uint64_t place,
 
 int log_latest_elect(struct log *log, struct why *why)
 {
-    struct walk w = {.log = log, .next = 1};
+    struct record_walk w = {.log = log, .next = 1};
     uint64_t from;
 
     while ((from = index_latest_unready(log->index, w.next)) != UINT64_MAX) {
@@ -125,7 +125,7 @@ struct garbage {
 };
 
 struct sweep {
-    struct walk walk;
+    struct record_walk walk;
     uint64_t budget;
     size_t count;
     struct garbage *list;

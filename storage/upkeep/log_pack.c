@@ -15,7 +15,7 @@
 #define FILL_PERCENT_MIN 40
 #define NODE_BYTES 18 /* that LMDB adds to a record */
 
-struct part {
+struct packed_part {
     uint64_t next; /* place */
     uint64_t until;
     uint64_t pages;
@@ -26,7 +26,7 @@ struct part {
 /* A damaged record is copied as it is. */
 static int read_part(struct log *log, MDB_cursor *cursor, void *context)
 {
-    struct part *p = context;
+    struct packed_part *p = context;
     uintptr_t last_page = 0;
     MDB_val value;
     int error = log_txn_get(cursor, MDB_SET_RANGE, &p->next, &value);
@@ -51,7 +51,7 @@ static int read_part(struct log *log, MDB_cursor *cursor, void *context)
     return error == MDB_NOTFOUND ? 0 : error;
 }
 
-static int write_part(struct log *log, const struct part *p)
+static int write_part(struct log *log, const struct packed_part *p)
 {
     MDB_cursor *cursor = NULL;
     MDB_txn *txn;
@@ -79,7 +79,7 @@ static int write_part(struct log *log, const struct part *p)
 
 int log_pack(struct log *log, uint64_t from, uint64_t until, struct why *why)
 {
-    struct part p = {.next = from, .until = until};
+    struct packed_part p = {.next = from, .until = until};
     int error = 0;
 
     buffer_init(&p.records, 2 * PART_BYTES);

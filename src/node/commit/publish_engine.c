@@ -396,6 +396,7 @@ static bool find_in_log(const struct engine_lane *lane,
 
 static void add_event(struct lane_write *w, struct event *event)
 {
+    struct engine_record record = {.key = w->key, .value = event->content};
     const struct event *first = repeats_find(&w->repeats, event);
 
     event->duplicate = first != NULL;
@@ -424,14 +425,10 @@ static void add_event(struct lane_write *w, struct event *event)
         buffer_u8(&w->unique, '-');
         buffer_decimal(&w->unique, ++w->lane->engine->unique_count);
     }
-    engine_call_add(
-        w->call,
-        &(struct engine_record){
-            .tombstone = w->deletes && event_removes(event->content, false),
-            .key = w->key,
-            .unique = buffer_view(&w->unique),
-            .headers = buffer_view(&w->headers),
-            .value = event->content});
+    record.unique = buffer_view(&w->unique);
+    record.headers = buffer_view(&w->headers);
+    record.tombstone = w->deletes && event_removes(event->content, false);
+    engine_call_add(w->call, &record);
 }
 
 static void fill(struct lane_write *w)

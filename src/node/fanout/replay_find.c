@@ -11,7 +11,6 @@
 #include "src/node/config/shard_options.h"
 #include "src/node/erasure/erasure_table.h"
 #include "src/node/fanout/fanout_state.h"
-#include "src/node/fanout/replay_latest.h"
 #include "src/node/fanout/subscription.h"
 
 /* By how much the clocks of two nodes may differ: an hour, as when one of them
@@ -319,15 +318,22 @@ static enum problem place_cursor(const struct shard *shard,
         return place_after(shard, scope, have, start);
     }
     vector_copy(&cursor, &start->at);
-    replay_latest_flatten(&start->at, true);
+    cursor_flatten(&start->at, true);
     problem = place_after(shard, scope, have, start);
     if (latest) {
         start->removals_from = start->place;
         vector_copy(&start->at, &cursor);
-        replay_latest_flatten(&cursor, false);
+        cursor_flatten(&cursor, false);
         start->place = seek(&shard->options.lookup, scope, have, &cursor);
     }
     return problem;
+}
+
+void replay_find_snapshot(struct replay_start *start)
+{
+    cursor_make_second(&start->at);
+    start->removals_from = start->place;
+    start->place = 1;
 }
 
 static bool wants_snapshot(const struct replay_request *request)
@@ -367,7 +373,7 @@ enum problem replay_find_scoped(struct shard *shard,
         ret->since_place = ret->stored_place;
     }
     if (snapshot) {
-        replay_latest_snapshot(ret);
+        replay_find_snapshot(ret);
     }
     return latest > 0 && latest < pattern_count ? PROBLEM_KEEP_MIXED : problem;
 }

@@ -65,6 +65,10 @@ enum problem replay_find_scoped(struct shard *shard,
                                 const struct replay_request *request,
                                 struct replay_start *ret);
 
+/* Turn a start into a snapshot of values, for a reader that needs no removal
+ * from before that start. */
+void replay_find_snapshot(struct replay_start *start);
+
 /* Turn a start after the cursor `before` into one with the last `count` events
  * that this cursor covers, and no others. They take less than `bytes_max` and
  * one more event. `before` must last until replay_begin(). */

@@ -11,63 +11,11 @@
 #include "src/node/fanout/replay_gap.h"
 #include "src/node/fanout/subscriber.h"
 
-#define AHEAD_WAIT_MS 5000
-
-/* The first vector may need as many entries, and must have them. Without the
- * others, a reader is only reset sooner. */
-static void make_second(struct vector *v)
-{
-    v->count = smaller(v->count, VECTOR_ORIGINS_MAX - v->count);
-    for (size_t i = 0; i < v->count; i++) {
-        v->entries[i].origin |= CURSOR_SNAPSHOT;
-    }
-}
-
-void replay_latest_snapshot(struct replay_start *start)
-{
-    make_second(&start->at);
-    start->removals_from = start->place;
-    start->place = 1;
-}
-
-void replay_latest_flatten(struct vector *cursor, bool merge)
-{
-    struct vector second;
-    size_t count = cursor_first_count(cursor);
-
-    second.count = merge ? cursor->count - count : 0;
-    for (size_t i = 0; i < second.count; i++) {
-        second.entries[i] = cursor->entries[count + i];
-        second.entries[i].origin &= ~CURSOR_SNAPSHOT;
-    }
-    cursor->count = count;
-    vector_merge(cursor, &second);
-}
-
-static bool is_ahead(const struct subscription *s, const struct vector *known)
-{
-    return !scope_covers(s->scope, &s->client->shard->fanout->vector, known);
-}
-
-bool replay_latest_waits(const struct replay *replay)
-{
-    const struct subscription *s = replay->subscription;
-    struct vector known;
-
-    if (!replay->latest.from_cursor ||
-        s->client->shard->now.mono_ms >= replay->began_ms + AHEAD_WAIT_MS) {
-        return false;
-    }
-    vector_copy(&known, replay->at);
-    replay_latest_flatten(&known, true);
-    return is_ahead(s, &known);
-}
-
 /* Widened, so that origins outside the scope count as known. */
 static void find_known(const struct shard *shard, struct replay_page *page)
 {
     vector_copy(&page->known, &page->at);
-    replay_latest_flatten(&page->known, true);
+    cursor_flatten(&page->known, true);
     scope_widen(page->representative->subscription->scope,
                 &shard->fanout->vector,
                 &page->known);
@@ -94,7 +42,7 @@ static void reset(const struct shard *shard, struct replay_page *page)
     page->horizon = f->place;
     page->next_place = 1;
     subscriber_cursor(s, &page->known, &page->at);
-    make_second(&page->at);
+    cursor_make_second(&page->at);
     vector_copy(&page->gap.to, &page->at);
     find_known(shard, page);
 }
@@ -144,9 +92,10 @@ static bool must_reset(const struct shard *shard,
                marks->forgotten >= larger(page->next_place, was.removals_from);
     }
     vector_copy(&known, &page->at);
-    replay_latest_flatten(&known, true);
+    cursor_flatten(&known, true);
     return lacks_removal(shard, page) ||
-           (!s->format->unscoped && is_ahead(s, &known));
+           (!s->format->unscoped &&
+            !scope_covers(s->scope, &shard->fanout->vector, &known));
 }
 
 bool replay_latest_accept(const struct shard *shard,
@@ -171,7 +120,7 @@ static void advance(const struct shard *shard, struct replay_page *page)
     struct vector passed;
 
     if (page->next_place > page->horizon) {
-        replay_latest_flatten(&page->at, true);
+        cursor_flatten(&page->at, true);
     }
     if (page->next_place > f->place) {
         replay_gap_pass(page, &f->vector);

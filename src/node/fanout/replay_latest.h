@@ -16,24 +16,11 @@
 #ifndef NODE_FANOUT_REPLAY_LATEST_H
 #define NODE_FANOUT_REPLAY_LATEST_H
 
-#include "base/event/vector.h"
+#include <stdbool.h>
 
 struct log_page;
-struct replay;
 struct replay_page;
-struct replay_start;
 struct shard;
-
-/* Make `start` a snapshot for a reader that needs no removal up to its `at`,
- * which covers all before its `place`. */
-void replay_latest_snapshot(struct replay_start *start);
-
-/* Replace a cursor with what its reader knows: both of its vectors. Without
- * `merge`, only remove the second. */
-void replay_latest_flatten(struct vector *cursor, bool merge);
-
-/* Whether the replay must wait for events that its cursor covers. */
-bool replay_latest_waits(const struct replay *replay);
 
 /* Before a page is read: begin a round if the last has ended. */
 void replay_latest_begin(const struct shard *shard, struct replay_page *page);

@@ -4,16 +4,17 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "proto/appsync/cursor.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/format.h"
 #include "src/node/fanout/replay.h"
-#include "src/node/fanout/replay_latest.h"
 
 #include <stdlib.h>
 
 #define RETRY_MS 1000
 #define RETRY_LATEST_MS 50
+#define AHEAD_WAIT_MS 5000
 
 /* A page is no longer than this, however large the send buffers may become. */
 #define PAGE_BYTES_MAX ((uint64_t)256 << 10)
@@ -165,6 +166,23 @@ static bool lacks_before(const struct replay *replay, const struct fanout *f)
                                                    replay->before);
 }
 
+/* A reader of values that comes from a node which is further ahead may have
+ * newer ones than this node. It is reset if the wait is in vain. */
+static bool lacks_values(const struct replay *replay)
+{
+    const struct subscription *s = replay->subscription;
+    const struct shard *shard = s->client->shard;
+    struct vector known;
+
+    if (!replay->latest.from_cursor ||
+        shard->now.mono_ms >= replay->began_ms + AHEAD_WAIT_MS) {
+        return false;
+    }
+    vector_copy(&known, replay->at);
+    cursor_flatten(&known, true);
+    return !scope_covers(s->scope, &shard->fanout->vector, &known);
+}
+
 void replay_queue_wait(struct replay *replay)
 {
     struct shard *shard = replay->subscription->client->shard;
@@ -196,8 +214,7 @@ void replay_queue_add(struct replay *replay)
     struct client *client = replay->subscription->client;
 
     if (is_early(replay, client->shard->fanout->place) ||
-        lacks_before(replay, client->shard->fanout) ||
-        replay_latest_waits(replay)) {
+        lacks_before(replay, client->shard->fanout) || lacks_values(replay)) {
         replay_queue_wait(replay);
     } else {
         replay_queue_turn(replay);

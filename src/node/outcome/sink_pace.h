@@ -7,8 +7,8 @@
  * retries are paced separately: retries that keep failing delay no new event.
  * Channels that have not failed alone yet are *searched* at a higher rate.
  */
-#ifndef NODE_SINK_SINK_PACE_H
-#define NODE_SINK_SINK_PACE_H
+#ifndef NODE_OUTCOME_SINK_PACE_H
+#define NODE_OUTCOME_SINK_PACE_H
 
 #include "src/node/config/sink_options.h"
 

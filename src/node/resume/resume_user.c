@@ -3,8 +3,8 @@
  * earlier one, so that causes repeats and no loss. */
 #include "src/node/resume/resume_user.h"
 
+#include "proto/appsync/cursor.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/fanout/replay_latest.h"
 #include "src/node/resume/resume.h"
 #include "src/node/resume/resume_entry.h"
 
@@ -77,7 +77,7 @@ static bool survey(const struct shard *shard,
         if (age != RESUME_RECORD_VALID) {
             continue;
         }
-        replay_latest_flatten(&at, true); /* a sibling gets a new snapshot */
+        cursor_flatten(&at, true); /* a sibling gets a new snapshot */
         lower(&ret->earliest, ret->valid_count++ == 0, &at);
         ret->ended_count += record.state == RESUME_RECORD_ENDED;
         if (asker == NULL ||

@@ -18,7 +18,6 @@
 #include "src/node/fanout/format.h"
 #include "src/node/fanout/replay.h"
 #include "src/node/fanout/replay_find.h"
-#include "src/node/fanout/replay_latest.h"
 #include "src/node/fanout/subscriber.h"
 #include "src/node/fanout/subscription.h"
 #include "src/node/handler/handler_gate.h"
@@ -87,11 +86,11 @@ static bool start_resumed(struct shard *shard,
         (claim->age != RESUME_RECORD_VALID || claim->takes_sibling ||
          cursor_first_count(confirmed) < confirmed->count);
 
-    replay_latest_flatten(confirmed, true);
+    cursor_flatten(confirmed, true);
     if (snapshot) {
         bool complete = replay_find_resumed(shard, pattern, confirmed, start);
 
-        replay_latest_snapshot(start);
+        replay_find_snapshot(start);
         return complete;
     }
     if (claim->may_be_new) {
