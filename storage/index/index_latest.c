@@ -125,7 +125,8 @@ static void show(struct index *i, uint64_t place, const struct vector *visible)
         }
         if (visible != NULL &&
             (c->winner.place > place ||
-             c->sequence > vector_get(visible, c->winner.origin))) {
+             (c->sequence > vector_get(visible, c->winner.origin) &&
+              event_origin_copies(c->winner.origin) > 1))) {
             i->latest.candidates[left++] = *c;
         } else if (!index_winner_elect(c->channel, &c->winner)) {
             i->latest.last_lost = larger(i->latest.last_lost, c->winner.place);

@@ -46,8 +46,9 @@ void index_latest_add(struct index *i,
                       uint64_t record_bytes,
                       bool retired);
 
-/* Decide on the candidates up to `place` that `visible` covers; NULL: on all.
- * Call it before readers can see them. */
+/* Decide on the candidates up to `place` that `visible` covers or that need no
+ * copy, which a saved vector may lack; NULL: on all. Call it before readers can
+ * see them. */
 void index_latest_show(struct index *i,
                        uint64_t place,
                        const struct vector *visible);

@@ -83,15 +83,13 @@ static void raise_to_visible(struct log *log)
     }
 }
 
-/* An event that needs no copy was safe with its commit, whatever was saved as
- * visible. The index must decide on values in the order of their places. */
-static void show_local(struct log *log)
+/* They are not saved with what is visible. */
+static void show_partitions(struct log *log)
 {
     for (size_t n = 0; n < log->origin_count; n++) {
         const struct log_origin *o = &log->origins[n];
 
-        if (event_is_engine(o->sequence) ||
-            event_origin_copies(o->origin) == 1) {
+        if (event_is_engine(o->sequence)) {
             (void)vector_raise(&log->visible.vector, o->origin, o->sequence);
         }
     }
@@ -121,7 +119,7 @@ int log_scan(struct log *log,
         tell_progress(&scan);
     } while (scan.done > done_before);
     raise_to_visible(log);
-    show_local(log);
+    show_partitions(log);
     log_origin_settle(log);
     log->visible.place = log->last_place;
     if (log->visible.all) {

@@ -92,6 +92,21 @@ static void reserve(void *context, uint64_t sequence)
     log_reserve(context, sequence);
 }
 
+/* What needs no other copy was safe with its commit, visible or not. */
+static void show_local(struct log *log, struct vector *visible)
+{
+    struct vector have;
+
+    log_seek_vector(log, &have);
+    for (size_t i = 0; i < have.count; i++) {
+        uint64_t origin = have.entries[i].origin;
+
+        if (event_origin_copies(origin) == 1) {
+            (void)vector_raise(visible, origin, have.entries[i].sequence);
+        }
+    }
+}
+
 struct pending {
     const struct log_thread_options *options;
     const struct log_visible *visible;
@@ -186,6 +201,7 @@ struct commit *log_commit_new(const struct log_thread_options *options,
     }
     log_stat(log, &stat);
     log_visible_now(log, &visible);
+    show_local(log, &visible.vector);
     commit.identity = stat.origin;
     commit.visible = visible.vector;
     commit.visible_place = visible.place;

@@ -79,7 +79,6 @@ static bool must_reset(const struct shard *shard,
 {
     const struct subscription *s = page->representative->subscription;
     struct replay_latest was = page->latest;
-    struct vector known;
 
     page->latest.from_cursor = false;
     page->latest.forgotten = marks->forgotten;
@@ -91,11 +90,9 @@ static bool must_reset(const struct shard *shard,
         return marks->forgotten > was.forgotten &&
                marks->forgotten >= larger(page->next_place, was.removals_from);
     }
-    vector_copy(&known, &page->at);
-    cursor_flatten(&known, true);
     return lacks_removal(shard, page) ||
            (!s->format->unscoped &&
-            !scope_covers(s->scope, &shard->fanout->vector, &known));
+            replay_queue_is_ahead(page->representative));
 }
 
 bool replay_latest_accept(const struct shard *shard,

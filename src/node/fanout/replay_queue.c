@@ -166,21 +166,23 @@ static bool lacks_before(const struct replay *replay, const struct fanout *f)
                                                    replay->before);
 }
 
-/* A reader of values that comes from a node which is further ahead may have
- * newer ones than this node. It is reset if the wait is in vain. */
-static bool lacks_values(const struct replay *replay)
+bool replay_queue_is_ahead(const struct replay *replay)
 {
     const struct subscription *s = replay->subscription;
-    const struct shard *shard = s->client->shard;
     struct vector known;
 
-    if (!replay->latest.from_cursor ||
-        shard->now.mono_ms >= replay->began_ms + AHEAD_WAIT_MS) {
-        return false;
-    }
     vector_copy(&known, replay->at);
     cursor_flatten(&known, true);
-    return !scope_covers(s->scope, &shard->fanout->vector, &known);
+    return !scope_covers(s->scope, &s->client->shard->fanout->vector, &known);
+}
+
+/* A reader of values that comes from a node which is further ahead may have
+ * newer ones than this node. It is reset if the wait is in vain. */
+static bool lacks_values(const struct replay *replay, struct moment now)
+{
+    return replay->latest.from_cursor &&
+           now.mono_ms < replay->began_ms + AHEAD_WAIT_MS &&
+           replay_queue_is_ahead(replay);
 }
 
 void replay_queue_wait(struct replay *replay)
@@ -214,7 +216,8 @@ void replay_queue_add(struct replay *replay)
     struct client *client = replay->subscription->client;
 
     if (is_early(replay, client->shard->fanout->place) ||
-        lacks_before(replay, client->shard->fanout) || lacks_values(replay)) {
+        lacks_before(replay, client->shard->fanout) ||
+        lacks_values(replay, client->shard->now)) {
         replay_queue_wait(replay);
     } else {
         replay_queue_turn(replay);

@@ -45,6 +45,9 @@ void replay_queue_turn(struct replay *replay);
 /* The same, once the shard has walked to where it may begin. */
 void replay_queue_add(struct replay *replay);
 
+/* Whether either vector of its cursor covers events that its shard lacks. */
+bool replay_queue_is_ahead(const struct replay *replay);
+
 /* It waits for the shard to walk on, and is not its client's next meanwhile. */
 void replay_queue_wait(struct replay *replay);
 
