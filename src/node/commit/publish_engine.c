@@ -398,6 +398,7 @@ static void add_event(struct lane_write *w, struct event *event)
 {
     struct engine_record record = {.key = w->key, .value = event->content};
     const struct event *first = repeats_find(&w->repeats, event);
+    struct engine_record record = {.key = w->key, .value = event->content};
 
     event->duplicate = first != NULL;
     event->place = first != NULL ? first->place : w->call->record_count;
