@@ -396,7 +396,6 @@ static bool find_in_log(const struct engine_lane *lane,
 
 static void add_event(struct lane_write *w, struct event *event)
 {
-    struct engine_record record = {.key = w->key, .value = event->content};
     const struct event *first = repeats_find(&w->repeats, event);
     struct engine_record record = {.key = w->key, .value = event->content};
 
