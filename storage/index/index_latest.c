@@ -8,6 +8,9 @@
 #include "base/larger.h"
 #include "storage/index/index_winner.h"
 
+/* With many channels, an election is mostly cache misses. */
+#define PREFETCH_AHEAD 4
+
 bool index_latest_any(const struct index *i)
 {
     return atomic_load_explicit(&i->latest.any, memory_order_relaxed);
@@ -120,6 +123,9 @@ static void show(struct index *i, uint64_t place, const struct vector *visible)
     for (size_t n = 0; n < i->latest.candidate_count; n++) {
         struct index_candidate *c = &i->latest.candidates[n];
 
+        if (n + PREFETCH_AHEAD < i->latest.candidate_count) {
+            index_winner_prefetch(c[PREFETCH_AHEAD].channel);
+        }
         if (c->channel == NULL) {
             continue;
         }

@@ -28,15 +28,17 @@ static void charge(struct index_space *s, uint64_t bytes)
 static uint64_t change_list(struct index_space *s,
                             struct span_list *l,
                             uint64_t place,
-                            uint64_t end)
+                            uint64_t end,
+                            uint32_t *hint)
 {
     uint64_t memory = span_list_memory(l);
     uint64_t before = SPAN_OPEN;
 
     if (end == SPAN_OPEN) {
         span_list_add(l, place);
+        *hint = (uint32_t)(l->count - 1);
     } else {
-        before = span_list_close(l, place, end);
+        before = span_list_close(l, place, end, *hint);
     }
     charge(s, span_list_memory(l) - memory);
     return before;
@@ -65,15 +67,18 @@ static void free_prefix_spans(struct index_space *s, struct index_prefix *p)
     }
 }
 
-/* change_list() of all lists that have the channel's events. */
+/* change_list() of all lists that have the channel's events. `hints` are
+ * the event's, or zeros. */
 static uint64_t change(struct index_channel *c,
                        bool removal,
                        uint64_t place,
-                       uint64_t end)
+                       uint64_t end,
+                       uint32_t hints[INDEX_WINNER_HINTS])
 {
     struct index_space *s = c->space;
+    uint32_t none = 0;
     uint64_t before =
-        change_list(s, &s->values->spans.lists[removal], place, end);
+        change_list(s, &s->values->spans.lists[removal], place, end, &hints[0]);
 
     for (struct index_prefix *p = c->prefix;
          before != 0 && p != NULL && p->shorter != NULL;
@@ -82,7 +87,11 @@ static uint64_t change(struct index_channel *c,
             p->spans = alloc_zero(sizeof(*p->spans));
             charge(s, sizeof(*p->spans));
         }
-        (void)change_list(s, &p->spans->lists[removal], place, end);
+        (void)change_list(s,
+                          &p->spans->lists[removal],
+                          place,
+                          end,
+                          p == c->prefix ? &hints[1] : &none);
         if (is_empty(p->spans)) {
             free_prefix_spans(s, p);
         }
@@ -181,6 +190,19 @@ static void mark_outdated(struct index *i, uint64_t place)
     }
 }
 
+void index_winner_prefetch(const struct index_channel *c)
+{
+    const struct index_winner *w = c != NULL ? c->winner : NULL;
+
+    if (w == NULL) {
+        return;
+    }
+    span_list_prefetch(&c->space->values->spans.lists[w->removal], w->hints[0]);
+    if (c->prefix != NULL && c->prefix->spans != NULL) {
+        span_list_prefetch(&c->prefix->spans->lists[w->removal], w->hints[1]);
+    }
+}
+
 bool index_winner_elect(struct index_channel *c, const struct index_winner *w)
 {
     struct index_space *s = c->space;
@@ -193,7 +215,7 @@ bool index_winner_elect(struct index_channel *c, const struct index_winner *w)
         return false;
     }
     if (old != NULL) {
-        (void)change(c, old->removal, old->place, w->place);
+        (void)change(c, old->removal, old->place, w->place, old->hints);
         mark_outdated(s->index, old->place);
         index_winner_release(c);
     } else {
@@ -201,7 +223,7 @@ bool index_winner_elect(struct index_channel *c, const struct index_winner *w)
         charge(s, INDEX_WINNER_BYTES);
     }
     *c->winner = *w;
-    (void)change(c, w->removal, w->place, SPAN_OPEN);
+    (void)change(c, w->removal, w->place, SPAN_OPEN, c->winner->hints);
     s->values->usage.count += w->bytes > 0;
     s->values->usage.bytes += w->bytes;
     s->values->usage.memory += value_memory(c);
@@ -233,14 +255,15 @@ void index_winner_leave(struct index_channel *c, uint64_t place)
 {
     struct latest_marks *marks = &c->space->values->marks;
     struct index_candidate *candidate = find_candidate(c->space->index, place);
+    uint32_t hints[INDEX_WINNER_HINTS] = {0};
     uint64_t end;
 
     if (candidate != NULL) {
         candidate->channel = NULL;
         return;
     }
-    end = change(c, false, place, 0);
-    end = end != 0 ? end : change(c, true, place, 0);
+    end = change(c, false, place, 0, hints);
+    end = end != 0 ? end : change(c, true, place, 0, hints);
     if (end == SPAN_OPEN) {
         drop_winner(c);
     } else {

@@ -8,10 +8,14 @@
 #include "storage/index/index_prefix.h"
 #include "storage/index/span_list.h"
 
+/* A winner's index is remembered for its namespace's list and for one more. */
+#define INDEX_WINNER_HINTS 2
+
 struct index_winner {
     uint64_t place;
     uint64_t version;
     uint64_t origin;
+    uint32_t hints[INDEX_WINNER_HINTS]; /* for span_list_close() */
     uint32_t bytes; /* of its record; 0: it is no value, or no longer one */
     bool removal;   /* it is in the lists of removals */
     bool engine;
@@ -49,6 +53,9 @@ void index_winner_configure(struct index_space *s,
 
 /* Free all that a namespace has for its values, and its channels'. */
 void index_winner_clear(struct index_space *s);
+
+/* Begin to load what the channel's next election needs. */
+void index_winner_prefetch(const struct index_channel *c);
 
 /* A candidate has become visible. False: it has lost. */
 bool index_winner_elect(struct index_channel *c, const struct index_winner *w);

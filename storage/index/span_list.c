@@ -10,7 +10,6 @@
 #include <stdlib.h>
 
 #define GROUP 16
-#define GUESSES_MAX 12
 
 void span_list_done(struct span_list *l)
 {
@@ -82,37 +81,6 @@ void span_list_add(struct span_list *l, uint64_t place)
     }
 }
 
-/* Narrow the bounds of the rank by interpolation. Each step of a bisection is a
- * cache miss in a long list, and the density of places changes slowly. */
-static void guess(const struct span_list *l,
-                  uint64_t from,
-                  size_t *low,
-                  size_t *high)
-{
-    size_t before = 0;
-    size_t at = l->count - 1;
-
-    for (int n = 0; n < GUESSES_MAX && *low < *high && at != before; n++) {
-        double density = (double)(int64_t)(at - before) /
-                         (double)(int64_t)(l->places[at] - l->places[before]);
-        int64_t next =
-            (int64_t)at +
-            (int64_t)((double)(int64_t)(from - l->places[at]) * density);
-
-        before = at;
-        at = next < (int64_t)*low ? *low : smaller((size_t)next, *high - 1);
-        __builtin_prefetch(&l->ends[0][at / GROUP * GROUP + GROUP - 1]);
-        __builtin_prefetch(&l->ends[0][at]);
-        if (l->places[at] < from) {
-            *low = at + 1;
-            *high = smaller(*high, at + (from - l->places[at]));
-        } else {
-            *low = larger(*low, at - smaller(at, l->places[at] - from));
-            *high = at;
-        }
-    }
-}
-
 size_t span_list_rank(const struct span_list *l, uint64_t from)
 {
     size_t low = 0;
@@ -128,9 +96,6 @@ size_t span_list_rank(const struct span_list *l, uint64_t from)
     }
     low = high - 1 - smaller(high - 1, l->places[high - 1] - from);
     high = smaller(high - 1, from - l->places[0]);
-    if (low + GROUP < high) {
-        guess(l, from, &low, &high);
-    }
     while (low < high) {
         size_t middle = low + (high - low) / 2;
 
@@ -162,9 +127,14 @@ static uint64_t group_max(const uint64_t *ends, size_t at, uint64_t most)
     return max;
 }
 
-uint64_t span_list_close(struct span_list *l, uint64_t place, uint64_t end)
+uint64_t span_list_close(struct span_list *l,
+                         uint64_t place,
+                         uint64_t end,
+                         size_t hint)
 {
-    size_t at = span_list_rank(l, place);
+    size_t at = hint < l->count && l->places[hint] == place
+                    ? hint
+                    : span_list_rank(l, place);
     uint64_t before =
         at < l->count && l->places[at] == place ? l->ends[0][at] : 0;
 

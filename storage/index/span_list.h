@@ -40,8 +40,22 @@ void span_list_add(struct span_list *l, uint64_t place);
 uint64_t span_list_end(const struct span_list *l, uint64_t place);
 
 /* Give `place` an end, or remove it with 0. Returns its previous end; 0: it is
- * not listed, and nothing has changed. */
-uint64_t span_list_close(struct span_list *l, uint64_t place, uint64_t end);
+ * not listed, and nothing has changed. `hint` saves a search if it is still the
+ * place's index, which was `count` - 1 after it was added. */
+uint64_t span_list_close(struct span_list *l,
+                         uint64_t place,
+                         uint64_t end,
+                         size_t hint);
+
+/* Begin to load what span_list_close() needs for that hint. */
+static inline void span_list_prefetch(const struct span_list *l, size_t hint)
+{
+    if (hint < l->count) {
+        __builtin_prefetch(&l->places[hint]);
+        __builtin_prefetch(&l->ends[0][hint]);
+        __builtin_prefetch(&l->ends[0][hint | 15]);
+    }
+}
 
 /* The index in `places` of the first place that is at least `from`. */
 size_t span_list_rank(const struct span_list *l, uint64_t from);

@@ -451,7 +451,7 @@ TAP_CASE(a_list_of_spans_finds_what_a_plain_search_finds)
         for (uint64_t n = place; n < now && n < place + 40; n++) {
             uint64_t end = ends[n] == SPAN_OPEN ? now : ends[n] * (n % 3 != 0);
 
-            tap_equal(span_list_close(&list, n, end), ends[n]);
+            tap_equal(span_list_close(&list, n, end, n - 1), ends[n]);
             ends[n] = end;
         }
         place = 1 + splitmix_below(&random, now);
