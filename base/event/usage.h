@@ -32,7 +32,7 @@ struct usage_namespace {
 struct usage_values {
     uint64_t count;
     uint64_t bytes;
-    uint64_t memory; /* in the index, about */
+    uint64_t memory; /* in the index, about; only of a whole node */
 };
 
 /* A node's value quota, from log.bytes_max and log.index_bytes_max. Values are

@@ -25,8 +25,9 @@ struct index_window {
 struct latest_marks {
     bool unready;            /* the log has yet to find the values */
     uint64_t expired_before; /* lower places are too old */
-    uint64_t thinned;   /* the last place whose superseded event was deleted */
-    uint64_t forgotten; /* the last place of a removal that was deleted */
+    uint64_t thinned; /* the last place whose superseded event was deleted */
+    uint64_t thinned_place; /* the last place of such a deleted event */
+    uint64_t forgotten;     /* the last place of a removal that was deleted */
 };
 
 /* Bounds of the windows of a namespace's channels. */

@@ -87,6 +87,11 @@ struct index_latest {
     uint64_t last_lost; /* the highest place of an event that has lost */
     uint64_t base_end;
     uint64_t base_outdated;
+
+    /* index_latest_total(), which every publish of a value reads. */
+    _Atomic uint64_t count;
+    _Atomic uint64_t bytes;
+    _Atomic uint64_t memory;
 };
 
 struct index {

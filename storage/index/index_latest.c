@@ -9,7 +9,7 @@
 #include "storage/index/index_winner.h"
 
 /* With many channels, an election is mostly cache misses. */
-#define PREFETCH_AHEAD 4
+#define PREFETCH_AHEAD 6
 
 bool index_latest_any(const struct index *i)
 {
@@ -107,6 +107,7 @@ void index_latest_add(struct index *i,
                    .version = event_version(event),
                    .origin = event->origin,
                    .bytes = removal ? 0 : (uint32_t)record_bytes,
+                   .held_bytes = removal ? record_bytes & INDEX_HELD_MAX : 0,
                    .removal = removal,
                    .engine = engine,
                    .retired = retired}};
@@ -136,9 +137,6 @@ static void show(struct index *i, uint64_t place, const struct vector *visible)
             i->latest.candidates[left++] = *c;
         } else if (!index_winner_elect(c->channel, &c->winner)) {
             i->latest.last_lost = larger(i->latest.last_lost, c->winner.place);
-        } else if (c->winner.place <
-                   c->channel->space->values->released_before) {
-            index_winner_release(c->channel);
         }
     }
     i->latest.candidate_count = left;
@@ -201,38 +199,70 @@ uint64_t index_latest_unready(struct index *i, uint64_t from)
     return place;
 }
 
-void index_latest_release(struct index *i, struct bytes channel, uint64_t place)
+void index_latest_release(struct index *i,
+                          struct bytes channel,
+                          uint64_t place,
+                          uint64_t held_bytes)
 {
     INDEX_HOLD(i);
     struct index_channel *c = find(i, channel);
+    struct index_candidate *candidate = index_winner_candidate(i, place);
 
-    if (c != NULL && c->winner != NULL && c->winner->place == place) {
-        index_winner_release(c);
+    if (candidate != NULL) {
+        candidate->winner.bytes = 0;
+    } else if (c != NULL && c->winner != NULL && c->winner->place == place) {
+        index_winner_release(c, held_bytes);
     }
 }
 
-size_t index_latest_expired(struct index *i, uint64_t *ret_places, size_t max)
+struct due {
+    uint64_t *places;
+    size_t count;
+    size_t max;
+};
+
+/* Add the list's open places in [*from, until), and move `from` past them. */
+static void add_due(struct due *d,
+                    const struct span_list *l,
+                    uint64_t *from,
+                    uint64_t until)
+{
+    size_t at = span_list_rank(l, *from);
+
+    while (d->count < d->max && *from < until) {
+        at = span_list_next(l, at, SPAN_OPEN - 1);
+        if (at == l->count || l->places[at] >= until) {
+            return;
+        }
+        d->places[d->count++] = l->places[at];
+        *from = l->places[at++] + 1;
+    }
+}
+
+size_t index_latest_due(struct index *i,
+                        uint64_t held_from,
+                        uint64_t *ret_places,
+                        size_t max)
 {
     INDEX_HOLD(i);
-    size_t count = 0;
+    struct due d = {.max = max};
 
+    d.places = ret_places;
     list_each(node, &i->latest.spaces)
     {
         struct index_values *v = list_entry(node, struct index_values, node);
-        const struct span_list *l = &v->spans.lists[false];
-        uint64_t until = index_winner_expired_before(v->space);
-        size_t at = span_list_rank(l, v->released_before);
+        const struct span_list *lists = v->spans.lists;
+        uint64_t expired = index_winner_expired_before(v->space);
 
-        while (count < max && v->released_before < until) {
-            at = span_list_next(l, at, SPAN_OPEN - 1);
-            v->released_before = until;
-            if (at < l->count && l->places[at] < until) {
-                ret_places[count++] = l->places[at];
-                v->released_before = l->places[at++] + 1;
-            }
-        }
+        add_due(&d,
+                &lists[false],
+                &v->freed_from[false],
+                smaller(expired, held_from));
+        v->expired_from = larger(v->expired_from, v->freed_from[false]);
+        add_due(&d, &lists[false], &v->expired_from, expired);
+        add_due(&d, &lists[true], &v->freed_from[true], held_from);
     }
-    return count;
+    return d.count;
 }
 
 void index_latest_forget(struct index *i, struct bytes channel, uint64_t place)
@@ -438,6 +468,8 @@ void index_latest_marks(struct index *i,
         marks->expired_before = larger(marks->expired_before,
                                        index_winner_expired_before(v->space));
         marks->thinned = larger(marks->thinned, v->marks.thinned);
+        marks->thinned_place =
+            larger(marks->thinned_place, v->marks.thinned_place);
         marks->forgotten = larger(marks->forgotten, v->marks.forgotten);
     }
 }
@@ -446,26 +478,16 @@ struct usage_values index_latest_usage(struct index *i,
                                        struct bytes channel,
                                        uint64_t *ret_own)
 {
+    if (channel.len == 0) {
+        return (struct usage_values){
+            i->latest.count, i->latest.bytes, i->latest.memory};
+    }
     INDEX_HOLD(i);
-    struct usage_values usage = {0};
+    const struct index_values *v = values_of(i, channel);
+    const struct index_channel *c = (void *)map_find(&i->channels, channel);
 
-    if (channel.len > 0) {
-        const struct index_values *v = values_of(i, channel);
-        const struct index_channel *c = (void *)map_find(&i->channels, channel);
-
-        if (ret_own != NULL) {
-            *ret_own = c != NULL && c->winner != NULL ? c->winner->bytes : 0;
-        }
-        return v != NULL ? v->usage : usage;
+    if (ret_own != NULL) {
+        *ret_own = c != NULL && c->winner != NULL ? c->winner->bytes : 0;
     }
-    list_each(node, &i->latest.spaces)
-    {
-        const struct index_values *v =
-            list_entry(node, struct index_values, node);
-
-        usage.count += v->usage.count;
-        usage.bytes += v->usage.bytes;
-        usage.memory += v->usage.memory;
-    }
-    return usage;
+    return v != NULL ? v->usage : (struct usage_values){0};
 }

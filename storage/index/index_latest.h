@@ -66,14 +66,21 @@ void index_latest_mark(struct index *i,
  * namespaces are now ready. */
 uint64_t index_latest_unready(struct index *i, uint64_t from);
 
-/* The winner at `place` was erased or has expired, and leaves the quota. */
+/* The winner at `place` is no value, or no longer one. It counts in the node's
+ * quota with `held_bytes` from now on. A removal begins with all its bytes
+ * there, as it cannot be deleted while a member lacks it. */
 void index_latest_release(struct index *i,
                           struct bytes channel,
-                          uint64_t place);
+                          uint64_t place,
+                          uint64_t held_bytes);
 
-/* Copy out the places of up to `max` values that have expired since the last
- * call, for index_latest_release(). Returns how many. */
-size_t index_latest_expired(struct index *i, uint64_t *ret_places, size_t max);
+/* Copy out up to `max` places for index_latest_release(): of values that have
+ * expired since the last call, and of winners that are no values and have come
+ * to lie below `held_from`. Returns how many. */
+size_t index_latest_due(struct index *i,
+                        uint64_t held_from,
+                        uint64_t *ret_places,
+                        size_t max);
 
 /* The winner at `place`, which is no value, is about to leave the disk. */
 void index_latest_forget(struct index *i, struct bytes channel, uint64_t place);
@@ -131,8 +138,9 @@ void index_latest_marks(struct index *i,
                         struct bytes pattern,
                         struct latest_marks *marks);
 
-/* Of the namespace of `channel`, or of all if that is empty. `ret_own` is the
- * size of the channel's value, or 0 if it has none; it may be NULL. */
+/* Of the namespace of `channel`, or if that is empty, of all with their held
+ * removals and without a lock. `ret_own` is the size of the channel's value, or
+ * 0 if it has none; it may be NULL. */
 struct usage_values index_latest_usage(struct index *i,
                                        struct bytes channel,
                                        uint64_t *ret_own);

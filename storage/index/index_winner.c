@@ -13,9 +13,31 @@
  * the channel's name. */
 #define VALUE_MEMORY 240
 
-static uint64_t value_memory(const struct index_channel *c)
+/* Only the log thread writes, so this needs no atomic addition. */
+static void add_to(_Atomic uint64_t *total, uint64_t more)
 {
-    return c->winner->bytes > 0 ? VALUE_MEMORY + c->node.key.len : 0;
+    atomic_store_explicit(total,
+                          atomic_load_explicit(total, memory_order_relaxed) +
+                              more,
+                          memory_order_relaxed);
+}
+
+/* Add the channel's winner to the quotas, or with a `sign` of -1 take it out.
+ */
+static void count_winner(const struct index_channel *c, uint64_t sign)
+{
+    const struct index_winner *w = c->winner;
+    struct index_latest *all = &c->space->index->latest;
+    struct usage_values *usage = &c->space->values->usage;
+    uint64_t count = sign * (w->bytes > 0);
+    uint64_t bytes = w->bytes + (uint64_t)w->held_bytes;
+
+    usage->count += count;
+    usage->bytes += sign * w->bytes;
+    add_to(&all->count, count);
+    add_to(&all->bytes, sign * bytes);
+    add_to(&all->memory,
+           bytes > 0 ? sign * (VALUE_MEMORY + c->node.key.len) : 0);
 }
 
 static void charge(struct index_space *s, uint64_t bytes)
@@ -99,19 +121,17 @@ static uint64_t change(struct index_channel *c,
     return before;
 }
 
-void index_winner_release(struct index_channel *c)
+void index_winner_release(struct index_channel *c, uint64_t held_bytes)
 {
-    struct usage_values *usage = &c->space->values->usage;
-
-    usage->count -= c->winner->bytes > 0;
-    usage->bytes -= c->winner->bytes;
-    usage->memory -= value_memory(c);
+    count_winner(c, -UINT64_C(1));
     c->winner->bytes = 0;
+    c->winner->held_bytes = held_bytes & INDEX_HELD_MAX;
+    count_winner(c, 1);
 }
 
 static void drop_winner(struct index_channel *c)
 {
-    index_winner_release(c);
+    count_winner(c, -UINT64_C(1));
     charge(c->space, -INDEX_WINNER_BYTES);
     free(c->winner);
     c->winner = NULL;
@@ -217,33 +237,25 @@ bool index_winner_elect(struct index_channel *c, const struct index_winner *w)
     if (old != NULL) {
         (void)change(c, old->removal, old->place, w->place, old->hints);
         mark_outdated(s->index, old->place);
-        index_winner_release(c);
+        count_winner(c, -UINT64_C(1));
     } else {
         c->winner = alloc_raw(sizeof(*w));
         charge(s, INDEX_WINNER_BYTES);
     }
     *c->winner = *w;
     (void)change(c, w->removal, w->place, SPAN_OPEN, c->winner->hints);
-    s->values->usage.count += w->bytes > 0;
-    s->values->usage.bytes += w->bytes;
-    s->values->usage.memory += value_memory(c);
+    count_winner(c, 1);
     return true;
 }
 
-size_t index_winner_candidate(const struct index *i, uint64_t place)
-{
-    return RANK_OF(
-        i->latest.candidates, i->latest.candidate_count, winner.place, place);
-}
-
-static struct index_candidate *find_candidate(const struct index *i,
-                                              uint64_t place)
+struct index_candidate *index_winner_candidate(const struct index *i,
+                                               uint64_t place)
 {
     struct index_candidate *list = i->latest.candidates;
     size_t count = i->latest.candidate_count;
     size_t at = count == 0 || place < list[0].winner.place
                     ? count
-                    : index_winner_candidate(i, place);
+                    : RANK_OF(list, count, winner.place, place);
 
     return at < count && list[at].winner.place == place &&
                    list[at].channel != NULL
@@ -254,7 +266,8 @@ static struct index_candidate *find_candidate(const struct index *i,
 void index_winner_leave(struct index_channel *c, uint64_t place)
 {
     struct latest_marks *marks = &c->space->values->marks;
-    struct index_candidate *candidate = find_candidate(c->space->index, place);
+    struct index_candidate *candidate =
+        index_winner_candidate(c->space->index, place);
     uint32_t hints[INDEX_WINNER_HINTS] = {0};
     uint64_t end;
 
@@ -268,6 +281,8 @@ void index_winner_leave(struct index_channel *c, uint64_t place)
         drop_winner(c);
     } else {
         marks->thinned = larger(marks->thinned, end);
+        marks->thinned_place =
+            larger(marks->thinned_place, end != 0 ? place : 0);
     }
 }
 
@@ -302,7 +317,8 @@ enum index_role index_winner_role(struct index_channel *c, uint64_t place)
         return INDEX_ORDINARY;
     }
     if (c->winner == NULL || c->winner->place != place) {
-        return s->values->marks.unready || find_candidate(s->index, place)
+        return s->values->marks.unready ||
+                       index_winner_candidate(s->index, place)
                    ? INDEX_CANDIDATE
                    : INDEX_OUTDATED;
     }

@@ -10,6 +10,7 @@
 
 /* A winner's index is remembered for its namespace's list and for one more. */
 #define INDEX_WINNER_HINTS 2
+#define INDEX_HELD_MAX 0xffffff /* more than any record has */
 
 struct index_winner {
     uint64_t place;
@@ -17,9 +18,10 @@ struct index_winner {
     uint64_t origin;
     uint32_t hints[INDEX_WINNER_HINTS]; /* for span_list_close() */
     uint32_t bytes; /* of its record; 0: it is no value, or no longer one */
-    bool removal;   /* it is in the lists of removals */
-    bool engine;
-    bool retired;
+    uint32_t held_bytes : 24; /* see index_latest_release() */
+    bool removal : 1;         /* it is in the lists of removals */
+    bool engine : 1;
+    bool retired : 1;
 };
 
 /* With what malloc() adds. */
@@ -44,7 +46,10 @@ struct index_values {
     struct index_spans spans;
     struct usage_values usage;
     struct latest_marks marks; /* without `expired_before` */
-    uint64_t released_before;  /* see index_latest_expired() */
+
+    /* Where index_latest_due() goes on, for expiry and in each list. */
+    uint64_t expired_from;
+    uint64_t freed_from[2];
 };
 
 /* The namespace's window is about to be `window`. */
@@ -60,14 +65,15 @@ void index_winner_prefetch(const struct index_channel *c);
 /* A candidate has become visible. False: it has lost. */
 bool index_winner_elect(struct index_channel *c, const struct index_winner *w);
 
-/* The channel's winner stops counting as a value. */
-void index_winner_release(struct index_channel *c);
+/* index_latest_release() of the channel's winner. */
+void index_winner_release(struct index_channel *c, uint64_t held_bytes);
 
 /* The event at `place` leaves the index. */
 void index_winner_leave(struct index_channel *c, uint64_t place);
 
-/* The index of the first candidate at `place` or behind it. */
-size_t index_winner_candidate(const struct index *i, uint64_t place);
+/* NULL: the event at `place` is no candidate. */
+struct index_candidate *index_winner_candidate(const struct index *i,
+                                               uint64_t place);
 
 /* As span_list_end(), for any event of the namespace. */
 uint64_t index_winner_end(const struct index_values *v, uint64_t place);

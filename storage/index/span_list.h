@@ -52,7 +52,9 @@ static inline void span_list_prefetch(const struct span_list *l, size_t hint)
 {
     if (hint < l->count) {
         __builtin_prefetch(&l->places[hint]);
-        __builtin_prefetch(&l->ends[0][hint]);
+        __builtin_prefetch(&l->ends[l->level_count > 1][hint / 16]);
+        __builtin_prefetch(&l->ends[0][hint & ~(size_t)15]);
+        __builtin_prefetch(&l->ends[0][(hint & ~(size_t)15) + 8]);
         __builtin_prefetch(&l->ends[0][hint | 15]);
     }
 }

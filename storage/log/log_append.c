@@ -265,6 +265,7 @@ int log_append_skip(struct log *log,
     }
     log_seek_skip(log, origin, sequence);
     log_origin_raise(log, origin, sequence);
+    log_table_missed(log, sequence);
     show_skipped(log, origin, sequence);
     return 0;
 }

@@ -217,6 +217,10 @@ void log_table_candidate(struct log *log,
                          const struct record *record);
 void log_table_show(struct log *log, const struct log_visible *visible);
 
+/* Events up to `sequence` are gone. A removal among them may still be a winner
+ * on another node, so this node's values must get higher versions. */
+void log_table_missed(struct log *log, uint64_t sequence);
+
 /* It no longer stands there, but at another place. */
 void log_table_remove(struct log *log,
                       uint64_t place,

@@ -32,6 +32,13 @@ void log_table_show(struct log *log, const struct log_visible *visible)
         log->index, visible->place, visible->all ? NULL : &visible->vector);
 }
 
+void log_table_missed(struct log *log, uint64_t sequence)
+{
+    if (!event_is_engine(sequence)) {
+        (void)index_latest_version(log->index, sequence);
+    }
+}
+
 void log_table_add(struct log *log, uint64_t place, const struct record *record)
 {
     struct log_mark event = {.sequence = record->sequence,
@@ -47,6 +54,7 @@ void log_table_add(struct log *log, uint64_t place, const struct record *record)
     }
     if (record->gone) {
         log_thin_note(log, place, record);
+        log_table_missed(log, record->sequence);
     } else {
         index_add(log->index, record->channel, place, record_weight(record));
     }

@@ -62,9 +62,21 @@ int log_latest_elect(struct log *log, struct why *why)
     return 0;
 }
 
-static bool release(uint64_t place, const struct record *record, void *log)
+static uint64_t held_from(const struct log *log)
 {
-    index_latest_release(((struct log *)log)->index, record->channel, place);
+    uint64_t place = log->expiry.owed.removals_from;
+
+    return place != 0 ? place : UINT64_MAX;
+}
+
+static bool release(uint64_t place, const struct record *record, void *context)
+{
+    struct log *log = context;
+
+    index_latest_release(log->index,
+                         record->channel,
+                         place,
+                         place < held_from(log) ? 0 : record->whole.len);
     return true;
 }
 
@@ -75,7 +87,8 @@ int log_latest_expire(struct log *log, struct why *why)
     int rc = 0;
 
     while (rc == 0 && index_latest_any(log->index) &&
-           (count = index_latest_expired(log->index, places, SWEEP_MIN)) > 0) {
+           (count = index_latest_due(
+                log->index, held_from(log), places, SWEEP_MIN)) > 0) {
         rc = log_read_places(log, places, count, release, log, why);
     }
     return rc;
@@ -85,8 +98,6 @@ enum log_latest_need log_latest_need(struct log *log,
                                      uint64_t place,
                                      const struct record *record)
 {
-    uint64_t owed_from = log->expiry.owed.removals_from;
-
     if (record->gone || !index_latest_any(log->index)) {
         return LOG_LATEST_NONE;
     }
@@ -96,13 +107,17 @@ enum log_latest_need log_latest_need(struct log *log,
         return LOG_LATEST_NONE;
     case INDEX_CANDIDATE:
         return LOG_LATEST_PENDING;
-    case INDEX_LAST_REMOVAL:
-        return owed_from == 0 || place < owed_from ? LOG_LATEST_FORGET
-                                                   : LOG_LATEST_KEEP;
     case INDEX_VALUE:
+        return LOG_LATEST_KEEP;
+    case INDEX_LAST_REMOVAL:
+        if (place < held_from(log)) {
+            return LOG_LATEST_FORGET;
+        }
+        break;
     case INDEX_REMOVAL:
         break;
     }
+    index_latest_release(log->index, record->channel, place, record->whole.len);
     return LOG_LATEST_KEEP;
 }
 

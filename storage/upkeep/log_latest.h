@@ -23,7 +23,8 @@
  * unready, which reads their records. RC_IO. */
 int log_latest_elect(struct log *log, struct why *why);
 
-/* After log_window_expire(): take expired values out of the quota. RC_IO. */
+/* After log_window_expire(): take expired values out of the quota, and
+ * removals that every member has. RC_IO. */
 int log_latest_expire(struct log *log, struct why *why);
 
 /* One step of the sweep, whose length follows the number of records that were

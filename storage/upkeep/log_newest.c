@@ -2,6 +2,7 @@
 /* The index has the places, and the record has the mark. */
 #include "storage/upkeep/log_newest.h"
 
+#include "storage/index/index_latest.h"
 #include "storage/log/log_state.h"
 
 struct newest {
@@ -14,10 +15,16 @@ struct newest {
 static bool inspect(uint64_t place, const struct record *record, void *context)
 {
     struct newest *n = context;
+    enum index_role role =
+        index_latest_any(n->log->index)
+            ? index_latest_role(n->log->index, record->channel, place)
+            : INDEX_ORDINARY;
 
-    n->hidden = !log_visible_covers(
-                    &n->visible, place, record->origin, record->sequence) ||
-                log_find_is_duplicate(n->log, place, NULL);
+    n->hidden =
+        !log_visible_covers(
+            &n->visible, place, record->origin, record->sequence) ||
+        role == INDEX_OUTDATED ||
+        (role == INDEX_ORDINARY && log_find_is_duplicate(n->log, place, NULL));
     n->end = record->end && !n->hidden;
     return false;
 }

@@ -142,7 +142,7 @@ static bool scrub_record(struct world_node *n, struct disk_record *r)
         return true;
     }
     if (erasure_table_covers(n->scrub.erasures, &event)) {
-        index_latest_release(d->index, event.channel, r->place);
+        index_latest_release(d->index, event.channel, r->place, 0);
         disk_blank(r, EVENT_BLANK_ERASED);
     } else if (state == EVENT_RETAINED || state == EVENT_OUTDATED) {
         return true; /* see scrub_values() for the latter */

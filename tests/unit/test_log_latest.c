@@ -7,6 +7,7 @@
 #include "storage/index/index_latest.h"
 #include "storage/index/span_list.h"
 #include "storage/log/log_parts.h"
+#include "storage/upkeep/log_newest.h"
 #include "tests/lib/log_fixture.h"
 
 #include <inttypes.h>
@@ -292,6 +293,14 @@ TAP_CASE(a_full_log_keeps_every_value_and_finds_it_as_of_any_place)
     run(1);
 }
 
+static uint64_t held_bytes(const struct model *m)
+{
+    struct index *index = log_index(m->log);
+
+    return index_latest_usage(index, bytes_text(""), NULL).bytes -
+           index_latest_usage(index, bytes_text("/v"), NULL).bytes;
+}
+
 TAP_CASE(a_removal_stays_while_a_member_may_need_it)
 {
     struct model *m = new_model(2);
@@ -301,6 +310,8 @@ TAP_CASE(a_removal_stays_while_a_member_may_need_it)
     while (m->last < 2000) {
         append(m);
     }
+    tap_equal(log_latest_expire(m->log, &why), 0);
+    tap_check(held_bytes(m) > 0);
     while (log_trim(m->log, UINT64_MAX, 1000, &why) > 0) {
     }
     tap_equal(log_latest_sweep(m->log, &why), 0);
@@ -309,7 +320,12 @@ TAP_CASE(a_removal_stays_while_a_member_may_need_it)
                       log_index(m->log), bytes_text(m->names[n]), UINT64_MAX),
                   m->winners[n]);
     }
+    /* The node's quota counts them meanwhile. */
+    tap_equal(index_latest_usage(log_index(m->log), bytes_text(""), NULL).bytes,
+              index_bytes(log_index(m->log)));
     log_window_owe(m->log, &(struct log_owed){0});
+    tap_equal(log_latest_expire(m->log, &why), 0);
+    tap_equal(held_bytes(m), 0);
     for (unsigned n = 0; n < 4; n++) {
         tap_check(log_latest_sweep(m->log, &why) >= 0);
     }
@@ -424,6 +440,38 @@ TAP_CASE(an_event_wins_once_it_is_visible_and_beats_a_clock_that_is_ahead)
                   INDEX_VALUE);
     }
     tap_equal(index_latest_role(index, events[0]->channel, 1), INDEX_OUTDATED);
+    event_unref(events[0]);
+    event_unref(events[1]);
+    fixture_close(m->log);
+    free(m);
+}
+
+TAP_CASE(a_write_wins_over_events_that_the_log_has_only_heard_of)
+{
+    struct model *m = new_model(6);
+    struct event *e = value_of(ORIGIN(0), 5);
+    struct why why;
+
+    tap_equal(log_append_skip(m->log, ORIGIN(1), 9000, &why), 0);
+    index_latest_stamp(log_index(m->log), &e, 1, 1);
+    tap_equal(e->version, 9001);
+    event_unref(e);
+    fixture_close(m->log);
+    free(m);
+}
+
+TAP_CASE(an_event_that_has_lost_does_not_reopen_a_stream)
+{
+    struct model *m = new_model(7);
+    struct event *events[] = {value_of(ORIGIN(1), 9), value_of(ORIGIN(0), 5)};
+    struct why why;
+    uint64_t place;
+    bool end;
+
+    events[0]->end = true;
+    tap_equal(log_append(m->log, events, 2, &why), 0);
+    tap_equal(log_newest(m->log, events[0]->channel, &place, &end, &why), 0);
+    tap_check(place == 1 && end);
     event_unref(events[0]);
     event_unref(events[1]);
     fixture_close(m->log);

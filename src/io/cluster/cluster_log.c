@@ -197,17 +197,26 @@ struct peer_visit {
 };
 
 /* Another peer may have forgotten the removal that superseded such a value, and
- * a new node would then keep it. A blank record counts as a removal. */
+ * a new node would then keep it. A peer would also keep an expired value, as
+ * expiry goes by its own order of places. A blank record counts as a removal.
+ */
 static bool is_removed(const struct peer_visit *r,
                        uint64_t place,
                        const struct record *record)
 {
     struct index *index = log_index(r->log);
     uint64_t value_bytes = 0;
+    enum index_role role;
 
-    if (place > r->old_place || record->gone ||
-        record->blank != EVENT_NOT_BLANK ||
-        index_latest_role(index, record->channel, place) != INDEX_OUTDATED) {
+    if (!index_latest_any(index) || record->gone ||
+        record->blank != EVENT_NOT_BLANK) {
+        return false;
+    }
+    role = index_latest_role(index, record->channel, place);
+    if (role == INDEX_REMOVAL || role == INDEX_LAST_REMOVAL) {
+        return index_state(index, record->channel, place, 0) != EVENT_RETAINED;
+    }
+    if (role != INDEX_OUTDATED || place > r->old_place) {
         return false;
     }
     (void)index_latest_usage(index, record->channel, &value_bytes);

@@ -1,19 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* An update that does not grow costs one lookup in the index. */
+/* Below the node's quota, only a namespace with its own limits pays for a
+ * lookup in the index. */
 #include "src/node/commit/publish_quota.h"
 
 #include "src/node/config/apis.h"
 #include "src/node/config/shard_options.h"
 #include "src/node/config/usage_lookup.h"
 
-/* The event that would become the channel's value; NULL: none would. */
-static const struct event *value_of(const struct publish *p)
+/* The event that would become the channel's winner; NULL: there is none. */
+static const struct event *last_event(const struct publish *p)
 {
     for (size_t i = p->count; i-- > 0;) {
         const struct event *e = p->items[i].event;
 
         if (e != NULL) {
-            return event_removes(e->content, e->end) ? NULL : e;
+            return e;
         }
     }
     return NULL;
@@ -27,27 +28,33 @@ static bool reaches(uint64_t used, uint64_t max)
 static enum problem judge(const struct shard_options *o, const struct event *e)
 {
     const struct shard_lookup *log = &o->lookup;
-    const struct namespace_rules *rules;
-    struct usage_values all;
+    const struct namespace_rules *rules =
+        apis_namespace(o->config, event_namespace(e->channel));
+    struct usage_values all =
+        log->usage->values(log->context, bytes_of(NULL, 0), NULL);
+    struct usage_values space;
     uint64_t own;
-    struct usage_values space =
-        log->usage->values(log->context, e->channel, &own);
 
-    if (own >= USAGE_RECORD_BYTES + e->channel.len + e->content.len +
-                   (e->key.len > 0) + e->key.len) {
+    if (rules == NULL ||
+        (!reaches(all.bytes, o->values_bytes_max) &&
+         !reaches(all.memory, o->values_memory_max) &&
+         rules->log_bytes_max == 0 && rules->channels_max == 0)) {
         return PROBLEM_NONE;
     }
-    all = log->usage->values(log->context, bytes_of(NULL, 0), NULL);
-    if (reaches(all.bytes,
-                own > 0 ? o->values_bytes_max / 2 * 3 : o->values_bytes_max)) {
-        return PROBLEM_LIMIT_VALUE_BYTES;
+    space = log->usage->values(log->context, e->channel, &own);
+    if (own > 0) {
+        return reaches(all.bytes, o->values_bytes_max / 2 * 3) &&
+                       !event_removes(e->content, false) &&
+                       own < USAGE_RECORD_BYTES + e->channel.len +
+                                 e->content.len + (e->key.len > 0) + e->key.len
+                   ? PROBLEM_LIMIT_VALUE_BYTES
+                   : PROBLEM_NONE;
     }
-    rules = apis_namespace(o->config, event_namespace(e->channel));
-    if (own > 0 || rules == NULL) {
-        return PROBLEM_NONE;
-    }
-    return reaches(all.memory, o->values_memory_max)
+    /* A removal is a record too, and stays while a member lacks it. */
+    return reaches(all.bytes, o->values_bytes_max) ? PROBLEM_LIMIT_VALUE_BYTES
+           : reaches(all.memory, o->values_memory_max)
                ? PROBLEM_LIMIT_VALUE_MEMORY
+           : event_removes(e->content, e->end) ? PROBLEM_NONE
            : reaches(space.bytes, rules->log_bytes_max)
                ? PROBLEM_LIMIT_NAMESPACE_LOG
            : reaches(space.count, rules->channels_max)
@@ -79,7 +86,8 @@ static void count(const struct shard_options *o,
 enum problem publish_quota_check(const struct shard_options *options,
                                  const struct publish *p)
 {
-    const struct event *e = options->lookup.usage != NULL ? value_of(p) : NULL;
+    const struct event *e =
+        options->lookup.usage != NULL ? last_event(p) : NULL;
     enum problem problem = e != NULL ? judge(options, e) : PROBLEM_NONE;
 
     if (problem != PROBLEM_NONE) {

@@ -144,7 +144,10 @@ void replay_latest_end(const struct shard *shard,
     if (!page->ended && read->covered_place >= page->next_place) {
         page->next_place = read->covered_place + 1;
     }
-    page->complete_place = larger(
-        page->horizon, larger(read->complete_place, read->marks.thinned));
+    page->complete_place = larger(page->horizon, read->complete_place);
+    if (read->marks.thinned_place >= page->representative->from_place) {
+        page->complete_place =
+            larger(page->complete_place, read->marks.thinned);
+    }
     advance(shard, page);
 }

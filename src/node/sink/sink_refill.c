@@ -62,7 +62,8 @@ static bool page_end(struct subscription *s,
     const struct replay_page *page = &s->client->shard->fanout->page;
 
     (void)now;
-    if (s->latest && (page->waits || (page->gapped && page->count == 0))) {
+    if (s->latest &&
+        (page->waits || (page->gapped && page->count == 0 && !present))) {
         return true; /* another subscription would get the same page again */
     }
     sink_queue_refilled(&r->sender->queue,
