@@ -127,14 +127,29 @@ static uint64_t group_max(const uint64_t *ends, size_t at, uint64_t most)
     return max;
 }
 
+/* Trimming removes places in ascending order, and passes few between them. */
+static size_t find(const struct span_list *l, uint64_t place, size_t hint)
+{
+    if (hint < l->count && l->places[hint] == place) {
+        return hint;
+    }
+    for (size_t at = l->last_removed;
+         at < smaller(l->last_removed + GROUP, l->count) &&
+         l->places[at] <= place;
+         at++) {
+        if (l->places[at] == place) {
+            return at;
+        }
+    }
+    return span_list_rank(l, place);
+}
+
 uint64_t span_list_close(struct span_list *l,
                          uint64_t place,
                          uint64_t end,
                          size_t hint)
 {
-    size_t at = hint < l->count && l->places[hint] == place
-                    ? hint
-                    : span_list_rank(l, place);
+    size_t at = find(l, place, hint);
     uint64_t before =
         at < l->count && l->places[at] == place ? l->ends[0][at] : 0;
 
@@ -155,6 +170,7 @@ uint64_t span_list_close(struct span_list *l,
         l->ends[level][at] = max;
     }
     l->removed += end == 0;
+    l->last_removed = end == 0 ? at : l->last_removed;
     if (l->removed == l->count) {
         span_list_done(l);
     } else if (l->removed > l->count / 2 + GROUP) {

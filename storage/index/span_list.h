@@ -22,6 +22,7 @@ struct span_list {
     size_t level_count;
     size_t count; /* with those that were removed */
     size_t removed;
+    size_t last_removed; /* its index */
     size_t capacity;
 };
 
@@ -47,8 +48,10 @@ uint64_t span_list_close(struct span_list *l,
                          uint64_t end,
                          size_t hint);
 
-/* Begin to load what span_list_close() needs for that hint. */
-static inline void span_list_prefetch(const struct span_list *l, size_t hint)
+/* Begin to load what span_list_close() needs for that hint. GCC drops a call of
+ * a function that does nothing else, unless it is inlined first. */
+static inline __attribute__((always_inline)) void span_list_prefetch(
+    const struct span_list *l, size_t hint)
 {
     if (hint < l->count) {
         __builtin_prefetch(&l->places[hint]);
