@@ -179,22 +179,27 @@ static enum problem ask_status(struct client *client,
 struct oldest {
     const struct config_snapshot *config;
     const struct erasure *erasure;
+    uint64_t since_ms;
 };
 
+/* A member that is away can have values of any age, until it is forgotten. */
 static void find_oldest(struct map_node *node, void *context)
 {
     const struct erasure *e =
         &map_entry(node, struct erasure_entry, node)->erasure;
     struct oldest *oldest = context;
+    bool values =
+        apis_keeps_values(oldest->config, event_namespace(e->pattern));
+    uint64_t since_ms = e->time_ms + (values ? 7 * DAY_MS : 0);
 
-    if ((oldest->erasure == NULL || e->time_ms < oldest->erasure->time_ms) &&
-        !apis_keeps_values(oldest->config, event_namespace(e->pattern))) {
+    if (oldest->erasure == NULL || since_ms < oldest->since_ms) {
         oldest->erasure = e;
+        oldest->since_ms = since_ms;
     }
 }
 
-/* Forget old erasures until another fits. Every log has trimmed their events,
- * unless those are values: a node that was away, or a backup, may have them. */
+/* Forget old erasures until another fits. Every log has trimmed their events.
+ */
 static bool make_room(const struct shard *shard)
 {
     const struct shard_options *o = &shard->options;
@@ -209,7 +214,7 @@ static bool make_room(const struct shard *shard)
         }
         map_each(&o->erasures->entries, find_oldest, &oldest);
         if (oldest.erasure == NULL ||
-            oldest.erasure->time_ms + kept_ms > shard->now.wall_ms) {
+            oldest.since_ms + kept_ms > shard->now.wall_ms) {
             return false;
         }
         erasure_remove(o->registry, shard->now.wall_ms, oldest.erasure->id);
