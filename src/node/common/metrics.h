@@ -227,7 +227,7 @@
       "Events deleted early because their namespace exceeded its log_share")   \
     X(log_index_bytes, "gauge", "Approximate memory used by the log index")    \
     X(log_values, "gauge", "Channels that have a value, with keep = latest")   \
-    X(log_value_bytes, "gauge", "Bytes of the values' records")                \
+    X(log_value_bytes, "gauge", "Bytes that count in the value quota")         \
     X(log_value_index_bytes, "gauge", "Index memory that the values need")     \
     X(log_index_bytes_max, "gauge", "Value of log.index_bytes_max")            \
     X(disk_free_bytes, "gauge", "Free space on the file system of data_dir")   \

@@ -18,7 +18,29 @@
  * block
  *
  * What operators say and what workers say has keys apart, so that neither
- * undoes the other. Of two workers' cursors either may win: both are true. */
+ * undoes the other. Of two workers' cursors either may win: both are true.
+ *
+ * Stored values. A cursor is its text, in a blob where other fields follow or
+ * precede it. Numbers have 8 bytes unless noted. Fields in brackets may be
+ * absent, and delivery never depends on them.
+ *
+ *     sink     JSON
+ *     cursor   the version of `begin` that it continues, the numbers of
+ *              delivered events and of gaps, a cursor, [the time of the last
+ *              success, the version of the ledger that is true for it]
+ *     parked   status (2 bytes), origin, sequence, the blobs channel and
+ *              content, an engine's time, [the time of parking, whether it was
+ *              skipped (1 byte), a blob with the reason, the hash of its
+ *              idempotency key or 0, whether it ends its stream (1 byte)]
+ *     sent     origin and sequence of the last 1,024
+ *     ledger   [a hash of the channels, cursors for the start and for what is
+ *              no longer known, the gaps, the parked events]; at most 48 KB
+ *     dropped  [identifier (36 bytes) and time of the last 256]
+ *
+ * After an erasure, each node removes the parked events that it covers and
+ * rewrites the file. A cursor without its optional fields voids the ledger, so
+ * `weir explain` says `unknown` for earlier events. A node that does not write
+ * them can leave a removed sink's ledger, dropped and sent behind. */
 #ifndef NODE_SINK_SINK_RECORD_H
 #define NODE_SINK_SINK_RECORD_H
 

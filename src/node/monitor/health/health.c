@@ -345,8 +345,8 @@ static void check_quota(struct health *h,
                         "values_full",
                         about_node(n),
                         "Node %s uses %" PRIu64 "%% of its value quota, at "
-                        "which it refuses new channels. Remove values, or "
-                        "raise %s.",
+                        "which it refuses new channels. Remove values, "
+                        "forget members that are gone for good, or raise %s.",
                         n->name,
                         used * 100 / max,
                         setting);
