@@ -146,7 +146,7 @@ struct replication_options {
 
     /* Called once for a link: the node's release deletes values, so we wait for
      * an absent member instead. May be NULL if `keeps_values` is. */
-    void (*distrusted)(void *context, uint64_t node);
+    void (*avoided)(void *context, uint64_t node);
 
     /* A link has opened to a node that has this, and its floor. May be NULL. */
     void (*opened)(void *context, uint64_t node, const struct vector *have);

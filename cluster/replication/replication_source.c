@@ -119,7 +119,7 @@ struct replication_peer *replication_source_best(
 }
 
 /* Its own events have no versions, and it sends new ones before it trims. */
-bool replication_source_doubtful(const struct replication *r,
+bool replication_source_may_lack(const struct replication *r,
                                  const struct replication_peer *peer,
                                  uint64_t origin)
 {
@@ -131,8 +131,8 @@ bool replication_source_doubtful(const struct replication *r,
            o->keeps_values(o->context);
 }
 
-struct replication_peer *replication_source_keeper(const struct replication *r,
-                                                   uint64_t origin)
+struct replication_peer *replication_source_with_values(
+    const struct replication *r, uint64_t origin)
 {
     uint64_t have = vector_get(&r->have, origin);
 

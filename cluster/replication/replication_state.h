@@ -98,7 +98,7 @@ struct replication_peer {
     bool ends;            /* it has PEER_FEATURE_ENDS */
     bool engines;         /* it has PEER_FEATURE_ENGINES */
     bool latest;          /* it has PEER_FEATURE_LATEST */
-    bool distrusted;      /* we wait for another, and that was reported */
+    bool avoided;         /* we wait for another, and that was reported */
     bool told_partitions; /* `told` may list some */
     bool outdated;        /* that was reported */
 
@@ -332,13 +332,13 @@ struct replication_peer *replication_source_best(
 
 /* Whether the peer may have deleted values that follow what we have of the
  * origin, or have them without their versions. */
-bool replication_source_doubtful(const struct replication *r,
+bool replication_source_may_lack(const struct replication *r,
                                  const struct replication_peer *peer,
                                  uint64_t origin);
 
 /* A peer that keeps values and has what follows; NULL: there is none. */
-struct replication_peer *replication_source_keeper(const struct replication *r,
-                                                   uint64_t origin);
+struct replication_peer *replication_source_with_values(
+    const struct replication *r, uint64_t origin);
 
 /* Whether no linked peer keeps values, while an absent member may. */
 bool replication_source_awaited(const struct replication *r);

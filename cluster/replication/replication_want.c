@@ -287,23 +287,23 @@ void replication_want_close(struct replication *r,
 static bool avoid(struct replication *r, struct replication_want *want)
 {
     struct replication_peer *peer = want->peer;
-    struct replication_peer *keeper;
+    struct replication_peer *other;
 
-    if (peer->latest || !replication_source_doubtful(r, peer, want->origin)) {
+    if (peer->latest || !replication_source_may_lack(r, peer, want->origin)) {
         return false;
     }
-    keeper = replication_source_keeper(r, want->origin);
-    if (keeper != NULL) {
-        ask(r, r->now_ms, want->origin, keeper);
-        want->keep_to = vector_get(&keeper->have, want->origin);
+    other = replication_source_with_values(r, want->origin);
+    if (other != NULL) {
+        ask(r, r->now_ms, want->origin, other);
+        want->keep_to = vector_get(&other->have, want->origin);
         return true;
     }
     if (!replication_source_awaited(r)) {
         return false;
     }
-    if (!peer->distrusted) {
-        peer->distrusted = true;
-        r->options.distrusted(r->options.context, peer->node);
+    if (!peer->avoided) {
+        peer->avoided = true;
+        r->options.avoided(r->options.context, peer->node);
     }
     pause(want, r->now_ms);
     return true;

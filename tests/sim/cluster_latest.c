@@ -183,7 +183,7 @@ void latest_clear(struct latest_map *m)
     }
 }
 
-void latest_doubt(struct latest_map *m)
+void latest_invalidate(struct latest_map *m)
 {
     for (size_t i = 0; i < WORLD_ALL_CHANNELS; i++) {
         m->entries[i].may_be_stale = true;
@@ -317,7 +317,7 @@ bool latest_given(struct latest_map *m,
     bool again;
 
     if (number == 0 && channel.len == 0 && strchr(m->pattern, '*') != NULL) {
-        latest_doubt(m); /* it cannot tell which value was erased */
+        latest_invalidate(m); /* it cannot tell which value was erased */
         return false;
     }
     check_tell(c,

@@ -68,7 +68,7 @@ struct latest_map {
 void latest_clear(struct latest_map *m);
 
 /* A plain reader may have missed removals. */
-void latest_doubt(struct latest_map *m);
+void latest_invalidate(struct latest_map *m);
 
 /* A plain reader resumes. The node may know an older position than it has, and
  * send it older values. If its last node did so, and this one has another

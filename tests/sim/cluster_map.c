@@ -460,7 +460,7 @@ static void note_losses(struct sim_map *r)
                           .metrics.resumes_lost;
 
     if (losses > r->losses) {
-        latest_doubt(&r->map);
+        latest_invalidate(&r->map);
     }
     r->losses = losses;
 }

@@ -102,7 +102,7 @@ static void outdated(void *context, uint64_t node)
                 (unsigned long long)node);
 }
 
-static void distrusted(void *context, uint64_t node)
+static void avoided(void *context, uint64_t node)
 {
     (void)context;
     logger_line(LOGGER_CLUSTER_OUTDATED,
@@ -326,7 +326,7 @@ struct replication_options cluster_log_functions(struct cluster_log *l)
                                         .forked = forked,
                                         .wants_partition = wants_partition,
                                         .outdated = outdated,
-                                        .distrusted = distrusted,
+                                        .avoided = avoided,
                                         .opened = opened,
                                         .holes = holes,
                                         .repair = repair};

@@ -126,7 +126,7 @@ static void scrub(struct log_thread *t, bool busy)
 {
     struct why why;
 
-    if ((log_trimmer_is_unsure(&t->trimmer) &&
+    if ((log_trimmer_lacks_catalog(&t->trimmer) &&
          log_trimmer_review(&t->trimmer, &why) != 0) ||
         log_scrubber_step(t->options.scrubber, busy, &why) != 0) {
         end_process(&why);

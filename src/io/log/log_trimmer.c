@@ -14,7 +14,7 @@
  * asked for it twice (src/io/cluster/cluster_repair.c). */
 #define DAMAGED_MS_MIN 25000
 
-bool log_trimmer_is_unsure(struct log_trimmer *t)
+bool log_trimmer_lacks_catalog(struct log_trimmer *t)
 {
     return t->joining || log_inbox_is_behind(t->inbox);
 }
@@ -23,7 +23,7 @@ int log_trimmer_review(struct log_trimmer *t, struct why *why)
 {
     const struct log_inbox *in = t->inbox;
 
-    if (log_trimmer_is_unsure(t)) {
+    if (log_trimmer_lacks_catalog(t)) {
         return log_scrubber_review(t->scrubber, 1, 1, 1, why);
     }
     return log_scrubber_review(
@@ -42,7 +42,7 @@ static int count_trimmed(struct log_trimmer *t, int count)
 
 static uint64_t older_than_ms(struct log_trimmer *t, uint64_t wall_ms)
 {
-    if (log_trimmer_is_unsure(t)) {
+    if (log_trimmer_lacks_catalog(t)) {
         return 0;
     }
     return t->age_max_ms == 0 || t->age_max_ms > wall_ms
