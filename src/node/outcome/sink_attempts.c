@@ -93,6 +93,7 @@ void sink_attempts_set_event(struct sink_attempt *a,
                              size_t index,
                              const struct event *event)
 {
+    a->has_null |= bytes_equal_text(event->content, "null");
     a->events[index] = (struct vector_entry){event->origin, event->sequence};
     buffer_blob(&a->keys, event->channel);
     buffer_u64(&a->keys, event->key_digest);

@@ -37,6 +37,7 @@ struct sink_attempt {
     struct buffer body; /* of the response: its start */
     bool has_body;
     bool erased;        /* one of its events is, which the response may quote */
+    bool has_null;      /* which may have replaced an erased value */
     struct buffer keys; /* of each event: blob channel, u64 key digest */
     size_t count;
     struct vector_entry events[];

@@ -67,6 +67,19 @@ struct event *sink_event_parse(struct bytes text)
     return event;
 }
 
+struct event *sink_event_null(const struct event *erased)
+{
+    struct event *event = event_new(erased->channel, bytes_text("null"));
+
+    event->origin = erased->origin;
+    event->sequence = erased->sequence;
+    event->time_ms = erased->time_ms;
+    event->key_digest = erased->key_digest;
+    event->end = erased->end;
+    event->blank = EVENT_BLANK_ERASED;
+    return event;
+}
+
 struct event *sink_event_of_gap(const struct answer_gap *gap, uint64_t now_ms)
 {
     CLEANUP(buffer_done) struct buffer text;

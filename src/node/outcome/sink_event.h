@@ -21,6 +21,10 @@ void sink_event_print_keyed(struct buffer *out,
                             const struct answer_event *event);
 struct event *sink_event_parse(struct bytes text);
 
+/* A new, blank event that a sink of values sends in place of an erased one, so
+ * that the endpoint does not keep an earlier value. Its content is `null`. */
+struct event *sink_event_null(const struct event *erased);
+
 /* Its name follows from what it says, and has the time of its end. An
  * engine's sequence has no time, so such a gap has `now_ms`. */
 struct event *sink_event_of_gap(const struct answer_gap *gap, uint64_t now_ms);

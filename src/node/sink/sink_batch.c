@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/larger.h"
 #include "base/moment.h"
+#include "src/node/outcome/sink_event.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -247,7 +248,8 @@ struct sink_batch *sink_batch_retry(struct sink_batches *all,
 static bool is_erased(const struct sink_item *item,
                       const struct erasure_table *erasures)
 {
-    return erasure_table_covers_event(erasures, item->event);
+    return item->event->blank == EVENT_NOT_BLANK &&
+           erasure_table_covers_event(erasures, item->event);
 }
 
 bool sink_batch_has_erased(const struct sink_batch *b,
@@ -261,22 +263,32 @@ bool sink_batch_has_erased(const struct sink_batch *b,
     return false;
 }
 
-static void finish_erased(struct sink_queue *q,
+static void handle_erased(struct sink_queue *q,
                           struct list *items,
-                          const struct erasure_table *erasures)
+                          const struct erasure_table *erasures,
+                          bool nullify)
 {
     list_each_safe(node, items)
     {
         struct sink_item *item = list_entry(node, struct sink_item, in_order);
 
-        if (!item->taken && is_erased(item, erasures)) {
+        if (item->taken || !is_erased(item, erasures)) {
+            continue;
+        }
+        if (nullify) {
+            struct event *erased = item->event;
+
+            item->event = sink_event_null(erased);
+            event_unref(erased);
+        } else {
             sink_queue_finish(q, item);
         }
     }
 }
 
 bool sink_batch_erase(struct sink_batches *all,
-                      const struct erasure_table *erasures)
+                      const struct erasure_table *erasures,
+                      bool latest)
 {
     bool dissolved = false;
 
@@ -290,8 +302,8 @@ bool sink_batch_erase(struct sink_batches *all,
             dissolved = true;
         }
     }
-    finish_erased(all->queue, &all->queue->open, erasures);
-    finish_erased(all->queue, &all->queue->again, erasures);
+    handle_erased(all->queue, &all->queue->open, erasures, latest);
+    handle_erased(all->queue, &all->queue->again, erasures, false);
     return dissolved;
 }
 

@@ -103,15 +103,17 @@ struct sink_batch *sink_batch_retry(struct sink_batches *all,
                                     size_t count_max,
                                     bool probe);
 
-/* Whether the batch has an erased event. */
+/* Whether the batch has an erased event that is not blank. */
 bool sink_batch_has_erased(const struct sink_batch *b,
                            const struct erasure_table *erasures);
 
 /* Finish every erased event that is not in flight. The other events of a failed
  * batch with one wait in the queue again, as its failures may not be theirs.
- * Returns whether there was such a batch. */
+ * Returns whether there was such a batch. Where channels keep the `latest`
+ * value, an erased event that was not parked becomes `null` instead. */
 bool sink_batch_erase(struct sink_batches *all,
-                      const struct erasure_table *erasures);
+                      const struct erasure_table *erasures,
+                      bool latest);
 
 /* Make all retries due. */
 void sink_batch_wake(struct sink_batches *all);

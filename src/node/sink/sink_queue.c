@@ -41,7 +41,7 @@ static struct sink_lane *lane_at(struct list *in_turn)
 static size_t size_of(const struct sink_item *item)
 {
     return WEBHOOK_EVENT_EXTRA_BYTES + item->event->channel.len +
-           item->event->content.len;
+           item->content_bytes;
 }
 
 static bool is_gap(const struct sink_item *item)
@@ -128,6 +128,7 @@ static struct sink_item *enter(struct sink_queue *q,
     struct sink_item *item = alloc_zero(sizeof(*item));
 
     item->event = event;
+    item->content_bytes = event->content.len;
     item->lane = lane;
     q->bytes += size_of(item);
     if (list_empty(&lane->items)) {

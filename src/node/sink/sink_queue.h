@@ -41,6 +41,7 @@ struct sink_item {
     struct list in_lane;
     struct sink_lane *lane;
     struct event *event;
+    size_t content_bytes;  /* on entry, as an erasure may replace the event */
     struct vector *before; /* of a gap: the cursor while it is unfinished */
     uint64_t number;       /* from 1; 0: a parked event, which has no turn */
     uint64_t read_ms;

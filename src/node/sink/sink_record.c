@@ -353,19 +353,24 @@ void sink_record_id(const struct event *event, char ret[TEXT_UUID_LEN + 1])
 }
 
 static struct event *unless_erased(const struct sink_record *r,
-                                   struct event *event)
+                                   struct event *event,
+                                   bool latest)
 {
     if (event != NULL &&
         erasure_table_covers_event(sink_record_erasures(r), event)) {
+        struct event *instead = latest ? sink_event_null(event) : NULL;
+
         event_unref(event);
-        return NULL;
+        return instead;
     }
     return event;
 }
 
-struct event *sink_record_read(const struct sink_record *r, struct bytes text)
+struct event *sink_record_read(const struct sink_record *r,
+                               struct bytes text,
+                               bool latest)
 {
-    return unless_erased(r, sink_event_parse(text));
+    return unless_erased(r, sink_event_parse(text), latest);
 }
 
 struct event *sink_record_parked(const struct sink_record *r,
@@ -375,7 +380,7 @@ struct event *sink_record_parked(const struct sink_record *r,
     CLEANUP(buffer_done) struct buffer value = new_value();
 
     (void)sink_record_get(r, SINK_RECORD_PARKED, id, &value);
-    return unless_erased(r, sink_parked_parse(buffer_view(&value), ret));
+    return unless_erased(r, sink_parked_parse(buffer_view(&value), ret), false);
 }
 
 void sink_record_put_parked(const struct sink_record *r,

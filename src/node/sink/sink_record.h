@@ -187,8 +187,11 @@ void sink_record_put_lease(const struct sink_record *r,
 /* The id under which an event is parked: its identifier, with a NUL. */
 void sink_record_id(const struct event *event, char ret[TEXT_UUID_LEN + 1]);
 
-/* sink_event_parse(); NULL: the event was erased after its page was read. */
-struct event *sink_record_read(const struct sink_record *r, struct bytes text);
+/* sink_event_parse(). An erased event gives NULL, or sink_event_null() if its
+ * channel keeps the `latest` value. */
+struct event *sink_record_read(const struct sink_record *r,
+                               struct bytes text,
+                               bool latest);
 
 /* The event is the caller's; NULL: none is parked with that id, or it is
  * erased. */

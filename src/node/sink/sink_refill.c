@@ -39,7 +39,8 @@ static void add(struct client *client, struct bytes text)
 {
     const struct sink_refill *r = client->socket;
 
-    enqueue(client, sink_record_read(r->sender->record, text));
+    enqueue(client,
+            sink_record_read(r->sender->record, text, r->sender->latest));
 }
 
 static bool gap(struct subscription *s,

@@ -134,8 +134,9 @@ static bool park(struct sink_sender *s, struct sink_batch *b)
     bool skipped = b->past.skipped;
     char id[TEXT_UUID_LEN + 1];
 
-    if (sink_batch_has_erased(b, sink_record_erasures(s->record))) {
-        return false;
+    if (sink_batch_has_erased(b, sink_record_erasures(s->record)) ||
+        (item->event->blank != EVENT_NOT_BLANK && !skipped)) {
+        return false; /* the erasure would remove it from the parked events */
     }
     sink_record_id(item->event, id);
     if (item->number == 0) {

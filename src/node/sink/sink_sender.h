@@ -29,6 +29,7 @@ struct sink_sender {
     struct sink_batches batches;
     struct sink_pace pace;
     size_t call_count;
+    bool latest; /* its channels keep values; set by the caller */
     bool paused;
     uint64_t due_ms;       /* for sink_sender_pump() */
     uint64_t requests;     /* sent so far, which numbers them */

@@ -48,7 +48,6 @@ struct sink_work {
     struct client *client;
     struct subscription *subscription; /* NULL: it stops */
     bool halted;                       /* and not gently */
-    bool latest;                       /* its channels keep values */
     uint64_t begin;
     uint64_t resume; /* the version of that record that was seen last */
     uint64_t ledger; /* the version that it wrote last */
@@ -71,7 +70,7 @@ static void discard_erased(struct sink_sender *s)
     }
     s->erased_edition = erasures->added_edition;
     sink_check_erase(&s->check, erasures);
-    if (sink_batch_erase(&s->batches, erasures)) {
+    if (sink_batch_erase(&s->batches, erasures, s->latest)) {
         sink_redact_cut(s->failure);
     }
     if (list_empty(&s->batches.failed)) {
@@ -125,8 +124,9 @@ static void enqueue(struct client *client,
 static void add(struct client *client, struct bytes text)
 {
     const struct sink_work *w = client->socket;
+    const struct sink_sender *s = &w->sender;
 
-    enqueue(client, sink_record_read(w->sender.record, text), NULL);
+    enqueue(client, sink_record_read(s->record, text, s->latest), NULL);
 }
 
 /* A sink that keeps up takes events as a live subscriber does, so it gets those
@@ -288,7 +288,7 @@ struct sink_work *sink_work_new(const struct sink_record *record,
                                    .patterns = patterns,
                                    .pattern_count = options->channels.count,
                                    .after_place = shard->fanout->place});
-    w->latest = w->subscription->latest;
+    w->sender.latest = w->subscription->latest;
     replay_begin(w->subscription, &start);
     if (replay_lacks_forgotten(w->subscription->replay, &start.at)) {
         tell_forgotten(w);
@@ -382,7 +382,7 @@ static void keep_cursor(struct sink_work *w)
     if (kept.begin == w->begin) {
         sink_record_raise_totals(s->record, s->totals);
     }
-    if (kept.begin == w->begin && w->latest && w->halted) {
+    if (kept.begin == w->begin && s->latest && w->halted) {
         /* Its last requests may have overwritten another node's newer ones. */
         if (s->call_count == 0) {
             sink_start_go_back(s->record, s->options, mine, &kept);

@@ -266,7 +266,7 @@ static struct fate judge(struct fate_query *q)
         event_unref(event);
         return parked(q);
     }
-    if (a != NULL) {
+    if (a != NULL && !(q->erased && a->has_null)) {
         f = fate_of(
             "delivered", RANK_ACCEPTED, "The sink delivered the event.");
         f.time_ms = a->time_ms + a->duration_ms;
@@ -276,7 +276,8 @@ static struct fate judge(struct fate_query *q)
         return fate_of("erased",
                        RANK_ERASED,
                        "The event was erased, so the sink does not send it. "
-                       "It may have delivered it before that.");
+                       "It may have delivered it before that. With keep = "
+                       "latest, it sends null in its place.");
     }
     if (q->config->error != NULL) {
         return fate_of("unknown",
