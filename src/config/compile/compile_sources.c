@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/cleanup.h"
 #include "src/config/settings/settings_source.h"
+#include "src/node/config/apis.h"
 #include "src/node/config/config_sink.h"
 #include "src/node/config/sink_loop.h"
 
@@ -12,9 +13,8 @@
 #include <string.h>
 
 static const struct resource *resource_of(const struct catalog *catalog,
-                                          const struct source_rules *source)
+                                          const char *scoped)
 {
-    const char *scoped = source->name_space;
     const char *dot = strrchr(scoped, '.');
     AUTO_FREE char *api =
         texts_string(dot != NULL ? bytes_of(scoped, (size_t)(dot - scoped))
@@ -76,7 +76,8 @@ void compile_sources_list(struct config_snapshot *s,
                 continue;
             }
             if (settings_source_add(&all, source, &why) != 0) {
-                add_error(s, errors, resource_of(catalog, source), &why);
+                add_error(
+                    s, errors, resource_of(catalog, source->name_space), &why);
                 continue;
             }
             s->sources = alloc_resize(s->sources, all.count * sizeof(void *));
@@ -130,8 +131,58 @@ const struct resource *compile_sources_find_moved(
                               "new source.topic or raise source.generation, in "
                               "every cluster",
                               setting);
-                return resource_of(catalog, now);
+                return resource_of(catalog, now->name_space);
             }
+        }
+    }
+    return NULL;
+}
+
+/* The sink's first namespace whose `keep` changes, and that is not deleted. */
+static const struct resource *find_changed_keep(
+    const struct config_snapshot *next,
+    const struct config_snapshot *before,
+    const struct catalog *catalog,
+    const struct sink_options *o)
+{
+    struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
+    const struct resource *r = NULL;
+
+    sink_options_patterns(o, patterns);
+    for (size_t i = 0; r == NULL && i < o->channels.count; i++) {
+        struct bytes name = channel_name_namespace(&patterns[i]);
+        AUTO_FREE char *scoped = texts_string(name);
+
+        if (apis_keeps_values(next, name) != apis_keeps_values(before, name)) {
+            r = resource_of(catalog, scoped);
+        }
+    }
+    return r;
+}
+
+const struct resource *compile_sources_find_mixed(
+    const struct config_snapshot *next,
+    const struct config_snapshot *before,
+    const struct catalog *catalog,
+    struct why *why)
+{
+    for (size_t i = 0; i < next->sink_count; i++) {
+        const struct config_sink *s = next->sinks[i];
+        const struct resource *r = NULL;
+
+        if (s->added && s->error == NULL &&
+            sink_loop_mixes(next, &s->options) &&
+            !sink_loop_mixes(before, &s->options)) {
+            r = find_changed_keep(next, before, catalog, &s->options);
+        }
+        if (r != NULL) {
+            (void)why_set(why,
+                          RC_MALFORMED,
+                          "keep: sink %s cannot mix namespaces that have keep "
+                          "= latest with others; first replace it with a sink "
+                          "for each kind",
+                          s->options.name);
+            return r;
         }
     }
     return NULL;

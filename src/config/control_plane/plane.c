@@ -120,10 +120,13 @@ static const struct resource *validate(void *context,
     w->validated = config_compile(c, &w->node, before);
     error = config_compile_new_error(w->validated, before, !w->from_file);
     if (error == NULL) {
-        const struct resource *moved =
+        const struct resource *r =
             compile_sources_find_moved(w->validated, before, c, why);
 
-        return moved != NULL ? moved : check_members(w, c, why);
+        if (r == NULL) {
+            r = compile_sources_find_mixed(w->validated, before, c, why);
+        }
+        return r != NULL ? r : check_members(w, c, why);
     }
     *why = error->why;
     return catalog_same(c, error->resource);

@@ -100,6 +100,12 @@ bool sink_loop_keeps_values(const struct config_snapshot *config,
     return count_latest(config, sink) == sink->channels.count;
 }
 
+bool sink_loop_mixes(const struct config_snapshot *config,
+                     const struct sink_options *sink)
+{
+    return count_latest(config, sink) % sink->channels.count != 0;
+}
+
 int sink_loop_check(const struct config_snapshot *config,
                     const struct sink_options *sink,
                     struct why *why)
@@ -108,7 +114,7 @@ int sink_loop_check(const struct config_snapshot *config,
     struct loop_sink first;
     size_t count = 0;
 
-    if (count_latest(config, sink) % sink->channels.count != 0) {
+    if (sink_loop_mixes(config, sink)) {
         return why_set(why,
                        RC_MALFORMED,
                        "channels: a sink cannot mix namespaces that have keep "

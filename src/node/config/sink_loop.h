@@ -11,6 +11,10 @@
 bool sink_loop_keeps_values(const struct config_snapshot *config,
                             const struct sink_options *sink);
 
+/* Whether only some of them are. Such a sink does not run. */
+bool sink_loop_mixes(const struct config_snapshot *config,
+                     const struct sink_options *sink);
+
 /* RC_MALFORMED if the checked sink closes such a loop in `config`, where it
  * replaces the sink of its name, or if only some of its channels keep values.
  * Engines and topics are compared by name. */
