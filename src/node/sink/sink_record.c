@@ -139,7 +139,8 @@ static bool stored_cursor(const struct sink_record *r, struct sink_cursor *ret)
     struct bytes rest;
     struct bytes at;
 
-    ret->delivered = ret->gaps = ret->success_ms = ret->ledger = 0;
+    ret->delivered = ret->gaps = ret->success_ms = ret->ledger = ret->values =
+        0;
     (void)sink_record_get(r, SINK_RECORD_CURSOR, "", &value);
     rest = buffer_view(&value);
     if (!bytes_take_u64(&rest, &ret->begin) ||
@@ -148,7 +149,8 @@ static bool stored_cursor(const struct sink_record *r, struct sink_cursor *ret)
         return false;
     }
     (void)(bytes_take_u64(&rest, &ret->success_ms) &&
-           bytes_take_u64(&rest, &ret->ledger));
+           bytes_take_u64(&rest, &ret->ledger) &&
+           bytes_take_u64(&rest, &ret->values));
     return cursor_parse(at, &ret->at) == 0;
 }
 
@@ -177,6 +179,7 @@ void sink_record_put_cursor(const struct sink_record *r,
     buffer_blob(&value, buffer_view(&at));
     buffer_u64(&value, cursor->success_ms);
     buffer_u64(&value, cursor->ledger);
+    buffer_u64(&value, cursor->values);
     sink_record_put(r, SINK_RECORD_CURSOR, "", buffer_view(&value));
 }
 
@@ -188,7 +191,7 @@ void sink_record_put_begin(const struct sink_record *r, const struct vector *at)
     sink_record_put(r, SINK_RECORD_BEGIN, "", buffer_view(&value));
 }
 
-static uint64_t hash_channels(const struct sink_options *o)
+uint64_t sink_record_channels(const struct sink_options *o)
 {
     struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
     uint64_t hash = 0;
@@ -207,7 +210,7 @@ void sink_record_ledger(const struct sink_record *r,
 {
     CLEANUP(buffer_done) struct buffer value = new_value();
     uint64_t version = sink_record_get(r, SINK_RECORD_LEDGER, "", &value);
-    uint64_t channels = hash_channels(options);
+    uint64_t channels = sink_record_channels(options);
     struct sink_cursor stored;
     bool worked = stored_cursor(r, &stored);
 

@@ -27,7 +27,8 @@
  *     sink     JSON
  *     cursor   the version of `begin` that it continues, the numbers of
  *              delivered events and of gaps, a cursor, [the time of the last
- *              success, the version of the ledger that is true for it]
+ *              success, the version of the ledger that is true for it], and
+ *              sink_record_channels() if they keep values, else 0 or nothing
  *     parked   status (2 bytes), origin, sequence, the blobs channel and
  *              content, an engine's time, [the time of parking, whether it was
  *              skipped (1 byte), a blob with the reason, the hash of its
@@ -122,7 +123,13 @@ struct sink_cursor {
     /* Older nodes leave these zero, which voids the ledger. */
     uint64_t success_ms; /* Unix time of the last delivery */
     uint64_t ledger;     /* the version of the ledger that is true for it */
+
+    /* sink_record_channels() if `at` has passed their values; else 0. */
+    uint64_t values;
 };
+
+/* A hash of the sink's channels. */
+uint64_t sink_record_channels(const struct sink_options *o);
 
 /* Whether it has a begin/ or cursor/ key. Only a removal deletes those. */
 bool sink_record_placed(const struct sink_record *r);

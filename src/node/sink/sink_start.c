@@ -11,6 +11,8 @@
 #include "src/node/fanout/replay_find.h"
 #include "src/node/sink/sink_call.h"
 
+static const struct vector none;
+
 void sink_start_go_back(const struct sink_record *record,
                         const struct sink_options *options,
                         const struct vector *at,
@@ -49,8 +51,6 @@ static void forget_lacking(const struct sink_record *record,
 
 static bool has_sent_nothing(const struct sink_cursor *cursor)
 {
-    static const struct vector none;
-
     return cursor->delivered == 0 && vector_covers(&none, &cursor->at);
 }
 
@@ -64,9 +64,16 @@ int sink_start_find(const struct sink_record *record,
     bool latest = sink_loop_keeps_values(shard->options.config, options);
     struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
     struct replay_request request = {.kind = REPLAY_ALL};
+    bool placed = sink_record_cursor(record, ret_cursor);
+    uint64_t values = latest ? sink_record_channels(options) : 0;
 
-    if (sink_record_cursor(record, ret_cursor) &&
-        !(latest && has_sent_nothing(ret_cursor))) {
+    /* Such a cursor may have passed values that the sink has never sent. */
+    if (placed && latest && ret_cursor->values != values &&
+        !vector_covers(&none, &ret_cursor->at)) {
+        sink_start_go_back(record, options, &none, ret_cursor);
+    }
+    ret_cursor->values = values;
+    if (placed && !(latest && has_sent_nothing(ret_cursor))) {
         if (latest) {
             forget_lacking(record, options, ret_cursor);
         }

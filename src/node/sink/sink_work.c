@@ -49,6 +49,7 @@ struct sink_work {
     struct subscription *subscription; /* NULL: it stops */
     bool halted;                       /* and not gently */
     uint64_t begin;
+    uint64_t values; /* see struct sink_cursor */
     uint64_t resume; /* the version of that record that was seen last */
     uint64_t ledger; /* the version that it wrote last */
     uint64_t quiet_ms;
@@ -245,6 +246,7 @@ static struct sink_work *allocate(const struct sink_record *record,
 
     w->config = config_sink_ref(config);
     w->begin = cursor->begin;
+    w->values = cursor->values;
     sink_sender_init(&w->sender, record, &config->options, cursor);
     w->sender.answered = on_answered;
     w->resume = sink_record_get(record, SINK_RECORD_RESUME, "", NULL);
@@ -406,6 +408,7 @@ static void keep_cursor(struct sink_work *w)
     kept.success_ms = larger(kept.success_ms, s->success_ms);
     w->ledger = sink_record_put_ledger(s->record, &s->ledger, w->ledger);
     kept.ledger = w->ledger;
+    kept.values = w->values;
     sink_record_put_cursor(s->record, &kept);
     w->quiet_ms = now_ms + QUIET_MS;
 }
