@@ -152,9 +152,13 @@ struct batch *holdback_take_skip(struct holdback *h)
     return NULL;
 }
 
+/* A stand-in cannot be split, so it is exempt if its first event is. */
 static bool is_exempt(const struct batch *b)
 {
-    return b->events[0]->sequence <= b->exempt_to;
+    const struct event *first = b->events[0];
+
+    return first->sequence <= b->exempt_to ||
+           (first->gone && first->predecessor < b->exempt_to);
 }
 
 /* The first origin of which the log lacks something that `b` follows; 0. */
@@ -314,7 +318,8 @@ struct batch *holdback_take(struct holdback *h,
     batch = batch_of(oldest->batches.next);
     /* Within one millisecond, sequences of two nodes say nothing about time. */
     second |= UINT16_MAX;
-    second = is_exempt(batch) ? smaller(second, batch->exempt_to) : second;
+    second = is_exempt(batch) ? smaller(second, larger(first, batch->exempt_to))
+                              : second;
     if (batch->events[batch->event_count - 1]->sequence > second) {
         free_empty_queues(h);
         return batch_split(batch, second);
