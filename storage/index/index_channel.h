@@ -88,7 +88,7 @@ struct index_latest {
     uint64_t base_end;
     uint64_t base_outdated;
 
-    /* index_latest_total(), which every publish of a value reads. */
+    /* Of all namespaces, for the quota; read without the lock. */
     _Atomic uint64_t count;
     _Atomic uint64_t bytes;
     _Atomic uint64_t memory;

@@ -73,7 +73,8 @@ static bool fetch(struct endpoint_list *servers,
     if (status == 401 || status == 403) {
         (void)endpoint_ask_explain(server, RIGHT_HISTORY, query->channel);
     } else if (status == 400 &&
-               bytes_contain_text(buffer_view(response), "BadRequest")) {
+               bytes_contain_text(buffer_view(response), "BadRequest") &&
+               !bytes_contain_text(buffer_view(response), "keep = latest")) {
         say_line("weir", "reading backwards needs weir 0.14 or later");
     }
     return status == 200;
