@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Which places of the log belong to which channel: in memory, oldest first,
  * rebuilt by one scan when the log opens. About 5 to 6 bytes an event, twice
- * that where a window is limited in bytes, and 170 to 200 a channel
+ * that where a window is limited in bytes, and 180 to 210 a channel
  * (index_memory()). index_prefix.h says what wildcards add.
  *
  *     on disk   ... 3  8  9 | 14 15 21

@@ -362,7 +362,7 @@ static void add_channels(struct story *s, unsigned from, unsigned count)
 
 TAP_CASE(who_has_too_many_channels_does_not_make_room_on_disk_for_others)
 {
-    enum { CHANNELS = 1850, BUDGET = 256 * 1024 };
+    enum { CHANNELS = 1720, BUDGET = 256 * 1024 };
     struct story s = story_new(fixture_dir(), BUDGET);
     struct log_stat stat;
 

@@ -91,14 +91,18 @@ void cluster_members_look(struct cluster_members *m,
         }
     }
     pthread_mutex_unlock(&m->lock);
-    note_releases(hub, registry);
+    if (registry != NULL) {
+        note_releases(hub, registry);
+    }
     tell_settled(m, hub);
     if (now_ms >= m->prune_due_ms) {
         m->prune_due_ms = now_ms + PRUNE_INTERVAL_MS;
         if (!keeps_values(m) || hub_values_complete(hub)) {
             prune(m, members);
         }
-        cluster_table_prune_latest(registry, members);
+        if (registry != NULL) {
+            cluster_table_prune_latest(registry, members);
+        }
         tell_origins(m);
     }
 }
