@@ -169,10 +169,11 @@ TAP_CASE(no_fragment_of_an_erased_event_stays_in_the_files_of_a_busy_log)
 
 static void set_window(struct log *log, uint64_t events_max)
 {
-    const struct log_window window = {
-        .name_space = bytes_text("other"),
-        .channel = {events_max, INDEX_UNLIMITED, 1},
-        .age_max_ms = INDEX_UNLIMITED};
+    const struct log_window window = {.name_space = bytes_text("other"),
+                                      .channel = {.events_max = events_max,
+                                                  .bytes_max = INDEX_UNLIMITED,
+                                                  .share = 1},
+                                      .age_max_ms = INDEX_UNLIMITED};
 
     tap_equal(log_window_change(log, &window, 1, 0, NULL), 0);
 }

@@ -21,7 +21,8 @@ struct log_window scrub_window(struct registry *r)
     const struct world_namespace *space = &world_namespaces[SCRUB_NAMESPACE];
     CLEANUP(buffer_done) struct buffer value = {.cap = sizeof(uint64_t)};
     struct log_window w = {.name_space = bytes_text(space->name),
-                           .channel = {space->window_max, INDEX_UNLIMITED, 0},
+                           .channel = {.events_max = space->window_max,
+                                       .bytes_max = INDEX_UNLIMITED},
                            .age_max_ms = INDEX_UNLIMITED};
 
     if (registry_get(r, SCRUB_WINDOW_KEY, &value) != 0) {

@@ -57,10 +57,10 @@ TAP_CASE(the_last_event_of_a_partition_keeps_its_time_across_a_restart)
 
 TAP_CASE(an_age_limit_ignores_the_producers_clock)
 {
-    const struct log_window window = {
-        .name_space = bytes_text("orders"),
-        .channel = {INDEX_UNLIMITED, INDEX_UNLIMITED, 0},
-        .age_max_ms = HOUR_MS};
+    const struct log_window window = {.name_space = bytes_text("orders"),
+                                      .channel = {.events_max = INDEX_UNLIMITED,
+                                                  .bytes_max = INDEX_UNLIMITED},
+                                      .age_max_ms = HOUR_MS};
     struct log_options options = fixture_options(fixture_dir());
     struct log *log;
     struct event *event;

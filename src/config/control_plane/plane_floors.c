@@ -55,8 +55,9 @@ void plane_floors_put(struct registry *registry,
         const struct resource *r = draft->former.items[i];
         bool scoped = strcmp(r->api, API_ID_DEFAULT) != 0;
         char name[2 * CHANNEL_NAME_NAMESPACE_BYTES_MAX];
-        struct log_window unbounded = {.channel = {UINT64_MAX, UINT64_MAX, 0},
-                                       .age_max_ms = UINT64_MAX};
+        struct log_window unbounded = {
+            .channel = {.events_max = UINT64_MAX, .bytes_max = UINT64_MAX},
+            .age_max_ms = UINT64_MAX};
         const struct log_window *old;
         const struct log_window *next;
         struct log_window ended;
