@@ -40,7 +40,7 @@ static void rebuild(struct span_list *l, uint64_t added)
     struct span_list old = *l;
     size_t count = old.count - old.removed;
     size_t size = whole_groups(count + count / 2 + 1);
-    size_t offsets[SPAN_LEVELS_MAX];
+    size_t offsets[SPAN_LEVELS_MAX] = {0};
     size_t total = size;
 
     *l = (struct span_list){.capacity = size};
