@@ -7,6 +7,7 @@ libstorage_a_SOURCES = \
 	%D%/index/index_channel.h \
 	%D%/index/index_latest.c \
 	%D%/index/index_latest.h \
+	%D%/index/index_latest_find.c \
 	%D%/index/index_prefix.c \
 	%D%/index/index_prefix.h \
 	%D%/index/index_share.c \

@@ -133,7 +133,12 @@ size_t index_latest_find(struct index *i,
                          size_t count,
                          size_t max);
 
-/* Raise `marks` to those of the pattern's namespace. */
+/* Whether `pattern` is one channel with a winner that is not forgotten. Its
+ * reader then needs no earlier removal: the winner replaces what it holds. */
+bool index_latest_has_winner(struct index *i, struct bytes pattern);
+
+/* Raise `marks` to those of the pattern's namespace. `forgotten` stays as it is
+ * if index_latest_has_winner(). */
 void index_latest_marks(struct index *i,
                         struct bytes pattern,
                         struct latest_marks *marks);

@@ -295,6 +295,15 @@ uint64_t index_winner_end(const struct index_values *v, uint64_t place)
 
 /* A floor's limits of count and bytes go by the order of places, which differs
  * from node to node. So only its age applies, or that it kept nothing. */
+struct index_values *index_winner_values(const struct index *i,
+                                         struct bytes channel)
+{
+    const struct index_space *s =
+        (void *)map_find(&i->spaces, event_namespace(channel));
+
+    return s != NULL ? s->values : NULL;
+}
+
 uint64_t index_winner_expired_before(const struct index_space *s)
 {
     uint64_t place = s->expired_before;

@@ -22,6 +22,7 @@ struct index_winner {
     bool removal : 1;         /* it is in the lists of removals */
     bool engine : 1;
     bool retired : 1;
+    bool forgotten : 1; /* its record may have left the disk already */
 };
 
 /* With what malloc() adds. */
@@ -55,6 +56,10 @@ struct index_values {
 /* The namespace's window is about to be `window`. */
 void index_winner_configure(struct index_space *s,
                             const struct index_window *window);
+
+/* Of the namespace of `channel`. NULL: it keeps no values. */
+struct index_values *index_winner_values(const struct index *i,
+                                         struct bytes channel);
 
 /* Free all that a namespace has for its values, and its channels'. */
 void index_winner_clear(struct index_space *s);

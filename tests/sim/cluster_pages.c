@@ -3,6 +3,7 @@
 #include "tests/sim/cluster_pages.h"
 
 #include "src/io/log/log_view.h"
+#include "storage/index/index_latest.h"
 #include "tests/sim/cluster_base.h"
 
 static uint64_t vector(void *context, struct vector *ret)
@@ -115,14 +116,14 @@ static int passed(void *context, uint64_t place, struct vector *ret)
     return 0;
 }
 
-/* As log_latest_forgot(), but for all namespaces together. */
+/* As log_view_latest_forgot(), but for all namespaces together. */
 static bool forgot(void *disk, struct bytes channel, const struct vector *after)
 {
     const struct disk *d = disk;
 
-    (void)channel;
-    return !vector_covers(after, &d->nameless) ||
-           !vector_covers(after, &d->base.forgotten);
+    return !index_latest_has_winner(d->index, channel) &&
+           (!vector_covers(after, &d->nameless) ||
+            !vector_covers(after, &d->base.forgotten));
 }
 
 static uint64_t retained_from(void *context,

@@ -478,6 +478,35 @@ TAP_CASE(an_event_that_has_lost_does_not_reopen_a_stream)
     free(m);
 }
 
+/* The index lists a removal until the commit that deletes it has ended. */
+TAP_CASE(a_reader_of_one_channel_lacks_a_removal_only_if_that_has_no_winner)
+{
+    struct model *m = new_model(8);
+    struct index *index = log_index(m->log);
+    struct event *events[] = {event_new(bytes_text("/v/b"), bytes_text("null")),
+                              value_of(ORIGIN(0), 5)};
+    const char *const patterns[] = {"/v/a", "/v/b", "/v/c", "/v/*"};
+    struct why why;
+
+    events[0]->origin = ORIGIN(1);
+    events[0]->sequence = 9;
+    tap_equal(log_append(m->log, events, 2, &why), 0);
+    tap_check(index_latest_has_winner(index, events[0]->channel));
+    index_latest_forget(index, events[0]->channel, 1);
+    for (size_t n = 0; n < 4; n++) {
+        struct latest_marks marks = {0};
+
+        index_latest_marks(index, bytes_text(patterns[n]), &marks);
+        tap_equal(marks.forgotten, n > 0);
+        tap_equal(index_latest_has_winner(index, bytes_text(patterns[n])),
+                  n == 0);
+    }
+    event_unref(events[0]);
+    event_unref(events[1]);
+    fixture_close(m->log);
+    free(m);
+}
+
 TAP_CASE(a_list_of_spans_finds_what_a_plain_search_finds)
 {
     enum { COUNT = 6000 };

@@ -45,5 +45,6 @@ bool log_view_latest_forgot(void *log,
                             struct bytes channel,
                             const struct vector *after)
 {
-    return log_latest_forgot(log, channel, after);
+    return !index_latest_has_winner(log_index(log), channel) &&
+           log_latest_forgot(log, channel, after);
 }

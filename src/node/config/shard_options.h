@@ -75,7 +75,7 @@ struct shard_lookup {
     int (*vector_at)(void *context, uint64_t place, struct vector *ret);
 
     /* For namespaces that keep values: log_seek_passed(), with errors as above,
-     * and log_latest_forgot(). */
+     * and log_view_latest_forgot(). */
     int (*passed)(void *context, uint64_t place, struct vector *ret);
     bool (*forgot)(void *context,
                    struct bytes channel,
