@@ -7,6 +7,8 @@
 #include "base/hash.h"
 #include "proto/json/json.h"
 
+#include <stdio.h>
+
 static struct bytes with_nul(const char *text)
 {
     return text != NULL ? bytes_of(text, strlen(text) + 1) : bytes_of("", 1);
@@ -124,6 +126,20 @@ void resource_arn(const struct resource *r, struct buffer *out)
                   collections[r->kind] != NULL ? collections[r->kind]
                                                : resource_types[r->kind].word,
                   r->name);
+}
+
+struct bytes resource_scoped_name(const struct resource *r,
+                                  char room[RESOURCE_SCOPED_NAME_BYTES_MAX])
+{
+    bool scoped = strcmp(r->api, API_ID_DEFAULT) != 0;
+
+    (void)snprintf(room,
+                   RESOURCE_SCOPED_NAME_BYTES_MAX,
+                   "%s%s%s",
+                   scoped ? r->api : "",
+                   scoped ? "." : "",
+                   r->name);
+    return bytes_text(room);
 }
 
 bool resource_parse_arn(char *path, struct resource *ret)

@@ -6,6 +6,7 @@
 #define CONFIG_CATALOG_RESOURCE_H
 
 #include "base/buffer.h"
+#include "proto/appsync/channel_name.h"
 #include "src/config/catalog/shape.h"
 
 /* In the order in which they rest on each other. */
@@ -79,6 +80,13 @@ bool resource_take_text(struct bytes *rest, const char **ret);
 /* Append "channel namespace chat of API default", or its ARN. */
 void resource_describe(const struct resource *r, struct buffer *out);
 void resource_arn(const struct resource *r, struct buffer *out);
+
+#define RESOURCE_SCOPED_NAME_BYTES_MAX (2 * CHANNEL_NAME_NAMESPACE_BYTES_MAX)
+
+/* A channel namespace's name within a node, which includes its API's scope.
+ * Returns a view of `room`. */
+struct bytes resource_scoped_name(const struct resource *r,
+                                  char room[RESOURCE_SCOPED_NAME_BYTES_MAX]);
 
 /* The API or channel namespace that an ARN names. `path` is the part behind the
  * ARN's last colon; it is modified, and `ret` points into it. */

@@ -6,7 +6,6 @@
 #include "proto/json/json_value.h"
 #include "src/node/config/apis.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 
 /* A tag overrides the settings of a file. */
@@ -21,25 +20,18 @@ static struct bytes setting(struct bytes spec, const char *tag)
 
 static void add(struct config_snapshot *s, const struct resource *r)
 {
-    bool scoped = strcmp(r->api, API_ID_DEFAULT) != 0;
     struct bytes topic = setting(r->spec, "weir:source.topic");
-    char name[2 * CHANNEL_NAME_NAMESPACE_BYTES_MAX];
-    const struct namespace_rules *served;
+    char room[RESOURCE_SCOPED_NAME_BYTES_MAX];
+    struct bytes name = resource_scoped_name(r, room);
+    const struct namespace_rules *served = apis_namespace(s, name);
 
-    (void)snprintf(name,
-                   sizeof(name),
-                   "%s%s%s",
-                   scoped ? r->api : "",
-                   scoped ? "." : "",
-                   r->name);
-    served = apis_namespace(s, bytes_text(name));
-    if (served != NULL && bytes_equal_text(served->window.name_space, name)) {
+    if (served != NULL && bytes_equal(served->window.name_space, name)) {
         return;
     }
     s->unserved = alloc_resize(s->unserved,
                                (s->unserved_count + 1) * sizeof(*s->unserved));
     s->unserved[s->unserved_count++] =
-        (struct log_window){.name_space = bytes_text(alloc_text(name)),
+        (struct log_window){.name_space = bytes_text(alloc_text(room)),
                             .channel = {.events_max = 1,
                                         .bytes_max = INDEX_UNLIMITED,
                                         .latest = true,

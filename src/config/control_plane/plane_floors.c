@@ -53,8 +53,8 @@ void plane_floors_put(struct registry *registry,
 
     for (size_t i = 0; i < draft->former.count; i++) {
         const struct resource *r = draft->former.items[i];
-        bool scoped = strcmp(r->api, API_ID_DEFAULT) != 0;
-        char name[2 * CHANNEL_NAME_NAMESPACE_BYTES_MAX];
+        char room[RESOURCE_SCOPED_NAME_BYTES_MAX];
+        struct bytes name = resource_scoped_name(r, room);
         struct log_window unbounded = {
             .channel = {.events_max = UINT64_MAX, .bytes_max = UINT64_MAX},
             .age_max_ms = UINT64_MAX};
@@ -62,23 +62,14 @@ void plane_floors_put(struct registry *registry,
         const struct log_window *next;
         struct log_window ended;
 
-        (void)snprintf(name,
-                       sizeof(name),
-                       "%s%s%s",
-                       scoped ? r->api : "",
-                       scoped ? "." : "",
-                       r->name);
-        old = r->kind == RESOURCE_NAMESPACE
-                  ? window_of(before, bytes_text(name))
-                  : NULL;
+        old = r->kind == RESOURCE_NAMESPACE ? window_of(before, name) : NULL;
         if (old == NULL) {
             continue;
         }
-        next = window_of(after, bytes_text(name));
+        next = window_of(after, name);
         if (next == NULL &&
             (catalog_same(draft, r) != NULL ||
-             (after != NULL &&
-              apis_namespace(after, bytes_text(name)) != NULL))) {
+             (after != NULL && apis_namespace(after, name) != NULL))) {
             next = &unbounded;
         }
         ended = *old;
