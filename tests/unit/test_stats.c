@@ -145,6 +145,9 @@ TAP_CASE(what_needs_attention_is_a_warning)
     expect(TWO(",'version':'1'", ",'version':'2'"), "degraded versions_differ");
     expect(SINK("running", 1000, 0), "healthy");
     expect(SINK("running", 1001, 0), "degraded sink_behind");
+    expect(SINK("waiting", 0, 0), "healthy");
+    expect("'sinks':[{'name':'s','state':'waiting','has_reason':true}]",
+           "degraded sink_failing");
     expect(SINK("paused", 1001, 0), "degraded sink_paused");
     expect(SINK("failing", 1001, 2), "degraded sink_failing sink_parked");
 }

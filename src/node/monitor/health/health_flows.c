@@ -126,6 +126,14 @@ static void check_sink(struct health_list *list,
                         about,
                         "Sink %.*s is failing. Its latest attempts show why.",
                         HEALTH_NAME(about.sink));
+    } else if (json_value_is(state, "waiting") &&
+               json_value_true(json_value_find(json, "has_reason"))) {
+        health_list_add(list,
+                        HEALTH_WARNING,
+                        "sink_failing",
+                        about,
+                        "Sink %.*s cannot run. Its status shows why.",
+                        HEALTH_NAME(about.sink));
     } else if (json_value_is(state, "paused")) {
         health_list_add(list,
                         HEALTH_WARNING,

@@ -368,7 +368,13 @@ static void write_sinks(struct bytes sinks, struct buffer *out)
     json_edit_open(out, "sinks", '[');
     for (json_value_items(&j, json_value_find(sinks, "sinks"));
          json_value_item(&j, &sink);) {
-        copy_item(sink, names, out);
+        json_edit_next(out);
+        buffer_u8(out, '{');
+        copy_members(sink, names, out);
+        json_edit_flag(out,
+                       "has_reason",
+                       json_value_find(sink, "reason").len > strlen("\"\""));
+        buffer_u8(out, '}');
     }
     buffer_u8(out, ']');
 }
