@@ -371,6 +371,15 @@ static void send_request(struct sim_map *r)
     sim_client_write(&r->client);
 }
 
+/* After a restart, the last node may have another node's record, which knows
+ * nothing of the reader's last connection. */
+static void note_record(struct sim_map *r)
+{
+    if (world_of(r)->nodes[r->client.node].run == r->run) {
+        r->version = find_record(r, r->client.node);
+    }
+}
+
 static void resume(struct sim_map *r, size_t node)
 {
     uint64_t version = find_record(r, node);
@@ -378,7 +387,9 @@ static void resume(struct sim_map *r, size_t node)
     if (version == 0) {
         choose(r);
     }
-    latest_resumes(&r->map, version == find_record(r, r->client.node));
+    latest_resumes(&r->map, version == r->version);
+    r->version = version;
+    r->run = world_of(r)->nodes[node].run;
     r->losses = world_of(r)->nodes[node].shards[r->shard].metrics.resumes_lost;
 }
 
@@ -472,6 +483,7 @@ static void step(struct sim_map *r)
 
     if (r->kind == MAP_PLAIN) {
         note_losses(r);
+        note_record(r);
     }
     if (client->state == SIM_CLIENT_AWAY) {
         if (now_ms >= client->next_ms && r->kind != MAP_AUDITOR) {

@@ -40,6 +40,8 @@ struct sim_map {
     /* Of a plain one. */
     char id[TEXT_UUID_LEN + 1];
     size_t shard;
+    uint64_t run;      /* of its last node, when it connected */
+    uint64_t version;  /* of its resume record there, in that run */
     uint64_t losses;   /* that its shard had counted at the last look */
     uint64_t event_ms; /* when it last subscribed or got an event */
     enum sim_resume_phase phase;
