@@ -16,11 +16,13 @@ const [url, apiKey] = process.argv.slice(2);
 const state = {maps: [], errors: [], serial: 0};
 
 // aws-amplify does not pass on an event's channel. Under a wildcard, the value
-// must name it, and so must a removal.
+// must name it, and so must a removal. A node that catches up may send null for
+// a removed value. The removal follows, so the map is right without a new
+// snapshot, which could hide a lost update.
 async function follow(channel, map) {
     await (await events.connect(channel)).subscribe({
         next({event}) {
-            const key = channel.endsWith('*') ? event.channel : channel;
+            const key = channel.endsWith('*') ? event?.channel : channel;
 
             state.serial = Math.max(state.serial, event?.serial ?? 0);
             if (event === null || event.removed) {
