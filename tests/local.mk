@@ -287,6 +287,7 @@ UNIT_NODE = \
 	%D%/unit/test_repeats \
 	%D%/unit/test_replay \
 	%D%/unit/test_replay_gap \
+	%D%/unit/test_replay_latest \
 	%D%/unit/test_replay_trace \
 	%D%/unit/test_handler_outcome \
 	%D%/unit/test_explain_report \

@@ -409,6 +409,9 @@ bool replay_find_resumed(struct shard *shard,
     *ret = (struct replay_start){
         .resumed = true, .first = true, .from_cursor = true};
     ret->stored_place = lookup->vector(lookup->context, &have);
+    if (apis_count_latest(options->config, pattern, 1) > 0) {
+        ret->since_place = ret->stored_place;
+    }
     for (size_t i = 0; i < after->count; i++) {
         const struct vector_entry *e = &after->entries[i];
         uint64_t had = vector_get(&have, e->origin);
