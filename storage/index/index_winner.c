@@ -293,8 +293,6 @@ uint64_t index_winner_end(const struct index_values *v, uint64_t place)
     return end != 0 ? end : span_list_end(&v->spans.lists[true], place);
 }
 
-/* A floor's limits of count and bytes go by the order of places, which differs
- * from node to node. So only its age applies, or that it kept nothing. */
 struct index_values *index_winner_values(const struct index *i,
                                          struct bytes channel)
 {
@@ -304,6 +302,8 @@ struct index_values *index_winner_values(const struct index *i,
     return s != NULL ? s->values : NULL;
 }
 
+/* A floor's limits of count and bytes go by the order of places, which differs
+ * from node to node. So only its age applies, or that it kept nothing. */
 uint64_t index_winner_expired_before(const struct index_space *s)
 {
     uint64_t place = s->expired_before;
