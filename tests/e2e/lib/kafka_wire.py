@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """The few requests of Kafka's protocol that tests need, independent of
 librdkafka. A test decides what each batch holds, including markers."""
+import collections
+import functools
 import gzip
 import io
 import socket
@@ -13,10 +15,14 @@ from lib.timeouts import SETTLE_S
 PRODUCE, FETCH, LIST_OFFSETS, METADATA = range(4)
 CREATE_TOPICS, DELETE_TOPICS, DELETE_RECORDS, INIT_PRODUCER = range(19, 23)
 ADD_PARTITIONS, END_TRANSACTION, FIND_COORDINATOR = 24, 26, 10
+CREATE_ACLS, DELETE_ACLS, DESCRIBE_CONFIGS = 30, 31, 32
+ELECT_LEADERS, ALTER_CONFIGS, ALTER_SCRAM = 43, 44, 51
 GZIP, TRANSACTIONAL, CONTROL = 1, 16, 32
 BATCH_HEAD = struct.Struct(">hiqqqhii")
 PREFIX_BYTES = 21  # of a batch, before its attributes
 NO_PRODUCER = (-1, -1, -1)  # ID, epoch and sequence
+
+Partition = collections.namedtuple("Partition", "leader replicas in_sync")
 
 
 class Refused(Exception):
@@ -37,6 +43,7 @@ def _crc_entry(value):
 CRC_TABLE = [_crc_entry(n) for n in range(256)]
 
 
+@functools.lru_cache(1)
 def crc32c(data):
     value = 0xffffffff
     for byte in data:
@@ -51,6 +58,14 @@ def pack(form, *values):
 def text(value):
     return pack("h", -1) if value is None else (
         pack("h", len(value)) + value.encode())
+
+
+def compact(data):
+    return pack("b", len(data) + 1) + data
+
+
+def array(items):
+    return pack("i", len(items)) + b"".join(items)
 
 
 def one_partition(topic, partition):
@@ -154,21 +169,22 @@ class Broker:
             return Input(stream.read(struct.unpack(">i", size)[0])[4:])
 
     def metadata(self, topic):
-        """{broker: address}, the controller, and {partition: leader}."""
+        """{broker: address} and {number: Partition}."""
         rest = self.call(METADATA, 4, pack("i", 1) + text(topic) + b"\0")
-        brokers, leaders = {}, {}
+        brokers, partitions = {}, {}
         for _ in range(rest.take("ii")[1]):
             broker = rest.take("i")
             brokers[broker] = rest.text(), rest.take("i")
             rest.text()
         rest.text()
-        controller = rest.take("iih")[0]
+        rest.take("iih")
         rest.text()
         for _ in range(rest.take("?i")[1]):
-            _, partition, leaders[partition] = rest.take("hii")
-            for _ in "replicas", "in sync":
-                rest.read(4 * rest.take("i"))
-        return brokers, controller, leaders
+            _, number, leader = rest.take("hii")
+            partitions[number] = Partition(leader, *(
+                [rest.take("i") for _ in range(rest.take("i"))]
+                for _ in ("replicas", "in sync")))
+        return brokers, partitions
 
     def produce(self, topic, partition, data, crc=0, transaction=None):
         data = pack("qiibI", 0, len(data) + 9, -1, 2, crc) + data
