@@ -135,6 +135,9 @@ libnode_a_SOURCES = \
 	%D%/config/apis.h \
 	%D%/config/auth_rules.c \
 	%D%/config/auth_rules.h \
+	%D%/config/cell_list.c \
+	%D%/config/cell_list.h \
+	%D%/config/cell_options.h \
 	%D%/config/config_sink.c \
 	%D%/config/config_sink.h \
 	%D%/config/config_snapshot.c \

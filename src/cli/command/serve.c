@@ -162,6 +162,7 @@ static int make_server(const char *config,
     *ret = (struct serve_server){.options = s->server};
     rc = settings_load(s, &ret->declared, why);
     ret->files = serve_options_files(config, s);
+    options->cell = s->server.cell; /* with the secret of its file */
     options->engines = s->engines;
     options->engine_count = s->engine_count;
     options->tls = s->tls.listen.host[0] != '\0' ? &s->tls : NULL;

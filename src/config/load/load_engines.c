@@ -3,12 +3,16 @@
 #include "src/config/load/load_engines.h"
 
 #include "base/alloc.h"
+#include "proto/appsync/url.h"
 #include "src/config/settings/settings_engine.h"
 #include "src/config/settings/settings_source.h"
 #include "src/io/program/program.h"
 
 #include <stdlib.h>
 #include <string.h>
+
+#define CELL_NAME_CHARACTERS \
+    "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_"
 
 struct load_engines_line {
     const struct settings_table *table;
@@ -30,10 +34,12 @@ void load_engines_note(struct load_engines_lines *lines,
                        const char *name,
                        unsigned line)
 {
+    bool of_cell = table == &settings_table_node &&
+                   bytes_starts_with(bytes_text(name), bytes_text("cell"));
     size_t sections = table == &settings_titled_engine      ? s->engine_count
                       : table == &settings_titled_namespace ? s->namespace_count
                       : table == &settings_titled_sink      ? s->sink_count
-                                                            : 0;
+                                                            : of_cell;
     size_t at = lines->count;
 
     if (sections == 0) {
@@ -78,6 +84,7 @@ static unsigned line_of_error(const struct load_engines_section *at,
     unsigned line = line_of(at, bytes_of(why->text, strcspn(why->text, ": ")));
 
     line = line != 0 ? line : line_of(at, bytes_text("source"));
+    line = line != 0 ? line : line_of(at, bytes_text("cell"));
     return line != 0 ? line : line_of(at, bytes_text(""));
 }
 
@@ -181,6 +188,60 @@ static int check_sinks(const struct settings *s,
     return 0;
 }
 
+static int check_cell_options(const struct settings *s, struct why *why)
+{
+    const struct cell_options *o = &s->server.cell;
+    struct url url;
+
+    if (o->name == NULL) {
+        return o->engine == NULL && o->urls.count == 0 && o->secret == NULL &&
+                       o->secret_file == NULL && !o->catalog
+                   ? 0
+                   : why_set(why, RC_MALFORMED, "cell.name: required");
+    }
+    if (strlen(o->name) > CELL_OPTIONS_NAME_BYTES_MAX ||
+        o->name[strspn(o->name, CELL_NAME_CHARACTERS)] != '\0') {
+        return why_set(why,
+                       RC_MALFORMED,
+                       "cell.name: must be 1 to %d letters, digits, hyphens "
+                       "or underscores",
+                       CELL_OPTIONS_NAME_BYTES_MAX);
+    }
+    for (size_t i = 0; i < o->urls.count; i++) {
+        if (url_parse(o->urls.items[i], &url, why) != 0) {
+            return why_wrap(why, RC_MALFORMED, "cell.urls");
+        }
+    }
+    if (o->engine == NULL || o->topic == NULL) {
+        return why_set(why,
+                       RC_MALFORMED,
+                       "cell.%s: required",
+                       o->engine == NULL ? "engine" : "topic");
+    }
+    if (o->secret == NULL && o->secret_file == NULL) {
+        return why_set(why,
+                       RC_MALFORMED,
+                       "cell.secret_file: required; create one with 'weir key "
+                       "secret'");
+    }
+    return settings_engine_check_use(
+        s->engines, s->engine_count, "cell.", o->engine, o->topic, why);
+}
+
+static int check_cell(const struct settings *s,
+                      const struct load_engines_lines *lines,
+                      unsigned *ret_line,
+                      struct why *why)
+{
+    const struct load_engines_section at = {lines, &settings_table_node, 0};
+
+    if (s->shared_only || check_cell_options(s, why) == 0) {
+        return 0;
+    }
+    *ret_line = line_of_error(&at, why);
+    return RC_MALFORMED;
+}
+
 int load_engines_check(const struct settings *s,
                        const struct load_engines_lines *lines,
                        unsigned *ret_line,
@@ -197,7 +258,8 @@ int load_engines_check(const struct settings *s,
             return why_wrap(why, rc, "engine \"%s\"", e->name);
         }
     }
-    return check_sources(s, lines, ret_line, why) != 0
+    return check_cell(s, lines, ret_line, why) != 0 ||
+                   check_sources(s, lines, ret_line, why) != 0
                ? RC_MALFORMED
                : check_sinks(s, lines, ret_line, why);
 }

@@ -25,7 +25,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#define ENTRIES_MAX 128
+#define ENTRIES_MAX 192
 #define NAME_BYTES_MAX 128
 #define LINE_OF_SET UINT_MAX /* the command line's */
 

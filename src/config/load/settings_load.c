@@ -3,6 +3,7 @@
  * the node's own settings. The compiler checks the rest. */
 #include "src/config/load/settings_load.h"
 
+#include "base/alloc.h"
 #include "base/cleanup.h"
 #include "base/input/plain_text.h"
 #include "base/larger.h"
@@ -316,6 +317,34 @@ static int load_engine(struct engine_settings *e, struct why *why)
     return rc == 0 ? 0 : why_wrap(why, rc, "engine \"%s\"", e->name);
 }
 
+static int load_cell(struct cell_options *o, struct why *why)
+{
+    uint8_t *secret = alloc_secret(CLUSTER_SECRET_BYTES);
+    int rc = read_credential("cell.secret",
+                             o->secret_file,
+                             SETTINGS_VALUE_TEXT_BYTES_MAX,
+                             &o->secret,
+                             why);
+
+    if (rc == 0 && o->secret != NULL &&
+        cluster_secret_parse(bytes_text(o->secret), secret) != 0) {
+        rc = why_set(why,
+                     RC_MALFORMED,
+                     "cell.secret%s: not a secret from 'weir key secret'",
+                     o->secret_file != NULL ? "_file" : "");
+    }
+    if (rc == 0 && o->secret_file != NULL &&
+        file_permits(o->secret_file, 007)) {
+        rc = why_set(why,
+                     RC_DENIED,
+                     "cell.secret_file: '%s' is readable or writable by all "
+                     "users; run chmod o= on it",
+                     o->secret_file);
+    }
+    alloc_secret_free(secret);
+    return rc;
+}
+
 int settings_load(struct settings *s, struct catalog *ret, struct why *why)
 {
     int rc = settings_load_shared(s, ret, why);
@@ -323,6 +352,7 @@ int settings_load(struct settings *s, struct catalog *ret, struct why *why)
     for (size_t i = 0; rc == 0 && i < s->engine_count; i++) {
         rc = load_engine(&s->engines[i], why);
     }
+    rc = rc != 0 ? rc : load_cell(&s->server.cell, why);
     rc = rc != 0 ? rc : load_aws(&s->aws, why);
     return rc != 0 ? rc : load_auth_node(s, why);
 }
@@ -356,6 +386,9 @@ void settings_load_files(const struct settings *s, struct texts *files)
     }
     if (s->aws.credentials_file != NULL) {
         texts_add(files, bytes_text(s->aws.credentials_file));
+    }
+    if (s->server.cell.secret_file != NULL) {
+        texts_add(files, bytes_text(s->server.cell.secret_file));
     }
     add_files(&s->api.lambda, files);
     if (s->server.backends.http.ca_file != NULL) {

@@ -414,6 +414,25 @@ static const struct settings_entry node_entries[] = {
              "How long a publish waits for its copies before its outcome is "
              "reported as unknown. A configuration change waits as long, up to "
              "8 seconds."),
+    TEXT("cell.name", server.cell.name, "",
+         "Name of this cluster among the cells that share a control topic. "
+         "Without it, the node uses no control topic.", AGAIN),
+    LIST("cell.urls", server.cell.urls, "", CELL_OPTIONS_URLS_MAX,
+         "Client URLs of this cell, which other cells pass on to clients. "
+         "Defaults to the URLs of its nodes.", AGAIN),
+    TEXT("cell.engine", server.cell.engine, "",
+         "Name of the engine that holds the control topic.", AGAIN),
+    TEXT("cell.topic", server.cell.topic, "weir_control",
+         "Name of the control topic, which has two partitions. weir creates "
+         "it if it is missing.", AGAIN),
+    PATH("cell.secret_file", server.cell.secret_file, "",
+         "File with the secret that encrypts the control topic, from 'weir "
+         "key secret'. It must be the same in all cells.", AGAIN),
+    TEXT("cell.secret", server.cell.secret, "",
+         "That secret given directly, preferably as a ${NAME} environment "
+         "variable.", AGAIN),
+    BOOL("cell.catalog", server.cell.catalog, "false",
+         "Share the catalog with the other cells that set this.", AGAIN),
 };
 #undef OWNER
 

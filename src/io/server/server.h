@@ -14,6 +14,7 @@
 #include "src/io/server/shard_loop.h"
 #include "src/io/tls/tls_context.h"
 #include "src/node/common/call.h"
+#include "src/node/config/cell_options.h"
 #include "src/node/shard/shard.h"
 #include "storage/log/log.h"
 
@@ -81,6 +82,7 @@ struct server_options {
     struct server_plane plane;
     const struct engine_settings *engines;
     size_t engine_count;
+    struct cell_options cell;
 
     /* Issuers of API keys that the configuration names: public keys, one behind
      * the other. What comes of it, cluster_issuers.h says. */
