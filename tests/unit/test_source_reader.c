@@ -255,7 +255,7 @@ static struct source_rules *new_source(struct source_options options)
 static void rig_init(struct rig *g, struct source_options options)
 {
     *g = (struct rig){.source = new_source(options),
-                      .rules.window.age_max_ms = HOUR_MS,
+                      .rules.source_age_ms = HOUR_MS,
                       .members = {.self = 8, .joined = true},
                       .registry = registry_new(8, (struct guard){0}),
                       .now = {1000, WALL_MS},

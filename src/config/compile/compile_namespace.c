@@ -160,6 +160,10 @@ static void settle_retention(struct namespace_rules *rules,
     if (w->channel.bytes_max >= node->log_bytes_max) {
         w->channel.bytes_max = INDEX_UNLIMITED;
     }
+    /* Without history, the log still keeps events for sinks. */
+    rules->source_age_ms = w->age_max_ms > 0
+                               ? smaller(w->age_max_ms, node->log_age_max_ms)
+                               : node->log_age_max_ms;
     if (!rules->history || w->age_max_ms >= node->log_age_max_ms) {
         w->age_max_ms = INDEX_UNLIMITED;
     }
@@ -207,6 +211,7 @@ static int settle_latest(struct compile_context *c,
     if (w->age_max_ms == SETTINGS_UNSET) {
         w->age_max_ms = INDEX_UNLIMITED;
     }
+    rules->source_age_ms = w->age_max_ms;
     w->channel.latest = true;
     w->channel.events_max = 1;
     w->channel.bytes_max = INDEX_UNLIMITED;

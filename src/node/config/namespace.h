@@ -62,6 +62,7 @@ struct namespace_rules {
     size_t presence_members_max;
     struct handler *handler;           /* NULL: none */
     const struct source_rules *source; /* see source_rules.h; NULL: none */
+    uint64_t source_age_ms; /* of the oldest records that a new source reads */
     unsigned
         publish_modes; /* AUTH_BIT() of each; 0: the API's, as with the next */
     unsigned subscribe_modes;

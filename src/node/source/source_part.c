@@ -55,8 +55,7 @@ static uint64_t known_begin(const struct source_reader *r,
         return 1;
     }
     if (r->source->options.begin == SOURCE_BEGIN_WINDOW) {
-        return r->options.rules->window.age_max_ms >= r->now.wall_ms ? p->first
-                                                                     : 0;
+        return r->options.rules->source_age_ms >= r->now.wall_ms ? p->first : 0;
     }
     if (r->begun) {
         return 1;
@@ -67,7 +66,7 @@ static uint64_t known_begin(const struct source_reader *r,
 
 static void find_begin(struct source_reader *r, struct source_part *p)
 {
-    uint64_t age_ms = r->options.rules->window.age_max_ms;
+    uint64_t age_ms = r->options.rules->source_age_ms;
 
     if (r->clock_ms < p->retry_ms) {
         return;
