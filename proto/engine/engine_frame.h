@@ -70,7 +70,8 @@ enum engine_frame_kind {
      * a compacted record. It never passes over trimmed records. */
     ENGINE_FRAME_RECORD = 'r',
 
-    /* Up to `number`, nothing remains but the records that were sent. */
+    /* Up to `number`, nothing remains but the records that were sent. `last`
+     * is an engine_frame_passed for the numbers since the previous frame. */
     ENGINE_FRAME_PASSED = 'a',
 
     /* The READ with this `serial` is over, and the body says why. A program
@@ -85,6 +86,14 @@ enum engine_frame_kind {
     /* The body is a sentence for the log, without passwords or payloads.
      * `partition` may be ENGINE_FRAME_NO_PARTITION. */
     ENGINE_FRAME_TROUBLE = 't',
+};
+
+enum engine_frame_passed {
+    ENGINE_FRAME_HOLES,
+    ENGINE_FRAME_DELETED, /* records that the engine no longer has */
+
+    /* The same, in a topic where a newer record can delete older ones. */
+    ENGINE_FRAME_SUPERSEDED,
 };
 
 /* Fields that a kind does not use are zero. */

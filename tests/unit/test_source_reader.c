@@ -388,6 +388,44 @@ TAP_CASE(trimmed_records_are_a_skip_but_trimmed_holes_are_not)
     tap_equal(stat_of(&g).skipped, 5);
 }
 
+static void passed(struct rig *g, uint64_t number, enum engine_frame_passed how)
+{
+    give(g,
+         (struct engine_frame){.kind = ENGINE_FRAME_PASSED,
+                               .serial = g->parts[0].serial,
+                               .number = number,
+                               .last = how});
+}
+
+TAP_CASE(deleted_records_are_a_skip_unless_they_were_read)
+{
+    RIG(g, 0);
+
+    read_two(&g);
+    record(&g, 3, "{");
+    end_read(&g);
+    pass(&g, 600);
+    passed(&g, 3, ENGINE_FRAME_DELETED);
+    passed(&g, 4, ENGINE_FRAME_HOLES);
+    tap_equal_text(said(&g), "bad 3;read 0@2;");
+    passed(&g, 6, ENGINE_FRAME_DELETED);
+    record(&g, 7, "7");
+    passed(&g, 8, ENGINE_FRAME_SUPERSEDED);
+    tap_equal_text(said(&g), "gap 5;skip 2-6;7<6;gap 8;skip 7-8;");
+    tap_equal(stat_of(&g).skipped, 3);
+}
+
+TAP_CASE(superseded_records_are_no_skip_among_values)
+{
+    RIG(g, .latest = true);
+
+    read_two(&g);
+    passed(&g, 3, ENGINE_FRAME_SUPERSEDED);
+    record(&g, 4, "4");
+    passed(&g, 5, ENGINE_FRAME_DELETED);
+    tap_equal_text(said(&g), "4<2;gap 5;skip 4-5;");
+}
+
 TAP_CASE(a_reader_gets_ahead_of_an_engine_that_trims_all_the_time)
 {
     RIG(g, 0);

@@ -107,10 +107,10 @@ static uint64_t lead(const struct source_reader *r, const struct source_part *p)
     return ((p->first - p->missed) << smaller(p->failures, 8)) / 32;
 }
 
-static void skip_trimmed(struct source_reader *r, struct source_part *p)
+static void skip_unread(struct source_reader *r,
+                        struct source_part *p,
+                        uint64_t to)
 {
-    uint64_t to =
-        larger(p->first - 1, smaller(p->first - 1 + lead(r, p), p->last));
     uint64_t from = larger(p->passed, p->counted);
 
     if (to > from) {
@@ -122,8 +122,26 @@ static void skip_trimmed(struct source_reader *r, struct source_part *p)
                                                .number = from + 1,
                                                .count = to - from});
     }
-    p->missed = p->first;
+    source_read_flush(r, p);
     skip_to(r, p, to);
+}
+
+static void skip_trimmed(struct source_reader *r, struct source_part *p)
+{
+    uint64_t to =
+        larger(p->first - 1, smaller(p->first - 1 + lead(r, p), p->last));
+
+    p->missed = p->first;
+    skip_unread(r, p, to);
+}
+
+/* A namespace of values has no use for records that newer ones replaced. */
+static bool is_loss(const struct source_reader *r,
+                    const struct engine_frame *frame)
+{
+    return frame->kind == ENGINE_FRAME_PASSED &&
+           frame->last != ENGINE_FRAME_HOLES &&
+           (frame->last == ENGINE_FRAME_DELETED || !r->source->options.latest);
 }
 
 void source_read_start(struct source_reader *r, struct source_part *p)
@@ -248,6 +266,8 @@ void source_read_frame(struct source_reader *r,
     }
     if (is_record && frame->number > p->sent) {
         take_record(r, p, frame);
+    } else if (is_loss(r, frame) && frame->number > p->passed) {
+        skip_unread(r, p, frame->number);
     }
     if (frame->number > p->passed) {
         p->passed = frame->number;
