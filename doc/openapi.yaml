@@ -1385,7 +1385,16 @@ components:
         size: {type: integer, format: int64}
         reachable: {type: integer, format: int64}
         clock_is_wrong: {type: boolean}
-        members: {type: array, items: {type: object}}
+        members:
+          type: array
+          items: {type: object}
+          description: Each has the columns of `weir status`, with `since_ms`
+            for `for`, `lag_ms`, `behind_ms`, `behind_events` for `backlog`,
+            and `clock_ms`, and also `inflight_bytes`. `behind_basis` says what
+            the member is taken to have. That is what it announces (`link`),
+            what it had announced when its link closed (`last_link`), or all
+            from before this node's start, since which they have had no link
+            (`start`). A member that has left is not behind.
         sources: {type: array, items: {type: object}}
         issuers: {type: array, items: {type: string}}
     Stats:

@@ -2,7 +2,13 @@
 /* Counts the nodes that have a registry change on disk. While a change waits,
  * each link sends SYNC behind its registry updates, and the peer responds with
  * SYNCED once its file has them. Editions are local to a process, so all of
- * this state belongs to a link, and a new link confirms everything again. */
+ * this state belongs to a link, and a new link confirms everything again.
+ *
+ * Only confirmations on open links count. After a peer has missed a timeout,
+ * changes wait for it only SHORT_WAIT_MS until it confirms again.
+ *
+ * A starting node also sends SYNC, and is ready only when each linked peer has
+ * responded, or after twice the hub's `join_timeout_ms`. */
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/larger.h"

@@ -1,6 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Records that are damaged here, fetched from who has them whole; and those
- * that are damaged elsewhere, given. */
+ * that are damaged elsewhere, given.
+ *
+ * A node asks one peer after another (FETCH) for each hole that
+ * storage/upkeep/log_hole identifies. For an event that needs three copies or
+ * more, it first waits until enough nodes have that event. Meanwhile, peers
+ * fetch the event elsewhere. A record that was damaged while deferred, and that
+ * older events then moved past, counts as gone. */
 #include "base/event/event.h"
 #include "cluster/replication/replication_state.h"
 

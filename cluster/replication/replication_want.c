@@ -1,6 +1,15 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What we want: whom we ask for which origin, and what we do when it does not
- * come. */
+ * come.
+ *
+ * When the holdback has waited ORDER_PATIENCE_MS for an event, the origins that
+ * wait are all requested from one peer that has that event. This also resolves
+ * two senders whose logs order concurrent events differently.
+ *
+ * A partition is requested from the first peer that announces more of it, and
+ * from another only when that one alone has more. The stream thus follows a new
+ * reader without a timer. A node withdraws a forgotten partition with a HAVE of
+ * 0, and requests none that is neither configured nor in its log. */
 #include "cluster/replication/replication_state.h"
 
 #include "base/event/rank.h"

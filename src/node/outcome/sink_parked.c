@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* doc/log-format.md has the layout of a value. */
+/* src/node/sink/sink_record.h has the layout of a value. */
 #include "src/node/outcome/sink_parked.h"
 
 #include "base/cleanup.h"
