@@ -6,13 +6,14 @@ import json
 import uuid
 
 from lib import tap
-from lib.engine_kafka import Kafka
 from lib.engine_nats import Nats
 from lib.engine_postgres import Postgres
+from lib.kafka_broker import Brokers
 from lib.sse import EventStream
 from lib.timeouts import SETTLE_S
 
-MAKERS = {"nats": lambda: Nats(servers=1), "kafka": Kafka, "postgres": Postgres}
+MAKERS = {"nats": lambda: Nats(servers=1), "kafka": Brokers,
+          "postgres": Postgres}
 _started = {}
 _stack = contextlib.ExitStack()
 
@@ -36,7 +37,7 @@ def case_on(*kinds):
 
 
 def new_topic(engine, partitions=1):
-    """weir creates streams and tables, but Kafka's mock cannot."""
+    """Creates it only in Kafka, whose test client needs it to exist."""
     topic = f"t{uuid.uuid4().hex[:12]}"
     if engine.kind == "kafka":
         engine.create(topic, partitions)

@@ -63,6 +63,8 @@ class Brokers(Client):
                  java_options=QUICK_START):
         if not shutil.which("java") or not any(LIBS.glob("kafka_*.jar")):
             raise tap.Skip("Java or Kafka is missing: contrib/setup --tests")
+        if count > 1 and os.environ.get("WEIR_TEST_ONE_BROKER"):
+            raise tap.Skip("WEIR_TEST_ONE_BROKER is set")
         self.numbers = range(1, count + 1)
         self.users = users or {}
         self.authority = authority

@@ -12,7 +12,7 @@ from lib.timeouts import SETTLE_S
 
 BATCH_BYTES = 200000
 WAIT_MS = 30000  # of a broker for its controller
-TOPIC_RESOURCE, LITERAL, DENY, ALLOW = 2, 3, 2, 3
+TOPIC_RESOURCE, CLUSTER_RESOURCE, LITERAL, DENY, ALLOW = 2, 4, 3, 2, 3
 OPERATIONS = {"All": 2, "Read": 3, "Write": 4, "Create": 5, "Describe": 8,
               "DescribeConfigs": 10}
 
@@ -77,14 +77,14 @@ class Client:
                                   in (config or {}).items()])))])
         retried(lambda: self._administer(
             wire.CREATE_TOPICS, 4, body + pack("i?", WAIT_MS, False)))
-        self._everywhere(topic, bool)
+        self._everywhere(lambda b: len(b.metadata(topic)[1]) == partitions)
         for partition in range(partitions):
             self.bounds(topic, partition)
 
     def delete(self, topic):
         self._administer(wire.DELETE_TOPICS, 1,
                          array([text(topic)]) + pack("i", WAIT_MS))
-        self._everywhere(topic, lambda partitions: not partitions)
+        self._everywhere(lambda broker: not broker.metadata(topic)[1])
 
     def configure(self, topic, config):
         changes = array([text(name) + b"\0" + text(str(value))
@@ -118,17 +118,21 @@ class Client:
         retried(elect)
 
     def deny(self, user, operation, topic):
-        """Forbids one of OPERATIONS. Brokers apply it a moment later."""
-        rest = self._call(wire.CREATE_ACLS, 1, array([
-            rule(topic, "*", "All", ALLOW),
-            rule(topic, user, operation, DENY)]))
-        succeed(rest.take("iih")[2])
+        """Forbids one of OPERATIONS."""
+        rules = [rule(topic, "*", "All", ALLOW),
+                 rule(topic, user, operation, DENY)]
+        if operation == "Create":  # which the cluster's rules can also allow
+            rules += [rule(None, "*", "All", ALLOW),
+                      rule(None, user, operation, DENY)]
+        succeed(self._call(wire.CREATE_ACLS, 1, array(rules)).take("iih")[2])
+        for each in rules:
+            self._await_rule(each, True)
 
     def allow(self, user, operation, topic):
         """Undoes deny()."""
-        rest = self._call(wire.DELETE_ACLS, 1,
-                          array([rule(topic, user, operation, DENY)]))
-        succeed(rest.take("iih")[2])
+        denial = rule(topic, user, operation, DENY)
+        succeed(self._call(wire.DELETE_ACLS, 1, array([denial])).take("iih")[2])
+        self._await_rule(denial, False)
 
     def set_scram_password(self, user, password):
         sha512, rounds, salt = 2, 4096, secrets.token_bytes(16)
@@ -154,9 +158,8 @@ class Client:
                              wire.batch(group, wire.GZIP if compressed else 0))
 
     def write_batch(self, topic, partition, batch, transaction=None):
-        crc = self._checksum(batch)
         self._at_leader(topic, partition, lambda broker: broker.produce(
-            topic, partition, batch, crc, transaction))
+            topic, partition, batch, transaction))
 
     def bounds(self, topic, partition=0):
         return self._at_leader(topic, partition,
@@ -215,9 +218,6 @@ class Client:
     def transact(self, topic, records, commit):
         self.begin(topic, records)(commit)
 
-    def _checksum(self, batch):
-        return wire.crc32c(batch)
-
     def _any(self):
         return connect(self.reachable()[0])
 
@@ -231,12 +231,19 @@ class Client:
         rest.text()
         succeed(rest.take("h"))
 
-    def _everywhere(self, topic, condition):
-        """Waits until each broker's view of the partitions meets it."""
+    def _await_rule(self, wanted, present):
+        def applied(broker):
+            rest = broker.call(wire.DESCRIBE_ACLS, 1, wanted)
+            succeed(rest.take("ih")[1])
+            rest.text()
+            return bool(rest.take("i")) == present
+        self._everywhere(applied)
+
+    def _everywhere(self, condition):
         for server in self.reachable():
             with connect(server) as broker:
-                tap.wait_until(lambda b=broker: condition(b.metadata(topic)[1]),
-                               f"{server} learns about {topic}", SETTLE_S)
+                tap.wait_until(lambda b=broker: condition(b),
+                               f"{server} applies the change", SETTLE_S)
 
     def _at_leader(self, topic, partition, function):
         def attempt():
@@ -248,7 +255,9 @@ class Client:
 
 
 def rule(topic, user, operation, permission):
+    """Without a topic, it is about the cluster."""
     return b"".join((
-        pack("b", TOPIC_RESOURCE), text(topic), pack("b", LITERAL),
+        pack("b", TOPIC_RESOURCE if topic else CLUSTER_RESOURCE),
+        text(topic or "kafka-cluster"), pack("b", LITERAL),
         text(f"User:{user}"), text("*"),
         pack("bb", OPERATIONS[operation], permission)))

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The few requests of Kafka's protocol that tests need, independent of
-librdkafka. A test decides what each batch holds, including markers."""
+librdkafka. A test decides what each batch holds."""
 import collections
 import functools
 import gzip
@@ -15,11 +15,10 @@ from lib.timeouts import SETTLE_S
 PRODUCE, FETCH, LIST_OFFSETS, METADATA = range(4)
 CREATE_TOPICS, DELETE_TOPICS, DELETE_RECORDS, INIT_PRODUCER = range(19, 23)
 ADD_PARTITIONS, END_TRANSACTION, FIND_COORDINATOR = 24, 26, 10
-CREATE_ACLS, DELETE_ACLS, DESCRIBE_CONFIGS = 30, 31, 32
+DESCRIBE_ACLS, CREATE_ACLS, DELETE_ACLS, DESCRIBE_CONFIGS = range(29, 33)
 ELECT_LEADERS, ALTER_CONFIGS, ALTER_SCRAM = 43, 44, 51
 GZIP, TRANSACTIONAL, CONTROL = 1, 16, 32
 BATCH_HEAD = struct.Struct(">hiqqqhii")
-PREFIX_BYTES = 21  # of a batch, before its attributes
 NO_PRODUCER = (-1, -1, -1)  # ID, epoch and sequence
 
 Partition = collections.namedtuple("Partition", "leader replicas in_sync")
@@ -114,16 +113,16 @@ class Input(io.BytesIO):
         return self
 
 
-def batch(records, attributes=0, producer=NO_PRODUCER, span=None):
+def batch(records, attributes=0, producer=NO_PRODUCER):
     """A batch, from its attributes on. A value of None is a tombstone."""
     now_ms = int(time.time() * 1000)
-    times = [r.time_ms or now_ms for r in records] or [now_ms]
+    times = [r.time_ms or now_ms for r in records]
     body = b"".join(field(b"".join((
         b"\0", varint(times[i] - times[0]), varint(i), field(r.key or None),
         field(r.value), varint(len(r.headers)),
         *(field(name) + field(value) for name, value in r.headers))))
         for i, r in enumerate(records))
-    count = span or len(records)
+    count = len(records)
     return BATCH_HEAD.pack(attributes, count - 1, times[0], max(times),
                            *producer, count) + (
         gzip.compress(body, 1) if attributes & GZIP else body)
@@ -149,8 +148,8 @@ def records_of(offset, data):
 class Broker:
     """One connection."""
 
-    def __init__(self, address, source=None):
-        self.socket = socket.create_connection(address, SETTLE_S, source)
+    def __init__(self, address):
+        self.socket = socket.create_connection(address, SETTLE_S)
         self.socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
 
     def __enter__(self):
@@ -186,8 +185,8 @@ class Broker:
                 for _ in ("replicas", "in sync")))
         return brokers, partitions
 
-    def produce(self, topic, partition, data, crc=0, transaction=None):
-        data = pack("qiibI", 0, len(data) + 9, -1, 2, crc) + data
+    def produce(self, topic, partition, data, transaction=None):
+        data = pack("qiibI", 0, len(data) + 9, -1, 2, crc32c(data)) + data
         self.call(PRODUCE, 3, b"".join((
             text(transaction), pack("hi", -1, 30000),
             one_partition(topic, partition), pack("i", len(data)),
