@@ -71,7 +71,9 @@ enum engine_frame_kind {
     ENGINE_FRAME_RECORD = 'r',
 
     /* Up to `number`, nothing remains but the records that were sent. `last`
-     * is an engine_frame_passed for the numbers since the previous frame. */
+     * is an engine_frame_passed for the numbers since the previous frame. A
+     * program repeats `number` while it passes over holes whose numbers it does
+     * not learn, so that the READ does not seem stuck. */
     ENGINE_FRAME_PASSED = 'a',
 
     /* The READ with this `serial` is over, and the body says why. A program
@@ -86,6 +88,11 @@ enum engine_frame_kind {
     /* The body is a sentence for the log, without passwords or payloads.
      * `partition` may be ENGINE_FRAME_NO_PARTITION. */
     ENGINE_FRAME_TROUBLE = 't',
+
+    /* Sentences for the log that are no failures: the program has created a
+     * topic, or has found something that an operator should know. */
+    ENGINE_FRAME_CREATED = 'c',
+    ENGINE_FRAME_WARNING = 'n',
 };
 
 enum engine_frame_passed {

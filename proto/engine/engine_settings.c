@@ -105,6 +105,7 @@ void engine_settings_put_open(struct buffer *out,
     buffer_u32(out, open->partition_count);
     buffer_u8(out, open->create);
     buffer_u64(out, open->retention_ms);
+    buffer_u8(out, open->was_read);
 }
 
 static bool take_text(struct bytes *rest, const char **ret)
@@ -170,7 +171,8 @@ bool engine_settings_parse_open(struct bytes body, struct engine_open *ret)
            take_text(&body, &ret->topic) &&
            bytes_take_u32(&body, &ret->partition_count) &&
            take_flag(&body, &ret->create) &&
-           bytes_take_u64(&body, &ret->retention_ms);
+           bytes_take_u64(&body, &ret->retention_ms) &&
+           (body.len == 0 || take_flag(&body, &ret->was_read));
 }
 
 void engine_settings_open_done(struct engine_open *open)

@@ -40,6 +40,11 @@ struct engine_open {
     uint32_t partition_count;
     bool create;
     uint64_t retention_ms;
+
+    /* The cluster has read the topic. If that is missing now, somebody is
+     * restoring or replacing it, so the reader must not create it. Nor may a
+     * reader once it has found the topic itself. */
+    bool was_read;
 };
 
 /* The program's name, such as "weir-nats". */

@@ -61,6 +61,8 @@ libio_a_SOURCES = \
 	%D%/cluster/registry_file.h \
 	%D%/engine/engine_link.c \
 	%D%/engine/engine_link.h \
+	%D%/engine/engine_topics.c \
+	%D%/engine/engine_topics.h \
 	%D%/engine/engine_writer.c \
 	%D%/engine/engine_writer.h \
 	%D%/engine/source_board.c \

@@ -183,7 +183,7 @@ CELL_CASE(a_publish_goes_only_to_the_engine_and_is_named_by_it)
     tap_equal_text(record.value, "7");
     tap_check(engine_record_header(&record, ENGINE_RECORD_CHANNEL, &channel));
     tap_equal_text(channel, CHANNEL);
-    engine_call_put_write(call, 10, &body);
+    engine_call_put_write(call, 10, true, &body);
     tap_check(engine_write_parse(buffer_view(&body), &write));
     tap_check(write.create);
     tap_equal(write.partition_count, 8);

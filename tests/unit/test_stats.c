@@ -161,6 +161,8 @@ TAP_CASE(a_source_is_an_error_when_its_events_do_not_arrive)
            "unhealthy source_down");
     expect(TWO(SOURCE("up", 0), SOURCE("stopped", 9000)),
            "unhealthy source_stopped");
+    expect(TWO(SOURCE("up", 0), SOURCE("up','publish_failure':'no", 0)),
+           "unhealthy publish_failing");
 }
 
 TAP_CASE(members_of_unexpected_types_are_not_judged)

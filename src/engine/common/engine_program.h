@@ -39,13 +39,17 @@ void engine_program_written(uint32_t serial,
                             const struct engine_write_result *results,
                             size_t count);
 
-/* Sends TROUBLE or ENDED with a sentence, and flushes. The password is masked,
+/* Sends a frame whose body is a sentence, and flushes. The password is masked,
  * in case a library repeats it. */
 void engine_program_report(enum engine_frame_kind kind,
                            uint32_t partition,
                            uint32_t serial,
                            const char *format,
                            ...) __attribute__((format(printf, 4, 5)));
+
+/* The same for CREATED or WARNING, which concern no request. */
+#define engine_program_tell(kind, ...) \
+    engine_program_report(kind, ENGINE_FRAME_NO_PARTITION, 0, __VA_ARGS__)
 
 uint64_t engine_program_now_ms(void); /* monotonic */
 

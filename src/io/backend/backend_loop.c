@@ -275,8 +275,8 @@ struct backend_loop *backend_loop_start(
     list_init(&loop->answered);
     loop->workers =
         worker_pool_new(&loop->uv, &loop->options.workers, options->metrics);
-    loop->engines =
-        engine_writer_open(&loop->uv, options->metrics, &loop->answered);
+    loop->engines = engine_writer_open(
+        &loop->uv, options->metrics, options->topics, &loop->answered);
     machine_start_thread(&loop->thread, "weir backends", run, loop);
     return loop;
 }

@@ -18,6 +18,7 @@ struct backend_loop_options {
     struct backend_http_options http;
     struct worker_options workers;
     struct metrics *metrics;
+    struct engine_topics *topics;
     struct mailbox *const *shards; /* there before the first call */
 };
 

@@ -5,7 +5,9 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/cleanup.h"
+#include "src/io/os/logger.h"
 #include "src/io/program/program.h"
+#include "src/node/common/engine_call.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -15,6 +17,7 @@
 
 struct engine_link {
     struct engine_link_owner owner;
+    char engine[ENGINE_SETTINGS_NAME_BYTES_MAX + 1];
     const char *program;
     pid_t pid;
     uv_pipe_t pipe;
@@ -48,6 +51,25 @@ static void on_room(uv_handle_t *pipe, size_t wanted, uv_buf_t *ret)
                        READ_BYTES);
 }
 
+static void take(struct engine_link *link, const struct engine_frame *frame)
+{
+    char text[CALL_FAILURE_BYTES_MAX];
+
+    if (frame->kind == ENGINE_FRAME_CREATED) {
+        engine_call_clean(frame->body, text);
+        logger_line(
+            LOGGER_ENGINE_CREATED, "engine=%s what=\"%s\"", link->engine, text);
+    } else if (frame->kind == ENGINE_FRAME_WARNING) {
+        engine_call_clean(frame->body, text);
+        logger_line(LOGGER_ENGINE_WARNING,
+                    "engine=%s reason=\"%s\"",
+                    link->engine,
+                    text);
+    } else {
+        link->owner.on_frame(link->owner.context, frame);
+    }
+}
+
 static void on_read(uv_stream_t *pipe, ssize_t len, const uv_buf_t *room)
 {
     struct engine_link *link = pipe->data;
@@ -63,7 +85,7 @@ static void on_read(uv_stream_t *pipe, ssize_t len, const uv_buf_t *room)
     buffer_advance(&link->input, (size_t)len);
     rest = buffer_view(&link->input);
     while (!link->over && (rc = engine_frame_take(&rest, &frame)) > 0) {
-        link->owner.on_frame(link->owner.context, &frame);
+        take(link, &frame);
     }
     buffer_consume(&link->input, link->input.len - rest.len);
     if (!link->over && link->owner.on_pause != NULL) {
@@ -164,6 +186,7 @@ int engine_link_start(uv_loop_t *uv,
     link = alloc_zero(sizeof(*link));
     *link = (struct engine_link){
         .owner = *owner, .program = program, .pid = pid, .held = true};
+    memcpy(link->engine, open->settings.name, sizeof(link->engine));
     buffer_init(&link->input, 2 * ENGINE_FRAME_BODY_BYTES_MAX);
     buffer_init(&link->queued, UINT32_MAX);
     buffer_init(&link->writing, UINT32_MAX);

@@ -16,7 +16,8 @@ struct engine_link;
 struct engine_link_owner {
     void *context;
 
-    /* The frame is borrowed for the call, which may close the link. */
+    /* The frame is borrowed for the call, which may close the link. The
+     * link itself logs CREATED and WARNING. */
     void (*on_frame)(void *context, const struct engine_frame *frame);
 
     /* Follows the frames of one read; may be NULL. */

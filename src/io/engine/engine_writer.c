@@ -5,6 +5,7 @@
 #include "base/alloc.h"
 #include "base/check.h"
 #include "base/cleanup.h"
+#include "base/hash.h"
 #include "base/larger.h"
 #include "base/moment.h"
 #include "src/io/engine/engine_link.h"
@@ -19,6 +20,8 @@
 #define BACKOFF_MS_MAX 3000
 #define LOG_INTERVAL_MS 60000
 #define LOG_AFTER_RECOVERY_MS 5000
+#define LOG_CAUSES_MAX 4 /* in one interval */
+#define CAUSE_LETTERS 80
 
 struct engine_writer_list {
     size_t count;
@@ -28,6 +31,7 @@ struct engine_writer_list {
 struct engine_writers {
     uv_loop_t *uv;
     struct metrics *metrics;
+    struct engine_topics *topics;
     struct list *ended;
     struct list writers;
     struct engine_writer_list *engines;
@@ -48,8 +52,10 @@ struct engine_writer {
     uint64_t backoff_ms;
     uint64_t start_ms; /* no program starts earlier, */
     struct why lost;   /* for this reason */
-    uint64_t log_ms;   /* no failure is logged earlier */
-    bool logged;       /* a failure, and no recovery since */
+    uint64_t log_ms;   /* none of `causes` is logged earlier */
+    uint64_t causes[LOG_CAUSES_MAX];
+    size_t cause_count;
+    bool logged; /* a failure, and no recovery since */
 };
 
 struct engine_writer_list *engine_writer_list_new(
@@ -94,34 +100,80 @@ static struct call *first_of(const struct list *calls)
                              : list_entry(calls->next, struct call, node);
 }
 
-static void log_failure(struct engine_writer *w, const char *reason)
+/* Addresses, durations and the end of a long sentence vary within a cause. */
+static uint64_t cause_of(const char *reason)
+{
+    char letters[CAUSE_LETTERS];
+    size_t len = 0;
+
+    for (; *reason != '\0' && len < sizeof(letters); reason++) {
+        if (*reason >= 'a' && *reason <= 'z') {
+            letters[len++] = *reason;
+        }
+    }
+    return hash_checksum(bytes_of(letters, len));
+}
+
+static bool is_news(struct engine_writer *w, uint64_t cause)
 {
     uint64_t now_ms = uv_now(w->all->uv);
 
     if (now_ms >= w->log_ms) {
         w->log_ms = now_ms + LOG_INTERVAL_MS;
+        w->cause_count = 0;
+    }
+    for (size_t i = 0; i < w->cause_count; i++) {
+        if (w->causes[i] == cause) {
+            return false;
+        }
+    }
+    if (w->cause_count == LOG_CAUSES_MAX) {
+        return false;
+    }
+    w->causes[w->cause_count++] = cause;
+    return true;
+}
+
+/* `topic` may be NULL. */
+static void log_failure(struct engine_writer *w,
+                        const char *topic,
+                        const char *reason)
+{
+    if (is_news(w, cause_of(reason))) {
         w->logged = true;
         logger_line(LOGGER_ENGINE_WRITE_FAILED,
-                    "engine=%s reason=\"%s\"",
+                    "engine=%s reason=\"%s%.249s%s%s\"",
                     w->settings.name,
+                    topic != NULL ? "topic " : "",
+                    topic != NULL ? topic : "",
+                    topic != NULL ? ": " : "",
                     reason);
     }
 }
 
+static struct engine_topics_name topic_of(const struct call *call)
+{
+    return (struct engine_topics_name){call->backend->options.engine,
+                                       call->backend->options.topic};
+}
+
 static void end_call(struct engine_writer *w, struct call *call)
 {
-    char reason[2 * CALL_FAILURE_BYTES_MAX];
+    /* It follows the engine's name. */
+    const char *reason =
+        call->status != 200 ? strchr(call->failure, ':') + 2 : NULL;
 
     list_remove(&call->node);
     list_push_back(w->all->ended, &call->node);
-    if (call->status != 200) {
+
+    /* An event that is too large says nothing about other publishes. */
+    if (call->status != 413) {
+        engine_topics_wrote(
+            w->all->topics, topic_of(call), reason, uv_now(w->all->uv));
+    }
+    if (reason != NULL) {
         metrics_add(w->all->metrics, engine_write_failures, 1);
-        (void)snprintf(reason,
-                       sizeof(reason),
-                       "topic %.249s%s",
-                       call->backend->options.topic,
-                       strchr(call->failure, ':')); /* behind the engine */
-        log_failure(w, reason);
+        log_failure(w, call->backend->options.topic, reason);
     } else if (w->logged) {
         w->logged = false;
         w->log_ms =
@@ -158,7 +210,7 @@ static void on_lost(void *context, const char *reason)
         engine_call_fail(call, ENGINE_WRITE_UNKNOWN, reason);
         end_call(w, call);
     }
-    log_failure(w, reason);
+    log_failure(w, NULL, reason);
 }
 
 static bool take_written(struct engine_writer *w,
@@ -186,7 +238,7 @@ static void on_frame(void *context, const struct engine_frame *frame)
 
     if (frame->kind == ENGINE_FRAME_TROUBLE) {
         engine_call_clean(frame->body, reason);
-        log_failure(w, reason);
+        log_failure(w, NULL, reason);
     } else if (frame->kind == ENGINE_FRAME_WRITTEN && !take_written(w, frame)) {
         on_lost(w, "the engine's program sent an invalid response");
     }
@@ -214,7 +266,11 @@ static void send_call(struct engine_writer *w, struct call *call)
     CLEANUP(buffer_done)
     struct buffer body = {.cap = ENGINE_FRAME_BODY_BYTES_MAX};
 
-    engine_call_put_write(call, call->deadline_ms - uv_now(w->all->uv), &body);
+    engine_call_put_write(
+        call,
+        call->deadline_ms - uv_now(w->all->uv),
+        !engine_topics_is_read(w->all->topics, topic_of(call)),
+        &body);
     check(!body.overflowed);
     call->write_serial = ++w->serial;
     engine_link_send(w->link,
@@ -377,12 +433,14 @@ void engine_writer_configure(struct engine_writers *all,
 
 struct engine_writers *engine_writer_open(uv_loop_t *uv,
                                           struct metrics *metrics,
+                                          struct engine_topics *topics,
                                           struct list *ended)
 {
     struct engine_writers *all = alloc_zero(sizeof(*all));
 
     all->uv = uv;
     all->metrics = metrics;
+    all->topics = topics;
     all->ended = ended;
     all->engines = engine_writer_list_new(NULL, 0);
     list_init(&all->writers);

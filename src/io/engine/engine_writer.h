@@ -10,6 +10,7 @@
 #define IO_ENGINE_ENGINE_WRITER_H
 
 #include "proto/engine/engine_settings.h"
+#include "src/io/engine/engine_topics.h"
 #include "src/node/common/call.h"
 #include "src/node/common/metrics.h"
 
@@ -31,6 +32,7 @@ struct engine_writer_list *engine_writer_list_new(
 /* Calls that have ended are appended to `ended`. There are no engines yet. */
 struct engine_writers *engine_writer_open(uv_loop_t *uv,
                                           struct metrics *metrics,
+                                          struct engine_topics *topics,
                                           struct list *ended);
 
 /* Kills the programs, forgets their calls, and frees. */

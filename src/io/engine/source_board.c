@@ -130,6 +130,10 @@ static void show_text(const struct source_board *b, struct buffer *out)
         if (b->rows[i].reason[0] != '\0') {
             buffer_printf(out, "    reason: %s\n", b->rows[i].reason);
         }
+        if (b->rows[i].publish_failure[0] != '\0') {
+            buffer_printf(
+                out, "    publishes fail: %s\n", b->rows[i].publish_failure);
+        }
     }
 }
 
@@ -166,6 +170,9 @@ static void show_json(const struct source_board *b, struct buffer *out)
         json_edit_number(out, "records", stat->records);
         if (b->rows[i].reason[0] != '\0') {
             json_edit_text(out, "reason", b->rows[i].reason);
+        }
+        if (b->rows[i].publish_failure[0] != '\0') {
+            json_edit_text(out, "publish_failure", b->rows[i].publish_failure);
         }
         buffer_text(out, "}");
     }

@@ -14,6 +14,7 @@ struct source_board_row {
     char name_space[CHANNEL_NAME_NAMESPACE_BYTES_MAX + 1]; /* scoped */
     struct source_stat stat;
     char reason[CALL_FAILURE_BYTES_MAX]; /* why it is not up, in ASCII */
+    char publish_failure[CALL_FAILURE_BYTES_MAX]; /* empty if there is none */
 };
 
 struct source_board {

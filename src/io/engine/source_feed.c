@@ -23,6 +23,7 @@ struct source_feed {
     struct source_lines lines;
     struct engine_settings settings;
     bool has_engine;
+    bool was_read;            /* the topic, by this cluster */
     struct engine_link *link; /* NULL: no program runs */
     uv_timer_t hold;          /* active while the link is held */
     uint64_t start_ms;        /* of the program, or of the next one */
@@ -132,13 +133,45 @@ static void on_lost(void *context, const char *reason)
     end_program(context, reason);
 }
 
+static struct engine_topics_name topic_of(const struct source_feed *f)
+{
+    return (struct engine_topics_name){f->lines.source->options.engine,
+                                       f->lines.source->options.topic};
+}
+
+static bool has_read(const struct source_feed *f)
+{
+    const struct source_rules *source = f->lines.source;
+    struct source_stat stat;
+
+    source_reader_stat(f->reader, &stat);
+    for (size_t i = 0; f->link == NULL && i < source->count; i++) {
+        uint64_t origin = source->partitions[i].origin;
+
+        if (log_seek_last(f->shared->log, origin) > 0 ||
+            vector_get(&f->shared->members.partitions, origin) > 0) {
+            return true;
+        }
+    }
+    return stat.partitions > 0;
+}
+
+static void note_reading(struct source_feed *f)
+{
+    if (!f->was_read && has_read(f)) {
+        f->was_read = true;
+        engine_topics_set_read(&f->shared->topics, topic_of(f));
+    }
+}
+
 static void start_program(struct source_feed *f)
 {
     const struct source_options *o = &f->lines.source->options;
     const struct engine_open open = {.settings = f->settings,
                                      .topic = o->topic,
                                      .partition_count = (uint32_t)o->partitions,
-                                     .create = o->publish,
+                                     .create = o->publish && !f->was_read,
+                                     .was_read = f->was_read,
                                      .retention_ms = o->retention_ms};
     const struct engine_link_owner owner = {.context = f,
                                             .on_frame = on_frame,
@@ -236,7 +269,11 @@ void source_feed_tick(struct source_feed *f, struct moment now)
                             engine_link_unsent(f->link) > UNSENT_BYTES_MAX)) {
         end_program(f, "the engine program does not respond and is restarted");
     }
-    if (f->link == NULL && now.mono_ms >= f->start_ms) {
+    note_reading(f);
+
+    /* A new node learns from its peers whether it may create the topic. */
+    if (f->link == NULL && now.mono_ms >= f->start_ms &&
+        (f->was_read || f->shared->members.joined)) {
         start_program(f);
     }
     if (f->link != NULL) {
@@ -255,6 +292,16 @@ const char *source_feed_reason(const struct source_feed *f,
     }
     return f->lines.failed[0] != '\0' ? f->lines.failed
                                       : "the engine has not responded yet";
+}
+
+void source_feed_publish_failure(const struct source_feed *f,
+                                 char ret[CALL_FAILURE_BYTES_MAX])
+{
+    ret[0] = '\0';
+    if (f->lines.source->options.publish) {
+        engine_topics_failure(
+            &f->shared->topics, topic_of(f), uv_now(&f->shared->uv), ret);
+    }
 }
 
 struct source_reader *source_feed_reader(const struct source_feed *f)

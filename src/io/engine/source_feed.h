@@ -6,6 +6,7 @@
 #define IO_ENGINE_SOURCE_FEED_H
 
 #include "src/io/engine/engine_link.h"
+#include "src/io/engine/engine_topics.h"
 #include "src/io/log/log_inbox.h"
 #include "src/node/source/source_reader.h"
 #include "storage/log/log.h"
@@ -20,6 +21,7 @@ struct source_feed_shared {
     struct intake intake; /* programs are not read while it is full */
     struct source_members members;
     size_t taken;
+    struct engine_topics topics;
 };
 
 struct source_feed;
@@ -43,6 +45,10 @@ void source_feed_tick(struct source_feed *f, struct moment now);
 /* Why the source is stopped or down, as last logged. Empty if it is neither. */
 const char *source_feed_reason(const struct source_feed *f,
                                const struct source_stat *stat);
+
+/* Copies why publishes to the source fail on this node, or an empty text. */
+void source_feed_publish_failure(const struct source_feed *f,
+                                 char ret[CALL_FAILURE_BYTES_MAX]);
 
 struct source_reader *source_feed_reader(const struct source_feed *f);
 const struct source_rules *source_feed_rules(const struct source_feed *f);

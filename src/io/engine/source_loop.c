@@ -130,6 +130,7 @@ static void write_board(struct source_loop *loop)
         engine_call_clean(
             bytes_text(source_feed_reason(loop->feeds[i], &rows[i].stat)),
             rows[i].reason);
+        source_feed_publish_failure(loop->feeds[i], rows[i].publish_failure);
         source_reader_ends(reader, ends + count);
         count += rows[i].stat.partitions;
     }
@@ -217,6 +218,7 @@ struct source_loop *source_loop_new(const struct source_loop_options *options)
     loop->shared.registry = options->registry;
     loop->shared.shard_count = options->shard_count;
     loop->shared.intake.bytes_max = INTAKE_BYTES_MAX;
+    engine_topics_init(&loop->shared.topics);
     source_board_init(&loop->board);
     return loop;
 }
@@ -231,6 +233,7 @@ void source_loop_free(struct source_loop *loop)
     free_plan(loop->plan);
     free(loop->feeds);
     source_board_done(&loop->board);
+    engine_topics_done(&loop->shared.topics);
     free(loop);
 }
 
@@ -267,6 +270,11 @@ void source_loop_stop(struct source_loop *loop)
         check(pthread_join(loop->thread, NULL) == 0);
         loop->running = false;
     }
+}
+
+struct engine_topics *source_loop_topics(struct source_loop *loop)
+{
+    return &loop->shared.topics;
 }
 
 struct source_board *source_loop_board(struct source_loop *loop)

@@ -46,5 +46,6 @@ void source_loop_stop(struct source_loop *loop);
 
 /* For any thread, until source_loop_free(). */
 struct source_board *source_loop_board(struct source_loop *loop);
+struct engine_topics *source_loop_topics(struct source_loop *loop);
 
 #endif

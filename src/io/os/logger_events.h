@@ -240,16 +240,25 @@
       "dev.ca_replaced",                                                       \
       "A development node has replaced DIR/dev/ca.pem. Run weir dev trust "    \
       "DIR, and restart browsers and programs that read the file.")            \
+    X(ENGINE_CREATED,                                                          \
+      INFO,                                                                    \
+      "engine.created",                                                        \
+      "weir has created a missing topic, stream or table in an engine.")       \
     X(ENGINE_NUMBER_REUSED,                                                    \
       ERROR,                                                                   \
       "engine.number_reused",                                                  \
       "An engine has lost or replaced records, so publishes are not "          \
       "acknowledged. Raise source.generation in every cell.")                  \
+    X(ENGINE_WARNING,                                                          \
+      WARN,                                                                    \
+      "engine.warning",                                                        \
+      "An engine works, but a topic has too few replicas, an open "            \
+      "transaction delays its records, or a token cannot be read.")            \
     X(ENGINE_WRITE_FAILED,                                                     \
       WARN,                                                                    \
       "engine.write_failed",                                                   \
       "A publish or a sink cannot write to an engine. Check the engine and "   \
-      "its section of the file. The line repeats once a minute.")              \
+      "its section of the file. Each cause is logged once a minute.")          \
     X(ENGINE_WRITE_RESUMED,                                                    \
       INFO,                                                                    \
       "engine.write_resumed",                                                  \

@@ -361,6 +361,7 @@ static void start(struct server *server)
     struct backend_loop_options backends = server->common.options->backends;
 
     backends.metrics = server->common.backend_metrics;
+    backends.topics = source_loop_topics(threads->sources);
     backends.shards = server->shards.mailboxes;
     options.backends = threads->backends = backend_loop_start(&backends);
     backend_loop_engines(threads->backends,

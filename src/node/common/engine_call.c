@@ -38,6 +38,7 @@ struct engine_write_result *engine_call_results(const struct call *call,
 
 void engine_call_put_write(const struct call *call,
                            uint64_t timeout_ms,
+                           bool create,
                            struct buffer *out)
 {
     const struct backend_options *o = &call->backend->options;
@@ -46,7 +47,7 @@ void engine_call_put_write(const struct call *call,
                      &(struct engine_write){
                          .topic = bytes_text(o->topic),
                          .partition_count = o->partition_count,
-                         .create = true,
+                         .create = create,
                          .retention_ms = o->retention_ms,
                          .timeout_ms = timeout_ms,
                          .count = call->record_count,

@@ -22,6 +22,7 @@ struct engine_write_result *engine_call_results(const struct call *call,
 /* For the world: append the body of the call's WRITE. */
 void engine_call_put_write(const struct call *call,
                            uint64_t timeout_ms,
+                           bool create,
                            struct buffer *out);
 
 /* Ends the call with the body of its WRITTEN. False: the body is invalid. */

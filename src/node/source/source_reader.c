@@ -18,7 +18,7 @@
 #define RESPONSE_MS 5000 /* for an ASK, and for progress towards readiness */
 #define HUNG_MS 15000
 #define CALM_MS 2000        /* without a failure, before a recovery */
-#define TELL_AGAIN_MS 60000 /* before a failure with another reason */
+#define TELL_AGAIN_MS 10000 /* before a failure with another reason */
 #define FAILURES_MAX 3      /* READs that may end before that is a failure */
 
 /* A pause of the process counts against nobody. */

@@ -101,11 +101,12 @@ class Program:
             self.queued = self.sender.submit(self.socket.sendall, data)
 
     def receive(self, kinds=None):
-        """The next frame, or the next of these kinds."""
+        """The next frame, or the next of these kinds. Remarks for the log
+        come only on request."""
         while True:
             kind, *fields, length = HEAD.unpack(self.input.read(HEAD.size))
             frame = Frame(kind.decode(), *fields, self.input.read(length))
-            if kinds is None or frame.kind in kinds:
+            if frame.kind in kinds if kinds else frame.kind not in "cn":
                 return frame
 
     def send_write(self, topic, records, partitions=0, create=False,

@@ -16,6 +16,8 @@ struct health_source {
     struct bytes down;
     size_t down_count;
     uint64_t lag_ms;
+    struct bytes publish_failure;
+    size_t failing_count;
 };
 
 struct health_sources {
@@ -25,9 +27,10 @@ struct health_sources {
 
 static void read_source(struct health_sources *all, struct bytes json)
 {
-    static const char *const names[] = {"namespace", "state", "lag_ms", NULL};
+    static const char *const names[] = {
+        "namespace", "state", "lag_ms", "publish_failure", NULL};
     struct health_source *s = all->list;
-    struct bytes is[3];
+    struct bytes is[4];
 
     (void)json_value_pick(json, names, is);
     while (s < all->list + all->count && !bytes_equal(s->name, is[0])) {
@@ -39,6 +42,10 @@ static void read_source(struct health_sources *all, struct bytes json)
     all->count += s == all->list + all->count;
     s->name = is[0];
     s->lag_ms = larger(s->lag_ms, json_value_number(is[2]));
+    if (json_value_given(is[3])) {
+        s->publish_failure = is[3];
+        s->failing_count++;
+    }
     if (json_value_is(is[1], "stopped")) {
         s->stopped = json;
     } else if (json_value_is(is[1], "down")) {
@@ -90,6 +97,26 @@ static void check_source(struct health_list *list,
     }
 }
 
+/* One node is enough, because the others may have had no publish to fail. */
+static void check_publishes(struct health_list *list,
+                            const struct health_source *s,
+                            size_t node_count)
+{
+    AUTO_FREE char *reason = json_value_string(s->publish_failure);
+
+    if (s->failing_count > 0) {
+        health_list_add(list,
+                        HEALTH_ERROR,
+                        "publish_failing",
+                        (struct health_about){.source = s->name},
+                        "Publishes to %.*s fail on %zu of %zu nodes: %s.",
+                        HEALTH_NAME(s->name),
+                        s->failing_count,
+                        node_count,
+                        reason != NULL ? reason : "unknown reason");
+    }
+}
+
 void health_flows_sources(struct health_list *list,
                           const struct bytes *arrays,
                           size_t node_count,
@@ -107,6 +134,7 @@ void health_flows_sources(struct health_list *list,
     }
     for (size_t i = 0; i < all->count; i++) {
         check_source(list, &all->list[i], node_count, behind_ms_max);
+        check_publishes(list, &all->list[i], node_count);
     }
 }
 
