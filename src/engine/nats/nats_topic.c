@@ -192,6 +192,21 @@ static bool try_fewer(struct creation *c, const struct nats_call_response *r)
     return true;
 }
 
+static void tell_creation(const struct creation *c, const char *name)
+{
+    engine_program_tell(ENGINE_FRAME_CREATED,
+                        "the stream %s, with %" PRIu64 " replica%s",
+                        name,
+                        c->replicas,
+                        c->replicas == 1 ? "" : "s");
+    if (c->topic->replicas == 0 && c->replicas == REPLICAS - 1) {
+        engine_program_tell(ENGINE_FRAME_WARNING,
+                            "the stream %s was created with two replicas, "
+                            "because no third server was available",
+                            name);
+    }
+}
+
 static void on_created(struct nats_call *call,
                        const struct nats_call_response *r)
 {
@@ -218,13 +233,8 @@ static void on_created(struct nats_call *call,
                       name,
                       r->text);
     }
-    if (!r->failed && t->replicas == 0 && c->replicas == REPLICAS - 1) {
-        engine_program_report(ENGINE_FRAME_TROUBLE,
-                              ENGINE_FRAME_NO_PARTITION,
-                              0,
-                              "the stream %s was created with two replicas, "
-                              "because no third server was available",
-                              name);
+    if (!r->failed) {
+        tell_creation(c, name);
     }
     if (--t->creating == 0 && (t->created || t->gave_up)) {
         request_names(t, 0);
@@ -379,6 +389,13 @@ void nats_topic_await(struct nats_topic *topic,
     list_remove(&waiter->link);
     list_push_back(&topic_of(topic)->waiters, &waiter->link);
     start(topic_of(topic));
+}
+
+void nats_topic_keep(struct nats_topic *topic)
+{
+    struct topic_listing *t = topic_of(topic);
+
+    t->create &= topic->count == 0 || t->busy || t->gave_up;
 }
 
 void nats_topic_refresh(struct nats_topic *topic)

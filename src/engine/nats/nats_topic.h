@@ -41,6 +41,9 @@ void nats_topic_await(struct nats_topic *topic,
 /* Does the same without a waiter, if the list is some seconds old. */
 void nats_topic_refresh(struct nats_topic *topic);
 
+/* If the topic is complete, no stream is created for it from now on. */
+void nats_topic_keep(struct nats_topic *topic);
+
 void nats_topic_tick(struct nats_topic *topic);
 
 void nats_topic_stream(const struct nats_topic *topic,
