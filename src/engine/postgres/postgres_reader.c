@@ -289,7 +289,7 @@ static enum postgres_outcome respond_to_finds(struct postgres_reader *r)
 }
 
 /* Tables that have vanished may be in the middle of a restore, which new ones
- * would break. So they are created again only if the node says `create`. */
+ * would break. So they are never created again. */
 static enum postgres_outcome open_topic(struct postgres_reader *r)
 {
     const struct postgres_shape shape = {r->open->partition_count,
@@ -307,9 +307,11 @@ static enum postgres_outcome open_topic(struct postgres_reader *r)
     outcome = postgres_link_connect(&r->link);
     if (outcome == POSTGRES_DONE) {
         outcome = postgres_topic_open(
-            &r->topic, &r->link, r->open->create || !r->seen ? &shape : NULL);
+            &r->topic, &r->link, r->open->was_read || r->seen ? NULL : &shape);
     }
-    r->seen |= outcome == POSTGRES_DONE;
+    r->seen |= outcome == POSTGRES_DONE &&
+               (shape.partition_count == 0 ||
+                shape.partition_count == r->topic.partition_count);
     return outcome;
 }
 

@@ -8,6 +8,7 @@
 #include "base/cleanup.h"
 #include "base/larger.h"
 #include "base/text.h"
+#include "src/engine/common/engine_program.h"
 
 #include <inttypes.h>
 
@@ -190,6 +191,10 @@ static enum postgres_outcome create_tables(const struct postgres_topic *topic,
                        "weir cannot create the missing table %s (weir-postgres "
                        "--sql prints the statements)",
                        topic->names[POSTGRES_OUTBOX]);
+    } else {
+        engine_program_tell(ENGINE_FRAME_CREATED,
+                            "the tables of the topic %s",
+                            topic->names[POSTGRES_OUTBOX]);
     }
     return outcome;
 }
