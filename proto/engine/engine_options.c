@@ -161,12 +161,39 @@ static int check_item(const struct engine_settings *e,
                                   : check_name(e->kind, name, why);
 }
 
+static const char *value_of(const struct engine_settings *e, const char *prefix)
+{
+    for (size_t i = 0; i < e->options.count; i++) {
+        if (strncmp(e->options.items[i], prefix, strlen(prefix)) == 0) {
+            return e->options.items[i] + strlen(prefix);
+        }
+    }
+    return NULL;
+}
+
+const char *engine_options_token_file(const struct engine_settings *e)
+{
+    return e->kind == ENGINE_KAFKA ? value_of(e, "token_file=") : NULL;
+}
+
 int engine_options_check_names(const struct engine_settings *e, struct why *why)
 {
     int rc = 0;
 
     for (size_t i = 0; rc == 0 && i < e->options.count; i++) {
         rc = check_item(e, i, why);
+    }
+    if (rc == 0 && engine_options_token_file(e) != NULL &&
+        (e->user != NULL || e->password != NULL ||
+         value_of(e, "sasl.oauthbearer.method=") != NULL ||
+         (value_of(e, "sasl.mechanism") != NULL &&
+          value_of(e, "sasl.mechanism=OAUTHBEARER") == NULL &&
+          value_of(e, "sasl.mechanisms=OAUTHBEARER") == NULL))) {
+        return why_set(
+            why,
+            RC_MALFORMED,
+            "options: token_file excludes user, password, "
+            "sasl.oauthbearer.method and any sasl.mechanism but OAUTHBEARER");
     }
     return rc;
 }

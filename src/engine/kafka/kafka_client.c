@@ -8,12 +8,14 @@
 #include "proto/engine/engine_options.h"
 #include "src/engine/common/engine_program.h"
 #include "src/engine/kafka/kafka_loop.h"
+#include "src/engine/kafka/kafka_token.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 
 #define SOCKET_TIMEOUT_MS_MIN 2000
 #define MASKED_BYTES_MIN 3
+#define SCRAM_VERSION_MIN 0x02060100 /* of librdkafka, for Kafka 4 */
 
 struct property {
     const char *name;
@@ -109,7 +111,7 @@ static int set_option(rd_kafka_conf_t *conf,
     rd_kafka_conf_res_t result =
         rd_kafka_conf_set(conf, name, equals + 1, ignored, sizeof(ignored));
 
-    if (result == RD_KAFKA_CONF_OK) {
+    if (result == RD_KAFKA_CONF_OK || strcmp(name, "token_file") == 0) {
         return 0;
     }
     return why_set(why,
@@ -136,6 +138,7 @@ bool kafka_client_has_option(const struct engine_settings *settings,
 static bool uses_sasl(const struct engine_settings *settings)
 {
     return settings->user != NULL || settings->password != NULL ||
+           engine_options_token_file(settings) != NULL ||
            kafka_client_has_option(settings, "sasl.mechanism");
 }
 
@@ -161,6 +164,10 @@ static void set_connection(rd_kafka_conf_t *conf,
     set(conf, "ssl.ca.location", settings->ca_file);
     set(conf, "sasl.username", settings->user);
     set(conf, "sasl.password", settings->password);
+    if (engine_options_token_file(settings) != NULL) {
+        set(conf, "sasl.mechanism", "OAUTHBEARER");
+        kafka_token_install(conf);
+    }
 
     /* After this time the library drops the connection to a silent broker. */
     kafka_client_set_number(conf,
@@ -261,12 +268,32 @@ bool kafka_client_start(struct kafka_client *client,
     return true;
 }
 
+/* Older versions repeat their nonce in the last message of SCRAM. Kafka 4
+ * rejects that in the same words as a wrong password. */
+static void explain_login(struct kafka_client *client)
+{
+    if (rd_kafka_version() < SCRAM_VERSION_MIN &&
+        (kafka_client_has_option(client->settings, "sasl.mechanism=SCRAM") ||
+         kafka_client_has_option(client->settings, "sasl.mechanisms=SCRAM"))) {
+        (void)why_wrap(
+            &client->last_error,
+            RC_IO,
+            "SCRAM with Kafka 4 needs librdkafka 2.6.1 or later, but this is "
+            "%s; with an older Kafka, check the password",
+            rd_kafka_version_str());
+    }
+}
+
 static void report(struct kafka_client *client, rd_kafka_event_t *event)
 {
+    rd_kafka_resp_err_t error = rd_kafka_event_error(event);
     const char *advice;
 
-    /* This one only repeats the failures of the single brokers. */
-    if (rd_kafka_event_error(event) == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN) {
+    /* These only repeat the failures of single brokers, writes or the token. */
+    if (rd_kafka_event_error_is_fatal(event) ||
+        error == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN ||
+        strstr(rd_kafka_event_error_string(event), KAFKA_TOKEN_FAILED) !=
+            NULL) {
         return;
     }
     quote(client->settings,
@@ -287,10 +314,15 @@ static void report(struct kafka_client *client, rd_kafka_event_t *event)
                       first.text);
     }
 
-    /* Brokers restart and close connections routinely. If the loss has any
-     * consequence, the report of that includes this error. */
-    if (rd_kafka_event_error(event) == RD_KAFKA_RESP_ERR__TRANSPORT &&
-        strstr(rd_kafka_event_error_string(event), " in state UP") != NULL) {
+    if (error == RD_KAFKA_RESP_ERR__AUTHENTICATION) {
+        explain_login(client);
+    }
+
+    /* A cluster works while some of its brokers are down. If the loss of one
+     * has any consequence, the report of that includes this error. */
+    if (error == RD_KAFKA_RESP_ERR__TRANSPORT ||
+        error == RD_KAFKA_RESP_ERR__RESOLVE ||
+        error == RD_KAFKA_RESP_ERR__TIMED_OUT) {
         return;
     }
     engine_program_report(ENGINE_FRAME_TROUBLE,
@@ -298,6 +330,21 @@ static void report(struct kafka_client *client, rd_kafka_event_t *event)
                           0,
                           "%s",
                           client->last_error.text);
+}
+
+/* The last token may still be valid, so a failure alone is no TROUBLE. */
+static void renew_token(struct kafka_client *client)
+{
+    const char *path = engine_options_token_file(client->settings);
+    bool had_failed = client->token_error.text[0] != '\0';
+
+    if (path == NULL ||
+        kafka_token_renew(client->handle, path, &client->token_error) == 0) {
+        client->token_error.text[0] = '\0';
+    } else if (!had_failed) {
+        engine_program_tell(
+            ENGINE_FRAME_WARNING, "%s", client->token_error.text);
+    }
 }
 
 rd_kafka_event_t *kafka_client_poll(struct kafka_client *client)
@@ -311,6 +358,9 @@ rd_kafka_event_t *kafka_client_poll(struct kafka_client *client)
         }
         if (rd_kafka_event_type(event) == RD_KAFKA_EVENT_ERROR) {
             report(client, event);
+        } else if (rd_kafka_event_type(event) ==
+                   RD_KAFKA_EVENT_OAUTHBEARER_TOKEN_REFRESH) {
+            renew_token(client);
         }
         rd_kafka_event_destroy(event);
     }
@@ -321,7 +371,10 @@ void kafka_client_explain(const struct kafka_client *client, struct why *why)
 {
     struct why first = *why;
 
-    if (client->last_error.text[0] != '\0') {
+    if (client->token_error.text[0] != '\0') {
+        (void)why_set(
+            why, RC_IO, "%s; %s", first.text, client->token_error.text);
+    } else if (client->last_error.text[0] != '\0') {
         (void)why_set(why,
                       RC_IO,
                       "%s; the last error was: %s",

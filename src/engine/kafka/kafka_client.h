@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A librdkafka client from an engine's settings, and its errors as sentences.
- * The library's log is discarded; its error events become TROUBLE. */
+ * The library's log is discarded; its error events become TROUBLE, unless
+ * they only say that a broker is unreachable. */
 #ifndef ENGINE_KAFKA_KAFKA_CLIENT_H
 #define ENGINE_KAFKA_KAFKA_CLIENT_H
 
@@ -14,6 +15,7 @@ struct kafka_client {
     rd_kafka_t *handle;       /* NULL: not started */
     rd_kafka_queue_t *events; /* wakes kafka_loop_wait() */
     struct why last_error;    /* explains why no broker responds */
+    struct why token_error;   /* empty unless token_file is unusable */
 };
 
 /* The defaults, then `options`, then what weir's promises rest on. NULL: an

@@ -18,6 +18,9 @@
 #define METADATA_AGE_MS_MAX 900000
 #define UNKNOWN_BROKER (-1)
 
+#define BLOCKED_MS 10000
+#define WARN_AGAIN_MS 60000
+
 struct read {
     bool active;
     uint32_t serial;
@@ -25,6 +28,9 @@ struct read {
     uint64_t interruptions; /* kafka_gate_interruptions() at the start */
     int32_t broker;         /* of the first message */
     int32_t leader;         /* that broker, or else from the first lookup */
+    uint64_t passed;        /* the last number that the node was given */
+    bool at_end;            /* of what may be read */
+    uint64_t blocked_ms;    /* since when records wait behind that end; or 0 */
 };
 
 static const char *topic_name;
@@ -37,6 +43,7 @@ static uint32_t active_count;
 static uint64_t handled_interruptions;
 static bool topic_vanished;
 static bool reads_followers;
+static uint64_t warn_ms; /* no WARNING is sent earlier */
 static struct buffer headers;
 
 void kafka_fetch_init(const struct engine_open *open)
@@ -141,7 +148,8 @@ void kafka_fetch_read(const struct engine_frame *frame)
                       .started_ms = engine_program_now_ms(),
                       .interruptions = kafka_gate_interruptions(),
                       .broker = UNKNOWN_BROKER,
-                      .leader = KAFKA_TOPIC_NO_LEADER};
+                      .leader = KAFKA_TOPIC_NO_LEADER,
+                      .passed = frame->number - 1};
     active_count++;
     if (rd_kafka_consume_start_queue(
             topic, (int32_t)partition, (int64_t)frame->number - 1, queue) !=
@@ -168,6 +176,35 @@ static void check_leader(uint32_t partition, int32_t leader)
     }
 }
 
+/* Only committed records are read, so the readable end stays before the first
+ * open transaction, while the high watermark moves on. */
+static void check_transaction(uint32_t partition)
+{
+    struct read *read = &reads[partition];
+    uint64_t now_ms = engine_program_now_ms();
+    int64_t low;
+    int64_t high;
+
+    if (!read->active || !read->at_end ||
+        rd_kafka_get_watermark_offsets(
+            client.handle, topic_name, (int32_t)partition, &low, &high) != 0 ||
+        high <= (int64_t)read->passed) {
+        return;
+    }
+    read->blocked_ms = read->blocked_ms > 0 ? read->blocked_ms : now_ms;
+    if (now_ms - read->blocked_ms >= BLOCKED_MS && now_ms >= warn_ms) {
+        warn_ms = now_ms + WARN_AGAIN_MS;
+        engine_program_tell(ENGINE_FRAME_WARNING,
+                            "an open transaction at offset %" PRIu64
+                            " has held back partition %" PRIu32
+                            " of '%s' for %" PRIu64 " s",
+                            read->passed,
+                            partition,
+                            topic_name,
+                            (now_ms - read->blocked_ms) / 1000);
+    }
+}
+
 void kafka_fetch_check(const struct kafka_topic_lookup *lookup,
                        uint64_t started_ms)
 {
@@ -182,6 +219,7 @@ void kafka_fetch_check(const struct kafka_topic_lookup *lookup,
             end(p, "the topic has no such partition");
         } else {
             check_leader(p, lookup->leaders[p]);
+            check_transaction(p);
         }
     }
 }
@@ -271,6 +309,27 @@ static void end_with_error(const rd_kafka_message_t *message)
     end((uint32_t)message->partition, why.text);
 }
 
+static void send_passed(uint32_t partition)
+{
+    engine_program_send(
+        &(struct engine_frame){.kind = ENGINE_FRAME_PASSED,
+                               .partition = partition,
+                               .serial = reads[partition].serial,
+                               .number = reads[partition].passed});
+}
+
+/* The library does not tell how far it has got in an aborted transaction. So
+ * the last number is repeated, and the node sees that the READ is alive. */
+static void report_aborted(void)
+{
+    for (uint32_t p = 0; p < read_count; p++) {
+        if (kafka_gate_aborted(p) && reads[p].active) {
+            reads[p].blocked_ms = 0;
+            send_passed(p);
+        }
+    }
+}
+
 static void take(const rd_kafka_message_t *message)
 {
     uint32_t partition = (uint32_t)message->partition;
@@ -295,15 +354,18 @@ static void take(const rd_kafka_message_t *message)
         end(partition, "the partition's leader changed");
     }
     check_connection(partition);
-    if (read->active && message->err == 0) {
+    if (!read->active) {
+        return;
+    }
+
+    /* The offset of the end is the number of what precedes it. */
+    read->at_end = message->err != 0;
+    read->passed = (uint64_t)message->offset + !read->at_end;
+    read->blocked_ms = 0;
+    if (read->at_end) {
+        send_passed(partition);
+    } else {
         send_record(message, read->serial);
-    } else if (read->active) {
-        /* The offset of the end is the number of what precedes it. */
-        engine_program_send(
-            &(struct engine_frame){.kind = ENGINE_FRAME_PASSED,
-                                   .partition = partition,
-                                   .serial = read->serial,
-                                   .number = (uint64_t)message->offset});
     }
 }
 
@@ -313,6 +375,9 @@ bool kafka_fetch_serve(void)
         return false;
     }
     (void)kafka_client_poll(&client);
+    if (kafka_gate_any_aborted()) {
+        report_aborted();
+    }
     for (size_t bytes = 0; bytes < TURN_BYTES;) {
         rd_kafka_message_t *message = kafka_gate_next(queue);
 

@@ -18,6 +18,9 @@
 /* Brokers that share a slot only cause each other a needless ENDED. */
 #define BROKER_SLOTS 1021
 
+/* As many as a source can have; see SOURCE_RULES_PARTITIONS_MAX. */
+#define PARTITION_SLOTS 4096
+
 /* A waiting thread sees no metadata, so after this long the topic may have been
  * replaced unnoticed. */
 #define UNWATCHED_MS_MAX 10000
@@ -31,6 +34,9 @@ static _Atomic uint64_t interruptions;
 static _Atomic uint64_t last_interruption[BROKER_SLOTS];
 
 static atomic_bool seen_brokers[BROKER_SLOTS];
+
+static atomic_bool aborted[PARTITION_SLOTS];
+static atomic_bool any_aborted;
 
 /* Each broker has its own thread. Set once its connection has fetched. */
 static _Thread_local int32_t fetching_broker = NO_BROKER;
@@ -57,6 +63,31 @@ bool kafka_gate_interrupted(int32_t broker, uint64_t since)
 bool kafka_gate_watches(int32_t broker)
 {
     return seen_brokers[(uint32_t)broker % BROKER_SLOTS];
+}
+
+bool kafka_gate_any_aborted(void)
+{
+    return any_aborted && atomic_exchange(&any_aborted, false);
+}
+
+bool kafka_gate_aborted(uint32_t partition)
+{
+    return atomic_exchange(&aborted[partition % PARTITION_SLOTS], false);
+}
+
+/* The line ends with "TOPIC [PARTITION]: Skipping N message(s) in aborted ...".
+ */
+static void note_aborted(const char *line)
+{
+    const char *bracket = strrchr(line, '[');
+
+    if (bracket != NULL &&
+        strstr(bracket, " in aborted transaction at ") != NULL) {
+        aborted[strtoul(bracket + 1, NULL, 10) % PARTITION_SLOTS] = true;
+        if (!atomic_exchange(&any_aborted, true)) {
+            kafka_loop_wake();
+        }
+    }
 }
 
 static void pass(int32_t broker)
@@ -89,6 +120,8 @@ static void on_log(const rd_kafka_t *handle,
     if (words != NULL && strcmp(facility, "RECV") == 0 &&
         (slash = memrchr(line, '/', (size_t)(words - line))) != NULL) {
         pass((int32_t)strtol(slash + 1, NULL, 10));
+    } else {
+        note_aborted(line);
     }
 }
 
@@ -104,7 +137,7 @@ static int on_close(int socket, void *context)
 
 void kafka_gate_install(rd_kafka_conf_t *conf)
 {
-    check(rd_kafka_conf_set(conf, "debug", "protocol", NULL, 0) == 0);
+    check(rd_kafka_conf_set(conf, "debug", "protocol,msg", NULL, 0) == 0);
     rd_kafka_conf_set_log_cb(conf, on_log);
     rd_kafka_conf_set_closesocket_cb(conf, on_close);
 }

@@ -26,6 +26,11 @@ rd_kafka_message_t *kafka_gate_next(rd_kafka_queue_t *queue);
 /* False after a message from this broker: the library bypasses the gate. */
 bool kafka_gate_watches(int32_t broker);
 
+/* Whether the library has passed over aborted records since the last call, in
+ * any partition or in this one. It yields no message for those. */
+bool kafka_gate_any_aborted(void);
+bool kafka_gate_aborted(uint32_t partition);
+
 /* The number of interruptions so far, and whether this broker had one after
  * that number was `since`. */
 uint64_t kafka_gate_interruptions(void);

@@ -31,6 +31,8 @@ static struct kafka_topic_lookup lookup;
 static bool looking;
 static uint64_t looked_ms; /* when the last lookup began */
 static bool topic_known;
+static bool topic_seen; /* with the configured partitions */
+static bool warned;
 static struct kafka_ask next_ask;
 static struct kafka_ask current_ask;
 static struct buffer early_finds; /* frames that wait for the lookup */
@@ -71,6 +73,9 @@ static void on_lookup(void *context)
     kafka_fetch_check(&lookup, looked_ms);
     if (topic_known) {
         client.last_error.text[0] = '\0';
+        topic_seen |= opened->partition_count == 0 ||
+                      opened->partition_count == lookup.count;
+        warned = warned || kafka_topic_warn(&lookup);
         use_lookup();
     } else {
         if (lookup.silent) {
@@ -116,7 +121,7 @@ static void look_up(void)
                                          .topic = topic,
                                          .until_ms = looked_ms + timeout_ms,
                                          .retention_ms = opened->retention_ms};
-    if (opened->create) {
+    if (opened->create && !topic_seen) {
         lookup.create_count =
             opened->partition_count > 0 ? opened->partition_count : 1;
     }

@@ -15,7 +15,8 @@
 #define FIRST_ATTEMPT_MS 250
 #define RETRY_MS 50
 #define CREATION_MS_MIN 10000
-#define DEFAULT_REPLICATION (-1)
+#define REPLICAS 3
+#define DEFAULT_REPLICAS (-1)
 
 rd_kafka_topic_t *kafka_topic_open(rd_kafka_t *handle,
                                    const char *name,
@@ -62,11 +63,15 @@ static rd_kafka_resp_err_t take_leaders(struct kafka_topic_lookup *lookup,
     for (uint32_t i = 0; i < lookup->count; i++) {
         lookup->leaders[i] = KAFKA_TOPIC_NO_LEADER;
     }
+    lookup->replicas = topic->partitions[0].replica_cnt;
     for (uint32_t i = 0; i < lookup->count; i++) {
         uint32_t id = (uint32_t)topic->partitions[i].id;
 
         if (id < lookup->count) {
             lookup->leaders[id] = topic->partitions[i].leader;
+        }
+        if (topic->partitions[i].replica_cnt < lookup->replicas) {
+            lookup->replicas = topic->partitions[i].replica_cnt;
         }
     }
     return RD_KAFKA_RESP_ERR_NO_ERROR;
@@ -120,6 +125,7 @@ static rd_kafka_resp_err_t describe(struct kafka_topic_lookup *lookup)
 
 static void send_creation(const struct kafka_topic_lookup *lookup,
                           rd_kafka_NewTopic_t *topic,
+                          bool trial,
                           rd_kafka_queue_t *queue)
 {
     rd_kafka_AdminOptions_t *options = rd_kafka_AdminOptions_new(
@@ -135,61 +141,125 @@ static void send_creation(const struct kafka_topic_lookup *lookup,
         options, left_ms, text, sizeof(text));
     (void)rd_kafka_AdminOptions_set_operation_timeout(
         options, left_ms, text, sizeof(text));
+    (void)rd_kafka_AdminOptions_set_validate_only(
+        options, trial, text, sizeof(text));
     rd_kafka_CreateTopics(lookup->handle, &topic, 1, options, queue);
     rd_kafka_AdminOptions_destroy(options);
 }
 
-/* Another node may have been first, which is no failure. */
-static int creation_result(rd_kafka_event_t *event, struct why *why)
+static rd_kafka_resp_err_t creation_result(rd_kafka_event_t *event,
+                                           struct why *why)
 {
     const rd_kafka_topic_result_t **results;
-    rd_kafka_resp_err_t error;
+    rd_kafka_resp_err_t error = rd_kafka_event_error(event);
     const char *text;
     size_t count = 0;
 
-    if (rd_kafka_event_error(event) != 0) {
-        return why_set(why, RC_IO, "%s", rd_kafka_event_error_string(event));
+    if (error != 0) {
+        (void)why_set(why, RC_IO, "%s", rd_kafka_event_error_string(event));
+        return error;
     }
     results = rd_kafka_CreateTopics_result_topics(
         rd_kafka_event_CreateTopics_result(event), &count);
     error = count == 1 ? rd_kafka_topic_result_error(results[0]) : 0;
-    if (error == 0 || error == RD_KAFKA_RESP_ERR_TOPIC_ALREADY_EXISTS) {
-        return 0;
+    if (error != 0) {
+        text = rd_kafka_topic_result_error_string(results[0]);
+        (void)why_set(
+            why, RC_IO, "%s", text != NULL ? text : rd_kafka_err2str(error));
     }
-    text = rd_kafka_topic_result_error_string(results[0]);
-    return why_set(
-        why, RC_IO, "%s", text != NULL ? text : rd_kafka_err2str(error));
+    return error;
 }
 
-static int create(struct kafka_topic_lookup *lookup)
+/* A `trial` creates nothing. */
+static rd_kafka_resp_err_t create_with(struct kafka_topic_lookup *lookup,
+                                       int replicas,
+                                       bool trial)
 {
+    rd_kafka_NewTopic_t *topic =
+        rd_kafka_NewTopic_new(rd_kafka_topic_name(lookup->topic),
+                              (int)lookup->create_count,
+                              replicas,
+                              lookup->why.text,
+                              sizeof(lookup->why.text));
     rd_kafka_event_t *event = NULL;
-    rd_kafka_NewTopic_t *topic;
+    rd_kafka_resp_err_t error;
     rd_kafka_queue_t *queue;
-    int rc;
 
-    /* The library would wait for one until the timeout. */
-    if (!lookup->has_controller) {
-        return why_set(&lookup->why, RC_IO, "the cluster has no controller");
-    }
-    topic = rd_kafka_NewTopic_new(rd_kafka_topic_name(lookup->topic),
-                                  (int)lookup->create_count,
-                                  DEFAULT_REPLICATION,
-                                  lookup->why.text,
-                                  sizeof(lookup->why.text));
     if (topic == NULL) {
-        return RC_MALFORMED;
+        return RD_KAFKA_RESP_ERR__INVALID_ARG;
     }
     queue = rd_kafka_queue_new(lookup->handle);
-    send_creation(lookup, topic, queue);
+    send_creation(lookup, topic, trial, queue);
     while (event == NULL) { /* the request's timeout also gives a result */
         event = rd_kafka_queue_poll(queue, -1);
     }
-    rc = creation_result(event, &lookup->why);
+    error = creation_result(event, &lookup->why);
     rd_kafka_event_destroy(event);
     rd_kafka_queue_destroy(queue);
     rd_kafka_NewTopic_destroy(topic);
-    return rc;
+    return error;
+}
+
+static bool refuses_replicas(rd_kafka_resp_err_t error)
+{
+    return error == RD_KAFKA_RESP_ERR_INVALID_REPLICATION_FACTOR ||
+           error == RD_KAFKA_RESP_ERR_POLICY_VIOLATION;
+}
+
+/* The controller decides, because it also knows the brokers that are down. If
+ * it rejects even its own default, the cluster is still starting, and the topic
+ * must not get fewer replicas for good. */
+static rd_kafka_resp_err_t create(struct kafka_topic_lookup *lookup)
+{
+    rd_kafka_resp_err_t error;
+
+    /* The library would wait for one until the timeout. */
+    if (!lookup->has_controller) {
+        (void)why_set(&lookup->why, RC_IO, "the cluster has no controller");
+        return RD_KAFKA_RESP_ERR_NOT_CONTROLLER;
+    }
+    error = create_with(lookup, REPLICAS, false);
+    if (!refuses_replicas(error)) {
+        return error;
+    }
+    error = create_with(lookup, DEFAULT_REPLICAS, true);
+    if (error != 0) {
+        return error;
+    }
+    error = create_with(lookup, REPLICAS - 1, false);
+    return refuses_replicas(error)
+               ? create_with(lookup, DEFAULT_REPLICAS, false)
+               : error;
+}
+
+static void tell_creation(const struct kafka_topic_lookup *lookup)
+{
+    char replicas[48] = "";
+
+    if (lookup->replicas > 0) {
+        (void)snprintf(replicas,
+                       sizeof(replicas),
+                       " and %d replica%s",
+                       lookup->replicas,
+                       lookup->replicas == 1 ? "" : "s");
+    }
+    engine_program_tell(ENGINE_FRAME_CREATED,
+                        "the topic '%s', with %" PRIu32 " partition%s%s",
+                        rd_kafka_topic_name(lookup->topic),
+                        lookup->create_count,
+                        lookup->create_count == 1 ? "" : "s",
+                        replicas);
+}
+
+bool kafka_topic_warn(const struct kafka_topic_lookup *lookup)
+{
+    if (lookup->replicas == 1) {
+        engine_program_tell(ENGINE_FRAME_WARNING,
+                            "the topic '%s' has a single replica, so the loss "
+                            "of one broker loses its records",
+                            rd_kafka_topic_name(lookup->topic));
+    }
+    return lookup->replicas == 1;
 }
 
 static void explain_creation(struct kafka_topic_lookup *lookup)
@@ -235,12 +305,16 @@ void kafka_topic_look_up(void *argument)
 {
     struct kafka_topic_lookup *lookup = argument;
     rd_kafka_resp_err_t error = describe(lookup);
+    rd_kafka_resp_err_t result;
 
     if (error == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART &&
         lookup->create_count > 0) {
         lookup->until_ms =
             larger(lookup->until_ms, engine_program_now_ms() + CREATION_MS_MIN);
-        if (create(lookup) != 0) {
+        result = create(lookup);
+
+        /* Another node may have been first, which is no failure. */
+        if (result != 0 && result != RD_KAFKA_RESP_ERR_TOPIC_ALREADY_EXISTS) {
             explain_creation(lookup);
             return;
         }
@@ -249,6 +323,9 @@ void kafka_topic_look_up(void *argument)
         while (error != 0 && kafka_loop_left_ms(lookup->until_ms) > RETRY_MS) {
             (void)poll(NULL, 0, RETRY_MS);
             error = describe(lookup);
+        }
+        if (result == 0) {
+            tell_creation(lookup);
         }
     }
     if (error != 0) {

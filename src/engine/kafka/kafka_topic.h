@@ -19,6 +19,7 @@ struct kafka_topic_lookup {
     /* The result. */
     uint32_t count;   /* of partitions; 0: `why` has the failure */
     int32_t *leaders; /* broker IDs by partition, for free() */
+    int replicas;     /* of the partition that has the fewest */
     bool silent;      /* no broker responded */
     bool has_controller;
     struct why why;
@@ -31,5 +32,8 @@ rd_kafka_topic_t *kafka_topic_open(rd_kafka_t *handle,
 
 /* Blocks, as the work of kafka_loop_job(), on a struct kafka_topic_lookup. */
 void kafka_topic_look_up(void *lookup);
+
+/* Sends a WARNING, and returns true, if the lookup found a single replica. */
+bool kafka_topic_warn(const struct kafka_topic_lookup *lookup);
 
 #endif

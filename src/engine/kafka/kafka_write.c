@@ -140,8 +140,16 @@ static bool is_too_large(rd_kafka_resp_err_t error)
            error == RD_KAFKA_RESP_ERR_RECORD_LIST_TOO_LARGE;
 }
 
+/* A user who may write to no topic at all does not even get a producer ID. */
+bool kafka_write_is_forbidden(rd_kafka_resp_err_t error)
+{
+    return error == RD_KAFKA_RESP_ERR_TOPIC_AUTHORIZATION_FAILED ||
+           error == RD_KAFKA_RESP_ERR_CLUSTER_AUTHORIZATION_FAILED;
+}
+
 static void fail_with(struct kafka_write_item *item,
                       rd_kafka_resp_err_t error,
+                      const char *cause,
                       bool may_be_stored)
 {
     struct bytes topic = item->write->request.topic;
@@ -154,9 +162,8 @@ static void fail_with(struct kafka_write_item *item,
                   "a write to the topic '%.*s' failed: %s",
                   (int)topic.len,
                   (const char *)topic.data,
-                  error == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT
-                      ? "its partition's leader did not acknowledge it in time"
-                      : rd_kafka_err2str(error));
+                  kafka_write_is_forbidden(error) ? KAFKA_WRITE_FORBIDDEN
+                                                  : cause);
     fail(item, may_be_stored ? ENGINE_WRITE_UNKNOWN : outcome, why.text);
 }
 
@@ -251,7 +258,7 @@ void kafka_write_send(struct kafka_write *write,
             return; /* the next producer takes the rest */
         }
         if (error != 0) {
-            fail_with(item, error, false);
+            fail_with(item, error, rd_kafka_err2str(error), false);
         } else {
             move(item, SENT);
         }
@@ -276,7 +283,7 @@ static bool may_be_stored(const rd_kafka_message_t *message)
                RD_KAFKA_MSG_STATUS_NOT_PERSISTED;
 }
 
-bool kafka_write_delivered(rd_kafka_event_t *report)
+bool kafka_write_delivered(rd_kafka_event_t *report, const char *timeout_cause)
 {
     bool several = rd_kafka_event_message_count(report) > 1;
     const rd_kafka_message_t *message;
@@ -302,7 +309,12 @@ bool kafka_write_delivered(rd_kafka_event_t *report)
             split = split || shared;
             move(item, write->responded ? FAILED : WAITING);
         } else {
-            fail_with(item, message->err, may_be_stored(message));
+            fail_with(item,
+                      message->err,
+                      message->err == RD_KAFKA_RESP_ERR__MSG_TIMED_OUT
+                          ? timeout_cause
+                          : rd_kafka_err2str(message->err),
+                      may_be_stored(message));
         }
     }
     return split;
@@ -317,13 +329,11 @@ void kafka_write_refuse(struct kafka_write *write, const char *reason)
     }
 }
 
-void kafka_write_respond(struct kafka_write *write)
+void kafka_write_respond(struct kafka_write *write, const char *timeout_cause)
 {
     for (uint32_t i = 0; write->sent > 0 && i < write->request.count; i++) {
         if (write->items[i].state == SENT) {
-            set_failure(&write->items[i],
-                        ENGINE_WRITE_UNKNOWN,
-                        "no broker acknowledged the write in time");
+            set_failure(&write->items[i], ENGINE_WRITE_UNKNOWN, timeout_cause);
         }
     }
     engine_program_written(write->serial,

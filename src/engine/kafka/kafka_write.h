@@ -9,6 +9,9 @@
 #include "proto/engine/engine_write.h"
 #include "src/engine/kafka/kafka_client.h"
 
+#define KAFKA_WRITE_FORBIDDEN \
+    "weir's user lacks the Write permission for the topic"
+
 struct kafka_write {
     struct list link; /* for the owner */
     struct engine_write request;
@@ -40,13 +43,16 @@ void kafka_write_send(struct kafka_write *write,
 void kafka_write_doubt(struct kafka_write *write);
 
 /* Applies a delivery report, which covers records of any writes. True: the
- * broker found a batch of several records too large, and they wait again. */
-bool kafka_write_delivered(rd_kafka_event_t *report);
+ * broker found a batch of several records too large, and they wait again.
+ * `timeout_cause` explains a record that has timed out. */
+bool kafka_write_delivered(rd_kafka_event_t *report, const char *timeout_cause);
+
+bool kafka_write_is_forbidden(rd_kafka_resp_err_t error);
 
 /* Refuses the waiting records. */
 void kafka_write_refuse(struct kafka_write *write, const char *reason);
 
 /* Sends WRITTEN. The outcome of records that are still sent is unknown. */
-void kafka_write_respond(struct kafka_write *write);
+void kafka_write_respond(struct kafka_write *write, const char *timeout_cause);
 
 #endif

@@ -24,6 +24,9 @@
 #define TIMEOUT_SCAN_MS 1200
 #define TIMEOUT_MS_MIN 1000
 
+/* Longer than the library's pause between retries, plus its timeout scan. */
+#define SHORT_MS 2500
+
 #define PURGE_MS 50
 #define BATCH_DIVISOR 16
 
@@ -33,6 +36,7 @@ struct producer {
     bool has_sent; /* a record, according to its reports */
     atomic_bool
         doubt; /* on_log() has seen a failure, and no record knows yet */
+    _Atomic uint64_t short_ms; /* when a leader last had too few replicas */
 };
 
 struct lane {
@@ -44,6 +48,7 @@ struct lane {
     bool batch_too_large;      /* for the broker, with this producer */
     size_t batch_bytes;        /* 0: as configured */
     bool looking;
+    bool warned;
     uint64_t looked_ms;       /* when the last lookup began */
     uint32_t partition_count; /* 0: unknown */
     uint64_t counted_ms;
@@ -100,12 +105,16 @@ static void on_log(const rd_kafka_t *handle,
         RD_KAFKA_RESP_ERR_NOT_LEADER_FOR_PARTITION,
         RD_KAFKA_RESP_ERR_KAFKA_STORAGE_ERROR,
         RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART};
+    struct producer *producer = rd_kafka_opaque(handle);
 
     (void)level, (void)facility;
     line = strstr(line, "ProduceRequest failed: ");
+    if (line != NULL && strstr(line, "in-sync replicas") != NULL) {
+        producer->short_ms = engine_program_now_ms();
+    }
     for (size_t i = 0; i < sizeof(errors) / sizeof(errors[0]); i++) {
         if (line != NULL && strstr(line, rd_kafka_err2str(errors[i])) != NULL) {
-            ((struct producer *)rd_kafka_opaque(handle))->doubt = true;
+            producer->doubt = true;
         }
     }
 }
@@ -178,6 +187,7 @@ static void on_lookup(void *context)
     } else {
         lane->producer->client.last_error.text[0] = '\0';
     }
+    lane->warned = lane->warned || kafka_topic_warn(&lane->lookup);
     lane->partition_count = lane->lookup.count;
     lane->counted_ms = engine_program_now_ms();
     list_each(link, &lane->writes)
@@ -232,6 +242,17 @@ static bool advance(struct lane *lane,
     return ready;
 }
 
+/* The library retries a write that lacks replicas until it times out. */
+static const char *timeout_cause(const struct lane *lane)
+{
+    uint64_t short_ms = lane->producer != NULL ? lane->producer->short_ms : 0;
+
+    return short_ms > 0 && engine_program_now_ms() - short_ms < SHORT_MS
+               ? "its partition has fewer in-sync replicas than "
+                 "min.insync.replicas"
+               : "its partition's leader did not acknowledge it in time";
+}
+
 /* The library logs a failure before it reports on the records. */
 static rd_kafka_event_t *next_report(struct lane *lane)
 {
@@ -254,11 +275,24 @@ static void take_reports(struct lane *lane)
     while ((report = next_report(lane)) != NULL) {
         lane->producer->has_sent |=
             rd_kafka_event_error(report) != RD_KAFKA_RESP_ERR__PURGE_QUEUE;
-        lane->batch_too_large |= kafka_write_delivered(report);
+        lane->batch_too_large |=
+            kafka_write_delivered(report, timeout_cause(lane));
         rd_kafka_event_destroy(report);
     }
     lane->retiring = lane->batch_too_large ||
                      rd_kafka_fatal_error(client->handle, NULL, 0) != 0;
+}
+
+/* False: the producer has had no fatal error. */
+static bool explain_fatal(const struct lane *lane, struct why *why)
+{
+    rd_kafka_resp_err_t error = rd_kafka_fatal_error(
+        lane->producer->client.handle, why->text, sizeof(why->text));
+
+    if (kafka_write_is_forbidden(error)) {
+        (void)why_wrap(why, RC_IO, KAFKA_WRITE_FORBIDDEN);
+    }
+    return error != 0;
 }
 
 static void retire(struct lane *lane)
@@ -267,9 +301,7 @@ static void retire(struct lane *lane)
 
     /* If no record caused the failure, a permission may be missing, and the
      * next producer would fail in the same way. */
-    if (!lane->producer->has_sent &&
-        rd_kafka_fatal_error(
-            lane->producer->client.handle, why.text, sizeof(why.text)) != 0) {
+    if (!lane->producer->has_sent && explain_fatal(lane, &why)) {
         list_each(link, &lane->writes)
         {
             kafka_write_refuse(list_entry(link, struct kafka_write, link),
@@ -315,7 +347,7 @@ static void expire(const struct lane *lane, struct kafka_write *write)
         kafka_client_explain(&lane->producer->client, &why);
     }
     kafka_write_refuse(write, why.text);
-    kafka_write_respond(write);
+    kafka_write_respond(write, timeout_cause(lane));
 }
 
 /* Returns the next deadline. */
@@ -341,7 +373,7 @@ static uint64_t serve(struct lane *lane)
             open = advance(lane, write, now_ms);
         }
         if (!write->responded && write->waiting + write->sent == 0) {
-            kafka_write_respond(write);
+            kafka_write_respond(write, timeout_cause(lane));
         } else if (!write->responded && now_ms >= write->until_ms) {
             expire(lane, write);
         }

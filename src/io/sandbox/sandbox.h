@@ -36,6 +36,7 @@ struct sandbox_needs {
     const char *const *files; /* to be read again, up to a NULL; may be NULL */
     struct texts programs;    /* that the node starts */
     struct texts program_files; /* that these read; need not exist */
+    struct texts token_files;   /* the same, but they are replaced often */
     const char *ca_file;        /* read at the first request; may be NULL */
     bool low_ports;
 };

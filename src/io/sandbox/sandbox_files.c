@@ -202,6 +202,9 @@ static int allow_reading(int rules,
     for (size_t i = 0; i < needs->program_files.count; i++) {
         (void)allow(rules, needs->program_files.items[i], FS(READ_FILE));
     }
+    for (size_t i = 0; i < needs->token_files.count; i++) {
+        allow_replacements(rules, needs->token_files.items[i]);
+    }
     if (needs->ca_file != NULL) {
         (void)allow(rules, needs->ca_file, FS(READ_FILE));
     }

@@ -4,6 +4,7 @@
 #include "src/io/sandbox/sandbox_programs.h"
 
 #include "proto/bridge/worker_frame.h"
+#include "proto/engine/engine_options.h"
 #include "src/io/program/program.h"
 
 #include <string.h>
@@ -53,6 +54,21 @@ struct texts sandbox_programs_files(const struct engine_settings *engines,
         }
         for (size_t k = 0; k < engines[i].options.count; k++) {
             add_option(&paths, engines[i].options.items[k]);
+        }
+    }
+    return paths;
+}
+
+struct texts sandbox_programs_tokens(const struct engine_settings *engines,
+                                     size_t count)
+{
+    struct texts paths = {0};
+
+    for (size_t i = 0; i < count; i++) {
+        const char *path = engine_options_token_file(&engines[i]);
+
+        if (path != NULL) {
+            texts_add(&paths, bytes_text(path));
         }
     }
     return paths;

@@ -13,4 +13,7 @@ struct texts sandbox_programs_find(void);
 struct texts sandbox_programs_files(const struct engine_settings *engines,
                                     size_t count);
 
+struct texts sandbox_programs_tokens(const struct engine_settings *engines,
+                                     size_t count);
+
 #endif

@@ -436,12 +436,15 @@ static int confine(struct server *server, const struct server_options *o)
     CLEANUP(texts_done) struct texts programs = sandbox_programs_find();
     CLEANUP(texts_done)
     struct texts files = sandbox_programs_files(o->engines, o->engine_count);
+    CLEANUP(texts_done)
+    struct texts tokens = sandbox_programs_tokens(o->engines, o->engine_count);
     const struct sandbox_needs needs = {
         .data_dir = o->log.dir,
         .audit_file = o->audit_file,
         .files = o->files,
         .programs = programs,
         .program_files = files,
+        .token_files = tokens,
         .ca_file = o->backends.http.ca_file,
         .low_ports = is_low(&o->listen) || is_low(&o->admin_listen) ||
                      (o->tls != NULL && is_low(&o->tls->listen)) ||
