@@ -116,6 +116,10 @@ struct bytes event_namespace(struct bytes channel);
  * earlier events of those namespaces may still be there. */
 #define EVENT_GONE_ANY "/"
 
+/* The stand-in that begins an epoch (see below) names no valid namespace, so
+ * the events before it stay readable. */
+#define EVENT_GONE_EPOCH "/_epoch"
+
 /* Whether one of the events that a stand-in is for may have been on `channel`,
  * where `gone` is the stand-in's. An empty `channel` is any. */
 bool event_gone_of(struct bytes gone, struct bytes channel);
@@ -132,6 +136,31 @@ uint64_t event_sequence_ms(uint64_t sequence);
 static inline bool event_is_engine(uint64_t sequence)
 {
     return sequence >= EVENT_ENGINE_BIT;
+}
+
+/* An engine that has lost records uses their numbers again. The cluster then
+ * begins a new *epoch* of the partition, which is in the bits above the number
+ * (src/node/source/source_epoch.h). Other clusters may count differently. */
+#define EVENT_NUMBER_BITS 52
+#define EVENT_NUMBER_MAX ((UINT64_C(1) << EVENT_NUMBER_BITS) - 1)
+#define EVENT_EPOCH_MAX 2000
+
+static inline uint64_t event_engine_sequence(uint64_t epoch, uint64_t number)
+{
+    return EVENT_ENGINE_BIT | epoch << EVENT_NUMBER_BITS | number;
+}
+
+/* Both are 0 for the sequence of a node. */
+static inline uint64_t event_epoch(uint64_t sequence)
+{
+    return event_is_engine(sequence)
+               ? (sequence & ~EVENT_ENGINE_BIT) >> EVENT_NUMBER_BITS
+               : 0;
+}
+
+static inline uint64_t event_number(uint64_t sequence)
+{
+    return event_is_engine(sequence) ? sequence & EVENT_NUMBER_MAX : 0;
 }
 
 /* When an event happened, in Unix time: by its origin's clock, or by the

@@ -29,6 +29,11 @@ void cursor_print(const struct vector *v, struct buffer *out);
  * RC_UNSUPPORTED: whole, but of a later version. */
 int cursor_parse(struct bytes text, struct vector *ret);
 
+/* A cursor of partitions alone may also have *checks*, in entries with origins
+ * from this one on (src/node/scope/scope_check.h). Releases before 0.16.0 take
+ * them for partitions of another source, and ignore them. */
+#define CURSOR_CHECKS (EVENT_ORIGIN_MAX - 255)
+
 /* Within a snapshot of values, a cursor has a second vector behind the first
  * (src/node/fanout/replay_latest.h). Its origins have this bit. */
 #define CURSOR_SNAPSHOT (EVENT_ORIGIN_MAX + 1)

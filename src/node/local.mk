@@ -151,8 +151,6 @@ libnode_a_SOURCES = \
 	%D%/config/usage_lookup.h \
 	%D%/config/sink_loop.c \
 	%D%/config/sink_loop.h \
-	%D%/config/scope.c \
-	%D%/config/scope.h \
 	%D%/config/shard_options.h \
 	%D%/config/source_channel.c \
 	%D%/config/source_channel.h \
@@ -365,6 +363,10 @@ libnode_a_SOURCES = \
 	%D%/resume/resume_table.h \
 	%D%/resume/resume_user.c \
 	%D%/resume/resume_user.h \
+	%D%/scope/scope.c \
+	%D%/scope/scope.h \
+	%D%/scope/scope_check.c \
+	%D%/scope/scope_check.h \
 	%D%/shard/deadline.c \
 	%D%/shard/deadline.h \
 	%D%/shard/drain.c \
@@ -409,8 +411,12 @@ libnode_a_SOURCES = \
 	%D%/sink/sink_work.h \
 	%D%/sink/sink_yield.c \
 	%D%/sink/sink_yield.h \
+	%D%/source/source_begin.c \
+	%D%/source/source_begin.h \
 	%D%/source/source_digest.c \
 	%D%/source/source_digest.h \
+	%D%/source/source_epoch.c \
+	%D%/source/source_epoch.h \
 	%D%/source/source_part.c \
 	%D%/source/source_part.h \
 	%D%/source/source_rank.c \

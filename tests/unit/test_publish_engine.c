@@ -278,12 +278,17 @@ CELL_CASE(events_behind_one_that_is_too_large_are_written_again)
     tap_check(names(c, lines, 1, 1) && names(c, lines, 2, 0));
 }
 
-CELL_CASE(a_number_that_the_log_had_before_is_not_acknowledged)
+CELL_CASE(a_reused_number_is_of_the_next_epoch_or_not_acknowledged)
 {
     struct vector *log = &c->w->shard->fanout->vector;
     struct call *call;
 
     (void)vector_raise(log, origin_of(c), EVENT_ENGINE_BIT | 5);
+    shard_peer_publish(c->p, "0", CHANNEL, "0");
+    respond(c, next_write(c), STORED(5));
+    tap_check(names(c, shard_peer_lines(c->p), event_engine_sequence(1, 5), 0));
+
+    c->chat->options.on_divergence = SOURCE_DIVERGENCE_STOP;
     shard_peer_publish(c->p, "1", CHANNEL, "1");
     respond(c, next_write(c), STORED(5));
     heard_of(c->p, "source.generation");

@@ -2,7 +2,7 @@
 /* Cursors of namespaces with a source, as the clients of one shard see them.
  * /chat has `publish`, 256 partitions and two segments; /feed is read-only, and
  * its number of partitions is not configured. */
-#include "src/node/config/scope.h"
+#include "src/node/scope/scope_check.h"
 
 #include "base/alloc.h"
 #include "base/cleanup.h"
@@ -188,6 +188,7 @@ static struct vector cursors_have(const char *text, size_t origins)
 
                 tap_equal(cursor_parse(bytes_of(at, strcspn(at, "\"\n")), &v),
                           0);
+                scope_check_strip(&v);
                 tap_equal(v.count, origins);
                 found++;
             }

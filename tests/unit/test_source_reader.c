@@ -13,6 +13,8 @@
 #define PARTS 4
 #define WALL_MS UINT64_C(1700000000000)
 #define HOUR_MS 3600000
+#define KEPT_MAX 64
+#define STOPS .on_divergence = SOURCE_DIVERGENCE_STOP
 
 struct partition {
     uint64_t first; /* of the engine */
@@ -21,6 +23,9 @@ struct partition {
     uint32_t serial; /* of the last READ */
     uint64_t stored; /* a sequence */
     struct event *event;
+    uint64_t from; /* where the last READ began */
+    size_t kept_count;
+    struct event *kept[KEPT_MAX]; /* the first records of the log */
 };
 
 struct rig {
@@ -28,6 +33,7 @@ struct rig {
     struct namespace_rules rules;
     struct source_members members;
     struct registry *registry;
+    struct vector opened;
     struct intake intake;
     size_t taken;
     struct source_reader *reader;
@@ -46,7 +52,7 @@ struct rig {
 
 static uint64_t number_of(uint64_t sequence)
 {
-    return sequence & ~EVENT_ENGINE_BIT;
+    return event_number(sequence);
 }
 
 static struct partition *part_of(struct rig *g, uint64_t origin)
@@ -70,7 +76,19 @@ static struct event *last_event(void *context, uint64_t origin)
 {
     struct event *event = part_of(context, origin)->event;
 
-    return event != NULL ? event_ref(event) : NULL;
+    return event != NULL && !event->gone ? event_ref(event) : NULL;
+}
+
+static struct event *kept_record(void *context, struct vector_entry name)
+{
+    const struct partition *p = part_of(context, name.origin);
+
+    for (size_t i = 0; p->event != NULL && i < p->kept_count; i++) {
+        if (p->kept[i]->sequence >= name.sequence) {
+            return event_ref(p->kept[i]);
+        }
+    }
+    return NULL;
 }
 
 static void store(void *context, struct batch *batch)
@@ -90,13 +108,17 @@ static void store(void *context, struct batch *batch)
         struct event *event = batch->events[i];
 
         buffer_printf(&g->said,
-                      "%" PRIu64 "<%" PRIu64 ";",
+                      "%s%" PRIu64 "<%" PRIu64 ";",
+                      event->gone ? "epoch " : "",
                       number_of(event->sequence),
                       number_of(event->predecessor));
         if (!g->drops) {
             event_unref(p->event);
             p->event = event_ref(event);
             p->stored = event->sequence;
+            if (p->kept_count < KEPT_MAX) {
+                p->kept[p->kept_count++] = event_ref(event);
+            }
         }
     }
     batch_unref(batch);
@@ -110,12 +132,14 @@ static void send(void *context, const struct engine_frame *frame)
         g->ask = frame->serial;
     } else if (frame->kind == ENGINE_FRAME_READ) {
         g->parts[frame->partition].serial = frame->serial;
+        g->parts[frame->partition].from = frame->number;
         buffer_printf(
             &g->said, "read %u@%" PRIu64 ";", frame->partition, frame->number);
     } else if (frame->kind == ENGINE_FRAME_FIND) {
         g->found_ms = frame->number;
         buffer_text(&g->said, "find;");
     } else {
+        g->parts[frame->partition].from = 0;
         buffer_text(&g->said, "end;");
     }
 }
@@ -123,7 +147,7 @@ static void send(void *context, const struct engine_frame *frame)
 static void tell(void *context, const struct source_news *news)
 {
     static const char *const names[] = {
-        "failed", "recovered", "bad", "gap", "stopped", "resumed"};
+        "failed", "recovered", "bad", "gap", "stopped", "resumed", "diverged"};
     struct rig *g = context;
 
     buffer_text(&g->said, names[news->kind]);
@@ -229,7 +253,8 @@ static void start(struct rig *g)
     }
     g->reader = source_reader_new(
         &(struct source_reader_options){
-            .host = {g, last, last_event, store, send, tell},
+            .host = {g, last, last_event, store, send, tell, kept_record},
+            .opened = &g->opened,
             .rules = &g->rules,
             .members = &g->members,
             .registry = g->registry,
@@ -276,6 +301,9 @@ static void rig_done(struct rig *g)
     tap_equal(g->intake.bytes, 0);
     for (size_t i = 0; i < PARTS; i++) {
         event_unref(g->parts[i].event);
+        for (size_t k = 0; k < g->parts[i].kept_count; k++) {
+            event_unref(g->parts[i].kept[k]);
+        }
     }
     source_rules_free(g->source);
     registry_free(g->registry);
@@ -405,6 +433,7 @@ TAP_CASE(deleted_records_are_a_skip_unless_they_were_read)
     record(&g, 3, "{");
     end_read(&g);
     pass(&g, 600);
+    record(&g, 2, "2");
     passed(&g, 3, ENGINE_FRAME_DELETED);
     passed(&g, 4, ENGINE_FRAME_HOLES);
     tap_equal_text(said(&g), "bad 3;read 0@2;");
@@ -547,7 +576,7 @@ TAP_CASE(now_is_the_start_of_the_source_if_the_engine_comes_later)
 TAP_CASE(a_record_that_differs_stops_the_partition_until_it_is_back)
 {
     struct source_end end;
-    RIG(g, 0);
+    RIG(g, STOPS);
 
     read_two(&g);
     start(&g);
@@ -570,7 +599,7 @@ TAP_CASE(a_record_that_differs_stops_the_partition_until_it_is_back)
 
 TAP_CASE(a_record_is_compared_by_its_time_and_after_the_log_has_trimmed_it)
 {
-    RIG(g, 0);
+    RIG(g, STOPS);
 
     read_two(&g);
     event_unref(g.parts[0].event);
@@ -617,7 +646,7 @@ static void start_trimmed(struct rig *g)
 
 TAP_CASE(a_reused_offset_is_found_after_both_a_trim_and_a_restart)
 {
-    RIG(g, 0);
+    RIG(g, STOPS);
 
     read_two(&g);
     g.parts[0].last = 9;
@@ -676,20 +705,166 @@ TAP_CASE(a_record_far_before_a_skip_is_not_worth_reading_from)
     tap_equal_text(said(&g), "read 0@5000001;");
 }
 
-TAP_CASE(a_compacted_record_is_not_compared)
+/* Runs the engine for a while. Its history has a character for each record: a
+ * digit is an event of that value and time, and '-' is a hole. */
+static void serve(struct rig *g, const char *history)
+{
+    struct partition *p = &g->parts[0];
+
+    p->last = strlen(history);
+    for (int ticks = 0; ticks < 50; ticks++) {
+        pass(g, 100);
+        while (p->from != 0 && p->from <= p->last) {
+            uint64_t number = p->from++;
+            const char *digit = &history[number - 1];
+
+            if (*digit == '-') {
+                passed(g, number, ENGINE_FRAME_HOLES);
+                continue;
+            }
+            give_record(
+                g,
+                number,
+                &(struct engine_record){.time_ms = WALL_MS + (uint64_t)*digit,
+                                        .key = bytes_text("a"),
+                                        .value = bytes_of(digit, 1)});
+        }
+    }
+}
+
+/* What has happened, without the frames to the program. */
+static struct bytes stored_since(struct rig *g)
+{
+    struct bytes rest = buffer_view(&g->said);
+    struct bytes word;
+
+    buffer_clear(&g->taken_words);
+    while (bytes_split(&rest, ';', &word) && word.len > 0) {
+        if (!bytes_starts_with(word, bytes_text("read")) &&
+            !bytes_equal_text(word, "end")) {
+            buffer_append(&g->taken_words, word);
+            buffer_u8(&g->taken_words, ';');
+        }
+    }
+    buffer_clear(&g->said);
+    return buffer_view(&g->taken_words);
+}
+
+/* The log has `before`; the engine fails, and then has `after`. */
+static struct bytes fail_over(struct rig *g,
+                              const char *before,
+                              const char *after)
+{
+    pass(g, 100);
+    g->rules.source_age_ms = UINT64_MAX;
+    serve(g, before);
+    (void)said(g);
+    end_read(g);
+    g->parts[0].from = 0;
+    serve(g, after);
+    return stored_since(g);
+}
+
+TAP_CASE(a_partition_continues_after_the_last_common_record)
+{
+    static const char *const cases[][3] = {
+        {"1234", "1234", ""},
+        {"1234", "12345", "5<4;"},
+        {"1234", "1-3-5", "5<4;"}, /* compacted */
+        {"1234", "12", "epoch 2<4;diverged 3;"},
+        {"1234", "127", "epoch 2<4;diverged 3;3<2;"},
+        {"1234", "12789", "epoch 2<4;diverged 3;3<2;4<3;5<4;"},
+        {"1234", "127-9", "epoch 2<4;diverged 3;3<2;5<3;"},
+        {"1234", "", "epoch 0<4;diverged 1;"},
+        {"12", "789", "epoch 0<2;diverged 1;1<0;2<1;3<2;"},
+        {"1--4", "1-78", "epoch 1<4;diverged 2;3<1;4<3;"},
+        {"1111111111111111111111", "1---------------------8", "23<22;"},
+        {"1111111111111111111111",
+         "17--------------------8",
+         "epoch 1<22;diverged 2;2<1;23<2;"},
+    };
+
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        RIG(g, 0);
+
+        tap_equal_text(fail_over(&g, cases[i][0], cases[i][1]), cases[i][2]);
+        tap_equal(stat_of(&g).stopped, 0);
+        tap_equal(stat_of(&g).lag_records, 0);
+    }
+}
+
+TAP_CASE(a_history_that_comes_back_is_not_delivered_again)
 {
     RIG(g, 0);
 
-    read_two(&g);
+    tap_equal_text(fail_over(&g, "123", ""), "epoch 0<3;diverged 1;");
+    serve(&g, "1234");
+    tap_equal_text(stored_since(&g), "4<0;");
+}
+
+TAP_CASE(a_trimmed_log_finds_the_common_record_by_its_time)
+{
+    RIG(g, 0);
+
+    (void)fail_over(&g, "1234", "1234");
+    pass(&g, 10000);
+    start_trimmed(&g);
+    serve(&g, "12789");
+    tap_equal_text(stored_since(&g), "epoch 2<4;diverged 3;3<2;4<3;5<4;");
+}
+
+/* A peer that never had records 3 and 4 has appended the new history. */
+TAP_CASE(a_starting_node_compares_what_it_had_before_its_peers_added_to_it)
+{
+    RIG(g, 0);
+
+    (void)fail_over(&g, "1234", "1234");
+    (void)vector_set(
+        &g.opened, g.source->partitions[0].origin, g.parts[0].stored);
+    serve(&g, "12349");
+    (void)said(&g);
     start(&g);
-    pass(&g, 100);
-    record(&g, 3, "3");
-    tap_equal_text(said(&g), "read 0@2;3<2;");
+    serve(&g, "12789");
+    tap_equal_text(stored_since(&g), "epoch 5<5;diverged 6;");
+}
+
+TAP_CASE(a_cell_adopts_the_epoch_of_another)
+{
+    RIG(first, 0);
+    RIG(down, 0);
+    RIG(new, 0);
+    struct rig *const others[] = {&down, &new};
+    CLEANUP(buffer_done) struct buffer news = {.cap = 4096};
+
+    (void)fail_over(&first, "1234", "127");
+    (void)fail_over(&down, "12", "127");
+    registry_copy(first.registry, "source-loss/", &news);
+    for (size_t i = 0; i < 2; i++) {
+        registry_put_all(
+            others[i]->registry, WALL_MS, buffer_view(&news), false);
+        others[i]->rules.source_age_ms = UINT64_MAX;
+        serve(others[i], "1278");
+        tap_equal(others[i]->parts[0].stored, event_engine_sequence(1, 4));
+    }
+    tap_equal_text(stored_since(&down), "4<3;epoch 4<4;diverged 5;");
+    tap_equal_text(stored_since(&new), "skip 0-0;1<0;2<1;3<2;4<3;");
+}
+
+TAP_CASE(records_that_are_no_events_cause_no_gap_after_a_restart)
+{
+    RIG(g, 0);
+
+    (void)fail_over(&g, "1--", "1--");
+    pass(&g, 10000);
+    g.parts[0].first = 4;
+    start(&g);
+    serve(&g, "1--4");
+    tap_equal_text(stored_since(&g), "4<1;");
 }
 
 TAP_CASE(an_engine_that_ends_before_the_log_stops_the_partition)
 {
-    RIG(g, 0);
+    RIG(g, STOPS);
 
     read_two(&g);
     g.parts[0].last = 1;
@@ -849,6 +1024,7 @@ TAP_CASE(a_read_that_yields_nothing_is_reported_once_and_started_again)
     g.parts[0].last = 3;
     pass(&g, 22000);
     tap_equal_text(said(&g), "end;failed;read 0@2;end;read 0@2;");
+    record(&g, 2, "2");
     record(&g, 3, "3");
     pass(&g, 2000);
     tap_equal_text(said(&g), "3<2;recovered;");

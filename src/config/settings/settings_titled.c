@@ -176,9 +176,13 @@ static const struct settings_entry namespace_entries[] = {
     CHOICE("source.begin", source.begin, "window", "window now",
            "Where a cluster that has read nothing yet begins: with the "
            "records of the retention window, or with new records.", AGAIN),
+    CHOICE("source.on_divergence", source.on_divergence, "continue",
+           "continue stop",
+           "What a partition does when the engine has lost or replaced "
+           "records that were read: continue after a gap, or stop.", AGAIN),
     NUMBER("source.generation", source.generation, "0", 0, UINT32_MAX,
-           "Raise it after the engine has lost or replaced records. Events "
-           "get new identifiers, and earlier cursors are refused.", AGAIN),
+           "Raise it to read the topic again as a new history. Events get "
+           "new identifiers, and earlier cursors are refused.", AGAIN),
     DURATION("source.retention", source.retention_ms, "24h", 1 * SECOND,
              3650 * DAY,
              "Retention time of the topics, streams and tables that weir "

@@ -68,8 +68,7 @@ bool source_board_ends_before(struct source_board *b,
 {
     struct source_end end = end_of(b, record.origin);
 
-    return end.asked_ms >= mono_ms &&
-           (EVENT_ENGINE_BIT | end.last) < record.sequence;
+    return end.asked_ms >= mono_ms && end.last < event_number(record.sequence);
 }
 
 static void show_metric(const struct source_board *b,

@@ -6,6 +6,7 @@
 #include "base/check.h"
 #include "base/larger.h"
 #include "src/io/engine/source_lines.h"
+#include "src/io/log/log_locate.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger_flood.h"
 #include "storage/upkeep/log_latest.h"
@@ -48,6 +49,13 @@ static struct event *last_event(void *context, uint64_t origin)
         logger_flood(LOGGER_FLOOD_LOG_READ, 1, "reason=\"%s\"", why.text);
     }
     return rc == 0 ? event : NULL;
+}
+
+static struct event *record(void *context, struct vector_entry name)
+{
+    const struct source_feed *f = context;
+
+    return log_locate_record(f->shared->log, name);
 }
 
 static void store(void *context, struct batch *batch)
@@ -200,7 +208,9 @@ struct source_feed *source_feed_new(struct source_feed_shared *shared,
                  .last_event = last_event,
                  .store = store,
                  .send = send_frame,
-                 .tell = tell},
+                 .tell = tell,
+                 .record = record},
+        .opened = &shared->opened,
         .rules = rules,
         .members = &shared->members,
         .registry = shared->registry,

@@ -83,6 +83,13 @@ static void write_line(const struct source_lines *l,
                     news->count,
                     end);
         break;
+    case SOURCE_NEWS_DIVERGED:
+        logger_line(LOGGER_SOURCE_DIVERGED,
+                    PLACE " records=%" PRIu64 " reason=\"%s\"",
+                    PLACE_OF(l, at),
+                    news->count,
+                    reason);
+        break;
     case SOURCE_NEWS_STOPPED:
         logger_line(LOGGER_SOURCE_STOPPED,
                     PLACE

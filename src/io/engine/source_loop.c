@@ -219,6 +219,7 @@ struct source_loop *source_loop_new(const struct source_loop_options *options)
     loop->shared.shard_count = options->shard_count;
     loop->shared.intake.bytes_max = INTAKE_BYTES_MAX;
     engine_topics_init(&loop->shared.topics);
+    log_seek_vector(options->log, &loop->shared.opened);
     source_board_init(&loop->board);
     return loop;
 }

@@ -12,7 +12,8 @@
 
 struct locating {
     struct vector_entry name;
-    struct event_location *location;
+    struct event_location *location; /* NULL: `copy` is wanted instead */
+    struct event *copy;
     uint64_t next_place;
     size_t visited;
     bool ended;
@@ -45,7 +46,9 @@ static bool visit(uint64_t place, const struct record *record, void *context)
         s->ended = ++s->visited == RECORDS_MAX;
         return !s->ended;
     }
-    if (record->sequence == s->name.sequence && !record->gone) {
+    if (s->location == NULL) {
+        s->copy = record_event_new(record);
+    } else if (record->sequence == s->name.sequence && !record->gone) {
         take(s, place, record);
     } else if (record->predecessor < s->name.sequence) {
         s->location->state = !record->gone ? EVENT_LOCATION_ABSENT
@@ -71,6 +74,18 @@ static int search(struct log *log, struct locating *s, struct why *why)
         rc = log_read(log, from, LOG_PAGE_BYTES_MAX, visit, s, why);
     }
     return rc;
+}
+
+struct event *log_locate_record(void *context, struct vector_entry name)
+{
+    struct locating s = {.name = name};
+    struct why why;
+
+    if (name.sequence <= log_seek_last(context, name.origin) &&
+        search(context, &s, &why) != 0) {
+        logger_flood(LOGGER_FLOOD_LOG_READ, 1, "reason=\"%s\"", why.text);
+    }
+    return s.copy;
 }
 
 static enum event_location_state state_of(struct log *log,

@@ -11,4 +11,7 @@ void log_locate(void *context,
                 struct vector_entry name,
                 struct event_location *ret);
 
+/* For shard_lookup.record. */
+struct event *log_locate_record(void *context, struct vector_entry name);
+
 #endif

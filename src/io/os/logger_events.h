@@ -247,8 +247,8 @@
     X(ENGINE_NUMBER_REUSED,                                                    \
       ERROR,                                                                   \
       "engine.number_reused",                                                  \
-      "An engine has lost or replaced records, so publishes are not "          \
-      "acknowledged. Raise source.generation in every cell.")                  \
+      "An engine has lost or replaced records, and source.on_divergence is "   \
+      "stop, so publishes are not acknowledged. See source.stopped.")          \
     X(ENGINE_WARNING,                                                          \
       WARN,                                                                    \
       "engine.warning",                                                        \

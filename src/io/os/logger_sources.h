@@ -10,6 +10,11 @@
       "A record is not a valid event of the namespace and was passed over. "   \
       "The engine still has it. After 100 lines in a minute, one line "        \
       "summarizes many records and names the last.")                           \
+    X(SOURCE_DIVERGED,                                                         \
+      ERROR,                                                                   \
+      "source.diverged",                                                       \
+      "The engine has lost or replaced records, as in a failover. The "        \
+      "partition continues at this offset, and subscribers get a gap.")        \
     X(SOURCE_FAILED,                                                           \
       ERROR,                                                                   \
       "source.failed",                                                         \
@@ -30,9 +35,9 @@
     X(SOURCE_STOPPED,                                                          \
       ERROR,                                                                   \
       "source.stopped",                                                        \
-      "The engine has lost or replaced records that weir already has, so the " \
-      "partition is no longer read. Restore the topic, or raise "              \
-      "source.generation in every cluster that reads it.")                     \
+      "The engine has lost or replaced records that weir already has, and "    \
+      "source.on_divergence is stop. Restore the topic, change that setting, " \
+      "or raise source.generation in every cluster that reads it.")            \
     X(SOURCE_WAITING,                                                          \
       INFO,                                                                    \
       "source.waiting",                                                        \

@@ -122,6 +122,7 @@ static void complete(struct shard_options *o,
     o->inherited = &common->inherited;
     o->lookup = log_view_lookup(common->log);
     o->lookup.locate = log_locate;
+    o->lookup.record = log_locate_record;
     o->refused = tell_refused;
     o->told = tell_news;
     o->node = common->node;

@@ -160,7 +160,16 @@ void batch_drop_until(struct batch *batch, uint64_t sequence)
     }
     if (drop < batch->event_count && batch->events[drop]->gone &&
         batch->events[drop]->predecessor < sequence) {
-        batch->events[drop]->predecessor = sequence;
+        struct event *gone = batch->events[drop];
+
+        /* Another node began the same epoch at an earlier record, so the
+         * records between the two beginnings are really missing here. */
+        if (event_epoch(gone->predecessor) < event_epoch(sequence) &&
+            event_epoch(gone->sequence) == event_epoch(sequence)) {
+            batch->record_bytes -= gone->channel.len - strlen(EVENT_GONE_ANY);
+            gone->channel.len = strlen(EVENT_GONE_ANY);
+        }
+        gone->predecessor = sequence;
     }
     if (drop > 0) {
         batch->event_count -= drop;

@@ -35,6 +35,7 @@ struct engine_lane {
     struct list sent; /* in the write that is under way */
     uint64_t origin;  /* of that write's partition, */
     uint64_t had;     /* and its last sequence in the log before the write */
+    bool stops;       /* on_divergence = stop */
 };
 
 void publish_engine_init(struct publish_engine *e,
@@ -255,19 +256,22 @@ static bool is_stopped(const struct engine_lane *lane)
            cluster->stopped(cluster->context, lane->origin);
 }
 
-/* The log drops a record whose number it has already, so such a record must not
- * be acknowledged. Returns NULL, or why it is not. */
-static const char *doubt(const struct engine_lane *lane,
-                         uint64_t number,
-                         bool repeated)
+/* A new record with a number that the log has already belongs to the next
+ * epoch, unless the source stops instead. Returns NULL, or why it fails. */
+static const char *name_record(const struct engine_lane *lane,
+                               uint64_t number,
+                               bool repeated,
+                               uint64_t *ret)
 {
-    if (number == 0 || number >= EVENT_ENGINE_BIT) {
+    bool reused = !repeated && number <= event_number(lane->had);
+
+    if (number == 0 || number > EVENT_NUMBER_MAX) {
         return REASON_NAMELESS;
     }
     if (is_stopped(lane)) {
         return REASON_REUSED;
     }
-    if (!repeated && (EVENT_ENGINE_BIT | number) <= lane->had) {
+    if (reused && lane->stops) {
         shard_options_tell(
             lane->engine->options,
             SHARD_ENGINE_REUSED,
@@ -275,6 +279,7 @@ static const char *doubt(const struct engine_lane *lane,
             "a new record has a number that the log has already");
         return REASON_REUSED;
     }
+    *ret = event_engine_sequence(event_epoch(lane->had) + reused, number);
     return NULL;
 }
 
@@ -287,7 +292,8 @@ static bool settle(const struct engine_lane *lane,
     /* Without a key, the program has repeated its own attempt. */
     bool repeated =
         result.outcome == ENGINE_WRITE_REPEATED && item->event->key.len > 0;
-    const char *doubted;
+    struct vector_entry name = {.origin = lane->origin};
+    const char *fault;
 
     if (result.outcome == ENGINE_WRITE_TOO_LARGE) {
         fail(lane,
@@ -304,36 +310,13 @@ static bool settle(const struct engine_lane *lane,
              reason);
         return false;
     }
-    doubted = doubt(lane, result.number, repeated);
-    if (doubted != NULL) {
-        fail(lane, item, PROBLEM_QUORUM_TIMEOUT, bytes_text(doubted));
+    fault = name_record(lane, result.number, repeated, &name.sequence);
+    if (fault != NULL) {
+        fail(lane, item, PROBLEM_QUORUM_TIMEOUT, bytes_text(fault));
         return false;
     }
-    acknowledge(
-        lane,
-        item,
-        (struct vector_entry){lane->origin, EVENT_ENGINE_BIT | result.number},
-        repeated || item->event->duplicate);
+    acknowledge(lane, item, name, repeated || item->event->duplicate);
     return true;
-}
-
-/* Behind a record that is too large, a program refuses the others untried. They
- * are written again, unless one of them was not refused. */
-static bool writes_again(const struct call *call,
-                         const struct engine_write_result *results)
-{
-    bool refused = false;
-
-    for (size_t i = 0; i < call->record_count; i++) {
-        enum engine_write_outcome outcome = results[i].outcome;
-
-        if (outcome == ENGINE_WRITE_UNKNOWN ||
-            (refused && outcome < ENGINE_WRITE_TOO_LARGE)) {
-            return false;
-        }
-        refused |= outcome == ENGINE_WRITE_REFUSED;
-    }
-    return call->status == 413;
 }
 
 static void on_written(void *owner, const struct call *call)
@@ -342,7 +325,7 @@ static void on_written(void *owner, const struct call *call)
     struct bytes reason;
     AUTO_FREE struct engine_write_result *results =
         engine_call_results(call, &reason);
-    bool again = writes_again(call, results);
+    bool again = engine_call_writes_again(call, results);
     bool good = true;
 
     list_each(node, &lane->sent)
@@ -377,7 +360,8 @@ struct lane_write {
     struct buffer unique;
 };
 
-/* Kafka recognizes no repeats, and JetStream only for a while. */
+/* Kafka recognizes no repeats, and JetStream only for a while. The engine may
+ * have lost an event of an earlier epoch, so that one is written again. */
 static bool find_in_log(const struct engine_lane *lane,
                         struct publish_item *item)
 {
@@ -387,7 +371,8 @@ static bool find_in_log(const struct engine_lane *lane,
     if (item->event->key.len == 0 || log->find_key == NULL ||
         !log->find_key(
             log->context, item->event->channel, item->event->key, &name) ||
-        !event_is_engine(name.sequence)) {
+        !event_is_engine(name.sequence) ||
+        event_epoch(name.sequence) < event_epoch(lane->had)) {
         return false;
     }
     acknowledge(lane, item, name, true);
@@ -481,6 +466,7 @@ static void begin_write(struct engine_lane *lane,
     lane->origin =
         source->partitions[source_rules_partition(source, w.channel)].origin;
     lane->had = vector_get(had, lane->origin);
+    lane->stops = source->options.on_divergence == SOURCE_DIVERGENCE_STOP;
     if (is_stopped(lane)) {
         refuse_all(lane, REASON_REUSED);
     } else {

@@ -123,3 +123,20 @@ void engine_call_fail(struct call *call,
     }
     finish(call, results, bytes_text(reason), reason);
 }
+
+bool engine_call_writes_again(const struct call *call,
+                              const struct engine_write_result *results)
+{
+    bool refused = false;
+
+    for (size_t i = 0; i < call->record_count; i++) {
+        enum engine_write_outcome outcome = results[i].outcome;
+
+        if (outcome == ENGINE_WRITE_UNKNOWN ||
+            (refused && outcome < ENGINE_WRITE_TOO_LARGE)) {
+            return false;
+        }
+        refused |= outcome == ENGINE_WRITE_REFUSED;
+    }
+    return call->status == 413;
+}

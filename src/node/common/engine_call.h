@@ -36,4 +36,9 @@ void engine_call_fail(struct call *call,
 /* Copies a program's sentence as printable ASCII without double quotes. */
 void engine_call_clean(struct bytes text, char ret[CALL_FAILURE_BYTES_MAX]);
 
+/* Behind a record that is too large, a program refuses the others untried. They
+ * are written again, unless one of them was not refused. */
+bool engine_call_writes_again(const struct call *call,
+                              const struct engine_write_result *results);
+
 #endif

@@ -104,6 +104,10 @@ struct shard_lookup {
                    struct vector_entry name,
                    struct event_location *ret);
 
+    /* A reference to the origin's first record at or after `name`, which may be
+     * blank or a stand-in; NULL if there is none. May be NULL. */
+    struct event *(*record)(void *context, struct vector_entry name);
+
     /* Finds the event that has this idempotency key. May be NULL. */
     bool (*find_key)(void *context,
                      struct bytes channel,

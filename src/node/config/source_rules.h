@@ -19,6 +19,11 @@ enum source_begin {
     SOURCE_BEGIN_NOW,
 };
 
+enum source_divergence {
+    SOURCE_DIVERGENCE_CONTINUE,
+    SOURCE_DIVERGENCE_STOP,
+};
+
 /* The settings. A text that is not set is NULL. */
 struct source_options {
     const char *engine; /* its name in the node's file */
@@ -30,6 +35,7 @@ struct source_options {
     uint64_t segments;
     struct texts take; /* numbers and ranges; none: all */
     enum source_begin begin;
+    enum source_divergence on_divergence;
     uint64_t generation;
     uint64_t retention_ms; /* of the streams and tables that weir creates */
 };

@@ -404,12 +404,13 @@ size_t delivery_page_overhead(const struct subscription *subscription,
                               const struct vector *at)
 {
     size_t bytes = FRAME_OVERHEAD_MAX + subscription->begin_len;
+    size_t checks = subscription->scope != NULL ? (at->count + 1) / 2 : 0;
 
     if (subscription->format->cursors) {
         bytes += sizeof(",\"cursor\":\"\",\"channel\":\"\",\"time\":\"\","
                         "\"identifier\":\"\"") -
                  1 + TEXT_TIME_LEN + TEXT_UUID_LEN +
-                 at->count * sizeof(at->entries[0]) * 4 / 3 +
+                 (at->count + checks) * sizeof(at->entries[0]) * 4 / 3 +
                  subscription_channel(subscription).len;
     }
     return bytes;

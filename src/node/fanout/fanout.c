@@ -75,6 +75,7 @@ void fanout_free(struct fanout *fanout)
     map_done(&fanout->scopes);
     replay_queue_done(&fanout->queue);
     delivery_arena_done(&fanout->deliveries);
+    free(fanout->checks);
     free(fanout);
 }
 
@@ -121,6 +122,8 @@ static bool scoped_suffix(struct fanout *f,
         }
         if (s->scope != NULL) {
             scope_narrow(s->scope, &f->vector, &f->vector, &cursor);
+            scope_check_add(
+                &f->checks, &s->client->shard->options, s->scope, &cursor);
         }
         *last = (struct scope_suffix){
             .place = event->place,
@@ -331,11 +334,16 @@ static void replay_topic(struct map_node *node, void *context)
     }
 }
 
-static void advance(struct fanout *f, uint64_t origin, uint64_t sequence)
+static void advance(struct fanout *f,
+                    uint64_t origin,
+                    uint64_t sequence,
+                    uint64_t time_ms)
 {
     (void)vector_raise(&f->vector, origin, sequence);
     if (event_is_engine(sequence)) {
         fanout_narrow(f);
+        scope_check_note(
+            &f->checks, (struct vector_entry){origin, sequence}, time_ms);
     } else if (f->narrows) {
         (void)vector_raise(&f->nodes, origin, sequence);
     }
@@ -348,7 +356,7 @@ static void walk_loss(struct loss loss)
 
     map_each(&f->subscriptions.exact, replay_topic, &loss);
     map_each(&f->subscriptions.wildcard, replay_topic, &loss);
-    advance(f, loss.origin, loss.sequence);
+    advance(f, loss.origin, loss.sequence, 0);
 }
 
 void fanout_walk(struct shard *shard, const struct event *event)
@@ -361,15 +369,21 @@ void fanout_walk(struct shard *shard, const struct event *event)
 
     check(event->place > f->place);
     if (event->gone) {
-        walk_loss((struct loss){
-            shard, event->origin, event->sequence, event->channel});
+        bool diverged = event_epoch(event->sequence) >
+                        event_epoch(vector_get(&f->vector, event->origin));
+
+        walk_loss((struct loss){shard,
+                                event->origin,
+                                event->sequence,
+                                diverged ? bytes_text(EVENT_GONE_ANY)
+                                         : event->channel});
         f->place = event->place;
         return;
     }
     walked.event = event;
     walked.sequence_before = vector_get(&f->vector, event->origin);
     walked.suffix_count = 0;
-    advance(f, event->origin, event->sequence);
+    advance(f, event->origin, event->sequence, event->time_ms);
     state = eligibility_live(shard->options.erasures, event);
     count =
         state == EVENT_OTHER

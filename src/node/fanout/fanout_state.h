@@ -4,11 +4,11 @@
 #ifndef NODE_FANOUT_FANOUT_STATE_H
 #define NODE_FANOUT_FANOUT_STATE_H
 
-#include "src/node/config/scope.h"
 #include "src/node/fanout/delivery.h"
 #include "src/node/fanout/replay_page.h"
 #include "src/node/fanout/replay_queue.h"
 #include "src/node/fanout/subscription.h"
+#include "src/node/scope/scope_check.h"
 
 struct fanout {
     struct subscription_table subscriptions;
@@ -27,6 +27,7 @@ struct fanout {
     bool narrows;
     struct vector nodes;             /* the cursor of the scope NULL */
     struct scope_suffix suffixes[4]; /* and its suffixes */
+    struct scope_check_cache *checks;
 
     struct vector forgotten; /* the ends of recently forgotten partitions */
 

@@ -4,9 +4,9 @@
 
 #include "base/alloc.h"
 #include "base/larger.h"
-#include "src/node/config/scope.h"
 #include "src/node/erasure/eligibility.h"
 #include "src/node/fanout/subscription.h"
+#include "src/node/scope/scope.h"
 
 #include <stdlib.h>
 

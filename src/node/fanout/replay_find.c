@@ -7,11 +7,11 @@
 #include "proto/appsync/cursor.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/apis.h"
-#include "src/node/config/scope.h"
 #include "src/node/config/shard_options.h"
 #include "src/node/erasure/erasure_table.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/subscription.h"
+#include "src/node/scope/scope.h"
 
 /* By how much the clocks of two nodes may differ: an hour, as when one of them
  * takes the local time for the common one, and as much again. */
@@ -263,6 +263,7 @@ enum problem replay_find(const struct shard_options *options,
         return place_now(&present, ret);
     case REPLAY_AFTER:
         ret->at = request->after;
+        scope_check_strip(&ret->at);
         return PROBLEM_NONE;
     case REPLAY_LAST:
         if (request->count == 0 || present.place == 0) {
@@ -365,6 +366,8 @@ enum problem replay_find_scoped(struct shard *shard,
 
     (void)options->lookup.vector(options->lookup.context, &have);
     if (request->kind == REPLAY_AFTER && !snapshot) {
+        vector_copy(&ret->at, &request->after);
+        scope_check_read(options, scope, &have, &ret->at);
         problem = place_cursor(shard, scope, &have, latest > 0, ret);
     }
     scope_narrow(scope, &have, &ret->at, &ret->at);

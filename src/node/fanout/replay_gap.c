@@ -3,6 +3,7 @@
 #include "src/node/fanout/replay_gap.h"
 
 #include "base/larger.h"
+#include "proto/appsync/cursor.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/replay.h"
@@ -60,6 +61,63 @@ void replay_gap_corrupt(struct shard *shard,
     replay_gap_add(page, &to, "corrupt");
 }
 
+void replay_gap_check(const struct shard *shard, struct replay_page *page)
+{
+    const struct shard_lookup *lookup = &shard->options.lookup;
+    const struct subscription *s = page->representative->subscription;
+    const struct scope_check_reader reader = {
+        .options = &shard->options,
+        .scope = s->scope,
+        .now = shard->now,
+        .began_ms = page->representative->began_ms,
+        .rewinds = !s->latest};
+    struct vector wide;
+
+    if (scope_check_decide(&reader, &page->at)) {
+        page->gapped = true;
+        page->gap = (struct answer_gap){.reason = "retention"};
+        subscriber_cursor(s, page->representative->at, &page->gap.from);
+        subscriber_cursor(s, &page->at, &page->gap.to);
+    }
+    vector_copy(&wide, &page->at);
+    cursor_flatten(&wide, false);
+    scope_widen(s->scope, &shard->fanout->vector, &wide);
+    page->next_place =
+        smaller(page->next_place, lookup->seek(lookup->context, &wide));
+}
+
+bool replay_gap_epoch(struct replay_page *page, struct vector_entry to)
+{
+    struct vector v;
+
+    if (!replay_gap_fits(page)) {
+        return false;
+    }
+    v.count = 1;
+    v.entries[0] = to;
+    replay_gap_add(page, &v, "retention");
+    return true;
+}
+
+void replay_gap_epochs(struct replay_page *page)
+{
+    const struct scope *scope = page->representative->subscription->scope;
+
+    for (size_t i = 0; scope != NULL && !page->ended &&
+                       page->next_place > page->until_place && i < scope->count;
+         i++) {
+        struct vector_entry e = {
+            scope->partitions[i],
+            vector_get(page->until_at, scope->partitions[i])};
+
+        if (event_epoch(e.sequence) >
+                event_epoch(vector_get(&page->at, e.origin)) &&
+            !replay_gap_epoch(page, e)) {
+            page->next_place = page->until_place;
+        }
+    }
+}
+
 /* A scan has been given every event up to the present, and none after its
  * origin's last shows that this one was missing: its cursor shows it, told by a
  * page of its own, which reads the last place again. */
@@ -98,6 +156,7 @@ void replay_gap_beyond(const struct shard *shard, struct replay_page *page)
                                EVENT_ENGINE_BIT);
 
         if (e->sequence > have &&
+            !scope_check_pending(s->scope, &page->at, e->origin) &&
             cluster->ends_before(
                 cluster->context, *e, replay->began_ms + FRESH_MS)) {
             if (!page->gapped) {

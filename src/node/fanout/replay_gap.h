@@ -32,6 +32,17 @@ void replay_gap_corrupt(struct shard *shard,
                         struct replay_page *page,
                         uint64_t covered_place);
 
+/* Before it is read: decide the pending checks of its cursor (scope_check.h).
+ * That can move the page to an earlier place. */
+void replay_gap_check(const struct shard *shard, struct replay_page *page);
+
+/* `to` is in a later epoch of its partition than the members, who are told that
+ * the engine has lost records. False: that is for the next page. */
+bool replay_gap_epoch(struct replay_page *page, struct vector_entry to);
+
+/* It has met the present: the same for epochs without an event for it. */
+void replay_gap_epochs(struct replay_page *page);
+
 /* It has met the present, and lacks the last events of an origin. */
 void replay_gap_present(struct replay_page *page);
 

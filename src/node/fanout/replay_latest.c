@@ -9,7 +9,6 @@
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/format.h"
 #include "src/node/fanout/replay_gap.h"
-#include "src/node/fanout/subscriber.h"
 
 /* Widened, so that origins outside the scope count as known. */
 static void find_known(const struct shard *shard, struct replay_page *page)
@@ -41,7 +40,7 @@ static void reset(const struct shard *shard, struct replay_page *page)
     page->latest.removals_from = lookup->seek(lookup->context, &page->known);
     page->horizon = f->place;
     page->next_place = 1;
-    subscriber_cursor(s, &page->known, &page->at);
+    scope_narrow(s->scope, &f->vector, &page->known, &page->at);
     cursor_make_second(&page->at);
     vector_copy(&page->gap.to, &page->at);
     find_known(shard, page);
@@ -91,6 +90,7 @@ static bool must_reset(const struct shard *shard,
                marks->forgotten >= larger(page->next_place, was.removals_from);
     }
     return lacks_removal(shard, page) ||
+           scope_check_pending(s->scope, &page->at, 0) ||
            (!s->format->unscoped &&
             replay_queue_is_ahead(page->representative));
 }

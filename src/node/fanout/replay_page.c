@@ -78,6 +78,10 @@ static void begin(struct shard *shard,
     page->latest = representative->latest;
     page->horizon = representative->since_place;
     page->waits = false;
+    if (s->scope != NULL && !page->back &&
+        scope_check_pending(s->scope, &page->at, 0)) {
+        replay_gap_check(shard, page);
+    }
     if (s->latest) {
         replay_latest_begin(shard, page);
     } else if (!page->back) {
@@ -108,7 +112,8 @@ static size_t most_overhead(const struct shard *shard,
 {
     struct vector cursor;
 
-    subscriber_cursor(s, &shard->fanout->vector, &cursor);
+    scope_narrow(
+        s->scope, &shard->fanout->vector, &shard->fanout->vector, &cursor);
     return delivery_page_overhead(s, &cursor) + CHANNEL_NAME_BYTES_MAX + 64;
 }
 
@@ -146,7 +151,7 @@ bool replay_page_next(struct shard *shard, struct log_page_request *ret)
     representative = page->representative;
     *ret = (struct log_page_request){
         .subscription = representative->subscription,
-        .from = page->back ? page->next_place : representative->from_place,
+        .from = page->next_place,
         .until = page->until_place,
         .until_at = page->until_at,
         .before = representative->before,
@@ -279,6 +284,53 @@ static bool add_missed(struct replay_page *page,
     return true;
 }
 
+/* A record of an engine. False: a gap comes first, and with the next page. */
+static bool meet_engine(const struct shard *shard,
+                        struct replay_page *page,
+                        const struct log_page_record *record)
+{
+    struct vector_entry to = {record->origin, record->sequence};
+    uint64_t epoch = event_epoch(record->sequence);
+
+    if (record->state == EVENT_RETAINED) {
+        scope_check_note(&shard->fanout->checks, to, record->time_ms);
+    }
+    if (epoch <= event_epoch(vector_get(&page->at, record->origin)) ||
+        page->representative->subscription->latest) {
+        return true;
+    }
+    if (record->state != EVENT_OTHER) {
+        to.sequence =
+            larger(record->predecessor, event_engine_sequence(epoch, 0));
+    }
+    return replay_gap_epoch(page, to);
+}
+
+static void add_event(struct shard *shard,
+                      struct replay_page *page,
+                      const struct log_page_record *record)
+{
+    const struct subscription *s = page->representative->subscription;
+    bool checked = s->scope != NULL && !s->format->unscoped;
+    struct vector cursor;
+
+    if (checked) {
+        subscriber_cursor(s, &page->at, &cursor);
+    }
+    page->bytes += delivery_page_add(
+        &shard->fanout->deliveries,
+        s,
+        &(struct answer_event){.content = record->content,
+                               .channel = record->channel,
+                               .origin = record->origin,
+                               .sequence = record->sequence,
+                               .time_ms = record->time_ms,
+                               .cursor = checked ? &cursor : &page->at,
+                               .key_digest = record->key_digest,
+                               .end = record->end});
+    page->count++;
+}
+
 /* False: it has to be the next page's. */
 static bool add_record(struct shard *shard,
                        struct replay_page *page,
@@ -294,7 +346,9 @@ static bool add_record(struct shard *shard,
         vector_get(&page->at, record->origin) >= record->sequence) {
         return true;
     }
-    if (hole_ends_page(page, record, scan && meets)) {
+    if ((meets && event_is_engine(record->sequence) &&
+         !meet_engine(shard, page, record)) ||
+        hole_ends_page(page, record, scan && meets)) {
         return false;
     }
     if (record->state != EVENT_RETAINED &&
@@ -308,18 +362,7 @@ static bool add_record(struct shard *shard,
     page->finished = finishes;
     (void)vector_raise(&page->at, record->origin, record->sequence);
     if (record->state == EVENT_RETAINED) {
-        page->bytes += delivery_page_add(
-            &shard->fanout->deliveries,
-            s,
-            &(struct answer_event){.content = record->content,
-                                   .channel = record->channel,
-                                   .origin = record->origin,
-                                   .sequence = record->sequence,
-                                   .time_ms = record->time_ms,
-                                   .cursor = &page->at,
-                                   .key_digest = record->key_digest,
-                                   .end = record->end});
-        page->count++;
+        add_event(shard, page, record);
     } else if (record->state != EVENT_OTHER) {
         note_passed(page, record->place, record->place);
     }
@@ -381,6 +424,7 @@ bool replay_page_take(struct shard *shard,
     if (!page->ended && read->covered_place >= page->next_place) {
         page->next_place = read->covered_place + 1;
     }
+    replay_gap_epochs(page);
     if (page->representative->before == NULL || read->damaged) {
         replay_gap_present(page);
     }

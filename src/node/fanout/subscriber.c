@@ -112,9 +112,13 @@ void subscriber_cursor(const struct subscription *subscription,
                        const struct vector *at,
                        struct vector *ret)
 {
-    const struct fanout *f = subscription->client->shard->fanout;
+    const struct shard *shard = subscription->client->shard;
+    struct fanout *f = shard->fanout;
 
     scope_narrow(subscription->scope, &f->vector, at, ret);
+    if (subscription->format->cursors && !subscription->format->unscoped) {
+        scope_check_add(&f->checks, &shard->options, subscription->scope, ret);
+    }
 }
 
 enum problem subscriber_review(const struct subscription *subscription)

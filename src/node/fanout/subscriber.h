@@ -25,7 +25,8 @@ struct subscription *subscriber_add(struct client *client,
                                     const struct grant *grant,
                                     struct subscriber_params params);
 
-/* The cursor that it is given for the position `at`; `ret` may be `at`. */
+/* The cursor that it is given for the position `at`; `ret` may be `at`. It has
+ * checks (scope_check.h), so it is no position itself. */
 void subscriber_cursor(const struct subscription *subscription,
                        const struct vector *at,
                        struct vector *ret);

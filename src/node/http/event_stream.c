@@ -98,7 +98,10 @@ static void answer_head(struct client *c, struct moment now)
 
 static void begun(struct subscription *s, const struct vector *at)
 {
-    answer_stream_begin(delivery_output(s->client), at);
+    struct vector cursor;
+
+    subscriber_cursor(s, at, &cursor);
+    answer_stream_begin(delivery_output(s->client), &cursor);
 }
 
 static bool gap(struct subscription *s,
@@ -128,7 +131,10 @@ static void end(struct subscription *s, struct moment now, enum problem problem)
 
 static void caught_up(struct subscription *s, const struct vector *at)
 {
-    answer_stream_live(delivery_output(s->client), at);
+    struct vector cursor;
+
+    subscriber_cursor(s, at, &cursor);
+    answer_stream_live(delivery_output(s->client), &cursor);
 }
 
 static void finish(struct subscription *s,

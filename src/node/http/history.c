@@ -198,7 +198,10 @@ static bool lags(const struct subscription *s)
 
 static void older(struct subscription *s, const struct vector *at)
 {
-    s->client->history->previous = vector_compact(at);
+    struct vector cursor;
+
+    subscriber_cursor(s, at, &cursor);
+    s->client->history->previous = vector_compact(&cursor);
 }
 
 /* An ordinary connection again, but for the answer. */
@@ -384,7 +387,7 @@ static void begin(struct client *client,
                   struct replay_start *start)
 {
     struct shard *shard = client->shard;
-    const struct vector *before = &request->begin.after;
+    struct vector before;
     struct history *h =
         new_history(request, shard->options.history_wait_ms_max, now);
     struct subscription *s = subscriber_add(
@@ -404,9 +407,12 @@ static void begin(struct client *client,
         client_timer_start(client, h->deadline_ms);
     }
     if (h->backward) {
+        vector_copy(&before,
+                    s->scope != NULL ? &start->at : &request->begin.after);
+        scope_check_drop(&h->had, &before);
         replay_find_before(
-            &shard->options, before, h->limit, BEFORE_BYTES_MAX, start);
-        if (!scope_covers(s->scope, &shard->fanout->vector, before)) {
+            &shard->options, &before, h->limit, BEFORE_BYTES_MAX, start);
+        if (!scope_covers(s->scope, &shard->fanout->vector, &before)) {
             client_timer_start(client, now.mono_ms + BEFORE_WAIT_MS);
         }
     }

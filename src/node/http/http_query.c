@@ -8,8 +8,8 @@
 #include "src/node/client/client_record.h"
 #include "src/node/client/publish_refusal.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/config/scope.h"
 #include "src/node/http/http_answer.h"
+#include "src/node/scope/scope.h"
 
 enum problem http_query_read(struct client *client,
                              struct replay_request *begin,

@@ -8,11 +8,11 @@
 #include "base/larger.h"
 #include "proto/appsync/cursor.h"
 #include "src/node/client/shard_state.h"
-#include "src/node/config/scope.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/replay.h"
 #include "src/node/fanout/subscription.h"
 #include "src/node/resume/resume_state.h"
+#include "src/node/scope/scope.h"
 
 #include <stdlib.h>
 #include <string.h>

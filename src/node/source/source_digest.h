@@ -9,7 +9,21 @@
 
 #include "src/node/source/source_state.h"
 
-/* Finds the latest digest of a record up to the log's position. */
+enum source_digest_match {
+    SOURCE_DIGEST_UNKNOWN, /* the log has no event with that number */
+    SOURCE_DIGEST_SAME,
+    SOURCE_DIGEST_OTHER,
+};
+
+/* Compares the engine's record `number` with the log's. An event of an earlier
+ * epoch counts only if it is the same. `event` is NULL for a bad record. */
+enum source_digest_match source_digest_compare(const struct source_reader *r,
+                                               const struct source_part *p,
+                                               const struct event *event,
+                                               uint64_t number);
+
+/* Finds the latest digest of a record up to the log's position, and how far the
+ * records behind that position are known to be no events. */
 void source_digest_find(struct source_reader *r, struct source_part *p);
 
 /* Takes the log's digest while the partition is `idle`. The node that reads the

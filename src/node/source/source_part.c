@@ -5,6 +5,7 @@
 
 #include "base/larger.h"
 #include "src/node/source/source_digest.h"
+#include "src/node/source/source_epoch.h"
 #include "src/node/source/source_read.h"
 
 #define DROPPED_MS 2000      /* a batch that is not stored by then is lost */
@@ -23,10 +24,12 @@ void source_part_sample(struct source_reader *r, struct source_part *p)
 {
     const struct source_host *host = &r->options.host;
     uint64_t sequence = host->last(host->context, p->origin);
-    uint64_t stored =
-        event_is_engine(sequence) ? sequence & ~EVENT_ENGINE_BIT : 0;
+    uint64_t stored = event_number(sequence);
 
     source_read_flush(r, p);
+    if (event_epoch(sequence) > p->epoch) {
+        source_epoch_enter(r, p, sequence);
+    }
     if (stored == p->stored) {
         return;
     }
@@ -40,7 +43,7 @@ void source_part_sample(struct source_reader *r, struct source_part *p)
         p->sent = stored;
         p->failures = 0;
         p->passed = larger(p->passed, stored);
-        if (p->serial != 0 && !p->stopped &&
+        if (p->serial != 0 && !p->stopped && p->search.from == 0 &&
             source_rank(r->options.members, p->origin) > 0) {
             source_read_end(r, p);
         }
@@ -88,7 +91,35 @@ static bool may_skip_what_peers_have(const struct source_reader *r,
 {
     return (p->stored == 0 || p->first > p->passed + 1) &&
            vector_get(&r->options.members->partitions, p->origin) >
-               (EVENT_ENGINE_BIT | p->stored);
+               event_engine_sequence(p->epoch, p->stored);
+}
+
+/* An ordinary READ compares the log's last record by itself. */
+static bool needs_search(const struct source_reader *r,
+                         const struct source_part *p)
+{
+    const struct source_search *s = &p->search;
+
+    return s->top != 0 && (s->diverged || p->announced > p->epoch ||
+                           s->top != p->stored || s->top == p->absent ||
+                           source_rank(r->options.members, p->origin) > 0);
+}
+
+/* False: none is needed. */
+static bool consider_search(struct source_reader *r, struct source_part *p)
+{
+    uint64_t rank = source_rank(r->options.members, p->origin);
+
+    if (!needs_search(r, p)) {
+        return false;
+    }
+    if (p->stored == 0 && p->begin == 0) {
+        find_begin(r, p);
+    } else if (r->clock_ms - p->search.since_ms >=
+               smaller(rank, RANKS_MAX) * RANK_MS) {
+        source_epoch_search(r, p);
+    }
+    return p->search.top != 0;
 }
 
 static void consider_start(struct source_reader *r, struct source_part *p)
@@ -96,7 +127,12 @@ static void consider_start(struct source_reader *r, struct source_part *p)
     uint64_t rank;
 
     if (!r->linked || r->paused || p->serial != 0 || !p->fresh ||
-        p->stored < p->sent) {
+        p->stored < p->sent || r->clock_ms < p->epoch_ms ||
+        event_epoch(vector_get(&r->options.members->partitions, p->origin)) >
+            p->epoch) {
+        return;
+    }
+    if (r->options.members->joined && consider_search(r, p)) {
         return;
     }
     if (p->stopped) {
@@ -153,8 +189,13 @@ void source_part_bounds(struct source_reader *r,
         p->target = last;
         r->progress_ms = r->clock_ms;
     }
+    source_epoch_follow(r, p);
     if (last < p->asked) {
-        source_read_lost(r, p);
+        if (!p->search.diverged) {
+            source_read_lost(r, p);
+        }
+        p->fresh = p->search.diverged;
+        consider_start(r, p);
         return;
     }
     if (p->serial == 0) {
@@ -214,7 +255,7 @@ bool source_part_tick(struct source_reader *r, struct source_part *p)
         }
     }
     measure_lag(r, p);
-    if (p->serial != 0) {
+    if (p->serial != 0 && p->search.from == 0) {
         consider_end(r, p);
     }
     if (p->serial != 0 && r->clock_ms - p->heard_ms >= READ_SILENT_MS) {

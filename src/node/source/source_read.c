@@ -10,12 +10,7 @@
 #define REREAD_MAX 1000000 /* records, for the sake of one comparison */
 #define BATCH_BYTES ((size_t)1 << 20)
 
-static uint64_t sequence_of(uint64_t number)
-{
-    return number > 0 ? EVENT_ENGINE_BIT | number : 0;
-}
-
-static void store(struct source_reader *r, struct batch *batch)
+void source_read_store(struct source_reader *r, struct batch *batch)
 {
     batch->bytes += sizeof(*batch);
     intake_add(r->options.intake, batch->bytes);
@@ -25,7 +20,7 @@ static void store(struct source_reader *r, struct batch *batch)
 void source_read_flush(struct source_reader *r, struct source_part *p)
 {
     if (p->batch != NULL) {
-        store(r, p->batch);
+        source_read_store(r, p->batch);
         p->batch = NULL;
     }
 }
@@ -38,16 +33,21 @@ void source_read_end(struct source_reader *r, struct source_part *p)
                                                 .partition = p->index});
     }
     p->serial = 0;
-    p->check = 0;
+    p->check = p->search.from = 0;
     p->fresh = false;
 }
 
-static void stop(struct source_reader *r,
-                 struct source_part *p,
-                 uint64_t number,
-                 const char *reason)
+static void diverge(struct source_reader *r,
+                    struct source_part *p,
+                    uint64_t number,
+                    const char *reason)
 {
     source_read_end(r, p);
+    if (!source_state_stops(r) && p->epoch < EVENT_EPOCH_MAX) {
+        p->search = (struct source_search){
+            .top = p->stored, .since_ms = r->clock_ms, .diverged = true};
+        return;
+    }
     p->retry_ms = r->clock_ms + RECHECK_MS;
     p->failures = 0;
     if (!p->stopped) {
@@ -67,10 +67,11 @@ void source_read_lost(struct source_reader *r, struct source_part *p)
     if (!p->stopped && p->digest_of < p->stored) {
         p->digest_of = 0; /* an earlier record proves nothing about this one */
     }
-    stop(r, p, p->stored, "the partition ends before a record that weir has");
+    diverge(
+        r, p, p->stored, "the partition ends before a record that weir has");
 }
 
-static void read_from(struct source_reader *r,
+void source_read_from(struct source_reader *r,
                       struct source_part *p,
                       uint64_t number)
 {
@@ -86,12 +87,12 @@ static void read_from(struct source_reader *r,
 
 static void skip_to(struct source_reader *r, struct source_part *p, uint64_t to)
 {
-    store(r,
-          batch_new_skip(r->options.intake,
-                         r->options.shard_count,
-                         p->origin,
-                         sequence_of(p->sent),
-                         sequence_of(to)));
+    source_read_store(r,
+                      batch_new_skip(r->options.intake,
+                                     r->options.shard_count,
+                                     p->origin,
+                                     source_state_sequence(p, p->sent),
+                                     source_state_sequence(p, to)));
     p->sent = p->passed = to;
 }
 
@@ -157,7 +158,11 @@ void source_read_start(struct source_reader *r, struct source_part *p)
     if (p->digest_of >= p->first && p->sent - p->digest_of <= REREAD_MAX) {
         p->check = p->digest_of;
     }
-    read_from(r, p, p->check > 0 ? p->check : larger(p->sent + 1, p->first));
+    if (p->search.top != p->check) {
+        p->search.top = 0; /* otherwise it stays due until the record is here */
+    }
+    source_read_from(
+        r, p, p->check > 0 ? p->check : larger(p->sent + 1, p->first));
 }
 
 void source_read_recheck(struct source_reader *r, struct source_part *p)
@@ -165,7 +170,7 @@ void source_read_recheck(struct source_reader *r, struct source_part *p)
     p->retry_ms = r->clock_ms + RECHECK_MS;
     if (p->digest_of >= p->first && p->last >= p->stored) {
         p->check = p->digest_of;
-        read_from(r, p, p->check);
+        source_read_from(r, p, p->check);
     }
 }
 
@@ -178,12 +183,12 @@ static void compare(struct source_reader *r,
     bool same = event != NULL && source_record_digest(event) == p->digest;
 
     event_unref(event);
-    p->check = 0;
+    p->check = p->search.top = 0;
     if (!same) {
-        stop(r,
-             p,
-             p->digest_of,
-             "the record differs from the one that weir has");
+        diverge(r,
+                p,
+                p->digest_of,
+                "the record differs from the one that weir has");
     } else if (p->stopped) {
         p->stopped = false;
         source_state_tell(r,
@@ -199,8 +204,8 @@ static void add_event(struct source_reader *r,
                       uint64_t number)
 {
     event->origin = p->origin;
-    event->sequence = sequence_of(number);
-    event->predecessor = sequence_of(p->sent);
+    event->sequence = source_state_sequence(p, number);
+    event->predecessor = source_state_sequence(p, p->sent);
     if (p->batch == NULL) {
         p->batch = batch_new(r->options.intake, r->options.shard_count);
         p->batch->origin = p->origin;
@@ -227,6 +232,12 @@ static void take_record(struct source_reader *r,
         event = NULL;
         reason = "the channel belongs to another partition: check the "
                  "producer, source.partitions and source.segments";
+    }
+    if (event != NULL && p->epoch > 0 && !p->supplied &&
+        source_digest_compare(r, p, event, frame->number) ==
+            SOURCE_DIGEST_SAME) {
+        event_unref(event); /* the engine has its earlier history back */
+        return;
     }
     if (event != NULL) {
         add_event(r, p, event, frame->number);
@@ -259,7 +270,14 @@ void source_read_frame(struct source_reader *r,
         compare(r, p, frame->body);
         return;
     }
-    p->check = 0; /* if there was one, compaction has removed that record */
+    if (p->check != 0 && p->check != p->absent && !source_state_stops(r)) {
+        /* Compaction removed the record, or another history has a hole here. */
+        p->absent = p->check;
+        source_state_suspect(r, p, p->check);
+        source_read_end(r, p);
+        return;
+    }
+    p->check = 0;
     if (p->stopped) {
         source_read_end(r, p);
         return;

@@ -16,6 +16,11 @@ void source_read_start(struct source_reader *r, struct source_part *p);
 /* Starts a READ that resumes a stopped partition if its record is back. */
 void source_read_recheck(struct source_reader *r, struct source_part *p);
 
+/* Only sends a READ, which replaces the current one. */
+void source_read_from(struct source_reader *r,
+                      struct source_part *p,
+                      uint64_t number);
+
 /* Ends the READ, if there is one. */
 void source_read_end(struct source_reader *r, struct source_part *p);
 
@@ -27,7 +32,9 @@ void source_read_frame(struct source_reader *r,
 /* Hands the events that have gathered to the log. */
 void source_read_flush(struct source_reader *r, struct source_part *p);
 
-/* Stops the partition, because the engine ends before the log does. */
+void source_read_store(struct source_reader *r, struct batch *batch);
+
+/* The engine ends before the log does: the partition stops, or is searched. */
 void source_read_lost(struct source_reader *r, struct source_part *p);
 
 #endif

@@ -6,13 +6,13 @@
 #include "base/cleanup.h"
 #include "base/hash.h"
 #include "base/larger.h"
-#include "cluster/shared/registry.h"
+#include "src/node/source/source_begin.h"
 #include "src/node/source/source_digest.h"
+#include "src/node/source/source_epoch.h"
 #include "src/node/source/source_part.h"
 #include "src/node/source/source_read.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 
 #define ASK_MS 500
 #define RESPONSE_MS 5000 /* for an ASK, and for progress towards readiness */
@@ -23,38 +23,6 @@
 
 /* A pause of the process counts against nobody. */
 #define TICK_MS_MAX 500
-
-static void begun_key(const struct source_reader *r,
-                      char ret[REGISTRY_KEY_BYTES_MAX])
-{
-    (void)snprintf(ret,
-                   REGISTRY_KEY_BYTES_MAX,
-                   "source-begun/%016" PRIx64,
-                   r->source->partitions[0].origin);
-}
-
-/* An empty partition leaves no trace in the log. So the registry records that
- * `begin = now` was applied; from then on such a partition is read whole. */
-static void follow_begun(struct source_reader *r)
-{
-    char key[REGISTRY_KEY_BYTES_MAX];
-
-    if (r->begun || r->source->options.begin != SOURCE_BEGIN_NOW) {
-        return;
-    }
-    begun_key(r, key);
-    r->begun = registry_get(r->options.registry, key, NULL) != 0;
-    if (r->begun || r->count == 0) {
-        return;
-    }
-    for (size_t i = 0; i < r->count; i++) {
-        if (r->parts[i].stored == 0 && r->parts[i].begin != 1) {
-            return;
-        }
-    }
-    registry_put(r->options.registry, r->now.wall_ms, key, bytes_text("1"));
-    r->begun = true;
-}
 
 /* Copying from peers counts as progress even while the engine is silent. */
 static void follow_peers(struct source_reader *r)
@@ -96,7 +64,7 @@ struct source_reader *source_reader_new(
             (void)vector_set(&r->peers_had, p->origin, had);
         }
     }
-    follow_begun(r);
+    source_begin_follow(r);
     return r;
 }
 
@@ -126,18 +94,29 @@ bool source_reader_follow(struct source_reader *r,
     }
     r->options.rules = rules;
     r->source = b;
+    for (size_t i = 0;
+         a->options.on_divergence != b->options.on_divergence && i < r->count;
+         i++) {
+        source_read_end(r, &r->parts[i]);
+        r->parts[i].stopped = false; /* the next READ decides again */
+        r->parts[i].search = (struct source_search){0};
+    }
     return true;
 }
 
 void source_reader_retire(struct source_reader *r, struct moment now)
 {
-    char key[REGISTRY_KEY_BYTES_MAX];
-
-    begun_key(r, key);
-    if (registry_get(r->options.registry, key, NULL) != 0) {
-        registry_put(r->options.registry, now.wall_ms, key, bytes_of(NULL, 0));
-    }
+    source_begin_retire(r, now.wall_ms);
     source_digest_retire(r, now.wall_ms);
+}
+
+/* The engine may come back with another history. */
+static void suspect(const struct source_reader *r, struct source_part *p)
+{
+    if (p->search.top == 0) {
+        p->absent = 0;
+        source_state_suspect(r, p, p->stored);
+    }
 }
 
 static void fail(struct source_reader *r, uint32_t partition, struct bytes why)
@@ -146,6 +125,12 @@ static void fail(struct source_reader *r, uint32_t partition, struct bytes why)
     bool is_news = !r->failing || (hash != r->told_hash &&
                                    r->clock_ms - r->told_ms >= TELL_AGAIN_MS);
 
+    for (size_t i = 0; i < r->count; i++) {
+        if (partition == ENGINE_FRAME_NO_PARTITION ||
+            partition == r->parts[i].index) {
+            suspect(r, &r->parts[i]);
+        }
+    }
     r->failing = r->ever_failed = true;
     r->failed_ms = r->clock_ms;
     r->stat.up = 0;
@@ -229,6 +214,13 @@ static void add_part(struct source_reader *r, uint32_t index)
     p->origin = r->source->partitions[index].origin;
     p->stored_ms = p->moved_ms = r->clock_ms;
     source_part_sample(r, p);
+    if (r->options.opened != NULL) {
+        uint64_t had = vector_get(r->options.opened, p->origin);
+
+        if (event_epoch(had) == p->epoch) {
+            source_state_suspect(r, p, event_number(had));
+        }
+    }
     (*r->options.taken)++;
 }
 
@@ -336,6 +328,7 @@ static void take_ended(struct source_reader *r,
 {
     p->serial = 0;
     source_read_end(r, p);
+    suspect(r, p);
     if (!p->stopped && ++p->failures >= FAILURES_MAX) {
         fail(r, p->index, reason);
     }
@@ -348,10 +341,16 @@ void source_reader_frame(struct source_reader *r,
     bool is_current = p != NULL && p->serial != 0 && p->serial == frame->serial;
 
     r->heard_ms = r->clock_ms;
+    if (p != NULL && larger(frame->number, frame->last) > EVENT_NUMBER_MAX) {
+        fail(r, p->index, bytes_text("the partition's offsets exceed 2^52"));
+        return;
+    }
     switch (frame->kind) {
     case ENGINE_FRAME_RECORD:
     case ENGINE_FRAME_PASSED:
-        if (is_current) {
+        if (is_current && p->search.from != 0) {
+            source_epoch_frame(r, p, frame);
+        } else if (is_current) {
             source_read_frame(r, p, frame);
         }
         return;
@@ -417,7 +416,7 @@ void source_reader_tick(struct source_reader *r, struct moment now, bool held)
                  bytes_text("the engine has more records but sends none"));
         }
     }
-    follow_begun(r);
+    source_begin_follow(r);
     follow_peers(r);
     if (r->linked) {
         keep_asking(r);

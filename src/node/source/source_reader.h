@@ -31,6 +31,7 @@ enum source_news_kind {
     SOURCE_NEWS_GAP,       /* `count` records from `number` on were trimmed */
     SOURCE_NEWS_STOPPED,   /* the engine has lost or replaced record `number` */
     SOURCE_NEWS_RESUMED,   /* it has that record again */
+    SOURCE_NEWS_DIVERGED,  /* `count` from `number` on are lost; it continues */
 };
 
 struct source_news {
@@ -54,6 +55,9 @@ struct source_host {
 
     void (*send)(void *context, const struct engine_frame *frame);
     void (*tell)(void *context, const struct source_news *news);
+
+    /* As shard_lookup.record. */
+    struct event *(*record)(void *context, struct vector_entry name);
 };
 
 /* What is pointed to must outlive the reader. */
@@ -61,7 +65,8 @@ struct source_reader_options {
     struct source_host host;
     const struct namespace_rules *rules; /* until source_reader_follow() */
     const struct source_members *members;
-    struct registry *registry; /* for digests, and for `begin = now` */
+    const struct vector *opened; /* the log at the node's start; may be NULL */
+    struct registry *registry;   /* for digests, and for `begin = now` */
     struct intake *intake;
     uint32_t shard_count;
     size_t *taken; /* counts the partitions of all the node's readers */

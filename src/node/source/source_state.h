@@ -13,6 +13,16 @@ struct source_lag {
     uint64_t took_ms;  /* how long the previous such record took */
 };
 
+/* A comparison of the engine's records with the log (source_epoch.h). */
+struct source_search {
+    uint64_t top;      /* the last record to compare; 0: none is due */
+    uint64_t since_ms; /* it became due */
+    bool diverged;     /* the histories are known to differ */
+    uint64_t span;     /* how far before `top` its READ starts */
+    uint64_t from;     /* where that is; 0: the current READ is not for this */
+    uint64_t common;   /* the last record of that READ that the log has */
+};
+
 /* One partition that the node takes. */
 struct source_part {
     uint32_t index;
@@ -29,6 +39,7 @@ struct source_part {
     bool answered;    /* the current ASK */
 
     /* The log's side. */
+    uint64_t epoch;   /* of `stored` */
     uint64_t stored;  /* the log's last event or skip */
     uint64_t sent;    /* the same, with the batches that are on their way */
     uint64_t passed;  /* after `sent`, there are only holes up to here */
@@ -36,8 +47,10 @@ struct source_part {
     uint64_t begin;   /* for an empty log; 0: not yet decided */
     uint64_t digest;  /* of record `digest_of`, kept when the log trims it */
     uint64_t digest_of;
+    uint64_t digest_ms;    /* that record's time; 0: not known */
     uint64_t digest_tried; /* `stored` when the log was last asked for one */
     uint64_t saved;        /* the last `digest_of` that the registry got */
+    uint64_t saved_passed; /* and the last `passed` */
     struct batch *batch;   /* that is being filled; or NULL */
 
     /* The current READ. */
@@ -47,6 +60,11 @@ struct source_part {
     unsigned failures; /* READs in a row that ended without a new record */
     uint64_t missed;   /* `first` at the last skip, if nothing came since */
     bool stopped;
+
+    struct source_search search;
+    uint64_t announced; /* the highest epoch of any node or cell */
+    uint64_t absent;    /* a `check` that the engine lacks, and was searched */
+    uint64_t epoch_ms;  /* until then, a new epoch is on its way to the log */
 
     uint64_t stored_ms; /* the log last advanced, or had nothing to store */
     uint64_t moved_ms;  /* the position last advanced, or was not behind */
@@ -96,6 +114,28 @@ struct source_reader {
 static inline uint64_t source_state_position(const struct source_part *p)
 {
     return p->stored >= p->sent ? p->passed : p->stored;
+}
+
+static inline uint64_t source_state_sequence(const struct source_part *p,
+                                             uint64_t number)
+{
+    return number > 0 || p->epoch > 0 ? event_engine_sequence(p->epoch, number)
+                                      : 0;
+}
+
+static inline bool source_state_stops(const struct source_reader *r)
+{
+    return r->source->options.on_divergence == SOURCE_DIVERGENCE_STOP;
+}
+
+/* Has the records up to `top` compared, unless a comparison is due already. */
+static inline void source_state_suspect(const struct source_reader *r,
+                                        struct source_part *p,
+                                        uint64_t top)
+{
+    if (p->search.top == 0 && !source_state_stops(r)) {
+        p->search = (struct source_search){.top = top, .since_ms = r->clock_ms};
+    }
 }
 
 static inline void source_state_send(const struct source_reader *r,

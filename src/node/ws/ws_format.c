@@ -30,7 +30,10 @@ void ws_format_subscribed(struct subscription *s, const struct vector *at)
     struct bytes present = presence_greeting(s);
 
     if (s->format->cursors) {
-        answer_subscribed(text, subscription_id(s), at);
+        struct vector cursor;
+
+        subscriber_cursor(s, at, &cursor);
+        answer_subscribed(text, subscription_id(s), &cursor);
     } else {
         answer_success(text, "subscribe_success", subscription_id(s));
     }
@@ -99,7 +102,10 @@ static void end(struct subscription *s, struct moment now, enum problem problem)
 
 static void caught_up(struct subscription *s, const struct vector *at)
 {
-    answer_live(ws_output_begin(s->client), subscription_id(s), at);
+    struct vector cursor;
+
+    subscriber_cursor(s, at, &cursor);
+    answer_live(ws_output_begin(s->client), subscription_id(s), &cursor);
     ws_output_send(s->client);
 }
 

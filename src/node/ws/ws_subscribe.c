@@ -12,7 +12,6 @@
 #include "src/node/client/client_record.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/namespace.h"
-#include "src/node/config/scope.h"
 #include "src/node/fanout/delivery.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/format.h"
@@ -26,6 +25,7 @@
 #include "src/node/presence/presence.h"
 #include "src/node/resume/resume.h"
 #include "src/node/resume/resume_session.h"
+#include "src/node/scope/scope.h"
 #include "src/node/stream/stream_end.h"
 #include "src/node/ws/ws_end.h"
 #include "src/node/ws/ws_format.h"
@@ -297,10 +297,7 @@ void ws_subscribe_end(struct client *c, const struct client_msg *msg)
     delivery_render(c);
     if (s->replay != NULL && s->replay->last > 0) {
         /* Its beginning is still looked for: it is here, with no event. */
-        struct vector at;
-
-        subscriber_cursor(s, &c->shard->fanout->vector, &at);
-        s->format->begun(s, &at);
+        s->format->begun(s, &c->shard->fanout->vector);
     }
     resume_session_cancel(s);
     subscriber_drop(s);

@@ -43,7 +43,7 @@ static bool origin_responded(const struct explain_origin *o)
 
 static uint64_t record_number(const struct explain_origin *o)
 {
-    return o->event.name.sequence & ~EVENT_ENGINE_BIT;
+    return event_number(o->event.name.sequence);
 }
 
 /* The first sentence about an event that a log has. */

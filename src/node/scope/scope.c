@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A scope's key in its table is its content, as 64-bit words: whether it has
  * nodes, the number of partitions, the partitions, and the required ones. */
-#include "src/node/config/scope.h"
+#include "src/node/scope/scope.h"
 
 #include "base/alloc.h"
 #include "base/cleanup.h"
@@ -232,7 +232,7 @@ static void filter(const struct scope *scope,
     for (size_t i = 0; i < at->count; i++) {
         struct vector_entry e = at->entries[i];
 
-        if (e.origin >= CURSOR_SNAPSHOT ||
+        if (e.origin >= CURSOR_CHECKS ||
             (scope_meets(scope, e.origin, e.sequence) &&
              (event_is_engine(e.sequence) ||
               !event_is_engine(vector_get(have, e.origin))))) {
@@ -251,7 +251,7 @@ void scope_narrow(const struct scope *scope,
 
     cursor.count = 0;
     if (scope != NULL && !scope->nodes && scope->count < at->count &&
-        cursor_first_count(at) == at->count) {
+        at->entries[at->count - 1].origin < CURSOR_CHECKS) {
         pick(scope, at, &cursor);
     } else {
         filter(scope, have, at, &cursor);

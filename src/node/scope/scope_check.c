@@ -1,0 +1,390 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A position with a pending check is always ahead of the log, so its reader
+ * gets nothing of that partition until the check is decided. */
+#include "src/node/scope/scope_check.h"
+
+#include "base/alloc.h"
+#include "base/event/rank.h"
+#include "base/larger.h"
+#include "base/splitmix.h"
+#include "proto/appsync/cursor.h"
+#include "src/node/config/shard_options.h"
+
+#define CHECK_BITS 31
+#define CHECK_MASK ((UINT64_C(1) << CHECK_BITS) - 1)
+#define CACHE_SLOTS 2048
+#define EPOCHS_MAX 8 /* in which a cursor's record is looked for */
+
+/* How long after a cursor came the engine must have been asked, before its end
+ * refutes the cursor; and before this cell counts as up to date. */
+#define FRESH_MS 1000
+#define CURRENT_MS 5000
+
+struct scope_check_cache {
+    struct scope_check_slot {
+        struct vector_entry name;
+        uint64_t check;
+    } slots[CACHE_SLOTS];
+};
+
+static uint64_t get_check(const struct vector *v, size_t index)
+{
+    uint64_t both = vector_get(v, CURSOR_CHECKS + index / 2);
+
+    return event_is_engine(both) ? both >> index % 2 * CHECK_BITS & CHECK_MASK
+                                 : 0;
+}
+
+static void set_check(struct vector *v, size_t index, uint64_t check)
+{
+    size_t other = index ^ 1;
+    uint64_t both = check << index % 2 * CHECK_BITS |
+                    get_check(v, other) << other % 2 * CHECK_BITS;
+
+    if (both != 0) {
+        (void)vector_set(v, CURSOR_CHECKS + index / 2, EVENT_ENGINE_BIT | both);
+    } else {
+        vector_remove(v, CURSOR_CHECKS + index / 2);
+    }
+}
+
+static bool is_check(struct vector_entry e)
+{
+    return e.origin >= CURSOR_CHECKS && e.origin < CURSOR_SNAPSHOT;
+}
+
+static size_t index_in(const struct scope *scope, uint64_t origin)
+{
+    return rank_find(
+        scope->partitions, scope->count, sizeof(origin), 0, origin);
+}
+
+void scope_check_strip(struct vector *at)
+{
+    size_t kept = 0;
+
+    for (size_t i = 0; i < at->count; i++) {
+        if (!is_check(at->entries[i])) {
+            at->entries[kept++] = at->entries[i];
+        }
+    }
+    at->count = kept;
+}
+
+void scope_check_drop(const struct vector *have, struct vector *at)
+{
+    scope_check_strip(at);
+    for (size_t i = 0; i < at->count; i++) {
+        struct vector_entry *e = &at->entries[i];
+        uint64_t epoch = event_epoch(vector_get(have, e->origin));
+
+        if (event_epoch(e->sequence) > epoch) {
+            e->sequence =
+                event_engine_sequence(epoch, event_number(e->sequence));
+        }
+    }
+}
+
+bool scope_check_pending(const struct scope *scope,
+                         const struct vector *at,
+                         uint64_t origin)
+{
+    size_t count = cursor_first_count(at);
+
+    return count > 0 && is_check(at->entries[count - 1]) &&
+           (origin == 0 || get_check(at, index_in(scope, origin)) != 0);
+}
+
+/* What the log has at a position. */
+struct found {
+    uint64_t time_ms; /* of the event there; 0: there is none */
+    uint64_t before;  /* in a hole, the event before it; otherwise 0 */
+    bool earlier;     /* the position is before the beginning of its epoch */
+};
+
+static struct found look(const struct shard_options *options,
+                         uint64_t origin,
+                         uint64_t sequence)
+{
+    const struct shard_lookup *lookup = &options->lookup;
+    struct vector_entry name = {origin, sequence};
+    struct event *e =
+        lookup->record != NULL ? lookup->record(lookup->context, name) : NULL;
+    struct found found = {0};
+
+    if (e != NULL && e->sequence == sequence) {
+        found.time_ms = e->gone ? 0 : e->time_ms;
+    } else if (e != NULL && e->predecessor < sequence) {
+        found.before = e->gone ? 0 : e->predecessor;
+        found.earlier = event_epoch(e->predecessor) < event_epoch(sequence);
+    }
+    event_unref(e);
+    return found;
+}
+
+static struct scope_check_slot *slot_of(struct scope_check_cache **cache,
+                                        struct vector_entry name)
+{
+    uint64_t state = name.origin ^ name.sequence;
+
+    if (*cache == NULL) {
+        *cache = alloc_zero(sizeof(**cache));
+    }
+    return &(*cache)->slots[splitmix_next(&state) % CACHE_SLOTS];
+}
+
+void scope_check_note(struct scope_check_cache **cache,
+                      struct vector_entry name,
+                      uint64_t time_ms)
+{
+    *slot_of(cache, name) =
+        (struct scope_check_slot){name, time_ms & CHECK_MASK};
+}
+
+static uint64_t check_of(struct scope_check_cache **cache,
+                         const struct shard_options *options,
+                         struct vector_entry name)
+{
+    const struct scope_check_slot *slot = slot_of(cache, name);
+
+    if (slot->name.origin != name.origin ||
+        slot->name.sequence != name.sequence) {
+        const struct shard_lookup *lookup = &options->lookup;
+        uint64_t time_ms = look(options, name.origin, name.sequence).time_ms;
+        struct vector have;
+
+        if (time_ms == 0) {
+            (void)lookup->vector(lookup->context, &have);
+            if (vector_get(&have, name.origin) < name.sequence) {
+                return 0; /* the event can still come */
+            }
+        }
+        scope_check_note(cache, name, time_ms);
+    }
+    return slot->check;
+}
+
+void scope_check_add(struct scope_check_cache **cache,
+                     const struct shard_options *options,
+                     const struct scope *scope,
+                     struct vector *at)
+{
+    bool pending = scope_check_pending(scope, at, 0);
+    struct vector position;
+
+    if (scope == NULL || scope->nodes) {
+        return;
+    }
+    if (pending) {
+        vector_copy(&position, at);
+        scope_check_strip(at);
+    }
+    for (size_t i = 0; i < at->count && at->entries[i].origin < CURSOR_CHECKS;
+         i++) {
+        struct vector_entry e = at->entries[i];
+        uint64_t check =
+            pending ? get_check(&position, index_in(scope, e.origin)) : 0;
+
+        if (check == 0 && event_number(e.sequence) > 0) {
+            check = check_of(cache, options, e);
+        }
+        set_check(at, i, check);
+    }
+}
+
+/* The position of a record's number, in `epoch` or the one that it continues.
+ */
+static uint64_t position_of(const struct shard_options *options,
+                            uint64_t origin,
+                            uint64_t epoch,
+                            uint64_t number)
+{
+    while (
+        epoch > 0 &&
+        look(options, origin, event_engine_sequence(epoch, number)).earlier) {
+        epoch--;
+    }
+    return event_engine_sequence(epoch, number);
+}
+
+/* The time with these low bits that is nearest to `near_ms`. */
+static uint64_t time_of(uint64_t check, uint64_t near_ms)
+{
+    uint64_t ahead = (check - near_ms) & CHECK_MASK;
+
+    return ahead <= CHECK_MASK / 2
+               ? near_ms + ahead
+               : near_ms - smaller(near_ms, CHECK_MASK + 1 - ahead);
+}
+
+static bool has_record(const struct shard_options *options,
+                       struct vector_entry *e,
+                       uint64_t epoch,
+                       uint64_t check)
+{
+    uint64_t sequence = event_engine_sequence(epoch, event_number(e->sequence));
+
+    if ((look(options, e->origin, sequence).time_ms & CHECK_MASK) != check) {
+        return false;
+    }
+    e->sequence = sequence;
+    return true;
+}
+
+enum verdict {
+    VERDICT_VALID, /* or there is nothing to compare with */
+    VERDICT_AHEAD,
+    VERDICT_OTHER, /* the log has another record there */
+};
+
+/* Moves `e` to this cluster's epochs. `have` is the partition's last sequence.
+ */
+static enum verdict place(const struct shard_options *options,
+                          uint64_t have,
+                          uint64_t check,
+                          struct vector_entry *e)
+{
+    uint64_t last = event_epoch(have);
+    uint64_t own = smaller(event_epoch(e->sequence), last);
+    uint64_t number = event_number(e->sequence);
+    struct found found;
+    uint64_t before_ms;
+
+    if (check == 0) {
+        e->sequence = position_of(options, e->origin, own, number);
+        return VERDICT_VALID;
+    }
+    if (has_record(options, e, own, check)) {
+        return VERDICT_VALID;
+    }
+    for (uint64_t back = 0; back <= smaller(last, EPOCHS_MAX); back++) {
+        if (last - back != own && has_record(options, e, last - back, check)) {
+            return VERDICT_VALID;
+        }
+    }
+    if (number > event_number(have)) {
+        e->sequence = event_engine_sequence(last, number);
+        return VERDICT_AHEAD;
+    }
+    found =
+        look(options, e->origin, position_of(options, e->origin, last, number));
+    before_ms =
+        found.before != 0 ? look(options, e->origin, found.before).time_ms : 0;
+    if (found.time_ms != 0 || before_ms > time_of(check, before_ms)) {
+        e->sequence = event_engine_sequence(last + 1, number);
+        return VERDICT_OTHER;
+    }
+    e->sequence = position_of(options, e->origin, own, number);
+    return VERDICT_VALID;
+}
+
+void scope_check_read(const struct shard_options *options,
+                      const struct scope *scope,
+                      const struct vector *have,
+                      struct vector *cursor)
+{
+    struct vector pending;
+
+    pending.count = 0;
+    for (size_t i = 0; scope != NULL && i < cursor->count; i++) {
+        struct vector_entry *in = &cursor->entries[i];
+        struct vector_entry e = {in->origin & ~CURSOR_SNAPSHOT, in->sequence};
+        uint64_t check =
+            in->origin == e.origin && !scope->nodes ? get_check(cursor, i) : 0;
+
+        if (event_is_engine(e.sequence) &&
+            scope_has_partition(scope, e.origin)) {
+            if (place(options, vector_get(have, e.origin), check, &e) !=
+                VERDICT_VALID) {
+                set_check(&pending, index_in(scope, e.origin), check);
+            }
+            in->sequence = e.sequence;
+        }
+    }
+    scope_check_strip(cursor);
+    vector_merge(cursor, &pending);
+}
+
+static bool ends_before(const struct scope_check_reader *reader,
+                        struct vector_entry e,
+                        uint64_t after_ms)
+{
+    const struct shard_cluster *cluster = &reader->options->cluster;
+
+    return cluster->ends_before != NULL &&
+           cluster->ends_before(
+               cluster->context, e, reader->began_ms + after_ms);
+}
+
+/* A record that is newer than all that the log has is from the engine's present
+ * history, and this cell has yet to notice the failover. */
+static bool is_outdated(const struct scope_check_reader *reader,
+                        uint64_t origin,
+                        uint64_t time_ms,
+                        uint64_t last_ms)
+{
+    return time_ms > last_ms && time_ms < reader->now.wall_ms + CURRENT_MS &&
+           !ends_before(
+               reader, (struct vector_entry){origin, UINT64_MAX}, CURRENT_MS);
+}
+
+/* The position before the partition's first event that is newer than `time_ms`,
+ * but no later than `limit`. If the log cannot be read, the gap is longer. */
+static uint64_t rewind_to(const struct shard_options *options,
+                          struct vector_entry limit,
+                          uint64_t time_ms)
+{
+    const struct shard_lookup *lookup = &options->lookup;
+    struct vector at;
+
+    at.count = 1;
+    at.entries[0] = limit;
+    if (lookup->since == NULL ||
+        lookup->since(lookup->context, time_ms + 1, &at) != 0) {
+        return limit.sequence;
+    }
+    return larger(vector_get(&at, limit.origin), EVENT_ENGINE_BIT);
+}
+
+bool scope_check_decide(const struct scope_check_reader *reader,
+                        struct vector *at)
+{
+    const struct shard_options *options = reader->options;
+    struct vector have;
+    bool lost = false;
+
+    (void)options->lookup.vector(options->lookup.context, &have);
+    for (size_t i = 0; i < reader->scope->count; i++) {
+        uint64_t origin = reader->scope->partitions[i];
+        uint64_t last = larger(vector_get(&have, origin), EVENT_ENGINE_BIT);
+        uint64_t check = get_check(at, i);
+        struct vector_entry e = {origin, vector_get(at, origin)};
+        enum verdict verdict;
+
+        if (check == 0) {
+            continue;
+        }
+        verdict = place(options, last, check, &e);
+        if (reader->rewinds &&
+            (verdict == VERDICT_OTHER ||
+             (verdict == VERDICT_AHEAD && ends_before(reader, e, FRESH_MS)))) {
+            uint64_t last_ms = look(options, origin, last).time_ms;
+            uint64_t time_ms =
+                time_of(check, last_ms != 0 ? last_ms : reader->now.wall_ms);
+
+            if (verdict == VERDICT_AHEAD || last_ms == 0 ||
+                !is_outdated(reader, origin, time_ms, last_ms)) {
+                e.sequence =
+                    smaller(last,
+                            event_engine_sequence(event_epoch(last),
+                                                  event_number(e.sequence)));
+                e.sequence = rewind_to(options, e, time_ms);
+                verdict = VERDICT_VALID;
+                lost = true;
+            }
+        }
+        (void)vector_set(at, origin, e.sequence);
+        set_check(at, i, verdict == VERDICT_VALID ? 0 : check);
+    }
+    return lost;
+}

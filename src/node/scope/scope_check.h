@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Checks in the cursors of a source. An engine that loses records uses their
+ * numbers again, and a cell that was down meanwhile never notices. So a cursor
+ * has, for each partition, the low 31 bits of the engine's time of its last
+ * event. That tells in which epoch of this cluster the position is, or that it
+ * is from a history which the engine has lost.
+ *
+ * An entry of the cursor holds two checks; 0 is none. For a client they are in
+ * the order of the cursor's partitions. In a replay's position they are in the
+ * order of the scope, and only the *pending* ones are left: those of records
+ * that this node lacks or has others for. */
+#ifndef NODE_CONFIG_SCOPE_CHECK_H
+#define NODE_CONFIG_SCOPE_CHECK_H
+
+#include "base/moment.h"
+#include "src/node/scope/scope.h"
+
+struct shard_options;
+
+/* The checks of recent positions, so that few need a read of the log. */
+struct scope_check_cache;
+
+/* Remembers an event's time. `*cache` is allocated if it is NULL; free() it. */
+void scope_check_note(struct scope_check_cache **cache,
+                      struct vector_entry name,
+                      uint64_t time_ms);
+
+/* Makes a client's cursor of a position that scope_narrow() has made. */
+void scope_check_add(struct scope_check_cache **cache,
+                     const struct shard_options *options,
+                     const struct scope *scope,
+                     struct vector *at);
+
+/* The reverse: makes a position in this cluster's epochs of a client's cursor.
+ * `have` is the log's vector. */
+void scope_check_read(const struct shard_options *options,
+                      const struct scope *scope,
+                      const struct vector *have,
+                      struct vector *cursor);
+
+/* Removes all checks. */
+void scope_check_strip(struct vector *at);
+
+/* Gives up the pending checks of a position, for a reader that needs no gap. A
+ * lost record stands for the log's record with the same number. */
+void scope_check_drop(const struct vector *have, struct vector *at);
+
+/* Whether `at` has a pending check: of this partition, or with 0 of any. */
+bool scope_check_pending(const struct scope *scope,
+                         const struct vector *at,
+                         uint64_t origin);
+
+struct scope_check_reader {
+    const struct shard_options *options;
+    const struct scope *scope;
+    struct moment now;
+    uint64_t began_ms; /* when its cursor came, on the monotonic clock */
+    bool rewinds;      /* otherwise the check of a lost record stays pending */
+};
+
+/* Decides the pending checks that can be decided. A position in a lost history
+ * moves back to before the first event that is newer than its record. Returns
+ * whether there was one, and so a gap. */
+bool scope_check_decide(const struct scope_check_reader *reader,
+                        struct vector *at);
+
+#endif

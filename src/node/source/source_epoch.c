@@ -1,0 +1,215 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A value in the registry is a stored format: the epoch, as u64. */
+#include "src/node/source/source_epoch.h"
+
+#include "base/cleanup.h"
+#include "base/larger.h"
+#include "cluster/shared/registry.h"
+#include "src/node/source/source_digest.h"
+#include "src/node/source/source_read.h"
+#include "src/node/source/source_record.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+
+#define STORE_MS 2000 /* after which a dropped stand-in is made again */
+#define SPAN_FACTOR 16
+#define SPAN_ROUTINE_MAX 256 /* while nothing shows a divergence */
+
+void source_epoch_enter(struct source_reader *r,
+                        struct source_part *p,
+                        uint64_t sequence)
+{
+    source_read_end(r, p);
+    p->epoch = event_epoch(sequence);
+    p->stored = p->sent = p->passed = p->counted = event_number(sequence);
+    p->begin = 1;
+    p->asked = p->missed = p->absent = p->epoch_ms = 0;
+    p->digest_of = p->digest_tried = p->saved = p->saved_passed = 0;
+    p->search = (struct source_search){0};
+    p->stopped = false;
+    p->stored_ms = p->moved_ms = r->clock_ms;
+}
+
+void source_epoch_follow(struct source_reader *r, struct source_part *p)
+{
+    CLEANUP(buffer_done) struct buffer value = {.cap = sizeof(uint64_t)};
+    char key[REGISTRY_KEY_BYTES_MAX];
+    struct bytes rest;
+    uint64_t epoch = 0;
+
+    (void)snprintf(key, sizeof(key), "source-loss/%016" PRIx64, p->origin);
+    (void)registry_get(r->options.registry, key, &value);
+    rest = buffer_view(&value);
+    (void)bytes_take_u64(&rest, &epoch);
+    if (p->epoch > epoch) {
+        buffer_clear(&value);
+        buffer_u64(&value, p->epoch);
+        registry_put(
+            r->options.registry, r->now.wall_ms, key, buffer_view(&value));
+    }
+    p->announced = source_state_stops(r) ? 0 : smaller(epoch, EVENT_EPOCH_MAX);
+    if (p->announced > p->epoch && p->search.from == 0) {
+        source_state_suspect(r, p, larger(p->stored, 1));
+        if (p->serial != 0) {
+            source_read_end(r, p);
+        }
+    }
+}
+
+/* The new epoch continues after the record `common`. */
+static void begin(struct source_reader *r,
+                  struct source_part *p,
+                  uint64_t common)
+{
+    const struct source_reader_options *o = &r->options;
+    uint64_t epoch = larger(p->epoch + 1, p->announced);
+    uint64_t had = source_state_sequence(p, p->stored);
+    struct event *event;
+    struct batch *batch;
+
+    p->epoch_ms = r->clock_ms + STORE_MS;
+    if (had == 0) { /* a new cell has lost nothing */
+        uint64_t to =
+            event_engine_sequence(epoch, larger(p->begin, p->first) - 1);
+
+        source_read_store(
+            r, batch_new_skip(o->intake, o->shard_count, p->origin, 0, to));
+        return;
+    }
+    event = event_new(bytes_text(EVENT_GONE_EPOCH), bytes_of(NULL, 0));
+    event->gone = true;
+    event->origin = p->origin;
+    event->sequence = event_engine_sequence(epoch, common);
+    event->predecessor = had;
+    batch = batch_new(o->intake, o->shard_count);
+    batch->origin = p->origin;
+    batch_add_event(batch, event);
+    source_read_store(r, batch);
+    source_state_tell(
+        r,
+        (struct source_news){
+            .kind = SOURCE_NEWS_DIVERGED,
+            .partition = p->index,
+            .number = common + 1,
+            .count = p->stored - smaller(common, p->stored),
+            .reason = bytes_text(
+                p->search.diverged
+                    ? "the engine no longer has records that weir has read"
+                    : "another cell has found that records were lost")});
+}
+
+static void conclude(struct source_reader *r,
+                     struct source_part *p,
+                     uint64_t common)
+{
+    if (p->serial != 0) {
+        source_read_end(r, p);
+    }
+    if (p->search.diverged || p->announced > p->epoch) {
+        begin(r, p, common);
+    } else {
+        p->search.top = 0;
+    }
+}
+
+static uint64_t search_end(const struct source_part *p)
+{
+    return smaller(p->search.top, p->last);
+}
+
+static void read_back(struct source_reader *r, struct source_part *p)
+{
+    struct source_search *s = &p->search;
+    uint64_t end = search_end(p);
+
+    if (end < p->first) {
+        conclude(r, p, smaller(p->stored, p->last));
+        return;
+    }
+    s->from = end - smaller(s->span, end - p->first);
+    s->common = 0;
+    source_read_from(r, p, s->from);
+}
+
+void source_epoch_search(struct source_reader *r, struct source_part *p)
+{
+    struct source_search *s = &p->search;
+
+    source_digest_find(r, p);
+    if (s->diverged || p->announced > p->epoch) {
+        s->top = larger(p->stored, 1);
+    }
+    if (!s->diverged &&
+        source_digest_compare(r, p, NULL, s->top) != SOURCE_DIGEST_OTHER) {
+        conclude(r, p, p->stored); /* the log has no event to compare */
+    } else {
+        read_back(r, p);
+    }
+}
+
+/* Where the log cannot tell, a record counts as read if it is no newer than the
+ * last one that was, or if a new source would not begin with it. */
+static bool is_old(const struct source_reader *r,
+                   const struct source_part *p,
+                   const struct event *event)
+{
+    uint64_t age_ms = smaller(r->options.rules->source_age_ms, r->now.wall_ms);
+
+    if (p->digest_ms == 0 && r->source->options.begin == SOURCE_BEGIN_NOW) {
+        return event->time_ms < r->started_wall_ms;
+    }
+    return event->time_ms <= larger(p->digest_ms, r->now.wall_ms - age_ms);
+}
+
+static enum source_digest_match compare(const struct source_reader *r,
+                                        const struct source_part *p,
+                                        const struct engine_frame *frame)
+{
+    const char *reason;
+    struct event *event = source_record_event(r->source, frame->body, &reason);
+    enum source_digest_match match =
+        source_digest_compare(r, p, event, frame->number);
+
+    if (match == SOURCE_DIGEST_UNKNOWN && event != NULL && p->search.diverged) {
+        match = is_old(r, p, event) ? SOURCE_DIGEST_SAME : SOURCE_DIGEST_OTHER;
+    }
+    event_unref(event);
+    return match;
+}
+
+void source_epoch_frame(struct source_reader *r,
+                        struct source_part *p,
+                        const struct engine_frame *frame)
+{
+    struct source_search *s = &p->search;
+    enum source_digest_match match =
+        frame->kind == ENGINE_FRAME_RECORD && frame->number <= s->top
+            ? compare(r, p, frame)
+            : SOURCE_DIGEST_UNKNOWN;
+    bool differs = match == SOURCE_DIGEST_OTHER;
+
+    p->heard_ms = r->clock_ms;
+    if (match == SOURCE_DIGEST_SAME) {
+        s->common = frame->number;
+    }
+    if (!differs && frame->number < search_end(p)) {
+        return;
+    }
+    s->diverged |= differs;
+    if (differs && s->top < p->stored) {
+        /* What a peer has appended since need not be delivered again. */
+        s->top = p->stored;
+        s->span = 0;
+        read_back(r, p);
+    } else if (s->common == 0 && s->from > p->first &&
+               (s->diverged || s->span < SPAN_ROUTINE_MAX)) {
+        s->span = larger(s->span, 1) * SPAN_FACTOR;
+        read_back(r, p);
+    } else {
+        conclude(r,
+                 p,
+                 differs ? larger(s->common, p->first - 1)
+                         : smaller(frame->number, s->top));
+    }
+}

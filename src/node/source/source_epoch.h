@@ -1,0 +1,39 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Continues a partition whose history in the engine has diverged from the log,
+ * as after a failover that lost records or when a topic was recreated.
+ *
+ * A *search* reads the engine's records before the log's position and compares
+ * them with the log's. It starts at that position, and goes further back until
+ * it finds a record that both have. The next epoch (base/event/event.h) then
+ * begins with a stand-in that has the number of the last such record. Readers
+ * get a gap when they pass it, and the earlier events stay in the log.
+ *
+ * Every node also searches once after its start and after a failure of the
+ * engine. Otherwise a peer that never had the lost records could append the new
+ * history to them unnoticed.
+ *
+ * The registry has the highest epoch of each partition. A cell that learns of a
+ * higher one adopts it, so that its readers get the gap too, and all cells name
+ * later events alike. */
+#ifndef NODE_SOURCE_SOURCE_EPOCH_H
+#define NODE_SOURCE_SOURCE_EPOCH_H
+
+#include "src/node/source/source_state.h"
+
+/* The log has begun the epoch of `sequence`, whichever node found it. */
+void source_epoch_enter(struct source_reader *r,
+                        struct source_part *p,
+                        uint64_t sequence);
+
+/* Compares the epoch with the registry's, and raises the lower one. */
+void source_epoch_follow(struct source_reader *r, struct source_part *p);
+
+/* Starts the search that is due. The bounds are fresh, and no READ runs. */
+void source_epoch_search(struct source_reader *r, struct source_part *p);
+
+/* RECORD or PASSED of a search's READ. */
+void source_epoch_frame(struct source_reader *r,
+                        struct source_part *p,
+                        const struct engine_frame *frame);
+
+#endif
