@@ -134,7 +134,8 @@ static bool scrub_record(struct world_node *n, struct disk_record *r)
     const struct erasure_event event = {bytes_of(r->channel, r->channel_len),
                                         r->origin,
                                         r->sequence,
-                                        r->key_digest};
+                                        r->key_digest,
+                                        0};
     const struct world_watcher *watcher = &n->world->watcher;
     struct disk *d = &n->disk;
     enum event_state state = index_state(d->index, event.channel, r->place, 0);

@@ -44,7 +44,8 @@ static void rule_make(struct rule *r, uint64_t id, uint64_t *random)
                                   bytes_text(patterns[(n >> 40) % PATTERNS]),
                                   buffer_view(&r->names),
                                   buffer_view(&r->nodes),
-                                  buffer_view(&r->bounds)};
+                                  buffer_view(&r->bounds),
+                                  false};
 }
 
 static void rule_done(struct rule *r)
@@ -83,7 +84,8 @@ static size_t compare(const struct erasure_table *t,
         const struct erasure_event e = {bytes_text(patterns[n % CHANNELS]),
                                         n / CHANNELS % 2 ? NEAR : FAR,
                                         AT(1 + n / CHANNELS / 2 % 10),
-                                        AT(n / CHANNELS / 2 / 10)};
+                                        AT(n / CHANNELS / 2 / 10),
+                                        0};
         bool wanted = false;
 
         for (size_t i = 0; i < count; i++) {
@@ -143,6 +145,83 @@ TAP_CASE(an_erasure_is_the_same_after_it_was_printed_and_read)
         tap_check(bytes_equal(e.nodes, r.erasure.nodes));
         tap_check(bytes_equal(e.bounds, r.erasure.bounds));
     }
+}
+
+#define PARTITION 24
+#define HOUR_MS 3600000
+#define MADE_MS (10 * HOUR_MS)
+
+/* Of /a/b, by a cell that has read up to `bound`; `name` may be 0. */
+static struct erasure_table *foreign_table(uint64_t bound, uint64_t name)
+{
+    CLEANUP(buffer_done) struct buffer bounds = {.cap = 64};
+    CLEANUP(buffer_done) struct buffer names = {.cap = 64};
+    CLEANUP(buffer_done) struct buffer value = {.cap = 256};
+    CLEANUP(buffer_done) struct buffer foreign = {.cap = 256};
+    const char *key = ERASURE_PREFIX "0000000000000001";
+    struct registry *r = registry_new(NEAR, (struct guard){0});
+    struct erasure_table *t = erasure_table_new(1);
+
+    erasure_add_pair(&bounds, (struct vector_entry){PARTITION, bound});
+    if (name != 0) {
+        erasure_add_pair(&names, (struct vector_entry){PARTITION, name});
+    }
+    erasure_put(r,
+                1,
+                &(struct erasure){.id = 1,
+                                  .time_ms = MADE_MS,
+                                  .pattern = bytes_text("/a/b"),
+                                  .names = buffer_view(&names),
+                                  .bounds = buffer_view(&bounds)});
+    (void)registry_get(r, key, &value);
+    tap_check(
+        erasure_make_foreign(bytes_text(key), buffer_view(&value), &foreign));
+    tap_check(
+        !erasure_make_foreign(bytes_text(key), buffer_view(&foreign), &value));
+    registry_put(r, 2, key, buffer_view(&foreign));
+    erasure_table_follow(t, r);
+    registry_free(r);
+    return t;
+}
+
+static bool covers_record(const struct erasure_table *t,
+                          uint64_t epoch,
+                          uint64_t number,
+                          uint64_t time_ms)
+{
+    return erasure_table_covers(
+        t,
+        &(struct erasure_event){bytes_text("/a/b"),
+                                PARTITION,
+                                event_engine_sequence(epoch, number),
+                                0,
+                                time_ms});
+}
+
+TAP_CASE(a_foreign_erasure_covers_its_records_in_any_epoch_and_no_later_ones)
+{
+    struct erasure_table *t = foreign_table(event_engine_sequence(1, 50), 0);
+
+    for (uint64_t epoch = 0; epoch < 3; epoch++) {
+        tap_check(covers_record(t, epoch, 900, MADE_MS));
+        tap_check(covers_record(t, epoch, 50, MADE_MS + 1000));
+        tap_equal(covers_record(t, epoch, 51, MADE_MS + 1), epoch == 0);
+        tap_equal(covers_record(t, epoch, 50, MADE_MS + HOUR_MS), epoch < 2);
+        tap_check(!covers_record(t, epoch, 1, MADE_MS + HOUR_MS + 1));
+    }
+    erasure_table_free(t);
+}
+
+TAP_CASE(a_foreign_erasure_finds_a_named_record_in_any_epoch)
+{
+    struct erasure_table *t = foreign_table(event_engine_sequence(1, 50),
+                                            event_engine_sequence(1, 7));
+
+    for (uint64_t epoch = 0; epoch < 3; epoch++) {
+        tap_check(covers_record(t, epoch, 7, MADE_MS - 1));
+        tap_check(!covers_record(t, epoch, 8, MADE_MS - 1));
+    }
+    erasure_table_free(t);
 }
 
 static size_t floors_after(struct registry *r,

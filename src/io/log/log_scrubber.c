@@ -69,7 +69,8 @@ static bool is_erased(void *context, const struct record *record)
                &(struct erasure_event){record->channel,
                                        record->origin,
                                        record->sequence,
-                                       record_key_digest(record)});
+                                       record_key_digest(record),
+                                       record->time_ms});
 }
 
 static uint64_t next_pass_ms(const struct log_scrubber *s)

@@ -48,7 +48,8 @@ static inline enum event_state eligibility_live(
             event->channel,
             event->origin,
             event->sequence,
-            event->key_digest | event_key_digest(event->channel, event->key)},
+            event->key_digest | event_key_digest(event->channel, event->key),
+            event->time_ms},
         event->blank,
         EVENT_RETAINED,
         false);

@@ -11,6 +11,13 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+/* How far an engine's or producer's clock may be ahead; Kafka 4 refuses more
+ * than an hour. It is less for an event of a later epoch than the bound, which
+ * is either the same record under another name, or a new one with its number.
+ */
+#define AHEAD_MS UINT64_C(3600000)
+#define AHEAD_AFTER_LOSS_MS UINT64_C(60000)
+
 bool erasure_take_pair(struct bytes *rest, struct vector_entry *ret)
 {
     return bytes_take_u64(rest, &ret->origin) &&
@@ -43,10 +50,46 @@ static bool existed(const struct erasure *e, uint64_t origin, uint64_t sequence)
            event_sequence_ms(sequence) <= e->time_ms;
 }
 
+uint64_t erasure_horizon_ms(const struct erasure *e)
+{
+    return e->time_ms + AHEAD_MS;
+}
+
+uint64_t erasure_without_epoch(uint64_t sequence)
+{
+    return event_is_engine(sequence)
+               ? event_engine_sequence(0, event_number(sequence))
+               : sequence;
+}
+
+static bool existed_elsewhere(const struct erasure *e,
+                              const struct erasure_event *event)
+{
+    struct bytes rest = e->bounds;
+    struct vector_entry bound;
+
+    if (event->time_ms > 0 && event->time_ms <= e->time_ms) {
+        return true;
+    }
+    while (erasure_take_pair(&rest, &bound)) {
+        if (bound.origin != event->origin) {
+            continue;
+        }
+        if (event->sequence <= bound.sequence) {
+            return event->time_ms <= erasure_horizon_ms(e);
+        }
+        return event_number(event->sequence) <= event_number(bound.sequence) &&
+               event->time_ms <= e->time_ms + AHEAD_AFTER_LOSS_MS;
+    }
+    return false;
+}
+
 bool erasure_reaches(const struct erasure *e, const struct erasure_event *event)
 {
     return channel_name_covers(e->pattern, event->channel) &&
-           existed(e, event->origin, event->sequence);
+           (e->foreign && event_is_engine(event->sequence)
+                ? existed_elsewhere(e, event)
+                : existed(e, event->origin, event->sequence));
 }
 
 static void put(struct registry *r,
@@ -60,16 +103,52 @@ static void put(struct registry *r,
     registry_put(r, wall_ms, key, value);
 }
 
+static void encode_names(struct bytes pairs, bool foreign, struct buffer *out)
+{
+    struct vector_entry pair;
+
+    buffer_u32(out, (uint32_t)(pairs.len - pairs.len % sizeof(pair)));
+    while (erasure_take_pair(&pairs, &pair)) {
+        if (foreign && pair.origin != ERASURE_NAME_KEY) {
+            pair.sequence = erasure_without_epoch(pair.sequence);
+        }
+        erasure_add_pair(out, pair);
+    }
+}
+
+static void encode(const struct erasure *e, struct buffer *out)
+{
+    buffer_u64(out, e->time_ms);
+    buffer_blob(out, e->pattern);
+    encode_names(e->names, e->foreign, out);
+    buffer_blob(out, e->nodes);
+    buffer_blob(out, e->bounds);
+    if (e->foreign) {
+        buffer_u8(out, 1);
+    }
+}
+
+bool erasure_make_foreign(struct bytes key,
+                          struct bytes value,
+                          struct buffer *out)
+{
+    struct erasure e = erasure_decode(key, value);
+
+    if (e.pattern.len == 0 || e.foreign) {
+        return false;
+    }
+    e.foreign = true;
+    buffer_clear(out);
+    encode(&e, out);
+    return !out->overflowed;
+}
+
 void erasure_put(struct registry *r, uint64_t wall_ms, const struct erasure *e)
 {
     CLEANUP(buffer_done)
     struct buffer value = {.cap = REGISTRY_VALUE_BYTES_MAX};
 
-    buffer_u64(&value, e->time_ms);
-    buffer_blob(&value, e->pattern);
-    buffer_blob(&value, e->names);
-    buffer_blob(&value, e->nodes);
-    buffer_blob(&value, e->bounds);
+    encode(e, &value);
     check(!value.overflowed);
     put(r, wall_ms, e->id, buffer_view(&value));
 }
@@ -92,5 +171,6 @@ struct erasure erasure_decode(struct bytes key, struct bytes value)
         e.pattern.len > CHANNEL_NAME_BYTES_MAX) {
         return (struct erasure){.id = e.id};
     }
+    e.foreign = value.len > 0 && value.data[0] == 1;
     return e;
 }

@@ -3,12 +3,19 @@
  * registry and never changes, so erasures merge without a leader:
  *
  *     "erased/" and its ID, in hex     u64 time_ms, and the blobs
- *                                      pattern, names, nodes and bounds
+ *                                      pattern, names, nodes and bounds;
+ *                                      a foreign one ends with u8 1
  *
  * It covers the events of its pattern that existed when it was made. For the
  * nodes that responded, `bounds` says exactly which those are. For any other
  * node, it also covers what that node accepted before `time_ms` by its own
- * clock. With names, it covers only the named ones among those events. */
+ * clock. With names, it covers only the named ones among those events.
+ *
+ * A *foreign* erasure was made by another cell. That cell may not take a
+ * partition, or may have a record in another epoch. So it covers an engine's
+ * events by their time, like those of a node that did not respond. Its bounds
+ * add the events that are dated a little later, and its names have no epochs.
+ */
 #ifndef NODE_ERASURE_ERASURE_H
 #define NODE_ERASURE_ERASURE_H
 
@@ -31,6 +38,7 @@ struct erasure {
     struct bytes names;   /* pairs of origin and sequence; empty: all */
     struct bytes nodes;   /* that responded */
     struct bytes bounds;  /* pairs of origin and highest sequence */
+    bool foreign;
 };
 
 /* What an erasure needs to know of an event. */
@@ -39,6 +47,7 @@ struct erasure_event {
     uint64_t origin;
     uint64_t sequence;
     uint64_t key_digest;
+    uint64_t time_ms; /* counts for an engine's event only */
 };
 
 /* Take the next pair of `names` or `bounds`; false at the end. */
@@ -48,6 +57,18 @@ void erasure_add_pair(struct buffer *out, struct vector_entry pair);
 /* Whether the event is of the pattern and existed; its name is not checked. */
 bool erasure_reaches(const struct erasure *e,
                      const struct erasure_event *event);
+
+/* The latest time of an engine's event that a foreign erasure can cover. */
+uint64_t erasure_horizon_ms(const struct erasure *e);
+
+/* A sequence as the names of foreign erasures have it. */
+uint64_t erasure_without_epoch(uint64_t sequence);
+
+/* Put the foreign form of an entry's value in place of what `out` holds. False:
+ * the entry is removed, unreadable or foreign. */
+bool erasure_make_foreign(struct bytes key,
+                          struct bytes value,
+                          struct buffer *out);
 
 /* Store it, and remove it. */
 void erasure_put(struct registry *r, uint64_t wall_ms, const struct erasure *e);

@@ -18,6 +18,7 @@ struct erasure_row {
     struct list links; /* newest first */
     size_t references;
     uint64_t newest[2];
+    bool foreign;     /* it has listed such an entry */
     uint64_t edition; /* of its pattern's newest entry; 0: it is a name's */
 };
 
@@ -98,6 +99,7 @@ static struct erasure_row *link_row(struct erasure_table *t,
     if (listed) {
         list_push_back(row->links.next, &link->node); /* at the front */
         raise_newest(row->newest, &e->erasure);
+        row->foreign |= e->erasure.foreign;
     }
     return row;
 }
@@ -124,6 +126,9 @@ static void add_entry(struct erasure_table *t,
         (void)link_row(t, e, bytes_of(&name, sizeof(name)), true);
     }
     raise_newest(t->newest, &e->erasure);
+    if (e->erasure.foreign) {
+        t->horizon_ms = larger(t->horizon_ms, erasure_horizon_ms(&e->erasure));
+    }
     t->named_count += e->erasure.names.len > 0;
     t->bytes += e->bytes;
     map_insert(
@@ -159,18 +164,22 @@ void erasure_table_follow(struct erasure_table *t, struct registry *r)
 
 static bool row_covers(const struct erasure_table *t,
                        struct bytes key,
+                       bool only_foreign,
                        const struct erasure_event *event)
 {
     const struct erasure_row *row = (void *)map_find(&t->rows, key);
+    bool engine = event_is_engine(event->sequence);
 
     if (row == NULL ||
-        event->sequence > row->newest[event_is_engine(event->sequence)]) {
+        (event->sequence > row->newest[engine] && !(engine && row->foreign))) {
         return false;
     }
     list_each(node, &row->links)
     {
-        if (erasure_reaches(
-                list_entry(node, struct erasure_link, node)->erasure, event)) {
+        const struct erasure *e =
+            list_entry(node, struct erasure_link, node)->erasure;
+
+        if ((e->foreign || !only_foreign) && erasure_reaches(e, event)) {
             return true;
         }
     }
@@ -195,21 +204,27 @@ bool erasure_table_covers(const struct erasure_table *t,
 {
     const struct vector_entry name = {event->origin, event->sequence};
     const struct vector_entry digest = {ERASURE_NAME_KEY, event->key_digest};
+    const struct vector_entry abroad = {event->origin,
+                                        erasure_without_epoch(event->sequence)};
     struct bytes key = {0};
 
-    if (!erasure_table_may_cover(t, event->sequence)) {
+    if (!erasure_table_may_cover(t, event->sequence) ||
+        (event->sequence > t->newest[1] && event_is_engine(event->sequence) &&
+         event->time_ms > t->horizon_ms)) {
         return false;
     }
     while (t->entries.count > t->named_count &&
            next_key(event->channel, &key)) {
-        if (row_covers(t, key, event)) {
+        if (row_covers(t, key, false, event)) {
             return true;
         }
     }
     return t->named_count > 0 &&
-           (row_covers(t, bytes_of(&name, sizeof(name)), event) ||
+           (row_covers(t, bytes_of(&name, sizeof(name)), false, event) ||
+            (abroad.sequence != name.sequence &&
+             row_covers(t, bytes_of(&abroad, sizeof(abroad)), true, event)) ||
             (event->key_digest != 0 &&
-             row_covers(t, bytes_of(&digest, sizeof(digest)), event)));
+             row_covers(t, bytes_of(&digest, sizeof(digest)), false, event)));
 }
 
 bool erasure_table_covers_event(const struct erasure_table *t,
@@ -223,7 +238,8 @@ bool erasure_table_covers_event(const struct erasure_table *t,
                    event->origin,
                    event->sequence,
                    event->key_digest |
-                       event_key_digest(event->channel, event->key)});
+                       event_key_digest(event->channel, event->key),
+                   event->time_ms});
 }
 
 bool erasure_table_concerns(const struct erasure_table *t, struct bytes channel)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* One thread's copy of the erasures, which follows the registry. A lookup costs
  * a few hashes however many erasures there are, and one comparison for an event
- * that is newer than all of them. */
+ * that is newer than all of them. Foreign erasures go by an event's time. */
 #ifndef NODE_ERASURE_ERASURE_TABLE_H
 #define NODE_ERASURE_ERASURE_TABLE_H
 
@@ -39,8 +39,9 @@ struct erasure_table {
     size_t named_count; /* entries with names */
     size_t bytes;
     uint64_t
-        newest[2];    /* no covered sequence is higher: a node's, an engine's */
-    uint64_t edition; /* of the registry, as far as it was followed */
+        newest[2]; /* no covered sequence is higher: a node's, an engine's */
+    uint64_t horizon_ms; /* the latest of foreign erasures; 0: there is none */
+    uint64_t edition;    /* of the registry, as far as it was followed */
     uint64_t added_edition; /* that of the newest entry */
 };
 
@@ -54,7 +55,8 @@ void erasure_table_follow(struct erasure_table *t, struct registry *r);
 static inline bool erasure_table_may_cover(const struct erasure_table *t,
                                            uint64_t sequence)
 {
-    return t != NULL && sequence <= t->newest[event_is_engine(sequence)];
+    return t != NULL && (sequence <= t->newest[event_is_engine(sequence)] ||
+                         (t->horizon_ms > 0 && event_is_engine(sequence)));
 }
 
 bool erasure_table_covers(const struct erasure_table *t,

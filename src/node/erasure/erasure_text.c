@@ -58,6 +58,9 @@ static void print_scope(const struct erasure *e, struct buffer *out)
     buffer_text(out, "],\"cursor\":\"");
     cursor_print(&bounds, out);
     buffer_u8(out, '"');
+    if (e->foreign) {
+        json_edit_flag(out, "foreign", true);
+    }
 }
 
 void erasure_text_print(const struct erasure *e, bool whole, struct buffer *out)
@@ -186,5 +189,6 @@ const char *erasure_text_read(struct bytes object,
         erasure_add_pair(room, bounds.entries[n]);
     }
     ret->bounds = take_view(room, &at);
+    ret->foreign = json_value_true(json_value_find(object, "foreign"));
     return room->overflowed ? "cursor" : NULL;
 }

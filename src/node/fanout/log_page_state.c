@@ -36,8 +36,11 @@ enum event_state log_page_state_latest(const struct log_page_source *source,
                                        struct log_page *page,
                                        struct log_page_record *record)
 {
-    const struct erasure_event name = {
-        record->channel, record->origin, record->sequence, record->key_digest};
+    const struct erasure_event name = {record->channel,
+                                       record->origin,
+                                       record->sequence,
+                                       record->key_digest,
+                                       record->time_ms};
     bool empty = record->blank != EVENT_NOT_BLANK;
     enum event_state state = EVENT_RETAINED;
 

@@ -97,6 +97,7 @@ void sink_attempts_set_event(struct sink_attempt *a,
     a->events[index] = (struct vector_entry){event->origin, event->sequence};
     buffer_blob(&a->keys, event->channel);
     buffer_u64(&a->keys, event->key_digest);
+    buffer_u64(&a->keys, event->time_ms);
 }
 
 static void erase(struct sink_attempt *a, const struct erasure_table *erasures)
@@ -105,7 +106,8 @@ static void erase(struct sink_attempt *a, const struct erasure_table *erasures)
     struct erasure_event e;
 
     for (size_t i = 0; !a->erased && bytes_take_blob(&rest, &e.channel) &&
-                       bytes_take_u64(&rest, &e.key_digest);
+                       bytes_take_u64(&rest, &e.key_digest) &&
+                       bytes_take_u64(&rest, &e.time_ms);
          i++) {
         e.origin = a->events[i].origin;
         e.sequence = a->events[i].sequence;

@@ -190,7 +190,7 @@ static void offer(struct explain_search *s,
 {
     struct bytes channel = channel_name_view(&e->channel);
     const struct erasure_event erasable = {
-        channel, e->name.origin, e->name.sequence, e->key_digest};
+        channel, e->name.origin, e->name.sequence, e->key_digest, e->time_ms};
     uint8_t id[16];
 
     if (!survey_list_wants(s->list, order) ||

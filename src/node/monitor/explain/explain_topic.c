@@ -54,7 +54,8 @@ static void locate(const struct shard *shard, struct state *s)
             &(struct erasure_event){bytes_of(l->channel, l->channel_len),
                                     s->event.name.origin,
                                     s->event.name.sequence,
-                                    l->key_digest},
+                                    l->key_digest,
+                                    l->time_ms},
             EVENT_NOT_BLANK,
             EVENT_RETAINED,
             false) == EVENT_ERASED) {
@@ -88,6 +89,7 @@ static bool next_sink(struct shard *shard, struct survey_part *part)
         .channel = channel_name_view(&s->channel),
         .admin = json_value_true(json_value_find(part->question, "admin")),
         .key_digest = s->location.key_digest,
+        .time_ms = s->location.time_ms,
         .superseded = s->location.state == EVENT_LOCATION_SUPERSEDED,
         .erased = s->location.state == EVENT_LOCATION_ERASED};
 

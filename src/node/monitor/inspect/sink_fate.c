@@ -387,7 +387,8 @@ bool sink_fate_next(struct shard *shard,
                                     &(struct erasure_event){event->channel,
                                                             event->origin,
                                                             event->sequence,
-                                                            event->key_digest});
+                                                            event->key_digest,
+                                                            event->time_ms});
     (void)sink_table_find(shard, q.record.name, &q.view);
 
     /* A sender with another definition is about to be replaced. */

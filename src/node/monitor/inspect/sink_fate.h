@@ -25,6 +25,7 @@ struct sink_fate_event {
     struct bytes channel; /* as the log has it, with the API's prefix */
     bool admin;           /* who asks */
     uint64_t key_digest;  /* 0: it has no key, or the log lacks it */
+    uint64_t time_ms;     /* 0: the log lacks it */
     bool erased;          /* by its record */
     bool superseded;
 };
