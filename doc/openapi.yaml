@@ -442,6 +442,19 @@ paths:
           content: {text/plain: {}}
         4XX: {$ref: '#/components/responses/Error'}
         5XX: {$ref: '#/components/responses/Error'}
+  /cluster/cells:
+    get:
+      operationId: listCells
+      tags: [monitor]
+      summary: List the cells on the control topic, and their problems
+      responses:
+        '200':
+          description: Both lists are empty without a control topic.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/CellList'}
+        4XX: {$ref: '#/components/responses/Error'}
+        5XX: {$ref: '#/components/responses/Error'}
   /cluster/stats:
     get:
       operationId: getStats
@@ -1332,6 +1345,43 @@ components:
         keys: {type: array, items: {$ref: '#/components/schemas/HexId'}}
         nodes: {type: array, items: {$ref: '#/components/schemas/HexId'}}
         cursor: {$ref: '#/components/schemas/Cursor'}
+        foreign: {type: boolean, description: Another cell made it.}
+    CellList:
+      type: object
+      required: [cells, problems]
+      properties:
+        name: {type: string, description: This cell's name.}
+        rejected_records: {type: integer, format: int64}
+        cells: {type: array, items: {$ref: '#/components/schemas/Cell'}}
+        problems:
+          type: array
+          items:
+            type: object
+            required: [code, message]
+            properties:
+              code:
+                type: string
+                description: '`control_topic_down`, `cell_silent`,
+                  `settings_differ` or `partitions_not_taken`.'
+              message: {type: string}
+    Cell:
+      type: object
+      required: [name, state, age_ms, catalog, urls, sources]
+      properties:
+        name: {type: string}
+        state: {type: string, description: '`live` or `silent`.'}
+        age_ms: {type: integer, format: int64}
+        catalog: {type: boolean}
+        urls: {type: array, items: {type: string}}
+        sources:
+          type: array
+          items:
+            type: object
+            required: [namespace, take, settings]
+            properties:
+              namespace: {type: string}
+              take: {type: string, description: '`all`, or as in `0-3,7`.'}
+              settings: {type: object, additionalProperties: true}
     AbsentNode:
       type: object
       required: [node, reason]
@@ -1587,6 +1637,9 @@ components:
         delivered: {type: integer, format: int64}
         gaps: {type: integer, format: int64}
         parked: {type: integer, format: int64}
+        partial:
+          type: boolean
+          description: This cell does not take all of the sink's partitions.
         definition: {type: object}
     AttemptList:
       allOf:

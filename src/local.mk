@@ -136,6 +136,8 @@ libprogram_a_SOURCES = \
 	%D%/cli/log/log_rules.h \
 	%D%/cli/log/log_walk.c \
 	%D%/cli/log/log_walk.h \
+	%D%/cli/monitor/status_cells.c \
+	%D%/cli/monitor/status_cells.h \
 	%D%/cli/monitor/status_check.c \
 	%D%/cli/monitor/status_check.h \
 	%D%/cli/monitor/status_nodes.c \

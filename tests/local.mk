@@ -264,6 +264,7 @@ UNIT_NODE = \
 	%D%/unit/test_delivery \
 	%D%/unit/test_event_stream \
 	%D%/unit/test_erasure \
+	%D%/unit/test_cell \
 	%D%/unit/test_grant_cache \
 	%D%/unit/test_history \
 	%D%/unit/test_http_answer \
@@ -516,6 +517,7 @@ E2E_TESTS = \
 	%D%/e2e/weir_js.test \
 	%D%/e2e/apis.test \
 	%D%/e2e/cells.test \
+	%D%/e2e/control_topic.test \
 	%D%/e2e/provision.test \
 	%D%/e2e/disk.test \
 	%D%/compat/surface.test \

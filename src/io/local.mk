@@ -59,6 +59,8 @@ libio_a_SOURCES = \
 	%D%/cluster/cluster_table.h \
 	%D%/cluster/registry_file.c \
 	%D%/cluster/registry_file.h \
+	%D%/engine/cell_feed.c \
+	%D%/engine/cell_feed.h \
 	%D%/engine/engine_link.c \
 	%D%/engine/engine_link.h \
 	%D%/engine/engine_topics.c \

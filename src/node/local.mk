@@ -52,6 +52,21 @@ libnode_a_SOURCES = \
 	%D%/auth/tenant.h \
 	%D%/auth/token.c \
 	%D%/auth/token.h \
+	%D%/cell/cell_announce.c \
+	%D%/cell/cell_announce.h \
+	%D%/cell/cell_entry.c \
+	%D%/cell/cell_entry.h \
+	%D%/cell/cell_mirror.c \
+	%D%/cell/cell_mirror.h \
+	%D%/cell/cell_record.c \
+	%D%/cell/cell_record.h \
+	%D%/cell/cell_report.c \
+	%D%/cell/cell_report.h \
+	%D%/cell/cell_state.h \
+	%D%/cell/cell_topic.c \
+	%D%/cell/cell_topic.h \
+	%D%/cell/cell_write.c \
+	%D%/cell/cell_write.h \
 	%D%/client/api_choice.c \
 	%D%/client/api_choice.h \
 	%D%/client/arrival.c \
@@ -137,6 +152,7 @@ libnode_a_SOURCES = \
 	%D%/config/auth_rules.h \
 	%D%/config/cell_list.c \
 	%D%/config/cell_list.h \
+	%D%/config/cell_options.c \
 	%D%/config/cell_options.h \
 	%D%/config/config_sink.c \
 	%D%/config/config_sink.h \

@@ -158,6 +158,7 @@ static void show_cluster(void *context,
         [SHARD_CLUSTER_TEXT] = "node\n",
         [SHARD_CLUSTER_URLS] = "{\"urls\":[]}",
         [SHARD_CLUSTER_METRICS] = "",
+        [SHARD_CLUSTER_CELLS] = "{\"cells\":[],\"problems\":[]}",
     };
 
     (void)context;

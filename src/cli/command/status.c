@@ -9,6 +9,7 @@
 #include "src/cli/client/endpoint.h"
 #include "src/cli/client/endpoint_ask.h"
 #include "src/cli/client/status_short.h"
+#include "src/cli/monitor/status_cells.h"
 #include "src/cli/monitor/status_check.h"
 #include "src/cli/monitor/status_nodes.h"
 #include "src/cli/monitor/status_terminal.h"
@@ -20,6 +21,10 @@ static const struct options_entry status_entries[] = {
     ENDPOINT_OPTIONS,
     {"json", NULL, "Print JSON.", false},
     {"short", NULL, "Print only the members, with fewer columns.", false},
+    {"cells",
+     NULL,
+     "List the cells on the control topic, and their problems.",
+     false},
     {"check",
      NULL,
      "List the cluster's problems, and exit with status 1 if it is unhealthy.",
@@ -139,6 +144,9 @@ static int run_status(const struct options *o)
     uint64_t began_ms = clock_now().mono_ms;
     int status;
 
+    if (options_has(o, "cells")) {
+        return status_cells_run(o);
+    }
     if (brief && (json || checks)) {
         return options_complain(o->command,
                                 "give --%s or --short, not both",

@@ -305,8 +305,14 @@ static int take_file(struct plane *p,
                        RC_MALFORMED,
                        "the section names in the configuration are too long");
     }
+    if (next.settings->server.cell.catalog) {
+        plane_file_mark(p->registry, w.now_ms, members);
+        plane_file_mark(
+            p->registry, w.now_ms, bytes_from(buffer_view(&now), 1));
+    }
     if (!bytes_equal(buffer_view(&before), buffer_view(&now))) {
         keep(&w, buffer_view(&now), first);
+        plane_file_release(p->registry, clock_now().wall_ms, members, &said);
     }
     p->file = next;
     p->node = w.node;

@@ -5,7 +5,11 @@
 #include "base/cleanup.h"
 #include "base/hash.h"
 #include "src/config/catalog/member.h"
+#include "src/node/cell/cell_entry.h"
 #include "src/node/config/namespace.h"
+#include "src/node/erasure/floor.h"
+
+#include <stdio.h>
 
 /* The resource of `now` that goes with the member `old`, or NULL. */
 static const struct resource *dropped(const struct catalog *now,
@@ -103,4 +107,51 @@ bool plane_file_follow(struct change *c,
         }
     }
     return true;
+}
+
+static void mark(struct registry *registry,
+                 uint64_t wall_ms,
+                 const struct resource *r,
+                 bool own)
+{
+    char prefix[REGISTRY_KEY_BYTES_MAX];
+
+    catalog_changes_prefix(r, prefix);
+    cell_entry_mark(registry, wall_ms, prefix, own);
+    if (r->kind == RESOURCE_NAMESPACE) {
+        char room[RESOURCE_SCOPED_NAME_BYTES_MAX];
+        struct bytes name = resource_scoped_name(r, room);
+
+        (void)snprintf(prefix,
+                       sizeof(prefix),
+                       FLOOR_PREFIX "%.*s/",
+                       (int)name.len,
+                       (const char *)name.data);
+        cell_entry_mark(registry, wall_ms, prefix, own);
+    }
+}
+
+void plane_file_mark(struct registry *registry,
+                     uint64_t wall_ms,
+                     struct bytes members)
+{
+    struct member_entry m;
+
+    while (member_next(&members, &m)) {
+        mark(registry, wall_ms, &m.resource, true);
+    }
+}
+
+void plane_file_release(struct registry *registry,
+                        uint64_t wall_ms,
+                        struct bytes before,
+                        const struct catalog *said)
+{
+    struct member_entry m;
+
+    while (member_next(&before, &m)) {
+        if (catalog_same(said, &m.resource) == NULL) {
+            mark(registry, wall_ms, &m.resource, false);
+        }
+    }
 }

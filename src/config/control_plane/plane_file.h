@@ -15,6 +15,17 @@ bool plane_file_follow(struct change *c,
                        const struct catalog *said,
                        struct buffer *ret);
 
+/* Before the registry gets the change: mark the members of the file as this
+ * cell's own (cell_entry.h). And after it: release the members of
+ * `before` that the file no longer has. */
+void plane_file_mark(struct registry *registry,
+                     uint64_t wall_ms,
+                     struct bytes members);
+void plane_file_release(struct registry *registry,
+                        uint64_t wall_ms,
+                        struct bytes before,
+                        const struct catalog *said);
+
 /* Whether `r` is of a kind that merely saving a file must not delete. */
 static inline bool plane_file_is_protected(const struct resource *r)
 {

@@ -4,10 +4,13 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/cleanup.h"
+#include "src/io/engine/cell_feed.h"
 #include "src/io/engine/source_feed.h"
 #include "src/io/os/clock.h"
 #include "src/io/os/logger.h"
 #include "src/io/os/machine.h"
+#include "src/node/cell/cell_announce.h"
 #include "src/node/common/engine_call.h"
 
 #include <stdio.h>
@@ -16,8 +19,11 @@
 /* A few transactions of the log, so that it never waits for the sources. */
 #define INTAKE_BYTES_MAX (4 * BATCH_FOREIGN_BYTES_MAX)
 
+#define DESCRIBE_MS 1000
+
 struct plan {
     struct config_snapshot *config;
+    struct cell_options cell;
     size_t engine_count;
     struct engine_settings engines[];
 };
@@ -27,9 +33,11 @@ struct source_loop {
     struct source_board board;
     struct plan *_Atomic next; /* that the thread has yet to take; or NULL */
     atomic_bool stopping;
+    pthread_mutex_t cell_lock;
+    struct cell_status cell_status; /* which only the thread writes */
 
     /* The server's. */
-    bool wanted; /* the last configuration has a source */
+    bool wanted; /* the last configuration has a source or a control topic */
     bool started;
     bool running;
     pthread_t thread;
@@ -40,6 +48,8 @@ struct source_loop {
     struct plan *plan;
     struct source_feed **feeds; /* one for each source of the plan */
     size_t feed_count;
+    struct cell_feed *cell; /* NULL: there is no control topic */
+    uint64_t describe_ms;
     bool awaited; /* by the server */
 };
 
@@ -51,6 +61,7 @@ static void free_plan(struct plan *plan)
     for (size_t i = 0; i < plan->engine_count; i++) {
         engine_settings_done(&plan->engines[i]);
     }
+    cell_options_done(&plan->cell);
     config_snapshot_unref(plan->config);
     free(plan);
 }
@@ -87,6 +98,59 @@ static void carry_over(struct source_feed *feed,
     source_feed_free(feed);
 }
 
+static void follow_cell(struct source_loop *loop, const struct plan *plan)
+{
+    const struct engine_settings *engine =
+        plan->cell.name != NULL ? find_engine(plan, plan->cell.engine) : NULL;
+
+    if (loop->cell != NULL &&
+        (engine == NULL || !cell_feed_fits(loop->cell, &plan->cell, engine))) {
+        cell_feed_free(loop->cell);
+        loop->cell = NULL;
+    }
+    if (loop->cell == NULL && engine != NULL) {
+        loop->cell = cell_feed_new(
+            (struct cell_feed_shared){
+                &loop->shared.uv, loop->shared.registry, &loop->shared.members},
+            &plan->cell,
+            engine);
+    }
+    loop->describe_ms = 0;
+}
+
+static void describe_cell(struct source_loop *loop)
+{
+    CLEANUP(buffer_done) struct buffer urls = {.cap = SIZE_MAX / 4};
+    CLEANUP(buffer_done) struct buffer description = {.cap = SIZE_MAX / 4};
+
+    loop->options.urls(loop->options.context, &urls);
+    cell_announce_describe(&loop->plan->cell,
+                           loop->plan->config,
+                           buffer_view(&urls),
+                           &description);
+    cell_topic_describe(cell_feed_topic(loop->cell), buffer_view(&description));
+}
+
+/* False: clients should wait for what the other cells have revoked or erased.
+ */
+static bool tick_cell(struct source_loop *loop)
+{
+    struct cell_status status = {.rejected = loop->cell_status.rejected};
+    struct moment now = clock_now();
+
+    if (loop->cell != NULL) {
+        if (now.mono_ms >= loop->describe_ms) {
+            loop->describe_ms = now.mono_ms + DESCRIBE_MS;
+            describe_cell(loop);
+        }
+        cell_feed_tick(loop->cell, now, &status);
+    }
+    pthread_mutex_lock(&loop->cell_lock);
+    loop->cell_status = status;
+    pthread_mutex_unlock(&loop->cell_lock);
+    return loop->cell == NULL || cell_topic_ready(cell_feed_topic(loop->cell));
+}
+
 static void follow(struct source_loop *loop, struct plan *plan)
 {
     const struct config_snapshot *config = plan->config;
@@ -105,6 +169,7 @@ static void follow(struct source_loop *loop, struct plan *plan)
         source_feed_engine(feeds[i],
                            find_engine(plan, rules->source->options.engine));
     }
+    follow_cell(loop, plan);
     free(loop->feeds);
     free_plan(loop->plan);
     loop->feeds = feeds;
@@ -141,7 +206,7 @@ static void on_tick(uv_timer_t *timer)
 {
     struct source_loop *loop = timer->data;
     struct plan *plan = atomic_exchange(&loop->next, NULL);
-    bool ready = true;
+    bool ready;
 
     loop->options.members(loop->options.context, &loop->shared.members);
     if (plan != NULL) {
@@ -151,9 +216,11 @@ static void on_tick(uv_timer_t *timer)
         for (size_t i = 0; i < loop->feed_count; i++) {
             source_feed_free(loop->feeds[i]);
         }
+        cell_feed_free(loop->cell);
         uv_close((uv_handle_t *)timer, NULL);
         return;
     }
+    ready = tick_cell(loop);
     for (size_t i = 0; i < loop->feed_count; i++) {
         source_feed_tick(loop->feeds[i], clock_now());
         ready &= source_reader_ready(source_feed_reader(loop->feeds[i]));
@@ -221,6 +288,7 @@ struct source_loop *source_loop_new(const struct source_loop_options *options)
     engine_topics_init(&loop->shared.topics);
     log_seek_vector(options->log, &loop->shared.opened);
     source_board_init(&loop->board);
+    check(pthread_mutex_init(&loop->cell_lock, NULL) == 0);
     return loop;
 }
 
@@ -235,11 +303,13 @@ void source_loop_free(struct source_loop *loop)
     free(loop->feeds);
     source_board_done(&loop->board);
     engine_topics_done(&loop->shared.topics);
+    pthread_mutex_destroy(&loop->cell_lock);
     free(loop);
 }
 
 void source_loop_configure(struct source_loop *loop,
                            struct config_snapshot *config,
+                           const struct cell_options *cell,
                            const struct engine_settings *engines,
                            size_t engine_count)
 {
@@ -247,12 +317,13 @@ void source_loop_configure(struct source_loop *loop,
         alloc_zero(sizeof(*plan) + engine_count * sizeof(*engines));
 
     plan->config = config_snapshot_ref(config);
+    plan->cell = cell_options_copy(cell);
     plan->engine_count = engine_count;
     for (size_t i = 0; i < engine_count; i++) {
         plan->engines[i] = engine_settings_copy(&engines[i]);
     }
     free_plan(atomic_exchange(&loop->next, plan));
-    loop->wanted = config->source_count > 0;
+    loop->wanted = config->source_count > 0 || cell->name != NULL;
     run_if_needed(loop);
 }
 
@@ -281,4 +352,24 @@ struct engine_topics *source_loop_topics(struct source_loop *loop)
 struct source_board *source_loop_board(struct source_loop *loop)
 {
     return &loop->board;
+}
+
+void source_loop_show_cells(struct source_loop *loop,
+                            enum shard_cluster_form form,
+                            struct buffer *out)
+{
+    struct cell_status status;
+
+    pthread_mutex_lock(&loop->cell_lock);
+    status = loop->cell_status;
+    pthread_mutex_unlock(&loop->cell_lock);
+    if (form == SHARD_CLUSTER_METRICS) {
+        cell_report_metrics(&status, out);
+    } else if (form == SHARD_CLUSTER_CELLS) {
+        uint64_t wall_ms = clock_now().wall_ms;
+        CLEANUP(cell_list_done)
+        struct cell_list list = cell_list_read(loop->options.registry, wall_ms);
+
+        cell_report_json(&status, &list, wall_ms, out);
+    }
 }

@@ -383,6 +383,11 @@
       "sink.parked",                                                           \
       "A sink's endpoint rejected an event, which is now parked "              \
       "(dead-lettered). See weir sink parked.")                                \
+    X(SINK_PARTIAL,                                                            \
+      WARN,                                                                    \
+      "sink.partial",                                                          \
+      "A sink gets only the events of the partitions that this cell takes. "   \
+      "For the others, define the sink in the cells that take them.")          \
     X(SINK_PAUSED,                                                             \
       WARN,                                                                    \
       "sink.paused",                                                           \

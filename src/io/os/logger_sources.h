@@ -4,6 +4,25 @@
 #define IO_OS_LOGGER_SOURCES_H
 
 #define LOGGER_SOURCES_MAP(X)                                                  \
+    X(CELL_DUPLICATE,                                                          \
+      WARN,                                                                    \
+      "cell.duplicate",                                                        \
+      "Two clusters have the same cell.name, so clients may be sent to the "   \
+      "wrong one; or the cluster is partitioned.")                             \
+    X(CELL_FAILED,                                                             \
+      ERROR,                                                                   \
+      "cell.failed",                                                           \
+      "This node cannot read or write the control topic, and keeps trying. "   \
+      "Changes apply in this cell, and reach the others later.")               \
+    X(CELL_RECOVERED,                                                          \
+      INFO,                                                                    \
+      "cell.recovered",                                                        \
+      "The control topic works again.")                                        \
+    X(CELL_REJECTED,                                                           \
+      WARN,                                                                    \
+      "cell.rejected",                                                         \
+      "Records of the control topic were not applied. Check that all cells "   \
+      "have the same cell.secret, and that nothing else writes to the topic.") \
     X(SOURCE_BAD_RECORD,                                                       \
       WARN,                                                                    \
       "source.bad_record",                                                     \

@@ -144,6 +144,7 @@ static void show(void *context,
 
     cluster_status_copy(&threads->common->status, form, out);
     source_board_show(source_loop_board(threads->sources), form, out);
+    source_loop_show_cells(threads->sources, form, out);
 }
 
 static enum problem forget(void *context, uint64_t node)
@@ -192,6 +193,11 @@ static void members(void *context, struct source_members *ret)
     cluster_status_members(context, ret);
 }
 
+static void copy_urls(void *context, struct buffer *out)
+{
+    cluster_status_copy(context, SHARD_CLUSTER_URLS, out);
+}
+
 void server_cluster_open_sources(struct server_threads *threads)
 {
     struct server_common *common = threads->common;
@@ -203,6 +209,7 @@ void server_cluster_open_sources(struct server_threads *threads)
         .shard_count = common->shard_count,
         .server = threads->server,
         .members = members,
+        .urls = copy_urls,
         .context = &common->status});
 }
 

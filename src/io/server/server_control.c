@@ -22,6 +22,7 @@ void server_control_tell_sources(const struct server_control *c)
 
     source_loop_configure(c->threads->sources,
                           common->config,
+                          &common->in_force->cell,
                           common->in_force->engines,
                           common->in_force->engine_count);
 }

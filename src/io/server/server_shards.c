@@ -89,6 +89,9 @@ static void tell_news(enum shard_news news,
     case SHARD_SINK_YIELDED:
         logger_line(LOGGER_SINK_YIELDED, NEWS);
         break;
+    case SHARD_SINK_PARTIAL:
+        logger_line(LOGGER_SINK_PARTIAL, NEWS);
+        break;
     case SHARD_SINK_PAUSED:
         logger_line(LOGGER_SINK_PAUSED, NEWS);
         break;

@@ -2,6 +2,7 @@
 /* What the node knows of its cluster is asked of it, behind a function. */
 #include "src/node/api/cluster_api.h"
 
+#include "base/cleanup.h"
 #include "base/rc.h"
 #include "base/text.h"
 #include "proto/json/json_value.h"
@@ -29,6 +30,16 @@ static enum problem show(struct client *c,
 enum problem cluster_api_json(struct client *client, struct moment now)
 {
     return show(client, now, SHARD_CLUSTER_JSON, "application/json");
+}
+
+enum problem cluster_api_cells(struct client *client, struct moment now)
+{
+    const struct shard_cluster *cluster = &client->shard->options.cluster;
+    CLEANUP(buffer_done) struct buffer text = {.cap = SIZE_MAX / 4};
+
+    cluster->show(cluster->context, SHARD_CLUSTER_CELLS, &text);
+    http_answer(client, now, 200, "application/json", buffer_view(&text));
+    return PROBLEM_NONE;
 }
 
 enum problem cluster_api_text(struct client *client, struct moment now)

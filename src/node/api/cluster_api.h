@@ -20,6 +20,7 @@ struct client;
 struct grant;
 
 enum problem cluster_api_json(struct client *client, struct moment now);
+enum problem cluster_api_cells(struct client *client, struct moment now);
 enum problem cluster_api_text(struct client *client, struct moment now);
 enum problem cluster_api_urls(struct client *client, struct moment now);
 

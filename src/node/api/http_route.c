@@ -104,6 +104,7 @@ static enum problem description(struct client *c, struct moment now)
 static const struct http_route routes[] = {
     {"/cluster", RIGHT_MONITOR, 0, .act = cluster_api_json},
     {"/cluster.txt", RIGHT_MONITOR, 0, .act = cluster_api_text},
+    {"/cluster/cells", RIGHT_MONITOR, 0, .act = cluster_api_cells},
     {"/cluster/forget",
      RIGHT_ADMIN,
      SHORT_BODY_BYTES_MAX,

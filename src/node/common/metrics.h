@@ -313,6 +313,8 @@
     X(source_up,                                                               \
       "gauge",                                                                 \
       "1 if this node can read a source's topic, otherwise 0")                 \
+    X(cell_up, "gauge", "1 if the control topic works here, otherwise 0")      \
+    X(cell_rejected_records, "counter", "Invalid control topic records")       \
     X(presence_bytes, "gauge", "Memory used by this node's presence entries")  \
     X(presence_bytes_max, "gauge", "Value of limits.presence_bytes_max")       \
     X(resume_bytes, "gauge", "Memory of the cluster's resume state")           \

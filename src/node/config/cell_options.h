@@ -18,4 +18,8 @@ struct cell_options {
     bool catalog;
 };
 
+/* A deep copy without `secret_file`, and the end of one. */
+struct cell_options cell_options_copy(const struct cell_options *o);
+void cell_options_done(struct cell_options *o);
+
 #endif

@@ -134,6 +134,7 @@ enum shard_cluster_form {
     SHARD_CLUSTER_TEXT,
     SHARD_CLUSTER_URLS,    /* JSON, for clients: where the nodes are */
     SHARD_CLUSTER_METRICS, /* those of METRICS_TOLD_MAP that are of it */
+    SHARD_CLUSTER_CELLS,   /* JSON: see cell_report.h */
     SHARD_CLUSTER_FORMS,
 };
 
@@ -187,6 +188,7 @@ enum shard_news {
     SHARD_SINK_RECOVERED,
     SHARD_SINK_PAUSED,
     SHARD_SINK_PARKED,
+    SHARD_SINK_PARTIAL,
     SHARD_SINK_REPEATED,
     SHARD_SINK_GAP,
     SHARD_SINK_YIELDED,

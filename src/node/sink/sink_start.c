@@ -9,6 +9,7 @@
 #include "src/node/config/sink_loop.h"
 #include "src/node/fanout/replay.h"
 #include "src/node/fanout/replay_find.h"
+#include "src/node/scope/scope.h"
 #include "src/node/sink/sink_call.h"
 
 static const struct vector none;
@@ -97,4 +98,14 @@ int sink_start_find(const struct sink_record *record,
     }
     vector_copy(&ret_cursor->at, &ret->at);
     return 0;
+}
+
+bool sink_start_is_partial(const struct config_snapshot *config,
+                           const struct sink_options *options)
+{
+    struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
+    struct problem_words words;
+
+    sink_options_patterns(options, patterns);
+    return scope_wrong_cell(config, patterns, options->channels.count, &words);
 }

@@ -3,6 +3,7 @@
 #ifndef NODE_SINK_SINK_START_H
 #define NODE_SINK_SINK_START_H
 
+#include "src/node/config/config_snapshot.h"
 #include "src/node/sink/sink_record.h"
 
 struct replay_start;
@@ -22,5 +23,9 @@ void sink_start_go_back(const struct sink_record *record,
                         const struct sink_options *options,
                         const struct vector *at,
                         struct sink_cursor *cursor);
+
+/* Whether its channels can be in partitions that this cell does not take. */
+bool sink_start_is_partial(const struct config_snapshot *config,
+                           const struct sink_options *options);
 
 #endif

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a worker says in its lease is a second old at most. */
 #include "src/node/sink/sink_status.h"
+#include "src/node/sink/sink_start.h"
 
 #include "base/cleanup.h"
 #include "proto/appsync/cursor.h"
@@ -161,6 +162,9 @@ static void print_one(const struct sink_record *r,
     print_requests(r, out);
     if (config->error == NULL) {
         print_route(&config->options, out);
+        if (sink_start_is_partial(r->shard->options.config, &config->options)) {
+            json_edit_flag(out, "partial", true);
+        }
     }
     if (detailed && placed) {
         buffer_text(out, ",\"cursor\":\"");

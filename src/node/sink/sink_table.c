@@ -2,6 +2,7 @@
 /* All sinks are tended at once, a few times a second; what they send does not
  * wait for that. */
 #include "src/node/sink/sink_table.h"
+#include "src/node/sink/sink_start.h"
 
 #include "base/alloc.h"
 #include "base/cleanup.h"
@@ -34,6 +35,7 @@ struct sink {
     bool defined;               /* still */
     bool names_presence;
     bool holds;
+    bool partial;      /* and that was logged */
     uint64_t lease;    /* the version that was seen last, */
     uint64_t lease_ms; /* and since when */
     uint64_t begin_ms; /* not before */
@@ -213,6 +215,21 @@ static bool is_current(const struct sink *s)
            hash_name(buffer_view(&stored)) == s->config->hash;
 }
 
+static void warn_if_partial(struct sink *s)
+{
+    bool partial = sink_start_is_partial(s->record.shard->options.config,
+                                         &s->config->options);
+
+    if (partial && !s->partial) {
+        shard_tell(s->record.shard,
+                   SHARD_SINK_PARTIAL,
+                   s->record.name,
+                   "its channels include partitions that source.take of this "
+                   "cell does not list, and it does not get their events");
+    }
+    s->partial = partial;
+}
+
 static void begin(struct sink *s)
 {
     struct shard *shard = s->record.shard;
@@ -224,6 +241,8 @@ static void begin(struct sink *s)
                    SHARD_SINK_BEGUN,
                    s->record.name,
                    "this node holds the sink's lease");
+        s->partial = false;
+        warn_if_partial(s);
         return;
     }
     shard_tell(shard, SHARD_SINK_FAILED, s->record.name, why.text);
@@ -307,6 +326,8 @@ void sink_table_review(struct shard *shard)
             sink_loop_check(shard->options.config, &s->config->options, NULL) !=
                 0) {
             sink_work_stop(s->work, false);
+        } else if (s->work != NULL) {
+            warn_if_partial(s);
         }
     }
 }

@@ -21,6 +21,7 @@ def status(r):
 
     tap.wait_until(peer_is_measured, "the peer's lag and clock", SETTLE_S)
     r.client("status --json", node=node)
+    r.http("GET", "/cluster/cells", node=node)
     r.http("GET", "/cluster/stats", node=node)
     r.http("GET", "/cluster/urls", node=node)
 
