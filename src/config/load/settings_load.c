@@ -319,7 +319,7 @@ static int load_engine(struct engine_settings *e, struct why *why)
 
 static int load_cell(struct cell_options *o, struct why *why)
 {
-    uint8_t *secret = alloc_secret(CLUSTER_SECRET_BYTES);
+    uint8_t secret[CLUSTER_SECRET_BYTES];
     int rc = read_credential("cell.secret",
                              o->secret_file,
                              SETTINGS_VALUE_TEXT_BYTES_MAX,
@@ -341,7 +341,7 @@ static int load_cell(struct cell_options *o, struct why *why)
                      "users; run chmod o= on it",
                      o->secret_file);
     }
-    alloc_secret_free(secret);
+    explicit_bzero(secret, sizeof(secret));
     return rc;
 }
 
