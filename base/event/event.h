@@ -120,6 +120,10 @@ struct bytes event_namespace(struct bytes channel);
  * the events before it stay readable. */
 #define EVENT_GONE_EPOCH "/_epoch"
 
+/* Among the names of a blank stand-in: it is for records that an engine deleted
+ * unread, which can lie between the retained events of a channel. */
+#define EVENT_GONE_UNREAD "/_unread"
+
 /* Whether one of the events that a stand-in is for may have been on `channel`,
  * where `gone` is the stand-in's. An empty `channel` is any. */
 bool event_gone_of(struct bytes gone, struct bytes channel);

@@ -66,6 +66,33 @@ static struct log_thin *raise_dropped(struct log *log,
     return t;
 }
 
+/* When the list is full, it first loses what the log has trimmed. */
+static void note_unread(struct log *log,
+                        struct log_thin *t,
+                        struct log_thin_unread unread)
+{
+    /* Among values, any of those records may have been a removal. */
+    t->removed = larger(t->removed, unread.sequence);
+    if (t->unread_count > 0 &&
+        t->unread[t->unread_count - 1].place >= unread.place) {
+        return;
+    }
+    if (t->unread_count == t->unread_capacity) {
+        uint64_t low = log_origin_get(log, t->origin)->low;
+
+        t->unread_count = 0;
+        for (size_t i = 0; i < t->unread_capacity; i++) {
+            if (t->unread[i].sequence > low) {
+                t->unread[t->unread_count++] = t->unread[i];
+            }
+        }
+        t->unread_capacity = 2 * t->unread_count + 4;
+        t->unread =
+            alloc_resize(t->unread, t->unread_capacity * sizeof(unread));
+    }
+    t->unread[t->unread_count++] = unread;
+}
+
 /* Of any namespace: noted as one that has no name. */
 void log_thin_note(struct log *log, uint64_t place, const struct record *gone)
 {
@@ -77,7 +104,14 @@ void log_thin_note(struct log *log, uint64_t place, const struct record *gone)
         struct log_thin *t;
 
         (void)bytes_split(&rest, '/', &name_space);
-        if (gone->blank != EVENT_NOT_BLANK) {
+        if (gone->blank != EVENT_NOT_BLANK &&
+            bytes_contain_text(gone->channel, EVENT_GONE_UNREAD)) {
+            if (!bytes_equal_text(name_space, &EVENT_GONE_UNREAD[1])) {
+                t = raise_dropped(log, name_space, gone, place);
+                note_unread(
+                    log, t, (struct log_thin_unread){place, gone->sequence});
+            }
+        } else if (gone->blank != EVENT_NOT_BLANK) {
             t = raise_dropped(log, name_space, gone, place);
             t->dropped_nameless = larger(t->dropped_nameless, gone->sequence);
         } else {
@@ -157,6 +191,7 @@ void log_thin_forget(struct log *log, uint64_t origin)
     for (size_t n = log->thinning.count; n-- > 0;) {
         if (log->thinning.entries[n].origin == origin) {
             free((void *)(uintptr_t)log->thinning.entries[n].name_space.data);
+            free(log->thinning.entries[n].unread);
             log->thinning.entries[n] =
                 log->thinning.entries[--log->thinning.count];
         }
@@ -167,6 +202,7 @@ void log_thin_done(struct log *log)
 {
     for (size_t n = 0; n < log->thinning.count; n++) {
         free((void *)(uintptr_t)log->thinning.entries[n].name_space.data);
+        free(log->thinning.entries[n].unread);
     }
     free(log->thinning.entries);
 }

@@ -11,6 +11,11 @@
 struct log;
 struct record;
 
+struct log_thin_unread {
+    uint64_t place;
+    uint64_t sequence;
+};
+
 struct log_thin {
     struct bytes name_space; /* owned; of len 0: any */
     uint64_t origin;
@@ -24,6 +29,11 @@ struct log_thin {
     uint64_t dropped_since; /* all had expired when the log ended there */
 
     uint64_t removed; /* the last removal of a value that was forgotten */
+
+    /* Its stand-ins with EVENT_GONE_UNREAD, by place; owned. */
+    struct log_thin_unread *unread;
+    size_t unread_count;
+    size_t unread_capacity;
 };
 
 void log_thin_done(struct log *log);

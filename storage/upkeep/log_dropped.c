@@ -119,3 +119,50 @@ int log_dropped_missed(struct log *log,
     }
     return rc != 0 ? rc : missed;
 }
+
+/* How many of the stand-ins lie before `place`. */
+static size_t count_unread(const struct log_thin *t, uint64_t place)
+{
+    size_t low = 0;
+    size_t high = t->unread_count;
+
+    while (low < high) {
+        size_t middle = low + (high - low) / 2;
+
+        if (t->unread[middle].place < place) {
+            low = middle + 1;
+        } else {
+            high = middle;
+        }
+    }
+    return low;
+}
+
+void log_dropped_unread(struct log *log,
+                        const struct log_reader *reader,
+                        uint64_t place,
+                        void (*visit)(void *context,
+                                      const struct log_dropped_unread *unread),
+                        void *context)
+{
+    HOLD(&log->known_lock);
+
+    for (size_t n = 0; n < log->thinning.count; n++) {
+        const struct log_thin *t = &log->thinning.entries[n];
+        struct log_dropped_unread u = {t->origin, 0, 0, UINT64_MAX};
+        size_t next = count_unread(t, larger(place, reader->from));
+
+        if (t->unread_count == 0 ||
+            !bytes_equal(t->name_space, event_namespace(reader->channel))) {
+            continue;
+        }
+        if (next > 0 && t->unread[next - 1].place >= reader->from) {
+            u.sequence = t->unread[next - 1].sequence;
+            u.place = t->unread[next - 1].place;
+        }
+        if (next < t->unread_count) {
+            u.next_place = t->unread[next].place;
+        }
+        visit(context, &u);
+    }
+}

@@ -23,4 +23,22 @@ int log_dropped_missed(struct log *log,
                        struct vector *to,
                        struct why *why);
 
+/* The stand-ins of one partition for records that its engine deleted unread
+ * (EVENT_GONE_UNREAD), around a place. */
+struct log_dropped_unread {
+    uint64_t origin;
+    uint64_t sequence; /* of the last one before it; 0: there is none */
+    uint64_t place;
+    uint64_t next_place; /* of the first one after it; UINT64_MAX: none */
+};
+
+/* Visit each partition of the reader's namespace that has such stand-ins, and
+ * count those from the reader's `from` on. `visit` must not use the log. */
+void log_dropped_unread(struct log *log,
+                        const struct log_reader *reader,
+                        uint64_t place,
+                        void (*visit)(void *context,
+                                      const struct log_dropped_unread *unread),
+                        void *context);
+
 #endif

@@ -63,7 +63,7 @@ static uint64_t last(void *context, struct bytes channel, uint64_t count)
     struct log_visible visible;
 
     disk_show_now(d, &visible);
-    return log_view_last(
+    return log_view_channel_last(
         &(struct log_view_channel){.index = d->index,
                                    .channel = channel,
                                    .visible_place = visible.place,

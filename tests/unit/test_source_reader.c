@@ -109,7 +109,9 @@ static void store(void *context, struct batch *batch)
 
         buffer_printf(&g->said,
                       "%s%" PRIu64 "<%" PRIu64 ";",
-                      event->gone ? "epoch " : "",
+                      event->blank != EVENT_NOT_BLANK ? "lost "
+                      : event->gone                   ? "epoch "
+                                                      : "",
                       number_of(event->sequence),
                       number_of(event->predecessor));
         if (!g->drops) {
@@ -425,7 +427,7 @@ static void passed(struct rig *g, uint64_t number, enum engine_frame_passed how)
                                .last = how});
 }
 
-TAP_CASE(deleted_records_are_a_skip_unless_they_were_read)
+TAP_CASE(deleted_records_get_a_stand_in_unless_they_were_read)
 {
     RIG(g, 0);
 
@@ -440,11 +442,13 @@ TAP_CASE(deleted_records_are_a_skip_unless_they_were_read)
     passed(&g, 6, ENGINE_FRAME_DELETED);
     record(&g, 7, "7");
     passed(&g, 8, ENGINE_FRAME_SUPERSEDED);
-    tap_equal_text(said(&g), "gap 5;skip 2-6;7<6;gap 8;skip 7-8;");
+    tap_equal_text(said(&g), "gap 5;lost 6<2;7<6;gap 8;lost 8<7;");
+    tap_check(g.parts[0].event->gone);
+    tap_equal_text(g.parts[0].event->channel, "/orders/_unread");
     tap_equal(stat_of(&g).skipped, 3);
 }
 
-TAP_CASE(superseded_records_are_no_skip_among_values)
+TAP_CASE(superseded_records_are_no_loss_among_values)
 {
     RIG(g, .latest = true);
 
@@ -452,7 +456,7 @@ TAP_CASE(superseded_records_are_no_skip_among_values)
     passed(&g, 3, ENGINE_FRAME_SUPERSEDED);
     record(&g, 4, "4");
     passed(&g, 5, ENGINE_FRAME_DELETED);
-    tap_equal_text(said(&g), "4<2;gap 5;skip 4-5;");
+    tap_equal_text(said(&g), "4<2;gap 5;lost 5<4;");
 }
 
 TAP_CASE(a_reader_gets_ahead_of_an_engine_that_trims_all_the_time)

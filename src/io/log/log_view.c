@@ -98,7 +98,7 @@ static uint64_t last(void *context, struct bytes channel, uint64_t count)
     struct log_visible visible;
 
     log_visible_now(context, &visible);
-    return log_view_last(
+    return log_view_channel_last(
         &(struct log_view_channel){
             .index = log_index(context),
             .channel = channel,
@@ -304,37 +304,6 @@ static struct log_page_dropped dropped(void *context, struct bytes pattern)
     return d;
 }
 
-/* Add what a full log has dropped of the channel before its first event that
- * is retained, or without history, that the reader gets. */
-static int add_dropped(struct source *source,
-                       const struct log_reader *reader,
-                       uint64_t before,
-                       struct log_page_missed *missed,
-                       struct why *why)
-{
-    struct log *log = source->log;
-    uint64_t place = dropped(source, reader->channel).place;
-    uint64_t first;
-    int rc;
-
-    if (place == 0) {
-        return 0;
-    }
-    first = index_nth_last(log_index(log), reader->channel, UINT64_MAX);
-    place = smaller(place, (first > 0 ? smaller(first, before) : before) - 1);
-    if (missed->count == 0) {
-        vector_copy(&missed->to, reader->after);
-        missed->place = 0;
-    }
-    rc = log_dropped_missed(log, reader, place, &missed->to, why);
-    if (rc > 0) {
-        missed->earlier = missed->count++ == 0 && place < reader->from;
-        missed->exact = false;
-        missed->place = larger(missed->place, place);
-    }
-    return rc > 0 ? 0 : rc;
-}
-
 static int find_places(void *context,
                        struct bytes channel,
                        const struct log_page_request *request,
@@ -368,12 +337,7 @@ static int find_places(void *context,
                                                .to = missed.to};
     }
     if (rc == 0) {
-        rc = add_dropped(context,
-                         &reader,
-                         smaller(ret->count > 0 ? ret->list[0] : UINT64_MAX,
-                                 request->until + 1),
-                         ret_missed,
-                         &why);
+        rc = log_view_channel_lacks(log, request, ret, ret_missed, &why);
     }
     return read_failed(rc, &why);
 }

@@ -32,11 +32,21 @@ struct log_view_channel {
 /* What the index alone says, so that the simulator need not say it again: the
  * oldest of a channel's last `count` that readers get, 0: none is; where what
  * the windows hold begins, of a wildcard only by age. */
-uint64_t log_view_last(const struct log_view_channel *c, uint64_t count);
+uint64_t log_view_channel_last(const struct log_view_channel *c,
+                               uint64_t count);
 uint64_t log_view_retained_from(struct index *index,
                                 uint64_t visible_place,
                                 const struct channel_name *patterns,
                                 size_t pattern_count);
+
+/* For log_page_source.find_places(): add to `missed` what the stand-ins before
+ * the first of `places` mean for the channel, and end `places` where the next
+ * page must tell of another. RC_IO. */
+int log_view_channel_lacks(struct log *log,
+                           const struct log_page_request *request,
+                           struct log_page_places *places,
+                           struct log_page_missed *missed,
+                           struct why *why);
 
 /* log_page_source.find_places() and .marks() for a page of values. */
 void log_view_latest_places(struct index *index,

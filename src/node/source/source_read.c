@@ -2,6 +2,7 @@
 /* An event's predecessor is the last event or skip, so holes need nothing. */
 #include "src/node/source/source_read.h"
 
+#include "base/cleanup.h"
 #include "base/larger.h"
 #include "src/node/source/source_digest.h"
 #include "src/node/source/source_record.h"
@@ -108,7 +109,7 @@ static uint64_t lead(const struct source_reader *r, const struct source_part *p)
     return ((p->first - p->missed) << smaller(p->failures, 8)) / 32;
 }
 
-static void skip_unread(struct source_reader *r,
+static void tell_unread(struct source_reader *r,
                         struct source_part *p,
                         uint64_t to)
 {
@@ -123,8 +124,6 @@ static void skip_unread(struct source_reader *r,
                                                .number = from + 1,
                                                .count = to - from});
     }
-    source_read_flush(r, p);
-    skip_to(r, p, to);
 }
 
 static void skip_trimmed(struct source_reader *r, struct source_part *p)
@@ -133,7 +132,8 @@ static void skip_trimmed(struct source_reader *r, struct source_part *p)
         larger(p->first - 1, smaller(p->first - 1 + lead(r, p), p->last));
 
     p->missed = p->first;
-    skip_unread(r, p, to);
+    tell_unread(r, p, to);
+    skip_to(r, p, to);
 }
 
 /* A namespace of values has no use for records that newer ones replaced. */
@@ -256,6 +256,22 @@ static void take_record(struct source_reader *r,
     }
 }
 
+/* A skip would also end the history before it. A blank stand-in does not. */
+static void take_loss(struct source_reader *r,
+                      struct source_part *p,
+                      uint64_t to)
+{
+    CLEANUP(buffer_done) struct buffer names = {.cap = UINT8_MAX};
+    struct event *event;
+
+    buffer_printf(&names, "/%s" EVENT_GONE_UNREAD, r->source->name_space);
+    event = event_new(buffer_view(&names), bytes_of(NULL, 0));
+    event->gone = true;
+    event->blank = EVENT_BLANK_EXPIRED;
+    tell_unread(r, p, to);
+    add_event(r, p, event, to);
+}
+
 void source_read_frame(struct source_reader *r,
                        struct source_part *p,
                        const struct engine_frame *frame)
@@ -285,7 +301,7 @@ void source_read_frame(struct source_reader *r,
     if (is_record && frame->number > p->sent) {
         take_record(r, p, frame);
     } else if (is_loss(r, frame) && frame->number > p->passed) {
-        skip_unread(r, p, frame->number);
+        take_loss(r, p, frame->number);
     }
     if (frame->number > p->passed) {
         p->passed = frame->number;
