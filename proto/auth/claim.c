@@ -8,6 +8,7 @@
 #include "proto/json/json_value.h"
 
 #include <sodium.h>
+#include <string.h>
 
 /* Whether the member is all of `path`, or an object that `path` leads into. */
 static bool fits(struct bytes member, struct bytes value, struct bytes path)
@@ -102,4 +103,18 @@ void claim_segment(struct bytes text, char ret[CLAIM_SEGMENT_LEN])
         ret[2 * i] = digits[digest[i] >> 4];
         ret[2 * i + 1] = digits[digest[i] & 0xf];
     }
+}
+
+/* People write it as in template languages too: ${sub | segment}. */
+bool claim_take_mapping(struct bytes *text)
+{
+    const uint8_t *bar = memrchr(text->data, '|', text->len);
+    size_t len = bar != NULL ? (size_t)(bar - text->data) : 0;
+
+    if (bar == NULL || !bytes_equal_nocase(
+                           bytes_trim(bytes_from(*text, len + 1)), "segment")) {
+        return false;
+    }
+    *text = bytes_trim(bytes_of(text->data, len));
+    return true;
 }

@@ -24,4 +24,8 @@ bool claim_has(struct bytes value, const char *wanted, bool split);
  * without a NUL. Clients compute this too, so it can never change. */
 void claim_segment(struct bytes text, char ret[CLAIM_SEGMENT_LEN]);
 
+/* Whether the text of a placeholder ends with "|segment", which asks for that
+ * mapping. If so, it is reduced to the name. */
+bool claim_take_mapping(struct bytes *text);
+
 #endif

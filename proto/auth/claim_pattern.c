@@ -15,8 +15,6 @@
 /* Arrays in several places multiply. */
 #define STEPS_MAX 1024
 
-#define MAPPED "segment"
-
 struct claim_place {
     struct bytes name;
     bool mapped;
@@ -29,21 +27,6 @@ struct claim_filling {
     struct buffer text;
     unsigned steps;
 };
-
-/* People write it as in template languages too: ${sub | segment}. */
-static void take_mapping(struct claim_place *place)
-{
-    struct bytes all = place->name;
-    const uint8_t *bar = memrchr(all.data, '|', all.len);
-    size_t len = bar != NULL ? (size_t)(bar - all.data) : 0;
-
-    place->mapped =
-        bar != NULL &&
-        bytes_equal_nocase(bytes_trim(bytes_from(all, len + 1)), MAPPED);
-    if (place->mapped) {
-        place->name = bytes_trim(bytes_of(all.data, len));
-    }
-}
 
 /* Append what stands before the next place, and split that off. False: there is
  * none, and all was appended. */
@@ -61,7 +44,7 @@ static bool take_place(struct bytes *rest,
     buffer_append(out, bytes_of(rest->data, len));
     *rest = bytes_from(*rest, len + 2);
     check(bytes_split(rest, '}', &ret->name));
-    take_mapping(ret);
+    ret->mapped = claim_take_mapping(&ret->name);
     return true;
 }
 
@@ -255,7 +238,7 @@ static void explain_place(const struct claim_place *place,
     } else if (!place->mapped && unfit) {
         buffer_printf(out,
                       "the claim %.*s is not a valid channel segment; map it "
-                      "with ${%.*s|" MAPPED "} in the pattern",
+                      "with ${%.*s|segment} in the pattern",
                       len,
                       name,
                       len,

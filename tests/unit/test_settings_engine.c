@@ -130,6 +130,7 @@ TAP_CASE(only_jetstream_has_a_subject_for_the_channel)
 
     expect_good(ENGINE("nats", "") BY_SUBJECT);
     expect_refused(KAFKA BY_SUBJECT, refusal);
+    expect_refused(KAFKA SOURCE("channel = \"/a/{subject:2}\""), refusal);
     expect_refused(ENGINE("postgres", "") BY_SUBJECT, refusal);
 }
 

@@ -58,6 +58,56 @@ TAP_CASE(each_placeholder_yields_its_part_of_the_record)
     tap_equal_text(expand(NULL, ""), "/orders/h");
 }
 
+TAP_CASE(a_placeholder_selects_tokens_of_the_subject)
+{
+    static const char *const lacking[] = {
+        "/orders/{subject:4}", "/orders/{subject:4-}", "/orders/{subject:2-4}"};
+
+    tap_equal_text(expand("/{subject:1}/x", ""), "/orders/x");
+    tap_equal_text(expand("/{subject:1-2}", ""), "/orders/eu");
+    tap_equal_text(expand("/orders/{subject:2-}", ""), "/orders/eu/7");
+    tap_equal_text(expand("/orders/{subject:2-3}", ""), "/orders/eu/7");
+    tap_equal_text(expand("/orders/{subject:3}/{subject:2}", ""),
+                   "/orders/7/eu");
+    for (size_t i = 0; i < sizeof(lacking) / sizeof(lacking[0]); i++) {
+        tap_check(bytes_contain_text(expand(lacking[i], ""), "fewer tokens"));
+    }
+}
+
+/* The segments are the first 40 digits that sha256sum prints. */
+TAP_CASE(any_placeholder_can_be_mapped_to_a_segment)
+{
+    static const char *const pairs[][2] = {
+        {"/orders/{key|segment}",
+         "/orders/bd645e2b31a92d56a01d58d8646a59222b80a01b"},
+        {"/orders/{key | Segment}",
+         "/orders/bd645e2b31a92d56a01d58d8646a59222b80a01b"},
+        {"/orders/{subject|segment}",
+         "/orders/8d38dc1fe9f04ad4e76de8558536be4ace14de93"},
+        {"/orders/{subject:2-|segment}",
+         "/orders/541159f3d9a37e3a0516d9637d76dce33b6f478a"},
+        {"/orders/{header:shop|segment}",
+         "/orders/e8bc163c82eee18733288c7d4ac636db3a6deb01"},
+        {"/orders/{json:/id|segment}",
+         "/orders/4523540f1504cd17100c4835e85b7eefd4991158"},
+        {"/orders/{json:/a~1b/~0/1|segment}",
+         "/orders/a1fce4363854ff888cff4b8e7875d600c2682390"},
+    };
+    char key[400];
+
+    for (size_t i = 0; i < sizeof(pairs) / sizeof(pairs[0]); i++) {
+        tap_check(!is_refused(pairs[i][0], ""));
+        tap_equal_text(expand(pairs[i][0], "auth0|17"), pairs[i][1]);
+    }
+    (void)snprintf(key, sizeof(key), "%0399d", 1);
+    tap_equal_text(expand("/orders/u-{key|segment}", key),
+                   "/orders/u-4b2f4527603b80efb091f40b4f23c91871d49091");
+    tap_equal_text(expand("/orders/{key|segment}", ""),
+                   "the record has no key");
+    tap_check(bytes_contain_text(expand("/orders/{json:/e|segment}", ""),
+                                 "no string or number"));
+}
+
 TAP_CASE(a_channel_is_scoped_by_the_api_of_its_namespace)
 {
     tap_equal_text(expand_in(API ".orders", "/orders/{key}", "k"),
@@ -103,6 +153,16 @@ TAP_CASE(a_pattern_that_can_never_work_is_refused)
     tap_check(is_refused("/orders/{header:}", "invalid placeholder"));
     tap_check(is_refused("/orders/{json:id}", "invalid placeholder"));
     tap_check(is_refused("/orders/{json:/a~}", "invalid placeholder"));
+    tap_check(is_refused("/orders/{key|hash}", "invalid placeholder"));
+    tap_check(is_refused("/orders/{|segment}", "invalid placeholder"));
+    tap_check(is_refused("/orders/{subject:}", "invalid placeholder"));
+    tap_check(is_refused("/orders/{subject:0}", "invalid placeholder"));
+    tap_check(is_refused("/orders/{subject:-1}", "invalid placeholder"));
+    tap_check(is_refused("/orders/{subject:3-2}", "invalid placeholder"));
+    tap_check(is_refused("/orders/{subject:1-256}", "invalid placeholder"));
+    tap_check(is_refused("/orders/{subject:1-5}", "cannot yield"));
+    tap_check(is_refused("/orders/much-too-long{key|segment}", "takes 40"));
+    tap_check(is_refused("/{key|segment}", "must begin with"));
     tap_check(is_refused("", "cannot yield"));
     tap_check(is_refused("/orders/*", "cannot yield"));
     tap_check(is_refused("/orders/a/b/c/d/{key}", "cannot yield"));

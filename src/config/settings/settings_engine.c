@@ -192,7 +192,7 @@ int settings_engine_check_channel(const struct engine_settings *e,
                                   struct why *why)
 {
     if (e->kind == ENGINE_NATS || pattern == NULL ||
-        !bytes_contain_text(bytes_text(pattern), "{subject}")) {
+        !bytes_contain_text(bytes_text(pattern), "{subject")) {
         return 0;
     }
     return why_set(why,

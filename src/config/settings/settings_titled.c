@@ -158,7 +158,10 @@ static const struct settings_entry namespace_entries[] = {
     TEXT("source.channel", source.channel, "",
          "Channel of a record, as a pattern with {key}, {header:NAME}, "
          "{json:/pointer} or, on JetStream, {subject}, whose dots become "
-         "slashes. If not set, the header weir-channel names the channel. "
+         "slashes, and its tokens {subject:2}, {subject:2-3} or {subject:2-}. "
+         "With |segment, as in {key|segment}, a placeholder is replaced by "
+         "what 'weir key segment' prints for its text. "
+         "If not set, the header weir-channel names the channel. "
          "After a change, the topic is read again as new events.", AGAIN),
     BOOL("source.publish", source.publish, "false",
          "Let clients publish, through the engine. It needs partitions and "

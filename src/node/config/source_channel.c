@@ -4,11 +4,13 @@
 
 #include "base/cleanup.h"
 #include "base/text.h"
+#include "proto/auth/claim.h"
 #include "proto/json/json_value.h"
 
 #include <string.h>
 
 #define NAME_BYTES_MAX 255 /* of a header or a member */
+#define TOKENS_MAX 255     /* that a pattern can name in a subject */
 
 enum part_kind {
     PART_INVALID,
@@ -22,6 +24,11 @@ enum part_kind {
 struct part {
     enum part_kind kind;
     struct bytes text; /* the literal, the header's name or the pointer */
+    bool mapped;
+
+    /* The tokens of a subject, counted from 1. */
+    uint64_t first;
+    uint64_t last; /* 0: to the end */
 };
 
 /* A channel that is being put together. */
@@ -64,21 +71,39 @@ static bool is_pointer(struct bytes text)
     return text.len > 0 && text.data[0] == '/';
 }
 
+/* "2", "2-3" or "2-". */
+static bool parse_tokens(struct bytes text, struct part *part)
+{
+    struct bytes first = text;
+
+    if (bytes_contain_text(text, "-")) {
+        (void)bytes_split(&text, '-', &first);
+    }
+    return text_decimal(first, &part->first) && part->first > 0 &&
+           part->first <= TOKENS_MAX &&
+           (text.len == 0 ||
+            (text_decimal(text, &part->last) && part->last >= part->first &&
+             part->last <= TOKENS_MAX));
+}
+
 static struct part placeholder(struct bytes text)
 {
-    enum part_kind kind = PART_INVALID;
+    struct part part = {.mapped = claim_take_mapping(&text), .first = 1};
 
     if (bytes_equal_text(text, "key")) {
-        kind = PART_KEY;
+        part.kind = PART_KEY;
     } else if (bytes_equal_text(text, "subject")) {
-        kind = PART_SUBJECT;
+        part.kind = PART_SUBJECT;
+    } else if (take_prefix(&text, "subject:")) {
+        part.kind = parse_tokens(text, &part) ? PART_SUBJECT : PART_INVALID;
     } else if (take_prefix(&text, "header:")) {
-        kind = text.len > 0 ? PART_HEADER : PART_INVALID;
+        part.kind = text.len > 0 ? PART_HEADER : PART_INVALID;
     } else if (take_prefix(&text, "json:") && is_pointer(text)) {
-        kind = PART_JSON;
+        part.kind = PART_JSON;
     }
-    return (struct part){text.len <= NAME_BYTES_MAX ? kind : PART_INVALID,
-                         text};
+    part.kind = text.len <= NAME_BYTES_MAX ? part.kind : PART_INVALID;
+    part.text = text;
+    return part;
 }
 
 /* Splits the next part off a pattern that is not empty. */
@@ -89,7 +114,7 @@ static struct part next_part(const char **rest)
 
     *rest += len;
     if (*at != '{') {
-        return (struct part){PART_TEXT, bytes_of(at, len)};
+        return (struct part){.kind = PART_TEXT, .text = bytes_of(at, len)};
     }
     if (at[len] != '}') {
         return (struct part){.kind = PART_INVALID};
@@ -104,9 +129,34 @@ static bool may_be_in(const char *pattern, struct bytes name)
 {
     const char *first = pattern + (*pattern == '/');
     struct bytes fixed = bytes_of(first, strcspn(first, "/{"));
+    const char *rest = first + fixed.len;
 
-    return first[fixed.len] == '{' ? bytes_starts_with(name, fixed)
-                                   : bytes_equal(name, fixed);
+    return *rest == '{'
+               ? bytes_starts_with(name, fixed) && !next_part(&rest).mapped
+               : bytes_equal(name, fixed);
+}
+
+static void append_mapped(struct draft *d, struct bytes text)
+{
+    char segment[CLAIM_SEGMENT_LEN];
+
+    claim_segment(text, segment);
+    append(d, bytes_of(segment, sizeof(segment)));
+}
+
+/* The shortest text that the part can yield. */
+static void append_sample(struct draft *d, struct part part)
+{
+    if (part.kind == PART_TEXT) {
+        append(d, part.text);
+    } else if (part.mapped) {
+        append_mapped(d, part.text);
+    } else {
+        append(d, bytes_text("x"));
+        for (uint64_t i = part.first; i < part.last; i++) {
+            append(d, bytes_text("/x"));
+        }
+    }
 }
 
 int source_channel_check(const char *pattern,
@@ -116,6 +166,7 @@ int source_channel_check(const char *pattern,
     struct bytes name = channel_name_without_api(name_space);
     struct draft sample = {0};
     struct channel_name channel;
+    bool mapped = false;
 
     if (pattern == NULL) {
         return 0;
@@ -127,18 +178,22 @@ int source_channel_check(const char *pattern,
             return why_set(why,
                            RC_MALFORMED,
                            "source.channel '%s' has an invalid placeholder: "
-                           "use {key}, {subject}, {header:NAME} or "
-                           "{json:/pointer}",
+                           "use {key}, {header:NAME}, {json:/pointer}, "
+                           "{subject} or its tokens from 1, such as "
+                           "{subject:2} or {subject:2-}; each can end with "
+                           "|segment",
                            pattern);
         }
-        append(&sample, part.kind == PART_TEXT ? part.text : bytes_text("x"));
+        append_sample(&sample, part);
+        mapped |= part.mapped;
     }
     if (!parse(&sample, &channel)) {
         return why_set(why,
                        RC_MALFORMED,
                        "source.channel '%s' cannot yield a channel, which has "
-                       "1 to 5 segments of up to 50 letters, digits and '-'",
-                       pattern);
+                       "1 to 5 segments of up to 50 letters, digits and '-'%s",
+                       pattern,
+                       mapped ? "; |segment takes 40 of them" : "");
     }
     if (!may_be_in(pattern, name)) {
         return why_set(why,
@@ -191,34 +246,50 @@ static struct bytes value_at(struct bytes value, struct bytes pointer)
     return value;
 }
 
-static void append_json(struct draft *d, struct bytes value)
+static struct bytes text_of_json(struct bytes value, struct buffer *scratch)
 {
-    CLEANUP(buffer_done) struct buffer scratch;
     struct json_token token;
     struct json reader;
 
-    buffer_init(&scratch, value.len);
     json_init(&reader, value);
     token = json_next(&reader);
     if (token.type == JSON_STRING) {
-        append(d, json_text(token, &scratch));
-    } else if (token.type == JSON_NUMBER) {
-        append(d, token.raw);
+        return json_text(token, scratch);
     }
+    return token.type == JSON_NUMBER ? token.raw : bytes_of(NULL, 0);
 }
 
-static void append_header(struct draft *d,
-                          const struct engine_record *record,
-                          struct bytes name)
+static struct bytes header_of(const struct engine_record *record,
+                              struct bytes name)
 {
     char text[NAME_BYTES_MAX + 1];
     struct bytes value;
 
     memcpy(text, name.data, name.len);
     text[name.len] = '\0';
-    if (engine_record_header(record, text, &value)) {
-        append(d, value);
+    return engine_record_header(record, text, &value) ? value
+                                                      : bytes_of(NULL, 0);
+}
+
+/* Empty if the subject lacks one of the part's tokens. */
+static struct bytes tokens_of(struct bytes subject, struct part part)
+{
+    uint64_t token = 1;
+    size_t from = 0;
+    size_t to = 0;
+
+    for (; to < subject.len; to++) {
+        if (subject.data[to] != '.') {
+            continue;
+        }
+        if (token == part.last) {
+            break;
+        }
+        from = ++token == part.first ? to + 1 : from;
     }
+    return token < part.first || token < part.last || to == from
+               ? bytes_of(NULL, 0)
+               : bytes_of(subject.data + from, to - from);
 }
 
 static void append_subject(struct draft *d, struct bytes subject)
@@ -238,26 +309,43 @@ static const char *append_part(struct draft *d,
                                struct part part,
                                const struct engine_record *record)
 {
+    CLEANUP(buffer_done) struct buffer scratch = {.cap = record->value.len};
+    const char *lack = "source.channel is invalid";
+    struct bytes text = bytes_of(NULL, 0);
+
     switch (part.kind) {
     case PART_KEY:
-        append(d, record->key);
-        return "the record has no key";
+        text = record->key;
+        lack = "the record has no key";
+        break;
     case PART_SUBJECT:
-        append_subject(d, record->subject);
-        return "the record has no subject";
+        text = tokens_of(record->subject, part);
+        lack = record->subject.len == 0
+                   ? "the record has no subject"
+                   : "the subject has fewer tokens than source.channel needs";
+        break;
     case PART_HEADER:
-        append_header(d, record, part.text);
-        return "the record lacks the header that names its channel";
+        text = header_of(record, part.text);
+        lack = "the record lacks the header that names its channel";
+        break;
     case PART_JSON:
-        append_json(d, value_at(record->value, part.text));
-        return "the value has no string or number where source.channel points";
+        text = text_of_json(value_at(record->value, part.text), &scratch);
+        lack = "the value has no string or number where source.channel points";
+        break;
     case PART_TEXT:
-        append(d, part.text);
+        text = part.text;
         break;
     case PART_INVALID:
         break;
     }
-    return "source.channel is invalid";
+    if (part.mapped && text.len > 0) {
+        append_mapped(d, text);
+    } else if (part.kind == PART_SUBJECT) {
+        append_subject(d, text);
+    } else {
+        append(d, text);
+    }
+    return lack;
 }
 
 const char *source_channel_expand(const char *pattern,
@@ -289,7 +377,8 @@ const char *source_channel_expand(const char *pattern,
     }
     if (!parse(&draft, ret) || !channel_name_scope(ret, id)) {
         return "the record's channel is not a valid channel name: it needs 1 "
-               "to 5 segments of up to 50 letters, digits and '-'";
+               "to 5 segments of up to 50 letters, digits and '-'; in "
+               "source.channel, {...|segment} takes any text";
     }
     return bytes_equal(channel_name_namespace(ret), name_space)
                ? NULL

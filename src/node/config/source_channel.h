@@ -3,11 +3,14 @@
  *
  *     {key}            the record's key
  *     {subject}        its JetStream subject, with slashes for the dots
+ *     {subject:2}      its second token; also the ranges 2-3 and 2-
  *     {header:NAME}    its last header of that name, in any letter case
  *     {json:/pointer}  a string or number in its value (RFC 6901)
  *
- * A placeholder may yield several segments, but must not be empty. All clusters
- * must derive the same channel, so these rules are a stored format. */
+ * A placeholder may yield several segments, but must not be empty. With
+ * "|segment", as in {key|segment}, it yields claim_segment() of its text, in
+ * which a subject keeps its dots. All clusters must derive the same channel, so
+ * these rules are a stored format. */
 #ifndef NODE_CONFIG_SOURCE_CHANNEL_H
 #define NODE_CONFIG_SOURCE_CHANNEL_H
 
