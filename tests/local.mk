@@ -312,6 +312,7 @@ UNIT_NODE = \
 	%D%/unit/test_sink_yield \
 	%D%/unit/test_source_channel \
 	%D%/unit/test_source_reader \
+	%D%/unit/test_source_record \
 	%D%/unit/test_subscription \
 	%D%/unit/test_token \
 	%D%/unit/test_unfinished \

@@ -6,7 +6,42 @@
 #include "proto/appsync/client_msg.h"
 #include "src/node/config/source_channel.h"
 
-static const char *value_fault(const struct engine_record *record)
+/* A schema registry's serializers put a zero and a schema ID before a value. */
+#define REGISTRY_BYTES 5
+
+/* How other values begin. No JSON text begins like one of these. */
+static const struct {
+    struct bytes start;
+    const char *reason;
+} framings[] = {
+    {BYTES_LITERAL("\0"),
+     "the value has a schema registry's framing, but no JSON object, array or "
+     "string follows; weir cannot read Avro or Protobuf"},
+    {BYTES_LITERAL("\3\0"),
+     "the value has the AWS Glue Schema Registry's framing, and is not JSON"},
+    {BYTES_LITERAL("\3\5"),
+     "the value has the AWS Glue Schema Registry's framing, and is not JSON"},
+    {BYTES_LITERAL("\xc3\1"), "the value is an Avro object, and not JSON"},
+    {BYTES_LITERAL("Obj\1"), "the value is an Avro container, and not JSON"},
+    {BYTES_LITERAL("\x1f\x8b"), "the value is gzip data, and not JSON"},
+};
+
+/* Numbers and leading spaces stay framed, because Avro can look like them: it
+ * writes the integer 25 as "2", and the string "12345" as "\n12345". */
+static struct bytes unframed(struct bytes value)
+{
+    uint8_t first = value.len > REGISTRY_BYTES && value.data[0] == 0
+                        ? value.data[REGISTRY_BYTES]
+                        : 0;
+
+    return first > ' ' && first != '-' && (first < '0' || first > '9')
+               ? bytes_from(value, REGISTRY_BYTES)
+               : value;
+}
+
+/* `framed` is the value as the engine has it. */
+static const char *value_fault(const struct engine_record *record,
+                               struct bytes framed)
 {
     enum problem problem = record->too_large
                                ? PROBLEM_EVENT_TOO_LARGE
@@ -20,6 +55,11 @@ static const char *value_fault(const struct engine_record *record)
     }
     if (problem == PROBLEM_EVENT_TOO_DEEP) {
         return "the value is JSON that is nested too deeply";
+    }
+    for (size_t i = 0; i < sizeof(framings) / sizeof(framings[0]); i++) {
+        if (bytes_starts_with(framed, framings[i].start)) {
+            return framings[i].reason;
+        }
     }
     return record->value.len == 0 ? "the record has no value (a tombstone)"
                                   : "the value is not JSON";
@@ -58,6 +98,7 @@ struct event *source_record_event(const struct source_rules *rules,
 {
     struct engine_record record;
     struct channel_name channel;
+    struct bytes framed;
     struct event *event;
 
     if (!engine_record_take(&body, &record)) {
@@ -67,7 +108,9 @@ struct event *source_record_event(const struct source_rules *rules,
     if (rules->options.latest && record.value.len == 0) {
         record.value = bytes_text("null");
     }
-    *ret_reason = value_fault(&record);
+    framed = record.value;
+    record.value = unframed(framed);
+    *ret_reason = value_fault(&record, framed);
     if (*ret_reason != NULL) {
         return NULL;
     }
