@@ -58,6 +58,17 @@ static void send_record(struct nats_read *r, const struct nats_message *m)
     r->next = m->number + 1;
 }
 
+static void send_passed(struct nats_read *r, uint64_t last)
+{
+    engine_program_send(
+        &(struct engine_frame){.kind = ENGINE_FRAME_PASSED,
+                               .partition = r->stream->partition,
+                               .serial = r->serial,
+                               .number = last,
+                               .last = r->stream->state.missing});
+    r->next = last + 1;
+}
+
 static void request_proof(struct nats_read *r)
 {
     r->provable = r->held.count;
@@ -120,7 +131,10 @@ static void release(struct nats_read *r)
             (done >= r->provable || !is_hole(r, m.number - 1))) {
             break;
         }
-        if (m.number >= r->next) {
+        if (m.number > r->next) {
+            send_passed(r, m.number - 1);
+        }
+        if (m.number == r->next) {
             send_record(r, &m);
         }
         natsMsg_Destroy(held->items[done]);
@@ -168,12 +182,7 @@ static void pass(struct nats_read *r)
 {
     r->probed_empty = false;
     if (is_hole(r, r->probed_last)) {
-        engine_program_send(
-            &(struct engine_frame){.kind = ENGINE_FRAME_PASSED,
-                                   .partition = r->stream->partition,
-                                   .serial = r->serial,
-                                   .number = r->probed_last});
-        r->next = r->probed_last + 1;
+        send_passed(r, r->probed_last);
         r->idle_behind = 0;
     }
 }

@@ -3,7 +3,7 @@
  *
  * A consumer passes over trimmed and deleted messages alike, without notice.
  * After a jump, records are therefore held until the stream's leader shows that
- * an earlier message still exists, which proves a hole. */
+ * an earlier message still exists. That proves a hole, which PASSED reports. */
 #ifndef ENGINE_NATS_NATS_READ_H
 #define ENGINE_NATS_NATS_READ_H
 

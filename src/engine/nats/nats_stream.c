@@ -118,6 +118,23 @@ static bool is_from_leader(struct bytes cluster)
     return true;
 }
 
+/* JetStream does not record why a message is gone, so the configuration must
+ * tell. A mirror leaves out the numbers that its filter does not match. */
+static enum engine_frame_passed explain_missing(struct bytes config)
+{
+    struct bytes mirror = json_value_find(config, "mirror");
+
+    if (json_value_given(json_value_find(mirror, "filter_subject")) ||
+        json_value_given(json_value_find(mirror, "subject_transforms"))) {
+        return ENGINE_FRAME_HOLES;
+    }
+    return nats_call_number(config, "max_msgs_per_subject") > 0 ||
+                   json_value_type(json_value_find(
+                       config, "allow_rollup_hdrs")) == JSON_TRUE
+               ? ENGINE_FRAME_SUPERSEDED
+               : ENGINE_FRAME_DELETED;
+}
+
 static struct nats_stream_state parse_state(struct bytes state,
                                             struct bytes created,
                                             struct bytes cluster)
@@ -154,6 +171,7 @@ static void on_info(struct nats_call *call, const struct nats_call_response *r)
         return;
     }
     state = parse_state(m[STATE], m[CREATED], m[CLUSTER]);
+    state.missing = explain_missing(m[CONFIG]);
     if (state.created != s->state.created) {
         s->highest = 0;
     } else if (state.last < s->floor) {

@@ -6,14 +6,16 @@
 #ifndef ENGINE_NATS_NATS_STREAM_H
 #define ENGINE_NATS_NATS_STREAM_H
 
+#include "proto/engine/engine_frame.h"
 #include "src/engine/nats/nats_topic.h"
 
 struct nats_stream_state {
     uint64_t first; /* `last` + 1 if the stream is empty */
     uint64_t last;
-    uint64_t deleted; /* between those two */
-    uint64_t created; /* a hash of the creation time */
-    uint64_t leader;  /* a hash of the leader's name */
+    uint64_t deleted;                 /* between those two */
+    uint64_t created;                 /* a hash of the creation time */
+    uint64_t leader;                  /* a hash of the leader's name */
+    enum engine_frame_passed missing; /* what a number without a message is */
 };
 
 struct nats_stream {
