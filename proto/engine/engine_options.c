@@ -59,10 +59,12 @@ static const char *const session_parameters[] = {"synchronous_commit",
 /* libnats has no options by name, so weir-nats defines these. */
 static const char *const nats_names[] = {"token",
                                          "credentials_file",
+                                         "nkey_file",
                                          "cert_file",
                                          "key_file",
                                          "domain",
                                          "replicas",
+                                         "max_bytes",
                                          NULL};
 
 /* librdkafka accepts a topic's options with and without this prefix. */
@@ -129,7 +131,8 @@ static int check_nats(const char *option, size_t index, struct why *why)
     return why_set(why,
                    RC_MALFORMED,
                    "options: item %zu is unknown; NATS has token, "
-                   "credentials_file, cert_file, key_file, domain and replicas",
+                   "credentials_file, nkey_file, cert_file, key_file, domain, "
+                   "replicas and max_bytes",
                    index + 1);
 }
 

@@ -48,6 +48,8 @@ weir_nats_SOURCES = \
 	%D%/nats/nats_link.h \
 	%D%/nats/nats_message.c \
 	%D%/nats/nats_message.h \
+	%D%/nats/nats_nkey.c \
+	%D%/nats/nats_nkey.h \
 	%D%/nats/nats_options.c \
 	%D%/nats/nats_options.h \
 	%D%/nats/nats_publish.c \

@@ -178,8 +178,8 @@ static int explain(natsStatus status, const char *server, struct why *why)
         text = "no NATS server responds there";
     }
     if (status == NATS_CONNECTION_AUTH_FAILED) {
-        advice = "; check user and password, or the options token and "
-                 "credentials_file";
+        advice = "; check user and password, or the options token, "
+                 "nkey_file and credentials_file";
     }
     return why_set(why,
                    refused ? RC_MALFORMED : RC_IO,

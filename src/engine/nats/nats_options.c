@@ -4,16 +4,20 @@
 
 #include "base/check.h"
 #include "base/cleanup.h"
+#include "base/input/plain_text.h"
 #include "base/text.h"
 #include "proto/engine/engine_frame.h"
 #include "proto/engine/engine_options.h"
 #include "proto/json/json.h"
+#include "src/engine/nats/nats_nkey.h"
 
 #include <errno.h>
 
 #define REPLICAS_MAX 5
+#define STREAM_BYTES_MIN ((uint64_t)1 << 20) /* holds the largest event */
 #define DOMAIN_BYTES_MAX 128
-#define FILE_START_BYTES 16384
+#define FILE_START_BYTES ((size_t)16384)
+#define JWT_START "eyJ" /* {" in base64 */
 
 static int parse_one(struct nats_options *o, const char *text, struct why *why)
 {
@@ -22,6 +26,7 @@ static int parse_one(struct nats_options *o, const char *text, struct why *why)
         const char **value;
     } texts[] = {{"token", &o->token},
                  {"credentials_file", &o->credentials_file},
+                 {"nkey_file", &o->nkey_file},
                  {"cert_file", &o->cert_file},
                  {"key_file", &o->key_file},
                  {"domain", &o->domain}};
@@ -37,6 +42,16 @@ static int parse_one(struct nats_options *o, const char *text, struct why *why)
             return 0;
         }
     }
+    if (bytes_equal_text(name, "max_bytes")) {
+        return text_size(bytes_text(equals + 1), &o->max_bytes) &&
+                       o->max_bytes >= STREAM_BYTES_MIN &&
+                       o->max_bytes <= INT64_MAX
+                   ? 0
+                   : why_set(why,
+                             RC_MALFORMED,
+                             "the option 'max_bytes' must be a size of at "
+                             "least 1M, such as 500M or 10G");
+    }
     check(bytes_equal_text(name, "replicas"));
     if (!text_decimal(bytes_text(equals + 1), &o->replicas) ||
         o->replicas == 0 || o->replicas > REPLICAS_MAX) {
@@ -50,6 +65,9 @@ static const char *conflict(const struct nats_options *o)
 {
     if ((o->cert_file == NULL) != (o->key_file == NULL)) {
         return "the options 'cert_file' and 'key_file' must be set together";
+    }
+    if (o->nkey_file != NULL && o->credentials_file != NULL) {
+        return "set only one of the options 'nkey_file' and 'credentials_file'";
     }
     if (o->cert_file != NULL && !o->settings->tls) {
         return "the option 'cert_file' needs tls = true";
@@ -85,29 +103,75 @@ const char *nats_options_error(natsStatus status)
     return end != NULL && end[3] != '\0' ? end + 3 : natsStatus_GetText(status);
 }
 
-/* libnats does not say which file it cannot open, and OpenSSL would prompt for
- * the passphrase of an encrypted key. */
-static int check_file(const char *path, struct why *why)
+/* libnats does not say which file it cannot open. `ret` is empty. */
+static int read_start(const char *path, struct buffer *ret, struct why *why)
 {
     char start[FILE_START_BYTES];
-    struct bytes text;
-    FILE *file;
+    FILE *file = fopen(path, "re");
+    size_t len = file != NULL ? fread(start, 1, sizeof(start), file) : 0;
+    int error = file == NULL || ferror(file) ? errno : 0;
 
-    if (path == NULL) {
-        return 0;
+    if (file != NULL) {
+        (void)fclose(file);
     }
-    file = fopen(path, "re");
-    if (file == NULL) {
-        return why_set(
-            why, RC_MALFORMED, "cannot read '%s': %s", path, strerror(errno));
-    }
-    text = bytes_of(start, fread(start, 1, sizeof(start), file));
-    (void)fclose(file);
-    if (bytes_contain_text(text, "BEGIN ENCRYPTED") ||
-        bytes_contain_text(text, "4,ENCRYPTED")) {
+    buffer_init(ret, sizeof(start));
+    buffer_append(ret, bytes_of(start, len));
+    explicit_bzero(start, len);
+    return error == 0 ? 0
+                      : why_set(why,
+                                RC_MALFORMED,
+                                "cannot read '%s': %s",
+                                path,
+                                strerror(error));
+}
+
+/* OpenSSL would prompt for the passphrase of an encrypted key. */
+static int check_pem(const char *path, struct why *why)
+{
+    CLEANUP(buffer_wipe) struct buffer text = {0};
+    int rc = path != NULL ? read_start(path, &text, why) : 0;
+
+    if (bytes_contain_text(buffer_view(&text), "BEGIN ENCRYPTED") ||
+        bytes_contain_text(buffer_view(&text), "4,ENCRYPTED")) {
         return why_set(why, RC_MALFORMED, "'%s' must not be encrypted", path);
     }
-    return 0;
+    return rc;
+}
+
+/* libnats would send a lone seed to the server as if it were the JWT. */
+static int check_credentials(const char *path, struct why *why)
+{
+    CLEANUP(buffer_wipe) struct buffer text = {0};
+    int rc = path != NULL ? read_start(path, &text, why) : 0;
+
+    if (path != NULL && rc == 0 &&
+        !bytes_contain_text(buffer_view(&text), JWT_START)) {
+        return why_set(why,
+                       RC_MALFORMED,
+                       "the credentials_file '%s' has no JWT; for a bare seed, "
+                       "use the option nkey_file",
+                       path);
+    }
+    return rc;
+}
+
+static int apply_nkey(const char *path, natsOptions *to, struct why *why)
+{
+    CLEANUP(buffer_wipe) struct buffer saved = {0};
+    CLEANUP(buffer_wipe) struct buffer text = {.cap = 2 * FILE_START_BYTES};
+    const char *fault;
+
+    if (read_start(path, &saved, why) < 0) {
+        return RC_MALFORMED;
+    }
+    if (plain_text_decode(buffer_view(&saved), &text, why) < 0) {
+        return why_wrap(why, RC_MALFORMED, "the nkey_file '%s'", path);
+    }
+    fault = nats_nkey_apply(buffer_view(&text), to);
+    return fault == NULL
+               ? 0
+               : why_set(
+                     why, RC_MALFORMED, "the nkey_file '%s' %s", path, fault);
 }
 
 /* libnats copies credentials into its CONNECT message without escaping them. */
@@ -144,10 +208,11 @@ int nats_options_apply(const struct nats_options *options,
     const char *ca_file = options->settings->ca_file;
     natsStatus status = NATS_OK;
 
-    if (check_file(ca_file, why) < 0 ||
-        check_file(options->cert_file, why) < 0 ||
-        check_file(options->key_file, why) < 0 ||
-        check_file(options->credentials_file, why) < 0) {
+    if (check_pem(ca_file, why) < 0 || check_pem(options->cert_file, why) < 0 ||
+        check_pem(options->key_file, why) < 0 ||
+        check_credentials(options->credentials_file, why) < 0 ||
+        (options->nkey_file != NULL &&
+         apply_nkey(options->nkey_file, to, why) < 0)) {
         return RC_MALFORMED;
     }
     apply_login(options, to);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* An engine's settings as libnats takes them, and the names that `options` may
- * have: token, credentials_file, cert_file, key_file, domain and replicas. */
+/* An engine's settings as libnats takes them, and its `options`, whose names
+ * are in proto/engine/engine_options.c. */
 #ifndef ENGINE_NATS_NATS_OPTIONS_H
 #define ENGINE_NATS_NATS_OPTIONS_H
 
@@ -14,10 +14,12 @@ struct nats_options {
     const struct engine_settings *settings;
     const char *token;
     const char *credentials_file;
+    const char *nkey_file;
     const char *cert_file;
     const char *key_file;
     const char *domain;
     uint64_t replicas;  /* 0: up to three, as the cluster allows */
+    uint64_t max_bytes; /* of a stream that weir creates; 0: no limit */
     struct why invalid; /* empty if the options are valid */
 };
 

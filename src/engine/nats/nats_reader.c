@@ -197,7 +197,7 @@ void nats_reader_start(const struct engine_open *open,
                            open->partition_count,
                            open->create,
                            open->retention_ms,
-                           options->replicas);
+                           options);
     list_init(&ask_waiter.link);
     ask_waiter.on_listed = respond_to_ask;
     buffer_init(&ask_body, ENGINE_FRAME_BODY_BYTES_MAX);

@@ -35,6 +35,7 @@ struct topic_listing {
     char *name;
     uint64_t retention_ms;
     uint64_t replicas; /* 0: as the cluster allows */
+    int64_t max_bytes; /* -1: no limit */
     bool create;
     bool plain; /* the one stream has the topic's name */
 
@@ -63,7 +64,7 @@ struct nats_topic *nats_topic_new(struct bytes name,
                                   uint32_t partition_count,
                                   bool create,
                                   uint64_t retention_ms,
-                                  uint64_t replicas)
+                                  const struct nats_options *options)
 {
     struct topic_listing *t = alloc_zero(sizeof(*t));
 
@@ -73,7 +74,8 @@ struct nats_topic *nats_topic_new(struct bytes name,
     t->retention_ms = retention_ms > 0 && retention_ms < AGE_MS_MAX
                           ? larger(retention_ms, AGE_MS_MIN)
                           : 0;
-    t->replicas = replicas;
+    t->replicas = options->replicas;
+    t->max_bytes = options->max_bytes > 0 ? (int64_t)options->max_bytes : -1;
     list_init(&t->waiters);
     return &t->public;
 }
@@ -155,13 +157,14 @@ static void request_creation(struct creation *c, uint64_t replicas)
         "{\"name\":\"%s\",\"subjects\":[\"weir.%s\"],\"retention\":\"limits\","
         "\"storage\":\"file\",\"discard\":\"old\",\"max_msg_size\":-1,"
         "\"num_replicas\":%" PRIu64 ",\"max_age\":%" PRIu64
-        ",\"duplicate_window\":%" PRIu64 "}",
+        ",\"duplicate_window\":%" PRIu64 ",\"max_bytes\":%" PRId64 "}",
         name,
         name,
         replicas,
         age_ms * 1000000,
         smaller(age_ms > 0 ? age_ms : UINT64_MAX, DUPLICATE_WINDOW_MS) *
-            1000000);
+            1000000,
+        c->topic->max_bytes);
     nats_call_begin(&c->call, on_created, NATS_CALL_WAIT_MS);
     nats_call_api(&c->call, body, "STREAM.CREATE.%s", name);
 }
@@ -229,9 +232,12 @@ static void on_created(struct nats_call *call,
         t->public.lasting = is_lasting(r);
         (void)why_set(&t->public.trouble,
                       RC_IO,
-                      "cannot create the stream %s: %s",
+                      "cannot create the stream %s: %s%s",
                       name,
-                      r->text);
+                      r->text,
+                      r->code == JSStreamMaxBytesRequiredErr
+                          ? "; set the engine's option max_bytes"
+                          : "");
     }
     if (!r->failed) {
         tell_creation(c, name);

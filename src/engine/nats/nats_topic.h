@@ -26,13 +26,13 @@ struct nats_topic {
     struct why trouble; /* empty if the last listing succeeded */
 };
 
-/* `replicas` is that of struct nats_options; the others are as in struct
- * engine_write. A topic lives as long as the process. */
+/* The parameters are as in struct engine_write. A topic lives as long as the
+ * process. */
 struct nats_topic *nats_topic_new(struct bytes name,
                                   uint32_t partition_count,
                                   bool create,
                                   uint64_t retention_ms,
-                                  uint64_t replicas);
+                                  const struct nats_options *options);
 
 /* Lists the streams, creates missing ones, and later calls the waiter. */
 void nats_topic_await(struct nats_topic *topic,

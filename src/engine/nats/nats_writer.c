@@ -49,7 +49,7 @@ struct write {
     struct item items[];
 };
 
-static uint64_t replicas;
+static const struct nats_options *options;
 static uint64_t seed;
 static struct map destinations;
 static struct list writes = {&writes, &writes};
@@ -181,7 +181,7 @@ static struct destination *destination_of(const struct engine_write *write)
                               write->partition_count,
                               write->create,
                               write->retention_ms,
-                              replicas);
+                              options);
     return d;
 }
 
@@ -285,9 +285,9 @@ void nats_writer_tick(void)
     nats_publish_tick();
 }
 
-void nats_writer_start(const struct nats_options *options)
+void nats_writer_start(const struct nats_options *given)
 {
-    replicas = options->replicas;
+    options = given;
     check(getrandom(&seed, sizeof(seed), 0) == sizeof(seed));
     map_init(&destinations, seed);
 }

@@ -14,7 +14,7 @@
 /* How often nats_writer_tick() must run while the writer is busy. */
 #define NATS_WRITER_TICK_MS 5
 
-void nats_writer_start(const struct nats_options *options);
+void nats_writer_start(const struct nats_options *given);
 void nats_writer_frame(const struct engine_frame *frame);
 void nats_writer_tick(void);
 
