@@ -5,6 +5,7 @@
 
 #include "base/buffer.h"
 #include "base/cleanup.h"
+#include "base/text.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -46,7 +47,12 @@ static const char *read_token(const char *path, char *ret)
         len--;
     }
     ret[len] = '\0';
-    return len == 0 ? "it is empty" : NULL;
+    if (len == 0) {
+        return "it is empty";
+    }
+    return text_is_word(bytes_of(ret, (size_t)len), "-._~+/=")
+               ? NULL
+               : "it must hold one bearer token, and nothing else";
 }
 
 int kafka_token_renew(rd_kafka_t *handle, const char *path, struct why *why)
@@ -68,7 +74,7 @@ int kafka_token_renew(rd_kafka_t *handle, const char *path, struct why *why)
                                0,
                                ignored,
                                sizeof(ignored)) != 0) {
-        problem = "it must hold one bearer token, and nothing else";
+        problem = "librdkafka rejects the token";
     }
     if (problem == NULL) {
         return 0;
