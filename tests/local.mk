@@ -492,6 +492,7 @@ TESTS_MAIN = \
 	%D%/e2e/handlers.test \
 	%D%/e2e/http.test \
 	%D%/e2e/jwt.test \
+	%D%/e2e/kafka_truth.test \
 	%D%/e2e/monitor.test \
 	%D%/e2e/protocol.test \
 	%D%/e2e/pub_sub.test \
