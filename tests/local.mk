@@ -503,6 +503,7 @@ E2E_TESTS = \
 	$(TESTS_MAIN) \
 	%D%/e2e/console.test \
 	%D%/e2e/cluster.test \
+	%D%/e2e/failover.test \
 	%D%/compat/old_data.test \
 	%D%/e2e/console_cluster.test \
 	%D%/e2e/console_inspect.test \
