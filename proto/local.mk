@@ -62,6 +62,8 @@ libproto_a_SOURCES = \
 	%D%/engine/engine_frame.h \
 	%D%/engine/engine_options.c \
 	%D%/engine/engine_options.h \
+	%D%/engine/engine_outbox.c \
+	%D%/engine/engine_outbox.h \
 	%D%/engine/engine_record.c \
 	%D%/engine/engine_record.h \
 	%D%/engine/engine_settings.c \

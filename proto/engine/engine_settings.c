@@ -106,6 +106,11 @@ void engine_settings_put_open(struct buffer *out,
     buffer_u8(out, open->create);
     buffer_u64(out, open->retention_ms);
     buffer_u8(out, open->was_read);
+    put_text(out, open->outbox.name_space);
+    put_text(out, open->outbox.channel);
+    buffer_u8(out, open->outbox.segments);
+    buffer_u8(out, open->outbox.latest);
+    put_texts(out, &open->outbox.columns);
 }
 
 static bool take_text(struct bytes *rest, const char **ret)
@@ -161,6 +166,14 @@ static bool take_settings(struct bytes *rest, struct engine_settings *ret)
            bytes_take_u64(rest, &ret->timeout_ms);
 }
 
+static bool take_outbox(struct bytes *rest, struct engine_outbox *ret)
+{
+    return take_text(rest, &ret->name_space) &&
+           take_text(rest, &ret->channel) &&
+           bytes_take_u8(rest, &ret->segments) &&
+           take_flag(rest, &ret->latest) && take_texts(rest, &ret->columns);
+}
+
 bool engine_settings_parse_open(struct bytes body, struct engine_open *ret)
 {
     uint8_t version;
@@ -172,7 +185,8 @@ bool engine_settings_parse_open(struct bytes body, struct engine_open *ret)
            bytes_take_u32(&body, &ret->partition_count) &&
            take_flag(&body, &ret->create) &&
            bytes_take_u64(&body, &ret->retention_ms) &&
-           (body.len == 0 || take_flag(&body, &ret->was_read));
+           (body.len == 0 || take_flag(&body, &ret->was_read)) &&
+           (body.len == 0 || take_outbox(&body, &ret->outbox));
 }
 
 void engine_settings_open_done(struct engine_open *open)
@@ -180,4 +194,8 @@ void engine_settings_open_done(struct engine_open *open)
     engine_settings_done(&open->settings);
     free_text(open->topic);
     open->topic = NULL;
+    free_text(open->outbox.name_space);
+    free_text(open->outbox.channel);
+    texts_done(&open->outbox.columns);
+    open->outbox = (struct engine_outbox){0};
 }

@@ -6,6 +6,7 @@
 
 #include "base/buffer.h"
 #include "base/texts.h"
+#include "proto/engine/engine_outbox.h"
 
 #define ENGINE_SETTINGS_COUNT_MAX 16 /* engines of a node */
 #define ENGINE_SETTINGS_NAME_BYTES_MAX 50
@@ -45,6 +46,8 @@ struct engine_open {
      * restoring or replacing it, so the reader must not create it. Nor may a
      * reader once it has found the topic itself. */
     bool was_read;
+
+    struct engine_outbox outbox; /* zeroed, from a node that predates it */
 };
 
 /* The program's name, such as "weir-nats". */

@@ -78,6 +78,8 @@ if POSTGRES
 bin_PROGRAMS += weir-postgres
 weir_postgres_SOURCES = \
 	%D%/postgres/main.c \
+	%D%/postgres/postgres_columns.c \
+	%D%/postgres/postgres_columns.h \
 	%D%/postgres/postgres_fetch.c \
 	%D%/postgres/postgres_fetch.h \
 	%D%/postgres/postgres_job.c \
@@ -86,10 +88,14 @@ weir_postgres_SOURCES = \
 	%D%/postgres/postgres_link.h \
 	%D%/postgres/postgres_log.c \
 	%D%/postgres/postgres_log.h \
+	%D%/postgres/postgres_login.c \
+	%D%/postgres/postgres_login.h \
 	%D%/postgres/postgres_options.c \
 	%D%/postgres/postgres_options.h \
 	%D%/postgres/postgres_outbox.c \
 	%D%/postgres/postgres_outbox.h \
+	%D%/postgres/postgres_poll.c \
+	%D%/postgres/postgres_poll.h \
 	%D%/postgres/postgres_queue.c \
 	%D%/postgres/postgres_queue.h \
 	%D%/postgres/postgres_reader.c \

@@ -140,13 +140,15 @@ TAP_CASE(settings_arrive_whole_and_only_in_this_version)
 {
     char server[] = "127.0.0.1:1";
     char *servers[] = {server, NULL};
-    struct engine_open sent = {.settings = {.name = "main",
-                                            .kind = ENGINE_POSTGRES,
-                                            .servers = {servers, 1},
-                                            .password = "old",
-                                            .timeout_ms = 10},
-                               .topic = "t",
-                               .partition_count = 4};
+    struct engine_open sent = {
+        .settings = {.name = "main",
+                     .kind = ENGINE_POSTGRES,
+                     .servers = {servers, 1},
+                     .password = "old",
+                     .timeout_ms = 10},
+        .topic = "t",
+        .partition_count = 4,
+        .outbox = {.name_space = "n", .segments = 2, .columns = {servers, 1}}};
     CLEANUP(buffer_done) struct buffer out;
     struct engine_open got;
 
@@ -155,6 +157,8 @@ TAP_CASE(settings_arrive_whole_and_only_in_this_version)
     tap_check(engine_settings_parse_open(buffer_view(&out), &got));
     tap_check(engine_settings_equal(&got.settings, &sent.settings));
     tap_check(got.settings.user == NULL && got.partition_count == 4);
+    tap_check(engine_outbox_moves_alike(got.outbox, sent.outbox));
+    tap_equal_text(bytes_text(got.outbox.name_space), "n");
     sent.settings.password = "new";
     tap_check(!engine_settings_equal(&got.settings, &sent.settings));
     engine_settings_open_done(&got);

@@ -134,6 +134,25 @@ TAP_CASE(only_jetstream_has_a_subject_for_the_channel)
     expect_refused(ENGINE("postgres", "") BY_SUBJECT, refusal);
 }
 
+TAP_CASE(columns_are_fields_of_an_outbox)
+{
+#define COLUMNS(list) ENGINE("postgres", "") SOURCE("columns = [" list "]")
+    expect_good(
+        COLUMNS("\"key = a\", \"order=\", \"header:a=b\", \"header:b=b\""));
+#define REFUSAL "f:9: namespace \"a\": source.columns: "
+    expect_refused(KAFKA SOURCE("columns = [\"key=a\"]"),
+                   REFUSAL "needs an engine with kind = postgres");
+    expect_refused(COLUMNS("key"), REFUSAL "'key' is not FIELD=COLUMN");
+    expect_refused(COLUMNS("\"id=a\""), REFUSAL "'id=a' is not");
+    expect_refused(COLUMNS("\"=a\""), REFUSAL "'=a' is not");
+    expect_refused(COLUMNS("\"header=a\""), REFUSAL "'header=a' is not");
+    expect_refused(COLUMNS("\"key:x=a\""), REFUSAL "'key:x=a' is not");
+    expect_refused(COLUMNS("\"payload=\""),
+                   REFUSAL "'payload=' needs a column");
+    expect_refused(COLUMNS("\"header:a=b\", \"header:A=c\""),
+                   REFUSAL "'header:A=c' repeats a field");
+}
+
 TAP_CASE(a_wrong_engine_is_refused_with_its_line)
 {
     static const char *const cases[][2] = {

@@ -194,7 +194,7 @@ void compile_entry_engine(struct compile_context *c,
                           const char *section,
                           const char *engine,
                           const char *topic,
-                          const char *channel)
+                          const struct source_options *source)
 {
     record(c, REFERENCE_ENGINE, engine);
     if (settings_engine_check_use(c->node->engines,
@@ -203,11 +203,12 @@ void compile_entry_engine(struct compile_context *c,
                                   engine,
                                   topic,
                                   &c->why) != 0 ||
-        settings_engine_check_channel(
-            settings_engine_find(
-                c->node->engines, c->node->engine_count, engine, &c->why),
-            channel,
-            &c->why) != 0) {
+        (source != NULL &&
+         settings_engine_check_source(
+             settings_engine_find(
+                 c->node->engines, c->node->engine_count, engine, &c->why),
+             source,
+             &c->why) != 0)) {
         set_error(c, true);
         c->entry->error->of_engine = true;
     }

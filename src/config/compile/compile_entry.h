@@ -8,6 +8,7 @@
 #include "src/config/compile/config_compile.h"
 #include "src/config/settings/settings_table.h"
 #include "src/node/config/namespace_metrics.h"
+#include "src/node/config/source_rules.h"
 
 struct compile_context {
     const struct catalog *catalog; /* read it through the functions below */
@@ -85,13 +86,13 @@ int compile_entry_backend(struct compile_context *c,
                           bool may_lack_url);
 
 /* Check the engine and topic that the settings `section`engine and
- * `section`topic name, and a source's `channel` or NULL. A fault is a tolerated
+ * `section`topic name, and a source's settings or NULL. A fault is a tolerated
  * error: it depends on this node's file, and other nodes may be able to use the
  * engine. */
 void compile_entry_engine(struct compile_context *c,
                           const char *section,
                           const char *engine,
                           const char *topic,
-                          const char *channel);
+                          const struct source_options *source);
 
 #endif

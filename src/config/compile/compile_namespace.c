@@ -325,7 +325,7 @@ static int make_source(struct compile_context *c, struct settings_namespace *n)
     n->rules.source = source;
     n->rules.copies = 1; /* the engine holds the others */
     compile_entry_engine(
-        c, "source.", n->source.engine, n->source.topic, n->source.channel);
+        c, "source.", n->source.engine, n->source.topic, &n->source);
     return 0;
 }
 

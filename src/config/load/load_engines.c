@@ -120,10 +120,10 @@ static int check_source(const struct settings *s,
                                        why);
     }
     if (rc == 0 && !s->shared_only) {
-        rc = settings_engine_check_channel(
+        rc = settings_engine_check_source(
             settings_engine_find(
                 s->engines, s->engine_count, n->source.engine, why),
-            n->source.channel,
+            &n->source,
             why);
     }
     rc = rc != 0 ? rc : settings_source_add(all, source, why);

@@ -187,10 +187,17 @@ int settings_engine_check_use(const struct engine_settings *engines,
                                   rule);
 }
 
-int settings_engine_check_channel(const struct engine_settings *e,
-                                  const char *pattern,
-                                  struct why *why)
+int settings_engine_check_source(const struct engine_settings *e,
+                                 const struct source_options *source,
+                                 struct why *why)
 {
+    const char *pattern = source->channel;
+
+    if (e->kind != ENGINE_POSTGRES && source->columns.count > 0) {
+        return why_set(why,
+                       RC_MALFORMED,
+                       "source.columns: needs an engine with kind = postgres");
+    }
     if (e->kind == ENGINE_NATS || pattern == NULL ||
         !bytes_contain_text(bytes_text(pattern), "{subject")) {
         return 0;

@@ -7,6 +7,7 @@
 
 #include "base/why.h"
 #include "proto/engine/engine_settings.h"
+#include "src/node/config/source_rules.h"
 
 struct settings;
 
@@ -36,10 +37,10 @@ int settings_engine_check_use(const struct engine_settings *engines,
                               const char *topic,
                               struct why *why);
 
-/* Check that the engine's records have what the pattern source.channel uses.
- * The pattern may be NULL. */
-int settings_engine_check_channel(const struct engine_settings *e,
-                                  const char *pattern,
-                                  struct why *why);
+/* Check that the engine's records have what source.channel and source.columns
+ * use. */
+int settings_engine_check_source(const struct engine_settings *e,
+                                 const struct source_options *source,
+                                 struct why *why);
 
 #endif

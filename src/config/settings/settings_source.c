@@ -9,7 +9,7 @@
 bool settings_source_is_set(const struct source_options *o)
 {
     return o->engine != NULL || o->topic != NULL || o->channel != NULL ||
-           o->publish || o->partitions != 0 ||
+           texts_given(&o->columns) || o->publish || o->partitions != 0 ||
            o->segments != SETTINGS_SOURCE_SEGMENTS || texts_given(&o->take) ||
            o->begin != SOURCE_BEGIN_WINDOW || o->generation != 0 ||
            o->on_divergence != SOURCE_DIVERGENCE_CONTINUE ||

@@ -12,18 +12,31 @@
 
 #define RETENTION_MS (UINT64_C(24) * 60 * 60 * 1000)
 
+/* "/NAME", which goes into a regular expression. */
+static bool is_name_space(const char *text)
+{
+    return text[0] == '/' && text[1] != '\0' &&
+           text[1 + strspn(text + 1,
+                           "abcdefghijklmnopqrstuvwxyz"
+                           "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-")] == '\0';
+}
+
 static int print_sql(int argc, char **argv)
 {
     CLEANUP(postgres_topic_done) struct postgres_topic topic = {0};
     AUTO_FREE char *script = NULL;
+    struct engine_outbox outbox = {0};
     uint64_t count = 1;
 
-    if (argc < 3 || argc > 4 ||
-        (argc == 4 && !text_decimal(bytes_text(argv[3]), &count)) ||
-        count < 1 || count > POSTGRES_TOPIC_PARTITIONS_MAX) {
+    if (argc < 3 || argc > 6 ||
+        (argc > 3 && !text_decimal(bytes_text(argv[3]), &count)) ||
+        (argc > 4 && !is_name_space(argv[4])) ||
+        (argc > 5 && !postgres_columns_is_pattern(argv[5])) || count < 1 ||
+        count > POSTGRES_TOPIC_PARTITIONS_MAX) {
         (void)fprintf(stderr,
-                      "usage: weir-postgres --sql TOPIC [PARTITIONS], with 1 "
-                      "to %d partitions\n",
+                      "usage: weir-postgres --sql TOPIC [PARTITIONS "
+                      "[/NAMESPACE [PATTERN]]], with 1 to %d partitions, and "
+                      "the pattern of source.channel\n",
                       POSTGRES_TOPIC_PARTITIONS_MAX);
         return 2;
     }
@@ -31,6 +44,9 @@ static int print_sql(int argc, char **argv)
         (void)fputs("weir-postgres: " POSTGRES_TOPIC_RULE "\n", stderr);
         return 2;
     }
+    outbox.name_space = argc > 4 ? argv[4] + 1 : NULL;
+    outbox.channel = argc > 5 ? argv[5] : NULL;
+    topic.outbox = &outbox;
     script = postgres_topic_script(
         &topic, &(struct postgres_shape){(uint32_t)count, RETENTION_MS});
     if (fputs(script, stdout) < 0 || fflush(stdout) != 0) {

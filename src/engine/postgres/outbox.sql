@@ -13,16 +13,33 @@
 -- The outbox. An application inserts rows in its own transactions, and weir
 -- moves them to the log once they are committed. A row goes to `partition`
 -- modulo the number of partitions. Without one, a hash of `key`, or else of
--- `channel`, selects the partition. Vacuum does not truncate the table, because
--- inserts would have to wait for that. With '{"weir-end": true}' in `headers`,
--- the event ends its channel's stream.
-CREATE TABLE @outbox (
+-- `channel`, selects the partition; with source.publish, only the channel does.
+-- Vacuum does not truncate the table, because inserts would have to wait for
+-- that. With '{"weir-end": true}' in `headers`, the event ends its channel's
+-- stream. The constraints refuse the rows that weir could not deliver. They
+-- use concat() so that `payload` can be altered to json or jsonb.
+CREATE TABLE IF NOT EXISTS @outbox (
     id bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY,
     channel text,
     payload text NOT NULL,
     key text,
     headers jsonb CHECK (jsonb_typeof(headers) = 'object'),
-    partition integer
+    partition integer,
+    CONSTRAINT channel_is_valid CHECK (@channel),
+    CONSTRAINT key_and_headers_have_at_most_512_kb CHECK (
+        octet_length(convert_to(concat(channel, key, headers), 'UTF8'))
+            <= 524288),
+    CONSTRAINT payload_has_at_most_240_kb CHECK (
+        octet_length(convert_to(concat(payload), 'UTF8')) <= 245760),
+    CONSTRAINT payload_is_json CHECK (CASE concat(payload)
+        WHEN '' THEN @removals ELSE payload::json IS NOT NULL END),
+    -- Reduced to its brackets, the payload has at most 128 levels.
+    CONSTRAINT payload_is_not_too_deep CHECK (CASE
+        WHEN octet_length(concat(payload)) - octet_length(
+            replace(replace(concat(payload), '[', ''), '{', '')) <= 128 THEN true
+        ELSE NOT jsonb_path_exists(('[' || replace(translate(regexp_replace(
+            concat(payload), E'"(?:[^"\\\\]|\\\\.)*"|[^][{}"]+', '', 'g'),
+            '{}', '[]'), '][', '],[') || ']')::jsonb, 'strict $.**{129}') END)
 ) WITH (autovacuum_vacuum_scale_factor = 0,
         autovacuum_vacuum_threshold = 1000,
         vacuum_truncate = false);

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Trimming removes a prefix. So a missing number is a hole, which someone has
- * deleted, if an earlier record still exists, and is trimmed otherwise. */
+/* Numbers are consecutive, and trimming removes a prefix. So a missing record
+ * was deleted if an earlier one still exists, and is trimmed otherwise. */
 #include "src/engine/postgres/postgres_fetch.h"
 
 #include "base/cleanup.h"
@@ -136,12 +136,16 @@ static void send_row(struct postgres_fetch *fetch,
         .value = postgres_values_bytes_at(rows, row, PAYLOAD)};
 
     read->sent_time = postgres_values_number_at(rows, row, TIME);
+    if (number != read->next) {
+        engine_program_send(&(struct engine_frame){
+            .kind = ENGINE_FRAME_PASSED,
+            .partition = partition,
+            .serial = read->serial,
+            .number = number > 0 ? number - 1 : read->last,
+            .last = ENGINE_FRAME_DELETED});
+    }
     if (number == 0) {
         read->next = read->last + 1;
-        engine_program_send(&(struct engine_frame){.kind = ENGINE_FRAME_PASSED,
-                                                   .partition = partition,
-                                                   .serial = read->serial,
-                                                   .number = read->last});
         return;
     }
     read->next = number + 1;

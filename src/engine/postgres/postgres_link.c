@@ -1,26 +1,24 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A thread connects, because libpq resolves names by blocking calls and tries
- * the next server after a timeout only in its blocking mode. All else uses the
- * non-blocking pipeline mode. */
+/* After the login, everything uses libpq's non-blocking pipeline mode. */
 #include "src/engine/postgres/postgres_link.h"
 
+#include "base/alloc.h"
 #include "base/check.h"
 #include "base/cleanup.h"
 #include "base/hash.h"
 #include "base/larger.h"
 #include "src/engine/common/engine_program.h"
+#include "src/engine/postgres/postgres_login.h"
 #include "src/engine/postgres/postgres_options.h"
 
-#include <fcntl.h>
 #include <inttypes.h>
 #include <poll.h>
-#include <pthread.h>
-#include <sys/eventfd.h>
 #include <unistd.h>
 
 #define STEP_MS_MIN 5000
 #define GRACE_MS 1000 /* for the server to report its own timeout */
 #define WAIT_MS_MAX 60000
+#define OTHER_SERVERS_MS 1000 /* to respond, once a writable one has */
 
 /* The timeouts end a transaction whose client is frozen or unreachable. The
  * planner gets no choice, since a queue's statistics are always out of date.
@@ -44,18 +42,16 @@ static const char setup_sql[] =
     " set_config('work_mem', '32MB', true),"
     " set_config('row_security', 'off', true)";
 
+static const char timeline_sql[] =
+    "SELECT ('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))"
+    "::bit(32)::int8";
+
 /* The results that a step will get, by their places. */
 struct postgres_pipeline {
     int count;
     int executed;
     int committed;
     uint64_t prepares[8]; /* the hash of the statement, or 0 */
-};
-
-struct postgres_login {
-    struct postgres_options options;
-    PGconn *connection;
-    int done_fd;
 };
 
 /* Whether `fd` became ready before the deadline. */
@@ -115,65 +111,99 @@ static void ignore_notice(void *context, const PGresult *notice)
     (void)notice;
 }
 
-/* libpq prints a notice that arrives during the login, such as one about a
- * collation version, before a receiver can be set. So standard error rejects
- * writes meanwhile. */
-static void *connect_quietly(void *context)
+static void await_login(struct postgres_link *link,
+                        struct postgres_login *login)
 {
-    struct postgres_login *a = context;
-    int errors = fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, STDERR_FILENO + 1);
-    int nowhere = open("/dev/null", O_RDONLY | O_CLOEXEC);
+    uint64_t deadline_ms = UINT64_MAX;
+    bool writable;
 
-    if (errors >= 0 && nowhere >= 0) {
-        (void)dup2(nowhere, STDERR_FILENO);
+    while (!postgres_login_is_over(login, &writable)) {
+        if (writable) {
+            deadline_ms = smaller(deadline_ms,
+                                  engine_program_now_ms() + OTHER_SERVERS_MS);
+        }
+        if (!wait_for(link, postgres_login_fd(login), POLLIN, deadline_ms)) {
+            return;
+        }
     }
-    a->connection =
-        PQconnectdbParams((const char *const *)a->options.names.items,
-                          (const char *const *)a->options.values.items,
-                          0);
-    if (errors >= 0) {
-        (void)dup2(errors, STDERR_FILENO);
-        close(errors);
+}
+
+/* 0: the server does not tell. */
+static uint64_t timeline_of(struct postgres_link *link)
+{
+    CLEANUP(postgres_link_step_done)
+    struct postgres_step step = {.sql = alloc_text(timeline_sql)};
+
+    return postgres_link_run(link, &step) == POSTGRES_DONE
+               ? postgres_values_number_at(step.rows, 0, 0)
+               : 0;
+}
+
+/* A former primary that nobody has fenced is writable too, but what is stored
+ * there is lost. Each promotion raises the timeline, so the highest one wins.
+ */
+static void consider(struct postgres_link *link, PGconn *connection)
+{
+    struct postgres_link other = {.settings = link->settings,
+                                  .on_wait = link->on_wait,
+                                  .context = link->context,
+                                  .connection = connection,
+                                  .unprepared = true};
+
+    (void)PQsetNoticeReceiver(connection, ignore_notice, NULL);
+    (void)PQsetErrorVerbosity(connection, PQERRORS_SQLSTATE);
+    check(PQsetnonblocking(connection, 1) == 0 &&
+          PQenterPipelineMode(connection) == 1);
+    if (link->connection != NULL) {
+        uint64_t timeline = timeline_of(link);
+
+        if (timeline_of(&other) <= timeline && link->connection != NULL) {
+            disconnect(&other);
+            return;
+        }
+        disconnect(link);
     }
-    if (nowhere >= 0) {
-        close(nowhere);
-    }
-    check(a->connection != NULL && eventfd_write(a->done_fd, 1) == 0);
-    return NULL;
+    link->connection = other.connection;
 }
 
 enum postgres_outcome postgres_link_connect(struct postgres_link *link)
 {
-    struct postgres_login a = {0};
-    pthread_t thread;
-    bool denied;
+    size_t count = link->settings->servers.count;
+    CLEANUP(buffer_done) struct buffer errors;
+    struct postgres_login *login;
+    bool denied = false;
 
+    buffer_init(&errors, (size_t)1 << 20);
     if (postgres_link_is_up(link)) {
         return POSTGRES_DONE;
     }
-    if (postgres_options_make(link->settings, &a.options, &link->why) != 0) {
-        postgres_options_done(&a.options);
+    login = postgres_login_start(link->settings, &link->why);
+    if (login == NULL) {
         return POSTGRES_FAILED;
     }
-    a.done_fd = eventfd(0, EFD_CLOEXEC);
-    check(a.done_fd >= 0 &&
-          pthread_create(&thread, NULL, connect_quietly, &a) == 0);
-    (void)wait_for(link, a.done_fd, POLLIN, UINT64_MAX);
-    check(pthread_join(thread, NULL) == 0);
-    close(a.done_fd);
-    postgres_options_done(&a.options);
-    link->connection = a.connection;
-    if (PQstatus(a.connection) != CONNECTION_OK) {
-        denied = link->settings->servers.count == 1 &&
-                 PQconnectionUsedPassword(a.connection);
-        drop(link, "cannot connect to PostgreSQL");
-        return denied ? POSTGRES_FAILED : POSTGRES_BUSY;
+    await_login(link, login);
+    for (size_t i = 0; i < count; i++) {
+        PGconn *connection = postgres_login_take(login, i);
+
+        if (PQstatus(connection) == CONNECTION_OK) {
+            consider(link, connection);
+        } else if (connection != NULL) {
+            denied = count == 1 && PQconnectionUsedPassword(connection);
+            buffer_text(&errors, PQerrorMessage(connection));
+            PQfinish(connection);
+        }
     }
-    (void)PQsetNoticeReceiver(a.connection, ignore_notice, NULL);
-    (void)PQsetErrorVerbosity(a.connection, PQERRORS_SQLSTATE);
-    check(PQsetnonblocking(a.connection, 1) == 0 &&
-          PQenterPipelineMode(a.connection) == 1);
-    return POSTGRES_DONE;
+    postgres_login_free(login);
+    if (link->connection != NULL) {
+        return POSTGRES_DONE;
+    }
+    if (errors.len > 0) {
+        AUTO_FREE char *text = texts_string(buffer_view(&errors));
+
+        postgres_options_explain(link->settings, text, &link->why);
+    }
+    (void)why_wrap(&link->why, RC_IO, "cannot connect to PostgreSQL");
+    return denied ? POSTGRES_FAILED : POSTGRES_BUSY;
 }
 
 bool postgres_link_is_up(struct postgres_link *link)

@@ -7,6 +7,7 @@
 #include "base/cleanup.h"
 #include "proto/engine/engine_options.h"
 
+#include <stdio.h>
 #include <unistd.h>
 
 /* Keeps libpq from looking for a file in a home directory. */
@@ -16,7 +17,7 @@
 static const char *const defaults[][2] = {
     {"application_name", "weir"},
     {"client_encoding", "UTF8"},
-    {"connect_timeout", "3"}, /* for each server; then it tries the next */
+    {"connect_timeout", "3"},
     {"gssencmode", "disable"},
     {"passfile", NO_FILE},
     {"sslcert", NO_FILE},
@@ -51,31 +52,19 @@ static void add(struct postgres_options *o, const char *name, const char *value)
     }
 }
 
-static int add_servers(struct postgres_options *o,
-                       const struct texts *servers,
-                       struct why *why)
+static int add_server(struct postgres_options *o,
+                      const char *server,
+                      struct why *why)
 {
-    CLEANUP(buffer_done) struct buffer hosts;
-    CLEANUP(buffer_done) struct buffer ports;
+    struct address address;
+    char port[8];
 
-    buffer_init(&hosts, LIST_BYTES_MAX);
-    buffer_init(&ports, LIST_BYTES_MAX);
-    if (servers->count == 0) {
-        return why_set(why, RC_MALFORMED, "engine.servers is empty");
+    if (address_parse(bytes_text(server), &address, why) != 0) {
+        return why_wrap(why, RC_MALFORMED, "engine.servers");
     }
-    for (size_t i = 0; i < servers->count; i++) {
-        struct address address;
-
-        if (address_parse(bytes_text(servers->items[i]), &address, why) != 0) {
-            return why_wrap(why, RC_MALFORMED, "engine.servers");
-        }
-        buffer_printf(&hosts, "%s%s", i > 0 ? "," : "", address.host);
-        buffer_printf(&ports, "%s%u", i > 0 ? "," : "", address.port);
-    }
-    texts_add(&o->names, bytes_text("host"));
-    texts_add(&o->values, buffer_view(&hosts));
-    texts_add(&o->names, bytes_text("port"));
-    texts_add(&o->values, buffer_view(&ports));
+    (void)snprintf(port, sizeof(port), "%u", address.port);
+    add(o, "host", address.host);
+    add(o, "port", port);
     return 0;
 }
 
@@ -97,6 +86,7 @@ static void add_options(struct postgres_options *o, const struct texts *options)
 }
 
 int postgres_options_make(const struct engine_settings *settings,
+                          size_t server,
                           struct postgres_options *ret,
                           struct why *why)
 {
@@ -119,7 +109,7 @@ int postgres_options_make(const struct engine_settings *settings,
             settings->ca_file != NULL ? settings->ca_file : system_bundle());
     }
     add_options(ret, &settings->options);
-    return add_servers(ret, &settings->servers, why);
+    return add_server(ret, settings->servers.items[server], why);
 }
 
 void postgres_options_done(struct postgres_options *options)

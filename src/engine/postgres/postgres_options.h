@@ -12,9 +12,10 @@ struct postgres_options {
     struct texts values;
 };
 
-/* RC_MALFORMED: the settings cannot be used. Either way, `ret` needs
- * postgres_options_done(). */
+/* For one of the servers. RC_MALFORMED: the settings cannot be used. Either
+ * way, `ret` needs postgres_options_done(). */
 int postgres_options_make(const struct engine_settings *settings,
+                          size_t server,
                           struct postgres_options *ret,
                           struct why *why);
 void postgres_options_done(struct postgres_options *options);

@@ -10,12 +10,12 @@
 #include "src/engine/postgres/postgres_fetch.h"
 #include "src/engine/postgres/postgres_log.h"
 #include "src/engine/postgres/postgres_outbox.h"
+#include "src/engine/postgres/postgres_poll.h"
 
 /* The pause between polls doubles while nothing happens. */
 #define POLL_MS_MIN 2
-#define POLL_MS_MAX 50
 #define RETRY_MS 500
-#define BUSY_MOVES_MAX 4   /* more are reported */
+#define STUCK_MOVES_MAX 4  /* more are reported */
 #define ASK_MOVING_MS 1000 /* a longer backlog is moved after the response */
 #define PARTITIONS_MAX POSTGRES_TOPIC_PARTITIONS_MAX
 
@@ -24,6 +24,7 @@ struct postgres_reader {
     struct postgres_link link;
     struct postgres_topic topic;
     struct postgres_fetch fetch;
+    struct postgres_poll poll;
     bool seen; /* the tables have existed */
 
     bool asked;
@@ -36,42 +37,11 @@ struct postgres_reader {
         uint64_t time_ms;
     } finds[PARTITIONS_MAX];
 
-    /* From the last poll. */
-    uint64_t firsts[PARTITIONS_MAX]; /* only during an ASK */
-    uint64_t newest_id;              /* likewise */
-    bool outbox_filled;
-    uint64_t oldest_id;
-    uint64_t oldest_bytes;
-
-    bool starved;        /* the last move skipped the oldest row */
-    uint64_t busy_moves; /* that timed out on the oldest row */
+    bool starved;         /* the last move skipped the oldest row */
+    uint64_t stuck_moves; /* that could not take the oldest row */
     uint64_t move_at_ms;
     uint64_t pause_ms;
 };
-
-enum {
-    SAME_TABLES,
-    OLDEST_ID,
-    OLDEST_BYTES,
-    NEWEST_ID,
-    PARTITION,
-    LAST,
-    FIRST
-};
-
-static const char poll_sql[] =
-    "SELECT t.same, o.id, o.bytes,"
-    " CASE WHEN $7::int8 = 1 THEN (SELECT max(id) FROM @outbox) END,"
-    " h.partition, h.last,"
-    " CASE WHEN $7 = 1 THEN coalesce((SELECT min(number) FROM @log l"
-    "  WHERE l.partition = h.partition), h.last + 1) END"
-    " FROM (SELECT to_regclass($1::text) = $2::int8::oid"
-    "  AND to_regclass($3::text) = $4::int8::oid"
-    "  AND (SELECT tableoid = $5::int8::oid AND partition + 1 = $6::int8"
-    "   FROM @head ORDER BY partition DESC LIMIT 1) OFFSET 0) t(same)"
-    " LEFT JOIN (SELECT id, octet_length(payload) FROM @outbox"
-    "  ORDER BY id LIMIT 1) o(id, bytes) ON true"
-    " LEFT JOIN @head h ON h.partition = ANY ($8::int8[])";
 
 static void report_missing(enum engine_frame_kind kind,
                            uint32_t partition,
@@ -117,100 +87,59 @@ static bool is_reading(const struct postgres_reader *r)
     return false;
 }
 
-static void take_head(struct postgres_reader *r, const PGresult *rows, int row)
-{
-    uint32_t p = (uint32_t)postgres_values_number_at(rows, row, PARTITION) %
-                 PARTITIONS_MAX;
-    uint64_t last = postgres_values_number_at(rows, row, LAST);
-    struct postgres_read *read = &r->fetch.reads[p];
-
-    if (last < read->last) {
-        postgres_fetch_end(&r->fetch, p, "the log table was set back");
-    } else if (read->next > last + 1) {
-        postgres_fetch_end(&r->fetch, p, "the position is beyond the end");
-    }
-    read->last = last;
-    r->firsts[p] = postgres_values_number_at(rows, row, FIRST);
-}
-
-static void put_poll(const struct postgres_reader *r,
-                     struct postgres_values *values)
-{
-    struct buffer *partitions;
-
-    for (size_t i = POSTGRES_OUTBOX; i <= POSTGRES_LOG; i++) {
-        postgres_values_text(values, r->topic.names[i]);
-        postgres_values_number(values, r->topic.oids[i]);
-    }
-    postgres_values_number(values, r->topic.oids[POSTGRES_HEAD]);
-    postgres_values_number(values, r->topic.partition_count);
-    postgres_values_number(values, r->asked);
-    partitions = postgres_values_array(values, POSTGRES_BIGINT);
-    for (uint32_t p = 0; p < r->topic.partition_count; p++) {
-        if (r->asked || r->fetch.reads[p].active) {
-            postgres_values_push_number(partitions, p);
-        }
-    }
-}
-
 static enum postgres_outcome poll_tables(struct postgres_reader *r)
 {
-    CLEANUP(postgres_link_step_done)
-    struct postgres_step step = {.sql =
-                                     postgres_topic_sql(&r->topic, poll_sql)};
-    enum postgres_outcome outcome;
+    return postgres_poll_run(
+        &r->poll, &r->fetch, &r->topic, &r->link, r->asked);
+}
 
-    put_poll(r, &step.values);
-    outcome = postgres_link_run(&r->link, &step);
-    if (outcome != POSTGRES_DONE) {
-        return outcome;
-    }
-    if (postgres_values_number_at(step.rows, 0, SAME_TABLES) == 0) {
-        (void)why_set(&r->link.why,
-                      RC_IO,
-                      "the tables of %s were replaced",
-                      r->topic.names[POSTGRES_OUTBOX]);
-        return POSTGRES_FAILED;
-    }
-    r->outbox_filled = !PQgetisnull(step.rows, 0, OLDEST_ID);
-    r->oldest_id = postgres_values_number_at(step.rows, 0, OLDEST_ID);
-    r->newest_id = postgres_values_number_at(step.rows, 0, NEWEST_ID);
-    r->oldest_bytes = postgres_values_number_at(step.rows, 0, OLDEST_BYTES);
-    for (int i = 0; i < PQntuples(step.rows); i++) {
-        if (!PQgetisnull(step.rows, i, PARTITION)) {
-            take_head(r, step.rows, i);
-        }
-    }
-    return POSTGRES_DONE;
+static void report_move(struct postgres_reader *r, const char *reason)
+{
+    engine_program_report(ENGINE_FRAME_TROUBLE,
+                          ENGINE_FRAME_NO_PARTITION,
+                          0,
+                          "weir cannot move rows from the outbox %s: %s",
+                          r->topic.names[POSTGRES_OUTBOX],
+                          reason);
+    r->move_at_ms = engine_program_now_ms() + RETRY_MS;
 }
 
 /* A move that fails does not keep the log from being read. */
 static enum postgres_outcome move_once(struct postgres_reader *r,
+                                       struct postgres_move *move,
                                        bool *ret_moved)
 {
-    uint64_t oldest_id = r->oldest_id;
+    uint64_t oldest = r->poll.oldest;
+    uint64_t signature = r->topic.columns.signature;
+    enum postgres_outcome result =
+        postgres_outbox_move(&r->topic, &r->link, move);
     enum postgres_outcome outcome =
-        postgres_outbox_move(&r->topic, &r->link, r->starved, r->oldest_bytes);
+        result == POSTGRES_LOST ? result : POSTGRES_DONE;
+    struct why why = r->link.why;
+    bool stuck;
 
-    if (outcome == POSTGRES_LOST) {
+    if (move->altered || result == POSTGRES_FAILED) {
+        outcome = postgres_topic_find_columns(&r->topic, &r->link);
+    }
+    if (outcome == POSTGRES_DONE) {
+        outcome = poll_tables(r);
+    }
+    if (outcome != POSTGRES_DONE) {
         return outcome;
     }
-    r->busy_moves += outcome == POSTGRES_BUSY;
-    if (outcome != POSTGRES_DONE &&
-        (outcome != POSTGRES_BUSY || r->busy_moves > BUSY_MOVES_MAX)) {
-        engine_program_report(ENGINE_FRAME_TROUBLE,
-                              ENGINE_FRAME_NO_PARTITION,
-                              0,
-                              "weir cannot move rows from the outbox %s: %s",
-                              r->topic.names[POSTGRES_OUTBOX],
-                              r->link.why.text);
-        r->move_at_ms = engine_program_now_ms() + RETRY_MS;
-    }
-    outcome = poll_tables(r);
-    *ret_moved = !r->outbox_filled || r->oldest_id != oldest_id;
-    r->busy_moves = *ret_moved ? 0 : r->busy_moves;
+    *ret_moved =
+        !r->poll.outbox_filled || (r->poll.oldest != oldest && !move->kept);
+    stuck = result == POSTGRES_BUSY || move->kept;
+    r->stuck_moves = *ret_moved ? 0 : r->stuck_moves + stuck;
     r->starved = !*ret_moved && !r->starved;
-    return outcome;
+    if (stuck ? r->stuck_moves > STUCK_MOVES_MAX
+              : result != POSTGRES_DONE &&
+                    signature == r->topic.columns.signature) {
+        report_move(r,
+                    move->kept ? "a trigger keeps them from being deleted"
+                               : why.text);
+    }
+    return POSTGRES_DONE;
 }
 
 /* For an ASK it moves all rows that were there before, but no later ones, since
@@ -220,13 +149,15 @@ static enum postgres_outcome poll_and_move(struct postgres_reader *r,
 {
     uint64_t end_ms = engine_program_now_ms() + ASK_MOVING_MS;
     enum postgres_outcome outcome = poll_tables(r);
-    uint64_t newest_id = r->newest_id;
 
-    while (outcome == POSTGRES_DONE && r->outbox_filled &&
+    while (outcome == POSTGRES_DONE && r->poll.outbox_filled &&
            engine_program_now_ms() >= r->move_at_ms) {
-        outcome = move_once(r, ret_moved);
-        if (!r->asked || r->oldest_id > newest_id ||
-            !(*ret_moved || r->starved) || engine_program_now_ms() >= end_ms) {
+        struct postgres_move move = {.wait = r->starved,
+                                     .oldest_bytes = r->poll.oldest_bytes};
+
+        outcome = move_once(r, &move, ret_moved);
+        if (!r->asked || move.complete || !(*ret_moved || r->starved) ||
+            engine_program_now_ms() >= end_ms) {
             break;
         }
     }
@@ -242,8 +173,8 @@ static void send_bounds(const struct postgres_reader *r, uint32_t p)
     engine_program_send(&(struct engine_frame){.kind = ENGINE_FRAME_BOUNDS,
                                                .partition = p,
                                                .serial = r->ask_serial,
-                                               .number = r->firsts[p],
-                                               .last = r->fetch.reads[p].last});
+                                               .number = r->poll.firsts[p],
+                                               .last = r->poll.lasts[p]});
 }
 
 static void respond_to_ask(struct postgres_reader *r)
@@ -304,6 +235,8 @@ static enum postgres_outcome open_topic(struct postgres_reader *r)
             &r->topic, bytes_text(r->open->topic), &r->link.why) != 0) {
         return POSTGRES_FAILED;
     }
+    r->topic.outbox = &r->open->outbox;
+    r->poll.pages = 0;
     outcome = postgres_link_connect(&r->link);
     if (outcome == POSTGRES_DONE) {
         outcome = postgres_topic_open(
@@ -343,10 +276,10 @@ static enum postgres_outcome run_round(struct postgres_reader *r)
     if (outcome == POSTGRES_DONE) {
         postgres_log_trim(&r->topic, &r->link);
     }
-    r->pause_ms =
-        moved || behind
-            ? 0
-            : smaller(larger(2 * r->pause_ms, POLL_MS_MIN), POLL_MS_MAX);
+    r->pause_ms = moved || behind
+                      ? 0
+                      : smaller(larger(2 * r->pause_ms, POLL_MS_MIN),
+                                POSTGRES_POLL_MS_MAX);
     return outcome;
 }
 

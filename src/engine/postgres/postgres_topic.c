@@ -14,7 +14,7 @@
 
 #define IDENTIFIER_BYTES_MAX 63 /* PostgreSQL cuts longer ones silently */
 #define TABLE_BYTES_MAX (IDENTIFIER_BYTES_MAX - 5)
-#define SQL_BYTES_MAX ((size_t)64 << 10)
+#define SQL_BYTES_MAX POSTGRES_COLUMNS_SQL_BYTES_MAX
 #define FORMAT 1 /* as in outbox.sql */
 #define OPEN_ATTEMPTS 3
 #define CREATE_LOCK_MS 1000
@@ -26,29 +26,32 @@ static const uint8_t script[] = {
 static const struct {
     const char *mark;
     const char *suffix;
-    const char *columns; /* as inspect_sql lists them */
+    const char *columns; /* that it must have, as inspect_sql lists them */
 } tables[POSTGRES_TABLES] = {
-    {"@outbox",
-     "",
-     "channel text, headers jsonb, id bigint, key text, partition integer, "
-     "payload text"},
+    {"@outbox", "", ""},
     {"@log",
      "_log",
-     "channel text, headers bytea[], key bytea, number bigint, "
-     "partition integer, payload bytea, time timestamp with time zone, "
+     "channel text,headers bytea[],key bytea,number bigint,"
+     "partition integer,payload bytea,time timestamp with time zone,"
      "unique_key text"},
-    {"@head", "_head", "last bigint, partition integer, retention interval"},
+    {"@head", "_head", "last bigint,partition integer,retention interval"},
 };
 
-/* An unlogged table is emptied by a crash, so it counts as another shape. */
+enum { OID, DURABLE, COMPLETE, INDEXED, VERSION };
+
+/* An unlogged table is emptied by a crash. Only the outbox, which has no fixed
+ * columns, may be partitioned. */
 static const char inspect_sql[] =
-    "SELECT c.oid, (SELECT string_agg("
-    "   attname || ' ' || format_type(atttypid, NULL), ', ' ORDER BY attname)"
-    "  FROM pg_attribute WHERE attrelid = c.oid AND attnum > 0"
-    "  AND NOT attisdropped AND c.relkind = 'r' AND c.relpersistence = 'p'),"
+    "SELECT c.oid, c.relpersistence = 'p'"
+    "  AND (c.relkind = 'r' OR c.relkind = 'p' AND t.columns IS NULL),"
+    " ARRAY(SELECT attname || ' ' || format_type(atttypid, NULL)"
+    "  FROM pg_attribute WHERE attrelid = c.oid AND NOT attisdropped)"
+    "  @> string_to_array(coalesce(t.columns, ''), ','),"
+    " EXISTS (SELECT FROM pg_index WHERE indrelid = c.oid),"
     " substring(obj_description(c.oid, 'pg_class')"
     "  FROM '^weir format ([0-9]{1,9})')::bigint"
-    " FROM unnest($1::text[]) WITH ORDINALITY t(name, place)"
+    " FROM unnest($1::text[], $2::text[])"
+    "  WITH ORDINALITY t(name, columns, place)"
     " LEFT JOIN pg_class c ON c.oid = to_regclass(t.name) ORDER BY place";
 
 static const char count_sql[] =
@@ -63,18 +66,6 @@ static bool is_identifier(struct bytes name, size_t bytes_max)
         }
     }
     return name.len > 0 && name.len <= bytes_max && text_utf8_valid(name);
-}
-
-static void put_quoted(struct buffer *out, struct bytes name, const char *more)
-{
-    buffer_u8(out, '"');
-    for (size_t i = 0; i < name.len; i++) {
-        if (name.data[i] == '"') {
-            buffer_u8(out, '"');
-        }
-        buffer_u8(out, name.data[i]);
-    }
-    buffer_printf(out, "%s\"", more);
 }
 
 int postgres_topic_init(struct postgres_topic *topic,
@@ -95,10 +86,10 @@ int postgres_topic_init(struct postgres_topic *topic,
 
         buffer_init(&text, SQL_BYTES_MAX);
         if (qualified) {
-            put_quoted(&text, schema, "");
+            postgres_columns_put_name(&text, schema, "");
             buffer_u8(&text, '.');
         }
-        put_quoted(&text, name, tables[i].suffix);
+        postgres_columns_put_name(&text, name, tables[i].suffix);
         topic->names[i] = texts_string(buffer_view(&text));
     }
     return 0;
@@ -109,6 +100,7 @@ void postgres_topic_done(struct postgres_topic *topic)
     for (size_t i = 0; i < POSTGRES_TABLES; i++) {
         free(topic->names[i]);
     }
+    postgres_columns_done(&topic->columns);
 }
 
 static bool take_mark(struct bytes *rest, const char *mark)
@@ -127,6 +119,9 @@ static char *expand(const struct postgres_topic *topic,
     CLEANUP(buffer_done) struct buffer out;
     struct bytes rest = bytes_text(sql);
     struct bytes plain;
+    const struct engine_outbox unknown = {0};
+    const struct engine_outbox *outbox =
+        topic->outbox != NULL ? topic->outbox : &unknown;
 
     buffer_init(&out, SQL_BYTES_MAX);
     while (bytes_take(&rest, strcspn((const char *)rest.data, "@"), &plain)) {
@@ -138,6 +133,16 @@ static char *expand(const struct postgres_topic *topic,
         }
         if (i < POSTGRES_TABLES) {
             buffer_text(&out, topic->names[i]);
+        } else if (take_mark(&rest, "@fields")) {
+            buffer_text(&out, topic->columns.fields);
+        } else if (take_mark(&rest, "@bytes")) {
+            buffer_text(&out, topic->columns.bytes);
+        } else if (take_mark(&rest, "@order")) {
+            buffer_text(&out, topic->columns.order);
+        } else if (take_mark(&rest, "@channel")) {
+            postgres_columns_put_check(&out, outbox);
+        } else if (take_mark(&rest, "@removals")) {
+            buffer_text(&out, outbox->latest ? "true" : "false");
         } else if (take_mark(&rest, "@partitions")) {
             buffer_decimal(&out, larger(shape->partition_count, 1));
         } else if (!take_mark(&rest, "@retention")) {
@@ -188,8 +193,8 @@ static enum postgres_outcome create_tables(const struct postgres_topic *topic,
     if (outcome != POSTGRES_DONE) {
         (void)why_wrap(&link->why,
                        RC_IO,
-                       "weir cannot create the missing table %s (weir-postgres "
-                       "--sql prints the statements)",
+                       "weir cannot create the missing tables of %s "
+                       "(weir-postgres --sql prints the statements)",
                        topic->names[POSTGRES_OUTBOX]);
     } else {
         engine_program_tell(ENGINE_FRAME_CREATED,
@@ -199,30 +204,56 @@ static enum postgres_outcome create_tables(const struct postgres_topic *topic,
     return outcome;
 }
 
-/* POSTGRES_CONFLICT: not all tables are weir's. */
+/* NULL: weir can use the table. */
+static const char *table_fault(const PGresult *rows, int table)
+{
+    if (postgres_values_number_at(rows, table, OID) == 0) {
+        return "is missing";
+    }
+    if (postgres_values_number_at(rows, table, DURABLE) == 0) {
+        return "is unlogged or not an ordinary table, so weir leaves it alone";
+    }
+    if (postgres_values_number_at(rows, table, COMPLETE) == 0) {
+        return "exists but is not weir's, so weir leaves it alone; choose "
+               "another topic, or compare it with weir-postgres --sql";
+    }
+
+    /* A dump has the keys after all rows. Before then the log is incomplete,
+     * and its missing records would look trimmed. */
+    if (table == POSTGRES_LOG &&
+        postgres_values_number_at(rows, table, INDEXED) == 0) {
+        return "has no primary key; if it is being restored, weir continues "
+               "when that is done";
+    }
+    return NULL;
+}
+
+/* POSTGRES_CONFLICT: weir cannot use all tables. `ret_creatable`: the reason is
+ * that the log and the head are missing. */
 static enum postgres_outcome inspect(struct postgres_topic *topic,
                                      struct postgres_link *link,
-                                     bool *ret_absent)
+                                     bool *ret_creatable)
 {
     CLEANUP(postgres_link_step_done)
     struct postgres_step step = {.sql = alloc_text(inspect_sql)};
     struct buffer *names = postgres_values_array(&step.values, POSTGRES_TEXT);
+    struct buffer *columns = postgres_values_array(&step.values, POSTGRES_TEXT);
     enum postgres_outcome outcome;
     uint64_t format;
 
     for (size_t i = 0; i < POSTGRES_TABLES; i++) {
         postgres_values_push_bytes(names, bytes_text(topic->names[i]));
+        postgres_values_push_bytes(columns, bytes_text(tables[i].columns));
     }
     outcome = postgres_link_run(link, &step);
-    *ret_absent = outcome == POSTGRES_DONE;
+    *ret_creatable = false;
     if (outcome != POSTGRES_DONE) {
         return outcome;
     }
     for (int i = 0; i < POSTGRES_TABLES; i++) {
-        topic->oids[i] = postgres_values_number_at(step.rows, i, 0);
-        *ret_absent &= topic->oids[i] == 0;
+        topic->oids[i] = postgres_values_number_at(step.rows, i, OID);
     }
-    format = postgres_values_number_at(step.rows, POSTGRES_HEAD, 2);
+    format = postgres_values_number_at(step.rows, POSTGRES_HEAD, VERSION);
     if (format > FORMAT) {
         (void)why_set(&link->why,
                       RC_IO,
@@ -233,21 +264,53 @@ static enum postgres_outcome inspect(struct postgres_topic *topic,
         return POSTGRES_FAILED;
     }
     for (int i = 0; i < POSTGRES_TABLES; i++) {
-        if (!bytes_equal_text(postgres_values_bytes_at(step.rows, i, 1),
-                              tables[i].columns)) {
+        const char *fault = table_fault(step.rows, i);
+
+        if (fault != NULL) {
+            *ret_creatable = topic->oids[i] == 0 &&
+                             topic->oids[POSTGRES_LOG] == 0 &&
+                             topic->oids[POSTGRES_HEAD] == 0;
             (void)why_set(
-                &link->why,
-                RC_IO,
-                topic->oids[i] == 0
-                    ? "the table %s is missing"
-                    : "the table %s exists but is not weir's, so weir "
-                      "leaves it alone; choose another topic, or "
-                      "compare it with weir-postgres --sql",
-                topic->names[i]);
+                &link->why, RC_IO, "the table %s %s", topic->names[i], fault);
             return POSTGRES_CONFLICT;
         }
     }
     return POSTGRES_DONE;
+}
+
+enum postgres_outcome postgres_topic_find_columns(struct postgres_topic *topic,
+                                                  struct postgres_link *link)
+{
+    enum postgres_outcome outcome =
+        postgres_columns_find(&topic->columns,
+                              link,
+                              topic->oids[POSTGRES_OUTBOX],
+                              topic->outbox,
+                              topic->oids[POSTGRES_HEAD] == 0);
+
+    if (outcome == POSTGRES_FAILED) {
+        (void)why_wrap(&link->why,
+                       RC_IO,
+                       "weir leaves the table %s alone",
+                       topic->names[POSTGRES_OUTBOX]);
+    }
+    return outcome;
+}
+
+/* Only a reader can tell whether an existing table is fit to be an outbox. */
+static enum postgres_outcome complete_tables(struct postgres_topic *topic,
+                                             struct postgres_link *link,
+                                             const struct postgres_shape *shape)
+{
+    enum postgres_outcome outcome = POSTGRES_DONE;
+
+    if (topic->oids[POSTGRES_OUTBOX] != 0) {
+        outcome = topic->outbox != NULL
+                      ? postgres_topic_find_columns(topic, link)
+                      : POSTGRES_FAILED;
+    }
+    return outcome == POSTGRES_DONE ? create_tables(topic, link, shape)
+                                    : outcome;
 }
 
 static enum postgres_outcome count_partitions(struct postgres_topic *topic,
@@ -282,14 +345,18 @@ enum postgres_outcome postgres_topic_open(struct postgres_topic *topic,
 {
     topic->partition_count = 0;
     for (int i = 0; i < OPEN_ATTEMPTS; i++) {
-        bool absent;
-        enum postgres_outcome outcome = inspect(topic, link, &absent);
+        bool creatable;
+        enum postgres_outcome outcome = inspect(topic, link, &creatable);
 
         if (outcome == POSTGRES_DONE) {
-            return count_partitions(topic, link);
+            if (topic->outbox != NULL) {
+                outcome = postgres_topic_find_columns(topic, link);
+            }
+            return outcome == POSTGRES_DONE ? count_partitions(topic, link)
+                                            : outcome;
         }
-        if (absent && create != NULL) {
-            outcome = create_tables(topic, link, create);
+        if (creatable && create != NULL) {
+            outcome = complete_tables(topic, link, create);
         }
         if (outcome != POSTGRES_DONE && outcome != POSTGRES_CONFLICT) {
             return outcome == POSTGRES_REJECTED ? POSTGRES_FAILED : outcome;

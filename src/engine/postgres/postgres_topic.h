@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The three tables of a topic (outbox.sql): their names, their creation, and
- * the proof that they are weir's. */
+ * the proof that weir can use them. */
 #ifndef ENGINE_POSTGRES_POSTGRES_TOPIC_H
 #define ENGINE_POSTGRES_POSTGRES_TOPIC_H
 
-#include "src/engine/postgres/postgres_link.h"
+#include "src/engine/postgres/postgres_columns.h"
 
 #define POSTGRES_TOPIC_PARTITIONS_MAX 4096
 #define POSTGRES_TOPIC_RULE                                                 \
@@ -20,6 +20,10 @@ enum postgres_table {
 
 struct postgres_topic {
     char *names[POSTGRES_TABLES]; /* quoted */
+
+    /* For a reader. A writer has NULL, and never touches the outbox. */
+    const struct engine_outbox *outbox;
+    struct postgres_columns columns;
 
     /* From postgres_topic_open(). A statement that changes a table compares its
      * OID, so that it leaves another table of the same name alone. */
@@ -41,16 +45,22 @@ int postgres_topic_init(struct postgres_topic *topic,
                         struct why *why);
 void postgres_topic_done(struct postgres_topic *topic);
 
-/* `sql` with the names in place of @outbox, @log and @head, for free(). */
+/* `sql` with the names in place of @outbox, @log and @head, and the parts of
+ * `columns` in place of @fields, @bytes and @order, for free(). */
 char *postgres_topic_sql(const struct postgres_topic *topic, const char *sql);
 
 /* The statements that create the tables, for free(). */
 char *postgres_topic_script(const struct postgres_topic *topic,
                             const struct postgres_shape *shape);
 
-/* Checks the tables. If none exists and `create` is not NULL, creates them. */
+/* Checks the tables. If `create` is not NULL, creates them if none exists, and
+ * for a reader also if only the outbox does. */
 enum postgres_outcome postgres_topic_open(struct postgres_topic *topic,
                                           struct postgres_link *link,
                                           const struct postgres_shape *create);
+
+/* Updates `columns` for a reader. */
+enum postgres_outcome postgres_topic_find_columns(struct postgres_topic *topic,
+                                                  struct postgres_link *link);
 
 #endif

@@ -180,7 +180,9 @@ static void start_program(struct source_feed *f)
                                      .partition_count = (uint32_t)o->partitions,
                                      .create = o->publish && !f->was_read,
                                      .was_read = f->was_read,
-                                     .retention_ms = o->retention_ms};
+                                     .retention_ms = o->retention_ms,
+                                     .outbox =
+                                         source_rules_outbox(f->lines.source)};
     const struct engine_link_owner owner = {.context = f,
                                             .on_frame = on_frame,
                                             .on_pause = on_pause,
@@ -246,6 +248,11 @@ bool source_feed_follow(struct source_feed *f,
 {
     if (!source_reader_follow(f->reader, rules)) {
         return false;
+    }
+    if (!engine_outbox_moves_alike(source_rules_outbox(f->lines.source),
+                                   source_rules_outbox(rules->source))) {
+        end_program(f, NULL);
+        f->start_ms = f->pause_ms = 0;
     }
     f->lines.source = rules->source;
     return true;

@@ -77,6 +77,7 @@ int source_rules_new(struct bytes name_space,
     s->options.engine = copy_text(options->engine);
     s->options.topic = copy_text(options->topic);
     s->options.channel = copy_text(options->channel);
+    s->options.columns = texts_copy(&options->columns);
     s->options.take = texts_copy(&options->take);
     s->name_space = texts_string(name_space);
     s->count = count;
@@ -84,6 +85,7 @@ int source_rules_new(struct bytes name_space,
         s->partitions[i].origin = origin_of(s, i);
         s->partitions[i].taken = options->take.count == 0;
     }
+    rc = rc != 0 ? rc : engine_outbox_check(&options->columns, why);
     for (size_t i = 0; rc == 0 && i < options->take.count; i++) {
         rc = take_range(s, options->take.items[i], why);
     }
@@ -114,10 +116,24 @@ void source_rules_free(struct source_rules *s)
     free((void *)(uintptr_t)s->options.engine);
     free((void *)(uintptr_t)s->options.topic);
     free((void *)(uintptr_t)s->options.channel);
+    texts_done(&s->options.columns);
     texts_done(&s->options.take);
     free(s->name_space);
     backend_unref(s->backend);
     free(s);
+}
+
+struct engine_outbox source_rules_outbox(const struct source_rules *s)
+{
+    const struct source_options *o = &s->options;
+    struct bytes name = channel_name_without_api(bytes_text(s->name_space));
+
+    return (struct engine_outbox){.name_space = (const char *)name.data,
+                                  .channel = o->channel,
+                                  .segments =
+                                      o->publish ? (uint8_t)o->segments : 0,
+                                  .latest = o->latest,
+                                  .columns = o->columns};
 }
 
 struct bytes source_rules_key(const struct source_rules *s,

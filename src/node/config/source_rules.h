@@ -9,6 +9,7 @@
 
 #include "base/texts.h"
 #include "base/why.h"
+#include "proto/engine/engine_outbox.h"
 #include "src/node/common/backend.h"
 
 #define SOURCE_RULES_PARTITIONS_MAX 4096 /* of a topic */
@@ -28,7 +29,8 @@ enum source_divergence {
 struct source_options {
     const char *engine; /* its name in the node's file */
     const char *topic;
-    const char *channel; /* a pattern; NULL: the header weir-channel */
+    const char *channel;  /* a pattern; NULL: the header weir-channel */
+    struct texts columns; /* of an outbox, as FIELD=COLUMN */
     bool publish;
     bool latest;         /* the namespace has `keep = latest` */
     uint64_t partitions; /* 0: ask the engine */
@@ -63,6 +65,9 @@ int source_rules_new(struct bytes name_space,
                      struct source_rules **ret,
                      struct why *why);
 void source_rules_free(struct source_rules *s); /* accepts NULL */
+
+/* For the reader of a PostgreSQL outbox, as views into `s`. */
+struct engine_outbox source_rules_outbox(const struct source_rules *s);
 
 /* For a source with `publish`: the record key of a canonical channel without
  * its API's ID, as a view into it, and the partition that this key selects. */

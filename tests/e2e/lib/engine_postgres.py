@@ -268,12 +268,13 @@ class Postgres:
             if "already exists" not in str(error):
                 raise
 
-    def dump(self):
+    def dump(self, *options):
         """All tables and rows, as statements that sql() takes."""
         text = subprocess.run(
             [_program("pg_dump"), "--inserts", "--no-owner", "-h", "127.0.0.1",
-             "-p", str(self.port), "-U", "weir", "weir"], text=True, check=True,
-            env={"PGPASSWORD": PASSWORD}, capture_output=True).stdout
+             "-p", str(self.port), "-U", "weir", *options, "weir"], text=True,
+            check=True, env={"PGPASSWORD": PASSWORD},
+            capture_output=True).stdout
         return "\n".join(line for line in text.splitlines()
                          if line and not line.startswith(("--", "\\")))
 

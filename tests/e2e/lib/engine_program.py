@@ -54,9 +54,17 @@ def record_bytes(r):
         map(blob, (r.key, "", r.unique, headers, r.value)))
 
 
+def outbox_bytes(namespace="orders", channel=None, segments=0, latest=False,
+                 columns=()):
+    was_read = b"\0"
+    return (was_read + blob(namespace) + blob(channel)
+            + bytes([segments, latest]) + texts(columns))
+
+
 class Program:
     """A reader of `topic`, or a writer. `settings` has the names of an engine
-    section, as the settings() of a test's engine returns them."""
+    section, as the settings() of a test's engine returns them. Without
+    "outbox", a dict of what engine_outbox has, OPEN is that of 0.15.0."""
 
     def __init__(self, settings, topic=None, partitions=0, create=False):
         get = settings.get
@@ -76,7 +84,8 @@ class Program:
               for name in ("ca_file", "user", "password", "database")),
             texts(get("options", ())),
             struct.pack("<Q", get("timeout_ms", 5000)), blob(topic),
-            struct.pack("<I?Q", partitions, create, 3600000))))
+            struct.pack("<I?Q", partitions, create, 3600000),
+            outbox_bytes(**get("outbox")) if get("outbox") else b"")))
 
     def __enter__(self):
         return self
