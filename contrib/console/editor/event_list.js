@@ -208,7 +208,9 @@ export function remove(row) {
 export function addEvent(item, subscription, since) {
     const shown = item.identifier && byIdentifier.get(item.identifier);
 
-    if (shown && shown.item.arrived >= since) {
+    // After an engine's failover, another event can have the same identifier.
+    if (shown && shown.item.arrived >= since &&
+        Number(shown.item.time) === Number(item.time)) {
         addSubscription(shown, subscription);
         return;
     }
