@@ -321,6 +321,12 @@ paths:
       tags: [events]
       summary: List the client URLs of live nodes
       description: Needs any subscribe permission.
+      parameters:
+        - name: channel
+          in: query
+          description: If this cell does not serve the channel, the response has
+            the URLs of the cells that do, or is a 421 if none is known.
+          schema: {$ref: '#/components/schemas/ChannelPattern'}
       responses:
         '200':
           description: The URLs.
@@ -1166,6 +1172,14 @@ components:
         errorCode:
           type: integer
           description: The HTTP status, in a WebSocket's `connection_error`.
+        urls:
+          type: array
+          maxItems: 128
+          items: {type: string}
+          description: With `WrongCellError`, base URLs of this API in the cells
+            that serve the channels. It is empty while no cell does. It is
+            missing without a control topic, and if the channels of one request
+            are in different cells.
     Publish:
       type: object
       required: [channel, events]

@@ -69,6 +69,10 @@ static void errors(struct buffer *out,
         json_escape(bytes_text(message), out);
     }
     buffer_text(out, "\"");
+    if (words != NULL && words->urls != NULL) {
+        buffer_text(out, ",\"urls\":");
+        buffer_text(out, words->urls);
+    }
     if (code != 0) {
         buffer_text(out, ",\"errorCode\":");
         buffer_decimal(out, (uint64_t)code);
@@ -404,10 +408,12 @@ void answer_stream_gap(struct buffer *out, const struct answer_gap *gap)
     buffer_text(out, "}\n\n");
 }
 
-void answer_stream_end(struct buffer *out, enum problem problem)
+void answer_stream_end(struct buffer *out,
+                       enum problem problem,
+                       const struct problem_words *words)
 {
     buffer_text(out, "event: end\ndata: ");
-    answer_http_error(out, problem, NULL);
+    answer_http_error(out, problem, words);
     buffer_text(out, "\n\n");
 }
 

@@ -150,7 +150,9 @@ void answer_stream_gap(struct buffer *out, const struct answer_gap *gap);
 void answer_stream_alive(struct buffer *out);
 
 /* Why the server ends the stream. */
-void answer_stream_end(struct buffer *out, enum problem problem);
+void answer_stream_end(struct buffer *out,
+                       enum problem problem,
+                       const struct problem_words *words);
 
 /* A page of history is begin, items with a comma between them, end. */
 void answer_history_begin(struct buffer *out, bool batches);

@@ -135,6 +135,7 @@ enum problem {
 struct problem_words {
     char name[64];     /* needs no escapes, in JSON or a header field */
     char message[512]; /* UTF-8 */
+    const char *urls;  /* a JSON array, for PROBLEM_WRONG_CELL; or NULL */
 };
 
 /* The errorType, such as "BadRequestException". */

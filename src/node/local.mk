@@ -91,6 +91,8 @@ libnode_a_SOURCES = \
 	%D%/client/protocol.h \
 	%D%/client/publish_refusal.c \
 	%D%/client/publish_refusal.h \
+	%D%/client/referral.c \
+	%D%/client/referral.h \
 	%D%/client/shard_state.h \
 	%D%/client/unfinished.c \
 	%D%/client/unfinished.h \

@@ -5,8 +5,10 @@
 #include "base/cleanup.h"
 #include "base/rc.h"
 #include "base/text.h"
+#include "proto/appsync/query.h"
 #include "proto/json/json_value.h"
 #include "src/node/client/audit.h"
+#include "src/node/client/referral.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/http/http_answer.h"
 
@@ -47,9 +49,51 @@ enum problem cluster_api_text(struct client *client, struct moment now)
     return show(client, now, SHARD_CLUSTER_TEXT, "text/plain");
 }
 
+/* The parameter "channel", which may be a wildcard; len 0: there is none. */
+static enum problem read_channel(struct client *c, struct channel_name *ret)
+{
+    struct bytes rest = http_request_query(c->request);
+    struct buffer *text = &c->shard->text;
+    struct bytes name;
+    struct bytes value;
+    int rc;
+
+    buffer_clear(text);
+    if (rest.len > 0 && buffer_reserve(text, rest.len) == NULL) {
+        return PROBLEM_QUERY_MALFORMED;
+    }
+    while ((rc = query_next(&rest, text, &name, &value)) == 0) {
+        if (bytes_equal_text(name, "channel") &&
+            (ret->len > 0 ||
+             client_channel(c, value, true, ret) != PROBLEM_NONE)) {
+            return PROBLEM_CHANNEL_MALFORMED;
+        }
+    }
+    return rc == RC_NOT_FOUND ? PROBLEM_NONE : PROBLEM_QUERY_MALFORMED;
+}
+
 enum problem cluster_api_urls(struct client *client, struct moment now)
 {
-    return show(client, now, SHARD_CLUSTER_URLS, "application/json");
+    CLEANUP(referral_done) struct referral referral = {0};
+    struct buffer *text = &client->shard->text;
+    struct channel_name pattern = {0};
+    enum problem problem = read_channel(client, &pattern);
+
+    if (problem != PROBLEM_NONE) {
+        return problem;
+    }
+    if (pattern.len == 0 || !referral_find(&referral, client, &pattern, 1)) {
+        return show(client, now, SHARD_CLUSTER_URLS, "application/json");
+    }
+    if (referral.count == 0) {
+        http_answer_problem(
+            client, now, PROBLEM_WRONG_CELL, &referral.words, NULL);
+        return PROBLEM_NONE;
+    }
+    buffer_clear(text);
+    buffer_printf(text, "{\"urls\":%s}", referral.words.urls);
+    http_answer(client, now, 200, "application/json", buffer_view(text));
+    return PROBLEM_NONE;
 }
 
 /* {"node":"0123456789abcdef"} and nothing else. */

@@ -176,6 +176,7 @@ const struct problem_words *publish_words(const struct publish *p,
                    "from this one: nothing was published, use another node"};
 
     ret->name[0] = ret->message[0] = '\0';
+    ret->urls = NULL;
     if (p->words != NULL) {
         *ret = *p->words;
     } else if (p->problem == PROBLEM_QUORUM && p->reach == 0) {

@@ -4,6 +4,7 @@
 
 #include "base/larger.h"
 #include "src/node/auth/lease.h"
+#include "src/node/client/referral.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/apis.h"
 #include "src/node/config/namespace_metrics.h"
@@ -149,6 +150,22 @@ enum problem subscriber_review(const struct subscription *subscription)
     return scope_wrong_cell(config, patterns, count, &words)
                ? PROBLEM_WRONG_CELL
                : PROBLEM_SOURCE_CHANGED;
+}
+
+const struct problem_words *subscriber_referral(
+    const struct subscription *subscription,
+    enum problem problem,
+    struct referral *room)
+{
+    struct channel_name patterns[SUBSCRIPTION_PATTERNS_MAX];
+
+    if (problem == PROBLEM_WRONG_CELL) {
+        size_t count = subscription_patterns(subscription, patterns);
+
+        (void)referral_find(room, subscription->client, patterns, count);
+        room->words.message[0] = '\0'; /* the table's says "no longer" */
+    }
+    return &room->words;
 }
 
 void subscriber_drop(struct subscription *subscription)

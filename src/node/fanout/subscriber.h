@@ -37,6 +37,14 @@ void subscriber_cursor(const struct subscription *subscription,
  * It counts in the metrics of its namespaces as they are now. */
 enum problem subscriber_review(const struct subscription *subscription);
 
+/* The words for a subscription that ends with `problem`. They are in `room`,
+ * which needs referral_done(). */
+struct referral;
+const struct problem_words *subscriber_referral(
+    const struct subscription *subscription,
+    enum problem problem,
+    struct referral *room);
+
 /* It is given nothing any more; its memory is there until the step ends. What
  * was noted for the client is rendered before (delivery.h), unless that goes as
  * well. */

@@ -3,6 +3,7 @@
 #include "src/node/http/event_stream.h"
 
 #include "base/check.h"
+#include "base/cleanup.h"
 #include "proto/appsync/answer.h"
 #include "proto/http/http_reply.h"
 #include "proto/http/http_request.h"
@@ -12,6 +13,7 @@
 #include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
 #include "src/node/client/errand.h"
+#include "src/node/client/referral.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/delivery.h"
 #include "src/node/fanout/replay.h"
@@ -117,11 +119,14 @@ static bool gap(struct subscription *s,
  * source: the cursor may still be valid. */
 static void end(struct subscription *s, struct moment now, enum problem problem)
 {
+    CLEANUP(referral_done) struct referral referral = {0};
     struct client *c = s->client;
 
     if (problem != PROBLEM_STORAGE_READ && problem != PROBLEM_SOURCE_CHANGED &&
         problem != PROBLEM_KEEP_CHANGED) {
-        answer_stream_end(delivery_output(c), problem);
+        answer_stream_end(delivery_output(c),
+                          problem,
+                          subscriber_referral(s, problem, &referral));
     }
     connection_record_problem(c, problem, 0);
     connection_event_goodbye(

@@ -4,10 +4,12 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/cleanup.h"
 #include "base/text.h"
 #include "proto/appsync/cursor.h"
 #include "src/node/client/authorize.h"
 #include "src/node/client/client_record.h"
+#include "src/node/client/referral.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/fanout_state.h"
 #include "src/node/fanout/replay.h"
@@ -210,8 +212,15 @@ static void leave(struct client *c,
                   enum problem problem,
                   struct bytes answer)
 {
+    CLEANUP(referral_done) struct referral referral = {0};
+
     client_timer_stop(c);
-    http_answer_finish(c, now, problem, NULL, answer);
+    http_answer_finish(
+        c,
+        now,
+        problem,
+        subscriber_referral(c->history->subscription, problem, &referral),
+        answer);
     subscriber_drop(c->history->subscription);
     client_resume(c);
 }

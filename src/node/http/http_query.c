@@ -2,11 +2,13 @@
 /* Parameter by parameter. */
 #include "src/node/http/http_query.h"
 
+#include "base/cleanup.h"
 #include "base/rc.h"
 #include "proto/appsync/query.h"
 #include "src/node/client/client.h"
 #include "src/node/client/client_record.h"
 #include "src/node/client/publish_refusal.h"
+#include "src/node/client/referral.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/http/http_answer.h"
 #include "src/node/scope/scope.h"
@@ -118,10 +120,9 @@ bool http_query_wrong_cell(struct client *client,
                            size_t pattern_count)
 {
     const struct shard *shard = client->shard;
-    struct problem_words words;
+    CLEANUP(referral_done) struct referral referral = {0};
 
-    if (!scope_wrong_cell(
-            shard->options.config, patterns, pattern_count, &words)) {
+    if (!referral_find(&referral, client, patterns, pattern_count)) {
         return false;
     }
     /* First, because the response ends the request that the record reads. */
@@ -132,6 +133,7 @@ bool http_query_wrong_cell(struct client *client,
                                  .channel =
                                      pattern_count == 1 ? patterns : NULL,
                                  .grant = grant});
-    http_answer_problem(client, shard->now, PROBLEM_WRONG_CELL, &words, NULL);
+    http_answer_problem(
+        client, shard->now, PROBLEM_WRONG_CELL, &referral.words, NULL);
     return true;
 }

@@ -8,6 +8,7 @@
 #include "base/event/rank.h"
 #include "proto/appsync/cursor.h"
 #include "src/node/config/apis.h"
+#include "src/node/config/cell_list.h"
 #include "src/node/config/source_rules.h"
 
 #include <inttypes.h>
@@ -99,6 +100,20 @@ bool scope_wrong_cell(const struct config_snapshot *config,
         }
     }
     return false;
+}
+
+bool scope_served_by(const struct config_snapshot *config,
+                     const struct channel_name *pattern,
+                     const struct cell *cell)
+{
+    struct span span = span_of(config, pattern);
+    uint32_t partitions[SOURCE_RULES_PARTITIONS_MAX];
+    size_t count = 0;
+
+    for (size_t p = span.first; p < span.end; p++) {
+        partitions[count++] = (uint32_t)p;
+    }
+    return count > 0 && cell_list_serves(cell, span.source, partitions, count);
 }
 
 static int compare(const void *a, const void *b)

@@ -20,6 +20,7 @@
 #include "proto/appsync/channel_name.h"
 #include "proto/appsync/problem.h"
 
+struct cell;
 struct config_snapshot;
 struct format;
 
@@ -48,6 +49,12 @@ bool scope_wrong_cell(const struct config_snapshot *config,
                       const struct channel_name *patterns,
                       size_t pattern_count,
                       struct problem_words *ret_words);
+
+/* Whether another cell takes every partition that the pattern can meet. None
+ * serves a namespace without a source. */
+bool scope_served_by(const struct config_snapshot *config,
+                     const struct channel_name *pattern,
+                     const struct cell *cell);
 
 /* A reference to the scope of these patterns, which stays in `table` until its
  * last reference is released. It leaves out partitions that are not taken, and

@@ -3,8 +3,10 @@
 #include "src/node/ws/ws_end.h"
 
 #include "base/check.h"
+#include "base/cleanup.h"
 #include "base/text.h"
 #include "proto/appsync/client_msg.h"
+#include "src/node/client/referral.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/fanout/delivery.h"
 #include "src/node/fanout/format.h"
@@ -58,6 +60,7 @@ void ws_end_subscription(struct subscription *s,
                          struct moment now,
                          enum problem problem)
 {
+    CLEANUP(referral_done) struct referral referral = {0};
     struct client *c = s->client;
 
     if (!takes_late_errors(c) ||
@@ -70,7 +73,11 @@ void ws_end_subscription(struct subscription *s,
     }
     delivery_render(c);
     resume_session_flush(c);
-    ws_output_error(c, "subscribe_error", subscription_id(s), problem, NULL);
+    ws_output_error(c,
+                    "subscribe_error",
+                    subscription_id(s),
+                    problem,
+                    subscriber_referral(s, problem, &referral));
     s->ended_by = (uint8_t)problem;
     subscriber_drop(s);
 }

@@ -2,6 +2,7 @@
 /* Whatever can refuse a subscription comes before it is made. */
 #include "src/node/ws/ws_subscribe.h"
 
+#include "base/cleanup.h"
 #include "proto/appsync/answer.h"
 #include "proto/appsync/channel_name.h"
 #include "proto/appsync/cursor.h"
@@ -10,6 +11,7 @@
 #include "src/node/client/authorize.h"
 #include "src/node/client/client.h"
 #include "src/node/client/client_record.h"
+#include "src/node/client/referral.h"
 #include "src/node/client/shard_state.h"
 #include "src/node/config/namespace.h"
 #include "src/node/fanout/delivery.h"
@@ -215,15 +217,15 @@ static enum problem admit(struct client *c,
                           const struct channel_name *pattern,
                           struct subscription *s)
 {
-    struct problem_words words;
+    CLEANUP(referral_done) struct referral referral = {0};
     enum problem problem;
 
     if (msg->stream.until_end && pattern->wildcard) {
         return PROBLEM_UNTIL_WILDCARD;
     }
-    if (scope_wrong_cell(c->shard->options.config, pattern, 1, &words)) {
+    if (referral_find(&referral, c, pattern, 1)) {
         ws_output_error(
-            c, "subscribe_error", msg->id, PROBLEM_WRONG_CELL, &words);
+            c, "subscribe_error", msg->id, PROBLEM_WRONG_CELL, &referral.words);
         return PROBLEM_WRONG_CELL;
     }
     if (s == NULL &&
