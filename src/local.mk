@@ -59,10 +59,14 @@ libprogram_a_SOURCES = \
 	%D%/cli/client/endpoint.h \
 	%D%/cli/client/endpoint_ask.c \
 	%D%/cli/client/endpoint_ask.h \
+	%D%/cli/client/endpoint_links.c \
+	%D%/cli/client/endpoint_links.h \
 	%D%/cli/client/endpoint_list.c \
 	%D%/cli/client/endpoint_list.h \
 	%D%/cli/client/endpoint_page.c \
 	%D%/cli/client/endpoint_page.h \
+	%D%/cli/client/endpoint_route.c \
+	%D%/cli/client/endpoint_route.h \
 	%D%/cli/client/endpoint_series.c \
 	%D%/cli/client/endpoint_series.h \
 	%D%/cli/client/status_short.c \

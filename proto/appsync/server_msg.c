@@ -158,7 +158,15 @@ static bool read_object(struct reader *r,
     }
 }
 
+/* Another server may mean something else by this name. */
+static bool read_urls(struct reader *r, struct json_token value, void *ret)
+{
+    return value.type == JSON_ARRAY_BEGIN ? read_events(r, value, ret)
+                                          : json_skip(&r->json, value);
+}
+
 static const struct json_member error_members[] = {
+    {"urls", read_urls, offsetof(struct server_msg, error_urls)},
     {"errorType", read_string_or_null, offsetof(struct server_msg, error_type)},
     {"message",
      read_string_or_null,

@@ -59,6 +59,7 @@ struct server_msg {
     size_t error_count;
     struct bytes error_type; /* of the first error */
     struct bytes error_message;
+    struct bytes error_urls; /* its array, a view into the text; or empty */
     size_t successful_count;
     size_t failed_count;
     struct server_msg_outcome successful[CLIENT_MSG_EVENTS_MAX];

@@ -3,6 +3,7 @@
 #include "src/cli/client/endpoint_list.h"
 
 #include "base/rc.h"
+#include "src/cli/args/environment.h"
 
 #define URL_BYTES_MAX 1024
 
@@ -59,7 +60,32 @@ void endpoint_list_done(struct endpoint_list *l)
     for (size_t i = 0; i < l->count; i++) {
         endpoint_done(&l->endpoints[i]);
     }
+    tls_context_unref(l->tls);
     memset(l, 0, sizeof(*l));
+}
+
+int endpoint_list_borrow(struct endpoint_list *l,
+                         const struct url *url,
+                         struct endpoint *ret,
+                         struct why *why)
+{
+    int rc = 0;
+
+    *ret = *endpoint_list_current(l);
+    if (url == NULL) {
+        return 0;
+    }
+    if (url->tls && ret->tls == NULL) {
+        if (l->tls == NULL) {
+            rc = tls_context_new_client(
+                environment_value(ENVIRONMENT_CA), &l->tls, why);
+        }
+        ret->tls = l->tls;
+    }
+    ret->tls = url->tls ? ret->tls : NULL;
+    ret->url = *url;
+    url_authority(url, ret->authority);
+    return rc;
 }
 
 void endpoint_list_succeeded(struct endpoint_list *l)

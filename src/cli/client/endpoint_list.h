@@ -15,6 +15,7 @@ struct endpoint_list {
     size_t failed;  /* in a row */
     size_t denied;  /* in a row */
     bool succeeded;
+    struct tls_context *tls; /* for other cells, once one needs it */
 };
 
 /* `arguments->url` is URLs separated by commas, which share the key; the first
@@ -31,6 +32,14 @@ static inline const struct endpoint *endpoint_list_current(
 {
     return &l->endpoints[l->current];
 }
+
+/* An endpoint for another cell's `url`, or for the current server if that is
+ * NULL. It borrows the list's key and CA, whose files may be pipes that can be
+ * read only once, so it needs no endpoint_done(). Fails as endpoint_init(). */
+int endpoint_list_borrow(struct endpoint_list *l,
+                         const struct url *url,
+                         struct endpoint *ret,
+                         struct why *why);
 
 /* The current one does what it should: it stays the current one. */
 void endpoint_list_succeeded(struct endpoint_list *l);

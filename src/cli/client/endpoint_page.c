@@ -9,6 +9,7 @@
 #include "proto/json/json_value.h"
 #include "src/cli/args/say.h"
 #include "src/cli/client/endpoint_ask.h"
+#include "src/cli/client/endpoint_route.h"
 
 #include <inttypes.h>
 
@@ -36,6 +37,23 @@ static void path_write(const struct endpoint_page_query *query,
     buffer_u8(out, 0);
 }
 
+/* Whether the response sends the request elsewhere. It waits if need be. */
+static bool follow(struct endpoint_route *route,
+                   const struct endpoint *from,
+                   struct bytes response)
+{
+    CLEANUP(buffer_done) struct buffer scratch = {.cap = response.len};
+    struct server_msg msg;
+    uint64_t ms;
+
+    if (server_msg_parse(response, &scratch, &msg) != 0 ||
+        !endpoint_route_refer(route, &msg, &from->url, &ms)) {
+        return false;
+    }
+    uv_sleep((unsigned)ms);
+    return true;
+}
+
 /* `before` may point into `response`, which this replaces. */
 static bool fetch(struct endpoint_list *servers,
                   const struct endpoint_page_query *query,
@@ -43,7 +61,9 @@ static bool fetch(struct endpoint_list *servers,
                   struct buffer *response)
 {
     CLEANUP(buffer_done) struct buffer path;
-    const struct endpoint *server;
+    CLEANUP(endpoint_route_done) struct endpoint_route route = {0};
+    struct endpoint server;
+    struct why why;
     bool again;
     int status;
 
@@ -55,13 +75,22 @@ static bool fetch(struct endpoint_list *servers,
     }
     do {
         CLEANUP(buffer_done) struct buffer failure = {0};
+        const struct url *cell = endpoint_route_current(&route);
 
         buffer_done(response);
-        server = endpoint_list_current(servers);
+        if (endpoint_list_borrow(servers, cell, &server, &why) != 0) {
+            say_line("weir", "%s", why.text);
+            return false;
+        }
         status = endpoint_ask_quietly(
-            server, (const char *)path.data, response, &failure);
+            &server, (const char *)path.data, response, &failure);
+        again = status == 421 && follow(&route, &server, buffer_view(response));
+        if (again) {
+            continue;
+        }
         again = (status == 0 || status >= 500) &&
-                endpoint_list_failed(servers, RC_IO);
+                (cell != NULL ? ++route.next < route.count
+                              : endpoint_list_failed(servers, RC_IO));
         if (status != 200) {
             say_line("weir",
                      "%.*s%s",
@@ -71,7 +100,7 @@ static bool fetch(struct endpoint_list *servers,
         }
     } while (again);
     if (status == 401 || status == 403) {
-        (void)endpoint_ask_explain(server, RIGHT_HISTORY, query->channel);
+        (void)endpoint_ask_explain(&server, RIGHT_HISTORY, query->channel);
     } else if (status == 400 &&
                bytes_contain_text(buffer_view(response), "BadRequest") &&
                !bytes_contain_text(buffer_view(response), "keep = latest")) {

@@ -7,7 +7,7 @@
 #include "base/check.h"
 #include "src/cli/args/say.h"
 #include "src/cli/client/endpoint_ask.h"
-#include "src/cli/client/endpoint_list.h"
+#include "src/cli/client/endpoint_links.h"
 #include "src/cli/command/sub_channels.h"
 #include "src/cli/command/sub_output.h"
 
@@ -26,8 +26,8 @@
 struct sub {
     uv_loop_t loop;
     struct endpoint_list servers;
-    struct ws_client *ws; /* NULL: not connected */
-    uv_timer_t retry;     /* while connected, the time of the probe */
+    struct endpoint_links links;
+    uv_timer_t probe;
     uv_poll_t signals;
     uv_poll_t reader; /* tells when the reader of a pipe went away */
     uv_check_t turn;  /* writes what a turn of the loop gathered */
@@ -46,8 +46,6 @@ struct sub {
     int status;
 };
 
-static void connect_now(struct sub *s);
-
 static void end(struct sub *s, int status)
 {
     if (s->ending) {
@@ -55,11 +53,8 @@ static void end(struct sub *s, int status)
     }
     s->ending = true;
     s->status = status;
-    if (s->ws != NULL) {
-        ws_client_close(s->ws);
-        s->ws = NULL;
-    }
-    uv_close((uv_handle_t *)&s->retry, NULL);
+    endpoint_links_close(&s->links);
+    uv_close((uv_handle_t *)&s->probe, NULL);
     uv_close((uv_handle_t *)&s->signals, NULL);
     uv_close((uv_handle_t *)&s->turn, NULL);
     if (s->watches_reader) {
@@ -80,58 +75,27 @@ static void flush(struct sub *s)
     }
 }
 
-static void on_retry(uv_timer_t *timer)
-{
-    connect_now(timer->data);
-}
-
-static void on_closed(void *context, int rc, const struct why *why)
+static void on_failed(void *context, const struct endpoint *denied_by)
 {
     struct sub *s = context;
-    unsigned rounds = endpoint_list_rounds(&s->servers);
-    const struct endpoint *server = endpoint_list_current(&s->servers);
-    bool dropped = s->servers.succeeded;
-    uint64_t ms;
 
-    s->ws = NULL;
-    if (!endpoint_list_failed(&s->servers, rc) ||
-        (dropped && !s->settings.reconnect)) {
-        say_line("weir", "%s", why->text);
-        s->denied_by = rc == RC_DENIED ? server : NULL;
-        s->denied_channel = SIZE_MAX;
-        end(s, 1);
-        return;
-    }
-    if (!dropped) {
-        say_line("weir", "%s, trying the next server", why->text);
-        connect_now(s);
-        return;
-    }
-    ms = endpoint_backoff_ms(rounds);
-    say_line("weir",
-             "%s, reconnecting in %llu ms",
-             why->text,
-             (unsigned long long)ms);
-    check(uv_timer_start(&s->retry, on_retry, ms, 0) == 0);
+    s->denied_by = denied_by;
+    s->denied_channel = SIZE_MAX;
+    end(s, 1);
 }
 
-static void on_opened(void *context)
+static void on_subscribe(void *context,
+                         struct endpoint_link *link,
+                         size_t index)
 {
     struct sub *s = context;
-    struct ws_client_options options =
-        endpoint_ws_options(endpoint_list_current(&s->servers));
+    struct ws_client_options options = endpoint_ws_options(&link->server);
+    struct buffer text;
 
-    for (size_t i = 0; i < s->channels.count; i++) {
-        struct buffer text;
-
-        if (s->channels.channels[i].finished) {
-            continue;
-        }
-        buffer_init(&text, REQUEST_BYTES_MAX);
-        sub_channels_request(&s->channels, i, &options.who, &text);
-        (void)ws_client_send(s->ws, buffer_view(&text));
-        buffer_done(&text);
-    }
+    buffer_init(&text, REQUEST_BYTES_MAX);
+    sub_channels_request(&s->channels, index, &options.who, &text);
+    (void)ws_client_send(link->ws, buffer_view(&text));
+    buffer_done(&text);
 }
 
 static void event_print(struct sub *s,
@@ -160,16 +124,20 @@ static void event_print(struct sub *s,
     }
 }
 
+/* Only the command's own servers can be too old: other cells are announced. */
 static void on_probe(uv_timer_t *timer)
 {
     struct sub *s = timer->data;
-    struct ws_client_options options =
-        endpoint_ws_options(endpoint_list_current(&s->servers));
+    const struct endpoint_link *link = &s->links.links[0];
+    struct ws_client_options options = endpoint_ws_options(&link->server);
     struct buffer text;
 
+    if (link->ws == NULL || !link->open) {
+        return;
+    }
     buffer_init(&text, REQUEST_BYTES_MAX);
     sub_channels_probe(&s->channels, &options.who, &text);
-    (void)ws_client_send(s->ws, buffer_view(&text));
+    (void)ws_client_send(link->ws, buffer_view(&text));
     buffer_done(&text);
 }
 
@@ -186,6 +154,7 @@ static void too_old(struct sub *s)
 static void finish(struct sub *s, size_t index)
 {
     s->channels.channels[index].finished = true;
+    endpoint_links_finish(&s->links, index);
     if (++s->channels.finished == s->channels.count && !s->ending) {
         flush(s);
         end(s, s->abandoned ? 1 : 0);
@@ -218,7 +187,7 @@ static void subscribed(struct sub *s,
 {
     bool first = !s->channels.channels[index].subscribed;
 
-    endpoint_list_succeeded(&s->servers);
+    endpoint_links_served(&s->links, index);
     sub_channels_subscribed(&s->channels, index, msg->cursor);
     say_line("weir",
              "subscribed to %.*s",
@@ -227,7 +196,7 @@ static void subscribed(struct sub *s,
     if (s->channels.stream.live && msg->cursor.data == NULL) {
         too_old(s);
     } else if (s->channels.stream.live) {
-        check(uv_timer_start(&s->retry, on_probe, PROBE_AFTER_MS, 0) == 0);
+        check(uv_timer_start(&s->probe, on_probe, PROBE_AFTER_MS, 0) == 0);
     } else if (first && s->replays && msg->cursor.data == NULL) {
         say_line(
             "weir",
@@ -235,12 +204,20 @@ static void subscribed(struct sub *s,
     }
 }
 
-static void refused(struct sub *s, const struct server_msg *msg)
+static void refused(struct sub *s,
+                    struct endpoint_link *link,
+                    const struct server_msg *msg)
 {
     bool cursor = bytes_equal_text(msg->error_type, "InvalidCursorError") ||
                   bytes_equal_text(msg->error_type, "UnknownCursorError");
     struct why why;
+    size_t index;
 
+    if (sub_channels_find(&s->channels, msg->id, &index) &&
+        (s->channels.channels[index].finished ||
+         endpoint_links_follow(&s->links, index, msg))) {
+        return;
+    }
     if (bytes_equal_text(msg->error_type, "ServiceUnavailable")) {
         int rc = why_set(&why,
                          RC_BUSY,
@@ -248,15 +225,14 @@ static void refused(struct sub *s, const struct server_msg *msg)
                          (int)msg->error_message.len,
                          (const char *)msg->error_message.data);
 
-        ws_client_close(s->ws);
-        on_closed(s, rc, &why);
+        endpoint_links_drop(link, rc, &why);
         return;
     }
     sub_output_error(
         msg, cursor ? "the server refused the cursor" : "cannot subscribe");
     if (bytes_equal_text(msg->error_type, "UnauthorizedException") &&
         sub_channels_find(&s->channels, msg->id, &s->denied_channel)) {
-        s->denied_by = endpoint_list_current(&s->servers);
+        s->denied_by = &link->server;
     }
     end(s, 1);
 }
@@ -273,7 +249,7 @@ static void on_subscription(struct sub *s,
     if (msg->type == SERVER_MSG_SUBSCRIBE_SUCCESS) {
         subscribed(s, msg, index, buffer_view(&channel));
     } else if (msg->type == SERVER_MSG_LIVE) {
-        (void)uv_timer_stop(&s->retry);
+        (void)uv_timer_stop(&s->probe);
         if (!s->settings.follow) {
             finish(s, index);
         }
@@ -294,7 +270,9 @@ static void on_subscription(struct sub *s,
     buffer_done(&channel);
 }
 
-static void on_message(void *context, const struct server_msg *msg)
+static void on_message(void *context,
+                       struct endpoint_link *link,
+                       const struct server_msg *msg)
 {
     struct sub *s = context;
     size_t index;
@@ -319,7 +297,7 @@ static void on_message(void *context, const struct server_msg *msg)
         }
         break;
     case SERVER_MSG_SUBSCRIBE_ERROR:
-        refused(s, msg);
+        refused(s, link, msg);
         break;
     case SERVER_MSG_BROADCAST_ERROR:
     case SERVER_MSG_ERROR:
@@ -338,19 +316,11 @@ static void on_message(void *context, const struct server_msg *msg)
     }
 }
 
-static const struct ws_client_events ws_events = {
-    .opened = on_opened,
+static const struct endpoint_links_events link_events = {
+    .subscribe = on_subscribe,
     .message = on_message,
-    .closed = on_closed,
+    .failed = on_failed,
 };
-
-static void connect_now(struct sub *s)
-{
-    struct ws_client_options options =
-        endpoint_ws_options(endpoint_list_current(&s->servers));
-
-    s->ws = ws_client_open(&s->loop, &options, &ws_events, s);
-}
 
 static void on_turn(uv_check_t *turn)
 {
@@ -426,13 +396,18 @@ static void explain_denial(const struct sub *s)
 static int subscribe(struct sub *s)
 {
     check(uv_loop_init(&s->loop) == 0);
-    check(uv_timer_init(&s->loop, &s->retry) == 0);
-    s->retry.data = s;
+    check(uv_timer_init(&s->loop, &s->probe) == 0);
+    s->probe.data = s;
     watch(s);
     sub_output_init(&s->output, STDOUT_FILENO, s->signal_fd);
     s->output.raw = s->settings.raw;
     s->output.batch = s->settings.batch;
-    connect_now(s);
+    s->links = (struct endpoint_links){.servers = &s->servers,
+                                       .events = &link_events,
+                                       .context = s,
+                                       .count = s->channels.count,
+                                       .reconnect = s->settings.reconnect};
+    endpoint_links_start(&s->links, &s->loop);
     (void)uv_run(&s->loop, UV_RUN_DEFAULT);
     check(uv_loop_close(&s->loop) == 0);
     sub_output_done(&s->output);
@@ -447,6 +422,7 @@ static int subscribe(struct sub *s)
         endpoint_ask_explain_name(RIGHT_SUBSCRIBE, s->channels.names[i]);
     }
     sub_channels_done(&s->channels);
+    endpoint_links_done(&s->links);
     endpoint_list_done(&s->servers);
     return s->status;
 }

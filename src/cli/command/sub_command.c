@@ -61,6 +61,8 @@ const struct command sub_command = {
     .details =
         "CHANNEL is a channel, /default/room, or a wildcard, '/default/*'.\n"
         "With several URLs, the command tries the next one when one fails.\n"
+        "It follows a referral to the cell that serves a channel, with the "
+        "same key.\n"
         "If the connection drops, it reconnects and resumes where it stopped. "
         "It reports\n"
         "events that are no longer available on standard error.\n"
