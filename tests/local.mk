@@ -519,6 +519,7 @@ E2E_TESTS = \
 	%D%/e2e/cluster_netns.test \
 	%D%/e2e/weir_js.test \
 	%D%/e2e/apis.test \
+	%D%/e2e/cell_routing.test \
 	%D%/e2e/cells.test \
 	%D%/e2e/control_topic.test \
 	%D%/e2e/provision.test \

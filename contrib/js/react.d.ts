@@ -27,7 +27,8 @@ export interface FeedEvent<T = any> extends Omit<Meta, 'text'> {
 }
 
 export interface Feed<T = any> {
-    /** Oldest first. Use `identifier` as the key of a list item. */
+    /** Oldest first. Use `cursor` as the key of a list item: after an engine's
+     * failover, an `identifier` can occur again. */
     readonly events: readonly FeedEvent<T>[];
     /** True until the stored events have arrived, or the hook has given up. */
     readonly loading: boolean;

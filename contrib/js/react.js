@@ -7,8 +7,10 @@
 import {useCallback, useEffect, useMemo, useSyncExternalStore} from 'react';
 
 /** @import {BatchMeta, Subscription, Weir, WeirError} from './weir.js' */
+/** @import {State, StateListener} from './weir.js' */
 /** @import {Client, Feed, Member, Stream, Values} from './react.js' */
 /** @typedef {Omit<Feed, 'state' | 'loadOlder'>} Snapshot */
+/** @typedef {{onError(e: WeirError): void, onState: StateListener}} Handlers */
 
 const RETRY_MS = 2000; // doubled with each failure, up to:
 const RETRY_MS_MAX = 30000;
@@ -75,30 +77,32 @@ function isStale(error) {
 /**
  * Keeps a store's subscription until the signal, an error that closes it, or a
  * call of `end`. Other errors go to `report`, except for being offline, and so
- * does null when the connection opens.
+ * does null when the subscription's connection opens.
  * @template {{readonly closed: boolean, unsubscribe(): void}} S
- * @param {Weir} weir
  * @param {AbortSignal} signal
  * @param {object} store
- * @param {(onError: (e: WeirError) => void, end: () => void) => S} store.open
+ * @param {(handlers: Handlers, end: () => void) => S} store.open
+ * @param {(state: State) => void} [store.changed]
  * @param {(error: WeirError | null) => void} store.report
  * @param {(subscription: S) => void} store.closed
  * @returns {Promise<void>} It rejects with the error that closed it.
  */
-function keep(weir, signal, {open, report, closed}) {
+function keep(signal, {open, changed, report, closed}) {
     return new Promise((resolve, reject) => {
         const stop = () => end();
-        const subscription = open(
-            (error) => subscription.closed ? end(error) : report(error), stop);
-        const unwatch = weir.watchState((state, {error = null}) => {
-            if (state === 'open' ||
-                error && !OFFLINE_ERRORS.includes(error.errorType)) {
-                report(error);
-            }
-        });
+        const subscription = open({
+            onError: (error) =>
+                subscription.closed ? end(error) : report(error),
+            onState(state, {error = null}) {
+                changed?.(state);
+                if (state === 'open' ||
+                    error && !OFFLINE_ERRORS.includes(error.errorType)) {
+                    report(error);
+                }
+            },
+        }, stop);
         /** @param {WeirError} [error] */
         const end = (error) => {
-            unwatch();
             signal.removeEventListener('abort', stop);
             subscription.unsubscribe();
             closed(subscription);
@@ -275,31 +279,30 @@ class FeedStore extends Store {
      * After a reconnect, the list is not live until it has caught up. Older
      * nodes do not report that, so this waits only if the last connection did,
      * and not for long.
-     * @param {Weir} weir
      */
-    #watchCatchUp(weir) {
+    #watchCatchUp() {
         /** @type {ReturnType<typeof setTimeout> | undefined} */
         let timer;
         let reported = false;
+        let began = false;
         /** @param {boolean} byNode */
         const caughtUp = (byNode) => {
             clearTimeout(timer);
             reported = byNode;
             this.update({live: true});
         };
-        const unwatch = weir.watchState((state) => {
+        /** @param {State} state */
+        const changed = (state) => {
             clearTimeout(timer);
             if (reported && state === 'open') {
                 timer = setTimeout(() => caughtUp(false), CATCH_UP_MS);
-            } else if (reported) {
-                this.update({live: false});
+            } else if (began) {
+                this.update({live: state === 'open'});
             }
-        });
+        };
 
-        return {onLive: () => caughtUp(true), stop() {
-            clearTimeout(timer);
-            unwatch();
-        }};
+        return {changed, onLive: () => caughtUp(true),
+            begin: () => began = true, stop: () => clearTimeout(timer)};
     }
 
     /**
@@ -310,9 +313,9 @@ class FeedStore extends Store {
      * @returns {Promise<void>}
      */
     #subscribe(weir, presence, signal) {
-        const catchUp = this.#watchCatchUp(weir);
-        /** @param {(error: WeirError) => void} onError */
-        const open = (onError) => {
+        const catchUp = this.#watchCatchUp();
+        /** @param {Handlers} handlers */
+        const open = (handlers) => {
             /** @type {Subscription} */
             const subscription = weir.subscribe(this.channel, {
                 ...this.#cursor !== null && {replay: {after: this.#cursor}},
@@ -327,17 +330,22 @@ class FeedStore extends Store {
                     this.#previous = restart ? null : this.#previous;
                     this.#show(restart ? [] : this.snapshot.events, {gap});
                 },
-                onError,
+                ...handlers,
             });
 
             this.#subscribed = true;
-            subscription.ready.then(() => subscription.closed || this.update(
-                {loading: false, live: true, error: null}), () => {});
+            subscription.ready.then(() => {
+                if (!subscription.closed) {
+                    catchUp.begin();
+                    this.update({loading: false, live: true, error: null});
+                }
+            }, () => {});
             return subscription;
         };
 
-        return keep(weir, signal, {
+        return keep(signal, {
             open,
+            changed: catchUp.changed,
             report: (error) => this.update({error}),
             closed: ({cursor}) => {
                 catchUp.stop();
@@ -403,9 +411,9 @@ class StreamStore extends Store {
         if (after === null) {
             this.update(empty);
         }
-        return keep(weir, signal, {
+        return keep(signal, {
             /** @returns {Subscription<unknown[], BatchMeta>} */
-            open: (onError, end) => weir.subscribe(this.channel, {
+            open: (handlers, end) => weir.subscribe(this.channel, {
                 replay: after === null ? {all: true} : {after},
                 until: 'end',
                 batch: true,
@@ -422,7 +430,7 @@ class StreamStore extends Store {
                 },
                 onGap: (gap) => this.update(
                     {gap, ...RESTART_GAPS.includes(gap.reason) && empty}),
-                onError,
+                ...handlers,
             }),
             report: (error) => this.update({error}),
             closed: ({cursor}) => {
@@ -480,10 +488,8 @@ class LatestStore extends Store {
      * @returns {Promise<void>}
      */
     #subscribe(weir, signal) {
-        const unwatch = weir.watchState(() => this.update({live: false}));
-
-        return keep(weir, signal, {
-            open: (onError) => weir.latest(this.channel, {
+        return keep(signal, {
+            open: (handlers) => weir.latest(this.channel, {
                 onChange: (values) => {
                     this.#changed = values;
                     if (this.#timer === undefined) {
@@ -495,13 +501,11 @@ class LatestStore extends Store {
                     this.update({live: true, error: null});
                 },
                 onGap: (gap) => this.update({gap}),
-                onError,
+                ...handlers,
             }),
+            changed: () => this.update({live: false}),
             report: (error) => this.update({error}),
-            closed: () => {
-                unwatch();
-                this.update({live: false});
-            },
+            closed: () => this.update({live: false}),
         });
     }
 }
@@ -561,7 +565,7 @@ export function useSubscription(weir, channel = null, options = {}) {
         return () => abort.abort();
     }, [weir, channel, store, closed, watches, presence?.id]);
     return useMemo(() => {
-        const live = snapshot.live && state === 'open';
+        const live = snapshot.live && state !== 'closed';
 
         return {...snapshot, state, live, loadOlder,
             loading: snapshot.loading && !closed,
@@ -598,7 +602,7 @@ export function useLatest(weir, channel = null) {
     const closed = useFollow(weir, channel, store);
 
     return useMemo(() => ({...snapshot, state,
-        live: snapshot.live && state === 'open',
+        live: snapshot.live && state !== 'closed',
         loading: snapshot.loading && !closed}), [snapshot, state, closed]);
 }
 

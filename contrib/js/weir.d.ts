@@ -45,6 +45,9 @@ export interface Options {
     publishBytesMax?: number;
     /** The default for the option of publish(). */
     rejectFailed?: boolean;
+    /** With false, WrongCellError is final. By default, subscriptions and
+     * history() follow its URLs to another cell, with the same `apiKey`. */
+    followCells?: boolean;
 }
 
 export interface PublishOptions {
@@ -127,6 +130,9 @@ export interface SubscribeOptions<T = any, M = Meta> {
     /** Called when the subscription has caught up: after its replay, even an
      * empty one, and again after each reconnect, pause or `reset` gap. */
     onLive?(): void;
+    /** Reports changes of the connection that carries the subscription, which
+     * may be to another cell than the client's own. */
+    onState?: StateListener;
     /** Identifies this client to the other members of the channel. */
     presence?: {id?: string; info?: Json};
     /** Receives the members at the start, on each change and on reconnect. */
@@ -167,6 +173,8 @@ export interface LatestOptions<T = any> {
      * next update. It handles the reasons "reset" and "cursor" itself. */
     onGap?(gap: Gap): void;
     onError?(error: WeirError): void;
+    /** As for subscribe(). */
+    onState?: StateListener;
 }
 
 export interface Latest<T = any> {
@@ -243,11 +251,13 @@ export class WeirError extends Error {
     /** The status code, if the error is an HTTP response. */
     readonly status?: number;
     readonly errorCode?: number;
-    /** True if an HTTP request or the apiKey function failed, and may succeed
-     * later. */
+    /** True if an HTTP request, the apiKey function or the search for a cell
+     * failed, and may succeed later. */
     readonly again?: boolean;
     /** What the apiKey function, `fetch` or the WebSocket class threw. */
     readonly cause?: unknown;
+    /** With "WrongCellError", the URLs that serve the channel, if known. */
+    readonly urls?: string[];
     /** The gap, if `errorType` is "Gap". */
     readonly gap?: Gap;
     /** The outcome of each event, if `errorType` is "EventsRefused". */

@@ -22,6 +22,8 @@ const ERASE_IDENTIFIERS_MAX = 100;
 const PUBLISHES_WAITING_MAX = 1000;
 const PUBLISHES_WAITING_BYTES_MAX = 16 << 20;
 const QUEUE_MAX = 1000; // events that an iterator has not taken yet
+const HOPS_AT_ONCE = 2; // referrals in a row that are followed without a pause
+const HOPS_MAX = 6; // then a reader that has not begun gives up
 
 const HANDLER_FAILED = 'Unable to process request'; // neither yes nor no
 const UNAUTHORIZED = 'UnauthorizedException';
@@ -42,10 +44,11 @@ export class WeirError extends Error {
     }
 
     static from(errors, members) {
-        const {errorType = 'Unknown', message, errorCode} = errors?.[0] ?? {};
+        const {errorType = 'Unknown', message, errorCode, urls} =
+            errors?.[0] ?? {};
 
-        return new WeirError(errorType, message,
-            {...errorCode && {errorCode}, ...members});
+        return new WeirError(errorType, message, {...errorCode && {errorCode},
+            ...Array.isArray(urls) && {urls}, ...members});
     }
 }
 
@@ -419,6 +422,66 @@ class Connection {
     }
 }
 
+// Where to look for a channel that the client's own cell does not serve: at
+// each URL of the last referral, and then at the client's own again.
+class Route {
+    /** @type {string[]} */
+    known = [];
+    /** @type {string[]} Those of `known` that have not failed. */
+    left = [];
+    hops = 0; // referrals in a row
+    pauses = 0;
+
+    // Cells that disagree, or know of no cell, need time to hear of a change.
+    get mustPause() {
+        return this.left.length === 0 || this.hops > HOPS_AT_ONCE;
+    }
+
+    /**
+     * Takes the URLs of a WrongCellError, and returns whether to follow it.
+     * @param {WeirError & {urls: string[]}} error
+     * @param {string} from The URL that sent it.
+     * @param {number} random
+     */
+    refer(error, from, random) {
+        const urls = error.urls.flatMap((url) => {
+            try {
+                return [baseUrl(url)];
+            } catch {
+                return [];
+            }
+        });
+        const secure = urls.filter((url) => url.startsWith('https://'));
+        const plain = urls.filter((url) => url.startsWith('http://'));
+        const usable =
+            from.startsWith('http://') && plain.length > 0 ? plain : secure;
+        const first = Math.floor(random * usable.length);
+
+        if (error.urls.length > 0 && usable.length === 0) {
+            error.message += ' (not followed: that cell has no https URL)';
+            return false;
+        }
+        this.known = [...usable.slice(first), ...usable.slice(0, first)];
+        this.left = this.known;
+        this.hops++;
+        error.again = true;
+        return true;
+    }
+
+    /** @param {string} url */
+    failed(url) {
+        this.hops = 0;
+        this.left = this.left.length === 0 ? this.known
+            : this.left.filter((other) => other !== url);
+    }
+
+    /** @param {number} random */
+    pauseMs(random) {
+        return Math.min(RETRY_MS_MAX, FIRST_RETRY_MS * 2 ** this.pauses++) *
+            (1 + random) / 2;
+    }
+}
+
 // What the library keeps of a subscription. `id` is new with each subscribe
 // that is sent, so what comes late for an earlier one finds nobody.
 class Flow {
@@ -439,6 +502,9 @@ class Flow {
     taker = null; // an iterator that waits: {resolve, reject}
     error = null;
     members = null; // of the channel, by key and id; null: too many to tell
+    client = null; // that has it: the application's, or one for another cell
+    route = null; // after a referral
+    timer = null; // while it waits to follow its route
 
     constructor(channel, options) {
         this.channel = channel;
@@ -509,6 +575,16 @@ class Flow {
     // A handler's own error must not end the connection it is called from.
     call(name, ...args) {
         notify(() => this.options[name](...args));
+    }
+
+    /**
+     * @param {import('./weir.js').State} state
+     * @param {import('./weir.js').StateDetail} detail
+     */
+    tell(state, detail) {
+        if (this.options.onState && !this.ended) {
+            this.call('onState', state, detail);
+        }
     }
 
     hand(item) {
@@ -586,6 +662,7 @@ class Flow {
     }
 
     end(error) {
+        clearTimeout(this.timer);
         this.ended = true;
         this.error = error;
         this.reject(error ?? new WeirError('Closed'));
@@ -692,8 +769,8 @@ class LatestFlow extends Flow {
      * @param {string} channel
      * @param {import('./weir.js').LatestOptions} options
      */
-    constructor(channel, {onChange, onLive, onGap, onError}) {
-        super(channel, {replay: {all: true}, onGap, onError,
+    constructor(channel, {onChange, onLive, onGap, onError, onState}) {
+        super(channel, {replay: {all: true}, onGap, onError, onState,
             onChange: onChange ?? (() => {}), onLive: onLive ?? (() => {})});
     }
 
@@ -771,6 +848,8 @@ export class Weir {
     #waitingBytes = 0;
     #lastId = 0;
     #watchers = new Set();
+    #cells = new Set(); // a client for each other cell with subscriptions
+    #home = this; // in those, the application's client
     #wake = () => this.wake();
 
     constructor(options) {
@@ -840,9 +919,9 @@ export class Weir {
     subscribe(channel, options = {}) {
         const flow = new Flow(channel, options);
         const actions = {
-            end: (it) => this.#endFlow(it, null),
-            pause: (it) => this.#pauseFlow(it),
-            resume: (it) => this.#resumeFlow(it),
+            end: (it) => it.client.#endFlow(it, null),
+            pause: (it) => it.client.#pauseFlow(it),
+            resume: (it) => it.client.#resumeFlow(it),
         };
 
         this.#addFlow(flow);
@@ -864,7 +943,7 @@ export class Weir {
             get closed() {
                 return flow.ended;
             },
-            unsubscribe: () => this.#endFlow(flow, null),
+            unsubscribe: () => flow.client.#endFlow(flow, null),
         };
     }
 
@@ -961,16 +1040,25 @@ export class Weir {
         } else {
             this.#connection?.check();
         }
+        this.#cells.forEach((cell) => cell.wake());
+        for (const flow of [...this.#flows]) {
+            if (flow.timer !== null) {
+                this.#place(flow);
+            }
+        }
     }
 
     // Asks for the key again and gives it to the server, which keeps what the
     // key before allowed, and this one does, as long as this one lasts.
     async renew() {
-        const connection = this.#connection;
+        const connections = new Map(
+            [this, ...this.#cells].map((it) => [it, it.#connection]));
         const closes = this.#closes;
 
         try {
-            this.#useKey(connection, await this.#key());
+            const key = await this.#key();
+
+            connections.forEach((old, client) => client.#useKey(old, key));
         } catch (error) {
             if (closes === this.#closes) {
                 throw error;
@@ -1039,6 +1127,11 @@ export class Weir {
         this.#state = state;
         notify(() =>
             this.#options.onState?.(state, {url: this.url, ...detail}));
+        for (const flow of [...this.#flows]) {
+            if (this.#state === state && flow.timer === null) {
+                flow.tell(state, {url: this.url, ...detail});
+            }
+        }
         for (const listener of [...this.#watchers]) {
             // An earlier listener may have closed or reopened the client.
             if (this.#state === state && this.#watchers.has(listener)) {
@@ -1102,7 +1195,7 @@ export class Weir {
                 throw error;
             }
             if (error instanceof ApiKeyRefusedError) {
-                this.#shut(error);
+                this.#home.#shut(error);
             } else if (abort.signal.aborted) {
                 late?.(result);
             }
@@ -1167,7 +1260,7 @@ export class Weir {
             }
         }, (error) => {
             if (needed() && error instanceof ApiKeyRefusedError) {
-                this.#shut(error);
+                this.#home.#shut(error);
             }
         });
     }
@@ -1191,6 +1284,7 @@ export class Weir {
 
     #ended(error) {
         const wasOpen = this.#connection?.open ?? false;
+        const attempt = this.#attempt;
 
         this.#connection = null;
         this.#byId.clear();
@@ -1209,7 +1303,10 @@ export class Weir {
             }
             publish.sent = false;
         }
-        if (this.#state === 'closed') {
+        if (error.errorType !== 'ApiKeyError') {
+            this.#reroute(error, wasOpen);
+        }
+        if (this.#state === 'closed' || attempt !== this.#attempt) {
             return;
         }
         if (!error.refused || this.#openedOnce ||
@@ -1291,8 +1388,13 @@ export class Weir {
         for (const publish of [...this.#publishes.values()]) {
             publish.settle(why);
         }
-        const flows = [...this.#flows];
+        const flows = [this, ...this.#cells].flatMap((it) => [...it.#flows]);
 
+        for (const cell of this.#cells) {
+            cell.#flows.clear();
+            cell.close();
+        }
+        this.#home.#cells.delete(this);
         this.#flows.clear();
         this.#byId.clear();
         this.#connection?.end(why);
@@ -1380,6 +1482,7 @@ export class Weir {
     // Subscriptions
 
     #addFlow(flow) {
+        flow.client = this;
         this.#flows.add(flow);
         this.#start();
         this.#sendSubscribe(flow);
@@ -1387,7 +1490,7 @@ export class Weir {
 
     #sendSubscribe(flow) {
         if (this.#connection?.open && !flow.ended && !flow.paused &&
-            flow.id === null) {
+            flow.id === null && flow.client === this && flow.timer === null) {
             const id = `s${++this.#lastId}`;
 
             flow.id = id;
@@ -1409,10 +1512,21 @@ export class Weir {
     }
 
     #endFlow(flow, error) {
-        if (this.#flows.delete(flow)) {
-            this.#forget(flow);
+        if (this.#removeFlow(flow)) {
             flow.end(error);
         }
+    }
+
+    /** @param {Flow} flow */
+    #removeFlow(flow) {
+        if (!this.#flows.delete(flow)) {
+            return false;
+        }
+        this.#forget(flow);
+        if (this.#home !== this && this.#flows.size === 0) {
+            this.close();
+        }
+        return true;
     }
 
     // The last event ends the subscription, without a wait for the `end`
@@ -1464,6 +1578,11 @@ export class Weir {
         if (!flow.began) {
             flow.origin = cursor;
         }
+        if (this.#home === this) {
+            flow.route = null;
+        } else {
+            flow.route.hops = 0;
+        }
         flow.refusals = 0;
         flow.began = flow.active = true;
         flow.retried = false;
@@ -1485,6 +1604,10 @@ export class Weir {
         }
         this.#byId.delete(flow.id);
         flow.id = null;
+        if (this.#isReferral(error)) {
+            this.#referred(flow, error);
+            return;
+        }
         // Under the new settings, other events may be the values.
         if (flow instanceof LatestFlow &&
             NAMESPACE_CHANGED.test(error.message)) {
@@ -1523,6 +1646,124 @@ export class Weir {
                 this.#sendSubscribe(flow);
             }
         }, this.#random() * RETRY_MS * 4);
+    }
+
+    // Other cells
+
+    /** @param {WeirError & {urls?: string[]}} error */
+    #isReferral({errorType, urls}) {
+        return errorType === 'WrongCellError' && urls !== undefined &&
+            this.#options.followCells !== false;
+    }
+
+    /**
+     * @param {Flow} flow
+     * @param {WeirError & {urls: string[]}} error
+     */
+    #referred(flow, error) {
+        const route = flow.route ??= new Route();
+
+        if (!route.refer(error, this.url, this.#random()) ||
+            !flow.began && route.hops >= HOPS_MAX) {
+            this.#endFlow(flow, error);
+        } else if (route.mustPause) {
+            this.#park(flow, error, this.#random());
+        } else {
+            this.#home.#place(flow);
+        }
+    }
+
+    /**
+     * The connection has ended, so flows that know other URLs try those. They
+     * pause for the same time, to share their next connection too.
+     * @param {WeirError} error
+     * @param {boolean} wasOpen
+     */
+    #reroute(error, wasOpen) {
+        const rejected = this.#home !== this && error.refused && !wasOpen &&
+            !BUSY_ERRORS.includes(error.errorType);
+        const renews = typeof this.#options.apiKey === 'function';
+        let random;
+
+        for (const flow of [...this.#flows]) {
+            if (flow.ended || flow.timer !== null ||
+                !flow.route?.known.length) {
+                continue;
+            }
+            if (rejected && !(flow.began && renews) &&
+                !this.#mayRetry(flow, error)) {
+                this.#endFlow(flow, new WeirError(error.errorType,
+                    `${this.url}, which serves ${quote(flow.channel)}, ` +
+                    `refused the connection: ${error.message}`,
+                    {cause: error}));
+            } else {
+                flow.route.failed(this.url);
+                this.#park(flow, error, random ??= this.#random());
+            }
+        }
+    }
+
+    /**
+     * A flow waits in the application's client, which outlives the others.
+     * @param {Flow} flow
+     * @param {WeirError} error
+     * @param {number} random
+     */
+    #park(flow, error, random) {
+        const home = this.#home;
+
+        if (flow.active && Date.now() - this.#openedAt > STEADY_MS) {
+            flow.route.pauses = 0;
+        }
+        const retryMs = Math.round(flow.route.pauseMs(random));
+
+        this.#removeFlow(flow);
+        flow.active = false;
+        flow.timer = setTimeout(() => home.#place(flow), retryMs);
+        home.#addFlow(flow);
+        flow.tell('waiting',
+            {url: this.url, error, retryMs, attempt: flow.route.pauses});
+    }
+
+    /**
+     * Moves a flow to the next URL of its route, on an existing connection if
+     * there is one.
+     * @param {Flow} flow
+     */
+    #place(flow) {
+        const {route} = flow;
+        const open = this.#state === 'open';
+
+        if (flow.ended) {
+            return;
+        }
+        if (route.left.length === 0 && !open) {
+            route.left = route.known;
+        }
+        flow.client.#removeFlow(flow);
+        let client = route.left.length === 0 ? this
+            : [...open ? [this] : [], ...this.#cells]
+                .find(({url}) => route.left.includes(url));
+
+        if (client === undefined) {
+            client = new Weir(
+                {...this.#options, urls: route.left[0], onState: undefined});
+            client.#home = this;
+            this.#cells.add(client);
+        } else if (client === this) {
+            this.#connection?.check(); // it may be as dead as the other one
+        }
+        const {state, url} = client;
+
+        clearTimeout(flow.timer);
+        flow.timer = null;
+        client.#addFlow(flow);
+        if (state !== 'closed') { // a new client reports its own start
+            flow.tell('connecting', {url});
+        }
+        if (state === 'open') {
+            flow.tell('open', {url});
+        }
     }
 
     // Publishing
@@ -1637,10 +1878,11 @@ export class Weir {
         const end = Date.now() + (allMs ?? timeoutMs * 2);
         const closes = this.#closes;
         const request = {retried: false};
-        const first = this.#url;
+        const route = new Route();
+        let node = this.#url;
 
-        for (let i = 0; ; i++) {
-            const url = this.#urls[(first + i) % this.#urls.length];
+        for (let i = 0; ;) {
+            const url = route.left[0] ?? this.#urls[node % this.#urls.length];
             let error;
 
             try {
@@ -1649,6 +1891,23 @@ export class Weir {
             } catch (thrown) {
                 error = thrown;
             }
+            if (this.#isReferral(error)) {
+                if (!route.refer(error, url, this.#random()) ||
+                    route.hops >= HOPS_MAX || Date.now() > end) {
+                    throw error;
+                }
+                if (route.mustPause) {
+                    await pause(route.pauseMs(this.#random()));
+                }
+                if (closes !== this.#closes) {
+                    throw error;
+                }
+                continue;
+            }
+            if (route.left.length === 0) {
+                node++;
+            }
+            route.failed(url);
             // Without a socket, nothing else moves the client off a dead node.
             if (error.again && this.#state === 'closed' && url === this.url) {
                 this.#url = (this.#url + 1) % this.#urls.length;
@@ -1657,7 +1916,7 @@ export class Weir {
                 this.#mayRetry(request, error)) {
                 continue;
             }
-            const bound = Math.min(RETRY_MS_MAX, FIRST_RETRY_MS * 2 ** i);
+            const bound = Math.min(RETRY_MS_MAX, FIRST_RETRY_MS * 2 ** i++);
             const delay = this.#random() * bound;
 
             if (!retry || !error.again || closes !== this.#closes ||

@@ -46,12 +46,16 @@ _SILENCE_S = 45  # the server sends a comment every 15 seconds
 _ERASE_WAIT_S = 15  # a frozen node delays each step of an erasure
 _ERASE_IDENTIFIERS_MAX = 100
 _KEY_TRIES = 8  # then a key function that never worked may have a bug
+_HOPS_AT_ONCE = 2  # referrals in a row that are followed without a pause
+_HOPS_MAX = 7  # then a reader that has not begun gives up
 _WHOLE_CHANNEL: Any = object()
 
 
 class Refused(Exception):
     """The server rejected a request. If it rejected individual events of a
-    publish, `failed` lists them, and the other events were published."""
+    publish, `failed` lists them, and the other events were published. With
+    WrongCellError, `urls` lists those that serve the channel, if known."""
+    urls: Optional[list[str]] = None
 
     def __init__(self, status, kind, message, failed=()):
         super().__init__(f"{kind}: {message}" if message else kind)
@@ -65,7 +69,11 @@ class Refused(Exception):
             message = error.get("message")
             if message == "Invalid Channel Format" and channels:
                 message += _channel_rule(channels)
-            return cls(status, error["errorType"], message)
+            refused = cls(status, error["errorType"], message)
+            if (refused.kind == "WrongCellError" and
+                    isinstance(error.get("urls"), list)):
+                refused.urls = [str(url) for url in error["urls"]]
+            return refused
         except (ValueError, LookupError, TypeError):  # not from weir
             return cls(status, f"HTTP {status}", None)
 
@@ -281,6 +289,7 @@ class _Request:
     path: str
     body: Optional[bytes]
     headers: dict[str, str] = dataclasses.field(repr=False)
+    referred: bool = False  # to another cell, so its connection is not kept
 
     def refused(self, status: int, body: bytes) -> Refused:
         query = urllib.parse.parse_qs(self.path.partition("?")[2], True)
@@ -306,27 +315,49 @@ class _Nodes:
         self.first = 0
 
 
+def _usable(urls: list[str], secure: bool) -> list[urllib.parse.SplitResult]:
+    """A credential that was sent over TLS never goes on in plain text."""
+    found: dict[str, list[urllib.parse.SplitResult]] = {"http": [], "https": []}
+    for text in random.sample(urls, len(urls)):
+        with contextlib.suppress(ValueError, KeyError):
+            url = urllib.parse.urlsplit(text)
+            if url.hostname and url.port != 0:
+                found[url.scheme].append(url)
+    return found["https"] if secure else found["http"] or found["https"]
+
+
 class _Tries:
     """Chooses the node and the pause for the tries of one call. Each call has
-    its own position, so that concurrent failures make none skip a node."""
+    its own position, so that concurrent failures make none skip a node. After
+    a referral to another cell, it tries those URLs, and then its own again."""
 
     def __init__(self, nodes: _Nodes, limit: float) -> None:
         self._nodes, self._node, self._limit = nodes, nodes.first, limit
         self._failures = 0
         self._key_error: Optional[Exception] = None
         self._key_limit: float = _KEY_TRIES
+        self._known: list[urllib.parse.SplitResult] = []  # the last referral
+        self._left: list[urllib.parse.SplitResult] = []  # have not failed
+        self._hops = 0
+        self._hop_limit: float = _HOPS_MAX
+
+    def _url(self) -> urllib.parse.SplitResult:
+        return self._left[0] if self._left else self._nodes.urls[self._node]
 
     def request(self, key: str, method: str, path: str,
                 body: Optional[bytes] = None) -> _Request:
         if not self._nodes.urls or not self._nodes.urls[self._node].hostname:
             raise ValueError("a URL needs a scheme and a host, as in "
                              "https://events.example.org")
-        url = self._nodes.urls[self._node]
+        url = self._url()
         scheme = "https" if url.scheme == "https" else "http"
         prefix = url.path.rstrip("/").removesuffix("/event")
         is_token = key.startswith(("eyJ", "Bearer "))
+        headers = {"authorization" if is_token else "x-api-key": key}
+        if self._left:
+            headers["connection"] = "close"
         return _Request(f"{scheme}://{url.netloc}", method, prefix + path, body,
-                        {"authorization" if is_token else "x-api-key": key})
+                        headers, bool(self._left))
 
     @contextlib.contextmanager
     def getting_key(self) -> Iterator[None]:
@@ -342,12 +373,38 @@ class _Tries:
 
     def failed(self, error: Exception) -> float:
         """Returns the seconds until the next try, or raises a final error."""
+        if isinstance(error, Refused) and error.urls is not None:
+            return self._follow(error, error.urls)
         if not _is_temporary(error) and (error is not self._key_error or
                                          self._failures + 1 >= self._key_limit):
             raise error
-        node, self._node = self._node, (self._node + 1) % len(self._nodes.urls)
-        if self._nodes.first == node:
-            self._nodes.first = self._node
+        self._hops = 0
+        if self._left:
+            self._left = self._left[1:]
+        else:
+            node, self._left = self._node, self._known
+            self._node = (node + 1) % len(self._nodes.urls)
+            if self._nodes.first == node:
+                self._nodes.first = self._node
+        return self._pause(error)
+
+    def _follow(self, error: Refused, urls: list[str]) -> float:
+        self._known = self._left = _usable(urls, self._url().scheme == "https")
+        self._hops += 1
+        if urls and not self._known:
+            error.args = (f"{error} (not followed: that cell has no https "
+                          "URL)",)
+            raise error
+        if self._hops >= self._hop_limit:
+            raise error
+        if self._known and self._hops <= _HOPS_AT_ONCE:
+            return 0
+        # Cells that disagree, or know of no cell, may yet hear of a change.
+        if self._hops == _HOPS_MAX:
+            logging.getLogger("weir").warning("waiting for a cell: %s", error)
+        return self._pause(error)
+
+    def _pause(self, error: Exception) -> float:
         self._failures += 1
         if self._failures >= self._limit:
             raise error
@@ -401,7 +458,7 @@ class _Subscription(_Tries):
         for message in messages:
             fields = dict(line.partition(": ")[::2]
                           for line in message.decode().split("\n"))
-            self._failures = 0
+            self._failures, self._hops, self._hop_limit = 0, 0, self._limit
             if "id" in fields:
                 self._begin = {"after": fields["id"]}
             if "data" in fields:
@@ -429,6 +486,8 @@ class _Subscription(_Tries):
             yield Live(data["cursor"])
         elif kind == "end" and "errors" in data:
             ended = Refused.of(401, fields["data"])
+            if ended.urls is not None:
+                raise ended
             if ended.kind != "ServiceUnavailable":  # the authorizer is down
                 self._key_ended = ended
             raise ConnectionError("the server has ended the stream")
@@ -588,7 +647,7 @@ class Client:
             try:
                 request = tries.request(self._current_key(tries), call.method,
                                         call.path, call.body)
-                with idle.lend(request.origin,
+                with idle.lend(request,
                                lambda: self._connect(request)) as connection:
                     body = _send(connection, request,
                                  call.timeout_s(self._timeout_s)).read()
@@ -633,10 +692,14 @@ class _Idle:
         self._closed = False
 
     @contextlib.contextmanager
-    def lend(self, origin: str,
+    def lend(self, request: _Request,
              connect: Callable[[], http.client.HTTPConnection]
              ) -> Iterator[http.client.HTTPConnection]:
-        connection = self._take(origin) or connect()
+        if request.referred:
+            with contextlib.closing(connect()) as connection:
+                yield connection
+            return
+        connection = self._take(request.origin) or connect()
         try:
             yield connection
         except BaseException as error:
@@ -645,7 +708,7 @@ class _Idle:
                 self._take(None)
             raise
         if connection.sock and len(self._stack) < _CONNECTIONS_MAX:
-            self._stack.append((origin, connection))
+            self._stack.append((request.origin, connection))
         else:
             connection.close()
         if self._closed:

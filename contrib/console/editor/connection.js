@@ -139,6 +139,7 @@ export function connect() {
     tellProblem($('connect-problem'), '');
     try {
         const client = new Weir({url: connection.url, apiKey,
+            followCells: false, // the page's policy may forbid other origins
             onState: (state, detail) => take(client, state, detail)});
 
         connection.client = client;
