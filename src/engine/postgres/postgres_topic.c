@@ -37,7 +37,7 @@ static const struct {
     {"@head", "_head", "last bigint,partition integer,retention interval"},
 };
 
-enum { OID, DURABLE, COMPLETE, INDEXED, VERSION };
+enum { OID, DURABLE, COMPLETE, INDEXED, THEIR_FORMAT };
 
 /* An unlogged table is emptied by a crash. Only the outbox, which has no fixed
  * columns, may be partitioned. */
@@ -253,7 +253,7 @@ static enum postgres_outcome inspect(struct postgres_topic *topic,
     for (int i = 0; i < POSTGRES_TABLES; i++) {
         topic->oids[i] = postgres_values_number_at(step.rows, i, OID);
     }
-    format = postgres_values_number_at(step.rows, POSTGRES_HEAD, VERSION);
+    format = postgres_values_number_at(step.rows, POSTGRES_HEAD, THEIR_FORMAT);
     if (format > FORMAT) {
         (void)why_set(&link->why,
                       RC_IO,
