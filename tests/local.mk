@@ -339,6 +339,7 @@ UNIT_IO = \
 	%D%/unit/test_log_latest \
 	%D%/unit/test_log_view \
 	%D%/unit/test_channels \
+	%D%/unit/test_engine_topics \
 	%D%/unit/test_logger \
 	%D%/unit/test_logger_flood \
 	%D%/unit/test_mailbox \
