@@ -16,9 +16,14 @@
 #include <stdlib.h>
 
 #define PAUSE_MS 1000
-#define PATIENCE_MS_MIN 5000 /* doubled while the programs stay silent */
+
+/* With programs that do not respond. It doubles with each restart, and is least
+ * after they have worked. */
+#define PATIENCE_MS_MIN 2500
 #define PATIENCE_MS_MAX 40000
+
 #define LINE_MS 60000 /* between two lines of one kind */
+#define LINE_AFTER_RECOVERY_MS 5000
 
 struct cell_feed {
     struct cell_feed_shared shared;
@@ -150,7 +155,7 @@ struct cell_feed *cell_feed_new(struct cell_feed_shared shared,
     f->engine = engine_settings_copy(engine);
     f->key = alloc_secret(SEAL_KEY_BYTES);
     derive_key(options->secret, f->key);
-    f->patience_ms = PATIENCE_MS_MIN;
+    f->patience_ms = 2 * PATIENCE_MS_MIN;
     f->topic = cell_topic_new(
         &(struct cell_topic_options){.host = {.context = f,
                                               .send = send_frame,
@@ -201,6 +206,7 @@ static void write_lines(struct cell_feed *f, const struct cell_status *status)
                     status->reason);
     } else if (status->up && f->failing) {
         f->failing = false;
+        f->failed_line_ms = clock_now().mono_ms + LINE_AFTER_RECOVERY_MS;
         logger_line(LOGGER_CELL_RECOVERED, "topic=%s", f->options.topic);
     }
     if (f->unlogged > 0 && line_is_due(&f->rejected_line_ms)) {
@@ -218,7 +224,7 @@ void cell_feed_tick(struct cell_feed *f,
                     struct cell_status *status)
 {
     cell_topic_tick(f->topic, now);
-    if (f->reader != NULL &&
+    if (f->reader != NULL && cell_topic_failure(f->topic)[0] != '\0' &&
         cell_topic_silence_ms(f->topic, now) >= f->patience_ms) {
         end_programs(f, "the engine does not respond");
         f->patience_ms = smaller(2 * f->patience_ms, PATIENCE_MS_MAX);

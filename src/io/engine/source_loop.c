@@ -103,6 +103,9 @@ static void follow_cell(struct source_loop *loop, const struct plan *plan)
     const struct engine_settings *engine =
         plan->cell.name != NULL ? find_engine(plan, plan->cell.engine) : NULL;
 
+    if (loop->cell != NULL && engine == NULL) {
+        cell_announce_forget(loop->shared.registry, clock_now().wall_ms);
+    }
     if (loop->cell != NULL &&
         (engine == NULL || !cell_feed_fits(loop->cell, &plan->cell, engine))) {
         cell_feed_free(loop->cell);

@@ -46,6 +46,9 @@ static void put_settings(const struct source_options *o, struct buffer *out)
     put_number(out, "source.generation", o->generation);
     put_text(
         out, "source.begin", o->begin == SOURCE_BEGIN_NOW ? "now" : "window");
+    put_text(out,
+             "source.on_divergence",
+             o->on_divergence == SOURCE_DIVERGENCE_STOP ? "stop" : "continue");
     put_text(out, "keep", o->latest ? "latest" : "all");
 }
 
@@ -102,7 +105,7 @@ void cell_announce_describe(const struct cell_options *options,
     buffer_blob(out, buffer_view(&sources));
 }
 
-void cell_announce_sweep(struct registry *r, uint64_t wall_ms)
+static void remove_cells(struct registry *r, uint64_t wall_ms, bool all)
 {
     CLEANUP(cell_list_done) struct cell_list list = cell_list_read(r, wall_ms);
     char key[REGISTRY_KEY_BYTES_MAX];
@@ -110,7 +113,7 @@ void cell_announce_sweep(struct registry *r, uint64_t wall_ms)
     for (size_t i = 0; i < list.count; i++) {
         const struct cell *cell = &list.cells[i];
 
-        if (!cell->live && cell->time_ms + LISTED_MS < wall_ms) {
+        if (all || (!cell->live && cell->time_ms + LISTED_MS < wall_ms)) {
             (void)snprintf(key,
                            sizeof(key),
                            CELL_LIST_PREFIX "%.*s",
@@ -119,4 +122,14 @@ void cell_announce_sweep(struct registry *r, uint64_t wall_ms)
             registry_put(r, wall_ms, key, bytes_of(NULL, 0));
         }
     }
+}
+
+void cell_announce_sweep(struct registry *r, uint64_t wall_ms)
+{
+    remove_cells(r, wall_ms, false);
+}
+
+void cell_announce_forget(struct registry *r, uint64_t wall_ms)
+{
+    remove_cells(r, wall_ms, true);
 }

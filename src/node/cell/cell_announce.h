@@ -19,4 +19,8 @@ void cell_announce_describe(const struct cell_options *options,
 /* Removes the cells that have been silent for an hour from the list. */
 void cell_announce_sweep(struct registry *r, uint64_t wall_ms);
 
+/* Removes all, when the node leaves the control topic. They would otherwise
+ * stay live, as during an outage. */
+void cell_announce_forget(struct registry *r, uint64_t wall_ms);
+
 #endif

@@ -233,7 +233,6 @@ void cell_report_json(const struct cell_status *own,
                       struct buffer *out)
 {
     CLEANUP(buffer_done) struct buffer text = {.cap = TEXT_BYTES_MAX};
-    size_t count = own->name[0] != '\0' ? list->count : 0;
 
     buffer_u8(out, '{');
     if (own->name[0] != '\0') {
@@ -241,7 +240,7 @@ void cell_report_json(const struct cell_status *own,
         json_edit_number(out, "rejected_records", own->rejected);
     }
     json_edit_open(out, "cells", '[');
-    for (size_t i = 0; i < count; i++) {
+    for (size_t i = 0; i < list->count; i++) {
         print_cell(&list->cells[i], wall_ms, out);
     }
     buffer_u8(out, ']');
@@ -253,7 +252,7 @@ void cell_report_json(const struct cell_status *own,
                                              : "it has not read all of it yet");
         add_problem("control_topic_down", &text, out);
     }
-    for (size_t i = 0; i < count; i++) {
+    for (size_t i = 0; i < list->count; i++) {
         check_cell(list, i, out);
     }
     buffer_text(out, "]}");
