@@ -35,11 +35,30 @@ static void put_number(struct buffer *out, const char *name, uint64_t value)
     put_text(out, name, text);
 }
 
+static void put_list(struct buffer *out,
+                     const char *name,
+                     const struct texts *list)
+{
+    char text[SETTING_BYTES_MAX + 1] = "";
+
+    for (size_t i = 0; i < list->count; i++) {
+        size_t len = strlen(text);
+
+        (void)snprintf(text + len,
+                       sizeof(text) - len,
+                       "%s%s",
+                       i > 0 ? ", " : "",
+                       list->items[i]);
+    }
+    put_text(out, name, text);
+}
+
 /* Those that decide which events a cell has, and their names. */
 static void put_settings(const struct source_options *o, struct buffer *out)
 {
     put_text(out, "source.topic", o->topic);
     put_text(out, "source.channel", o->channel);
+    put_list(out, "source.columns", &o->columns);
     put_text(out, "source.publish", o->publish ? "true" : "false");
     put_number(out, "source.partitions", o->partitions);
     put_number(out, "source.segments", o->segments);
