@@ -60,7 +60,8 @@ void model_program_receive(struct model_program *p,
     if (frame->kind == ENGINE_FRAME_ASK) {
         answer_ask(p, frame->serial);
     } else if (frame->kind == ENGINE_FRAME_READ) {
-        p->reads[i] = (struct model_read){frame->serial, frame->number};
+        p->reads[i] = (struct model_read){
+            frame->serial, frame->number, p->topic[i].failovers};
     } else if (frame->kind == ENGINE_FRAME_STOP) {
         p->reads[i].serial = 0;
     } else if (!p->cut_off) {
@@ -88,10 +89,11 @@ static void put_next(struct model_program *p, uint32_t i)
                        sizeof(value),
                        "%s%" PRIu64,
                        kind == MODEL_BAD ? "{" : "",
-                       number * MODEL_PARTITIONS + i);
+                       (uint64_t)p->topic[i].writes[number] * MODEL_PARTITIONS +
+                           i);
         engine_record_put(&body,
                           &(struct engine_record){
-                              .time_ms = number,
+                              .time_ms = p->topic[i].times[number],
                               .key = bytes_text(kind == MODEL_A ? "a" : "b"),
                               .value = bytes_text(value)});
         frame.body = buffer_view(&body);
@@ -109,7 +111,8 @@ void model_program_work(struct model_program *p, uint64_t count)
         struct model_read *read = &p->reads[i];
 
         if (read->serial != 0 && (p->cut_off || read->next < partition->first ||
-                                  read->next > partition->last + 1)) {
+                                  read->next > partition->last + 1 ||
+                                  read->failovers != partition->failovers)) {
             put(p,
                 (struct engine_frame){.kind = ENGINE_FRAME_ENDED,
                                       .partition = i,

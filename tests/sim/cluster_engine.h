@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A model of an engine's topic, and of the programs that read it
- * (proto/engine/engine_frame.h). Record n of partition p has the number
- * n * MODEL_PARTITIONS + p as its value. */
+ * (proto/engine/engine_frame.h). The nth record that is written to partition p
+ * has n * MODEL_PARTITIONS + p as its value. Until a failover, n is its number.
+ */
 #ifndef TESTS_SIM_CLUSTER_ENGINE_H
 #define TESTS_SIM_CLUSTER_ENGINE_H
 
@@ -21,6 +22,10 @@ struct model_partition {
     uint64_t first;
     uint64_t last;
     uint8_t records[MODEL_RECORDS_MAX + 1]; /* by number */
+    uint16_t writes[MODEL_RECORDS_MAX + 1]; /* which write each was */
+    uint64_t times[MODEL_RECORDS_MAX + 1];
+    uint16_t write_count;
+    unsigned failovers;
 };
 
 struct model_program {
@@ -31,6 +36,7 @@ struct model_program {
     struct model_read {
         uint32_t serial; /* 0: none */
         uint64_t next;
+        unsigned failovers; /* before it began */
     } reads[MODEL_PARTITIONS];
 };
 

@@ -2,6 +2,7 @@
 /* The disk as a shard's lookup, and as the reader of its pages, want it. */
 #include "tests/sim/cluster_pages.h"
 
+#include "base/check.h"
 #include "src/io/log/log_view.h"
 #include "storage/index/index_latest.h"
 #include "tests/sim/cluster_base.h"
@@ -239,6 +240,44 @@ static int newest(void *context,
     return 0;
 }
 
+/* As log_locate_record(). */
+static struct event *record_at(void *context, struct vector_entry name)
+{
+    const struct disk *d = context;
+
+    for (size_t i = 0; i < d->count; i++) {
+        const struct disk_record *r = &d->records[i];
+        struct record record;
+
+        if (r->origin == name.origin && r->sequence >= name.sequence &&
+            !r->damaged) {
+            check(record_decode(bytes_of(r->bytes, r->len), &record) == 0);
+            return record_event_new(&record);
+        }
+    }
+    return NULL;
+}
+
+/* As log_seek_since(). */
+static int since(void *context, uint64_t ms, struct vector *at)
+{
+    const struct disk *d = context;
+
+    for (size_t i = 0; i < d->count; i++) {
+        const struct disk_record *r = &d->records[i];
+        struct record record;
+
+        if (!r->damaged && !r->gone && event_is_engine(r->sequence) &&
+            vector_get(at, r->origin) >= r->sequence) {
+            check(record_decode(bytes_of(r->bytes, r->len), &record) == 0);
+            if (record.time_ms >= ms) {
+                (void)vector_set(at, r->origin, r->predecessor);
+            }
+        }
+    }
+    return 0;
+}
+
 struct shard_lookup pages_lookup(struct disk *d)
 {
     return (struct shard_lookup){.context = d,
@@ -255,6 +294,8 @@ struct shard_lookup pages_lookup(struct disk *d)
                                  .retained_from = retained_from,
                                  .gone = gone,
                                  .locate = locate,
+                                 .record = record_at,
+                                 .since = since,
                                  .copies = copies,
                                  .stored = stored};
 }
@@ -282,6 +323,12 @@ static bool take(const struct source *source,
 
     taken.channel = bytes_of(found->channel, found->channel_len);
     taken.content = disk_content(found);
+    if (event_is_engine(found->sequence)) {
+        struct record record;
+
+        check(record_decode(bytes_of(found->bytes, found->len), &record) == 0);
+        taken.time_ms = record.time_ms;
+    }
     if (!log_visible_covers(
             &source->visible, found->place, found->origin, found->sequence)) {
         taken.state = EVENT_PENDING;

@@ -49,7 +49,8 @@ static bool members_agree(struct check *c, char ret[CHECK_TEXT_BYTES])
 
 /* The first record of `a` that is not on `b` and has not left it; NULL. */
 static const struct disk_record *missing(const struct disk *a,
-                                         const struct disk *b)
+                                         const struct disk *b,
+                                         bool engine)
 {
     size_t k = 0;
 
@@ -59,7 +60,7 @@ static const struct disk_record *missing(const struct disk *a,
 
         if (vector_get(&b->low, r->origin) >= r->sequence ||
             vector_get(&b->damaged, r->origin) >= r->sequence || r->damaged ||
-            r->gone) {
+            r->gone || (!engine && event_is_engine(r->sequence))) {
             continue;
         }
         /* They are in nearly the same order. */
@@ -159,8 +160,9 @@ static bool records_agree(struct check *c, char ret[CHECK_TEXT_BYTES])
 
     for (size_t i = 0; i < c->world->count; i++) {
         for (size_t k = 0; k < c->world->count; k++) {
+            /* A node keeps the records that it read before they were lost. */
             const struct disk_record *r =
-                missing(&nodes[i].disk, &nodes[k].disk);
+                missing(&nodes[i].disk, &nodes[k].disk, !c->world->fails_over);
 
             if (r != NULL) {
                 return UNSETTLED("node %zu has %" PRIx64 "/%" PRIx64

@@ -8,6 +8,7 @@
 #include "base/cleanup.h"
 #include "base/splitmix.h"
 #include "tests/sim/cluster_pages.h"
+#include "tests/sim/cluster_source.h"
 #include "tests/sim/cluster_survey.h"
 #include "tests/sim/cluster_world.h"
 
@@ -118,7 +119,9 @@ void world_shards_begin(struct world *w, struct world_node *n)
             .seed = splitmix_next(&w->random),
             .random_seed = splitmix_next(&w->random),
             .lookup = pages_lookup(&n->disk),
-            .cluster = {.show = show_cluster,
+            .cluster = {.context = n,
+                        .ends_before = sim_source_ends_before,
+                        .show = show_cluster,
                         .forget = forget_member,
                         .readiness = readiness},
             .config = &n->config,

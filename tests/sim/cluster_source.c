@@ -3,7 +3,9 @@
 #include "tests/sim/cluster_source.h"
 
 #include "base/check.h"
+#include "base/larger.h"
 #include "base/splitmix.h"
+#include "tests/sim/cluster_pages.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -14,6 +16,7 @@
 #define WRITE_ONE_IN 12
 #define TRIM_ONE_IN 300
 #define TROUBLE_ONE_IN 500
+#define FAILOVER_ONE_IN 500
 
 static uint64_t below(struct sim_source *s, uint64_t bound)
 {
@@ -47,10 +50,36 @@ static struct event *last_event(void *context, uint64_t origin)
 
         if (r->origin == origin && !r->damaged) {
             check(record_decode(bytes_of(r->bytes, r->len), &record) == 0);
-            return record_event_new(&record);
+            return r->gone ? NULL : record_event_new(&record);
         }
     }
     return NULL;
+}
+
+static struct event *record_at(void *context, struct vector_entry name)
+{
+    struct disk *d = &((struct sim_source_node *)context)->node->disk;
+
+    return pages_lookup(d).record(d, name);
+}
+
+bool sim_source_ends_before(void *context,
+                            struct vector_entry record,
+                            uint64_t mono_ms)
+{
+    const struct world_node *n = context;
+    struct source_end ends[MODEL_PARTITIONS] = {0};
+
+    if (n->reader != NULL) {
+        source_reader_ends(n->reader, ends);
+    }
+    for (size_t i = 0; i < MODEL_PARTITIONS; i++) {
+        if (ends[i].origin == record.origin) {
+            return ends[i].asked_ms >= mono_ms &&
+                   ends[i].last < event_number(record.sequence);
+        }
+    }
+    return false;
 }
 
 static void store(void *context, struct batch *batch)
@@ -59,9 +88,10 @@ static void store(void *context, struct batch *batch)
     struct world *w = n->node->world;
     const struct model_partition *p =
         &n->all->topic[partition_of(n->all, batch->origin)];
-    uint64_t from = batch->skip_from & ~EVENT_ENGINE_BIT;
+    uint64_t from = event_number(batch->skip_from);
 
-    if (batch->skip_to > 0 ? from + 1 >= p->first : !batch_chained(batch)) {
+    if (batch->skip_to > 0 ? from + 1 >= p->first && p->failovers == 0
+                           : !batch_chained(batch)) {
         check_wrong(n->all->clients->check,
                     "node %zu skips what the engine has, or breaks a chain",
                     n->node->index);
@@ -87,8 +117,11 @@ static void tell(void *context, const struct source_news *news)
                (int)news->partition,
                news->number);
     if (news->kind == SOURCE_NEWS_STOPPED ||
-        (news->kind == SOURCE_NEWS_BAD &&
-         n->all->topic[news->partition].records[news->number] != MODEL_BAD)) {
+        ((news->kind == SOURCE_NEWS_DIVERGED ||
+          (news->kind == SOURCE_NEWS_BAD &&
+           n->all->topic[news->partition].records[news->number] !=
+               MODEL_BAD)) &&
+         n->all->topic[news->partition].failovers == 0)) {
         check_wrong(c,
                     "node %zu finds fault with record %" PRIu64 ": %.*s",
                     n->node->index,
@@ -101,7 +134,8 @@ static void tell(void *context, const struct source_news *news)
 void sim_source_init(struct sim_source *s,
                      struct sim_clients *clients,
                      uint64_t seed,
-                     bool used)
+                     bool used,
+                     bool fails_over)
 {
     struct world *w = clients->world;
     const struct source_rules *rules;
@@ -112,6 +146,10 @@ void sim_source_init(struct sim_source *s,
     s->clients = clients;
     s->random = ~seed;
     s->blind = w->count > 1 ? below(s, 2 * w->count) : 1;
+    s->fails_over = w->fails_over = fails_over;
+    if (fails_over) {
+        s->blind = w->count; /* such a node could not compare its records */
+    }
     world_rules_add_source(w);
     rules = w->nodes[0].compiled->sources[0]->source;
     for (size_t i = 0; i < MODEL_PARTITIONS; i++) {
@@ -136,7 +174,7 @@ static void end_reader(struct sim_source_node *n)
 {
     if (n->reader != NULL) {
         source_reader_free(n->reader);
-        n->reader = NULL;
+        n->reader = n->node->reader = NULL;
     }
 }
 
@@ -162,13 +200,15 @@ static void restart_program(struct sim_source_node *n)
 static void begin_reader(struct sim_source_node *n, struct moment now)
 {
     n->run = n->node->run;
-    n->reader = source_reader_new(
+    n->reader = n->node->reader = source_reader_new(
         &(struct source_reader_options){.host = {.context = n,
                                                  .last = last,
                                                  .last_event = last_event,
                                                  .store = store,
                                                  .send = send,
-                                                 .tell = tell},
+                                                 .tell = tell,
+                                                 .record = record_at},
+                                        .opened = &n->opened,
                                         .rules = n->node->compiled->sources[0],
                                         .members = &n->members,
                                         .registry = n->node->registry,
@@ -247,6 +287,10 @@ static void step_node(struct sim_source *s, struct sim_source_node *n)
     if (n->run != n->node->run) {
         end_reader(n);
     }
+    if (n->node->run != n->opened_run) {
+        n->opened_run = n->node->run;
+        vector_copy(&n->opened, &n->node->disk.have);
+    }
     if (n->node->run == 0 || !n->node->ready ||
         n->node->paused_until_ms > w->now_ms) {
         return;
@@ -268,20 +312,50 @@ static void step_node(struct sim_source *s, struct sim_source_node *n)
     }
 }
 
+/* Every node loses its connection for a while. */
+static void fail_over(struct sim_source *s, struct model_partition *p)
+{
+    const struct world *w = s->clients->world;
+
+    p->failovers++;
+    p->last -= below(s, smaller(p->last + 2 - p->first, 20));
+    if (below(s, 8) == 0) {
+        p->first = 1;
+        p->last = 0;
+    }
+    check_tell(s->clients->check,
+               0,
+               "source: partition %d fails over, and ends at %" PRIu64,
+               (int)(p - s->topic),
+               p->last);
+    for (size_t i = 0; i < w->count; i++) {
+        s->nodes[i].cut_until_ms = w->now_ms + 700 + below(s, 2000);
+    }
+}
+
 static void step_engine(struct sim_source *s)
 {
     static const uint8_t kinds[] = {
         MODEL_A, MODEL_A, MODEL_A, MODEL_B, MODEL_B, MODEL_BAD, MODEL_HOLE};
+    const struct world *w = s->clients->world;
     struct model_partition *p = &s->topic[below(s, MODEL_PARTITIONS)];
 
     if (below(s, WRITE_ONE_IN) == 0) {
         for (uint64_t count = 1 + below(s, 3);
-             count > 0 && p->last < MODEL_RECORDS_MAX;
+             count > 0 && p->write_count < MODEL_RECORDS_MAX;
              count--) {
             p->records[++p->last] = kinds[below(s, sizeof(kinds))];
+            p->writes[p->last] = ++p->write_count;
+            p->times[p->last] = s->fails_over
+                                    ? world_moment(w, 0).wall_ms -
+                                          (uint64_t)w->nodes[0].wall_offset_ms
+                                    : p->last;
         }
-    } else if (below(s, TRIM_ONE_IN) == 0) {
+    } else if (below(s, TRIM_ONE_IN) == 0 &&
+               (!s->fails_over || p == s->topic)) {
         p->first = p->last + 1 - below(s, p->last + 2 - p->first);
+    } else if (s->fails_over && below(s, FAILOVER_ONE_IN) == 0) {
+        fail_over(s, p);
     }
 }
 
@@ -291,8 +365,8 @@ static void note_damage(struct sim_source *s, const struct disk *d)
         const struct disk_record *r = &d->records[i];
 
         if (r->damaged && event_is_engine(r->sequence)) {
-            s->damaged[partition_of(s, r->origin)]
-                      [r->sequence & ~EVENT_ENGINE_BIT] = true;
+            s->damaged[partition_of(s, r->origin)][event_number(r->sequence)] =
+                true;
         }
     }
 }
@@ -330,7 +404,7 @@ static bool partition_settled(struct sim_source *s,
         end--;
     }
     for (size_t i = 0; i < s->clients->world->count; i++) {
-        if ((last(&s->nodes[i], s->origins[index]) & ~EVENT_ENGINE_BIT) < end) {
+        if (event_number(last(&s->nodes[i], s->origins[index])) < end) {
             return UNSETTLED(
                 "node %zu lacks record %zu/%" PRIu64, i, index, end);
         }

@@ -7,8 +7,12 @@
  *  - a subscriber gets each record of its channels once and in the order of its
  *    partition, or a gap that covers it;
  *  - a reader skips only after the engine has trimmed a record that it lacks;
- *  - no partition stops, because this engine never replaces a record;
- *  - once the faults are over, every node has every partition to its end. */
+ *  - no partition stops, and none diverges before a failover;
+ *  - once the faults are over, every node has every partition to its end.
+ *
+ * In some seeds the engine fails over, and loses its last records or all. A
+ * subscriber then gets each surviving record or a gap that covers it, and a
+ * record again only after a gap. */
 #ifndef TESTS_SIM_CLUSTER_SOURCE_H
 #define TESTS_SIM_CLUSTER_SOURCE_H
 
@@ -25,6 +29,8 @@ struct sim_source_node {
     struct source_reader *reader;
     struct source_members members;
     struct intake intake;
+    struct vector opened;
+    uint64_t opened_run;
     size_t taken;
     struct model_program program;
     uint64_t tick_ms;
@@ -37,6 +43,11 @@ struct sim_source_client {
     struct sim_source *all;
     bool only_a; /* its channel is /engine/a, not the wildcard */
     uint64_t at[MODEL_PARTITIONS];
+    unsigned gaps[MODEL_PARTITIONS];
+
+    /* With failovers, by write: 0, or one more than `gaps` when it came. */
+    unsigned got[MODEL_PARTITIONS][MODEL_RECORDS_MAX + 1];
+    bool excused[MODEL_PARTITIONS][MODEL_RECORDS_MAX + 1];
     size_t cursor_len; /* 0: it has none yet */
     char cursor[CURSOR_TEXT_MAX];
 };
@@ -44,6 +55,7 @@ struct sim_source_client {
 struct sim_source {
     struct sim_clients *clients; /* NULL: this run has no source */
     uint64_t random;
+    bool fails_over;
     size_t blind; /* the node that never reaches the engine, or none's index */
     uint64_t origins[MODEL_PARTITIONS];
     struct model_partition topic[MODEL_PARTITIONS];
@@ -53,16 +65,23 @@ struct sim_source {
     struct sim_source_client list[SIM_SOURCE_CLIENTS];
     size_t seen;
     size_t gaps;
+    size_t repeats;
 };
 
 /* Before a node starts; it does nothing unless it is `used`. */
 void sim_source_init(struct sim_source *s,
                      struct sim_clients *clients,
                      uint64_t seed,
-                     bool used);
+                     bool used,
+                     bool fails_over);
 void sim_source_done(struct sim_source *s); /* after world_done() */
 
 void sim_source_step(struct sim_source *s);
+
+/* As shard_cluster.ends_before; `context` is a world_node. */
+bool sim_source_ends_before(void *context,
+                            struct vector_entry record,
+                            uint64_t mono_ms);
 
 /* As check_settled(), of a cluster of which that is true. */
 bool sim_source_settled(struct sim_source *s, char ret[CHECK_TEXT_BYTES]);

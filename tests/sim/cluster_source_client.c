@@ -27,8 +27,15 @@ uint64_t sim_source_client_lacks(const struct sim_source_client *c,
                                  size_t partition,
                                  uint64_t until)
 {
-    for (uint64_t n = c->at[partition] + 1; n <= until; n++) {
-        if (matches(c, partition, n) && !c->all->damaged[partition][n]) {
+    /* A loss goes unnoticed if the engine trims the record to compare. */
+    uint64_t from = c->all->fails_over ? c->all->topic[partition].first
+                                       : c->at[partition] + 1;
+
+    for (uint64_t n = from; n <= until; n++) {
+        uint16_t write = c->all->topic[partition].writes[n];
+
+        if (matches(c, partition, n) && !c->all->damaged[partition][n] &&
+            c->got[partition][write] == 0 && !c->excused[partition][write]) {
             return n;
         }
     }
@@ -48,7 +55,7 @@ static void advance(struct sim_source_client *c,
         sim_client_wrong(&c->client, "not a cursor", cursor);
         return;
     }
-    for (size_t i = 0; i < MODEL_PARTITIONS; i++) {
+    for (size_t i = 0; i < MODEL_PARTITIONS && !c->all->fails_over; i++) {
         uint64_t at = vector_get(&to, c->all->origins[i]) & ~EVENT_ENGINE_BIT;
         bool is_event = at * MODEL_PARTITIONS + i == value && at > 0;
         uint64_t missed = sim_source_client_lacks(c, i, at - is_event);
@@ -67,6 +74,30 @@ static void advance(struct sim_source_client *c,
     memcpy(c->cursor, cursor.data, cursor.len);
 }
 
+/* With failovers, numbers do not say which records a cursor has passed. So the
+ * records are ticked off, and those that are left are looked for at the end. */
+static void excuse(struct sim_source_client *c,
+                   struct bytes from_text,
+                   struct bytes to_text)
+{
+    struct vector from = {0};
+    struct vector to = {0};
+
+    (void)cursor_parse(from_text, &from);
+    (void)cursor_parse(to_text, &to);
+    for (size_t i = 0; i < MODEL_PARTITIONS && c->all->fails_over; i++) {
+        const struct model_partition *p = &c->all->topic[i];
+        uint64_t end = vector_get(&to, c->all->origins[i]);
+
+        if (end != vector_get(&from, c->all->origins[i])) {
+            c->gaps[i]++;
+            for (uint64_t n = 1; n <= event_number(end); n++) {
+                c->excused[i][p->writes[n]] = true;
+            }
+        }
+    }
+}
+
 static void take_event(struct sim_source_client *c,
                        const struct message *m,
                        struct bytes cursor)
@@ -75,6 +106,16 @@ static void take_event(struct sim_source_client *c,
     size_t partition = value % MODEL_PARTITIONS;
     uint64_t number = value / MODEL_PARTITIONS;
 
+    if (c->all->fails_over) {
+        if (c->got[partition][number] == c->gaps[partition] + 1) {
+            sim_client_wrong(&c->client, "repeated without a gap", m->text);
+        }
+        c->all->repeats += c->got[partition][number] != 0;
+        c->got[partition][number] = c->gaps[partition] + 1;
+        advance(c, cursor, false, value);
+        c->all->seen++;
+        return;
+    }
     if (number <= c->at[partition] || number > c->all->topic[partition].last ||
         !matches(c, partition, number)) {
         sim_client_wrong(&c->client, "repeated, late or not its", m->text);
@@ -112,8 +153,12 @@ static void take_message(struct sim_source_client *c, struct bytes text)
     } else if (m.gap.reason.len > 0) {
         advance(c, m.gap.from, false, 0);
         advance(c, id, true, 0);
+        excuse(c, m.gap.from, id);
         c->all->gaps++;
     } else {
+        if (c->cursor_len == 0) {
+            excuse(c, bytes_of(NULL, 0), id);
+        }
         advance(c, id, c->cursor_len == 0, 0);
     }
 }

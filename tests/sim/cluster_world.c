@@ -15,6 +15,9 @@
 #define CONNECT_TIMEOUT_MS 2000
 #define RETRY_MS 100    /* of a piece that a cut holds */
 #define STALLED_MS 8000 /* then the writer's system gives up */
+/* A source compares records, so they must last longer than a failover. */
+#define FAILOVER_RECORDS 3000
+
 #define MONO_MS 1000000 /* at the beginning */
 
 uint64_t world_below(struct world *w, uint64_t bound)
@@ -121,7 +124,7 @@ static void give_disk(struct world *w, struct world_node *n)
 {
     disk_init(&n->disk,
               n->identity,
-              60 + world_below(w, 600),
+              60 + world_below(w, 600) + (w->fails_over ? FAILOVER_RECORDS : 0),
               n->windows,
               n->window_count);
     n->has_disk = true;

@@ -102,6 +102,7 @@ struct world_node {
     size_t window_count;
     struct hub *hub;
     struct commit *commit;
+    struct source_reader *reader; /* cluster_source.c's; or NULL */
     struct registry *registry;
     struct roster *roster;
     struct registry *resumes;
@@ -183,6 +184,7 @@ struct world {
     struct world_watcher watcher;
     struct world_clients clients;
     bool erases;       /* and changes a window: cluster_erase.h */
+    bool fails_over;   /* the engine of cluster_source.h */
     bool keeps_values; /* cluster_latest.h */
     bool rules_change; /* when a node starts */
     uint64_t rules_random;

@@ -38,6 +38,8 @@
 #define SIM_SEEDS_PER_LINE 20
 #define SIM_VALUES_FIRST UINT64_C(1000000000000000000)
 #define SIM_VALUES_SEEDS 40
+#define SIM_FAILOVER_FIRST UINT64_C(500000000000000000)
+#define SIM_FAILOVER_SEEDS 20
 #define SIM_RAGE_MS 40000
 #define SIM_SETTLE_MS 120000
 #define SIM_STEP_MS 10
@@ -342,6 +344,13 @@ static bool keeps_values(uint64_t seed)
     return seed >= SIM_VALUES_FIRST || (seed > UINT32_MAX && seed % 13 < 2);
 }
 
+/* The seeds from SIM_FAILOVER_FIRST up to those. */
+static bool fails_over(uint64_t seed)
+{
+    return seed < SIM_VALUES_FIRST && (seed >= SIM_FAILOVER_FIRST ||
+                                       (seed > UINT32_MAX && seed % 16 == 4));
+}
+
 static void leave_out(struct sim *sim, uint64_t kinds)
 {
     bool values = keeps_values(sim->seed) && (kinds >> FAULTS_LATEST & 1) == 0;
@@ -372,7 +381,9 @@ static void leave_out(struct sim *sim, uint64_t kinds)
     sim_source_init(&sim->source,
                     &sim->clients,
                     sim->seed,
-                    sim->seed % 4 == 0 && (kinds >> FAULTS_SOURCE & 1) == 0);
+                    (sim->seed % 4 == 0 || fails_over(sim->seed)) &&
+                        (kinds >> FAULTS_SOURCE & 1) == 0,
+                    fails_over(sim->seed));
     sim_erase_init(&sim->erase,
                    &sim->clients,
                    sim->seed,
@@ -516,8 +527,9 @@ static int run_one(uint64_t seed, const struct options *options)
     printf("# %zu resumes without cursors, %zu events again\n",
            sim->resume.resumed,
            sim->resume.repeated);
-    printf("# %zu records of the source seen, %zu gaps\n",
+    printf("# %zu records of the source seen, %zu again, %zu gaps\n",
            sim->source.seen,
+           sim->source.repeats,
            sim->source.gaps);
     printf("# %zu pages backwards, %zu batches, %zu ends\n",
            sim->readers.pages,
@@ -626,7 +638,7 @@ static int run_all(const struct options *options)
     char name[SIM_LINE_BYTES];
 
     seeds = brief ? SIM_SEEDS_PER_LINE : seeds;
-    printf("1..%" PRIu64 "\n", seeds / SIM_SEEDS_PER_LINE + (brief ? 2 : 3));
+    printf("1..%" PRIu64 "\n", seeds / SIM_SEEDS_PER_LINE + (brief ? 3 : 4));
     report(repeats(1), "the same seed gives the same trace");
     if (!brief) {
         report(kept_hold(options), "seeds that once failed");
@@ -645,6 +657,10 @@ static int run_all(const struct options *options)
     seeds = brief || sanitized ? SIM_VALUES_SEEDS / 8 : SIM_VALUES_SEEDS;
     report(range_holds(SIM_VALUES_FIRST + 1, SIM_VALUES_FIRST + seeds, options),
            "all readers of values end with the same map");
+    seeds = brief || sanitized ? SIM_FAILOVER_SEEDS / 5 : SIM_FAILOVER_SEEDS;
+    report(range_holds(
+               SIM_FAILOVER_FIRST + 1, SIM_FAILOVER_FIRST + seeds, options),
+           "sources continue after failovers that lose records");
     return failed ? EXIT_FAILURE : EXIT_SUCCESS;
 }
 

@@ -803,7 +803,7 @@ TAP_CASE(a_history_that_comes_back_is_not_delivered_again)
 
     tap_equal_text(fail_over(&g, "123", ""), "epoch 0<3;diverged 1;");
     serve(&g, "1234");
-    tap_equal_text(stored_since(&g), "4<0;");
+    tap_equal_text(stored_since(&g), "epoch 3<0;diverged 4;4<3;");
 }
 
 TAP_CASE(a_trimmed_log_finds_the_common_record_by_its_time)

@@ -96,13 +96,15 @@ bool scope_check_pending(const struct scope *scope,
 }
 
 /* What the log has at a position. */
-struct found {
+struct lookup_result {
     uint64_t time_ms; /* of the event there; 0: there is none */
     uint64_t before;  /* in a hole, the event before it; otherwise 0 */
     bool earlier;     /* the position is before the beginning of its epoch */
+    bool trimmed;     /* what was there has left the log, */
+    uint64_t next_ms; /* and this is the time of what is left; 0: not known */
 };
 
-static struct found look(const struct shard_options *options,
+static struct lookup_result look(const struct shard_options *options,
                          uint64_t origin,
                          uint64_t sequence)
 {
@@ -110,7 +112,7 @@ static struct found look(const struct shard_options *options,
     struct vector_entry name = {origin, sequence};
     struct event *e =
         lookup->record != NULL ? lookup->record(lookup->context, name) : NULL;
-    struct found found = {0};
+    struct lookup_result found = {0};
 
     if (e != NULL && e->sequence == sequence) {
         found.time_ms = e->gone ? 0 : e->time_ms;
@@ -118,6 +120,10 @@ static struct found look(const struct shard_options *options,
         found.before = e->gone ? 0 : e->predecessor;
         found.earlier = event_epoch(e->predecessor) < event_epoch(sequence);
     }
+    found.trimmed =
+        e == NULL || e->predecessor >= sequence ||
+        (e->gone && event_epoch(e->predecessor) == event_epoch(e->sequence));
+    found.next_ms = e != NULL && !e->gone ? e->time_ms : 0;
     event_unref(e);
     return found;
 }
@@ -247,7 +253,7 @@ static enum verdict place(const struct shard_options *options,
     uint64_t last = event_epoch(have);
     uint64_t own = smaller(event_epoch(e->sequence), last);
     uint64_t number = event_number(e->sequence);
-    struct found found;
+    struct lookup_result found;
     uint64_t before_ms;
 
     if (check == 0) {
@@ -262,6 +268,15 @@ static enum verdict place(const struct shard_options *options,
             return VERDICT_VALID;
         }
     }
+    if (own < last) {
+        /* Unless it is too new for that, it may be this cluster's own. */
+        found = look(options, e->origin, event_engine_sequence(own, number));
+        if (found.trimmed && (found.next_ms == 0 ||
+                              time_of(check, found.next_ms) <= found.next_ms)) {
+            e->sequence = event_engine_sequence(own, number);
+            return VERDICT_VALID;
+        }
+    }
     if (number > event_number(have)) {
         e->sequence = event_engine_sequence(last, number);
         return VERDICT_AHEAD;
@@ -270,7 +285,8 @@ static enum verdict place(const struct shard_options *options,
         look(options, e->origin, position_of(options, e->origin, last, number));
     before_ms =
         found.before != 0 ? look(options, e->origin, found.before).time_ms : 0;
-    if (found.time_ms != 0 || before_ms > time_of(check, before_ms)) {
+    if (found.time_ms != 0 || before_ms > time_of(check, before_ms) ||
+        (found.before != 0 && last > 0)) {
         e->sequence = event_engine_sequence(last + 1, number);
         return VERDICT_OTHER;
     }

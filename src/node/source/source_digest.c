@@ -46,6 +46,11 @@ enum source_digest_match source_digest_compare(const struct source_reader *r,
             had != NULL && had->sequence == name.sequence && !had->gone;
         bool same = found && event != NULL && is_same(had, event);
 
+        if (had != NULL && !found && !had->gone &&
+            had->predecessor < name.sequence &&
+            match == SOURCE_DIGEST_UNKNOWN) {
+            match = SOURCE_DIGEST_NONE;
+        }
         event_unref(had);
         if (same) {
             return SOURCE_DIGEST_SAME;
@@ -60,6 +65,35 @@ enum source_digest_match source_digest_compare(const struct source_reader *r,
     return event != NULL && source_record_digest(event) == p->digest
                ? SOURCE_DIGEST_SAME
                : SOURCE_DIGEST_OTHER;
+}
+
+/* An epoch without events yet continues from a record of an earlier one. */
+static void take_from_earlier(const struct source_reader *r,
+                              struct source_part *p)
+{
+    const struct source_host *host = &r->options.host;
+    struct vector_entry last = {p->origin, source_state_sequence(p, p->stored)};
+    struct event *start =
+        p->epoch > 0 ? host->record(host->context, last) : NULL;
+    bool begins = start != NULL && start->sequence == last.sequence &&
+                  event_epoch(start->predecessor) < p->epoch;
+
+    event_unref(start);
+    for (uint64_t back = 1;
+         begins && p->digest_of == 0 && back <= smaller(p->epoch, EPOCHS_MAX);
+         back++) {
+        struct vector_entry name = {
+            p->origin, event_engine_sequence(p->epoch - back, p->stored)};
+        struct event *had = host->record(host->context, name);
+
+        if (had != NULL && had->sequence == name.sequence && !had->gone &&
+            had->blank == EVENT_NOT_BLANK) {
+            p->digest = source_record_digest(had);
+            p->digest_of = p->stored;
+            p->digest_ms = had->time_ms;
+        }
+        event_unref(had);
+    }
 }
 
 static void take_from_log(struct source_reader *r, struct source_part *p)
@@ -83,6 +117,9 @@ static void take_from_log(struct source_reader *r, struct source_part *p)
         p->passed = larger(p->passed, p->stored);
     }
     event_unref(event);
+    if (p->digest_of == 0) {
+        take_from_earlier(r, p);
+    }
 }
 
 void source_digest_find(struct source_reader *r, struct source_part *p)

@@ -10,7 +10,8 @@
 #include "src/node/source/source_state.h"
 
 enum source_digest_match {
-    SOURCE_DIGEST_UNKNOWN, /* the log has no event with that number */
+    SOURCE_DIGEST_UNKNOWN, /* the log no longer tells, or never did */
+    SOURCE_DIGEST_NONE,    /* it has passed over that number */
     SOURCE_DIGEST_SAME,
     SOURCE_DIGEST_OTHER,
 };

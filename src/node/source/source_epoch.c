@@ -138,7 +138,7 @@ void source_epoch_search(struct source_reader *r, struct source_part *p)
 
     source_digest_find(r, p);
     if (s->diverged || p->announced > p->epoch) {
-        s->top = larger(p->stored, 1);
+        s->top = larger(p->stored, s->diverged ? larger(s->top, 1) : 1);
     }
     if (!s->diverged &&
         source_digest_compare(r, p, NULL, s->top) != SOURCE_DIGEST_OTHER) {
@@ -171,8 +171,13 @@ static enum source_digest_match compare(const struct source_reader *r,
     enum source_digest_match match =
         source_digest_compare(r, p, event, frame->number);
 
-    if (match == SOURCE_DIGEST_UNKNOWN && event != NULL && p->search.diverged) {
+    if (event != NULL && p->search.diverged &&
+        (match == SOURCE_DIGEST_UNKNOWN || match == SOURCE_DIGEST_NONE)) {
         match = is_old(r, p, event) ? SOURCE_DIGEST_SAME : SOURCE_DIGEST_OTHER;
+    } else if (event != NULL && match == SOURCE_DIGEST_NONE &&
+               event->time_ms > p->digest_ms) {
+        /* An old one may be a record that an earlier release could not read. */
+        match = SOURCE_DIGEST_OTHER;
     }
     event_unref(event);
     return match;
@@ -209,7 +214,7 @@ void source_epoch_frame(struct source_reader *r,
     } else {
         conclude(r,
                  p,
-                 differs ? larger(s->common, p->first - 1)
-                         : smaller(frame->number, s->top));
+                 differs || s->common > 0 ? larger(s->common, p->first - 1)
+                                          : smaller(frame->number, s->top));
     }
 }
