@@ -19,6 +19,7 @@ libtap_a_SOURCES = \
 	%D%/lib/replication_check.c \
 	%D%/lib/replication_check.h \
 	%D%/lib/tap.c \
+	%D%/lib/source_rig.h \
 	%D%/lib/tap.h \
 	%D%/lib/log_fixture.h \
 	%D%/lib/log_meta.h \
@@ -311,6 +312,7 @@ UNIT_NODE = \
 	%D%/unit/test_sink_sender \
 	%D%/unit/test_sink_yield \
 	%D%/unit/test_source_channel \
+	%D%/unit/test_source_epoch \
 	%D%/unit/test_source_reader \
 	%D%/unit/test_source_record \
 	%D%/unit/test_subscription \

@@ -347,8 +347,7 @@ static bool keeps_values(uint64_t seed)
 /* The seeds from SIM_FAILOVER_FIRST up to those. */
 static bool fails_over(uint64_t seed)
 {
-    return seed < SIM_VALUES_FIRST && (seed >= SIM_FAILOVER_FIRST ||
-                                       (seed > UINT32_MAX && seed % 16 == 4));
+    return seed >= SIM_FAILOVER_FIRST && seed < SIM_VALUES_FIRST;
 }
 
 static void leave_out(struct sim *sim, uint64_t kinds)

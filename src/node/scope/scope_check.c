@@ -105,8 +105,8 @@ struct lookup_result {
 };
 
 static struct lookup_result look(const struct shard_options *options,
-                         uint64_t origin,
-                         uint64_t sequence)
+                                 uint64_t origin,
+                                 uint64_t sequence)
 {
     const struct shard_lookup *lookup = &options->lookup;
     struct vector_entry name = {origin, sequence};

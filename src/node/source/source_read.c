@@ -233,15 +233,18 @@ static void take_record(struct source_reader *r,
         reason = "the channel belongs to another partition: check the "
                  "producer, source.partitions and source.segments";
     }
-    if (event != NULL && p->epoch > 0 && !p->supplied && !source_state_stops(r) && p->epoch < EVENT_EPOCH_MAX &&
+    if (event != NULL && p->epoch > 0 && !p->supplied &&
+        !source_state_stops(r) && p->epoch < EVENT_EPOCH_MAX &&
         source_digest_compare(r, p, event, frame->number) ==
             SOURCE_DIGEST_SAME) {
         /* The log has these records from an earlier epoch. Another one begins
          * behind them, so that a peer without them reports a gap. */
         event_unref(event);
         source_read_end(r, p);
-        p->search = (struct source_search){
-            .top = larger(p->last, frame->number), .since_ms = r->clock_ms, .diverged = true};
+        p->search =
+            (struct source_search){.top = larger(p->last, frame->number),
+                                   .since_ms = r->clock_ms,
+                                   .diverged = true};
         return;
     }
     if (event != NULL) {

@@ -1,0 +1,160 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A source's reader after its engine has lost records. */
+#include "tests/lib/source_rig.h"
+
+/* Runs the engine for a while. Its history has a character for each record: a
+ * digit is an event of that value and time, and '-' is a hole. */
+static void serve(struct rig *g, const char *history)
+{
+    struct partition *p = &g->parts[0];
+
+    p->last = strlen(history);
+    for (int ticks = 0; ticks < 50; ticks++) {
+        pass(g, 100);
+        while (p->from != 0 && p->from <= p->last) {
+            uint64_t number = p->from++;
+            const char *digit = &history[number - 1];
+
+            if (*digit == '-') {
+                passed(g, number, ENGINE_FRAME_HOLES);
+                continue;
+            }
+            give_record(
+                g,
+                number,
+                &(struct engine_record){.time_ms = WALL_MS + (uint64_t)*digit,
+                                        .key = bytes_text("a"),
+                                        .value = bytes_of(digit, 1)});
+        }
+    }
+}
+
+/* What has happened, without the frames to the program. */
+static struct bytes stored_since(struct rig *g)
+{
+    struct bytes rest = buffer_view(&g->said);
+    struct bytes word;
+
+    buffer_clear(&g->taken_words);
+    while (bytes_split(&rest, ';', &word) && word.len > 0) {
+        if (!bytes_starts_with(word, bytes_text("read")) &&
+            !bytes_equal_text(word, "end")) {
+            buffer_append(&g->taken_words, word);
+            buffer_u8(&g->taken_words, ';');
+        }
+    }
+    buffer_clear(&g->said);
+    return buffer_view(&g->taken_words);
+}
+
+/* The log has `before`; the engine fails, and then has `after`. */
+static struct bytes fail_over(struct rig *g,
+                              const char *before,
+                              const char *after)
+{
+    pass(g, 100);
+    g->rules.source_age_ms = UINT64_MAX;
+    serve(g, before);
+    (void)said(g);
+    end_read(g);
+    g->parts[0].from = 0;
+    serve(g, after);
+    return stored_since(g);
+}
+
+TAP_CASE(a_partition_continues_after_the_last_common_record)
+{
+    static const char *const cases[][3] = {
+        {"1234", "1234", ""},
+        {"1234", "12345", "5<4;"},
+        {"1234", "1-3-5", "5<4;"}, /* compacted */
+        {"1234", "12", "epoch 2<4;diverged 3;"},
+        {"1234", "127", "epoch 2<4;diverged 3;3<2;"},
+        {"1234", "12789", "epoch 2<4;diverged 3;3<2;4<3;5<4;"},
+        {"1234", "127-9", "epoch 2<4;diverged 3;3<2;5<3;"},
+        {"1234", "", "epoch 0<4;diverged 1;"},
+        {"12", "789", "epoch 0<2;diverged 1;1<0;2<1;3<2;"},
+        {"1--4", "1-78", "epoch 1<4;diverged 2;3<1;4<3;"},
+        {"1111111111111111111111", "1---------------------8", "23<22;"},
+        {"1111111111111111111111",
+         "17--------------------8",
+         "epoch 1<22;diverged 2;2<1;23<2;"},
+    };
+
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        RIG(g, 0);
+
+        tap_equal_text(fail_over(&g, cases[i][0], cases[i][1]), cases[i][2]);
+        tap_equal(stat_of(&g).stopped, 0);
+        tap_equal(stat_of(&g).lag_records, 0);
+    }
+}
+
+TAP_CASE(a_history_that_comes_back_is_not_delivered_again)
+{
+    RIG(g, 0);
+
+    tap_equal_text(fail_over(&g, "123", ""), "epoch 0<3;diverged 1;");
+    serve(&g, "1234");
+    tap_equal_text(stored_since(&g), "epoch 3<0;diverged 4;4<3;");
+}
+
+TAP_CASE(a_trimmed_log_finds_the_common_record_by_its_time)
+{
+    RIG(g, 0);
+
+    (void)fail_over(&g, "1234", "1234");
+    pass(&g, 10000);
+    start_trimmed(&g);
+    serve(&g, "12789");
+    tap_equal_text(stored_since(&g), "epoch 2<4;diverged 3;3<2;4<3;5<4;");
+}
+
+/* A peer that never had records 3 and 4 has appended the new history. */
+TAP_CASE(a_starting_node_compares_what_it_had_before_its_peers_added_to_it)
+{
+    RIG(g, 0);
+
+    (void)fail_over(&g, "1234", "1234");
+    (void)vector_set(
+        &g.opened, g.source->partitions[0].origin, g.parts[0].stored);
+    serve(&g, "12349");
+    (void)said(&g);
+    start(&g);
+    serve(&g, "12789");
+    tap_equal_text(stored_since(&g), "epoch 5<5;diverged 6;");
+}
+
+TAP_CASE(a_cell_adopts_the_epoch_of_another)
+{
+    RIG(first, 0);
+    RIG(down, 0);
+    RIG(new, 0);
+    struct rig *const others[] = {&down, &new};
+    CLEANUP(buffer_done) struct buffer news = {.cap = 4096};
+
+    (void)fail_over(&first, "1234", "127");
+    (void)fail_over(&down, "12", "127");
+    registry_copy(first.registry, "source-loss/", &news);
+    for (size_t i = 0; i < 2; i++) {
+        registry_put_all(
+            others[i]->registry, WALL_MS, buffer_view(&news), false);
+        others[i]->rules.source_age_ms = UINT64_MAX;
+        serve(others[i], "1278");
+        tap_equal(others[i]->parts[0].stored, event_engine_sequence(1, 4));
+    }
+    tap_equal_text(stored_since(&down), "4<3;epoch 4<4;diverged 5;");
+    tap_equal_text(stored_since(&new), "skip 0-0;1<0;2<1;3<2;4<3;");
+}
+
+TAP_CASE(records_that_are_no_events_cause_no_gap_after_a_restart)
+{
+    RIG(g, 0);
+
+    (void)fail_over(&g, "1--", "1--");
+    pass(&g, 10000);
+    g.parts[0].first = 4;
+    start(&g);
+    serve(&g, "1--4");
+    tap_equal_text(stored_since(&g), "4<1;");
+}
