@@ -158,3 +158,5 @@ TAP_CASE(records_that_are_no_events_cause_no_gap_after_a_restart)
     serve(&g, "1--4");
     tap_equal_text(stored_since(&g), "4<1;");
 }
+
+TAP_MAIN()
