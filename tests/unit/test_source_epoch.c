@@ -147,6 +147,27 @@ TAP_CASE(a_cell_adopts_the_epoch_of_another)
     tap_equal_text(stored_since(&new), "skip 0-0;1<0;2<1;3<2;4<3;");
 }
 
+/* Releases before 0.16.0 stored only the number and the digest. */
+TAP_CASE(the_digest_of_an_earlier_release_is_compared)
+{
+    CLEANUP(buffer_done) struct buffer value = {.cap = 64};
+    char key[REGISTRY_KEY_BYTES_MAX];
+    RIG(g, STOPS);
+
+    (void)fail_over(&g, "12", "12");
+    pass(&g, 10000);
+    (void)snprintf(key,
+                   sizeof(key),
+                   "source-digest/%016" PRIx64,
+                   g.source->partitions[0].origin);
+    (void)registry_get(g.registry, key, &value);
+    value.len = 2 * sizeof(uint64_t);
+    registry_put(g.registry, g.now.wall_ms, key, buffer_view(&value));
+    start_trimmed(&g);
+    serve(&g, "178");
+    tap_equal_text(stored_since(&g), "stopped 2;");
+}
+
 TAP_CASE(records_that_are_no_events_cause_no_gap_after_a_restart)
 {
     RIG(g, 0);

@@ -241,10 +241,8 @@ static void take_record(struct source_reader *r,
          * behind them, so that a peer without them reports a gap. */
         event_unref(event);
         source_read_end(r, p);
-        p->search =
-            (struct source_search){.top = larger(p->last, frame->number),
-                                   .since_ms = r->clock_ms,
-                                   .diverged = true};
+        p->search = (struct source_search){
+            .top = EVENT_NUMBER_MAX, .since_ms = r->clock_ms, .diverged = true};
         return;
     }
     if (event != NULL) {
