@@ -12,6 +12,18 @@
 #define MUTEX(m) ((pthread_mutex_t *)(m))
 #define COND(c) ((pthread_cond_t *)(c))
 
+/* librdkafka is not instrumented, so the sanitizer misses its atomic reference
+ * counts, and would take the end of a shared object for a race with its last
+ * use. So it ignores the library's own calls of free() and the like, and
+ * mtx_destroy() stays glibc's. It still checks weir's accesses, with the locks
+ * below. */
+const char *suppressions(void) __asm__("__tsan_default_suppressions");
+
+__attribute__((visibility("default"))) const char *suppressions(void)
+{
+    return "called_from_lib:librdkafka.so\n";
+}
+
 struct start {
     thrd_start_t function;
     void *argument;
@@ -72,11 +84,6 @@ int mtx_lock(mtx_t *m)
 int mtx_unlock(mtx_t *m)
 {
     return result_of(pthread_mutex_unlock(MUTEX(m)));
-}
-
-void mtx_destroy(mtx_t *m)
-{
-    (void)pthread_mutex_destroy(MUTEX(m));
 }
 
 int cnd_wait(cnd_t *c, mtx_t *m)
