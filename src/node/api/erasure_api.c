@@ -251,6 +251,23 @@ static void write_audit(const struct client *client,
                                 .target = (const char *)what.data});
 }
 
+/* Such bounds are from another cell, or from after the backup that was
+ * restored. Here they would cover all future events. */
+static bool has_later_epoch(const struct shard *shard, struct bytes bounds)
+{
+    const struct shard_lookup *lookup = &shard->options.lookup;
+    struct vector_entry bound;
+    struct vector have;
+    bool later = false;
+
+    (void)lookup->vector(lookup->context, &have);
+    while (erasure_take_pair(&bounds, &bound)) {
+        later |= event_epoch(bound.sequence) >
+                 event_epoch(vector_get(&have, bound.origin));
+    }
+    return later;
+}
+
 /* `text` is the erasure as erasure_text.h has it, from `latest_ms` at most. */
 static enum problem store(struct client *client,
                           const struct grant *grant,
@@ -285,6 +302,8 @@ static enum problem store(struct client *client,
         if (!make_room(shard)) {
             return PROBLEM_ERASURES_TOO_MANY;
         }
+        e.foreign |=
+            latest_ms != UINT64_MAX && has_later_epoch(shard, e.bounds);
         erasure_put(shard->options.registry, shard->now.wall_ms, &e);
         write_audit(client, grant, &e);
     }
