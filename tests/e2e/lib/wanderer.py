@@ -35,7 +35,9 @@ def vector(cursor):
     """What a cursor says (proto/appsync/cursor.h): of each origin the sequence that
     has been seen. Empty: that of a log without events."""
     data = base64.urlsafe_b64decode(cursor + "=" * (-len(cursor) % 4))
-    return dict(struct.iter_unpack("<QQ", data[1:-4]))
+    checks = range((1 << 58) - 256, 1 << 58)  # times, not positions
+    return {origin: sequence for origin, sequence
+            in struct.iter_unpack("<QQ", data[1:-4]) if origin not in checks}
 
 
 def reaches(vector_a, vector_b):
