@@ -164,7 +164,16 @@ static struct erasure_table *foreign_table(uint64_t bound, uint64_t name)
 
     erasure_add_pair(&bounds, (struct vector_entry){PARTITION, bound});
     if (name != 0) {
-        erasure_add_pair(&names, (struct vector_entry){PARTITION, name});
+        const struct vector_entry record = {PARTITION, name};
+
+        erasure_add_pair(&names, record);
+        for (uint64_t i = 0; i < 2; i++) {
+            erasure_add_pair(
+                &names,
+                (struct vector_entry){
+                    ERASURE_NAME_KEY,
+                    erasure_record_digest(record, i * (MADE_MS - 1))});
+        }
     }
     erasure_put(r,
                 1,
@@ -205,7 +214,8 @@ TAP_CASE(a_foreign_erasure_covers_its_records_in_any_epoch_and_no_later_ones)
     for (uint64_t epoch = 0; epoch < 3; epoch++) {
         tap_check(covers_record(t, epoch, 900, MADE_MS));
         tap_check(covers_record(t, epoch, 50, MADE_MS + 1000));
-        tap_equal(covers_record(t, epoch, 51, MADE_MS + 1), epoch == 0);
+        tap_check(!covers_record(t, epoch, 51, MADE_MS + 1));
+        tap_equal(covers_record(t, epoch, 50, MADE_MS + 3000), epoch < 2);
         tap_equal(covers_record(t, epoch, 50, MADE_MS + HOUR_MS), epoch < 2);
         tap_check(!covers_record(t, epoch, 1, MADE_MS + HOUR_MS + 1));
     }
@@ -220,6 +230,7 @@ TAP_CASE(a_foreign_erasure_finds_a_named_record_in_any_epoch)
     for (uint64_t epoch = 0; epoch < 3; epoch++) {
         tap_check(covers_record(t, epoch, 7, MADE_MS - 1));
         tap_check(!covers_record(t, epoch, 8, MADE_MS - 1));
+        tap_check(!covers_record(t, epoch, 7, MADE_MS - 2));
     }
     erasure_table_free(t);
 }

@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/cleanup.h"
 #include "base/event/event.h"
+#include "base/splitmix.h"
 #include "base/text.h"
 #include "proto/appsync/channel_name.h"
 
@@ -12,11 +13,11 @@
 #include <stdio.h>
 
 /* How far an engine's or producer's clock may be ahead; Kafka 4 refuses more
- * than an hour. It is less for an event of a later epoch than the bound, which
- * is either the same record under another name, or a new one with its number.
- */
+ * than an hour. An event of a later epoch than the bound is either the same
+ * record under another name, or a new one with its number. So it gets less time
+ * than a failover takes. */
 #define AHEAD_MS UINT64_C(3600000)
-#define AHEAD_AFTER_LOSS_MS UINT64_C(60000)
+#define AHEAD_AFTER_LOSS_MS UINT64_C(2000)
 
 bool erasure_take_pair(struct bytes *rest, struct vector_entry *ret)
 {
@@ -75,20 +76,53 @@ static bool existed_elsewhere(const struct erasure *e,
         if (bound.origin != event->origin) {
             continue;
         }
-        if (event->sequence <= bound.sequence) {
-            return event->time_ms <= erasure_horizon_ms(e);
-        }
         return event_number(event->sequence) <= event_number(bound.sequence) &&
-               event->time_ms <= e->time_ms + AHEAD_AFTER_LOSS_MS;
+               event->time_ms <=
+                   (event_epoch(event->sequence) <= event_epoch(bound.sequence)
+                        ? erasure_horizon_ms(e)
+                        : e->time_ms + AHEAD_AFTER_LOSS_MS);
     }
     return false;
+}
+
+uint64_t erasure_record_digest(struct vector_entry name, uint64_t time_ms)
+{
+    uint64_t state = name.origin;
+
+    state = splitmix_next(&state) ^ event_number(name.sequence);
+    state = splitmix_next(&state) ^ time_ms;
+    return splitmix_next(&state) | 1;
+}
+
+static bool has_digest(const struct erasure *e, uint64_t digest)
+{
+    struct bytes rest = e->names;
+    struct vector_entry name;
+    bool has = false;
+
+    while (erasure_take_pair(&rest, &name)) {
+        has |= name.origin == ERASURE_NAME_KEY && name.sequence == digest;
+    }
+    return has;
+}
+
+/* Whether it names another record with this number, of another history. */
+static bool names_another(const struct erasure *e,
+                          const struct erasure_event *event)
+{
+    const struct vector_entry name = {event->origin, event->sequence};
+
+    return event->time_ms > 0 &&
+           has_digest(e, erasure_record_digest(name, 0)) &&
+           !has_digest(e, erasure_record_digest(name, event->time_ms)) &&
+           !has_digest(e, event->key_digest);
 }
 
 bool erasure_reaches(const struct erasure *e, const struct erasure_event *event)
 {
     return channel_name_covers(e->pattern, event->channel) &&
            (e->foreign && event_is_engine(event->sequence)
-                ? existed_elsewhere(e, event)
+                ? existed_elsewhere(e, event) && !names_another(e, event)
                 : existed(e, event->origin, event->sequence));
 }
 

@@ -61,6 +61,11 @@ bool erasure_reaches(const struct erasure *e,
 /* The latest time of an engine's event that a foreign erasure can cover. */
 uint64_t erasure_horizon_ms(const struct erasure *e);
 
+/* After a failover, two records can have one number. So an erasure that names
+ * an engine's record has two of these among its keys: with that record's time,
+ * and with 0. They are stored, so they never change. */
+uint64_t erasure_record_digest(struct vector_entry name, uint64_t time_ms);
+
 /* A sequence as the names of foreign erasures have it. */
 uint64_t erasure_without_epoch(uint64_t sequence);
 

@@ -23,6 +23,12 @@ static void print_cursor(const struct vector *v, struct buffer *out)
     buffer_u8(out, '"');
 }
 
+static void print_key(uint64_t digest, struct buffer *out)
+{
+    json_edit_next(out);
+    buffer_printf(out, "\"%016" PRIx64 "\"", digest);
+}
+
 static void print_keys(const struct shard_lookup *lookup,
                        struct bytes question,
                        struct buffer *out)
@@ -38,8 +44,11 @@ static void print_keys(const struct shard_lookup *lookup,
            erasure_text_identifier(json_value_inside(item), &name)) {
         lookup->locate(lookup->context, name, &location);
         if (location.key_digest != 0) {
-            json_edit_next(out);
-            buffer_printf(out, "\"%016" PRIx64 "\"", location.key_digest);
+            print_key(location.key_digest, out);
+        }
+        if (event_is_engine(name.sequence) && location.time_ms != 0) {
+            print_key(erasure_record_digest(name, 0), out);
+            print_key(erasure_record_digest(name, location.time_ms), out);
         }
     }
     buffer_u8(out, ']');
