@@ -96,6 +96,9 @@ static void add_unread(void *context, const struct log_dropped_unread *u)
         r->places->count--;
         r->places->more = true;
     }
+    /* The next page begins with that gap, even if no event follows it. */
+    r->places->more |=
+        r->places->count > 0 && u->next_place <= r->request->until;
     if (u->sequence > vector_get(r->request->at, u->origin)) {
         if (missed->count++ == 0) {
             vector_copy(&missed->to, r->request->at);
