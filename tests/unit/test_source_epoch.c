@@ -99,6 +99,17 @@ TAP_CASE(a_history_that_comes_back_is_not_delivered_again)
     tap_equal_text(stored_since(&g), "epoch 3<0;diverged 4;4<3;");
 }
 
+TAP_CASE(a_restored_topic_does_not_bring_records_from_before_the_window)
+{
+    RIG(g, 0);
+
+    tap_equal_text(fail_over(&g, "--9", ""), "epoch 0<3;diverged 1;");
+    g.now.wall_ms += HOUR_MS;
+    g.rules.source_age_ms = HOUR_MS;
+    serve(&g, "129");
+    tap_equal_text(stored_since(&g), "epoch 3<0;diverged 4;");
+}
+
 TAP_CASE(a_trimmed_log_finds_the_common_record_by_its_time)
 {
     RIG(g, 0);

@@ -224,6 +224,9 @@ static void on_tick(uv_timer_t *timer)
         return;
     }
     ready = tick_cell(loop);
+
+    /* Other cells may have begun a new epoch of a partition. */
+    loop->shared.members.joined &= ready;
     for (size_t i = 0; i < loop->feed_count; i++) {
         source_feed_tick(loop->feeds[i], clock_now());
         ready &= source_reader_ready(source_feed_reader(loop->feeds[i]));

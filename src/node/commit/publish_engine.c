@@ -283,6 +283,17 @@ static const char *name_record(const struct engine_lane *lane,
     return NULL;
 }
 
+static bool find_key(const struct engine_lane *lane,
+                     const struct event *event,
+                     struct vector_entry *ret)
+{
+    const struct shard_lookup *log = &lane->engine->options->lookup;
+
+    return event->key.len > 0 && log->find_key != NULL &&
+           log->find_key(log->context, event->channel, event->key, ret) &&
+           event_is_engine(ret->sequence);
+}
+
 /* False: the event has failed in a way that later ones must not overtake. */
 static bool settle(const struct engine_lane *lane,
                    struct publish_item *item,
@@ -293,6 +304,7 @@ static bool settle(const struct engine_lane *lane,
     bool repeated =
         result.outcome == ENGINE_WRITE_REPEATED && item->event->key.len > 0;
     struct vector_entry name = {.origin = lane->origin};
+    struct vector_entry first;
     const char *fault;
 
     if (result.outcome == ENGINE_WRITE_TOO_LARGE) {
@@ -314,6 +326,9 @@ static bool settle(const struct engine_lane *lane,
     if (fault != NULL) {
         fail(lane, item, PROBLEM_QUORUM_TIMEOUT, bytes_text(fault));
         return false;
+    }
+    if (repeated && find_key(lane, item->event, &first)) {
+        name = first; /* which can be of an earlier epoch */
     }
     acknowledge(lane, item, name, repeated || item->event->duplicate);
     return true;
@@ -365,13 +380,9 @@ struct lane_write {
 static bool find_in_log(const struct engine_lane *lane,
                         struct publish_item *item)
 {
-    const struct shard_lookup *log = &lane->engine->options->lookup;
     struct vector_entry name;
 
-    if (item->event->key.len == 0 || log->find_key == NULL ||
-        !log->find_key(
-            log->context, item->event->channel, item->event->key, &name) ||
-        !event_is_engine(name.sequence) ||
+    if (!find_key(lane, item->event, &name) ||
         event_epoch(name.sequence) < event_epoch(lane->had)) {
         return false;
     }

@@ -86,15 +86,33 @@ void replay_gap_check(const struct shard *shard, struct replay_page *page)
         smaller(page->next_place, lookup->seek(lookup->context, &wide));
 }
 
+/* A reader without cursors would be closed, for a loss before it began. */
+static bool began_later(const struct replay *replay, struct vector_entry to)
+{
+    const struct subscription *s = replay->subscription;
+    const struct shard_lookup *lookup = &s->client->shard->options.lookup;
+    struct vector then;
+
+    return !s->format->cursors && replay->only_retained &&
+           lookup->vector_at(lookup->context, replay->since_place, &then) ==
+               0 &&
+           event_epoch(vector_get(&then, to.origin)) >=
+               event_epoch(to.sequence);
+}
+
 bool replay_gap_epoch(struct replay_page *page, struct vector_entry to)
 {
     struct vector v;
 
+    v.count = 1;
+    v.entries[0] = to;
+    if (began_later(page->representative, to)) {
+        replay_gap_pass(page, &v);
+        return true;
+    }
     if (!replay_gap_fits(page)) {
         return false;
     }
-    v.count = 1;
-    v.entries[0] = to;
     replay_gap_add(page, &v, "retention");
     return true;
 }

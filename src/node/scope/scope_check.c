@@ -6,13 +6,14 @@
 #include "base/alloc.h"
 #include "base/event/rank.h"
 #include "base/larger.h"
-#include "base/splitmix.h"
 #include "proto/appsync/cursor.h"
 #include "src/node/config/shard_options.h"
 
 #define CHECK_BITS 31
 #define CHECK_MASK ((UINT64_C(1) << CHECK_BITS) - 1)
-#define CACHE_SLOTS 2048
+#define OWED_INDEX 510 /* of a pending check that only stands for a gap */
+#define CACHE_PARTITIONS 1024
+#define CACHE_WAYS 4
 #define EPOCHS_MAX 8 /* in which a cursor's record is looked for */
 
 /* How long after a cursor came the engine must have been asked, before its end
@@ -20,11 +21,15 @@
 #define FRESH_MS 1000
 #define CURRENT_MS 5000
 
+/* A busy partition must not displace the position of an idle one. */
 struct scope_check_cache {
-    struct scope_check_slot {
-        struct vector_entry name;
-        uint64_t check;
-    } slots[CACHE_SLOTS];
+    size_t count;
+    struct scope_check_row {
+        uint64_t origin; /* 0: unused */
+        size_t next;
+        uint64_t sequences[CACHE_WAYS];
+        uint32_t checks[CACHE_WAYS];
+    } rows[CACHE_PARTITIONS];
 };
 
 static uint64_t get_check(const struct vector *v, size_t index)
@@ -128,46 +133,58 @@ static struct lookup_result look(const struct shard_options *options,
     return found;
 }
 
-static struct scope_check_slot *slot_of(struct scope_check_cache **cache,
-                                        struct vector_entry name)
+static struct scope_check_row *row_of(struct scope_check_cache **cache,
+                                      uint64_t origin)
 {
-    uint64_t state = name.origin ^ name.sequence;
+    struct scope_check_cache *c =
+        *cache != NULL ? *cache : (*cache = alloc_zero(sizeof(**cache)));
+    size_t i = origin % CACHE_PARTITIONS; /* origins are hashes */
 
-    if (*cache == NULL) {
-        *cache = alloc_zero(sizeof(**cache));
+    if (c->count > CACHE_PARTITIONS * 3 / 4) { /* most are retired */
+        memset(c, 0, sizeof(*c));
     }
-    return &(*cache)->slots[splitmix_next(&state) % CACHE_SLOTS];
+    while (c->rows[i].origin != origin && c->rows[i].origin != 0) {
+        i = (i + 1) % CACHE_PARTITIONS;
+    }
+    c->count += c->rows[i].origin == 0;
+    c->rows[i].origin = origin;
+    return &c->rows[i];
 }
 
 void scope_check_note(struct scope_check_cache **cache,
                       struct vector_entry name,
                       uint64_t time_ms)
 {
-    *slot_of(cache, name) =
-        (struct scope_check_slot){name, time_ms & CHECK_MASK};
+    struct scope_check_row *row = row_of(cache, name.origin);
+
+    row->sequences[row->next] = name.sequence;
+    row->checks[row->next] = (uint32_t)(time_ms & CHECK_MASK);
+    row->next = (row->next + 1) % CACHE_WAYS;
 }
 
 static uint64_t check_of(struct scope_check_cache **cache,
                          const struct shard_options *options,
                          struct vector_entry name)
 {
-    const struct scope_check_slot *slot = slot_of(cache, name);
+    const struct scope_check_row *row = row_of(cache, name.origin);
+    const struct shard_lookup *lookup = &options->lookup;
+    struct vector have;
+    uint64_t time_ms;
 
-    if (slot->name.origin != name.origin ||
-        slot->name.sequence != name.sequence) {
-        const struct shard_lookup *lookup = &options->lookup;
-        uint64_t time_ms = look(options, name.origin, name.sequence).time_ms;
-        struct vector have;
-
-        if (time_ms == 0) {
-            (void)lookup->vector(lookup->context, &have);
-            if (vector_get(&have, name.origin) < name.sequence) {
-                return 0; /* the event can still come */
-            }
+    for (size_t i = 0; i < CACHE_WAYS; i++) {
+        if (row->sequences[i] == name.sequence) {
+            return row->checks[i];
         }
-        scope_check_note(cache, name, time_ms);
     }
-    return slot->check;
+    time_ms = look(options, name.origin, name.sequence).time_ms;
+    if (time_ms == 0) {
+        (void)lookup->vector(lookup->context, &have);
+        if (vector_get(&have, name.origin) < name.sequence) {
+            return 0; /* the event can still come */
+        }
+    }
+    scope_check_note(cache, name, time_ms);
+    return time_ms & CHECK_MASK;
 }
 
 void scope_check_add(struct scope_check_cache **cache,
@@ -177,6 +194,8 @@ void scope_check_add(struct scope_check_cache **cache,
 {
     bool pending = scope_check_pending(scope, at, 0);
     struct vector position;
+    size_t count = 0;
+    uint64_t both = 0;
 
     if (scope == NULL || scope->nodes) {
         return;
@@ -185,8 +204,10 @@ void scope_check_add(struct scope_check_cache **cache,
         vector_copy(&position, at);
         scope_check_strip(at);
     }
-    for (size_t i = 0; i < at->count && at->entries[i].origin < CURSOR_CHECKS;
-         i++) {
+    while (count < at->count && at->entries[count].origin < CURSOR_CHECKS) {
+        count++;
+    }
+    for (size_t i = 0; i < count; i++) {
         struct vector_entry e = at->entries[i];
         uint64_t check =
             pending ? get_check(&position, index_in(scope, e.origin)) : 0;
@@ -194,7 +215,12 @@ void scope_check_add(struct scope_check_cache **cache,
         if (check == 0 && event_number(e.sequence) > 0) {
             check = check_of(cache, options, e);
         }
-        set_check(at, i, check);
+        both |= check << i % 2 * CHECK_BITS;
+        if (both != 0 && (i % 2 == 1 || i + 1 == count)) {
+            (void)vector_set(
+                at, CURSOR_CHECKS + i / 2, EVENT_ENGINE_BIT | both);
+            both = 0;
+        }
     }
 }
 
@@ -314,6 +340,12 @@ void scope_check_read(const struct shard_options *options,
                 VERDICT_VALID) {
                 set_check(&pending, index_in(scope, e.origin), check);
             }
+            /* Its cell had yet to hear of a loss. Without a control topic it
+             * never does, and each move from there would get a gap. */
+            if (options->cell_name != NULL &&
+                event_epoch(e.sequence) > event_epoch(in->sequence)) {
+                set_check(&pending, OWED_INDEX, 1);
+            }
             in->sequence = e.sequence;
         }
     }
@@ -367,8 +399,9 @@ bool scope_check_decide(const struct scope_check_reader *reader,
 {
     const struct shard_options *options = reader->options;
     struct vector have;
-    bool lost = false;
+    bool lost = reader->rewinds && get_check(at, OWED_INDEX) != 0;
 
+    set_check(at, OWED_INDEX, 0);
     (void)options->lookup.vector(options->lookup.context, &have);
     for (size_t i = 0; i < reader->scope->count; i++) {
         uint64_t origin = reader->scope->partitions[i];

@@ -132,6 +132,10 @@ static void consider_start(struct source_reader *r, struct source_part *p)
             p->epoch) {
         return;
     }
+    if (!p->followed && r->options.members->joined) {
+        source_epoch_follow(r, p);
+        p->followed = true;
+    }
     if (r->options.members->joined && consider_search(r, p)) {
         return;
     }

@@ -220,6 +220,30 @@ static void add_event(struct source_reader *r,
     }
 }
 
+/* A topic that was empty for a while may have been restored, with the records
+ * from before the window that this cluster never read. */
+static bool is_restored(const struct source_reader *r,
+                        const struct source_part *p,
+                        const struct event *event,
+                        uint64_t number)
+{
+    const struct source_host *host = &r->options.host;
+    uint64_t age_ms = smaller(r->options.rules->source_age_ms, r->now.wall_ms);
+    struct event *start;
+    bool restored;
+
+    if (p->epoch == 0 || p->sent > 0 ||
+        event->time_ms >= r->now.wall_ms - age_ms) {
+        return false;
+    }
+    start = host->record(
+        host->context,
+        (struct vector_entry){p->origin, source_state_sequence(p, 0)});
+    restored = start != NULL && number <= event_number(start->predecessor);
+    event_unref(start);
+    return restored;
+}
+
 static void take_record(struct source_reader *r,
                         struct source_part *p,
                         const struct engine_frame *frame)
@@ -243,6 +267,10 @@ static void take_record(struct source_reader *r,
         source_read_end(r, p);
         p->search = (struct source_search){
             .top = EVENT_NUMBER_MAX, .since_ms = r->clock_ms, .diverged = true};
+        return;
+    }
+    if (event != NULL && is_restored(r, p, event, frame->number)) {
+        event_unref(event);
         return;
     }
     if (event != NULL) {

@@ -63,6 +63,7 @@ struct source_part {
 
     struct source_search search;
     uint64_t announced; /* the highest epoch of any node or cell */
+    bool followed;      /* that was looked up after the node had joined */
     uint64_t absent;    /* a `check` that the engine lacks, and was searched */
     uint64_t epoch_ms;  /* until then, a new epoch is on its way to the log */
 
