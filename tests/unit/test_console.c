@@ -104,7 +104,9 @@ TAP_CASE(requests_without_end_are_not_served)
     w = shard_world_new(&options);
     p = shard_world_connect(w);
     for (size_t i = 0; i < 100; i++) {
-        shard_peer_send(p, "GET /console/weir.js HTTP/1.1\r\nHost: h\r\n\r\n");
+        /* A file that is well below a send buffer. */
+        shard_peer_send(
+            p, "GET /console/inspect/sink.js HTTP/1.1\r\nHost: h\r\n\r\n");
     }
     shard_world_settle(w);
     while (!last && served < 100) {
