@@ -11,8 +11,8 @@
  * which sources it was made for.
  *
  * Subscriptions of one shard with the same origins share one scope. */
-#ifndef NODE_CONFIG_SCOPE_H
-#define NODE_CONFIG_SCOPE_H
+#ifndef NODE_SCOPE_SCOPE_H
+#define NODE_SCOPE_SCOPE_H
 
 #include "base/container/map.h"
 #include "base/event/event.h"

@@ -9,8 +9,8 @@
  * the order of the cursor's partitions. In a replay's position they are in the
  * order of the scope, and only the *pending* ones are left: those of records
  * that this node lacks or has others for. */
-#ifndef NODE_CONFIG_SCOPE_CHECK_H
-#define NODE_CONFIG_SCOPE_CHECK_H
+#ifndef NODE_SCOPE_SCOPE_CHECK_H
+#define NODE_SCOPE_SCOPE_CHECK_H
 
 #include "base/moment.h"
 #include "src/node/scope/scope.h"

@@ -230,7 +230,7 @@ static bool is_restored(const struct source_reader *r,
     const struct source_host *host = &r->options.host;
     uint64_t age_ms = smaller(r->options.rules->source_age_ms, r->now.wall_ms);
     struct event *start;
-    bool restored;
+    bool restored = false;
 
     if (p->epoch == 0 || p->sent > 0 ||
         event->time_ms >= r->now.wall_ms - age_ms) {
@@ -239,7 +239,16 @@ static bool is_restored(const struct source_reader *r,
     start = host->record(
         host->context,
         (struct vector_entry){p->origin, source_state_sequence(p, 0)});
-    restored = start != NULL && number <= event_number(start->predecessor);
+    if (start != NULL && number <= event_number(start->predecessor)) {
+        /* This node's clock can be wrong, so it does not decide alone. */
+        struct event *last =
+            host->record(host->context,
+                         (struct vector_entry){p->origin, start->predecessor});
+
+        restored =
+            last != NULL && !last->gone && event->time_ms <= last->time_ms;
+        event_unref(last);
+    }
     event_unref(start);
     return restored;
 }
