@@ -36,7 +36,7 @@ static uint16_t crc_of(const uint8_t *data, size_t len)
 static bool is_user_seed(struct bytes text)
 {
     for (size_t i = 0; i < text.len; i++) {
-        if (memchr(digits, text.data[i], strlen(digits)) == NULL) {
+        if (text.data[i] == 0 || strchr(digits, text.data[i]) == NULL) {
             return false;
         }
     }
