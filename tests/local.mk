@@ -260,6 +260,7 @@ UNIT_NODE = \
 	%D%/unit/test_cluster_api \
 	%D%/unit/test_stats \
 	%D%/unit/test_commit \
+	%D%/unit/test_holdback \
 	%D%/unit/test_console \
 	%D%/unit/test_deadline \
 	%D%/unit/test_delivery \

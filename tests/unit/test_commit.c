@@ -847,24 +847,6 @@ TAP_CASE(a_peers_event_waits_for_the_one_that_it_follows)
     end();
 }
 
-/* Another peer has a gap up to 3, and waits for this node to fill it. */
-TAP_CASE(a_stand_in_that_begins_within_a_peers_gap_does_not_wait)
-{
-    for (int gone = 0; gone < 2; gone++) {
-        struct batch *b;
-
-        begin();
-        b = batch_of(THIRD, bytes_of(NULL, 0), 0, 5);
-        b->events[0]->gone = gone;
-        b->after = vector_of(PEER, 10);
-        b->exempt_to = 3;
-        commit_store(w.commit, b);
-        step_after(0);
-        tap_equal(had(THIRD), gone ? 5 : 0);
-        end();
-    }
-}
-
 static void from_engine(const char *content, uint64_t number)
 {
     uint64_t sequence = EVENT_ENGINE_BIT | number;
