@@ -10,10 +10,6 @@
 #include "src/node/fanout/subscriber.h"
 #include "src/node/fanout/subscription.h"
 
-/* An engine's end refutes a cursor if it was asked this long after the cursor
- * came: a shard's clock is read before its sockets are. */
-#define FRESH_MS 1000
-
 void replay_gap_pass(struct replay_page *page, const struct vector *to)
 {
     vector_merge(&page->at, to);
@@ -175,8 +171,9 @@ void replay_gap_beyond(const struct shard *shard, struct replay_page *page)
 
         if (e->sequence > have &&
             !scope_check_pending(s->scope, &page->at, e->origin) &&
-            cluster->ends_before(
-                cluster->context, *e, replay->began_ms + FRESH_MS)) {
+            cluster->ends_before(cluster->context,
+                                 *e,
+                                 replay->began_ms + SCOPE_CHECK_FRESH_MS)) {
             if (!page->gapped) {
                 page->gapped = true;
                 page->gap = (struct answer_gap){.reason = "retention"};

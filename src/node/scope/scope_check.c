@@ -16,9 +16,7 @@
 #define CACHE_WAYS 4
 #define EPOCHS_MAX 8 /* in which a cursor's record is looked for */
 
-/* How long after a cursor came the engine must have been asked, before its end
- * refutes the cursor; and before this cell counts as up to date. */
-#define FRESH_MS 1000
+/* This cell is up to date if it has asked the engine so long after a cursor. */
 #define CURRENT_MS 5000
 
 /* A busy partition must not displace the position of an idle one. */
@@ -416,7 +414,8 @@ bool scope_check_decide(const struct scope_check_reader *reader,
         verdict = place(options, last, check, &e);
         if (reader->rewinds &&
             (verdict == VERDICT_OTHER ||
-             (verdict == VERDICT_AHEAD && ends_before(reader, e, FRESH_MS)))) {
+             (verdict == VERDICT_AHEAD &&
+              ends_before(reader, e, SCOPE_CHECK_FRESH_MS)))) {
             uint64_t last_ms = look(options, origin, last).time_ms;
             uint64_t time_ms =
                 time_of(check, last_ms != 0 ? last_ms : reader->now.wall_ms);

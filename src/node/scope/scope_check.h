@@ -15,6 +15,10 @@
 #include "base/moment.h"
 #include "src/node/scope/scope.h"
 
+/* An engine's end refutes a cursor if it was asked this long after the cursor
+ * came: a shard's clock is read before its sockets are. */
+#define SCOPE_CHECK_FRESH_MS 1000
+
 struct shard_options;
 
 /* The checks of recent positions, so that few need a read of the log. */

@@ -154,12 +154,10 @@ static bool is_old(const struct source_reader *r,
                    const struct source_part *p,
                    const struct event *event)
 {
-    uint64_t age_ms = smaller(r->options.rules->source_age_ms, r->now.wall_ms);
-
     if (p->digest_ms == 0 && r->source->options.begin == SOURCE_BEGIN_NOW) {
         return event->time_ms < r->started_wall_ms;
     }
-    return event->time_ms <= larger(p->digest_ms, r->now.wall_ms - age_ms);
+    return event->time_ms <= larger(p->digest_ms, source_state_window_ms(r));
 }
 
 static enum source_digest_match compare(const struct source_reader *r,

@@ -69,20 +69,17 @@ static uint64_t known_begin(const struct source_reader *r,
 
 static void find_begin(struct source_reader *r, struct source_part *p)
 {
-    uint64_t age_ms = r->options.rules->source_age_ms;
-
     if (r->clock_ms < p->retry_ms) {
         return;
     }
     p->retry_ms = r->clock_ms + FIND_AGAIN_MS;
-    source_state_send(
-        r,
-        (struct engine_frame){
-            .kind = ENGINE_FRAME_FIND,
-            .partition = p->index,
-            .number = r->source->options.begin == SOURCE_BEGIN_NOW
-                          ? r->started_wall_ms
-                          : r->now.wall_ms - smaller(age_ms, r->now.wall_ms)});
+    source_state_send(r,
+                      (struct engine_frame){
+                          .kind = ENGINE_FRAME_FIND,
+                          .partition = p->index,
+                          .number = r->source->options.begin == SOURCE_BEGIN_NOW
+                                        ? r->started_wall_ms
+                                        : source_state_window_ms(r)});
 }
 
 /* A READ may begin with a skip, and peers can have more than the engine. */

@@ -228,12 +228,11 @@ static bool is_restored(const struct source_reader *r,
                         uint64_t number)
 {
     const struct source_host *host = &r->options.host;
-    uint64_t age_ms = smaller(r->options.rules->source_age_ms, r->now.wall_ms);
     struct event *start;
     bool restored = false;
 
     if (p->epoch == 0 || p->sent > 0 ||
-        event->time_ms >= r->now.wall_ms - age_ms) {
+        event->time_ms >= source_state_window_ms(r)) {
         return false;
     }
     start = host->record(

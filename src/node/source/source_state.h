@@ -124,6 +124,14 @@ static inline uint64_t source_state_sequence(const struct source_part *p,
                                       : 0;
 }
 
+/* The Unix time of the oldest record that a new source would read. */
+static inline uint64_t source_state_window_ms(const struct source_reader *r)
+{
+    uint64_t age_ms = r->options.rules->source_age_ms;
+
+    return age_ms < r->now.wall_ms ? r->now.wall_ms - age_ms : 0;
+}
+
 static inline bool source_state_stops(const struct source_reader *r)
 {
     return r->source->options.on_divergence == SOURCE_DIVERGENCE_STOP;
