@@ -496,7 +496,6 @@ TESTS_MAIN = \
 	%D%/e2e/handlers.test \
 	%D%/e2e/http.test \
 	%D%/e2e/jwt.test \
-	%D%/e2e/kafka_truth.test \
 	%D%/e2e/monitor.test \
 	%D%/e2e/protocol.test \
 	%D%/e2e/pub_sub.test \
@@ -508,6 +507,7 @@ E2E_TESTS = \
 	%D%/e2e/console.test \
 	%D%/e2e/cluster.test \
 	%D%/e2e/failover.test \
+	%D%/e2e/kafka_truth.test \
 	%D%/compat/old_data.test \
 	%D%/e2e/console_cluster.test \
 	%D%/e2e/console_inspect.test \
