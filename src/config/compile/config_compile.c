@@ -378,6 +378,7 @@ static void finish(struct compile_result *result,
     for (size_t i = 0; i < node->engine_count; i++) {
         texts_add(&s->engines, bytes_text(node->engines[i].name));
     }
+    s->cell_name = node->cell_name != NULL ? alloc_text(node->cell_name) : NULL;
     compile_api_defaults(node, &result->deleted);
     s->apis[s->api_count] = rules_of(&result->deleted, &no_namespaces);
     s->apis[s->api_count].origins = (struct texts){0};
@@ -400,6 +401,7 @@ static void destroy(struct config_snapshot *s)
     free(s->sources);
     compile_unserved_done(s);
     texts_done(&s->engines);
+    free(s->cell_name);
     compile_sources_errors_done(&result->source_errors);
     free(s->errors);
     free(result);

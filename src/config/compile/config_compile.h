@@ -16,11 +16,12 @@
 
 /* The node's own settings, as far as the compiler needs them. */
 struct config_node {
-    /* All APIs inherit the first two. `revision` must change with all five. */
+    /* All APIs inherit the first two. `revision` must change with all six. */
     struct shard_limits limits;
     struct auth_rules *auth;
     const struct engine_settings *engines;
     size_t engine_count;
+    const char *cell_name;
     struct aws_options aws;
     uint64_t revision;
 

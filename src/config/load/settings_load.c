@@ -276,6 +276,7 @@ struct config_node settings_load_node(const struct settings *s)
         .aws = s->aws,
         .engines = s->engines,
         .engine_count = s->engine_count,
+        .cell_name = s->server.cell.name,
         .any_namespace = s->any_namespace,
         .check_identity = tls_identity_check};
     size_t descriptors;

@@ -130,7 +130,6 @@ static void complete(struct shard_options *o,
     o->told = tell_news;
     o->node = common->node;
     o->registry = common->shared.registry;
-    o->cell_name = common->options->cell.name;
     o->progress = &common->progress;
     o->log_age_max_ms = common->options->log_thread.age_max_ms;
     o->values_bytes_max =

@@ -88,7 +88,7 @@ static void list_cells(struct referral *r,
         uint32_t bits = served(o->config, cell, patterns, pattern_count);
 
         /* This cell's own announcement can be older than its settings. */
-        if (bytes_equal_text(cell->name, o->cell_name)) {
+        if (bytes_equal_text(cell->name, o->config->cell_name)) {
             continue;
         }
         anywhere |= bits;
@@ -113,7 +113,7 @@ bool referral_find(struct referral *r,
     if (!scope_wrong_cell(o->config, patterns, pattern_count, &r->words)) {
         return false;
     }
-    if (o->cell_name != NULL) {
+    if (o->config->cell_name != NULL) {
         list_cells(r, client, patterns, pattern_count);
     }
     return true;

@@ -72,6 +72,7 @@ struct config_snapshot {
     const struct namespace_rules **sources; /* of all APIs, with a source */
     size_t source_count;
     struct texts engines; /* the names in this node's file */
+    char *cell_name;      /* NULL: there is no control topic */
 
     /* Of namespaces that keep values and are not served because of an error.
      * Without a window, the log would delete their values. */

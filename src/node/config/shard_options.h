@@ -237,8 +237,7 @@ struct shard_options {
     const uint8_t *token_secret;                          /* the node's */
     void (*told)(enum shard_news news, const char *name, const char *reason);
     struct registry *registry;
-    const char *cell_name;          /* NULL: there is no control topic */
-    struct erasure_table *erasures; /* the shard makes it */
+    struct erasure_table *erasures;          /* the shard makes it */
     const struct erasure_progress *progress; /* may be NULL */
     uint64_t log_age_max_ms;
     uint64_t values_bytes_max; /* publish_quota.h; 0: no limit, as the next */

@@ -340,7 +340,7 @@ void scope_check_read(const struct shard_options *options,
             }
             /* Its cell had yet to hear of a loss. Without a control topic it
              * never does, and each move from there would get a gap. */
-            if (options->cell_name != NULL &&
+            if (options->config->cell_name != NULL &&
                 event_epoch(e.sequence) > event_epoch(in->sequence)) {
                 set_check(&pending, OWED_INDEX, 1);
             }
