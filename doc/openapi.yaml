@@ -1356,6 +1356,7 @@ components:
         time: {type: string, format: date-time}
         pending: {type: array, items: {$ref: '#/components/schemas/AbsentNode'}}
         complete: {type: boolean}
+        cell: {type: string, description: The one cell that `complete` covers.}
         keys: {type: array, items: {$ref: '#/components/schemas/HexId'}}
         nodes: {type: array, items: {$ref: '#/components/schemas/HexId'}}
         cursor: {$ref: '#/components/schemas/Cursor'}

@@ -31,7 +31,8 @@
 static const struct options_entry entries[] = {
     {"wait",
      NULL,
-     "Return when every node has removed the events from its disk.",
+     "Return when every node has removed the events from its disk. It does "
+     "not wait for other cells.",
      false},
     {"timeout",
      "SECONDS",

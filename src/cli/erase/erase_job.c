@@ -24,6 +24,7 @@ void erase_job_done(struct erase_job *e)
     }
     free(e->items);
     free(e->warning);
+    free(e->cell);
     buffer_done(&e->file);
     buffer_done(&e->pending);
     buffer_done(&e->outage);
@@ -134,6 +135,9 @@ static bool finish_status(void *context,
         note_pending(e, text);
         return false;
     }
+    if (e->cell == NULL) {
+        e->cell = json_value_string(json_value_find(text, "cell"));
+    }
     free(e->items[index].status_path);
     e->items[index].status_path = NULL;
     return true;
@@ -151,6 +155,19 @@ static size_t keep_incomplete(struct erase_job *e)
     }
     e->count = kept;
     return kept;
+}
+
+static void print_complete(const struct erase_job *e)
+{
+    if (e->cell == NULL) {
+        printf("Every node has removed the events from its disk.\n");
+        return;
+    }
+    printf("Every node of cell ");
+    say_text(stdout, bytes_text(e->cell));
+    printf(" has removed the events from its disk.\n"
+           "The other cells get the erasure through the control topic, and "
+           "were not checked.\n");
 }
 
 void erase_job_wait(struct erase_job *e, uint64_t timeout_s)
@@ -185,6 +202,6 @@ void erase_job_wait(struct erase_job *e, uint64_t timeout_s)
                                       .context = e});
     }
     if (!e->failed && e->stored > 0) {
-        printf("Every node has removed the events from its disk.\n");
+        print_complete(e);
     }
 }

@@ -25,6 +25,7 @@ struct erase_job {
     struct buffer pending; /* a line of JSON for each node */
     struct buffer outage;  /* why the last poll had no result */
     char *warning;         /* the first */
+    char *cell;            /* NULL: the cluster has no control topic */
     bool failed;           /* a line or a request */
     bool stopped;          /* by an error that other requests would have too */
 };

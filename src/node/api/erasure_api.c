@@ -370,10 +370,15 @@ static enum problem on_status(struct client *client,
                               struct bytes result,
                               struct buffer *out)
 {
+    const char *cell = client->shard->options.config->cell_name;
+
     if (!begin_response(client->shard, question, out)) {
         return PROBLEM_ERASURE_UNKNOWN;
     }
     json_edit_flag(out, "complete", print_pending(result, true, out) == 0);
+    if (cell != NULL) {
+        json_edit_text(out, "cell", cell);
+    }
     buffer_u8(out, '}');
     return PROBLEM_NONE;
 }
