@@ -185,13 +185,31 @@ static int read_settings(const struct options *o,
     return rc == 0 ? 0 : options_fail(o, &why);
 }
 
-/* What is in the directory is --dev's own, whatever the file says. */
-static void own_files(const struct dev *dev, struct settings *s)
+/* What is in the directory is --dev's own, whatever the file says. A file from
+ * another machine then works without its keys. */
+static void own_files(const struct dev *dev,
+                      bool after_file,
+                      struct settings *s)
 {
-    set(s, "data_dir", dev->data_dir);
-    set(s, "tls.certificate", dev->certificate);
-    set(s, "tls.key", dev->certificate_key);
-    set(s, "keys.issuer_files", dev->issuer_public);
+    const char *const files[][2] = {
+        {"data_dir", dev->data_dir},
+        {"tls.certificate", dev->certificate},
+        {"tls.key", dev->certificate_key},
+        {"keys.issuer_files", dev->issuer_public},
+    };
+    struct settings own;
+
+    settings_init(&own);
+    for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++) {
+        const struct settings_entry *entry =
+            settings_table_find(&settings_table_node, files[i][0]);
+
+        set(&own, files[i][0], files[i][1]);
+        if (settings_value_keep(entry, s, &own) && after_file) {
+            texts_add(&s->replaced_by_dev, bytes_text(files[i][0]));
+        }
+    }
+    settings_done(&own);
 }
 
 /* What stands before the options, and the file. */
@@ -209,7 +227,7 @@ static int begin_dev(const struct options *o,
         s->api.auth.connect_modes;
     s->keys_select_api = true;
     s->any_namespace = !options_has(o, "fixed-namespaces");
-    own_files(dev, s);
+    own_files(dev, false, s);
     return config != NULL ? settings_file_read(s, config, NULL, why) : 0;
 }
 
@@ -227,7 +245,7 @@ static int read_dev(const struct options *o, struct serve_options *ret)
     if (status != 0) {
         return status;
     }
-    own_files(&ret->dev, s);
+    own_files(&ret->dev, true, s);
     status = read_settings(o, NULL, s);
     if (status != 0) {
         return status;
@@ -402,7 +420,7 @@ int serve_options_read_again(const struct serve_options *o,
         rc = begin_dev(o->command_line, &o->dev, ret, why);
         check(rc != 0 ||
               take_all(o->command_line, ret) == 0); /* as at the start */
-        own_files(&o->dev, ret);
+        own_files(&o->dev, true, ret);
         ret->dns_domain = o->settings.dns_domain;
     }
     if (rc == 0) {

@@ -269,6 +269,17 @@ static void doubt_dns(const char *dns, doubt_teller *tell)
     }
 }
 
+static void doubt_replaced(const struct texts *names, doubt_teller *tell)
+{
+    for (size_t i = 0; i < names->count; i++) {
+        tell(names->items[i],
+             strcmp(names->items[i], "keys.issuer_files") == 0
+                 ? "ignored, because --dev uses its own issuer; to trust "
+                   "others too, put their public keys in keys.issuers"
+                 : "ignored, because --dev uses the files in its directory");
+    }
+}
+
 void settings_doubts_tell(const struct settings *s,
                           bool is_dev,
                           void (*tell)(const char *setting, const char *reason))
@@ -292,6 +303,7 @@ void settings_doubts_tell(const struct settings *s,
     doubt_dns(s->dns, tell);
     doubt_backends(s, tell);
     doubt_engines(s, tell);
+    doubt_replaced(&s->replaced_by_dev, tell);
     for (size_t i = 0; i < s->from_working_directory.count; i++) {
         tell(s->from_working_directory.items[i],
              "its relative path is resolved against the working directory, "

@@ -34,6 +34,7 @@ void settings_done(struct settings *s)
     aws_credentials_unref(s->aws.credentials);
     auth_rules_unref(s->api.rules);
     texts_done(&s->from_working_directory);
+    texts_done(&s->replaced_by_dev);
     free(s->functions);
     free(s->sinks);
     free(s->namespaces);

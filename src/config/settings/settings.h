@@ -51,6 +51,7 @@ struct settings {
     size_t engine_count;
     bool shared_only; /* the file is applied to a node that has the engines */
     struct texts from_working_directory; /* settings: see settings_path.h */
+    struct texts replaced_by_dev;        /* settings of the file */
 };
 
 /* Everything as when nobody says; no namespace. */
