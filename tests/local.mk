@@ -267,6 +267,7 @@ UNIT_NODE = \
 	%D%/unit/test_event_stream \
 	%D%/unit/test_erasure \
 	%D%/unit/test_cell \
+	%D%/unit/test_cell_topic \
 	%D%/unit/test_grant_cache \
 	%D%/unit/test_history \
 	%D%/unit/test_http_answer \

@@ -49,7 +49,9 @@ struct cell_topic {
     struct cell_record group;
     uint32_t write_serial; /* 0: no WRITE is under way */
     uint64_t write_ms;     /* when it began, or when the next may */
-    char write_failure[CALL_FAILURE_BYTES_MAX];
+
+    /* The partitions can have different leaders, so one can fail alone. */
+    char write_failures[CELL_TOPIC_PARTITIONS][CALL_FAILURE_BYTES_MAX];
 
     struct buffer description;
     uint64_t announce_ms;

@@ -92,7 +92,9 @@ static void take_own(struct cell_topic *t, const struct cell_entry *e)
             o->host.context,
             CELL_TOPIC_DUPLICATE,
             "a node outside this cluster announces the same cell.name");
-    } else if (fresh && t->announce_ms > t->now.mono_ms) {
+    } else if (fresh && t->announce_ms > t->now.mono_ms &&
+               t->write_failures[CELL_ANNOUNCEMENTS][0] == '\0') {
+        /* Not after a failure, which only this node's own write can end. */
         t->announce_ms = t->now.mono_ms + CELL_LIST_ANNOUNCE_MS +
                          cell_state_node_delay_ms(t);
     }
@@ -317,8 +319,12 @@ const char *cell_topic_failure(const struct cell_topic *t)
     if (t->read_failure[0] != '\0' && (t->failed || silence_ms >= 2 * ASK_MS)) {
         return t->read_failure;
     }
-    return silence_ms >= RESPONSE_MS ? "the engine does not respond"
-                                     : t->write_failure;
+    if (silence_ms >= RESPONSE_MS) {
+        return "the engine does not respond";
+    }
+    return t->write_failures[CELL_ENTRIES][0] != '\0'
+               ? t->write_failures[CELL_ENTRIES]
+               : t->write_failures[CELL_ANNOUNCEMENTS];
 }
 
 bool cell_topic_up(const struct cell_topic *t)

@@ -8,11 +8,12 @@
 #include "src/node/cell/cell_announce.h"
 #include "src/node/config/cell_list.h"
 
+#include <inttypes.h>
+#include <stdio.h>
+
 #define RETRY_MS 500
 #define RECHECK_MS 2000
-
-/* engine_record_partition() gives each its partition. */
-static const char *const record_keys[] = {"entries", "cell"};
+#define KEY_BYTES_MAX 24
 
 void cell_write_end(struct cell_topic *t)
 {
@@ -24,26 +25,50 @@ void cell_write_end(struct cell_topic *t)
 
 void cell_write_written(struct cell_topic *t, struct bytes body)
 {
+    bool of_entries = t->queue.len > 0;
+    char *failure =
+        t->write_failures[of_entries ? CELL_ENTRIES : CELL_ANNOUNCEMENTS];
     struct engine_write_result result;
     struct bytes reason = {0};
 
     t->write_serial = 0;
-    if (engine_write_parse_results(body, &reason, &result, 1) &&
-        result.outcome == ENGINE_WRITE_STORED) {
-        t->write_failure[0] = '\0';
-        if (t->queue.len > 0 && t->queue_sent == t->queue.len) {
-            cell_write_end(t);
+    if (!engine_write_parse_results(body, &reason, &result, 1) ||
+        result.outcome != ENGINE_WRITE_STORED) {
+        cell_state_fail(failure, reason);
+        cell_write_end(t);
+        t->write_ms = t->now.mono_ms + RETRY_MS;
+        if (of_entries) {
+            cell_state_compare_in(t, 0);
+        } else {
+            t->announce_ms = smaller(t->announce_ms, t->write_ms + RETRY_MS);
+        }
+    } else if (t->queue_sent == t->queue.len) {
+        failure[0] = '\0';
+        cell_write_end(t);
+        if (of_entries) {
             cell_state_compare_in(t, RECHECK_MS);
         }
-        return;
     }
-    cell_state_fail(t->write_failure, reason);
-    if (t->queue.len > 0) {
-        cell_state_compare_in(t, 0);
+}
+
+/* The key selects the partition. Each record of entries has its own, or a
+ * compacted topic would drop all but the last, unnoticed by any running node.
+ */
+static struct bytes choose_key(const struct cell_topic *t,
+                               uint32_t partition,
+                               char room[KEY_BYTES_MAX])
+{
+    uint64_t n;
+
+    if (partition == CELL_ANNOUNCEMENTS) {
+        return bytes_text("cell");
     }
-    cell_write_end(t);
-    t->write_ms = t->now.mono_ms + RETRY_MS;
-    t->announce_ms = smaller(t->announce_ms, t->write_ms + RETRY_MS);
+    t->options.host.random(&n, sizeof(n));
+    do {
+        (void)snprintf(room, KEY_BYTES_MAX, "%016" PRIx64, n++);
+    } while (engine_record_partition(bytes_text(room), CELL_TOPIC_PARTITIONS) !=
+             partition);
+    return bytes_text(room);
 }
 
 static void write_record(struct cell_topic *t,
@@ -55,12 +80,13 @@ static void write_record(struct cell_topic *t,
     CLEANUP(buffer_done) struct buffer records = {.cap = value.cap};
     CLEANUP(buffer_done) struct buffer body = {.cap = value.cap};
     uint8_t nonce[SEAL_NONCE_BYTES];
+    char key[KEY_BYTES_MAX];
 
     o->host.random(nonce, sizeof(nonce));
     cell_record_seal(o->key, nonce, record, &value);
     engine_record_put(
         &records,
-        &(struct engine_record){.key = bytes_text(record_keys[partition]),
+        &(struct engine_record){.key = choose_key(t, partition, key),
                                 .value = buffer_view(&value)});
     engine_write_put(
         &body,
@@ -144,6 +170,9 @@ static void collect(struct cell_topic *t)
         t->changes_ms = MOMENT_NEVER;
         cell_mirror_lacking(
             &t->mirror, o->registry, o->catalog, &t->edition, &t->queue);
+        if (t->queue.len == 0) { /* as when another node has written them */
+            t->write_failures[CELL_ENTRIES][0] = '\0';
+        }
     }
 }
 
