@@ -57,14 +57,14 @@
     "  row_number() OVER w AS place, sum(@bytes) OVER w AS bytes,"            \
     "  CASE WHEN $2::int8 > 1 THEN textsend(left(coalesce(" ROUTING_KEY ","   \
     "   ''), 4096)) || int4send(0) END AS padded"                             \
-    " FROM (SELECT o.tableoid, o.ctid, o.* FROM @outbox o WHERE " KNOWN       \
+    " FROM (SELECT o.tableoid, o.ctid, o.* FROM @only @outbox o WHERE " KNOWN \
     "  ORDER BY @order LIMIT 4096) o, LATERAL (SELECT @fields) f"             \
     " WINDOW w AS (ROWS UNBOUNDED PRECEDING)),"                               \
     "routed AS MATERIALIZED ("                                                \
     " SELECT relation, address, place, CASE WHEN $2 = 1 THEN 0"               \
     "  WHEN partition IS NOT NULL AND $5 = 0 THEN (partition % $2 + $2) % $2" \
     "  ELSE " MURMUR2 " END::int4 AS partition"                               \
-    " FROM oldest WHERE place = 1 OR bytes <= 8 << 20),"                      \
+    " FROM oldest WHERE place = 1 OR coalesce(bytes, 0) <= 8 << 20),"         \
     "locked AS MATERIALIZED ("                                                \
     " SELECT partition, last FROM @head"                                      \
     " WHERE partition = ANY (ARRAY(SELECT partition FROM routed))"            \
@@ -72,7 +72,7 @@
     "taken AS MATERIALIZED ("                                                 \
     " SELECT * FROM routed JOIN locked USING (partition)),"                   \
     "moved AS ("                                                              \
-    " DELETE FROM @outbox o USING taken t"                                    \
+    " DELETE FROM @only @outbox o USING taken t"                              \
     " WHERE o.ctid = ANY (ARRAY(SELECT address FROM taken))"                  \
     " AND o.ctid = t.address AND o.tableoid = t.relation"                     \
     " RETURNING t.partition AS target, t.last, t.place, @fields),"            \

@@ -43,7 +43,7 @@ static const char poll_sql[] =
     "  to_regclass($1::text) = $2::oid AND to_regclass($3::text) = $4::oid"
     "  AND (SELECT tableoid = $5::oid AND partition + 1 = $6::int8"
     "   FROM @head ORDER BY partition DESC LIMIT 1) OFFSET 0) t(pages, same)"
-    " LEFT JOIN (SELECT o.ctid, o.xmin, o.* FROM @outbox o"
+    " LEFT JOIN (SELECT o.ctid, o.xmin, o.* FROM @only @outbox o"
     "  ORDER BY @order LIMIT 1) o ON true"
     " LEFT JOIN @head h ON h.partition = ANY ($8::int8[])";
 

@@ -37,12 +37,12 @@ static const struct {
     {"@head", "_head", "last bigint,partition integer,retention interval"},
 };
 
-enum { OID, DURABLE, COMPLETE, INDEXED, THEIR_FORMAT };
+enum { OID, PARTITIONED, DURABLE, COMPLETE, INDEXED, THEIR_FORMAT };
 
 /* An unlogged table is emptied by a crash. Only the outbox, which has no fixed
  * columns, may be partitioned. */
 static const char inspect_sql[] =
-    "SELECT c.oid, c.relpersistence = 'p'"
+    "SELECT c.oid, c.relkind = 'p', c.relpersistence = 'p'"
     "  AND (c.relkind = 'r' OR c.relkind = 'p' AND t.columns IS NULL),"
     " ARRAY(SELECT attname || ' ' || format_type(atttypid, NULL)"
     "  FROM pg_attribute WHERE attrelid = c.oid AND NOT attisdropped)"
@@ -133,6 +133,8 @@ static char *expand(const struct postgres_topic *topic,
         }
         if (i < POSTGRES_TABLES) {
             buffer_text(&out, topic->names[i]);
+        } else if (take_mark(&rest, "@only")) {
+            buffer_text(&out, topic->partitioned ? "" : "ONLY");
         } else if (take_mark(&rest, "@fields")) {
             buffer_text(&out, topic->columns.fields);
         } else if (take_mark(&rest, "@bytes")) {
@@ -253,6 +255,8 @@ static enum postgres_outcome inspect(struct postgres_topic *topic,
     for (int i = 0; i < POSTGRES_TABLES; i++) {
         topic->oids[i] = postgres_values_number_at(step.rows, i, OID);
     }
+    topic->partitioned =
+        postgres_values_number_at(step.rows, POSTGRES_OUTBOX, PARTITIONED) != 0;
     format = postgres_values_number_at(step.rows, POSTGRES_HEAD, THEIR_FORMAT);
     if (format > FORMAT) {
         (void)why_set(&link->why,
@@ -297,17 +301,51 @@ enum postgres_outcome postgres_topic_find_columns(struct postgres_topic *topic,
     return outcome;
 }
 
+/* The rows may be lasting data, which releases before 0.16.0 left alone. */
+static enum postgres_outcome require_empty(const struct postgres_topic *topic,
+                                           struct postgres_link *link)
+{
+    CLEANUP(postgres_link_step_done)
+    struct postgres_step step = {
+        .sql = postgres_topic_sql(topic, "SELECT FROM @outbox LIMIT 1")};
+    enum postgres_outcome outcome = postgres_link_run(link, &step);
+
+    if (outcome != POSTGRES_DONE || PQntuples(step.rows) == 0) {
+        return outcome;
+    }
+    (void)why_set(&link->why,
+                  RC_IO,
+                  "weir leaves the table %s alone: it already has rows; if "
+                  "weir may delete them as it reads them, set source.columns, "
+                  "such as to [\"payload=payload\"]",
+                  topic->names[POSTGRES_OUTBOX]);
+    return POSTGRES_FAILED;
+}
+
 /* Only a reader can tell whether an existing table is fit to be an outbox. */
 static enum postgres_outcome complete_tables(struct postgres_topic *topic,
                                              struct postgres_link *link,
                                              const struct postgres_shape *shape)
 {
-    enum postgres_outcome outcome = POSTGRES_DONE;
+    bool mapped = topic->outbox != NULL && topic->outbox->columns.count > 0;
+    enum postgres_outcome outcome;
 
-    if (topic->oids[POSTGRES_OUTBOX] != 0) {
-        outcome = topic->outbox != NULL
-                      ? postgres_topic_find_columns(topic, link)
-                      : POSTGRES_FAILED;
+    /* A table of weir's shape would make the application's migration fail. */
+    if (topic->oids[POSTGRES_OUTBOX] == 0 && mapped) {
+        (void)why_wrap(&link->why,
+                       RC_IO,
+                       "with source.columns, weir does not create the outbox");
+        return POSTGRES_FAILED;
+    }
+    if (topic->oids[POSTGRES_OUTBOX] == 0) {
+        return create_tables(topic, link, shape);
+    }
+    if (topic->outbox == NULL) {
+        return POSTGRES_FAILED;
+    }
+    outcome = mapped ? POSTGRES_DONE : require_empty(topic, link);
+    if (outcome == POSTGRES_DONE) {
+        outcome = postgres_topic_find_columns(topic, link);
     }
     return outcome == POSTGRES_DONE ? create_tables(topic, link, shape)
                                     : outcome;

@@ -29,6 +29,7 @@ struct postgres_topic {
      * OID, so that it leaves another table of the same name alone. */
     uint64_t oids[POSTGRES_TABLES];
     uint32_t partition_count; /* 0: not open */
+    bool partitioned;         /* the outbox is a partitioned table */
 
     uint64_t trim_at_ms; /* see postgres_log_trim() */
 };
@@ -46,7 +47,8 @@ int postgres_topic_init(struct postgres_topic *topic,
 void postgres_topic_done(struct postgres_topic *topic);
 
 /* `sql` with the names in place of @outbox, @log and @head, and the parts of
- * `columns` in place of @fields, @bytes and @order, for free(). */
+ * `columns` in place of @fields, @bytes and @order, for free(). "@only @outbox"
+ * leaves out tables that inherit from the outbox, but not its partitions. */
 char *postgres_topic_sql(const struct postgres_topic *topic, const char *sql);
 
 /* The statements that create the tables, for free(). */
@@ -54,7 +56,8 @@ char *postgres_topic_script(const struct postgres_topic *topic,
                             const struct postgres_shape *shape);
 
 /* Checks the tables. If `create` is not NULL, creates them if none exists, and
- * for a reader also if only the outbox does. */
+ * for a reader also if only the outbox does. With source.columns the outbox
+ * must exist; without, an outbox that is new to weir must be empty. */
 enum postgres_outcome postgres_topic_open(struct postgres_topic *topic,
                                           struct postgres_link *link,
                                           const struct postgres_shape *create);
