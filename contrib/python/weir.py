@@ -371,6 +371,13 @@ class _Tries:
                     "the key function failed with %s", type(error).__name__)
             raise
 
+    def served(self) -> None:
+        """Once the client's own cell serves the channel, the last referral is
+        outdated, and its URLs must not get the key again."""
+        self._failures, self._hops, self._hop_limit = 0, 0, self._limit
+        if not self._left:
+            self._known = []
+
     def failed(self, error: Exception) -> float:
         """Returns the seconds until the next try, or raises a final error."""
         if isinstance(error, Refused) and error.urls is not None:
@@ -458,7 +465,7 @@ class _Subscription(_Tries):
         for message in messages:
             fields = dict(line.partition(": ")[::2]
                           for line in message.decode().split("\n"))
-            self._failures, self._hops, self._hop_limit = 0, 0, self._limit
+            self.served()
             if "id" in fields:
                 self._begin = {"after": fields["id"]}
             if "data" in fields:
