@@ -33,7 +33,6 @@ struct partition {
 };
 
 static struct nats_topic *topic;
-static bool warned; /* of a single replica */
 static struct partition *partitions[NATS_TOPIC_PARTITIONS_MAX];
 static struct list all = {&all, &all};
 
@@ -77,13 +76,6 @@ static void on_inspected(struct nats_stream *stream,
     const struct ask *ask = &p->asks[inspection % 2];
     bool good = config.len > 0;
 
-    if (good && !warned && nats_call_number(config, "num_replicas") == 1) {
-        warned = true;
-        engine_program_tell(ENGINE_FRAME_WARNING,
-                            "the stream %s has a single replica, so the loss "
-                            "of one server loses its records",
-                            stream->name);
-    }
     if (ask->inspection == inspection && good) {
         engine_program_send(
             &(struct engine_frame){.kind = ENGINE_FRAME_BOUNDS,

@@ -5,6 +5,7 @@
 #include "base/hash.h"
 #include "base/larger.h"
 #include "proto/json/json_value.h"
+#include "src/engine/common/engine_program.h"
 
 /* A request that arrives during an election is dropped. */
 #define RESEND_MS 1000
@@ -152,6 +153,17 @@ static struct nats_stream_state parse_state(struct bytes state,
         .leader = hash_checksum(json_value_find(cluster, "leader"))};
 }
 
+static void check_replicas(const struct nats_stream *s, struct bytes config)
+{
+    if (!s->topic->warned && nats_call_number(config, "num_replicas") == 1) {
+        s->topic->warned = true;
+        engine_program_tell(ENGINE_FRAME_WARNING,
+                            "the stream %s has a single replica, so the loss "
+                            "of one server loses its records",
+                            s->name);
+    }
+}
+
 static void on_info(struct nats_call *call, const struct nats_call_response *r)
 {
     enum { CONFIG, STATE, CREATED, CLUSTER, MEMBERS };
@@ -184,6 +196,7 @@ static void on_info(struct nats_call *call, const struct nats_call_response *r)
     s->highest = larger(s->highest, state.last);
     s->missing = false;
     if (json_value_is(json_value_find(m[CONFIG], "retention"), "limits")) {
+        check_replicas(s, m[CONFIG]);
         finish(s, m[CONFIG]);
         return;
     }
