@@ -197,6 +197,27 @@ CELL_CASE(a_publish_goes_only_to_the_engine_and_is_named_by_it)
     tap_equal(c->w->metrics.publishes, 1);
 }
 
+TAP_CASE(a_publish_does_not_create_the_table_of_an_application)
+{
+    CLEANUP(buffer_done) struct buffer body = {.cap = 4096};
+    char *columns[] = {(char[]){"payload=body"}};
+    const struct source_options options = {
+        .engine = "main",
+        .topic = "t",
+        .publish = true,
+        .partitions = 1,
+        .columns = {.items = columns, .count = 1}};
+    struct engine_write write;
+    struct source_rules *s;
+
+    tap_equal(source_rules_new(bytes_text("chat"), &options, &s, NULL), 0);
+    engine_call_put_write(
+        &(struct call){.backend = s->backend}, 10, true, &body);
+    tap_check(engine_write_parse(buffer_view(&body), &write));
+    tap_check(!write.create);
+    source_rules_free(s);
+}
+
 CELL_CASE(publishes_behind_a_write_form_the_next_one)
 {
     struct call *first;

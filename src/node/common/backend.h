@@ -25,6 +25,7 @@ struct backend_options {
     const char *topic;  /* in that engine */
     uint32_t partition_count; /* see struct engine_write, as with the next */
     uint64_t retention_ms;
+    bool never_creates;  /* the topic */
     uint64_t timeout_ms; /* of a call, its wait for a turn included */
     uint64_t concurrency_max;
     struct texts headers;      /* "name: value" */

@@ -47,7 +47,7 @@ void engine_call_put_write(const struct call *call,
                      &(struct engine_write){
                          .topic = bytes_text(o->topic),
                          .partition_count = o->partition_count,
-                         .create = create,
+                         .create = create && !o->never_creates,
                          .retention_ms = o->retention_ms,
                          .timeout_ms = timeout_ms,
                          .count = call->record_count,

@@ -102,6 +102,7 @@ int source_rules_new(struct bytes name_space,
                             .topic = options->topic,
                             .partition_count = (uint32_t)count,
                             .retention_ms = options->retention_ms,
+                            .never_creates = options->columns.count > 0,
                             .concurrency_max = BACKEND_CONCURRENCY_MAX});
     }
     *ret = s;
