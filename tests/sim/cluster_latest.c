@@ -231,14 +231,27 @@ void latest_asks(struct latest_map *m, size_t node, const struct vector *at)
     }
 }
 
+/* A write that two nodes have stored is two events with one number. A reader
+ * has got the one that its node has. */
+static bool is_likelier(const struct latest_map *m,
+                        uint64_t number,
+                        const struct check_event *a,
+                        const struct check_event *b)
+{
+    return number != 0 && is_known(a, m->node) != is_known(b, m->node)
+               ? is_known(a, m->node)
+               : beats(b, a);
+}
+
 /* The oldest event of the channel, not older than `floor`, that has that
  * number; with 0, that a reader may get as `null`. A superseded event may be
  * blank at a node that does not have its successor yet. */
-static const struct check_event *find(const struct check *c,
+static const struct check_event *find(const struct latest_map *m,
                                       size_t channel,
                                       uint64_t number,
                                       const struct check_event *floor)
 {
+    const struct check *c = m->check;
     const struct check_fact *fact = &c->facts[number];
     size_t count = number != 0 ? fact->name_count : c->event_count;
     const struct check_event *found = NULL;
@@ -250,7 +263,7 @@ static const struct check_event *find(const struct check *c,
         if (e->stored && channel_of(c, e) == channel && !beats(floor, e) &&
             (number != 0 || removes(c, e) || e->blank ||
              gone_may_be_erased(c, e)) &&
-            (found == NULL || beats(found, e))) {
+            (found == NULL || is_likelier(m, number, e, found))) {
             found = e;
         }
     }
@@ -326,9 +339,9 @@ bool latest_given(struct latest_map *m,
                m->index,
                number,
                world_channels[i]);
-    e = find(c, i, number, entry->floor);
+    e = find(m, i, number, entry->floor);
     if (e == NULL && may_go_back(m, entry->floor)) {
-        e = find(c, i, number, NULL);
+        e = find(m, i, number, NULL);
     }
     if (i == 0 || e == NULL) {
         wrong(m, i, i == 0 ? "not its own" : "goes back", number, entry->floor);
@@ -357,7 +370,7 @@ void latest_live(struct latest_map *m)
 
         if (entry->shown != NULL && matches(m, i) &&
             !is_excused(m->check, entry->shown) &&
-            find(m->check, i, number, entry->shown) == NULL) {
+            find(m, i, number, entry->shown) == NULL) {
             wrong(m, i, "is behind at live", number, entry->shown);
         }
     }
