@@ -6,6 +6,7 @@
 
 #include "base/alloc.h"
 #include "base/cleanup.h"
+#include "base/larger.h"
 #include "cluster/shared/registry.h"
 #include "proto/appsync/cursor.h"
 #include "src/node/client/shard_state.h"
@@ -458,6 +459,29 @@ CELL_CASE(a_cursor_beyond_a_fresh_end_of_the_engine_gets_a_gap)
     replay_is_told(beyond[0], "retention 2-3");
     replay_is_told(beyond[1], "retention 2-3");
     replay_is_told(ahead, "3");
+}
+
+CELL_CASE(a_gap_covers_both_a_lost_history_and_what_has_left_the_log)
+{
+    uint64_t lost = smaller(feed_origin(c, 0), feed_origin(c, 1));
+    uint64_t trimmed = larger(feed_origin(c, 0), feed_origin(c, 1));
+    struct vector cursor = only(trimmed, NUMBER(1));
+    struct vector from;
+    const char *text;
+
+    w->shard->options.cluster.ends_before = ends_before;
+    engine_asked_ms = UINT64_MAX;
+    record(c, lost, "/feed/a", 1);
+    skip(c, trimmed, NUMBER(3));
+    shard_world_settle(w);
+    (void)vector_set(&cursor, lost, NUMBER(100));
+    (void)vector_set(&cursor, CURSOR_CHECKS, EVENT_ENGINE_BIT | 7);
+    text = lines_of(after(w, "/feed/*", cursor));
+    says(text, "\"from\":\"");
+    text = strstr(text, "\"from\":\"") + strlen("\"from\":\"");
+    tap_equal(cursor_parse(bytes_of(text, strcspn(text, "\"")), &from), 0);
+    tap_equal(vector_get(&from, lost), NUMBER(100));
+    tap_equal(vector_get(&from, trimmed), NUMBER(1));
 }
 
 CELL_CASE(a_cursor_from_before_the_start_of_the_cell_gets_a_gap)

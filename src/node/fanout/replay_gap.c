@@ -240,8 +240,16 @@ static void add_gone(const struct shard *shard, struct replay_page *page)
 
 void replay_gap_begin(const struct shard *shard, struct replay_page *page)
 {
-    if (gone(shard, page, &page->at)) {
-        add_gone(shard, page);
+    bool rewound = page->gapped; /* by replay_gap_check() */
+
+    if (!gone(shard, page, &page->at)) {
+        return;
+    }
+    add_gone(shard, page);
+    if (rewound) {
+        subscriber_cursor(page->representative->subscription,
+                          page->representative->at,
+                          &page->gap.from);
     }
 }
 
