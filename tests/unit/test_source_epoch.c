@@ -3,11 +3,13 @@
 #include "tests/lib/source_rig.h"
 
 /* Runs the engine for a while. Its history has a character for each record: a
- * digit is an event of that value and time, and '-' is a hole. */
+ * digit is an event of that value and time, '-' is a hole, and a leading space
+ * is trimmed. */
 static void serve(struct rig *g, const char *history)
 {
     struct partition *p = &g->parts[0];
 
+    p->first = strspn(history, " ") + 1;
     p->last = strlen(history);
     for (int ticks = 0; ticks < 50; ticks++) {
         pass(g, 100);
@@ -87,6 +89,40 @@ TAP_CASE(a_partition_continues_after_the_last_common_record)
         tap_equal_text(fail_over(&g, cases[i][0], cases[i][1]), cases[i][2]);
         tap_equal(stat_of(&g).stopped, 0);
         tap_equal(stat_of(&g).lag_records, 0);
+    }
+}
+
+/* The node restarts between the two, and the log may have lost its events. */
+TAP_CASE(a_second_failover_is_noticed_before_the_epoch_has_an_event)
+{
+    static const struct {
+        const char *first;
+        const char *second;
+        bool trimmed;
+        const char *stored;
+    } cases[] = {
+        {"123", "1235", false, "4<3;"},
+        {"123", "1-35", true, "4<3;"},
+        {"123", "12-5", true, "4<3;"},
+        {"123", "1278", false, "epoch 2<3;diverged 3;3<2;4<3;"},
+        {"123", "1278", true, "epoch 2<3;diverged 3;3<2;4<3;"},
+        {"123", "17-8", false, "epoch 1<3;diverged 2;2<1;4<2;"},
+        {"   ", "   8", false, "4<3;"},
+        {"   ", "  78", false, "epoch 2<3;diverged 3;3<2;4<3;"},
+        {"   ", " 7-8", true, "epoch 1<3;diverged 2;2<1;4<2;"},
+        {"---", "-7-8", false, "2<0;4<2;"},
+    };
+
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        RIG(g, 0);
+
+        (void)fail_over(&g, "1234", cases[i].first);
+        tap_equal(event_epoch(g.parts[0].stored), 1);
+        (cases[i].trimmed ? start_trimmed : start)(&g);
+        end_read(&g);
+        g.parts[0].from = 0;
+        serve(&g, cases[i].second);
+        tap_equal_text(stored_since(&g), cases[i].stored);
     }
 }
 
@@ -185,9 +221,8 @@ TAP_CASE(records_that_are_no_events_cause_no_gap_after_a_restart)
 
     (void)fail_over(&g, "1--", "1--");
     pass(&g, 10000);
-    g.parts[0].first = 4;
     start(&g);
-    serve(&g, "1--4");
+    serve(&g, "   4");
     tap_equal_text(stored_since(&g), "4<1;");
 }
 

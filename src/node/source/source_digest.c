@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A value in the registry is a stored format, of u64: the record's sequence
  * without EVENT_ENGINE_BIT, and its digest. Since 0.16.0 its time follows, and
- * a sequence of the log with the number up to which no event follows that. */
+ * a sequence of the log with the number up to which no event follows that. The
+ * value under START_KEY has the first three. */
 #include "src/node/source/source_digest.h"
 
 #include "base/cleanup.h"
@@ -16,11 +17,14 @@
 #define VALUE_WORDS 5
 #define VALUE_BYTES (VALUE_WORDS * sizeof(uint64_t))
 #define EPOCHS_MAX 8 /* that a comparison looks at */
+#define LAST_KEY "source-digest"
+#define START_KEY "source-start"
 
-static void digest_key(uint64_t origin, char ret[REGISTRY_KEY_BYTES_MAX])
+static void make_key(const char *kind,
+                     uint64_t origin,
+                     char ret[REGISTRY_KEY_BYTES_MAX])
 {
-    (void)snprintf(
-        ret, REGISTRY_KEY_BYTES_MAX, "source-digest/%016" PRIx64, origin);
+    (void)snprintf(ret, REGISTRY_KEY_BYTES_MAX, "%s/%016" PRIx64, kind, origin);
 }
 
 static bool is_same(const struct event *a, const struct event *b)
@@ -67,35 +71,6 @@ enum source_digest_match source_digest_compare(const struct source_reader *r,
                : SOURCE_DIGEST_OTHER;
 }
 
-/* An epoch without events yet continues from a record of an earlier one. */
-static void take_from_earlier(const struct source_reader *r,
-                              struct source_part *p)
-{
-    const struct source_host *host = &r->options.host;
-    struct vector_entry last = {p->origin, source_state_sequence(p, p->stored)};
-    struct event *start =
-        p->epoch > 0 ? host->record(host->context, last) : NULL;
-    bool begins = start != NULL && start->sequence == last.sequence &&
-                  event_epoch(start->predecessor) < p->epoch;
-
-    event_unref(start);
-    for (uint64_t back = 1;
-         begins && p->digest_of == 0 && back <= smaller(p->epoch, EPOCHS_MAX);
-         back++) {
-        struct vector_entry name = {
-            p->origin, event_engine_sequence(p->epoch - back, p->stored)};
-        struct event *had = host->record(host->context, name);
-
-        if (had != NULL && had->sequence == name.sequence && !had->gone &&
-            had->blank == EVENT_NOT_BLANK) {
-            p->digest = source_record_digest(had);
-            p->digest_of = p->stored;
-            p->digest_ms = had->time_ms;
-        }
-        event_unref(had);
-    }
-}
-
 static void take_from_log(struct source_reader *r, struct source_part *p)
 {
     const struct source_host *host = &r->options.host;
@@ -117,12 +92,12 @@ static void take_from_log(struct source_reader *r, struct source_part *p)
         p->passed = larger(p->passed, p->stored);
     }
     event_unref(event);
-    if (p->digest_of == 0) {
-        take_from_earlier(r, p);
-    }
 }
 
-void source_digest_find(struct source_reader *r, struct source_part *p)
+/* Returns the number of the value's record; 0 if it is of another epoch. */
+static uint64_t take_from_registry(const struct source_reader *r,
+                                   struct source_part *p,
+                                   const char *kind)
 {
     CLEANUP(buffer_done) struct buffer value = {.cap = VALUE_BYTES};
     char key[REGISTRY_KEY_BYTES_MAX];
@@ -130,19 +105,16 @@ void source_digest_find(struct source_reader *r, struct source_part *p)
     struct bytes rest;
     uint64_t number;
 
-    take_from_log(r, p);
-    if (p->stopped) {
-        return;
-    }
-    digest_key(p->origin, key);
+    make_key(kind, p->origin, key);
     (void)registry_get(r->options.registry, key, &value);
     rest = buffer_view(&value);
     for (size_t i = 0; i < VALUE_WORDS; i++) {
         (void)bytes_take_u64(&rest, &words[i]);
     }
-    number = event_number(EVENT_ENGINE_BIT | words[0]);
-    if (event_epoch(EVENT_ENGINE_BIT | words[0]) == p->epoch &&
-        number > p->digest_of && number <= p->stored) {
+    number = event_epoch(EVENT_ENGINE_BIT | words[0]) == p->epoch
+                 ? event_number(EVENT_ENGINE_BIT | words[0])
+                 : 0;
+    if (number > p->digest_of && number <= p->stored) {
         p->digest_of = p->saved = number;
         p->digest = words[1];
         p->digest_ms = words[2];
@@ -150,21 +122,55 @@ void source_digest_find(struct source_reader *r, struct source_part *p)
     if (words[3] == source_state_sequence(p, p->sent) && words[4] <= p->last) {
         p->passed = larger(p->passed, words[4]);
     }
+    return number;
 }
 
-static void save(struct source_reader *r, struct source_part *p)
+void source_digest_find(struct source_reader *r, struct source_part *p)
+{
+    take_from_log(r, p);
+    if (!p->stopped) {
+        p->start = take_from_registry(r, p, START_KEY);
+        (void)take_from_registry(r, p, LAST_KEY);
+    }
+}
+
+static void put(const struct source_reader *r,
+                const char *kind,
+                uint64_t origin,
+                const uint64_t *words,
+                size_t count)
 {
     CLEANUP(buffer_done) struct buffer value = {.cap = VALUE_BYTES};
     char key[REGISTRY_KEY_BYTES_MAX];
 
-    digest_key(p->origin, key);
-    buffer_u64(&value,
-               source_state_sequence(p, p->digest_of) & ~EVENT_ENGINE_BIT);
-    buffer_u64(&value, p->digest);
-    buffer_u64(&value, p->digest_ms);
-    buffer_u64(&value, source_state_sequence(p, p->sent));
-    buffer_u64(&value, p->passed);
+    make_key(kind, origin, key);
+    for (size_t i = 0; i < count; i++) {
+        buffer_u64(&value, words[i]);
+    }
     registry_put(r->options.registry, r->now.wall_ms, key, buffer_view(&value));
+}
+
+void source_digest_start(const struct source_reader *r,
+                         struct vector_entry start,
+                         uint64_t digest,
+                         uint64_t time_ms)
+{
+    const uint64_t words[] = {
+        start.sequence & ~EVENT_ENGINE_BIT, digest, time_ms};
+
+    put(r, START_KEY, start.origin, words, sizeof(words) / sizeof(words[0]));
+}
+
+static void save(struct source_reader *r, struct source_part *p)
+{
+    const uint64_t words[VALUE_WORDS] = {
+        source_state_sequence(p, p->digest_of) & ~EVENT_ENGINE_BIT,
+        p->digest,
+        p->digest_ms,
+        source_state_sequence(p, p->sent),
+        p->passed};
+
+    put(r, LAST_KEY, p->origin, words, VALUE_WORDS);
     p->saved = p->digest_of;
     p->saved_passed = p->passed;
     p->save_ms = r->clock_ms + SAVE_MS;
@@ -187,10 +193,12 @@ void source_digest_tick(struct source_reader *r,
 
 void source_digest_retire(const struct source_reader *r, uint64_t wall_ms)
 {
-    for (size_t i = 0; i < r->source->count; i++) {
+    for (size_t i = 0; i < 2 * r->source->count; i++) {
         char key[REGISTRY_KEY_BYTES_MAX];
 
-        digest_key(r->source->partitions[i].origin, key);
+        make_key(i % 2 == 0 ? LAST_KEY : START_KEY,
+                 r->source->partitions[i / 2].origin,
+                 key);
         if (registry_get(r->options.registry, key, NULL) != 0) {
             registry_put(r->options.registry, wall_ms, key, bytes_of(NULL, 0));
         }

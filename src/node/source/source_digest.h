@@ -3,7 +3,9 @@
  * engine's record of that number, to find out whether offsets were reused.
  *
  * It is normally that of the log's last record. The log trims that record, and
- * a new node may never get it, so the registry keeps a digest too. */
+ * a new node may never get it, so the registry keeps a digest too. It also
+ * keeps that of the record from which an epoch continues, which the log may
+ * never have had. */
 #ifndef NODE_SOURCE_SOURCE_DIGEST_H
 #define NODE_SOURCE_SOURCE_DIGEST_H
 
@@ -26,6 +28,13 @@ enum source_digest_match source_digest_compare(const struct source_reader *r,
 /* Finds the latest digest of a record up to the log's position, and how far the
  * records behind that position are known to be no events. */
 void source_digest_find(struct source_reader *r, struct source_part *p);
+
+/* Notes the record from which an epoch continues. If the engine has trimmed it,
+ * `digest` and `time_ms` are 0, so any record there shows another history. */
+void source_digest_start(const struct source_reader *r,
+                         struct vector_entry start,
+                         uint64_t digest,
+                         uint64_t time_ms);
 
 /* Takes the log's digest while the partition is `idle`. The node that reads the
  * partition also writes it to the registry, at most every ten seconds. */

@@ -25,7 +25,7 @@ void source_epoch_enter(struct source_reader *r,
     p->stored = p->sent = p->passed = p->counted = event_number(sequence);
     p->begin = 1;
     p->asked = p->missed = p->absent = p->epoch_ms = 0;
-    p->digest_of = p->digest_tried = p->saved = p->saved_passed = 0;
+    p->digest_of = p->digest_tried = p->saved = p->saved_passed = p->start = 0;
     p->search = (struct source_search){0};
     p->stopped = false;
     p->stored_ms = p->moved_ms = r->clock_ms;
@@ -65,6 +65,9 @@ static void begin(struct source_reader *r,
     const struct source_reader_options *o = &r->options;
     uint64_t epoch = larger(p->epoch + 1, p->announced);
     uint64_t had = source_state_sequence(p, p->stored);
+    const struct source_search *s = &p->search;
+    struct vector_entry start = {p->origin,
+                                 event_engine_sequence(epoch, common)};
     struct event *event;
     struct batch *batch;
 
@@ -77,10 +80,15 @@ static void begin(struct source_reader *r,
             r, batch_new_skip(o->intake, o->shard_count, p->origin, 0, to));
         return;
     }
+    if (common == s->common && common > 0) {
+        source_digest_start(r, start, s->digest, s->digest_ms);
+    } else if (common < p->first) {
+        source_digest_start(r, start, 0, 0);
+    }
     event = event_new(bytes_text(EVENT_GONE_EPOCH), bytes_of(NULL, 0));
     event->gone = true;
     event->origin = p->origin;
-    event->sequence = event_engine_sequence(epoch, common);
+    event->sequence = start.sequence;
     event->predecessor = had;
     batch = batch_new(o->intake, o->shard_count);
     batch->origin = p->origin;
@@ -94,7 +102,7 @@ static void begin(struct source_reader *r,
             .number = common + 1,
             .count = p->stored - smaller(common, p->stored),
             .reason = bytes_text(
-                p->search.diverged
+                s->diverged
                     ? "the engine no longer has records that weir has read"
                     : "another cell has found that records were lost")});
 }
@@ -160,8 +168,9 @@ static bool is_old(const struct source_reader *r,
     return event->time_ms <= larger(p->digest_ms, source_state_window_ms(r));
 }
 
+/* Notes a common record in the search. */
 static enum source_digest_match compare(const struct source_reader *r,
-                                        const struct source_part *p,
+                                        struct source_part *p,
                                         const struct engine_frame *frame)
 {
     const char *reason;
@@ -172,10 +181,18 @@ static enum source_digest_match compare(const struct source_reader *r,
     if (event != NULL && p->search.diverged &&
         (match == SOURCE_DIGEST_UNKNOWN || match == SOURCE_DIGEST_NONE)) {
         match = is_old(r, p, event) ? SOURCE_DIGEST_SAME : SOURCE_DIGEST_OTHER;
-    } else if (event != NULL && match == SOURCE_DIGEST_NONE &&
-               event->time_ms > p->digest_ms) {
-        /* An old one may be a record that an earlier release could not read. */
+    } else if (event != NULL && event->time_ms > p->digest_ms &&
+               (match == SOURCE_DIGEST_NONE ||
+                (match == SOURCE_DIGEST_UNKNOWN && p->start > 0 &&
+                 p->start == p->digest_of))) {
+        /* An old one may be a record that an earlier release could not read.
+         * Before an epoch's start, the log's events prove no difference. */
         match = SOURCE_DIGEST_OTHER;
+    }
+    if (match == SOURCE_DIGEST_SAME) {
+        p->search.common = frame->number;
+        p->search.digest = source_record_digest(event);
+        p->search.digest_ms = event->time_ms;
     }
     event_unref(event);
     return match;
@@ -193,9 +210,6 @@ void source_epoch_frame(struct source_reader *r,
     bool differs = match == SOURCE_DIGEST_OTHER;
 
     p->heard_ms = r->clock_ms;
-    if (match == SOURCE_DIGEST_SAME) {
-        s->common = frame->number;
-    }
     if (!differs && frame->number < search_end(p)) {
         return;
     }
@@ -212,7 +226,7 @@ void source_epoch_frame(struct source_reader *r,
     } else {
         conclude(r,
                  p,
-                 differs || s->common > 0 ? larger(s->common, p->first - 1)
-                                          : smaller(frame->number, s->top));
+                 s->diverged || s->common > 0 ? larger(s->common, p->first - 1)
+                                              : smaller(frame->number, s->top));
     }
 }

@@ -21,6 +21,8 @@ struct source_search {
     uint64_t span;     /* how far before `top` its READ starts */
     uint64_t from;     /* where that is; 0: the current READ is not for this */
     uint64_t common;   /* the last record of that READ that the log has */
+    uint64_t digest;   /* of that record */
+    uint64_t digest_ms;
 };
 
 /* One partition that the node takes. */
@@ -48,6 +50,7 @@ struct source_part {
     uint64_t digest;  /* of record `digest_of`, kept when the log trims it */
     uint64_t digest_of;
     uint64_t digest_ms;    /* that record's time; 0: not known */
+    uint64_t start;        /* the epoch continues from it; 0: not known */
     uint64_t digest_tried; /* `stored` when the log was last asked for one */
     uint64_t saved;        /* the last `digest_of` that the registry got */
     uint64_t saved_passed; /* and the last `passed` */
