@@ -484,6 +484,44 @@ CELL_CASE(a_gap_covers_both_a_lost_history_and_what_has_left_the_log)
     tap_equal(vector_get(&from, trimmed), NUMBER(1));
 }
 
+static uint64_t epoch_origin;
+
+/* A log with three old events, and then an epoch that continues after 50. */
+static struct event *epoch_record(void *context, struct vector_entry name)
+{
+    struct event *e = event_new(bytes_text("/chat/a"), bytes_text("1"));
+
+    (void)context;
+    e->gone = name.sequence > NUMBER(3);
+    e->sequence = e->gone ? event_engine_sequence(1, 50) : name.sequence;
+    e->predecessor = e->gone ? NUMBER(3) : name.sequence - 1;
+    e->time_ms = 5;
+    return e;
+}
+
+static uint64_t epoch_vector(void *context, struct vector *ret)
+{
+    (void)context;
+    *ret = only(epoch_origin, event_engine_sequence(1, 50));
+    return 0;
+}
+
+TAP_CASE(the_gap_for_a_lost_record_reaches_the_start_of_the_epoch)
+{
+    const struct shard_options options = {
+        .lookup = {.record = epoch_record, .vector = epoch_vector}};
+    const struct scope scope = {.count = 1, .partitions = &epoch_origin};
+    const struct scope_check_reader reader = {
+        .options = &options, .scope = &scope, .rewinds = true};
+    struct vector at;
+
+    epoch_origin = 64;
+    at = only(epoch_origin, event_engine_sequence(2, 2));
+    (void)vector_set(&at, CURSOR_CHECKS, EVENT_ENGINE_BIT | 7);
+    tap_check(scope_check_decide(&reader, &at));
+    tap_equal(vector_get(&at, epoch_origin), event_engine_sequence(1, 50));
+}
+
 CELL_CASE(a_cursor_from_before_the_start_of_the_cell_gets_a_gap)
 {
     uint64_t origin = chat_origin(c, "/chat/a");

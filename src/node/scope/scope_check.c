@@ -102,7 +102,7 @@ bool scope_check_pending(const struct scope *scope,
 struct lookup_result {
     uint64_t time_ms; /* of the event there; 0: there is none */
     uint64_t before;  /* in a hole, the event before it; otherwise 0 */
-    bool earlier;     /* the position is before the beginning of its epoch */
+    uint64_t start;   /* of its epoch, if the position is before it; or 0 */
     bool trimmed;     /* what was there has left the log, */
     uint64_t next_ms; /* and this is the time of what is left; 0: not known */
 };
@@ -121,7 +121,9 @@ static struct lookup_result look(const struct shard_options *options,
         found.time_ms = e->gone ? 0 : e->time_ms;
     } else if (e != NULL && e->predecessor < sequence) {
         found.before = e->gone ? 0 : e->predecessor;
-        found.earlier = event_epoch(e->predecessor) < event_epoch(sequence);
+        found.start = event_epoch(e->predecessor) < event_epoch(sequence)
+                          ? e->sequence
+                          : 0;
     }
     found.trimmed =
         e == NULL || e->predecessor >= sequence ||
@@ -229,9 +231,9 @@ static uint64_t position_of(const struct shard_options *options,
                             uint64_t epoch,
                             uint64_t number)
 {
-    while (
-        epoch > 0 &&
-        look(options, origin, event_engine_sequence(epoch, number)).earlier) {
+    while (epoch > 0 &&
+           look(options, origin, event_engine_sequence(epoch, number)).start !=
+               0) {
         epoch--;
     }
     return event_engine_sequence(epoch, number);
@@ -375,7 +377,8 @@ static bool is_outdated(const struct scope_check_reader *reader,
 }
 
 /* The position before the partition's first event that is newer than `time_ms`,
- * but no later than `limit`. If the log cannot be read, the gap is longer. */
+ * but no later than `limit`. If the log cannot be read, the gap is longer. A
+ * reader before the start of its epoch would pass that without another gap. */
 static uint64_t rewind_to(const struct shard_options *options,
                           struct vector_entry limit,
                           uint64_t time_ms)
@@ -383,6 +386,8 @@ static uint64_t rewind_to(const struct shard_options *options,
     const struct shard_lookup *lookup = &options->lookup;
     struct vector at;
 
+    limit.sequence = larger(limit.sequence,
+                            look(options, limit.origin, limit.sequence).start);
     at.count = 1;
     at.entries[0] = limit;
     if (lookup->since == NULL ||
