@@ -433,6 +433,8 @@ libnode_a_SOURCES = \
 	%D%/source/source_begin.h \
 	%D%/source/source_digest.c \
 	%D%/source/source_digest.h \
+	%D%/source/source_due.c \
+	%D%/source/source_due.h \
 	%D%/source/source_epoch.c \
 	%D%/source/source_epoch.h \
 	%D%/source/source_part.c \

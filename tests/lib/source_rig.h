@@ -36,7 +36,6 @@ struct rig {
     struct namespace_rules rules;
     struct source_members members;
     struct registry *registry;
-    struct vector opened;
     struct intake intake;
     size_t taken;
     struct source_reader *reader;
@@ -259,7 +258,6 @@ static inline void start(struct rig *g)
     g->reader = source_reader_new(
         &(struct source_reader_options){
             .host = {g, last, last_event, store, send, tell, kept_record},
-            .opened = &g->opened,
             .rules = &g->rules,
             .members = &g->members,
             .registry = g->registry,

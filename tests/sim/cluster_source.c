@@ -5,6 +5,7 @@
 #include "base/check.h"
 #include "base/larger.h"
 #include "base/splitmix.h"
+#include "src/node/source/source_due.h"
 #include "tests/sim/cluster_pages.h"
 
 #include <inttypes.h>
@@ -208,7 +209,6 @@ static void begin_reader(struct sim_source_node *n, struct moment now)
                                                  .send = send,
                                                  .tell = tell,
                                                  .record = record_at},
-                                        .opened = &n->opened,
                                         .rules = n->node->compiled->sources[0],
                                         .members = &n->members,
                                         .registry = n->node->registry,
@@ -287,9 +287,12 @@ static void step_node(struct sim_source *s, struct sim_source_node *n)
     if (n->run != n->node->run) {
         end_reader(n);
     }
-    if (n->node->run != n->opened_run) {
+    if (n->node->run != 0 && n->node->run != n->opened_run) {
         n->opened_run = n->node->run;
-        vector_copy(&n->opened, &n->node->disk.have);
+        source_due_open(n->node->registry, now.wall_ms, &n->node->disk.have);
+    }
+    if (n->node->run != 0 && s->fails_over) {
+        world_node_keep(n->node); /* as a server does after each change */
     }
     if (n->node->run == 0 || !n->node->ready ||
         n->node->paused_until_ms > w->now_ms) {

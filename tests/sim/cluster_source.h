@@ -29,7 +29,6 @@ struct sim_source_node {
     struct source_reader *reader;
     struct source_members members;
     struct intake intake;
-    struct vector opened;
     uint64_t opened_run;
     size_t taken;
     struct model_program program;

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A source's reader after its engine has lost records. */
+#include "src/node/source/source_due.h"
 #include "tests/lib/source_rig.h"
 
 /* Runs the engine for a while. Its history has a character for each record: a
@@ -157,17 +158,60 @@ TAP_CASE(a_trimmed_log_finds_the_common_record_by_its_time)
     tap_equal_text(stored_since(&g), "epoch 2<4;diverged 3;3<2;4<3;5<4;");
 }
 
+static void open_log(struct rig *g)
+{
+    const struct vector have = {
+        .count = 1,
+        .entries = {{g->source->partitions[0].origin, g->parts[0].stored}}};
+
+    source_due_open(g->registry, g->now.wall_ms, &have);
+}
+
+/* A peer has read the next record. */
+static void append(struct rig *g, char digit)
+{
+    struct partition *p = &g->parts[0];
+
+    event_unref(p->event);
+    p->event = event_new(bytes_text("/orders/a"), bytes_of(&digit, 1));
+    p->event->predecessor = p->stored;
+    p->event->sequence = ++p->stored;
+    p->event->time_ms = WALL_MS + (uint64_t)digit;
+    p->kept[p->kept_count++] = event_ref(p->event);
+}
+
 /* A peer that never had records 3 and 4 has appended the new history. */
 TAP_CASE(a_starting_node_compares_what_it_had_before_its_peers_added_to_it)
+{
+    for (int restarts = 0; restarts < 2; restarts++) {
+        RIG(g, 0);
+
+        (void)fail_over(&g, "1234", "1234");
+        open_log(&g);
+        append(&g, '9');
+        if (restarts > 0) {
+            open_log(&g);
+        }
+        start(&g);
+        serve(&g, "12789");
+        tap_equal_text(stored_since(&g), "epoch 5<5;diverged 6;");
+        tap_equal(source_due_get(g.registry, g.source->partitions[0].origin),
+                  0);
+    }
+}
+
+TAP_CASE(a_comparison_that_a_failure_has_made_due_outlasts_a_restart)
 {
     RIG(g, 0);
 
     (void)fail_over(&g, "1234", "1234");
-    (void)vector_set(
-        &g.opened, g.source->partitions[0].origin, g.parts[0].stored);
-    serve(&g, "12349");
-    (void)said(&g);
+    g.silent = true;
+    pass(&g, 6000);
+    append(&g, '9');
+    open_log(&g);
     start(&g);
+    (void)said(&g);
+    g.silent = false;
     serve(&g, "12789");
     tap_equal_text(stored_since(&g), "epoch 5<5;diverged 6;");
 }

@@ -20,7 +20,6 @@ struct source_feed_shared {
     uint32_t shard_count;
     struct intake intake; /* programs are not read while it is full */
     struct source_members members;
-    struct vector opened; /* what the log had before peers added to it */
     size_t taken;
     struct engine_topics topics;
 };

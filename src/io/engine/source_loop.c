@@ -12,6 +12,7 @@
 #include "src/io/os/machine.h"
 #include "src/node/cell/cell_announce.h"
 #include "src/node/common/engine_call.h"
+#include "src/node/source/source_due.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -284,6 +285,7 @@ static void run_if_needed(struct source_loop *loop)
 struct source_loop *source_loop_new(const struct source_loop_options *options)
 {
     struct source_loop *loop = alloc_zero(sizeof(*loop));
+    struct vector have;
 
     loop->options = *options;
     loop->shared.log = options->log;
@@ -292,7 +294,8 @@ struct source_loop *source_loop_new(const struct source_loop_options *options)
     loop->shared.shard_count = options->shard_count;
     loop->shared.intake.bytes_max = INTAKE_BYTES_MAX;
     engine_topics_init(&loop->shared.topics);
-    log_seek_vector(options->log, &loop->shared.opened);
+    log_seek_vector(options->log, &have);
+    source_due_open(options->registry, clock_now().wall_ms, &have);
     source_board_init(&loop->board);
     check(pthread_mutex_init(&loop->cell_lock, NULL) == 0);
     return loop;

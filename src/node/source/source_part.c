@@ -5,6 +5,7 @@
 
 #include "base/larger.h"
 #include "src/node/source/source_digest.h"
+#include "src/node/source/source_due.h"
 #include "src/node/source/source_epoch.h"
 #include "src/node/source/source_read.h"
 
@@ -235,12 +236,27 @@ static void measure_lag(const struct source_reader *r, struct source_part *p)
     }
 }
 
+static void save_due(const struct source_reader *r, struct source_part *p)
+{
+    uint64_t top = smaller(p->search.top, p->stored);
+
+    if (p->due_saved != (top != 0)) {
+        p->due_saved = top != 0;
+        source_due_set(
+            r->options.registry,
+            r->now.wall_ms,
+            (struct vector_entry){
+                p->origin, top != 0 ? source_state_sequence(p, top) : 0});
+    }
+}
+
 bool source_part_tick(struct source_reader *r, struct source_part *p)
 {
     uint64_t before = p->stored;
 
     source_part_sample(r, p);
     source_digest_tick(r, p, p->stored == before);
+    save_due(r, p);
     if (p->stored >= p->sent) {
         p->stored_ms = r->clock_ms;
     } else if (r->clock_ms - p->stored_ms >= DROPPED_MS) {

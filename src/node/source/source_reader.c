@@ -8,6 +8,7 @@
 #include "base/larger.h"
 #include "src/node/source/source_begin.h"
 #include "src/node/source/source_digest.h"
+#include "src/node/source/source_due.h"
 #include "src/node/source/source_epoch.h"
 #include "src/node/source/source_part.h"
 #include "src/node/source/source_read.h"
@@ -208,18 +209,17 @@ void source_reader_pause(struct source_reader *r, const char *reason)
 static void add_part(struct source_reader *r, uint32_t index)
 {
     struct source_part *p = &r->parts[r->count++];
+    uint64_t due;
 
     r->slots[index] = (uint16_t)r->count;
     p->index = index;
     p->origin = r->source->partitions[index].origin;
     p->stored_ms = p->moved_ms = r->clock_ms;
     source_part_sample(r, p);
-    if (r->options.opened != NULL) {
-        uint64_t had = vector_get(r->options.opened, p->origin);
-
-        if (event_epoch(had) == p->epoch) {
-            source_state_suspect(r, p, event_number(had));
-        }
+    due = source_due_get(r->options.registry, p->origin);
+    p->due_saved = due != 0;
+    if (event_epoch(due) == p->epoch) {
+        source_state_suspect(r, p, event_number(due));
     }
     (*r->options.taken)++;
 }

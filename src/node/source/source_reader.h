@@ -65,8 +65,7 @@ struct source_reader_options {
     struct source_host host;
     const struct namespace_rules *rules; /* until source_reader_follow() */
     const struct source_members *members;
-    const struct vector *opened; /* the log at the node's start; may be NULL */
-    struct registry *registry;   /* for digests, and for `begin = now` */
+    struct registry *registry; /* after source_due_open() */
     struct intake *intake;
     uint32_t shard_count;
     size_t *taken; /* counts the partitions of all the node's readers */

@@ -65,6 +65,7 @@ struct source_part {
     bool stopped;
 
     struct source_search search;
+    bool due_saved;     /* source_due.h has a position */
     uint64_t announced; /* the highest epoch of any node or cell */
     bool followed;      /* that was looked up after the node had joined */
     uint64_t absent;    /* a `check` that the engine lacks, and was searched */
