@@ -586,8 +586,8 @@ static void report(bool holds, const char *name)
 
 /* The seeds that once failed: a number a line, then why. Each also runs
  * without the kinds of faults that may have come after it, and with erasures,
- * readers and values if it has those. One from SIM_VALUES_FIRST on runs only as
- * it is. */
+ * readers and values if it has those. One from SIM_FAILOVER_FIRST on runs only
+ * as it is. */
 static bool kept_hold(const struct options *options)
 {
     const char *top = getenv("top_srcdir");
@@ -607,7 +607,7 @@ static bool kept_hold(const struct options *options)
         if (line[0] >= '0' && line[0] <= '9') {
             uint64_t seed = strtoull(line, NULL, 10);
 
-            if (seed >= SIM_VALUES_FIRST) {
+            if (seed >= SIM_FAILOVER_FIRST) {
                 holds = seed_holds(seed, options) && holds;
                 continue;
             }
