@@ -484,16 +484,16 @@ CELL_CASE(a_gap_covers_both_a_lost_history_and_what_has_left_the_log)
     tap_equal(vector_get(&from, trimmed), NUMBER(1));
 }
 
-static uint64_t epoch_origin;
+static const uint64_t epoch_origin = 64;
 
-/* A log with three old events, and then an epoch that continues after 50. */
+/* A log with three events of the time 5, and then the start of epoch 1. The
+ * context is that start's sequence. */
 static struct event *epoch_record(void *context, struct vector_entry name)
 {
     struct event *e = event_new(bytes_text("/chat/a"), bytes_text("1"));
 
-    (void)context;
     e->gone = name.sequence > NUMBER(3);
-    e->sequence = e->gone ? event_engine_sequence(1, 50) : name.sequence;
+    e->sequence = e->gone ? *(uint64_t *)context : name.sequence;
     e->predecessor = e->gone ? NUMBER(3) : name.sequence - 1;
     e->time_ms = 5;
     return e;
@@ -501,25 +501,43 @@ static struct event *epoch_record(void *context, struct vector_entry name)
 
 static uint64_t epoch_vector(void *context, struct vector *ret)
 {
-    (void)context;
-    *ret = only(epoch_origin, event_engine_sequence(1, 50));
+    *ret = only(epoch_origin, *(uint64_t *)context);
     return 0;
 }
 
 TAP_CASE(the_gap_for_a_lost_record_reaches_the_start_of_the_epoch)
 {
-    const struct shard_options options = {
-        .lookup = {.record = epoch_record, .vector = epoch_vector}};
+    uint64_t start = event_engine_sequence(1, 50);
+    const struct shard_options options = {.lookup = {.context = &start,
+                                                     .record = epoch_record,
+                                                     .vector = epoch_vector}};
     const struct scope scope = {.count = 1, .partitions = &epoch_origin};
     const struct scope_check_reader reader = {
         .options = &options, .scope = &scope, .rewinds = true};
-    struct vector at;
+    struct vector at = only(epoch_origin, event_engine_sequence(2, 2));
 
-    epoch_origin = 64;
-    at = only(epoch_origin, event_engine_sequence(2, 2));
     (void)vector_set(&at, CURSOR_CHECKS, EVENT_ENGINE_BIT | 7);
     tap_check(scope_check_decide(&reader, &at));
-    tap_equal(vector_get(&at, epoch_origin), event_engine_sequence(1, 50));
+    tap_equal(vector_get(&at, epoch_origin), start);
+}
+
+TAP_CASE(a_cursor_at_the_start_of_an_epoch_checks_the_common_record)
+{
+    uint64_t start = event_engine_sequence(1, 2);
+    const struct shard_options options = {.lookup = {.context = &start,
+                                                     .record = epoch_record,
+                                                     .vector = epoch_vector}};
+    const struct scope scope = {.count = 1, .partitions = &epoch_origin};
+    const struct vector have = only(epoch_origin, start);
+    struct scope_check_cache *cache = NULL;
+    struct vector at = have;
+
+    scope_check_add(&cache, &options, &scope, &at);
+    free(cache);
+    tap_equal(vector_get(&at, CURSOR_CHECKS), EVENT_ENGINE_BIT | 5);
+    scope_check_read(&options, &scope, &have, &at);
+    tap_equal(at.count, 1);
+    tap_equal(vector_get(&at, epoch_origin), start); /* so no second gap */
 }
 
 CELL_CASE(a_cursor_from_before_the_start_of_the_cell_gets_a_gap)

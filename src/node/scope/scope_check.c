@@ -102,7 +102,7 @@ bool scope_check_pending(const struct scope *scope,
 struct lookup_result {
     uint64_t time_ms; /* of the event there; 0: there is none */
     uint64_t before;  /* in a hole, the event before it; otherwise 0 */
-    uint64_t start;   /* of its epoch, if the position is before it; or 0 */
+    uint64_t start;   /* of its epoch, unless the position is later; or 0 */
     bool trimmed;     /* what was there has left the log, */
     uint64_t next_ms; /* and this is the time of what is left; 0: not known */
 };
@@ -121,9 +121,9 @@ static struct lookup_result look(const struct shard_options *options,
         found.time_ms = e->gone ? 0 : e->time_ms;
     } else if (e != NULL && e->predecessor < sequence) {
         found.before = e->gone ? 0 : e->predecessor;
-        found.start = event_epoch(e->predecessor) < event_epoch(sequence)
-                          ? e->sequence
-                          : 0;
+    }
+    if (e != NULL && event_epoch(e->predecessor) < event_epoch(sequence)) {
+        found.start = e->sequence;
     }
     found.trimmed =
         e == NULL || e->predecessor >= sequence ||
@@ -131,6 +131,38 @@ static struct lookup_result look(const struct shard_options *options,
     found.next_ms = e != NULL && !e->gone ? e->time_ms : 0;
     event_unref(e);
     return found;
+}
+
+/* The position of a record's number, in `epoch` or the one that it continues.
+ */
+static uint64_t position_of(const struct shard_options *options,
+                            uint64_t origin,
+                            uint64_t epoch,
+                            uint64_t number)
+{
+    uint64_t at = event_engine_sequence(epoch, number);
+
+    while (epoch > 0 && look(options, origin, at).start > at) {
+        at = event_engine_sequence(--epoch, number);
+    }
+    return at;
+}
+
+/* The time of the record at a position; 0: not known. The start of an epoch
+ * stands for the record from which it continues. */
+static uint64_t time_at(const struct shard_options *options,
+                        struct vector_entry e)
+{
+    struct lookup_result found = look(options, e.origin, e.sequence);
+
+    while (found.time_ms == 0 && found.start == e.sequence) {
+        e.sequence = position_of(options,
+                                 e.origin,
+                                 event_epoch(e.sequence) - 1,
+                                 event_number(e.sequence));
+        found = look(options, e.origin, e.sequence);
+    }
+    return found.time_ms;
 }
 
 static struct scope_check_row *row_of(struct scope_check_cache **cache,
@@ -176,7 +208,7 @@ static uint64_t check_of(struct scope_check_cache **cache,
             return row->checks[i];
         }
     }
-    time_ms = look(options, name.origin, name.sequence).time_ms;
+    time_ms = time_at(options, name);
     if (time_ms == 0) {
         (void)lookup->vector(lookup->context, &have);
         if (vector_get(&have, name.origin) < name.sequence) {
@@ -222,21 +254,6 @@ void scope_check_add(struct scope_check_cache **cache,
             both = 0;
         }
     }
-}
-
-/* The position of a record's number, in `epoch` or the one that it continues.
- */
-static uint64_t position_of(const struct shard_options *options,
-                            uint64_t origin,
-                            uint64_t epoch,
-                            uint64_t number)
-{
-    while (epoch > 0 &&
-           look(options, origin, event_engine_sequence(epoch, number)).start !=
-               0) {
-        epoch--;
-    }
-    return event_engine_sequence(epoch, number);
 }
 
 /* The time with these low bits that is nearest to `near_ms`. */
@@ -286,7 +303,8 @@ static enum verdict place(const struct shard_options *options,
         e->sequence = position_of(options, e->origin, own, number);
         return VERDICT_VALID;
     }
-    if (has_record(options, e, own, check)) {
+    e->sequence = event_engine_sequence(own, number);
+    if ((time_at(options, *e) & CHECK_MASK) == check) {
         return VERDICT_VALID;
     }
     for (uint64_t back = 0; back <= smaller(last, EPOCHS_MAX); back++) {
@@ -296,10 +314,9 @@ static enum verdict place(const struct shard_options *options,
     }
     if (own < last) {
         /* Unless it is too new for that, it may be this cluster's own. */
-        found = look(options, e->origin, event_engine_sequence(own, number));
+        found = look(options, e->origin, e->sequence);
         if (found.trimmed && (found.next_ms == 0 ||
                               time_of(check, found.next_ms) <= found.next_ms)) {
-            e->sequence = event_engine_sequence(own, number);
             return VERDICT_VALID;
         }
     }
