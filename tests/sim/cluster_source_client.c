@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* An event stream of the namespace "engine", checked against the model. */
+#include "base/larger.h"
 #include "base/splitmix.h"
 #include "tests/sim/cluster_source.h"
 
@@ -7,6 +8,7 @@
 
 #define LEAVE_ONE_IN 300 /* steps */
 #define DEAF_MS 20000
+#define CHECK_BITS 31
 
 static uint64_t below(struct sim_source_client *c, uint64_t bound)
 {
@@ -22,15 +24,28 @@ static bool matches(const struct sim_source_client *c,
     return kind == MODEL_A || (kind == MODEL_B && !c->only_a);
 }
 
+/* The cursor's check of a partition (src/node/scope/scope_check.h), or 0. */
+static uint64_t check_in(const struct vector *cursor, uint64_t origin)
+{
+    for (size_t i = 0; i < cursor->count; i++) {
+        if (cursor->entries[i].origin == origin) {
+            return vector_get(cursor, CURSOR_CHECKS + i / 2) >>
+                       i % 2 * CHECK_BITS &
+                   ((UINT64_C(1) << CHECK_BITS) - 1);
+        }
+    }
+    return 0;
+}
+
 /* The gap for a damaged record may have a cursor that is short of it. */
 uint64_t sim_source_client_lacks(const struct sim_source_client *c,
                                  size_t partition,
                                  uint64_t until)
 {
     /* A loss goes unnoticed if the engine trims the record to compare. */
-    uint64_t from = c->all->fails_over ? c->all->topic[partition].first
-                                       : c->at[partition] + 1;
+    uint64_t from = c->all->fails_over ? c->all->topic[partition].first : 0;
 
+    from = larger(from, c->at[partition] + 1);
     for (uint64_t n = from; n <= until; n++) {
         uint16_t write = c->all->topic[partition].writes[n];
 
@@ -70,6 +85,12 @@ static void advance(struct sim_source_client *c,
         }
         c->at[i] = at > c->at[i] ? at : c->at[i];
     }
+    for (size_t i = 0; i < MODEL_PARTITIONS && c->all->fails_over; i++) {
+        uint64_t origin = c->all->origins[i];
+
+        c->unchecked[i] =
+            check_in(&to, origin) == 0 ? vector_get(&to, origin) : 0;
+    }
     c->cursor_len = cursor.len;
     memcpy(c->cursor, cursor.data, cursor.len);
 }
@@ -87,9 +108,13 @@ static void excuse(struct sim_source_client *c,
     (void)cursor_parse(to_text, &to);
     for (size_t i = 0; i < MODEL_PARTITIONS && c->all->fails_over; i++) {
         const struct model_partition *p = &c->all->topic[i];
-        uint64_t end = vector_get(&to, c->all->origins[i]);
+        uint64_t origin = c->all->origins[i];
+        uint64_t end = vector_get(&to, origin);
+        uint64_t check = check_in(&from, origin);
 
-        if (end != vector_get(&from, c->all->origins[i])) {
+        /* The gap for a lost record can end at the same number. */
+        if (end != vector_get(&from, origin) ||
+            (check != 0 && check != check_in(&to, origin))) {
             c->gaps[i]++;
             for (uint64_t n = 1; n <= event_number(end); n++) {
                 c->excused[i][p->writes[n]] = true;
@@ -226,11 +251,30 @@ static void connect(struct sim_source_client *c)
     sim_client_write(client);
 }
 
+/* A cursor has no check if its record had left the log. Once no disk reaches
+ * its position either, nothing tells which history that number is of. */
+static void note_forgotten(struct sim_source_client *c, size_t partition)
+{
+    const struct world *w = c->client.all->world;
+    uint64_t sequence = c->unchecked[partition];
+
+    for (size_t i = 0; i < w->count; i++) {
+        if (vector_get(&w->nodes[i].disk.have, c->all->origins[partition]) >=
+            sequence) {
+            return;
+        }
+    }
+    c->at[partition] = larger(c->at[partition], event_number(sequence));
+}
+
 void sim_source_client_step(struct sim_source_client *c)
 {
     struct sim_client *client = &c->client;
     uint64_t now_ms = client->all->world->now_ms;
 
+    for (size_t i = 0; i < MODEL_PARTITIONS && c->all->fails_over; i++) {
+        note_forgotten(c, i);
+    }
     if (client->state == SIM_CLIENT_AWAY) {
         if (now_ms >= client->next_ms) {
             connect(c);
