@@ -216,6 +216,24 @@ TAP_CASE(a_comparison_that_a_failure_has_made_due_outlasts_a_restart)
     tap_equal_text(stored_since(&g), "epoch 5<5;diverged 6;");
 }
 
+TAP_CASE(a_record_that_came_just_before_the_failure_is_compared)
+{
+    RIG(g, 0);
+
+    (void)fail_over(&g, "123", "123");
+    give_record(&g,
+                4,
+                &(struct engine_record){.time_ms = WALL_MS + '4',
+                                        .key = bytes_text("a"),
+                                        .value = bytes_text("4")});
+    end_read(&g);
+    append(&g, '9');
+    (void)said(&g);
+    g.parts[0].from = 0;
+    serve(&g, "12389");
+    tap_equal_text(stored_since(&g), "epoch 5<5;diverged 6;");
+}
+
 TAP_CASE(a_cell_adopts_the_epoch_of_another)
 {
     RIG(first, 0);

@@ -147,6 +147,8 @@ void source_epoch_search(struct source_reader *r, struct source_part *p)
     source_digest_find(r, p);
     if (s->diverged || p->announced > p->epoch) {
         s->top = larger(p->stored, s->diverged ? larger(s->top, 1) : 1);
+    } else {
+        s->top = smaller(s->top, p->stored); /* the log may drop a batch */
     }
     if (!s->diverged &&
         source_digest_compare(r, p, NULL, s->top) != SOURCE_DIGEST_OTHER) {

@@ -238,7 +238,7 @@ static void measure_lag(const struct source_reader *r, struct source_part *p)
 
 static void save_due(const struct source_reader *r, struct source_part *p)
 {
-    uint64_t top = smaller(p->search.top, p->stored);
+    uint64_t top = smaller(p->search.top, p->sent);
 
     if (p->due_saved != (top != 0)) {
         p->due_saved = top != 0;

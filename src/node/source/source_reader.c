@@ -112,11 +112,12 @@ void source_reader_retire(struct source_reader *r, struct moment now)
 }
 
 /* The engine may come back with another history. */
-static void suspect(const struct source_reader *r, struct source_part *p)
+static void suspect(struct source_reader *r, struct source_part *p)
 {
     if (p->search.top == 0) {
+        source_part_sample(r, p);
         p->absent = 0;
-        source_state_suspect(r, p, p->stored);
+        source_state_suspect(r, p, p->sent);
     }
 }
 
