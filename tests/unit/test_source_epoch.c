@@ -127,6 +127,16 @@ TAP_CASE(a_second_failover_is_noticed_before_the_epoch_has_an_event)
     }
 }
 
+TAP_CASE(a_second_failover_is_noticed_although_it_leaves_holes_in_the_epoch)
+{
+    RIG(g, 0);
+
+    tap_equal_text(fail_over(&g, "124", "1235"),
+                   "epoch 2<3;diverged 3;3<2;4<3;");
+    tap_equal_text(fail_over(&g, "1235", "17--9"),
+                   "epoch 1<4;diverged 2;2<1;5<2;");
+}
+
 TAP_CASE(a_history_that_comes_back_is_not_delivered_again)
 {
     RIG(g, 0);

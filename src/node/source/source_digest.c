@@ -12,6 +12,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 
 #define SAVE_MS 10000
 #define VALUE_WORDS 5
@@ -94,10 +95,9 @@ static void take_from_log(struct source_reader *r, struct source_part *p)
     event_unref(event);
 }
 
-/* Returns the number of the value's record; 0 if it is of another epoch. */
-static uint64_t take_from_registry(const struct source_reader *r,
-                                   struct source_part *p,
-                                   const char *kind)
+static void take_from_registry(const struct source_reader *r,
+                               struct source_part *p,
+                               const char *kind)
 {
     CLEANUP(buffer_done) struct buffer value = {.cap = VALUE_BYTES};
     char key[REGISTRY_KEY_BYTES_MAX];
@@ -122,15 +122,18 @@ static uint64_t take_from_registry(const struct source_reader *r,
     if (words[3] == source_state_sequence(p, p->sent) && words[4] <= p->last) {
         p->passed = larger(p->passed, words[4]);
     }
-    return number;
+    if (strcmp(kind, START_KEY) == 0) {
+        p->start = number;
+        p->start_ms = words[2];
+    }
 }
 
 void source_digest_find(struct source_reader *r, struct source_part *p)
 {
     take_from_log(r, p);
     if (!p->stopped) {
-        p->start = take_from_registry(r, p, START_KEY);
-        (void)take_from_registry(r, p, LAST_KEY);
+        take_from_registry(r, p, START_KEY);
+        take_from_registry(r, p, LAST_KEY);
     }
 }
 

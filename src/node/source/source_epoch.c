@@ -183,12 +183,13 @@ static enum source_digest_match compare(const struct source_reader *r,
     if (event != NULL && p->search.diverged &&
         (match == SOURCE_DIGEST_UNKNOWN || match == SOURCE_DIGEST_NONE)) {
         match = is_old(r, p, event) ? SOURCE_DIGEST_SAME : SOURCE_DIGEST_OTHER;
-    } else if (event != NULL && event->time_ms > p->digest_ms &&
-               (match == SOURCE_DIGEST_NONE ||
-                (match == SOURCE_DIGEST_UNKNOWN && p->start > 0 &&
-                 p->start == p->digest_of))) {
-        /* An old one may be a record that an earlier release could not read.
-         * Before an epoch's start, the log's events prove no difference. */
+    } else if (event != NULL && match == SOURCE_DIGEST_NONE &&
+               event->time_ms > p->digest_ms) {
+        /* An old one may be a record that an earlier release could not read. */
+        match = SOURCE_DIGEST_OTHER;
+    } else if (event != NULL && match != SOURCE_DIGEST_SAME &&
+               frame->number <= p->start && event->time_ms > p->start_ms) {
+        /* Up to the epoch's start, the log's events may be the lost ones. */
         match = SOURCE_DIGEST_OTHER;
     }
     if (match == SOURCE_DIGEST_SAME) {

@@ -51,6 +51,7 @@ struct source_part {
     uint64_t digest_of;
     uint64_t digest_ms;    /* that record's time; 0: not known */
     uint64_t start;        /* the epoch continues from it; 0: not known */
+    uint64_t start_ms;     /* that record's time; 0: it was trimmed */
     uint64_t digest_tried; /* `stored` when the log was last asked for one */
     uint64_t saved;        /* the last `digest_of` that the registry got */
     uint64_t saved_passed; /* and the last `passed` */
