@@ -244,6 +244,21 @@ TAP_CASE(a_record_that_came_just_before_the_failure_is_compared)
     tap_equal_text(stored_since(&g), "epoch 5<5;diverged 6;");
 }
 
+TAP_CASE(a_record_that_a_peer_has_just_appended_is_no_history_that_comes_back)
+{
+    RIG(g, 0);
+
+    (void)fail_over(&g, "123", "12");
+    append(&g, '7');
+    give_record(&g,
+                3,
+                &(struct engine_record){.time_ms = WALL_MS + '7',
+                                        .key = bytes_text("a"),
+                                        .value = bytes_text("7")});
+    serve(&g, "127");
+    tap_equal(g.parts[0].stored, event_engine_sequence(1, 3));
+}
+
 TAP_CASE(a_cell_adopts_the_epoch_of_another)
 {
     RIG(first, 0);

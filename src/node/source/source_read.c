@@ -252,6 +252,22 @@ static bool is_restored(const struct source_reader *r,
     return restored;
 }
 
+/* Whether an earlier epoch has the record. The log is asked for its end last,
+ * because a peer may be adding the record to this epoch. */
+static bool comes_back(const struct source_reader *r,
+                       const struct source_part *p,
+                       const struct event *event,
+                       uint64_t number)
+{
+    const struct source_host *host = &r->options.host;
+
+    return p->epoch > 0 && !p->supplied && !source_state_stops(r) &&
+           p->epoch < EVENT_EPOCH_MAX &&
+           source_digest_compare(r, p, event, number) == SOURCE_DIGEST_SAME &&
+           host->last(host->context, p->origin) <
+               source_state_sequence(p, number);
+}
+
 static void take_record(struct source_reader *r,
                         struct source_part *p,
                         const struct engine_frame *frame)
@@ -265,10 +281,7 @@ static void take_record(struct source_reader *r,
         reason = "the channel belongs to another partition: check the "
                  "producer, source.partitions and source.segments";
     }
-    if (event != NULL && p->epoch > 0 && !p->supplied &&
-        !source_state_stops(r) && p->epoch < EVENT_EPOCH_MAX &&
-        source_digest_compare(r, p, event, frame->number) ==
-            SOURCE_DIGEST_SAME) {
+    if (event != NULL && comes_back(r, p, event, frame->number)) {
         /* The log has these records from an earlier epoch. Another one begins
          * behind them, so that a peer without them reports a gap. */
         event_unref(event);
