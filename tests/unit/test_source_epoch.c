@@ -210,6 +210,18 @@ TAP_CASE(a_starting_node_compares_what_it_had_before_its_peers_added_to_it)
     }
 }
 
+TAP_CASE(a_record_in_a_hole_of_the_log_shows_a_loss_after_a_peer_has_appended)
+{
+    RIG(g, 0);
+
+    (void)fail_over(&g, "1--4", "1--4");
+    open_log(&g);
+    append(&g, '9');
+    start(&g);
+    serve(&g, "1-7-9");
+    tap_equal_text(stored_since(&g), "epoch 5<5;diverged 6;");
+}
+
 TAP_CASE(a_comparison_that_a_failure_has_made_due_outlasts_a_restart)
 {
     RIG(g, 0);

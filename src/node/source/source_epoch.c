@@ -170,6 +170,21 @@ static bool is_old(const struct source_reader *r,
     return event->time_ms <= larger(p->digest_ms, source_state_window_ms(r));
 }
 
+/* The time of the last record to compare. Peers may have added newer ones. */
+static uint64_t top_ms(const struct source_reader *r,
+                       const struct source_part *p)
+{
+    const struct source_host *host = &r->options.host;
+    struct event *top =
+        host->record(host->context,
+                     (struct vector_entry){
+                         p->origin, source_state_sequence(p, p->search.top)});
+    uint64_t ms = top != NULL && !top->gone ? top->time_ms : p->digest_ms;
+
+    event_unref(top);
+    return ms;
+}
+
 /* Notes a common record in the search. */
 static enum source_digest_match compare(const struct source_reader *r,
                                         struct source_part *p,
@@ -184,7 +199,7 @@ static enum source_digest_match compare(const struct source_reader *r,
         (match == SOURCE_DIGEST_UNKNOWN || match == SOURCE_DIGEST_NONE)) {
         match = is_old(r, p, event) ? SOURCE_DIGEST_SAME : SOURCE_DIGEST_OTHER;
     } else if (event != NULL && match == SOURCE_DIGEST_NONE &&
-               event->time_ms > p->digest_ms) {
+               event->time_ms > top_ms(r, p)) {
         /* An old one may be a record that an earlier release could not read. */
         match = SOURCE_DIGEST_OTHER;
     } else if (event != NULL && match != SOURCE_DIGEST_SAME &&
