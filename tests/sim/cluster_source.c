@@ -336,23 +336,57 @@ static void fail_over(struct sim_source *s, struct model_partition *p)
     }
 }
 
+static void write_record(struct sim_source *s,
+                         struct model_partition *p,
+                         uint8_t kind)
+{
+    const struct world *w = s->clients->world;
+
+    p->records[++p->last] = kind;
+    p->writes[p->last] = ++p->write_count;
+    p->times[p->last] = s->fails_over ? world_moment(w, 0).wall_ms -
+                                            (uint64_t)w->nodes[0].wall_offset_ms
+                                      : p->last;
+}
+
+/* The number of the partition's last event. */
+static uint64_t end_of(const struct model_partition *p)
+{
+    uint64_t end = p->last;
+
+    while (end > 0 && p->records[end] >= MODEL_BAD) {
+        end--;
+    }
+    return end;
+}
+
+/* A cursor behind the last event, but within the partition, looks like that of
+ * a cell that is ahead. If its record was lost, only the next event tells. */
+static void end_waits(struct sim_source *s, size_t index)
+{
+    struct model_partition *p = &s->topic[index];
+
+    for (size_t i = 0; i < SIM_SOURCE_CLIENTS; i++) {
+        uint64_t number = event_number(s->list[i].position[index]);
+
+        if (s->list[i].checked[index] && number > end_of(p) &&
+            number <= p->last && p->write_count < MODEL_RECORDS_MAX) {
+            write_record(s, p, MODEL_A);
+        }
+    }
+}
+
 static void step_engine(struct sim_source *s)
 {
     static const uint8_t kinds[] = {
         MODEL_A, MODEL_A, MODEL_A, MODEL_B, MODEL_B, MODEL_BAD, MODEL_HOLE};
-    const struct world *w = s->clients->world;
     struct model_partition *p = &s->topic[below(s, MODEL_PARTITIONS)];
 
     if (below(s, WRITE_ONE_IN) == 0) {
         for (uint64_t count = 1 + below(s, 3);
              count > 0 && p->write_count < MODEL_RECORDS_MAX;
              count--) {
-            p->records[++p->last] = kinds[below(s, sizeof(kinds))];
-            p->writes[p->last] = ++p->write_count;
-            p->times[p->last] = s->fails_over
-                                    ? world_moment(w, 0).wall_ms -
-                                          (uint64_t)w->nodes[0].wall_offset_ms
-                                    : p->last;
+            write_record(s, p, kinds[below(s, sizeof(kinds))]);
         }
     } else if (below(s, TRIM_ONE_IN) == 0 &&
                (!s->fails_over || p == s->topic)) {
@@ -382,6 +416,9 @@ void sim_source_step(struct sim_source *s)
     if (!s->clients->calm) {
         step_engine(s);
     }
+    for (size_t i = 0; s->clients->calm && i < MODEL_PARTITIONS; i++) {
+        end_waits(s, i);
+    }
     for (size_t i = 0; i < s->clients->world->count; i++) {
         if (s->damages != s->clients->check->damages) {
             note_damage(s, &s->nodes[i].node->disk);
@@ -400,12 +437,8 @@ static bool partition_settled(struct sim_source *s,
                               size_t index,
                               char ret[CHECK_TEXT_BYTES])
 {
-    const struct model_partition *p = &s->topic[index];
-    uint64_t end = p->last;
+    uint64_t end = end_of(&s->topic[index]);
 
-    while (end > 0 && p->records[end] >= MODEL_BAD) {
-        end--;
-    }
     for (size_t i = 0; i < s->clients->world->count; i++) {
         if (event_number(last(&s->nodes[i], s->origins[index])) < end) {
             return UNSETTLED(

@@ -41,8 +41,9 @@ struct sim_source_client {
     struct sim_client client; /* first, so that a way finds the rest */
     struct sim_source *all;
     bool only_a; /* its channel is /engine/a, not the wildcard */
-    uint64_t at[MODEL_PARTITIONS];        /* no record up to here is due */
-    uint64_t unchecked[MODEL_PARTITIONS]; /* its position, if it has no check */
+    uint64_t at[MODEL_PARTITIONS];       /* no record up to here is due */
+    uint64_t position[MODEL_PARTITIONS]; /* with failovers: its cursor's */
+    bool checked[MODEL_PARTITIONS];      /* that has a check */
     unsigned gaps[MODEL_PARTITIONS];
 
     /* With failovers, by write: 0, or one more than `gaps` when it came. */

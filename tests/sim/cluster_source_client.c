@@ -88,8 +88,8 @@ static void advance(struct sim_source_client *c,
     for (size_t i = 0; i < MODEL_PARTITIONS && c->all->fails_over; i++) {
         uint64_t origin = c->all->origins[i];
 
-        c->unchecked[i] =
-            check_in(&to, origin) == 0 ? vector_get(&to, origin) : 0;
+        c->position[i] = vector_get(&to, origin);
+        c->checked[i] = check_in(&to, origin) != 0;
     }
     c->cursor_len = cursor.len;
     memcpy(c->cursor, cursor.data, cursor.len);
@@ -256,7 +256,7 @@ static void connect(struct sim_source_client *c)
 static void note_forgotten(struct sim_source_client *c, size_t partition)
 {
     const struct world *w = c->client.all->world;
-    uint64_t sequence = c->unchecked[partition];
+    uint64_t sequence = c->position[partition];
 
     for (size_t i = 0; i < w->count; i++) {
         if (vector_get(&w->nodes[i].disk.have, c->all->origins[partition]) >=
@@ -273,7 +273,9 @@ void sim_source_client_step(struct sim_source_client *c)
     uint64_t now_ms = client->all->world->now_ms;
 
     for (size_t i = 0; i < MODEL_PARTITIONS && c->all->fails_over; i++) {
-        note_forgotten(c, i);
+        if (!c->checked[i]) {
+            note_forgotten(c, i);
+        }
     }
     if (client->state == SIM_CLIENT_AWAY) {
         if (now_ms >= client->next_ms) {
