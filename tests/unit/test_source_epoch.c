@@ -271,6 +271,22 @@ TAP_CASE(a_record_that_a_peer_has_just_appended_is_no_history_that_comes_back)
     tap_equal(g.parts[0].stored, event_engine_sequence(1, 3));
 }
 
+/* The peer had record 3 before a failover that this node has not seen. */
+TAP_CASE(a_running_read_compares_what_a_peer_has_appended_ahead_of_it)
+{
+    static const char *const cases[][2] = {
+        {"1234", "4<3;"}, {"1278", "epoch 2<3;diverged 3;3<2;4<3;"}};
+
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        RIG(g, 0);
+
+        (void)fail_over(&g, "12", "12");
+        append(&g, '3');
+        serve(&g, cases[i][0]);
+        tap_equal_text(stored_since(&g), cases[i][1]);
+    }
+}
+
 TAP_CASE(a_cell_adopts_the_epoch_of_another)
 {
     RIG(first, 0);

@@ -21,6 +21,29 @@ bool source_part_awaited(const struct source_part *p)
     return !p->stopped && (!p->known || source_state_position(p) < p->target);
 }
 
+/* A READ that a peer has overtaken compares the peer's last record when it gets
+ * there, because the peer may have it from before a failover. */
+static void follow_peer(struct source_reader *r, struct source_part *p)
+{
+    uint64_t passed = p->passed;
+
+    p->sent = p->stored;
+    p->failures = 0;
+    p->passed = larger(passed, p->stored);
+    if (p->serial == 0 || p->stopped || p->search.from != 0) {
+        return;
+    }
+    if (source_rank(r->options.members, p->origin) > 0) {
+        source_read_end(r, p);
+    } else if (p->search.top == 0 && !source_state_stops(r)) {
+        uint64_t check = p->check;
+
+        p->check = 0;
+        source_digest_find(r, p);
+        p->check = check != 0 || p->digest_of > passed ? p->digest_of : 0;
+    }
+}
+
 void source_part_sample(struct source_reader *r, struct source_part *p)
 {
     const struct source_host *host = &r->options.host;
@@ -40,14 +63,7 @@ void source_part_sample(struct source_reader *r, struct source_part *p)
     p->stored = stored;
     p->stored_ms = p->moved_ms = r->clock_ms;
     if (stored > p->sent) {
-        /* Another node supplies the records, and is ahead of this one. */
-        p->sent = stored;
-        p->failures = 0;
-        p->passed = larger(p->passed, stored);
-        if (p->serial != 0 && !p->stopped && p->search.from == 0 &&
-            source_rank(r->options.members, p->origin) > 0) {
-            source_read_end(r, p);
-        }
+        follow_peer(r, p);
     }
 }
 
