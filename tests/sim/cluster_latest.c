@@ -220,13 +220,16 @@ void latest_asks(struct latest_map *m, size_t node, const struct vector *at)
         }
     }
     /* A cursor passes superseded events. If it then moves to a node that lacks
-     * the successor, its reader gets that only after `live`. */
-    for (size_t i = WORLD_CHANNELS; i < WORLD_ALL_CHANNELS; i++) {
-        const struct check_event *e = m->entries[i].shown;
+     * the successor, its reader gets that only after `live`. The node may also
+     * receive the passed event later, which then supersedes its own value. */
+    for (size_t i = 0; i < c->event_count; i++) {
+        const struct check_event *e = &c->events[i];
+        struct latest_entry *entry = &m->entries[channel_of(c, e)];
 
-        if (e != NULL && e->sequence <= vector_get(at, e->origin) &&
-            e != c->winners[i]) {
-            m->entries[i].shown = NULL;
+        if (entry->shown != NULL && !beats(entry->shown, e) &&
+            e->sequence <= vector_get(at, e->origin) &&
+            e != c->winners[channel_of(c, e)]) {
+            entry->shown = NULL;
         }
     }
 }
