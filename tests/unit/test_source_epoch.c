@@ -137,6 +137,22 @@ TAP_CASE(a_second_failover_is_noticed_although_it_leaves_holes_in_the_epoch)
                    "epoch 1<4;diverged 2;2<1;5<2;");
 }
 
+/* It would replace that of the epoch which a peer has begun. */
+TAP_CASE(an_epoch_that_the_log_drops_leaves_no_start_in_the_registry)
+{
+    char name[REGISTRY_KEY_BYTES_MAX] = "";
+    RIG(g, 0);
+
+    (void)fail_over(&g, "123", "123");
+    g.drops = true;
+    serve(&g, "12");
+    tap_check(bytes_starts_with(stored_since(&g), bytes_text("epoch 2<3;")));
+    tap_check(!registry_next(g.registry, "source-start/", name));
+    g.drops = false;
+    serve(&g, "12");
+    tap_check(registry_next(g.registry, "source-start/", name));
+}
+
 TAP_CASE(a_history_that_comes_back_is_not_delivered_again)
 {
     RIG(g, 0);

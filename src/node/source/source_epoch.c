@@ -16,10 +16,28 @@
 #define SPAN_FACTOR 16
 #define SPAN_ROUTINE_MAX 256 /* while nothing shows a divergence */
 
+/* Only once the log has it: a node whose log drops its stand-in would replace
+ * the start of a peer's epoch. */
+static void save_start(const struct source_reader *r,
+                       const struct source_part *p)
+{
+    const struct source_host *host = &r->options.host;
+    const struct source_search *s = &p->search;
+    struct vector_entry start = {p->origin, s->start};
+    struct event *had =
+        s->start != 0 ? host->record(host->context, start) : NULL;
+
+    if (had != NULL && had->sequence == s->start) {
+        source_digest_start(r, start, s->digest, s->digest_ms);
+    }
+    event_unref(had);
+}
+
 void source_epoch_enter(struct source_reader *r,
                         struct source_part *p,
                         uint64_t sequence)
 {
+    save_start(r, p);
     source_read_end(r, p);
     p->epoch = event_epoch(sequence);
     p->stored = p->sent = p->passed = p->counted = event_number(sequence);
@@ -65,9 +83,8 @@ static void begin(struct source_reader *r,
     const struct source_reader_options *o = &r->options;
     uint64_t epoch = larger(p->epoch + 1, p->announced);
     uint64_t had = source_state_sequence(p, p->stored);
-    const struct source_search *s = &p->search;
-    struct vector_entry start = {p->origin,
-                                 event_engine_sequence(epoch, common)};
+    uint64_t start = event_engine_sequence(epoch, common);
+    struct source_search *s = &p->search;
     struct event *event;
     struct batch *batch;
 
@@ -80,15 +97,14 @@ static void begin(struct source_reader *r,
             r, batch_new_skip(o->intake, o->shard_count, p->origin, 0, to));
         return;
     }
-    if (common == s->common && common > 0) {
-        source_digest_start(r, start, s->digest, s->digest_ms);
-    } else if (common < p->first) {
-        source_digest_start(r, start, 0, 0);
+    if (common != s->common) { /* the engine has trimmed that record */
+        s->digest = s->digest_ms = 0;
     }
+    s->start = common == s->common || common < p->first ? start : 0;
     event = event_new(bytes_text(EVENT_GONE_EPOCH), bytes_of(NULL, 0));
     event->gone = true;
     event->origin = p->origin;
-    event->sequence = start.sequence;
+    event->sequence = start;
     event->predecessor = had;
     batch = batch_new(o->intake, o->shard_count);
     batch->origin = p->origin;
