@@ -303,6 +303,23 @@ TAP_CASE(a_running_read_compares_what_a_peer_has_appended_ahead_of_it)
     }
 }
 
+/* Its program hangs through the failover, and fails only much later. */
+TAP_CASE(a_reader_compares_its_last_record_after_a_peer_has_taken_over)
+{
+    RIG(g, 0);
+
+    pass(&g, 100);
+    g.rules.source_age_ms = UINT64_MAX;
+    serve(&g, "1234");
+    append(&g, '9');
+    pass(&g, 200);
+    end_read(&g);
+    (void)said(&g);
+    g.parts[0].from = 0;
+    serve(&g, "12789");
+    tap_equal_text(stored_since(&g), "epoch 5<5;diverged 6;");
+}
+
 TAP_CASE(a_cell_adopts_the_epoch_of_another)
 {
     RIG(first, 0);

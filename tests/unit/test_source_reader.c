@@ -551,6 +551,9 @@ TAP_CASE(a_substitute_waits_for_its_rank_and_yields_to_another_reader)
     record(&g, 5, "5");
     tap_equal_text(said(&g), "read 0@5;5<4;");
     g.parts[0].stored = EVENT_ENGINE_BIT | 9;
+    pass(&g, 3000);
+    tap_equal_text(said(&g), "end;read 0@5;"); /* only to compare its own */
+    record(&g, 5, "5");
     pass(&g, 10000);
     tap_equal_text(said(&g), "end;");
     set_rank(&g, 0);

@@ -22,10 +22,12 @@ bool source_part_awaited(const struct source_part *p)
 }
 
 /* A READ that a peer has overtaken compares the peer's last record when it gets
- * there, because the peer may have it from before a failover. */
+ * there, because the peer may have it from before a failover. Until then this
+ * node's own last record is due: its program may have missed a failover. */
 static void follow_peer(struct source_reader *r, struct source_part *p)
 {
     uint64_t passed = p->passed;
+    uint64_t own = p->supplied ? p->sent : 0;
 
     p->sent = p->stored;
     p->failures = 0;
@@ -33,9 +35,10 @@ static void follow_peer(struct source_reader *r, struct source_part *p)
     if (p->serial == 0 || p->stopped || p->search.from != 0) {
         return;
     }
+    source_state_suspect(r, p, own);
     if (source_rank(r->options.members, p->origin) > 0) {
         source_read_end(r, p);
-    } else if (p->search.top == 0 && !source_state_stops(r)) {
+    } else if ((p->supplied || p->search.top == 0) && !source_state_stops(r)) {
         uint64_t check = p->check;
 
         p->check = 0;
