@@ -320,6 +320,18 @@ TAP_CASE(a_reader_compares_its_last_record_after_a_peer_has_taken_over)
     tap_equal_text(stored_since(&g), "epoch 5<5;diverged 6;");
 }
 
+TAP_CASE(the_start_of_an_epoch_is_compared_after_a_peer_has_appended)
+{
+    RIG(g, 0);
+
+    tap_equal_text(fail_over(&g, "123", "12"), "epoch 2<3;diverged 3;");
+    open_log(&g);
+    append(&g, '9');
+    start(&g);
+    serve(&g, "789");
+    tap_equal_text(stored_since(&g), "epoch 3<3;diverged 4;");
+}
+
 TAP_CASE(a_cell_adopts_the_epoch_of_another)
 {
     RIG(first, 0);

@@ -122,7 +122,8 @@ static void take_from_registry(const struct source_reader *r,
     if (words[3] == source_state_sequence(p, p->sent) && words[4] <= p->last) {
         p->passed = larger(p->passed, words[4]);
     }
-    if (strcmp(kind, START_KEY) == 0) {
+    /* A node that was cut off may begin the same epoch after another loss. */
+    if (strcmp(kind, START_KEY) == 0 && p->start == 0) {
         p->start = number;
         p->start_ms = words[2];
     }

@@ -47,6 +47,7 @@ void source_epoch_enter(struct source_reader *r,
     p->search = (struct source_search){0};
     p->stopped = false;
     p->stored_ms = p->moved_ms = r->clock_ms;
+    source_digest_find(r, p);
 }
 
 void source_epoch_follow(struct source_reader *r, struct source_part *p)
@@ -166,7 +167,7 @@ void source_epoch_search(struct source_reader *r, struct source_part *p)
     } else {
         s->top = smaller(s->top, p->stored); /* the log may drop a batch */
     }
-    if (!s->diverged &&
+    if (!s->diverged && s->top != p->start &&
         source_digest_compare(r, p, NULL, s->top) != SOURCE_DIGEST_OTHER) {
         conclude(r, p, p->stored); /* the log has no event to compare */
     } else {
