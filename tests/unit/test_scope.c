@@ -524,7 +524,9 @@ TAP_CASE(the_gap_for_a_lost_record_reaches_the_start_of_the_epoch)
 TAP_CASE(a_cursor_at_the_start_of_an_epoch_checks_the_common_record)
 {
     uint64_t start = event_engine_sequence(1, 2);
-    const struct shard_options options = {.lookup = {.context = &start,
+    static struct config_snapshot config;
+    const struct shard_options options = {.config = &config,
+                                          .lookup = {.context = &start,
                                                      .record = epoch_record,
                                                      .vector = epoch_vector}};
     const struct scope scope = {.count = 1, .partitions = &epoch_origin};
