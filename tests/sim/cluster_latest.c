@@ -196,7 +196,9 @@ void latest_resumes(struct latest_map *m, bool same)
         struct latest_entry *entry = &m->entries[i];
 
         entry->floor = NULL;
-        entry->may_be_old |= !same && beats(entry->newest, entry->event);
+        entry->may_be_old |=
+            !same && beats(entry->newest, entry->event) &&
+            number_of(entry->newest) != number_of(entry->event);
     }
 }
 
@@ -234,27 +236,30 @@ void latest_asks(struct latest_map *m, size_t node, const struct vector *at)
     }
 }
 
-/* A write that two nodes have stored is two events with one number. A reader
- * has got the one that its node has. */
-static bool is_likelier(const struct latest_map *m,
-                        uint64_t number,
-                        const struct check_event *a,
-                        const struct check_event *b)
+/* A write that two nodes have stored is two events with one number, and find()
+ * returns the older. This is the newer if the reader's node has only that. It
+ * is no floor: a former process of the node may have sent the older. */
+static const struct check_event *copy_at_node(const struct latest_map *m,
+                                              const struct check_event *e)
 {
-    return number != 0 && is_known(a, m->node) != is_known(b, m->node)
-               ? is_known(a, m->node)
-               : beats(b, a);
+    const struct check_fact *fact = &m->check->facts[e->number];
+
+    for (size_t i = 0; i < fact->name_count && !is_known(e, m->node); i++) {
+        const struct check_event *other = &m->check->events[fact->names[i]];
+
+        e = is_known(other, m->node) && beats(other, e) ? other : e;
+    }
+    return e;
 }
 
 /* The oldest event of the channel, not older than `floor`, that has that
  * number; with 0, that a reader may get as `null`. A superseded event may be
  * blank at a node that does not have its successor yet. */
-static const struct check_event *find(const struct latest_map *m,
+static const struct check_event *find(const struct check *c,
                                       size_t channel,
                                       uint64_t number,
                                       const struct check_event *floor)
 {
-    const struct check *c = m->check;
     const struct check_fact *fact = &c->facts[number];
     size_t count = number != 0 ? fact->name_count : c->event_count;
     const struct check_event *found = NULL;
@@ -266,7 +271,7 @@ static const struct check_event *find(const struct latest_map *m,
         if (e->stored && channel_of(c, e) == channel && !beats(floor, e) &&
             (number != 0 || removes(c, e) || e->blank ||
              gone_may_be_erased(c, e)) &&
-            (found == NULL || is_likelier(m, number, e, found))) {
+            (found == NULL || beats(found, e))) {
             found = e;
         }
     }
@@ -342,9 +347,9 @@ bool latest_given(struct latest_map *m,
                m->index,
                number,
                world_channels[i]);
-    e = find(m, i, number, entry->floor);
+    e = find(c, i, number, entry->floor);
     if (e == NULL && may_go_back(m, entry->floor)) {
-        e = find(m, i, number, NULL);
+        e = find(c, i, number, NULL);
     }
     if (i == 0 || e == NULL) {
         wrong(m, i, i == 0 ? "not its own" : "goes back", number, entry->floor);
@@ -357,6 +362,7 @@ bool latest_given(struct latest_map *m,
     entry->event = entry->floor = e;
     entry->has_value = number != 0 && !removes(c, e);
     entry->may_be_stale = false;
+    e = number != 0 ? copy_at_node(m, e) : e;
     if (!beats(entry->newest, e)) {
         entry->newest = e;
         entry->may_be_old = false;
@@ -373,7 +379,7 @@ void latest_live(struct latest_map *m)
 
         if (entry->shown != NULL && matches(m, i) &&
             !is_excused(m->check, entry->shown) &&
-            find(m, i, number, entry->shown) == NULL) {
+            find(m->check, i, number, entry->shown) == NULL) {
             wrong(m, i, "is behind at live", number, entry->shown);
         }
     }
