@@ -212,16 +212,17 @@ static enum source_digest_match compare(const struct source_reader *r,
     enum source_digest_match match =
         source_digest_compare(r, p, event, frame->number);
 
-    if (event != NULL && p->search.diverged &&
+    if (event == NULL) {
+        return match;
+    }
+    if (p->search.diverged &&
         (match == SOURCE_DIGEST_UNKNOWN || match == SOURCE_DIGEST_NONE)) {
         match = is_old(r, p, event) ? SOURCE_DIGEST_SAME : SOURCE_DIGEST_OTHER;
-    } else if (event != NULL && match == SOURCE_DIGEST_NONE &&
-               event->time_ms > top_ms(r, p)) {
-        /* An old one may be a record that an earlier release could not read. */
-        match = SOURCE_DIGEST_OTHER;
-    } else if (event != NULL && match != SOURCE_DIGEST_SAME &&
-               frame->number <= p->start && event->time_ms > p->start_ms) {
-        /* Up to the epoch's start, the log's events may be the lost ones. */
+    } else if ((match == SOURCE_DIGEST_NONE && event->time_ms > top_ms(r, p)) ||
+               (match != SOURCE_DIGEST_SAME && frame->number <= p->start &&
+                event->time_ms > p->start_ms)) {
+        /* In a hole, an old record may be one that an earlier release could not
+         * read. Up to the epoch's start, the log's events may be lost ones. */
         match = SOURCE_DIGEST_OTHER;
     }
     if (match == SOURCE_DIGEST_SAME) {

@@ -67,9 +67,9 @@ struct source_part {
     bool stopped;
 
     struct source_search search;
-    bool due_saved;     /* source_due.h has a position */
     uint64_t announced; /* the highest epoch of any node or cell */
     bool followed;      /* that was looked up after the node had joined */
+    bool due_saved;     /* source_due.h has a position */
     uint64_t absent;    /* a `check` that the engine lacks, and was searched */
     uint64_t epoch_ms;  /* until then, a new epoch is on its way to the log */
 
