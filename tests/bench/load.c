@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Runs one load for tests/bench/compare, and prints its figures as JSON:
  *
- *     load protocol=appsync|redis|nats|nchan mode=MODE NAME=VALUE...
+ *     load protocol=appsync|redis|nats|nchan|centrifugo mode=MODE NAME=VALUE...
  *
  * Modes, and the operation that the figures refer to:
  *     publish   a publish; afterwards a reader checks one channel
@@ -12,14 +12,17 @@
  * Other names:
  *     publish_port, ports   loopback ports; subscribers are spread over `ports`
  *     pids                  the server's processes, separated by commas
- *     key                   weir's API key
+ *     key                   the API key of weir or Centrifugo
+ *     secret                signs a JWT for each subscriber, with HS256
+ *     bytes                 the size of an event
  *     publishers, channels  the second is a multiple of the first
  *     window                events in flight for each publisher
  *     rate                  events a second; 0 saturates the server
  *     warmup_ms, ms         time before and of the measurement
  *     patience_ms           the run fails after this long without progress
  *     websocket=1           publishers use WebSockets
- *     tls=1, resumable=1    connections use TLS; weir keeps resume records */
+ *     tls=1                 connections use TLS 1.3
+ *     resumable=1           subscribers ask for resume or recovery */
 #include "tests/bench/load.h"
 
 #include "base/alloc.h"
@@ -368,10 +371,10 @@ static void run_idle(struct run *r, struct sample ret[2])
 static void configure(struct run *r)
 {
     static const struct load_protocol *const protocols[] = {
-        &load_appsync, &load_redis, &load_nats, &load_nchan};
+        &load_appsync, &load_redis, &load_nats, &load_nchan, &load_centrifugo};
     struct load *l = &r->load;
 
-    for (size_t i = 0; i < 4; i++) {
+    for (size_t i = 0; i < sizeof(protocols) / sizeof(protocols[0]); i++) {
         if (strcmp(protocols[i]->name, text_option(r, "protocol")) == 0) {
             l->protocol = protocols[i];
         }
@@ -380,6 +383,8 @@ static void configure(struct run *r)
     r->pids = list_option(r, "pids");
     r->patience_ns = option(r, "patience_ms", 30000) * MS;
     l->key = text_option(r, "key");
+    l->secret = text_option(r, "secret");
+    l->event_bytes = option(r, "bytes", 128);
     l->publishers = option(r, "publishers", 1);
     l->subscribers = option(r, "subscribers", 1);
     l->channels = option(r, "channels", 1);
@@ -391,7 +396,8 @@ static void configure(struct run *r)
     if (l->protocol == NULL || r->ports.count == 0 || l->publishers == 0 ||
         l->subscribers == 0 || l->channels == 0 ||
         l->channels % l->publishers != 0 || l->window == 0 ||
-        l->window > LOAD_WINDOW_MAX) {
+        l->window > LOAD_WINDOW_MAX || l->event_bytes < BENCH_EVENT_BYTES_MIN ||
+        l->event_bytes > BENCH_EVENT_BYTES_MAX) {
         load_socket_fail("invalid options; see tests/bench/load.c");
     }
     l->epoll = epoll_create1(0);
@@ -401,7 +407,7 @@ static void configure(struct run *r)
                             sizeof(r->clients[0]));
     buffer_init(&l->message, LOAD_BUFFER_MAX);
     buffer_init(&l->event, LOAD_BUFFER_MAX);
-    bench_event_blank(LOAD_EVENT_BYTES,
+    bench_event_blank(l->event_bytes,
                       l->protocol->escapes_events,
                       &l->event,
                       &l->event_digits);

@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The load generator of tests/bench/compare. One thread drives weir, Redis,
- * NATS or nchan over loopback with the same events, windows and clocks.
+ * NATS, nchan or Centrifugo over loopback with the same events, windows and
+ * clocks.
  *
  *     load.c         options, the phases of a run, and the report
  *     load_traffic   publishes, and checks what is acknowledged and delivered
  *     load_socket    TCP, TLS, WebSocket frames and HTTP responses
- *     load_appsync, load_redis, load_nats, load_nchan    one protocol each
+ *     the others     one protocol each
  *
  * Each channel has one publisher, and its events are numbered. Any rejected,
  * missing, repeated or misrouted event ends the program with status 1. */
@@ -15,7 +16,6 @@
 #include "base/histogram.h"
 #include "src/cli/bench/bench_frames.h"
 
-#define LOAD_EVENT_BYTES 128
 #define LOAD_WINDOW_MAX 64
 #define LOAD_BUFFER_MAX ((size_t)64 << 20)
 
@@ -37,6 +37,7 @@ struct load_client {
     /* Of load_socket. */
     int fd;
     struct ssl_st *tls;
+    bool awaits_greeting;
     bool open;
     bool upgrading;
     bool websocket;
@@ -60,8 +61,9 @@ struct load_client {
 
 struct load_protocol {
     const char *name;
-    bool escapes_events; /* an event is sent inside a JSON string */
-    bool binds_channel;  /* a WebSocket can publish to one channel only */
+    bool escapes_events;    /* an event is sent inside a JSON string */
+    bool binds_channel;     /* a WebSocket can publish to one channel only */
+    bool greets_publishers; /* over TCP, a line precedes the TLS handshake */
 
     /* The socket is connected; and, later, a WebSocket is upgraded. */
     void (*on_open)(struct load_client *c);
@@ -77,6 +79,7 @@ struct load_protocol {
 };
 
 extern const struct load_protocol load_appsync;
+extern const struct load_protocol load_centrifugo;
 extern const struct load_protocol load_nats;
 extern const struct load_protocol load_nchan;
 extern const struct load_protocol load_redis;
@@ -85,6 +88,8 @@ struct load {
     /* Options; see load.c. */
     const struct load_protocol *protocol;
     const char *key;
+    const char *secret;
+    unsigned event_bytes;
     unsigned publishers;
     unsigned subscribers;
     unsigned channels;
@@ -153,6 +158,9 @@ void load_traffic_publish(struct load_client *c);
 
 /* Publishes an event that only shows whether subscriptions are in effect. */
 void load_traffic_probe(struct load_client *c);
+
+/* Appends a JWT for a user that no other client has, signed with `secret`. */
+void load_traffic_token(const struct load_client *c, struct buffer *out);
 
 /* What the protocols report. `text` contains one event. */
 void load_traffic_ready(struct load_client *c);

@@ -8,8 +8,13 @@ static void authorization(const struct load_client *c, struct buffer *out)
 {
     buffer_text(out, "{\"host\":\"127.0.0.1:");
     buffer_decimal(out, c->port);
-    buffer_text(out, "\",\"x-api-key\":\"");
-    buffer_text(out, c->load->key);
+    if (c->role == LOAD_SUBSCRIBER && c->load->secret[0] != '\0') {
+        buffer_text(out, "\",\"Authorization\":\"");
+        load_traffic_token(c, out);
+    } else {
+        buffer_text(out, "\",\"x-api-key\":\"");
+        buffer_text(out, c->load->key);
+    }
     buffer_text(out, "\"}");
 }
 

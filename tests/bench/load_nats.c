@@ -117,6 +117,7 @@ static void publish(struct load_client *c, unsigned channel, struct bytes event)
 }
 
 const struct load_protocol load_nats = {.name = "nats",
+                                        .greets_publishers = true,
                                         .on_open = on_open,
                                         .on_upgrade = greet,
                                         .on_frame = load_socket_parse,

@@ -69,6 +69,11 @@ static void begin_tls(struct load_client *c)
         /* The system's configuration may prefer a much slower group than
          * browsers use, and that would hide all other costs. */
         check(SSL_CTX_set1_groups_list(l->tls_context, "X25519:P-256") == 1);
+        /* Chrome's first choice; OpenSSL's is AES-256. */
+        check(SSL_CTX_set_ciphersuites(l->tls_context,
+                                       "TLS_AES_128_GCM_SHA256") == 1);
+        check(SSL_CTX_set_min_proto_version(l->tls_context, TLS1_3_VERSION));
+        SSL_CTX_set_read_ahead(l->tls_context, 1);
         SSL_CTX_set_mode(l->tls_context,
                          SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER |
                              SSL_MODE_RELEASE_BUFFERS);
@@ -76,6 +81,8 @@ static void begin_tls(struct load_client *c)
     c->tls = SSL_new(l->tls_context);
     check(c->tls != NULL && SSL_set_fd(c->tls, c->fd) == 1);
     SSL_set_connect_state(c->tls);
+    c->awaits_greeting = l->protocol->greets_publishers &&
+                         c->role == LOAD_PUBLISHER && !l->websocket;
 }
 
 void load_socket_connect(struct load_client *c)
@@ -284,7 +291,8 @@ static struct bytes finish_upgrade(struct load_client *c, struct bytes bytes)
     return bytes_from(bytes, bytes.len - rest.len);
 }
 
-static void receive(struct load_client *c)
+/* Returns whether anything was read. */
+static bool receive(struct load_client *c)
 {
     static uint8_t space[READ_BYTES];
     ssize_t n = c->tls != NULL ? SSL_read(c->tls, space, sizeof(space))
@@ -296,20 +304,38 @@ static void receive(struct load_client *c)
         bytes = finish_upgrade(c, bytes);
     }
     if (bytes.len == 0) {
-        return;
+        return n > 0;
     }
     if (!c->websocket) {
         load_socket_parse(c, bytes);
     } else if (bench_frames_receive(&c->frames, bytes, on_frame, c) != 0) {
         load_socket_fail("a WebSocket frame is fragmented or too large");
     }
+    return true;
+}
+
+static void skip_greeting(struct load_client *c)
+{
+    char text[1024];
+    ssize_t n = recv(c->fd, text, sizeof(text), 0);
+
+    if (n == 0 || (n < 0 && errno != EAGAIN)) {
+        load_socket_fail("port %u sent no greeting", c->port);
+    }
+    c->awaits_greeting = n < 0 || text[n - 1] != '\n';
 }
 
 void load_socket_serve(struct load_client *c)
 {
+    if (c->awaits_greeting) {
+        skip_greeting(c);
+    }
     if (c->open) {
-        receive(c);
-    } else if (c->tls == NULL || moved(c, SSL_do_handshake(c->tls)) > 0) {
+        /* epoll does not report what OpenSSL has read ahead. */
+        while (receive(c) && c->tls != NULL && SSL_has_pending(c->tls)) {
+        }
+    } else if (c->tls == NULL || (!c->awaits_greeting &&
+                                  moved(c, SSL_do_handshake(c->tls)) > 0)) {
         c->open = true;
         c->load->protocol->on_open(c);
     }

@@ -2,9 +2,11 @@
 /* What the load generator publishes, and the checks of what comes back. */
 #include "tests/bench/load.h"
 
+#include "base/cleanup.h"
 #include "src/cli/bench/bench_event.h"
 
 #include <inttypes.h>
+#include <sodium.h>
 
 #define PROBE UINT32_MAX /* in place of an event's channel */
 
@@ -80,6 +82,27 @@ void load_traffic_probe(struct load_client *c)
     end_burst(c);
 }
 
+void load_traffic_token(const struct load_client *c, struct buffer *out)
+{
+    CLEANUP(buffer_done) struct buffer claims = {.cap = LOAD_BUFFER_MAX};
+    struct bytes secret = bytes_text(c->load->secret);
+    uint8_t signature[crypto_auth_hmacsha256_BYTES];
+    crypto_auth_hmacsha256_state state;
+    size_t start = out->len;
+
+    buffer_printf(&claims,
+                  "{\"iss\":\"bench\",\"sub\":\"user-%u\",\"exp\":4000000000}",
+                  c->index);
+    buffer_base64url(out, bytes_text("{\"alg\":\"HS256\",\"typ\":\"JWT\"}"));
+    buffer_text(out, ".");
+    buffer_base64url(out, buffer_view(&claims));
+    crypto_auth_hmacsha256_init(&state, secret.data, secret.len);
+    crypto_auth_hmacsha256_update(&state, out->data + start, out->len - start);
+    crypto_auth_hmacsha256_final(&state, signature);
+    buffer_text(out, ".");
+    buffer_base64url(out, bytes_of(signature, sizeof(signature)));
+}
+
 void load_traffic_ready(struct load_client *c)
 {
     c->load->ready += !c->ready;
@@ -103,7 +126,7 @@ void load_traffic_delivered(struct load_client *c, struct bytes text)
     struct load *l = c->load;
     struct bench_event event;
 
-    if (text.len < LOAD_EVENT_BYTES ||
+    if (text.len < l->event_bytes ||
         !bench_event_read(text, &c->event_offset, &event)) {
         load_socket_unexpected(text);
     }

@@ -5,6 +5,7 @@ BENCH_TARGETS = $(BUDGET_TARGETS) %D%/bench_auth %D%/load
 	%D%/load.c \
 	%D%/load.h \
 	%D%/load_appsync.c \
+	%D%/load_centrifugo.c \
 	%D%/load_nats.c \
 	%D%/load_nchan.c \
 	%D%/load_redis.c \

@@ -76,9 +76,8 @@ def legend(y: float) -> list[str]:
 def svg(results: Results) -> str:
     sections = {title: [row for row in rows if row.ratios]
                 for title, rows in results.sections().items()}
-    others = results.compared([row for rows in sections.values()
-                               for row in rows])
-    width = LABELS + max(len(others), 2) * PANEL
+    panels = [len(results.compared(rows)) for rows in sections.values()]
+    width = LABELS + max([2, *panels]) * PANEL
     title = "weir's cost divided by that of each other server"
     parts = [text(MARGIN, 20, f"{title}: median, lowest and highest round",
                   head=True), *legend(42)]
@@ -92,8 +91,7 @@ def svg(results: Results) -> str:
                 parts.append(f'<rect class="band" x="6" width="{width - 12}" '
                              f'y="{top + number * ROW}" height="{ROW}"/>')
             parts.append(text(MARGIN, top + (number + 0.5) * ROW, row.title))
-        for other in results.compared(rows):
-            panel = others.index(other)
+        for panel, other in enumerate(results.compared(rows)):
             parts.append(text(position(panel, 1), y, f"weir / {other.title}",
                               "middle", True))
             parts.append(text(position(panel, 1), y + 16, other.caption,

@@ -2,6 +2,9 @@
 """The loads of tests/bench/compare, and the figures that each one reports."""
 from dataclasses import dataclass
 
+PLAIN_PEERS = "redis", "nats", "nchan"
+DEPLOYED_PEERS = "nats", "nchan", "centrifugo"  # browsers cannot reach Redis
+
 
 @dataclass(frozen=True)
 class Load:
@@ -11,15 +14,19 @@ class Load:
     costs: tuple[str, ...]   # the generator's figures that are compared
     result: str              # the text for the table of weir's own figures
     clustered: bool = False  # a default run also measures three nodes
-    settings: tuple[str, ...] = ()  # for weir, as --set takes them
+    settings: tuple[str, ...] = ()  # for weir alone, as --set takes them
+    duration: int = 1        # multiplies --seconds
 
     @property
-    def tls(self) -> bool:
+    def deployed(self) -> bool:
+        """Connections use TLS, and subscribers have a JWT and resume."""
         return "tls" in self.options
 
     @property
-    def weir_only(self) -> bool:
-        return "resumable" in self.options
+    def peers(self) -> tuple[str, ...]:
+        if self.settings:
+            return ()
+        return DEPLOYED_PEERS if self.deployed else PLAIN_PEERS
 
     def cost_title(self, cost: str) -> str:
         operation = {"publish": "publish", "idle": "connect"}
@@ -31,6 +38,9 @@ class Load:
 UNITS = {"cpu_us": "µs", "ack_ms": "ms", "bytes": "bytes"}
 PUBLISHES = "{rate} publishes/s"
 DELIVERIES = "{rate} deliveries/s"
+DELAY = "delivered in {delivery_ms} ms, p99 {delivery_p99_ms} ms"
+BROWSER = {"tls": 1, "resumable": 1}
+SIZES = {128: "", 2048: ", 2 KB"}
 
 
 def saturated(subscribers: int) -> Load:
@@ -39,24 +49,37 @@ def saturated(subscribers: int) -> Load:
                 ("cpu_us",), DELIVERIES, subscribers == 1000)
 
 
-def paced(subscribers: int, rate: int, *costs: str) -> Load:
-    return Load(f"{rate} events/s to {subscribers:,}", "fanout",
-                {"subscribers": subscribers, "window": 64, "websocket": 1,
-                 "rate": rate}, costs,
-                "delivered in {delivery_ms} ms, p99 {delivery_p99_ms} ms",
-                subscribers == 1000)
+def saturated_browsers(size: int) -> Load:
+    return Load(f"Saturated fan-out to 1,000 browsers{SIZES[size]}", "fanout",
+                {"subscribers": 1000, "window": 16, "websocket": 1,
+                 "bytes": size, **BROWSER}, ("cpu_us",), DELIVERIES)
 
 
-def idle(kind: str, subscribers: int, *settings: str, **options: int) -> Load:
-    return Load(f"{subscribers:,} idle {kind}subscribers", "idle",
-                {"subscribers": subscribers, **options},
-                ("bytes", "cpu_us"), "", settings=settings)
+def paced_browsers(size: int) -> Load:
+    """A backend publishes over HTTPS. The load runs for two seconds by default,
+    so that it includes one of the pings that resume sends to each browser."""
+    return Load(f"20 events/s to 1,000 browsers{SIZES[size]}", "fanout",
+                {"subscribers": 1000, "rate": 20, "bytes": size, **BROWSER},
+                ("cpu_us",), DELAY, duration=2)
 
 
 LOADS = {
+    "https": Load("50 HTTPS publishers", "publish",
+                  {"publishers": 50, "channels": 100, "tls": 1},
+                  ("cpu_us",), PUBLISHES),
+    "browser-fan": saturated_browsers(128),
+    "browser-fan-2k": saturated_browsers(2048),
+    "browser-lone": paced_browsers(128),
+    "browser-lone-2k": paced_browsers(2048),
+    "browser-idle": Load("1,000 idle browsers", "idle",
+                         {"subscribers": 1000, **BROWSER},
+                         ("bytes", "cpu_us"), ""),
+    "browser-idle-weir": Load("The same with `tls.record_layer = weir`", "idle",
+                              {"subscribers": 1000, **BROWSER}, ("bytes",), "",
+                              settings=("tls.record_layer=weir",)),
     "http": Load("50 HTTP publishers", "publish",
                  {"publishers": 50, "channels": 100},
-                 ("cpu_us", "ack_ms"), PUBLISHES, True),
+                 ("cpu_us",), PUBLISHES, True),
     "one": Load("One HTTP publisher", "publish", {"channels": 100},
                 ("ack_ms",), PUBLISHES + ", p99 {ack_p99_ms} ms", True),
     "ws16": Load("50 WebSocket publishers, 16 in flight", "publish",
@@ -65,16 +88,12 @@ LOADS = {
     "fan100": saturated(100),
     "fan1000": saturated(1000),
     "fan5000": saturated(5000),
-    "lone100": paced(100, 500, "cpu_us"),
-    "lone1000": paced(1000, 50, "cpu_us", "ack_ms"),
+    "lone100": Load("500 events/s to 100", "fanout",
+                    {"subscribers": 100, "window": 64, "websocket": 1,
+                     "rate": 500}, ("cpu_us",), DELAY),
     "replay": Load("Replay of 1,000 events to 200", "replay",
                    {"subscribers": 200, "events": 1000, "window": 64,
                     "websocket": 1}, ("cpu_us",), DELIVERIES),
-    "idle": idle("", 10000),
-    "idle-resume": idle("resumable ", 10000, resumable=1),
-    "idle-tls": idle("TLS ", 2000, tls=1),
-    "idle-browser": idle("resumable TLS ", 2000, tls=1, resumable=1),
-    "idle-browser-weir": idle("resumable TLS (`tls.record_layer = weir`) ",
-                              2000, "tls.record_layer=weir", tls=1,
-                              resumable=1),
+    "idle": Load("10,000 idle subscribers", "idle", {"subscribers": 10000},
+                 ("bytes", "cpu_us"), ""),
 }

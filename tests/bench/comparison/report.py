@@ -6,15 +6,16 @@ from pathlib import Path
 
 from comparison import chart
 from comparison.loads import LOADS
-from comparison.results import Ratio, Results, Row, ratio_text
+from comparison.results import Ratio, Results, Row, nodes_title, ratio_text
 from comparison.servers import Failure
 
 BEGIN = "<!-- Written by tests/bench/compare --write. -->"
 END = "<!-- End of what tests/bench/compare writes. -->"
 # The README's figures: the words after each, its load and its name.
-HEADLINES = (("publishes/s", "http", "rate"),
-             ("deliveries/s", "fan1000", "rate"),
-             ("bytes each", "idle-browser", "bytes"))
+HEADLINES = (("publishes/s", "https", "rate"),
+             ("deliveries/s of 128", "browser-fan", "rate"),
+             ("deliveries/s of 2 KB", "browser-fan-2k", "rate"),
+             ("bytes each", "browser-idle", "bytes"))
 
 
 def paragraph(text: str, indent: str = "") -> str:
@@ -62,7 +63,7 @@ def rate_lines(results: Results) -> list[list[str]]:
 
     lines = [[load.title, *(result(nodes, name) for nodes in counts)]
              for name, load in LOADS.items()]
-    return [["weir's rates and delays", *results.sections()],
+    return [["Load", *map(nodes_title, counts)],
             *(line for line in lines if any(line[1:]))]
 
 
@@ -70,13 +71,13 @@ def markdown(results: Results, aligned: bool) -> str:
     parts = [paragraph(results.conditions), paragraph(
         "Each ratio is the median of the rounds' ratios, followed by the "
         "lowest and the highest. Below 1, weir needs less. Times are medians, "
-        "and CPU time and memory are sums over all nodes.")]
+        "and CPU time is the sum over all nodes.")]
     parts += [table(ratio_lines(results, title, rows), aligned)
               for title, rows in results.sections().items()]
     parts.append("\n".join(paragraph(f"- {each.description}", "  ")
                            for each in results.contestants))
     if len(rates := rate_lines(results)) > 1:
-        parts.insert(1, table(rates, aligned))
+        parts.insert(0, table(rates, aligned))
     return "\n\n".join(parts)
 
 

@@ -122,7 +122,7 @@ class Results:
     def sections(self) -> dict[str, list[Row]]:
         sections: dict[str, list[Row]] = {}
         for nodes, load in self.cases():
-            sections.setdefault(section_title(nodes), []).extend(
+            sections.setdefault(section_title(nodes, load), []).extend(
                 self.row(nodes, load, cost) for cost in LOADS[load].costs)
         return sections
 
@@ -131,5 +131,10 @@ class Results:
                 if any(each.name in row.ratios for row in rows)]
 
 
-def section_title(nodes: int) -> str:
+def nodes_title(nodes: int) -> str:
     return "One node" if nodes == 1 else "Three nodes"
+
+
+def section_title(nodes: int, load: str) -> str:
+    kind = "as deployed" if LOADS[load].deployed else "without TLS"
+    return f"{nodes_title(nodes)}, {kind}"

@@ -4,6 +4,7 @@ import json
 import os
 import pwd
 import re
+import secrets
 import shutil
 import signal
 import socket
@@ -31,6 +32,7 @@ class Site:
     certificate: Path | None  # with its key; None: no TLS
     patience_s: float
     settings: tuple[str, ...] = ()  # for weir
+    tokens: bool = False  # weir's subscribers have JWTs
 
 
 def find_program(name: str) -> str | None:
@@ -76,11 +78,12 @@ class Server:
     title: ClassVar[str]
     protocol: ClassVar[str]
     command: ClassVar[str]
-    packages: ClassVar[str]
+    installation: ClassVar[str]  # a command
+    optional: ClassVar[bool] = False  # Debian has no package
     version_flag: ClassVar[str] = "--version"
     # What an acknowledgement promises, on one node and on three.
     promise: ClassVar[str]
-    cluster_promise: ClassVar[str]
+    cluster_promise: ClassVar[str] = ""
     caption: ClassVar[str] = ""  # the promise in a few words, for the chart
     clusters: ClassVar[bool] = True
 
@@ -167,7 +170,7 @@ class Weir(Server):
     title = "weir"
     protocol = "appsync"
     promise = ("syncs every event to disk before it acknowledges or delivers "
-               "it. It alone checks credentials, for each publish and "
+               "it, and checks a credential for each publish and "
                "subscription. Its rate limits are off.")
     cluster_promise = "Three nodes acknowledge after two have synced."
 
@@ -179,6 +182,22 @@ class Weir(Server):
         peers = [f"127.0.0.1:{ports[2]}" for ports in self.site.ports]
         return ["--cluster-secret-file", secret,
                 "--cluster-listen", peers.pop(node), "--join", ",".join(peers)]
+
+    def token_options(self, secret: str) -> list[object]:
+        path = self.site.directory / "jwt.secret"
+        path.touch(0o600)
+        path.write_text(secret)
+        configuration = self.site.directory / "weir.conf"
+        configuration.write_text(f"""auth {{
+            connect = [API_KEY, OPENID_CONNECT]
+            subscribe = [API_KEY, OPENID_CONNECT]
+            oidc "bench" {{
+                issuer = bench
+                secret_files = ["{path}"]
+                subscribe = ["/default/*"]
+            }}
+        }}\n""")
+        return ["--config", configuration]
 
     def is_ready(self, node: int) -> bool:
         log = self.log(node).read_text()
@@ -192,12 +211,14 @@ class Weir(Server):
                    f"{body}", r"HTTP/1.1 \d{3}").endswith("200")
 
     def start(self, websocket: bool) -> dict[str, str]:
+        secret = secrets.token_hex() if self.site.tokens else ""
+        tokens = self.token_options(secret) if secret else []
         for node, ports in enumerate(self.site.ports):
             self.spawn(node, "serve", "--dev", self.home(node), "--replay", 0,
                        "--listen", f"127.0.0.1:{ports[0]}",
                        "--tls-listen", f"127.0.0.1:{ports[1]}",
                        "--set", "limits.connection_publishes_per_second=0",
-                       "--set", "limits.websockets_per_second=0",
+                       "--set", "limits.websockets_per_second=0", *tokens,
                        *(f"--set={each}" for each in self.site.settings),
                        *(self.cluster_options(node) if self.count > 1 else []))
         for node in range(self.count):
@@ -206,7 +227,7 @@ class Weir(Server):
         for ports in self.site.ports:
             self.wait("a first publish", self.accepts, ports[0], key)
         column = 1 if self.site.certificate else 0
-        return {"key": key,
+        return {"key": key, "secret": secret,
                 **self.addresses(self.site.ports[0][column], column)}
 
 
@@ -214,7 +235,8 @@ class Redis(Server):
     title = "Redis"
     protocol = "redis"
     caption = "syncs; fan-out is not stored"
-    command = packages = "redis-server"
+    command = "redis-server"
+    installation = "apt-get install redis-server"
     promise = ("syncs before it acknowledges in the publish loads (`XADD` with "
                "`appendfsync always`, no log rewriting). Its fan-out "
                "(`PUBLISH`) stores nothing. Its clients use RESP, not HTTP or "
@@ -258,10 +280,12 @@ class Nats(Server):
     title = "NATS"
     protocol = "nats"
     caption = "stores without a sync"
-    command = packages = "nats-server"
+    command = "nats-server"
+    installation = "apt-get install nats-server"
     promise = ("writes every event to a JetStream file stream, but does not "
                "sync before it acknowledges. Subscribers use plain "
-               "subscriptions over WebSockets. TCP replaces HTTP.")
+               "subscriptions over WebSockets, without credentials or resume. "
+               "TCP replaces HTTP.")
     cluster_promise = ("Three nodes hold three replicas, and publishers "
                        "connect to the leader.")
 
@@ -269,6 +293,8 @@ class Nats(Server):
         ports = self.site.ports[node]
         pem = self.site.certificate
         tls = f'tls {{ cert_file: "{pem}", key_file: "{pem}" }}'
+        # The requests that create the stream do not use TLS.
+        tcp_tls = f"{tls}\nallow_non_tls: true\n" if pem else ""
         routes = ", ".join(f'"nats://127.0.0.1:{each[2]}"'
                            for each in self.site.ports if each is not ports)
         cluster = (f"cluster {{ name: bench, listen: 127.0.0.1:{ports[2]}, "
@@ -277,7 +303,7 @@ class Nats(Server):
                 f'jetstream {{ store_dir: "{self.home(node)}" }}\n'
                 f"websocket {{ listen: 127.0.0.1:{ports[1]}, "
                 f"{tls if pem else 'no_tls: true'} }}\n"
-                f"{cluster if routes else ''}")
+                f"{tcp_tls}{cluster if routes else ''}")
 
     def request(self, node: int, subject: str, body: object) -> dict[str, Any]:
         """Returns nothing for an error, as the cluster may still be forming."""
@@ -322,10 +348,9 @@ class Nchan(Server):
     protocol = "nchan"
     caption = "stores in memory"
     command = "nginx"
-    packages = "nginx-light libnginx-mod-nchan"
+    installation = "apt-get install nginx-light libnginx-mod-nchan"
     version_flag = "-v"
-    promise = "keeps events in memory only."
-    cluster_promise = "It has no cluster without Redis."
+    promise = "keeps events in memory only, and checks no credentials."
     clusters = False
     MODULE = Path("/usr/lib/nginx/modules/ngx_nchan_module.so")
 
@@ -377,4 +402,45 @@ class Nchan(Server):
         return self.addresses(port, 0)
 
 
-OTHERS: dict[str, type[Server]] = {"redis": Redis, "nats": Nats, "nchan": Nchan}
+class Centrifugo(Server):
+    title = "Centrifugo"
+    protocol = command = "centrifugo"
+    caption = "stores in memory"
+    installation = "go install github.com/centrifugal/centrifugo/v6@v6.9.1"
+    optional = True
+    version_flag = "version"
+    promise = ("keeps its history in memory, checks a JWT for each connection, "
+               "and has recovery on.")
+    clusters = False
+
+    def configuration(self, key: str, secret: str) -> dict[str, object]:
+        """The large, pooled write buffer lets a burst leave in one write."""
+        pem = str(self.site.certificate or "")
+        stored = 100_000
+        return {
+            "http_server": {
+                "address": "127.0.0.1", "port": self.site.ports[0][0],
+                "tls": {"enabled": bool(pem), "cert_pem": pem, "key_pem": pem}},
+            "http_api": {"key": key},
+            "log": {"level": "error"},
+            "usage_stats": {"disabled": True},
+            "websocket": {"use_write_buffer_pool": True, "write_timeout": "10s",
+                          "write_buffer_size": 65536, "read_buffer_size": 512},
+            "client": {"token": {"hmac_secret_key": secret},
+                       "recovery_max_publication_limit": stored},
+            "channel": {"without_namespace": {
+                "allow_subscribe_for_client": True, "allow_recovery": True,
+                "allow_publish_for_client": True,
+                "history_size": stored, "history_ttl": "600s"}}}
+
+    def start(self, websocket: bool) -> dict[str, str]:
+        key, secret = secrets.token_hex(), secrets.token_hex()
+        path = self.home(0) / "config.json"
+        path.write_text(json.dumps(self.configuration(key, secret)))
+        self.spawn(0, "--config", path)
+        return {"key": key, "secret": secret,
+                **self.addresses(self.site.ports[0][0], 0)}
+
+
+OTHERS: dict[str, type[Server]] = {"redis": Redis, "nats": Nats, "nchan": Nchan,
+                                   "centrifugo": Centrifugo}
