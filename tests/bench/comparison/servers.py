@@ -413,6 +413,14 @@ class Centrifugo(Server):
                "and has recovery on.")
     clusters = False
 
+    @classmethod
+    def version(cls, program: str) -> str:
+        """After `go install`, the program reports 0.0.0, but Go has recorded
+        the module's version in the file."""
+        found = re.search(rb"mod\tgithub.com/centrifugal/centrifugo\S*\tv(\S+)",
+                          Path(program).read_bytes())
+        return found[1].decode() if found else super().version(program)
+
     def configuration(self, key: str, secret: str) -> dict[str, object]:
         """The large, pooled write buffer lets a burst leave in one write."""
         pem = str(self.site.certificate or "")
