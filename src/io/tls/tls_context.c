@@ -167,6 +167,9 @@ static int choose(SSL_CTX *ssl,
     }
     if (o->ticket_ms > 0) {
         tls_tickets_rotate(ssl, o->ticket_ms);
+        /* Every connection replaces the ticket that it used. OpenSSL's second
+         * one would add a twentieth to the cost of each handshake. */
+        check(SSL_CTX_set_num_tickets(ssl, 1));
     } else {
         SSL_CTX_set_options(ssl, SSL_OP_NO_TICKET);
         check(SSL_CTX_set_num_tickets(ssl, 0));
