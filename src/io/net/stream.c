@@ -17,6 +17,7 @@
 
 static _Thread_local uint8_t input[STREAM_READ_BYTES_MAX];
 static _Thread_local uint8_t plain_input[PLAIN_BYTES];
+static _Thread_local uint8_t cipher_output[STREAM_CIPHER_BYTES_MAX];
 
 /* Whether there is something to do once the kernel takes bytes. */
 static bool awaits_room(const struct stream *s)
@@ -82,25 +83,37 @@ static bool flush_cipher(struct stream *s)
     return true;
 }
 
+/* Encrypts the start of `bytes` and sends it; returns how much that was. Only
+ * ciphertext that the kernel does not take is copied to the connection. */
+static size_t send_records(struct stream *s, struct bytes bytes)
+{
+    struct buffer cipher = {.data = cipher_output,
+                            .capacity = sizeof(cipher_output),
+                            .cap = sizeof(cipher_output)};
+    size_t taken, sent;
+
+    if (tls_send(s->tls, bytes, &cipher, &taken) != 0) {
+        s->error = EPROTO;
+        return 0;
+    }
+    sent = send_some(s, buffer_view(&cipher));
+    if (sent < cipher.len) {
+        buffer_append(tls_unsent(s->tls),
+                      bytes_from(buffer_view(&cipher), sent));
+    }
+    return taken;
+}
+
 /* While ciphertext waits here, the last encrypted byte is not reported as
  * taken. Otherwise the owner would consider its output sent, and might close.
  */
 static size_t send_tls(struct stream *s, struct bytes bytes)
 {
     size_t total = s->withheld ? 1 : 0;
-    size_t taken;
 
-    while (total < bytes.len) {
-        if (tls_send(
-                s->tls, bytes_from(bytes, total), tls_unsent(s->tls), &taken) !=
-            0) {
-            s->error = EPROTO;
-            break;
-        }
-        total += taken;
-        if (!flush_cipher(s)) {
-            break;
-        }
+    while (total < bytes.len && s->error == 0 &&
+           (tls_unsent(s->tls)->len == 0 || flush_cipher(s))) {
+        total += send_records(s, bytes_from(bytes, total));
     }
     s->withheld = total > 0 && tls_unsent(s->tls)->len > 0;
     return s->withheld ? total - 1 : total;

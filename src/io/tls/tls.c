@@ -196,16 +196,26 @@ void tls_free(struct tls *t)
     free(t);
 }
 
-/* Read records until the bytes, or the room in `plain`, run out. */
+/* SSL_get_error() needs an empty queue. Clearing one that is empty already
+ * takes ten times as long as looking at it. */
+static void forget_errors(void)
+{
+    if (ERR_peek_error() != 0) {
+        ERR_clear_error();
+    }
+}
+
+/* Read records until the bytes, or the room in `plain`, run out. OpenSSL does
+ * not read ahead, so without more bytes it has no further record. */
 static int read_records(struct tls *t, struct buffer *plain)
 {
-    while (plain->cap - plain->len >= TLS_RECORD_BYTES_MAX) {
+    while (t->in.len > 0 && plain->cap - plain->len >= TLS_RECORD_BYTES_MAX) {
         uint8_t *room = buffer_reserve(plain, TLS_RECORD_BYTES_MAX);
         size_t n = 0;
         int result;
 
         check(room != NULL);
-        ERR_clear_error();
+        forget_errors();
         result = SSL_read_ex(t->ssl, room, TLS_RECORD_BYTES_MAX, &n);
         if (result == 1) {
             buffer_advance(plain, n);
@@ -270,7 +280,7 @@ static int write_record(struct tls *t, struct bytes plain, size_t *ret_taken)
         *ret_taken = plain.len;
         return 0;
     }
-    ERR_clear_error();
+    forget_errors();
     return SSL_write_ex(t->ssl, plain.data, plain.len, ret_taken) ? 0 : fail(t);
 }
 
