@@ -14,7 +14,7 @@ BENCH_TARGETS = $(BUDGET_TARGETS) %D%/bench_auth %D%/load
 EXTRA_DIST += %D%/bridge_ratios %D%/budget %D%/budget.json %D%/catch_up \
 	%D%/compare %D%/comparison %D%/engine_ratios %D%/hostile \
 	%D%/erasure_ratios %D%/latest %D%/monitoring %D%/order_ratios \
-	%D%/slow_subscribers
+	%D%/shards %D%/shards_locks.c %D%/slow_subscribers
 E2E_TESTS += tests/e2e/compare.test
 $(BENCH_TARGETS): FLOOR = $(LINK_PROGRAM)
 $(BENCH_TARGETS): $(PROGRAM_LIBS)
