@@ -307,6 +307,7 @@ UNIT_NODE = \
 	%D%/unit/test_shard \
 	%D%/unit/test_shard_leftovers \
 	%D%/unit/test_shard_model \
+	%D%/unit/test_shard_pass \
 	%D%/unit/test_sink_call \
 	%D%/unit/test_sink_fate \
 	%D%/unit/test_sink_options \
@@ -626,6 +627,7 @@ E2E_TESTS = \
 	%D%/e2e/saved_files.test \
 	%D%/e2e/sigv4.test \
 	%D%/e2e/sinks_show.test \
+	%D%/e2e/shards.test \
 	%D%/e2e/slow.test \
 	%D%/e2e/source_cursors.test \
 	%D%/e2e/stack_guards.test \

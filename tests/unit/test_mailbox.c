@@ -207,6 +207,82 @@ TAP_CASE(letters_of_many_threads_all_arrive_those_of_each_in_order)
     reader_done(&r);
 }
 
+/* It deals with odd numbers, as the loop would have. */
+static bool on_offer(void *context, const struct mail *mail)
+{
+    struct reader *r = context;
+
+    if ((uintptr_t)mail->content % 2 == 0) {
+        return false;
+    }
+    r->seen[r->count++] = (uintptr_t)mail->content;
+    return true;
+}
+
+static bool offer(struct reader *r, uintptr_t number)
+{
+    const struct mail mail = {.kind = MAIL_BATCH, .content = (void *)number};
+
+    return mailbox_offer(&r->mailbox, &mail);
+}
+
+TAP_CASE(an_offer_is_made_only_while_the_loop_rests_and_no_mail_waits)
+{
+    const struct mail *mail;
+    struct reader r;
+
+    reader_init(&r, 2);
+    r.mailbox.on_offer = on_offer;
+    tap_check(!offer(&r, 1));
+    mailbox_rest(&r.mailbox);
+    tap_check(!offer(&r, 2));
+    tap_check(offer(&r, 3));
+    uv_run(&r.loop, UV_RUN_NOWAIT);
+    tap_equal(r.wakes, 0);
+    mailbox_resume(&r.mailbox);
+    tap_check(!offer(&r, 5));
+    mailbox_rest(&r.mailbox);
+    post(&r, 6);
+    tap_check(!offer(&r, 7));
+    tap_equal(mailbox_take(&r.mailbox, &mail), 1);
+    tap_check(!offer(&r, 9));
+    tap_equal(r.count, 1);
+    tap_equal(r.seen[0], 3);
+    mailbox_close(&r.mailbox);
+    reader_done(&r);
+}
+
+static void *offer_letters(void *argument)
+{
+    for (uintptr_t i = 1; i <= LETTERS; i++) {
+        if (!offer(argument, i)) {
+            post(argument, i);
+        }
+    }
+    return NULL;
+}
+
+TAP_CASE(offers_and_mail_of_another_thread_keep_their_order)
+{
+    pthread_t thread;
+    struct reader r;
+
+    reader_init(&r, LETTERS);
+    r.mailbox.on_offer = on_offer;
+    tap_equal(pthread_create(&thread, NULL, offer_letters, &r), 0);
+    while (r.count < LETTERS) {
+        mailbox_rest(&r.mailbox);
+        uv_run(&r.loop, UV_RUN_ONCE);
+        mailbox_resume(&r.mailbox);
+    }
+    pthread_join(thread, NULL);
+
+    for (uintptr_t i = 0; i < LETTERS; i++) {
+        tap_equal(r.seen[i], i + 1);
+    }
+    reader_done(&r);
+}
+
 TAP_CASE(the_room_of_a_flood_is_given_back)
 {
     struct reader r;

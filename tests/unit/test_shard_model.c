@@ -5,6 +5,7 @@
  *
  * A run follows from its seed: `test_shard_model --seed N` repeats one. */
 #include "proto/appsync/channel_name.h"
+#include "src/node/shard/walk.h"
 #include "tests/lib/shard_world.h"
 
 #include <stdio.h>
@@ -269,9 +270,15 @@ static void turn(struct model *m)
 static void commit(struct model *m)
 {
     struct shard_world *w = m->world;
+    struct batch *batch;
 
     w->log_refuses = chance(m, 20);
-    shard_world_commit(w);
+    batch = shard_world_store(w);
+    if (chance(m, 2) && walk_pass(w->shard, batch)) {
+        batch_unref(batch);
+    } else {
+        shard_world_give(w, batch);
+    }
     while (m->placed < w->log_count) {
         const struct event *event = w->log[m->placed++];
         char text[BEGIN_BYTES];

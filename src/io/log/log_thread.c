@@ -162,16 +162,22 @@ static void time_events(struct log_thread *t, struct batch *batch)
     }
 }
 
+/* A shard that sleeps, and has no client that the batch concerns, sleeps on. */
 static void deliver(struct log_thread *t)
 {
     struct batch *batch;
 
     while ((batch = commit_take(t->commit)) != NULL) {
+        const struct mail offer = {.kind = MAIL_BATCH, .content = batch};
+
         if (batch->event_count > 0) {
             time_events(t, batch);
         }
         for (uint32_t i = 0; i < t->options.shard_count; i++) {
-            post(t, i, batch);
+            if (!list_empty(&batch->answers[i]) ||
+                !mailbox_offer(t->shards[i], &offer)) {
+                post(t, i, batch);
+            }
         }
         batch_unref(batch);
     }

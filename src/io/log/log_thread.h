@@ -35,7 +35,8 @@ struct log_thread_options {
 /* What was on disk and not visible when the node ended waits again. */
 struct log_thread *log_thread_new(const struct log_thread_options *options);
 
-/* Begin; shards[i] gets every batch from now on, until log_thread_stop(). */
+/* Begin; shards[i] gets every batch from now on, as an offer or as mail, until
+ * log_thread_stop(). */
 void log_thread_start(struct log_thread *t, struct mailbox *const *shards);
 
 /* What any thread has for it. */

@@ -5,7 +5,6 @@
 #include "base/alloc.h"
 #include "base/check.h"
 
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
@@ -83,6 +82,18 @@ void mailbox_post(struct mailbox *m, const struct mail *mail, size_t count)
     }
 }
 
+bool mailbox_offer(struct mailbox *m, const struct mail *mail)
+{
+    bool done;
+
+    pthread_mutex_lock(&m->mutex);
+    done = m->waiting_count == 0 &&
+           atomic_load_explicit(&m->resting, memory_order_acquire) &&
+           m->on_offer(m->context, mail);
+    pthread_mutex_unlock(&m->mutex);
+    return done;
+}
+
 size_t mailbox_take(struct mailbox *m, const struct mail **ret)
 {
     struct mail *old = m->taken;
@@ -90,6 +101,7 @@ size_t mailbox_take(struct mailbox *m, const struct mail **ret)
     size_t count;
 
     pthread_mutex_lock(&m->mutex);
+    atomic_store_explicit(&m->resting, false, memory_order_relaxed);
     count = m->waiting_count;
     m->taken = m->waiting;
     m->taken_capacity = m->waiting_capacity;

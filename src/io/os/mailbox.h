@@ -9,6 +9,8 @@
 #define IO_OS_MAILBOX_H
 
 #include <pthread.h>
+#include <stdatomic.h>
+#include <stdbool.h>
 #include <stddef.h>
 #include <uv.h>
 
@@ -65,6 +67,10 @@ struct mailbox {
     uv_poll_t poll;
     void (*on_mail)(void *context);
     void *context;
+
+    /* See mailbox_offer(). The loop's owner sets it before the first rest. */
+    bool (*on_offer)(void *context, const struct mail *mail);
+    atomic_bool resting;
 };
 
 /* `on_mail` runs on the loop when something has come, and is to take it. 0, or
@@ -94,5 +100,28 @@ void mailbox_post(struct mailbox *m, const struct mail *mail, size_t count);
  * Valid until the next call. What the letters hold is the caller's from then
  * on. */
 size_t mailbox_take(struct mailbox *m, const struct mail **ret);
+
+/* A resting loop lends its state to other threads, so that they can do a small
+ * job for it instead of waking it. Between mailbox_rest() and the next
+ * mailbox_resume() or mailbox_take(), the loop must not touch what `on_offer`
+ * uses. Both are for the loop's thread. */
+static inline void mailbox_rest(struct mailbox *m)
+{
+    atomic_store_explicit(&m->resting, true, memory_order_release);
+}
+
+static inline void mailbox_resume(struct mailbox *m)
+{
+    if (atomic_load_explicit(&m->resting, memory_order_relaxed)) {
+        pthread_mutex_lock(&m->mutex);
+        atomic_store_explicit(&m->resting, false, memory_order_relaxed);
+        pthread_mutex_unlock(&m->mutex);
+    }
+}
+
+/* From any thread. If the loop rests and no earlier mail waits, run `on_offer`
+ * in this thread, under the mutex. True: that has dealt with the letter. False:
+ * post it. Either way, its content is still the caller's. */
+bool mailbox_offer(struct mailbox *m, const struct mail *mail);
 
 #endif

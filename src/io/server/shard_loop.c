@@ -17,6 +17,7 @@
 #include "src/io/server/shard_turn.h"
 #include "src/io/survey/survey_task.h"
 #include "src/node/config/auth_rules.h"
+#include "src/node/shard/walk.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -64,6 +65,7 @@ static struct moment now(struct shard_loop *loop)
 
 static void step(struct shard_loop *loop, struct shard_input *in)
 {
+    mailbox_resume(&loop->mailbox);
     shard_step(loop->shard, now(loop), in);
 }
 
@@ -209,11 +211,21 @@ static void on_turn_end(uv_prepare_t *handle)
     struct shard_loop *loop = handle->data;
     struct metrics *metrics = loop->options.shard.metrics;
 
+    mailbox_resume(&loop->mailbox);
     end_turn(loop,
              shard_time_before(
                  &loop->time, loop->shard, metrics, now(loop).mono_ms));
     shard_time_after(
         &loop->time, loop->shard, metrics, set_clock(loop).mono_ms);
+    mailbox_rest(&loop->mailbox);
+}
+
+/* Runs in the log thread, between two turns of this loop. */
+static bool on_offer(void *context, const struct mail *mail)
+{
+    const struct shard_loop *loop = context;
+
+    return walk_pass(loop->shard, mail->content);
 }
 
 static void on_timer(uv_timer_t *timer)
@@ -435,6 +447,7 @@ struct shard_loop *shard_loop_start(const struct shard_loop_options *options)
     check(uv_idle_init(&loop->uv, &loop->again) == 0);
     check(uv_timer_init(&loop->uv, &loop->timer) == 0);
     check(mailbox_init(&loop->mailbox, &loop->uv, on_mail, loop) == 0);
+    loop->mailbox.on_offer = on_offer;
     socket_watch_start(&loop->watch,
                        &loop->uv,
                        options->config->apis->limits->silence_timeout_ms,

@@ -410,6 +410,36 @@ void fanout_walk(struct shard *shard, const struct event *event)
     f->place = event->place;
 }
 
+bool fanout_pass(struct fanout *fanout,
+                 struct event *const *events,
+                 size_t count)
+{
+    struct topic *topics[SUBSCRIPTION_TOPICS_MAX];
+
+    /* These replays wait for a position, whatever its channel. */
+    if (!list_empty(&fanout->queue.walkless)) {
+        return false;
+    }
+    /* Sinks count duplicates, and writes to an engine wait for its records. */
+    for (size_t i = 0; i < count; i++) {
+        const struct event *e = events[i];
+
+        if (e->gone || e->duplicate || event_is_engine(e->sequence) ||
+            subscription_topics(&fanout->subscriptions, e->channel, topics) >
+                0) {
+            return false;
+        }
+    }
+    for (size_t i = 0; i < count; i++) {
+        const struct event *e = events[i];
+
+        check(e->place > fanout->place);
+        advance(fanout, e->origin, e->sequence, e->time_ms);
+        fanout->place = e->place;
+    }
+    return true;
+}
+
 void fanout_skip(struct shard *shard, uint64_t origin, uint64_t sequence)
 {
     walk_loss(

@@ -28,6 +28,12 @@ void fanout_free_ended(struct fanout *fanout);
  * may have been due one of those, and so they are told. */
 void fanout_walk(struct shard *shard, const struct event *event);
 
+/* Move the position past all of these events, if walking them would do nothing
+ * else. False: nothing has changed. */
+bool fanout_pass(struct fanout *fanout,
+                 struct event *const *events,
+                 size_t count);
+
 /* Events of `origin` up to `sequence` are not to be had from anyone, which the
  * log's low-water mark says already: every live subscription that can meet
  * the origin replays from here on, and so is told. */

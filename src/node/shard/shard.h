@@ -2,7 +2,7 @@
 /* A shard: the client connections of one event loop, without the loop. It reads
  * HTTP and WebSocket, keeps subscriptions, and walks every batch that has
  * become safe against them. Shards share nothing: all calls with one shard come
- * from one thread, and none from within another.
+ * from one thread at a time, and none from within another.
  *
  * One door: shard_step() takes one thing that happened. What is to be done
  * about it is pulled afterwards, once a turn, so that all a connection gets in

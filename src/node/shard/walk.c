@@ -105,6 +105,15 @@ void walk_add(struct shard *shard, struct batch *const *list, size_t count)
     }
 }
 
+bool walk_pass(struct shard *shard, const struct batch *batch)
+{
+    return batch->event_count <= WALK_PASS_EVENTS_MAX && batch->skip_to == 0 &&
+           batch->have == NULL &&
+           list_empty(&batch->answers[shard->options.index]) &&
+           walk_due_ms(shard->walk) == MOMENT_NEVER &&
+           fanout_pass(shard->fanout, batch->events, batch->event_count);
+}
+
 /* An item that was refused, dropped or repeated has no event any more. Neither
  * has one that went to an engine, which publish_engine.c counts. */
 static void count_publish(struct shard *shard,

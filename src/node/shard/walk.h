@@ -35,6 +35,9 @@
 #define WALK_WRITES_PER_MS 256
 #define WALK_GATHER_MS_MAX 4
 
+/* Looking up more events than this costs more than waking the shard. */
+#define WALK_PASS_EVENTS_MAX 32
+
 struct batch;
 struct list;
 struct shard;
@@ -46,6 +49,11 @@ void walk_free(struct walk *walk); /* lets go of what was not walked */
 /* Have batches walked behind those added before, oldest first. It takes
  * references of its own; the list is borrowed. */
 void walk_add(struct shard *shard, struct batch *const *list, size_t count);
+
+/* Instead of walk_add(): move the shard's position past a batch that leads to
+ * nothing else, so that no turn is needed. The batch is borrowed. False:
+ * nothing has changed, and the batch must be added. */
+bool walk_pass(struct shard *shard, const struct batch *batch);
 
 /* These publishes go to the log, and will come back in batches. */
 void walk_expect(struct walk *walk, const struct list *publishes);
