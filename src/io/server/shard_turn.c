@@ -14,7 +14,7 @@
 #include "storage/log/log.h"
 
 /* What pages of the log may lead to in one turn, reading included. */
-#define PAGES_BYTES_PER_TURN (16 * (size_t)LOG_PAGE_BYTES_MAX)
+#define PAGES_BYTES_PER_TURN (8 * (size_t)LOG_PAGE_BYTES_MAX)
 
 /* A fan-out lets the loop read after this many writes, about 4 ms. It
  * also makes up for the time that the loop then took, so that a flood of input

@@ -26,6 +26,9 @@
 /* A frame with a subscription's begin in front never needs more. */
 #define FRAME_OVERHEAD_MAX (WS_FRAME_HEADER_MAX + WS_DEFLATE_STORED_LEN)
 
+/* Room for the message that may follow a page, such as `live`. */
+#define PAGE_TRAILER_BYTES 512
+
 /* Below this a compressed frame is hardly smaller than a plain one. */
 #define DEFLATE_BYTES_MIN 128
 
@@ -417,7 +420,8 @@ size_t delivery_page_overhead(const struct subscription *subscription,
 }
 
 void delivery_page_give(struct subscription *subscription,
-                        struct delivery_mark mark)
+                        struct delivery_mark mark,
+                        size_t bytes)
 {
     struct client *c = subscription->client;
     struct delivery_arena *a = &c->shard->fanout->deliveries;
@@ -433,7 +437,11 @@ void delivery_page_give(struct subscription *subscription,
             subscription->format->add(c, suffix_text(a, &a->suffixes[i]));
         }
     } else if (page.count > 0) {
-        render_note(a, page, delivery_output(c));
+        struct buffer *out = delivery_output(c);
+
+        /* Growing by steps would copy the page and need twice its memory. */
+        (void)buffer_reserve(out, bytes + PAGE_TRAILER_BYTES);
+        render_note(a, page, out);
     }
     count_deliveries(c, page.count);
 }

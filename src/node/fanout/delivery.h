@@ -141,8 +141,9 @@ size_t delivery_page_overhead(const struct subscription *subscription,
                               const struct vector *at);
 
 /* Give the page, all suffixes behind the mark, to a subscription: to its
- * format's `add`, or into its client's output. */
+ * format's `add`, or into its client's output. `bytes` estimates its size. */
 void delivery_page_give(struct subscription *subscription,
-                        struct delivery_mark mark);
+                        struct delivery_mark mark,
+                        size_t bytes);
 
 #endif

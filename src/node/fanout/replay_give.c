@@ -102,7 +102,7 @@ static void give_one(struct replay *replay,
     if (page->passes.count > 0 && s->format->live) {
         replay_trace_pass(s, &page->passes);
     }
-    delivery_page_give(s, page->mark);
+    delivery_page_give(s, page->mark, page->bytes);
     if (s->latest) {
         replay->stored_place =
             larger(replay->stored_place, page->complete_place);

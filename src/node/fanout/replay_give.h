@@ -11,7 +11,7 @@ struct shard;
 
 /* What one page may add to the outputs of all clients, but for the first: it is
  * read again for the others of their group, in its next turn. */
-#define REPLAY_GIVE_BYTES_MAX ((size_t)4 << 20)
+#define REPLAY_GIVE_BYTES_MAX ((size_t)2 << 20)
 
 /* Here is the page that replay_page_next() asked for; borrowed. Returns how
  * many bytes of output it led to, about. When the log could not be read, all
