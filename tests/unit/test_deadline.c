@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What time does to connections, a millisecond before each limit and at it. */
+#include "src/node/client/shard_state.h"
 #include "tests/lib/replay_world.h"
 #include "tests/lib/shard_talk.h"
 
@@ -132,6 +133,31 @@ WS_CASE(keep_alives_come_at_their_interval_and_not_before)
     for (int i = 0; i < 3; i++) {
         is_told_after(p, w->options.limits.keepalive_ms, KEEP_ALIVE);
     }
+}
+
+SHARD_CASE(the_keep_alives_of_many_clients_share_ticks_and_are_never_late)
+{
+    const uint64_t interval_ms = w->options.limits.keepalive_ms;
+    const uint64_t step_ms = interval_ms / SHARD_KEEPALIVE_STEPS;
+    struct shard_peer *last = NULL;
+    uint64_t end_ms;
+    int ticks = 0;
+
+    for (int i = 0; i < 2 * SHARD_KEEPALIVE_CROWD; i++) {
+        shard_world_wait(w, 7);
+        last = shard_world_websocket(w);
+    }
+    shard_world_wait(w, interval_ms - step_ms - 1);
+    heard(last, "");
+    shard_world_wait(w, step_ms + 1);
+    heard(last, KEEP_ALIVE);
+    for (end_ms = w->now.mono_ms + interval_ms;
+         shard_deadline_ms(w->shard) <= end_ms;
+         ticks++) {
+        shard_world_wait(w, shard_deadline_ms(w->shard) - w->now.mono_ms);
+    }
+    heard(last, KEEP_ALIVE);
+    tap_check(ticks <= 4);
 }
 
 WS_CASE(connection_init_begins_the_interval_anew)

@@ -85,6 +85,25 @@ static inline const struct shard_rules *shard_api_of(const struct client *c)
         }                                                            \
     } while (false)
 
+#define SHARD_KEEPALIVE_CROWD 64
+#define SHARD_KEEPALIVE_STEPS 32
+
+/* Start a client's timer for its next keep-alive. Among many clients it comes
+ * up to one step early, so that they share a few ticks: each tick wakes an idle
+ * shard, and keeps new events from joining a fan-out in progress. */
+static inline void shard_keepalive(struct client *c,
+                                   struct moment now,
+                                   uint64_t interval_ms)
+{
+    uint64_t due_ms = now.mono_ms + interval_ms;
+    uint64_t step_ms = interval_ms / SHARD_KEEPALIVE_STEPS;
+
+    if (step_ms > 0 && c->shard->queues.timers.count >= SHARD_KEEPALIVE_CROWD) {
+        due_ms -= due_ms % step_ms;
+    }
+    client_timer_start(c, due_ms);
+}
+
 static inline void shard_tell(const struct shard *shard,
                               enum shard_news news,
                               const char *name,

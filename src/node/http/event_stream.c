@@ -195,7 +195,7 @@ static void keep_alive(struct client *client, struct moment now)
     if (client->out.len == 0) {
         answer_stream_alive(delivery_output(client));
     }
-    client_timer_start(client, now.mono_ms + KEEPALIVE_MS);
+    shard_keepalive(client, now, KEEPALIVE_MS);
 }
 
 static void leave(struct client *client, struct moment now)
@@ -283,7 +283,7 @@ static void begin(struct client *c,
     hold_others(s, request);
     c->state = CLIENT_STREAM;
     client_wait_stop(c);
-    client_timer_start(c, now.mono_ms + KEEPALIVE_MS);
+    shard_keepalive(c, now, KEEPALIVE_MS);
     if (start->last == 0) {
         begun(s, &start->at);
     }

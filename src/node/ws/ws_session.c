@@ -35,8 +35,7 @@ static void send_keepalive(struct client *c, struct moment now)
 {
     answer_ka(ws_output_begin(c));
     ws_output_send(c);
-    client_timer_start(
-        c, now.mono_ms + c->shard->options.rules.limits->keepalive_ms);
+    shard_keepalive(c, now, c->shard->options.rules.limits->keepalive_ms);
 }
 
 /* Time for a "ka", which is left out while older output waits, or to retry a
@@ -47,9 +46,8 @@ static void keep_alive(struct client *client, struct moment now)
         send_keepalive(client, now);
         return;
     }
-    client_timer_start(client,
-                       now.mono_ms +
-                           client->shard->options.rules.limits->keepalive_ms);
+    shard_keepalive(
+        client, now, client->shard->options.rules.limits->keepalive_ms);
     if (client->resting) {
         pace_retry(client);
     }
@@ -449,8 +447,7 @@ void ws_session_begin(struct client *client,
         }
         return;
     }
-    client_timer_start(client,
-                       now.mono_ms + shard->options.rules.limits->keepalive_ms);
+    shard_keepalive(client, now, shard->options.rules.limits->keepalive_ms);
     ws_renew_connection(client, grant);
     connection_record_open(client);
     connection_event_connected(client, grant);
