@@ -197,8 +197,6 @@ libio_a_SOURCES = \
 	%D%/server/shard_loop.h \
 	%D%/server/shard_mail.c \
 	%D%/server/shard_mail.h \
-	%D%/server/shard_time.c \
-	%D%/server/shard_time.h \
 	%D%/server/shard_turn.c \
 	%D%/server/shard_turn.h \
 	%D%/survey/survey_mail.c \

@@ -776,6 +776,7 @@ void shard_world_give(struct shard_world *w, struct batch *batch)
     struct shard_input in = {.kind = SHARD_INPUT_BATCHES,
                              .batches = {.list = &batch, .count = 1}};
 
+    batch->safe_ms = w->now.mono_ms;
     shard_world_step(w, &in);
     batch_unref(batch);
 }

@@ -444,6 +444,7 @@ static struct shard_peer *send_one(struct shard_world *w)
     tap_check(shard_next_send(w->shard, &client, &socket, &bytes));
     p = socket;
     buffer_append(&p->got, bytes);
+    p->sends++;
     shard_sent(w->shard, w->now, client, bytes.len);
     return p;
 }
@@ -682,6 +683,109 @@ static bool got(const struct shard_peer *p, const char *text)
 {
     return p->got.len > 0 &&
            memmem(p->got.data, p->got.len, text, strlen(text)) != NULL;
+}
+
+/* One turn of a fan-out that never ends by itself: an event, then a write. */
+static void join_one(struct shard_world *w, int number, size_t len)
+{
+    commit(w, number, 1, len);
+    shard_acknowledge(w->shard, w->now);
+    (void)send_one(w);
+}
+
+SHARD_CASE(an_event_joins_the_writes_that_a_fan_out_has_left)
+{
+    struct shard_peer *peers[3];
+    struct shard_peer *first;
+
+    crowd(w, peers, 3);
+    commit(w, 0, 1, 20);
+    tap_check(shard_walk(w->shard, w->now));
+    first = send_one(w);
+    commit(w, 1, 1, 20);
+    shard_acknowledge(w->shard, w->now);
+    tap_equal(shard_queued_writes(w->shard), 3);
+    shard_world_outputs(w);
+    for (int i = 0; i < 3; i++) {
+        tap_equal(numbered(shard_peer_lines(peers[i]), "s", 0), 2);
+        tap_equal(peers[i]->sends, peers[i] == first ? 2 : 1);
+    }
+}
+
+SHARD_CASE(events_join_a_fan_out_only_until_its_chunk_is_full)
+{
+    struct shard_peer *peers[20];
+    int count = 1;
+
+    crowd(w, peers, 20);
+    commit(w, 0, 1, 4096);
+    tap_check(shard_walk(w->shard, w->now));
+    while (count < 100 && shard_queued_writes(w->shard) > 0) {
+        join_one(w, count++, 4096);
+    }
+    tap_check(count > 20 && count < 30);
+    tap_check(w->shard->fanout->deliveries.text.len <
+              DELIVERY_CHUNK_BYTES_MAX + 5000);
+    shard_world_turn(w); /* which only ends the round */
+    shard_world_settle(w);
+    for (int i = 0; i < 20; i++) {
+        tap_equal(numbered(shard_peer_lines(peers[i]), "s", 0), count);
+    }
+}
+
+SHARD_CASE(a_tick_a_replay_and_a_drain_each_stop_events_from_joining)
+{
+    const struct shard_input inputs[] = {{.kind = SHARD_INPUT_TICK},
+                                         {.kind = SHARD_INPUT_BYTES},
+                                         {.kind = SHARD_INPUT_DRAIN}};
+    struct shard_peer *reader = shard_world_connect(w);
+    struct shard_peer *peers[3];
+    char request[512];
+    int count = 0;
+
+    snprintf(request,
+             sizeof(request),
+             "GET /event?channel=/default/a HTTP/1.1\r\nhost: h\r\n"
+             "x-api-key: %s\r\n\r\n",
+             w->key);
+    crowd(w, peers, 3);
+    for (size_t i = 0; i < 3; i++) {
+        struct shard_input in = inputs[i];
+
+        commit(w, count++, 1, 20);
+        tap_check(shard_walk(w->shard, w->now));
+        for (int turn = 0; turn < 10; turn++) {
+            join_one(w, count++, 20);
+        }
+        tap_equal(shard_queued_writes(w->shard), 2);
+        in.client = reader->client;
+        in.bytes = bytes_text(request);
+        shard_world_step(w, &in);
+        for (int turn = 0; turn < 5 && shard_queued_writes(w->shard) > 0;
+             turn++) {
+            join_one(w, count++, 20);
+        }
+        tap_equal(shard_queued_writes(w->shard), 0);
+        shard_world_turn(w);
+    }
+    tap_check(got(reader, "200 OK"));
+}
+
+SHARD_CASE(a_delivery_is_timed_to_its_last_write_while_others_join)
+{
+    struct shard_peer *peers[3];
+
+    crowd(w, peers, 3);
+    commit(w, 0, 1, 20);
+    tap_check(shard_walk(w->shard, w->now));
+    for (int turn = 1; turn <= 3; turn++) {
+        tap_equal(shard_take_delivered(w->shard), 0);
+        join_one(w, turn, 20);
+    }
+    tap_check(shard_queued_writes(w->shard) > 0);
+    tap_equal(shard_take_delivered(w->shard), w->now.mono_ms);
+    tap_equal(shard_take_delivered(w->shard), 0);
+    shard_world_outputs(w);
 }
 
 /* Events 0 to 3 are sent. Event 4 is acknowledged, and its round waits. */

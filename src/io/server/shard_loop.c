@@ -4,6 +4,7 @@
 
 #include "base/alloc.h"
 #include "base/check.h"
+#include "base/larger.h"
 #include "proto/proxy/ip.h"
 #include "src/io/net/acceptor.h"
 #include "src/io/net/socket_watch.h"
@@ -13,7 +14,6 @@
 #include "src/io/os/machine.h"
 #include "src/io/server/shard_listen.h"
 #include "src/io/server/shard_mail.h"
-#include "src/io/server/shard_time.h"
 #include "src/io/server/shard_turn.h"
 #include "src/io/survey/survey_task.h"
 #include "src/node/config/auth_rules.h"
@@ -45,7 +45,7 @@ struct shard_loop {
     struct moment now;
     uint64_t wall_offset_ms;
     struct log_page page; /* while the shard is given it */
-    struct shard_time time;
+    uint64_t turn_ended_ms;
     struct survey_task_queue surveys;
     bool draining;
 };
@@ -209,14 +209,17 @@ static struct moment set_clock(struct shard_loop *loop)
 static void on_turn_end(uv_prepare_t *handle)
 {
     struct shard_loop *loop = handle->data;
-    struct metrics *metrics = loop->options.shard.metrics;
+    uint64_t now_ms = now(loop).mono_ms;
+    uint64_t safe_ms;
 
     mailbox_resume(&loop->mailbox);
-    end_turn(loop,
-             shard_time_before(
-                 &loop->time, loop->shard, metrics, now(loop).mono_ms));
-    shard_time_after(
-        &loop->time, loop->shard, metrics, set_clock(loop).mono_ms);
+    end_turn(loop, now_ms - smaller(now_ms, loop->turn_ended_ms));
+    loop->turn_ended_ms = set_clock(loop).mono_ms;
+    safe_ms = shard_take_delivered(loop->shard);
+    if (safe_ms != 0) {
+        metrics_took(&loop->options.shard.metrics->deliver_ms,
+                     loop->turn_ended_ms - safe_ms);
+    }
     mailbox_rest(&loop->mailbox);
 }
 
@@ -242,7 +245,6 @@ static void take_batches(struct shard_loop *loop, struct batch *batch)
     struct shard_input in = {.kind = SHARD_INPUT_BATCHES,
                              .batches = {.list = &batch, .count = 1}};
 
-    shard_time_batch(&loop->time, batch->safe_ms);
     step(loop, &in);
     batch_unref(batch);
 }

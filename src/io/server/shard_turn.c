@@ -3,6 +3,7 @@
 #include "src/io/server/shard_turn.h"
 
 #include "base/container/list.h"
+#include "base/larger.h"
 #include "src/io/backend/backend_loop.h"
 #include "src/io/log/log_inbox.h"
 #include "src/io/log/log_view.h"
@@ -16,10 +17,12 @@
 /* What pages of the log may lead to in one turn, reading included. */
 #define PAGES_BYTES_PER_TURN (8 * (size_t)LOG_PAGE_BYTES_MAX)
 
-/* A fan-out lets the loop read after this many writes, about 4 ms. It
- * also makes up for the time that the loop then took, so that a flood of input
- * leaves it half of the time. */
-#define SLICE_SENDS 1024
+/* A fan-out lets the loop read after each slice of its writes. Short slices let
+ * new events join it sooner (walk.h), but each costs a commit and a walk over
+ * the subscribers. A slice takes at most about 4 ms. */
+#define SLICES_PER_PASS 16
+#define SLICE_SENDS_MIN ((size_t)WALK_GATHER_WRITES_MIN)
+#define SLICE_SENDS_MAX ((size_t)1024)
 
 /* False: no client has output. */
 static bool send_next(const struct shard_turn *turn)
@@ -44,17 +47,30 @@ static void send_owed(const struct shard_turn *turn)
     }
 }
 
+/* A pass of up to two slices ends before a commit could join it. */
+static size_t slice_sends(const struct shard *shard)
+{
+    size_t queued = shard_queued_writes(shard);
+
+    return queued <= 2 * SLICE_SENDS_MIN
+               ? 2 * SLICE_SENDS_MIN
+               : smaller(larger(queued / SLICES_PER_PASS, SLICE_SENDS_MIN),
+                         SLICE_SENDS_MAX);
+}
+
 /* False: the round is unfinished, and the next turn continues it. A chunk with
- * many writes ends the turn too, because the walk then needs the new time. */
+ * many writes ends the turn too, because the walk then needs the new time. A
+ * slice makes up for the time that the loop took before it, so that a flood of
+ * input leaves the fan-out half of the time. */
 static bool fan_out(const struct shard_turn *turn)
 {
-    uint64_t slice = SLICE_SENDS;
+    uint64_t extra =
+        shard_in_round(turn->shard) ? turn->gap_ms * WALK_WRITES_PER_MS : 0;
     uint64_t sends = 0;
 
-    if (shard_in_round(turn->shard)) {
-        slice += turn->gap_ms * WALK_WRITES_PER_MS;
-    }
     do {
+        uint64_t slice = slice_sends(turn->shard) + extra;
+
         while (sends < slice && send_next(turn)) {
             sends++;
         }

@@ -60,6 +60,7 @@ void delivery_arena_clear(struct delivery_arena *a)
     check(list_empty(&a->clients));
     a->count = 0;
     a->first_count = 0;
+    a->queued = 0;
     a->text_max = DELIVERY_CHUNK_BYTES_MAX;
     a->suffix_count = 0;
     a->edition++;
@@ -71,6 +72,14 @@ void delivery_arena_clear(struct delivery_arena *a)
         a->list = NULL;
         a->capacity = 0;
     }
+}
+
+/* Clients are queued in the order of their first notes. */
+bool delivery_arena_sent(const struct delivery_arena *a, uint32_t count)
+{
+    return list_empty(&a->clients) ||
+           list_entry(a->clients.next, struct client, send_node)
+                   ->first_delivery > count;
 }
 
 uint32_t delivery_suffix(struct delivery_arena *a,
@@ -107,6 +116,7 @@ static void add_note(struct delivery_arena *a,
     if (c->last_delivery == 0) {
         c->first_delivery = a->count;
         a->first_count++;
+        a->queued++;
     } else {
         a->list[c->last_delivery - 1].next = a->count;
     }
@@ -341,6 +351,7 @@ static void render_notes(struct client *c, struct buffer *out)
         render_note(a, a->list[i - 1], out);
         count += a->list[i - 1].count;
     }
+    a->queued -= first != 0;
     c->first_delivery = 0;
     c->last_delivery = 0;
     c->delivery_bytes = 0;

@@ -61,6 +61,7 @@ struct delivery_arena {
     uint32_t count;
     uint32_t capacity;
     uint32_t first_count; /* notes that were the first of their client */
+    uint32_t queued;      /* clients that have notes */
     struct list clients;  /* that have nothing to send but notes; send_node */
     struct delivery_suffix *suffixes;
     uint32_t suffix_count;
@@ -89,6 +90,9 @@ static inline bool delivery_arena_full(const struct delivery_arena *a)
     return a->count - a->first_count >= DELIVERY_CHUNK_COUNT_MAX ||
            a->text.len >= a->text_max;
 }
+
+/* Whether no client is still queued for one of the first `count` notes. */
+bool delivery_arena_sent(const struct delivery_arena *a, uint32_t count);
 
 /* Make an event's suffix, in one format. Returns its index, for
  * delivery_note(), which is good until the chunk ends. */

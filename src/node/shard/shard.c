@@ -273,6 +273,11 @@ void shard_acknowledge(struct shard *shard, struct moment now)
 {
     shard->now = now;
     walk_acknowledge(shard, now);
+    /* Ticks, replays and a drain need the chunk to end. */
+    if (!shard->fanout->tick_waits && shard->drain == NULL &&
+        list_empty(&shard->fanout->queue.groups_due)) {
+        walk_join(shard, now);
+    }
     end_step(shard, now);
 }
 
@@ -303,9 +308,14 @@ bool shard_walk_pending(const struct shard *shard)
     return walk_due_ms(shard->walk) <= shard->now.mono_ms;
 }
 
-uint64_t shard_rounds_ended(const struct shard *shard)
+size_t shard_queued_writes(const struct shard *shard)
 {
-    return walk_rounds_ended(shard->walk);
+    return shard->fanout->deliveries.queued;
+}
+
+uint64_t shard_take_delivered(struct shard *shard)
+{
+    return walk_take_delivered(shard);
 }
 
 bool shard_owes_output(const struct shard *shard)

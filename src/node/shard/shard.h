@@ -102,7 +102,8 @@ bool shard_survey(struct shard *shard,
 /* When to call with TICK next, on the monotonic clock; MOMENT_NEVER. */
 uint64_t shard_deadline_ms(const struct shard *shard);
 
-/* Respond to the publishers of batches that have arrived; see walk.h. */
+/* Respond to the publishers of batches that have arrived, and let those join a
+ * fan-out in progress; see walk.h. */
 void shard_acknowledge(struct shard *shard, struct moment now);
 
 /* The fan-out: walk a round of batches (walk.h), as many events at once as
@@ -117,7 +118,11 @@ bool shard_in_round(const struct shard *shard);
 /* The same, or the next round is due. */
 bool shard_walk_pending(const struct shard *shard);
 
-uint64_t shard_rounds_ended(const struct shard *shard);
+/* How many clients have live events to be sent. */
+size_t shard_queued_writes(const struct shard *shard);
+
+/* See walk_take_delivered(). */
+uint64_t shard_take_delivered(struct shard *shard);
 
 /* Whether a client waits for more than live events. shard_next_send() returns
  * such clients first. */

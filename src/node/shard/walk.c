@@ -33,7 +33,10 @@ struct walk {
     size_t acknowledged; /* batches that walk_acknowledge() is done with */
     size_t round_writes; /* that it has led to so far */
     size_t round_events; /* of this round, or the last */
-    uint64_t rounds_ended;
+
+    /* The batch whose delivery is being timed; see walk_take_delivered(). */
+    uint64_t timed_safe_ms; /* 0: none */
+    uint32_t timed_notes;   /* the arena's count after it */
 
     size_t ahead_bytes; /* of the next round; see count_ahead() */
     size_t ahead_events;
@@ -259,34 +262,32 @@ static void end_round(struct walk *walk, struct moment now)
     uint64_t ms = (walk->round_writes - 1) / WALK_WRITES_PER_MS + 1;
 
     walk->in_round = false;
-    walk->rounds_ended++;
     walk->gather_until_ms = walk->round_writes < WALK_GATHER_WRITES_MIN
                                 ? 0
                                 : now.mono_ms + smaller(ms, WALK_GATHER_MS_MAX);
 }
 
-bool walk_chunk(struct shard *shard, struct moment now)
+/* All batches that wait become part of the round. */
+static void take_waiting(struct shard *shard, struct moment now)
 {
     struct walk *walk = shard->walk;
+
+    walk->in_round = true;
+    walk->round_count = walk->count;
+    walk->ahead_bytes = walk->ahead_events = walk->ahead_count = 0;
+    walk_acknowledge(shard, now);
+}
+
+static void fill_chunk(struct shard *shard, struct moment now)
+{
+    struct delivery_arena *arena = &shard->fanout->deliveries;
+    struct walk *walk = shard->walk;
+    uint32_t first_count = arena->first_count;
+    uint64_t safe_ms = 0;
     size_t done = 0;
 
-    if (walk_due_ms(walk) > now.mono_ms) {
-        return false;
-    }
-    if (!walk->in_round) {
-        walk_acknowledge(shard, now);
-        walk->in_round = true;
-        walk->round_count = walk->count;
-        walk->round_events = walk->ahead_events;
-        walk->round_writes = 0;
-        walk->ahead_bytes = walk->ahead_events = walk->ahead_count = 0;
-    } else if (walk->round_count == 0) {
-        end_round(walk, now);
-        return false;
-    }
     erasure_table_follow(shard->options.erasures, shard->options.registry);
-    while (done < walk->round_count &&
-           !delivery_arena_full(&shard->fanout->deliveries)) {
+    while (done < walk->round_count && !delivery_arena_full(arena)) {
         struct batch *batch = walk->batches[done];
 
         if (walk->event < batch->event_count) {
@@ -296,6 +297,7 @@ bool walk_chunk(struct shard *shard, struct moment now)
                 sink_table_duplicate(shard, event);
             }
             fanout_walk(shard, event);
+            safe_ms = safe_ms != 0 ? safe_ms : batch->safe_ms;
         } else {
             end_batch(shard, now, batch);
             walk->event = 0;
@@ -303,19 +305,63 @@ bool walk_chunk(struct shard *shard, struct moment now)
         }
     }
     forget_first(walk, done);
-    walk->round_writes += shard->fanout->deliveries.first_count;
+    walk->round_writes += arena->first_count - first_count;
+    if (walk->timed_safe_ms == 0 && arena->first_count > first_count) {
+        walk->timed_safe_ms = safe_ms;
+        walk->timed_notes = arena->count;
+    }
     replay_queue_walked(shard);
+}
+
+bool walk_chunk(struct shard *shard, struct moment now)
+{
+    struct walk *walk = shard->walk;
+
+    walk->timed_notes = 0;
+    if (walk_due_ms(walk) > now.mono_ms) {
+        return false;
+    }
+    if (!walk->in_round) {
+        walk->round_events = walk->ahead_events;
+        walk->round_writes = 0;
+        take_waiting(shard, now);
+    } else if (walk->round_count == 0) {
+        end_round(walk, now);
+        return false;
+    }
+    fill_chunk(shard, now);
     return true;
+}
+
+void walk_join(struct shard *shard, struct moment now)
+{
+    const struct delivery_arena *arena = &shard->fanout->deliveries;
+    struct walk *walk = shard->walk;
+
+    if (walk->in_round && walk->round_count == 0 && walk->count > 0 &&
+        !ahead_is_full(walk) && !list_empty(&arena->clients) &&
+        arena->count < WALK_JOIN_NOTES_MAX && !delivery_arena_full(arena)) {
+        take_waiting(shard, now);
+        fill_chunk(shard, now);
+    }
+}
+
+uint64_t walk_take_delivered(struct shard *shard)
+{
+    struct walk *walk = shard->walk;
+    uint64_t safe_ms = walk->timed_safe_ms;
+
+    if (safe_ms == 0 ||
+        !delivery_arena_sent(&shard->fanout->deliveries, walk->timed_notes)) {
+        return 0;
+    }
+    walk->timed_safe_ms = 0;
+    return safe_ms;
 }
 
 bool walk_in_round(const struct walk *walk)
 {
     return walk->in_round;
-}
-
-uint64_t walk_rounds_ended(const struct walk *walk)
-{
-    return walk->rounds_ended;
 }
 
 uint64_t walk_batches_added(const struct walk *walk)

@@ -4,8 +4,13 @@
  *
  * Batches are walked in rounds. A round takes all that wait when it begins. It
  * stops where a chunk is full and goes on there, in the middle of a batch if
- * need be, once what it led to is sent. Batches that arrive meanwhile form the
- * next round, so a longer fan-out has more events in each write.
+ * need be, once what it led to is sent.
+ *
+ * Batches that arrive while a chunk is being sent join it if it has room.
+ * Clients that are still queued get their events in the same write, and the
+ * others queue again. An event so waits for half a pass over the clients on
+ * average, and a longer fan-out has more events in each write. Batches that do
+ * not fit form the next round.
  *
  * A write costs about the same with one event as with many. So after a round
  * with many writes, the next one waits until it has three quarters as many
@@ -37,6 +42,10 @@
 
 /* Looking up more events than this costs more than waking the shard. */
 #define WALK_PASS_EVENTS_MAX 32
+
+/* No batch joins a chunk with this many notes, because those that have been
+ * sent keep their memory until the chunk ends. */
+#define WALK_JOIN_NOTES_MAX 131072
 
 struct batch;
 struct list;
@@ -70,7 +79,13 @@ bool walk_chunk(struct shard *shard, struct moment now);
 
 bool walk_in_round(const struct walk *walk);
 
-uint64_t walk_rounds_ended(const struct walk *walk);
+/* Let the batches that wait join the chunk that is being sent, if it has room.
+ */
+void walk_join(struct shard *shard, struct moment now);
+
+/* One batch at a time is timed. Once its events are sent to all subscribers,
+ * this returns its `safe_ms`, and otherwise 0. */
+uint64_t walk_take_delivered(struct shard *shard);
 
 /* Totals since the shard began. A walked batch may still have unsent notes. */
 uint64_t walk_batches_added(const struct walk *walk);
