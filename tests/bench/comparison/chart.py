@@ -7,7 +7,7 @@ from html import escape
 
 from comparison.results import Ratio, Results, ratio_text
 
-LABELS = 352  # widths and heights, in pixels
+LABELS = 388  # widths and heights, in pixels
 PANEL = 180
 AXIS = 128
 ROW = 20

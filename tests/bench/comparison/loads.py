@@ -60,7 +60,7 @@ def paced_browsers(size: int) -> Load:
     so that it includes one of the pings that resume sends to each browser."""
     return Load(f"20 events/s to 1,000 browsers{SIZES[size]}", "fanout",
                 {"subscribers": 1000, "rate": 20, "bytes": size, **BROWSER},
-                ("cpu_us",), DELAY, duration=2)
+                ("cpu_us",), DELAY, duration=4)
 
 
 LOADS = {
@@ -71,11 +71,12 @@ LOADS = {
     "browser-fan-2k": saturated_browsers(2048),
     "browser-lone": paced_browsers(128),
     "browser-lone-2k": paced_browsers(2048),
-    "browser-idle": Load("1,000 idle browsers", "idle",
-                         {"subscribers": 1000, **BROWSER},
+    "browser-idle": Load("2,000 idle browsers", "idle",
+                         {"subscribers": 2000, **BROWSER},
                          ("bytes", "cpu_us"), ""),
-    "browser-idle-weir": Load("The same with `tls.record_layer = weir`", "idle",
-                              {"subscribers": 1000, **BROWSER}, ("bytes",), "",
+    "browser-idle-weir": Load("2,000 idle browsers, `tls.record_layer = weir`",
+                              "idle", {"subscribers": 2000, **BROWSER},
+                              ("bytes",), "",
                               settings=("tls.record_layer=weir",)),
     "http": Load("50 HTTP publishers", "publish",
                  {"publishers": 50, "channels": 100},

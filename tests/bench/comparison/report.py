@@ -19,7 +19,7 @@ HEADLINES = (("publishes/s", "https", "rate"),
 
 
 def paragraph(text: str, indent: str = "") -> str:
-    return textwrap.fill(text, 88, subsequent_indent=indent,
+    return textwrap.fill(text, 98, subsequent_indent=indent,
                          break_on_hyphens=False)
 
 
@@ -68,10 +68,10 @@ def rate_lines(results: Results) -> list[list[str]]:
 
 
 def markdown(results: Results, aligned: bool) -> str:
-    parts = [paragraph(results.conditions), paragraph(
-        "Each ratio is the median of the rounds' ratios, followed by the "
-        "lowest and the highest. Below 1, weir needs less. Times are medians, "
-        "and CPU time is the sum over all nodes.")]
+    parts = [paragraph(
+        f"{results.conditions} A ratio is the median of the rounds' ratios, "
+        "with the lowest and the highest; below 1, weir needs less. Times are "
+        "medians, and CPU time is the sum over all nodes.")]
     parts += [table(ratio_lines(results, title, rows), aligned)
               for title, rows in results.sections().items()]
     parts.append("\n".join(paragraph(f"- {each.description}", "  ")

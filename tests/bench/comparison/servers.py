@@ -73,6 +73,13 @@ def family(pid: int) -> list[int]:
     return [pid, *(each for child in children for each in family(child))]
 
 
+def is_running(pid: int) -> bool:
+    try:
+        return "(zombie)" not in Path(f"/proc/{pid}/status").read_text()
+    except (FileNotFoundError, ProcessLookupError):
+        return False
+
+
 class Server:
     """One node or a cluster, for one run."""
     title: ClassVar[str]
@@ -157,13 +164,18 @@ class Server:
                 for pid in family(process.pid)]
 
     def stop(self) -> None:
-        for pid in self.pids():
+        """Waits for descendants too: until nginx's worker has ended, it holds
+        the port that the next server needs."""
+        pids = self.pids()
+        for pid in pids:
             try:
                 os.kill(pid, signal.SIGKILL)
             except ProcessLookupError:
                 pass
         for process in self.processes:
             process.wait()
+        while any(map(is_running, pids)):
+            time.sleep(0.01)
 
 
 class Weir(Server):
@@ -282,10 +294,9 @@ class Nats(Server):
     caption = "stores without a sync"
     command = "nats-server"
     installation = "apt-get install nats-server"
-    promise = ("writes every event to a JetStream file stream, but does not "
-               "sync before it acknowledges. Subscribers use plain "
-               "subscriptions over WebSockets, without credentials or resume. "
-               "TCP replaces HTTP.")
+    promise = ("acknowledges an event in a JetStream file stream without a "
+               "sync. Subscribers use plain subscriptions over WebSockets, "
+               "without credentials or resume. TCP replaces HTTP.")
     cluster_promise = ("Three nodes hold three replicas, and publishers "
                        "connect to the leader.")
 
@@ -409,8 +420,8 @@ class Centrifugo(Server):
     installation = "go install github.com/centrifugal/centrifugo/v6@v6.9.1"
     optional = True
     version_flag = "version"
-    promise = ("keeps its history in memory, checks a JWT for each connection, "
-               "and has recovery on.")
+    promise = ("keeps history in memory, for recovery, and checks a JWT for "
+               "each connection.")
     clusters = False
 
     @classmethod
