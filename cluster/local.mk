@@ -50,7 +50,9 @@ libcluster_a_SOURCES = \
 	%D%/membership/suspicion.h \
 	%D%/replication/replication.c \
 	%D%/replication/replication.h \
+	%D%/replication/replication_distance.c \
 	%D%/replication/replication_lease.c \
+	%D%/replication/replication_promise.c \
 	%D%/replication/replication_prune.c \
 	%D%/replication/replication_repair.c \
 	%D%/replication/replication_safe.c \

@@ -204,6 +204,7 @@ tests_sim_weir_sim_SOURCES = %D%/sim/weir_sim.c \
 	%D%/sim/cluster_bridge.c %D%/sim/cluster_bridge.h \
 	%D%/sim/cluster_catalog.c %D%/sim/cluster_catalog.h \
 	%D%/sim/cluster_copies.c %D%/sim/cluster_copies.h \
+	%D%/sim/cluster_distance.c %D%/sim/cluster_distance.h \
 	%D%/sim/cluster_check.c %D%/sim/cluster_check.h \
 	%D%/sim/cluster_client.c %D%/sim/cluster_client.h \
 	%D%/sim/cluster_disk.c %D%/sim/cluster_disk.h \

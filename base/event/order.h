@@ -15,7 +15,15 @@
  * grants it honours it a little longer, as clocks may run at different rates.
  * The second value is also the longest that a stalled node delays others. */
 #define ORDER_LEASE_MS 60
-#define ORDER_PROMISE_MS 70
+#define ORDER_PROMISE_MS ORDER_PROMISE_FOR(ORDER_LEASE_MS)
+#define ORDER_PROMISE_FOR(lease_ms) ((lease_ms) + ((lease_ms) + 5) / 6)
+
+/* The same for the longest lease between distant nodes. */
+#define ORDER_LEASE_MS_MAX 640
+#define ORDER_PROMISE_MS_MAX ORDER_PROMISE_FOR(ORDER_LEASE_MS_MAX)
+
+/* Between distant nodes, a new round may start this long after the last. */
+#define ORDER_OVERLAP_MS 10
 
 /* An event that others wait for is requested from another peer after this. */
 #define ORDER_PATIENCE_MS 20
@@ -25,6 +33,7 @@
 struct order_state {
     uint64_t lease_until_ms; /* on the monotonic clock */
     uint64_t round;          /* the last that is complete */
+    bool distant; /* rounds may overlap, and peers may hold long leases */
     struct vector needed;
 };
 
@@ -39,6 +48,7 @@ static inline void order_state_copy(struct order_state *to,
 {
     to->lease_until_ms = from->lease_until_ms;
     to->round = from->round;
+    to->distant = from->distant;
     vector_copy(&to->needed, &from->needed);
 }
 

@@ -53,6 +53,7 @@ struct hub *hub_new(const struct hub_options *options, struct moment now)
     check(event_origin_node(options->identity) == options->identity);
     h->options = *options;
     h->options.replication.identity = options->identity;
+    h->options.replication.fixed_leases = options->settings.fixed_leases;
     h->random = options->random_seed;
     h->waits_from_ms = now.mono_ms;
     h->urls = alloc_text(options->urls);
@@ -264,7 +265,7 @@ void hub_step(struct hub *h, struct moment now, struct hub_input *in)
 {
     const struct membership_input leave = {.kind = MEMBERSHIP_INPUT_LEAVE};
 
-    if (now.mono_ms >= replication_lease_deadline_ms(h->replication)) {
+    if (now.mono_ms >= replication_promise_deadline_ms(h->replication)) {
         replication_expire(h->replication, now.mono_ms);
         h->dirty = true;
     }
@@ -315,7 +316,7 @@ uint64_t hub_deadline_ms(const struct hub *h)
 
     due = due < h->replication_due_ms ? due : h->replication_due_ms;
     due = due < h->connect_due_ms ? due : h->connect_due_ms;
-    due = smaller(due, replication_lease_deadline_ms(h->replication));
+    due = smaller(due, replication_promise_deadline_ms(h->replication));
     due = smaller(due, hub_copies_deadline_ms(h));
     if (!h->ready && h->now_ms < ready_by_ms(h)) {
         due = due < ready_by_ms(h) ? due : ready_by_ms(h);
@@ -371,7 +372,7 @@ bool hub_next_order(struct hub *h, struct order_state *ret)
 {
     replication_lease_state(h->replication, ret);
     if (h->order_told && ret->lease_until_ms == h->order.lease_until_ms &&
-        ret->round == h->order.round &&
+        ret->round == h->order.round && ret->distant == h->order.distant &&
         vector_equal(&ret->needed, &h->order.needed)) {
         return false;
     }

@@ -49,6 +49,7 @@ struct hub_settings {
     unsigned copies;             /* that a registry change waits for, */
     uint64_t copies_timeout_ms;  /* and for how long */
     uint64_t settle_ms;          /* see hub_values_settled() */
+    bool fixed_leases;           /* see struct replication_options */
 };
 
 struct hub_settings hub_settings_default(void);

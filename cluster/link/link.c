@@ -164,6 +164,9 @@ static void on_pong(struct link *l,
 {
     if (l->ping_count != 0 && pong->nonce == l->ping_count) {
         l->lag_ms = now.mono_ms - l->ping_sent_ms;
+        if (l->pong_count++ == 0 || l->lag_ms < l->distance_ms) {
+            l->distance_ms = l->lag_ms;
+        }
         l->peer_clock = (struct peer_clock){.wall_ms = pong->wall_ms,
                                             .asked_ms = l->ping_sent_ms,
                                             .heard_ms = now.mono_ms};
@@ -425,6 +428,11 @@ uint64_t link_peer_node(const struct link *l)
 uint64_t link_lag_ms(const struct link *l)
 {
     return l->lag_ms;
+}
+
+uint64_t link_distance_ms(const struct link *l)
+{
+    return l->pong_count < 2 ? 0 : l->distance_ms;
 }
 
 const struct peer_clock *link_peer_clock(const struct link *l)

@@ -139,6 +139,10 @@ uint64_t link_peer_node(const struct link *l); /* 0 before its HELLO */
 /* Round trip of the last ping; 0 before the first. */
 uint64_t link_lag_ms(const struct link *l);
 
+/* The shortest of those, which load does not raise. 0 before the second, as the
+ * first ping often waits for a node that is starting. */
+uint64_t link_distance_ms(const struct link *l);
+
 /* What HELLO and each answer to a ping tell of it. */
 const struct peer_clock *link_peer_clock(const struct link *l);
 

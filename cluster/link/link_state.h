@@ -35,6 +35,8 @@ struct link {
     uint64_t ping_sent_ms;
     uint64_t ping_count;
     uint64_t lag_ms;
+    uint64_t distance_ms;
+    uint64_t pong_count;
     struct peer_clock peer_clock;
 };
 

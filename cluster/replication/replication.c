@@ -78,6 +78,7 @@ struct replication_peer *replication_open(struct replication *r,
         (void)vector_raise(&have, VECTOR_FLOOR, hello->floor);
         r->options.opened(r->options.context, peer->node, &have);
     }
+    r->now_ms = now_ms;
     replication_lease_open(r, peer, hello);
     list_push_back(&r->peers, &peer->entry);
     replication_prune(r);
@@ -343,6 +344,7 @@ void replication_tick(struct replication *r, uint64_t now_ms)
     /* What others have may have made something safe, or room on a link, while
      * our own log stood still. */
     r->now_ms = now_ms;
+    replication_distance_tick(r);
     replication_lease_tick(r);
     list_each(node, &r->peers)
     {
@@ -360,6 +362,7 @@ void replication_expire(struct replication *r, uint64_t now_ms)
     {
         announce(r, replication_peer_of(node));
     }
+    pump_new(r);
 }
 
 void replication_releasable(const struct replication *r, struct vector *ret)
@@ -369,8 +372,8 @@ void replication_releasable(const struct replication *r, struct vector *ret)
         struct vector_entry *e = &ret->entries[i];
 
         if (event_origin_node(e->origin) == r->options.identity) {
-            e->sequence =
-                smaller(e->sequence, replication_lease_announced(r, e->origin));
+            e->sequence = smaller(e->sequence,
+                                  replication_promise_announced(r, e->origin));
         }
     }
 }

@@ -81,6 +81,10 @@ struct replication_options {
     uint64_t identity; /* this node's */
     void *context;     /* of the functions */
 
+    /* Ignore distance, as releases up to 0.16.0 do. For tests of clusters with
+     * two releases. */
+    bool fixed_leases;
+
     /* What is on disk, visible or not, and up to where of each origin events
      * have left the log. */
     void (*have)(void *context, struct vector *ret);
@@ -213,7 +217,7 @@ void replication_tick(struct replication *r, uint64_t now_ms);
 /* Let promises to peers expire. Due at the deadline, which
  * may be MOMENT_NEVER. */
 void replication_expire(struct replication *r, uint64_t now_ms);
-uint64_t replication_lease_deadline_ms(const struct replication *r);
+uint64_t replication_promise_deadline_ms(const struct replication *r);
 
 /* What the committer must store before it names an event. */
 void replication_lease_state(const struct replication *r,

@@ -6,7 +6,8 @@
  * ORDER_PROMISE_MS afterwards it acknowledges none of its own events until the
  * asking node has confirmed that it knows of them (NOTED). Only nodes that take
  * publishes ask, so the others cost nothing and delay nobody. Renewals travel
- * with HAVE frames, so a lease lapses when the cluster has few events.
+ * with HAVE frames, so a lease lapses when the cluster has few events. Distant
+ * nodes have longer leases (replication_distance.c).
  *
  * An acknowledged event is on two nodes, so a round can end without one peer
  * that has the same links as this node, if all others respond. ASK and GRANT
@@ -23,12 +24,17 @@
 #define RENEW_MS (ORDER_LEASE_MS / 4)
 #define ACTIVE_MS 1000
 
+/* A long lease is renewed after each GRANT, and for longer, because it saves a
+ * publish a long round trip. */
+#define ACTIVE_LONG_MS 60000
+
 /* While a peer's events reach our disk this fast, the HAVE that follows is
  * confirmation enough, and NOTED would only cost both nodes a wakeup. */
 #define PROMPT_MS 2
 
 /* A peer that sends nothing for so long after a request counts as cut off. */
 #define SILENT_MS 800
+_Static_assert(ORDER_PROMISE_MS_MAX < SILENT_MS, "no lease outlasts a silence");
 
 /* A gap this long between ticks means that this process was paused. A peer's
  * response may still be unread, so the peer gets one more tick to be heard. */
@@ -60,10 +66,14 @@ static uint64_t links_digest(const struct replication *r)
     return digest;
 }
 
-static bool is_own(const struct replication *r, uint64_t origin)
+static uint64_t length_ms(uint32_t lease_ms)
 {
-    return event_origin_node(origin) == r->options.identity &&
-           event_origin_copies(origin) > 1;
+    return lease_ms == 0 ? ORDER_LEASE_MS : lease_ms;
+}
+
+static bool holds_long(const struct replication_lease *l)
+{
+    return l->lease_ms > ORDER_LEASE_MS;
 }
 
 /* A lease that was granted before this link existed does not cover the new
@@ -75,16 +85,20 @@ void replication_lease_open(struct replication *r,
     peer->lease.supported = (hello->features & PEER_FEATURE_LEASES) != 0;
     peer->lease.quiet_until_ms = r->promised_until_ms;
     peer->lease.opened_epoch = ++r->epoch;
+    replication_distance_reset(r);
 }
 
 /* A peer knows of the link once it has responded to a later ASK. Only peers
- * that got a GRANT before the link opened count, so no waits form a cycle. */
+ * that got a GRANT before the link opened count, so no waits form a cycle.
+ * No event leaves under a long promise either: the new peer could acknowledge
+ * a retry of it, and would wait only for a short lease to end. */
 void replication_lease_introduce(const struct replication *r,
                                  struct replication_peer *peer)
 {
     uint64_t opened = peer->lease.opened_epoch;
 
-    if (peer->lease.introduced) {
+    if (peer->lease.introduced ||
+        r->now_ms + ORDER_PROMISE_MS < peer->lease.quiet_until_ms) {
         return;
     }
     list_each(entry, &r->peers)
@@ -113,22 +127,30 @@ static void take_grant(struct replication *r,
                        const struct peer_lease *grant)
 {
     struct replication_lease *l = &peer->lease;
-    bool changed = l->epoch != l->asked_epoch || l->links != grant->links;
+    const struct replication_ask *ask =
+        &l->asks[grant->number % REPLICATION_ASKS_MAX];
+    bool changed = l->epoch != ask->epoch || l->links != grant->links;
+    uint32_t lease_ms = (uint32_t)smaller(grant->lease_ms, ORDER_LEASE_MS_MAX);
 
-    l->noting_until_ms = r->now_ms + ORDER_PROMISE_MS;
-    if (grant->number != l->number || l->number == 0) {
+    lease_ms = r->options.fixed_leases ? 0 : lease_ms;
+    l->noting_until_ms = larger(
+        l->noting_until_ms, r->now_ms + ORDER_PROMISE_FOR(length_ms(lease_ms)));
+    if (grant->number < l->awaited || grant->number > l->number ||
+        l->number == 0) {
         return;
     }
-    l->asking = false;
+    l->awaited = grant->number + 1;
+    l->asking = grant->number != l->number;
     l->waited_ms = 0;
-    l->until_ms = l->asked_ms + ORDER_LEASE_MS;
-    l->round = l->asked_round;
+    l->from_ms = ask->ms;
+    l->lease_ms = lease_ms;
+    l->round = ask->round;
     l->links = grant->links;
-    l->epoch = l->asked_epoch;
+    l->epoch = ask->epoch;
     if (changed || l->links_check != 0) {
         vector_copy(&l->had, &peer->have);
     }
-    if (l->number >= l->links_check) {
+    if (grant->number >= l->links_check) {
         l->links_check = 0;
     }
 }
@@ -140,7 +162,7 @@ static void take_noted(const struct replication *r,
     for (size_t i = 0; i < noted->count; i++) {
         const struct vector_entry *e = &noted->entries[i];
 
-        if (is_own(r, e->origin)) {
+        if (replication_is_own(r, e->origin)) {
             uint64_t *sequence = &l->noted[event_origin_copies(e->origin) - 1];
 
             *sequence = larger(*sequence, e->sequence);
@@ -212,6 +234,7 @@ void replication_lease_grant(struct replication *r,
 {
     struct replication_lease *l = &peer->lease;
     struct peer_frame frame;
+    uint64_t until_ms;
 
     if (r->now_ms >= l->wanted_until_ms || !(l->wanted.urgent || with_have) ||
         !vector_covers_nodes(&peer->told, &r->have)) {
@@ -219,8 +242,10 @@ void replication_lease_grant(struct replication *r,
     }
     frame.kind = PEER_GRANT;
     frame.message = NULL;
-    frame.lease = (struct peer_lease){.number = l->wanted.number,
-                                      .links = links_digest(r)};
+    frame.lease =
+        (struct peer_lease){.number = l->wanted.number,
+                            .links = links_digest(r),
+                            .lease_ms = replication_distance_grant(r, peer)};
     if (link_send(peer->link, &frame) != 0) {
         return;
     }
@@ -232,8 +257,13 @@ void replication_lease_grant(struct replication *r,
         l->granted_epoch = r->epoch;
     }
     l->wanted_until_ms = 0;
-    l->promised_until_ms = r->now_ms + ORDER_PROMISE_MS;
-    r->promised_until_ms = l->promised_until_ms;
+    /* An earlier, longer lease is in use until this GRANT arrives. */
+    until_ms = r->now_ms + ORDER_PROMISE_FOR(length_ms(frame.lease.lease_ms));
+    l->promised_until_ms = larger(l->promised_until_ms, until_ms);
+    r->promised_until_ms = larger(r->promised_until_ms, until_ms);
+    if (frame.lease.lease_ms > ORDER_LEASE_MS) {
+        r->long_until_ms = r->promised_until_ms;
+    }
 }
 
 void replication_lease_committed(struct replication *r)
@@ -257,7 +287,20 @@ void replication_lease_committed(struct replication *r)
     if (own != r->own_sum) {
         r->own_sum = own;
         r->active_until_ms = r->now_ms + ACTIVE_MS;
+        r->renews_until_ms = r->now_ms + ACTIVE_LONG_MS;
     }
+    r->have_ms = r->now_ms;
+}
+
+/* Whether a new round need not wait for the response to the last request. */
+static bool overlaps(const struct replication *r,
+                     const struct replication_peer *peer)
+{
+    const struct replication_lease *l = &peer->lease;
+
+    return l->asks[l->number % REPLICATION_ASKS_MAX].round < r->round &&
+           l->number + 1 - l->awaited < REPLICATION_ASKS_MAX &&
+           replication_distance_overlaps(peer);
 }
 
 void replication_lease_ask(struct replication *r,
@@ -265,27 +308,36 @@ void replication_lease_ask(struct replication *r,
                            bool with_have)
 {
     struct replication_lease *l = &peer->lease;
-    bool urgent =
-        l->round < r->round || l->epoch != r->epoch || l->links_check != 0;
-    bool answered = l->until_ms == l->asked_ms + ORDER_LEASE_MS;
-    bool renews =
-        with_have && r->now_ms < r->active_until_ms &&
-        r->now_ms >= l->asked_ms + (answered ? RENEW_MS : ORDER_LEASE_MS);
+    uint64_t since_ms =
+        r->now_ms - l->asks[l->number % REPLICATION_ASKS_MAX].ms;
+    bool renews_long = holds_long(l) && r->lease_ms > ORDER_LEASE_MS &&
+                       r->now_ms < r->renews_until_ms && since_ms >= RENEW_MS;
+    bool urgent = l->round < r->round || l->epoch != r->epoch ||
+                  l->links_check != 0 || renews_long;
+    bool answered = l->awaited > l->number;
+    bool renews = with_have && r->now_ms < r->active_until_ms &&
+                  since_ms >= (answered ? RENEW_MS : ORDER_LEASE_MS);
     struct peer_frame frame;
 
-    if (!l->supported || l->asking || !(urgent || renews)) {
+    if (!l->supported || !(urgent || renews) ||
+        (l->asking && !overlaps(r, peer))) {
         return;
     }
     frame.kind = PEER_ASK;
     frame.message = NULL;
-    frame.lease = (struct peer_lease){
-        .number = l->number + 1, .urgent = urgent, .links = links_digest(r)};
-    if (link_send(peer->link, &frame) == 0) {
-        l->number++;
+    frame.lease = (struct peer_lease){.number = l->number + 1,
+                                      .urgent = urgent,
+                                      .links = links_digest(r),
+                                      .lease_ms = r->lease_ms};
+    if (link_send(peer->link, &frame) != 0) {
+        return;
+    }
+    l->asks[++l->number % REPLICATION_ASKS_MAX] = (struct replication_ask){
+        .ms = r->now_ms, .round = r->round, .epoch = r->epoch};
+    if (!l->asking) {
         l->asking = urgent;
-        l->asked_ms = l->counted_ms = r->now_ms;
-        l->asked_round = r->round;
-        l->asked_epoch = r->epoch;
+        l->awaited = l->number;
+        l->counted_ms = r->now_ms;
     }
 }
 
@@ -327,21 +379,30 @@ void replication_lease_tick(struct replication *r)
 }
 
 /* The end of the lease that all peers have granted; 0: there is none. A peer
- * with other links may store events of a node that has promised us nothing. */
+ * with other links may store events of a node that has promised us nothing.
+ * One that granted no long lease waits only for short ones to end before it
+ * acknowledges a retry of another's event, so then all count as short. */
 static uint64_t lease_until_ms(const struct replication *r)
 {
     uint64_t until_ms = list_empty(&r->peers) ? 0 : MOMENT_NEVER;
+    uint64_t short_until_ms = MOMENT_NEVER;
     uint64_t digest = links_digest(r);
+    bool all_long = true;
 
     list_each(entry, &r->peers)
     {
         const struct replication_lease *l = &replication_peer_of(entry)->lease;
 
+        all_long = all_long && holds_long(l);
         if (l->supported) {
-            until_ms = smaller(until_ms, l->links == digest ? l->until_ms : 0);
+            until_ms = smaller(
+                until_ms,
+                l->links == digest ? l->from_ms + length_ms(l->lease_ms) : 0);
+            short_until_ms =
+                smaller(short_until_ms, l->from_ms + ORDER_LEASE_MS);
         }
     }
-    return until_ms;
+    return all_long ? until_ms : smaller(until_ms, short_until_ms);
 }
 
 /* Whether the peer is certain to exchange events only with our own peers. */
@@ -399,6 +460,7 @@ void replication_lease_state(const struct replication *r,
         ret->lease_until_ms = 0;
     }
     ret->round = round_done(r);
+    ret->distant = r->has_distant || r->now_ms < r->long_until_ms;
     ret->needed.count = 0;
     list_each(entry, &r->peers)
     {
@@ -419,62 +481,4 @@ void replication_lease_state(const struct replication *r,
             }
         }
     }
-}
-
-static uint64_t known_to(const struct replication_peer *peer, uint64_t origin)
-{
-    return larger(peer->lease.noted[event_origin_copies(origin) - 1],
-                  vector_get(&peer->have, origin));
-}
-
-uint64_t replication_lease_announced(const struct replication *r,
-                                     uint64_t origin)
-{
-    uint64_t sequence = r->now_ms < r->frozen_until_ms ? 0 : UINT64_MAX;
-
-    list_each(entry, &r->peers)
-    {
-        const struct replication_peer *peer = replication_peer_of(entry);
-
-        if (r->now_ms < peer->lease.promised_until_ms) {
-            sequence = smaller(sequence, known_to(peer, origin));
-        }
-    }
-    return sequence;
-}
-
-/* Whether the promise to the peer is all that an acknowledgement waits for. */
-static bool holds_back(const struct replication *r,
-                       const struct replication_peer *peer)
-{
-    for (size_t i = 0; i < r->safe.count; i++) {
-        const struct vector_entry *e = &r->safe.entries[i];
-
-        if (is_own(r, e->origin) && e->sequence > known_to(peer, e->origin)) {
-            return true;
-        }
-    }
-    return false;
-}
-
-static uint64_t ahead(const struct replication *r, uint64_t ms)
-{
-    return ms > r->now_ms ? ms : MOMENT_NEVER;
-}
-
-uint64_t replication_lease_deadline_ms(const struct replication *r)
-{
-    uint64_t due_ms = ahead(r, r->frozen_until_ms);
-
-    list_each(entry, &r->peers)
-    {
-        const struct replication_peer *peer = replication_peer_of(entry);
-        const struct replication_lease *l = &peer->lease;
-
-        if (l->promised_until_ms > r->now_ms && holds_back(r, peer)) {
-            due_ms = smaller(due_ms, l->promised_until_ms);
-        }
-        due_ms = smaller(due_ms, ahead(r, l->quiet_until_ms));
-    }
-    return due_ms;
 }

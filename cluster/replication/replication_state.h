@@ -45,26 +45,36 @@ struct replication_fetch {
     uint64_t since_ms;
 };
 
+/* Rounds that may overlap on one link: enough for the longest lease. */
+#define REPLICATION_ASKS_MAX (ORDER_LEASE_MS_MAX / 2 / ORDER_OVERLAP_MS)
+
+/* When an ASK was sent, and the round and epoch of that moment. */
+struct replication_ask {
+    uint64_t ms;
+    uint64_t round;
+    uint64_t epoch;
+};
+
 /* The leases between us and one peer, in both directions. */
 struct replication_lease {
     bool supported; /* false: the peer is of a release without them */
 
-    /* Ours. Only the response to the last request counts. */
+    /* Ours. Responses count for the requests from `awaited` to `number`. */
     bool asking; /* urgently */
+    uint64_t awaited;
     uint64_t number;
-    uint64_t asked_ms;
-    uint64_t asked_round;
-    uint64_t asked_epoch;
     uint64_t waited_ms;       /* in silence, while this process ran */
     uint64_t counted_ms;      /* when `waited_ms` was last updated */
     uint64_t noting_until_ms; /* the peer's promise may last until then */
-    uint64_t until_ms;        /* of the last GRANT, as are the next two */
+    uint64_t from_ms;         /* of the last GRANT, as are the next three */
+    uint32_t lease_ms;        /* as in struct peer_lease */
     uint64_t round;
     uint64_t links;
     uint64_t epoch;     /* the latest in which a request got its GRANT */
     struct vector had;  /* by the peer, at the first GRANT of both link sets */
     bool reports_links; /* its ASK frames carry a digest */
     uint64_t links_check; /* the first request that renews `links`; 0: none */
+    struct replication_ask asks[REPLICATION_ASKS_MAX]; /* by number, a ring */
 
     /* How long its events take to reach our disk, measured on one at a time. */
     struct vector_entry timed; /* origin 0: none is under way */
@@ -144,11 +154,27 @@ struct replication {
     uint64_t active_until_ms; /* leases are renewed until then */
     uint64_t promised_until_ms; /* the latest promise to any peer */
     uint64_t frozen_until_ms;   /* the latest to a peer whose link has ended */
+
+    /* See replication_distance.c. */
+    uint32_t lease_ms;        /* the length that we ask for */
+    bool has_distant;         /* some link is */
+    uint64_t have_ms;         /* when `have` was read */
+    uint64_t long_from_ms;    /* no long lease is granted on an older `have` */
+    uint64_t long_until_ms;   /* the end of the promises for long leases */
+    uint64_t renews_until_ms; /* our long leases are renewed until then */
 };
 
 static inline struct replication_peer *replication_peer_of(struct list *entry)
 {
     return list_entry(entry, struct replication_peer, entry);
+}
+
+/* Whether it is an origin of this node whose events need copies. */
+static inline bool replication_is_own(const struct replication *r,
+                                      uint64_t origin)
+{
+    return event_origin_node(origin) == r->options.identity &&
+           event_origin_copies(origin) > 1;
 }
 
 /* Whether a node that has `have` takes events of the origin. */
@@ -205,9 +231,26 @@ void replication_lease_ask(struct replication *r,
 void replication_lease_committed(struct replication *r);
 void replication_lease_tick(struct replication *r);
 
+/* replication_promise.c: what the leases of peers hold back. */
+
 /* Of an own origin, up to where all who hold a lease know of its events. */
-uint64_t replication_lease_announced(const struct replication *r,
-                                     uint64_t origin);
+uint64_t replication_promise_announced(const struct replication *r,
+                                       uint64_t origin);
+
+/* replication_distance.c: the length of leases. */
+
+/* A link has opened: go back to short leases. */
+void replication_distance_reset(struct replication *r);
+
+/* Choose the length to ask for from the links' round trips. */
+void replication_distance_tick(struct replication *r);
+
+/* The `lease_ms` of a GRANT for the peer's last ASK. */
+uint32_t replication_distance_grant(const struct replication *r,
+                                    const struct replication_peer *peer);
+
+/* Whether the peer may be asked again before it has responded. */
+bool replication_distance_overlaps(const struct replication_peer *peer);
 
 /* replication_prune.c: list no origin that the log has pruned. */
 void replication_prune(struct replication *r);

@@ -134,6 +134,10 @@ struct peer_lease {
     uint64_t number; /* of the ASK; GRANT repeats it */
     bool urgent;     /* ASK: respond now; else together with the next HAVE */
     uint64_t links;  /* a digest of the sender and its peers; 0: not given */
+
+    /* The length that is wanted or granted. 0: the sender's release knows only
+     * ORDER_LEASE_MS. */
+    uint32_t lease_ms;
 };
 
 /* What became of a survey on one node. The numbers are in PART frames. */

@@ -162,6 +162,7 @@ static void pack_lease(const struct peer_frame *frame, struct buffer *out)
     message.number = frame->lease.number;
     message.urgent = frame->lease.urgent;
     message.links = frame->lease.links;
+    message.lease_ms = frame->lease.lease_ms;
     put(frame, &message.base, out);
 }
 

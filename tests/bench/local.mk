@@ -12,7 +12,7 @@ BENCH_TARGETS = $(BUDGET_TARGETS) %D%/bench_auth %D%/load
 	%D%/load_socket.c \
 	%D%/load_traffic.c
 EXTRA_DIST += %D%/bridge_ratios %D%/budget %D%/budget.json %D%/catch_up \
-	%D%/compare %D%/comparison %D%/engine_ratios %D%/hostile \
+	%D%/compare %D%/comparison %D%/distance %D%/engine_ratios %D%/hostile \
 	%D%/erasure_ratios %D%/latest %D%/monitoring %D%/order_ratios \
 	%D%/shards %D%/shards_locks.c %D%/slow_subscribers
 E2E_TESTS += tests/e2e/compare.test

@@ -17,8 +17,9 @@
 
 /* A page of records may go where there is room for one; it is wrapped into a
  * frame an origin. What peers sent is charged with its events, too. */
-#define CHECK_INFLIGHT_BYTES_MAX (2 * WORLD_INFLIGHT_BYTES_MAX + 1024)
-#define CHECK_LINK_BYTES_MAX (4 * CHECK_INFLIGHT_BYTES_MAX)
+#define CHECK_INFLIGHT_BYTES_MAX(c) \
+    (2 * (c)->world->settings.link.inflight_bytes_max + 1024)
+#define CHECK_LINK_BYTES_MAX(c) (4 * CHECK_INFLIGHT_BYTES_MAX(c))
 
 #define CHECK_EVENT_BYTES_MAX 1300 /* and what it is charged with */
 
@@ -543,7 +544,7 @@ static void check_bounds(struct check *c, size_t node)
     size_t bytes = atomic_load(&n->intake.bytes);
     size_t bytes_max =
         WORLD_INTAKE_BYTES_MAX +
-        (WORLD_NODES_MAX - 1 + n->links_ended) * CHECK_LINK_BYTES_MAX;
+        (WORLD_NODES_MAX - 1 + n->links_ended) * CHECK_LINK_BYTES_MAX(c);
 
     if (bytes <= WORLD_INTAKE_BYTES_MAX) {
         n->links_ended = 0;
@@ -555,7 +556,7 @@ static void check_bounds(struct check *c, size_t node)
         struct hub_link_stat stat;
 
         hub_link_stat(n->hub, c->world->nodes[i].identity, &stat);
-        if (stat.inflight_bytes > CHECK_INFLIGHT_BYTES_MAX) {
+        if (stat.inflight_bytes > CHECK_INFLIGHT_BYTES_MAX(c)) {
             check_wrong(c,
                         "node %zu: %zu bytes are on their way to %zu",
                         node,

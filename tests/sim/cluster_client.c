@@ -194,7 +194,7 @@ static void publish(struct sim_client *c)
         if (s->number > 0) {
             continue;
         }
-        s->channel = below(c->all, WORLD_CHANNELS);
+        s->channel = c->all->one_channel ? 0 : below(c->all, WORLD_CHANNELS);
         if (c->all->world->keeps_values && below(c->all, 4) > 0) {
             s->channel = latest_choose_channel(&c->all->random);
         }

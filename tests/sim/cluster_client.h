@@ -96,9 +96,10 @@ struct sim_clients {
     struct ws_deflate *deflate;
     struct buffer out; /* see sim_client_write() */
     uint64_t connections;
-    bool calm;     /* no more trouble of their own making */
-    size_t moved;  /* times that a cursor went to another node */
-    size_t behind; /* and that node was behind it */
+    bool calm;        /* no more trouble of their own making */
+    bool one_channel; /* all publish to the first */
+    size_t moved;     /* times that a cursor went to another node */
+    size_t behind;    /* and that node was behind it */
     struct sim_client clients[CLIENT_COUNT];
 };
 

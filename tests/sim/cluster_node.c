@@ -233,7 +233,7 @@ static void entropy(void *context, void *ret, size_t len)
 
 static void begin_hub(struct world *w, struct world_node *n, bool joins)
 {
-    const struct hub_options options = {
+    struct hub_options options = {
         .identity = n->identity,
         .run = n->run,
         .address = n->address,
@@ -266,6 +266,8 @@ static void begin_hub(struct world *w, struct world_node *n, bool joins)
         .issuers = &n->disk.issuers,
     };
 
+    options.settings.fixed_leases =
+        !w->distance.on || (w->distance.mixed && world_below(w, 3) == 0);
     n->hub = hub_new(&options, world_moment(w, n->index));
 }
 
@@ -549,7 +551,7 @@ static void give_output(struct world *w, struct world_node *n)
         size_t room = s->bytes < s->bytes_max ? s->bytes_max - s->bytes : 0;
         size_t take = bytes.len < room ? bytes.len : room;
 
-        if (take > 1 && world_below(w, 8) == 0) {
+        if (take > 1 && !w->distance.whole_writes && world_below(w, 8) == 0) {
             take = 1 + world_below(w, take);
         }
         if (take > 0) {

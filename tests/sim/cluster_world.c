@@ -18,6 +18,9 @@
 /* A source compares records, so they must last longer than a failover. */
 #define FAILOVER_RECORDS 3000
 
+/* Two stalls and a round trip are too short for a peer to seem cut off. */
+#define STALL_MS_MAX 250
+
 #define MONO_MS 1000000 /* at the beginning */
 
 uint64_t world_below(struct world *w, uint64_t bound)
@@ -344,6 +347,7 @@ void world_heal(struct world *w)
         list_entry(entry, struct net_socket, entry)->bytes_max = 64 * 1024;
     }
     memset(w->cut, 0, sizeof(w->cut));
+    w->distance.stall_permille = 0;
     w->faults = (struct world_faults){
         .delay_max_ms = 3, .sync_max_ms = 5, .socket_bytes_max = 64 * 1024};
     for (size_t i = 0; i < w->count; i++) {
@@ -392,6 +396,15 @@ void world_disconnect(struct world *w, struct net_socket *s, bool silent)
     }
 }
 
+static uint64_t datagram_ms(const struct world *w,
+                            size_t node,
+                            const struct gossip_address *to)
+{
+    size_t other;
+
+    return owner_of(w, to, &other) ? w->distance.one_way_ms[node][other] : 0;
+}
+
 void world_post(struct world *w,
                 size_t node,
                 const struct gossip_address *to,
@@ -401,7 +414,8 @@ void world_post(struct world *w,
 
     for (unsigned i = 0; i < copies; i++) {
         struct net_event event = {
-            .at_ms = w->now_ms + 1 + world_below(w, w->faults.delay_max_ms),
+            .at_ms = w->now_ms + 1 + world_below(w, w->faults.delay_max_ms) +
+                     datagram_ms(w, node, to),
             .kind = NET_DATAGRAM,
             .node = node,
             .address = *to,
@@ -417,10 +431,24 @@ void world_post(struct world *w,
     }
 }
 
+static uint64_t link_ms(struct world *w, const struct net_socket *s)
+{
+    const struct world_distance *d = &w->distance;
+    bool stalls;
+
+    if (!d->on || s->role != NET_HUB) {
+        return 0;
+    }
+    stalls = world_below(w, 1000) < d->stall_permille;
+    return d->one_way_ms[s->node][s->other->node] +
+           (stalls ? world_below(w, STALL_MS_MAX) : 0);
+}
+
 void world_write(struct world *w, struct net_socket *s, struct bytes bytes)
 {
-    net_socket_write(
-        s, w->now_ms + 1 + world_below(w, w->faults.delay_max_ms), bytes);
+    uint64_t at_ms = w->now_ms + 1 + world_below(w, w->faults.delay_max_ms);
+
+    net_socket_write(s, at_ms + link_ms(w, s), bytes);
     net_push(&w->queue,
              (struct net_event){
                  .at_ms = s->last_at_ms, .kind = NET_PUMP, .socket = s});

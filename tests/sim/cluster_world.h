@@ -60,6 +60,15 @@ struct world_faults {
     size_t socket_bytes_max;
 };
 
+/* How far apart the nodes are. Unlike a fault, it excuses no wrong order. */
+struct world_distance {
+    bool on;    /* else all nodes have the fixed leases of earlier releases */
+    bool mixed; /* some processes have those */
+    uint64_t one_way_ms[WORLD_NODES_MAX][WORLD_NODES_MAX];
+    unsigned stall_permille; /* of writes to a link, as if a packet were lost */
+    bool whole_writes; /* a short one blocks its link for a one-way trip */
+};
+
 struct survey_tally;
 struct world;
 
@@ -175,6 +184,7 @@ struct world {
     size_t count;
     struct world_node nodes[WORLD_NODES_MAX];
     struct world_faults faults;
+    struct world_distance distance;
     bool cut[WORLD_NODES_MAX][WORLD_NODES_MAX]; /* from, to */
     size_t address_count;
     uint8_t address_owner[WORLD_ADDRESSES_MAX]; /* node + 1 */

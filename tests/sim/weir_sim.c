@@ -19,6 +19,7 @@
 #include "tests/sim/cluster_catalog.h"
 #include "tests/sim/cluster_client.h"
 #include "tests/sim/cluster_copies.h"
+#include "tests/sim/cluster_distance.h"
 #include "tests/sim/cluster_erase.h"
 #include "tests/sim/cluster_faults.h"
 #include "tests/sim/cluster_gone.h"
@@ -40,8 +41,11 @@
 #define SIM_VALUES_SEEDS 40
 #define SIM_FAILOVER_FIRST UINT64_C(500000000000000000)
 #define SIM_FAILOVER_SEEDS 20
+#define SIM_DISTANT_FIRST UINT64_C(250000000000000000)
+#define SIM_DISTANT_SEEDS 40
 #define SIM_RAGE_MS 40000
 #define SIM_SETTLE_MS 120000
+#define SIM_OVERHEAD_MS 25 /* of an acknowledgement between near nodes */
 #define SIM_STEP_MS 10
 #define SIM_FACTS_MAX 4000
 #define SIM_STORY_LINES 4000
@@ -54,6 +58,11 @@ struct options {
     uint64_t without; /* as struct faults has it */
     bool trace;
     bool hashed; /* what happens, to compare it with another run */
+
+    /* As distance_set() has them, and the load; 0: as the seed says. */
+    uint64_t far_ms;
+    uint64_t near_ms;
+    uint64_t publish_permille;
 };
 
 struct sim {
@@ -72,6 +81,7 @@ struct sim {
     struct sim_readers readers;
     struct sim_resume resume;
     struct sim_source source;
+    struct distance_times times;
     uint64_t publish_permille;     /* a step and node */
     char (*story)[SIM_LINE_BYTES]; /* a ring */
     size_t story_count;
@@ -165,6 +175,9 @@ static void on_batch(void *context, size_t node, struct batch *batch)
              node,
              batch->origin,
              batch->skip_to);
+    }
+    if (sim->options.far_ms > 0) {
+        distance_count(&sim->times, &sim->world, node, batch);
     }
     check_batch(&sim->check, node, batch);
 }
@@ -350,6 +363,12 @@ static bool fails_over(uint64_t seed)
     return seed >= SIM_FAILOVER_FIRST && seed < SIM_VALUES_FIRST;
 }
 
+/* The seeds from SIM_DISTANT_FIRST up to those. */
+static bool is_distant(uint64_t seed)
+{
+    return seed >= SIM_DISTANT_FIRST && seed < SIM_FAILOVER_FIRST;
+}
+
 static void leave_out(struct sim *sim, uint64_t kinds)
 {
     bool values = keeps_values(sim->seed) && (kinds >> FAULTS_LATEST & 1) == 0;
@@ -433,6 +452,14 @@ static struct sim *sim_run(uint64_t seed, const struct options *options)
     sim->faults.tell = on_told;
     sim->faults.context = sim;
     sim->publish_permille = 5 + splitmix_below(&sim->random, 200);
+    if (options->far_ms > 0) {
+        distance_set(&sim->world, options->far_ms, options->near_ms);
+        sim->publish_permille = options->publish_permille;
+        sim->clients.one_channel = true;
+    } else if (is_distant(seed)) {
+        distance_choose(&sim->world);
+        sim->clients.one_channel = seed % 2 == 0; /* more events to order */
+    }
     begin(sim);
     rage(sim);
     if (good(sim)) {
@@ -574,6 +601,39 @@ static bool repeats(uint64_t seed)
     return same;
 }
 
+/* Without faults, whether a node's median acknowledgement takes at most so many
+ * tenths of `far_ms`, besides the syncs and the random delays. */
+static bool acknowledges_within(struct options options,
+                                size_t node,
+                                uint64_t tenths)
+{
+    static const uint64_t loads[] = {40, 300};
+    bool holds = true;
+
+    options.rage_ms = SIM_RAGE_MS / 2;
+    options.without = UINT64_MAX;
+    for (size_t i = 0; i < sizeof(loads) / sizeof(loads[0]); i++) {
+        struct sim *sim;
+        uint64_t median_ms;
+
+        options.publish_permille = loads[i];
+        sim = sim_run(1, &options);
+        median_ms = distance_median_ms(&sim->times, node);
+        printf("# node %zu of %zu, %" PRIu64 " and %" PRIu64
+               " ms apart: %" PRIu64 " ms %s\n",
+               node,
+               options.nodes,
+               options.far_ms,
+               options.near_ms,
+               median_ms,
+               sim->check.wrong);
+        holds = holds && good(sim) &&
+                median_ms <= options.far_ms * tenths / 10 + SIM_OVERHEAD_MS;
+        sim_free(sim);
+    }
+    return holds;
+}
+
 static int number;
 static bool failed;
 
@@ -586,7 +646,7 @@ static void report(bool holds, const char *name)
 
 /* The seeds that once failed: a number a line, then why. Each also runs
  * without the kinds of faults that may have come after it, and with erasures,
- * readers and values if it has those. One from SIM_FAILOVER_FIRST on runs only
+ * readers and values if it has those. One from SIM_DISTANT_FIRST on runs only
  * as it is. */
 static bool kept_hold(const struct options *options)
 {
@@ -607,7 +667,7 @@ static bool kept_hold(const struct options *options)
         if (line[0] >= '0' && line[0] <= '9') {
             uint64_t seed = strtoull(line, NULL, 10);
 
-            if (seed >= SIM_FAILOVER_FIRST) {
+            if (seed >= SIM_DISTANT_FIRST) {
                 holds = seed_holds(seed, options) && holds;
                 continue;
             }
@@ -628,6 +688,22 @@ static bool kept_hold(const struct options *options)
     return holds;
 }
 
+static void report_distance(const struct options *options, uint64_t seeds)
+{
+    const struct options two = {.nodes = 2, .far_ms = 80, .near_ms = 80};
+    const struct options three = {.nodes = 3, .far_ms = 150, .near_ms = 150};
+    const struct options uneven = {.nodes = 3, .far_ms = 150};
+
+    report(
+        range_holds(SIM_DISTANT_FIRST + 1, SIM_DISTANT_FIRST + seeds, options),
+        "distant nodes keep the order, also beside an earlier release");
+    report(acknowledges_within(two, 0, 10) && acknowledges_within(three, 0, 10),
+           "equally distant nodes acknowledge in one round trip");
+    report(acknowledges_within(uneven, 0, 21) &&
+               acknowledges_within(uneven, 1, 0),
+           "a lone distant node needs two, and does not delay the others");
+}
+
 static int run_all(const struct options *options)
 {
     const char *sanitizers = getenv("sanitizers");
@@ -637,7 +713,7 @@ static int run_all(const struct options *options)
     char name[SIM_LINE_BYTES];
 
     seeds = brief ? SIM_SEEDS_PER_LINE : seeds;
-    printf("1..%" PRIu64 "\n", seeds / SIM_SEEDS_PER_LINE + (brief ? 3 : 4));
+    printf("1..%" PRIu64 "\n", seeds / SIM_SEEDS_PER_LINE + (brief ? 6 : 7));
     report(repeats(1), "the same seed gives the same trace");
     if (!brief) {
         report(kept_hold(options), "seeds that once failed");
@@ -660,6 +736,9 @@ static int run_all(const struct options *options)
     report(range_holds(
                SIM_FAILOVER_FIRST + 1, SIM_FAILOVER_FIRST + seeds, options),
            "sources continue after failovers that lose records");
+    report_distance(options,
+                    brief || sanitized ? SIM_DISTANT_SEEDS / 8
+                                       : SIM_DISTANT_SEEDS);
     return failed ? EXIT_FAILURE : EXIT_SUCCESS;
 }
 

@@ -903,10 +903,11 @@ TAP_CASE(unrelated_events_are_stored_by_time_if_they_come_soon_enough)
 
 static void order_is(uint64_t lease_until_ms, uint64_t round, uint64_t of_peer)
 {
-    commit_order(
-        w.commit,
-        &(struct order_state){
-            lease_until_ms, round, {.count = 1, .entries = {{PEER, of_peer}}}});
+    commit_order(w.commit,
+                 &(struct order_state){
+                     .lease_until_ms = lease_until_ms,
+                     .round = round,
+                     .needed = {.count = 1, .entries = {{PEER, of_peer}}}});
 }
 
 TAP_CASE(without_a_lease_a_publish_waits_for_a_round_and_for_what_it_finds)
@@ -925,6 +926,34 @@ TAP_CASE(without_a_lease_a_publish_waits_for_a_round_and_for_what_it_finds)
     copies_are_there(PEER, 10);
     copies_are_there(OWN, UINT64_MAX);
     expect_after(0, "a b", "b");
+    end();
+}
+
+static void distant_round_is(uint64_t round)
+{
+    commit_order(w.commit,
+                 &(struct order_state){.round = round, .distant = true});
+}
+
+TAP_CASE(between_distant_nodes_a_publish_starts_its_round_during_another)
+{
+    begin_clustered(3);
+    copies_are_there(OWN, UINT64_MAX);
+    distant_round_is(0);
+    publish("a", COPIES_2);
+    expect_after(0, "", "");
+    publish("b", COPIES_2);
+    expect_after(0, "", "");
+    tap_equal(commit_request(w.commit).round, 1);
+    expect_after(ORDER_OVERLAP_MS, "", "");
+    tap_equal(commit_request(w.commit).round, 2);
+    publish("c", COPIES_2);
+    expect_after(ORDER_OVERLAP_MS, "", "");
+    distant_round_is(1);
+    expect_after(0, "a", "a");
+    distant_round_is(3);
+    expect_after(0, "b c", "b c");
+    tap_equal(commit_request(w.commit).round, 3);
     end();
 }
 
@@ -970,12 +999,10 @@ TAP_CASE(an_own_event_from_before_the_start_is_not_passed)
     end();
 }
 
-TAP_CASE(a_retry_of_another_nodes_event_is_acknowledged_when_leases_are_over)
+static void retry_an_event_of_the_peer(void)
 {
-    struct batch *b;
+    struct batch *b = batch_new(&w.intake, 1);
 
-    begin_clustered(3);
-    b = batch_new(&w.intake, 1);
     b->origin = PEER;
     batch_add_event(b,
                     event_new_keyed(bytes_text("/default/a"),
@@ -987,8 +1014,24 @@ TAP_CASE(a_retry_of_another_nodes_event_is_acknowledged_when_leases_are_over)
     copies_are_there(PEER, 10);
     publish_keyed("again", COPIES_2, "k");
     expect_after(0, "a", "");
+}
+
+TAP_CASE(a_retry_of_another_nodes_event_is_acknowledged_when_leases_are_over)
+{
+    begin_clustered(3);
+    retry_an_event_of_the_peer();
     expect_after(ORDER_PROMISE_MS, "", "again");
     tap_equal(had(OWN), 0);
+    end();
+}
+
+TAP_CASE(a_retry_waits_for_long_leases_also_if_they_begin_during_the_wait)
+{
+    begin_clustered(3);
+    retry_an_event_of_the_peer();
+    distant_round_is(0);
+    expect_after(ORDER_PROMISE_MS_MAX - 1, "", "");
+    expect_after(1, "", "again");
     end();
 }
 

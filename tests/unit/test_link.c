@@ -666,6 +666,25 @@ TAP_CASE(pings_measure_the_lag_and_keep_the_link)
     world_done(&w);
 }
 
+TAP_CASE(the_distance_is_the_shortest_round_trip_from_the_second_ping_on)
+{
+    static const uint64_t lags[] = {90, 40, 70};
+    struct world w;
+
+    world_init_with(&w, hello());
+    run(&w, PIECE_WHOLE);
+    for (size_t i = 0; i < sizeof(lags) / sizeof(lags[0]); i++) {
+        w.now.mono_ms = 1000 * i;
+        link_tick(w.a.link, w.now);
+        (void)move(&w, &w.a, &w.b, PIECE_WHOLE);
+        w.now.mono_ms += lags[i];
+        (void)move(&w, &w.b, &w.a, PIECE_WHOLE);
+        tap_equal(link_lag_ms(w.a.link), lags[i]);
+        tap_equal(link_distance_ms(w.a.link), i == 0 ? 0 : 40);
+    }
+    world_done(&w);
+}
+
 TAP_CASE(a_peers_clock_is_told_by_its_hello_and_by_its_answers)
 {
     struct peer_hello of_a = hello();

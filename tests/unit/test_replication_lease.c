@@ -1,8 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Leases and rounds between real replications, and following one peer. */
+#include "cluster/link/link_state.h"
+#include "cluster/replication/replication_state.h"
 #include "tests/lib/replication_world.h"
 
 #define MEMBERS 3
+#define FAR_MS 100
+#define LONG_MS (ORDER_LEASE_MS + 3 * FAR_MS)
 
 static struct order_state order_of(const struct world *w, size_t node)
 {
@@ -109,7 +113,7 @@ TAP_CASE(an_acknowledgement_waits_for_a_lease_holder_until_the_promise_ends)
     publish(&w, 0, 10);
     exchange(&w, 0, 1); /* node 2 has stalled */
     tap_equal(releasable(&w, 0), 0);
-    tap_equal(replication_lease_deadline_ms(w.nodes[0].replication),
+    tap_equal(replication_promise_deadline_ms(w.nodes[0].replication),
               w.now_ms + ORDER_PROMISE_MS);
     later(&w, ORDER_PROMISE_MS);
     tap_equal(releasable(&w, 0), 10);
@@ -381,6 +385,202 @@ TAP_CASE(an_overdue_event_is_fetched_from_another_peer)
     replication_committed(w.nodes[2].replication, w.now_ms);
     exchange(&w, 1, 2);
     tap_equal(vector_get(&w.nodes[2].have, origin_of(0)), 20);
+    end(&w);
+}
+
+/* As if pings had measured it. */
+static void set_distance(struct world *w, size_t a, size_t b, uint64_t ms)
+{
+    struct link *ends[] = {w->nodes[a].cables[b].link,
+                           w->nodes[b].cables[a].link};
+
+    for (size_t i = 0; i < 2; i++) {
+        ends[i]->pong_count = 2;
+        ends[i]->distance_ms = ends[i]->lag_ms = ms;
+    }
+}
+
+static void tick_all(struct world *w)
+{
+    for (size_t i = 0; i < w->count; i++) {
+        replication_tick(w->nodes[i].replication, w->now_ms);
+    }
+}
+
+static void commit_all(struct world *w)
+{
+    for (size_t i = 0; i < w->count; i++) {
+        replication_committed(w->nodes[i].replication, w->now_ms);
+    }
+}
+
+/* Node 2 is FAR_MS from nodes 0 and 1, which are `near_ms` apart. */
+static void move_apart(struct world *w, uint64_t near_ms)
+{
+    later(w, ORDER_PROMISE_MS_MAX);
+    set_distance(w, 0, 1, near_ms);
+    set_distance(w, 0, 2, FAR_MS);
+    set_distance(w, 1, 2, FAR_MS);
+    tick_all(w);
+    run(w);
+    later(w, ORDER_PROMISE_MS_MAX);
+}
+
+static void begin_distant(struct world *w, size_t members, uint64_t near_ms)
+{
+    begin_members(w, members);
+    move_apart(w, near_ms);
+    commit_all(w);
+}
+
+/* How long the lease lasts that a node gets from a round without delays. */
+static uint64_t lease_from_round_ms(struct world *w, size_t node)
+{
+    ask_round(w, node);
+    run(w);
+    tap_equal(order_of(w, node).round, w->nodes[node].request.round);
+    tap_check(order_of(w, node).lease_until_ms > w->now_ms);
+    return order_of(w, node).lease_until_ms - w->now_ms;
+}
+
+TAP_CASE(a_long_lease_holds_acknowledgements_back_even_after_a_short_one)
+{
+    struct world w;
+
+    begin_distant(&w, MEMBERS, FAR_MS);
+    tap_equal(lease_from_round_ms(&w, 2), LONG_MS);
+    set_distance(&w, 0, 1, 0);
+    tick_all(&w);
+    ask_round(&w, 2);
+    (void)carry(&w, 2, 0); /* the GRANT does not arrive */
+    publish(&w, 0, 10);
+    exchange(&w, 0, 1);
+    later(&w, LONG_MS);
+    tap_equal(releasable(&w, 0), 0);
+    later(&w, ORDER_PROMISE_FOR(LONG_MS) - LONG_MS);
+    tap_equal(releasable(&w, 0), 10);
+    end(&w);
+}
+
+TAP_CASE(a_long_lease_is_renewed_for_a_minute_after_an_own_event)
+{
+    struct world w;
+
+    begin_distant(&w, MEMBERS, FAR_MS);
+    tap_equal(lease_from_round_ms(&w, 2), LONG_MS);
+    later(&w, FAR_MS);
+    publish(&w, 2, 10);
+    for (unsigned ms = 0; ms < 60000; ms += FAR_MS) {
+        run(&w);
+        later(&w, FAR_MS);
+        tap_check(order_of(&w, 2).lease_until_ms > w.now_ms + FAR_MS);
+    }
+    later(&w, LONG_MS);
+    run(&w);
+    tap_equal(order_of(&w, 2).lease_until_ms, 0);
+    end(&w);
+}
+
+TAP_CASE(one_peer_of_an_earlier_release_makes_all_leases_short)
+{
+    struct world w;
+
+    begin_members(&w, MEMBERS);
+    w.nodes[1].replication->options.fixed_leases = true;
+    move_apart(&w, FAR_MS);
+    commit_all(&w);
+    ask_round(&w, 2);
+    exchange(&w, 0, 2);
+    w.now_ms += ORDER_LEASE_MS;
+    ask_round(&w, 2);
+    exchange(&w, 1, 2); /* a new short lease, and node 0's older long one */
+    tap_equal(order_of(&w, 2).lease_until_ms, 0);
+    end(&w);
+}
+
+TAP_CASE(a_long_lease_needs_a_look_at_the_log_after_the_committer_was_told)
+{
+    struct world w;
+
+    begin_members(&w, MEMBERS);
+    tap_check(!order_of(&w, 0).distant);
+    move_apart(&w, FAR_MS);
+    tap_check(order_of(&w, 0).distant);
+    tap_check(lease_from_round_ms(&w, 2) <= ORDER_LEASE_MS);
+    commit_all(&w);
+    tap_equal(lease_from_round_ms(&w, 2), LONG_MS);
+    end(&w);
+}
+
+TAP_CASE(the_committer_knows_of_a_long_promise_after_its_link_has_ended)
+{
+    struct world w;
+
+    begin_distant(&w, MEMBERS, FAR_MS);
+    tap_equal(lease_from_round_ms(&w, 2), LONG_MS);
+    unplug(&w, 0, 1);
+    unplug(&w, 0, 2);
+    tick_after(&w, LONG_MS);
+    tap_check(order_of(&w, 0).distant);
+    tick_after(&w, LONG_MS);
+    tap_check(!order_of(&w, 0).distant);
+    end(&w);
+}
+
+TAP_CASE(a_new_link_carries_no_event_under_a_long_promise)
+{
+    struct world w;
+
+    begin_distant(&w, MEMBERS + 1, FAR_MS);
+    tap_equal(lease_from_round_ms(&w, 2), LONG_MS);
+    publish(&w, 0, 10);
+    join(&w, 0, 3);
+    tap_equal(vector_get(&w.nodes[3].have, origin_of(0)), 0);
+    later(&w, ORDER_PROMISE_FOR(LONG_MS));
+    run(&w);
+    tap_equal(vector_get(&w.nodes[3].have, origin_of(0)), 10);
+    end(&w);
+}
+
+TAP_CASE(no_lease_is_long_while_a_new_peer_may_have_forgotten_a_promise)
+{
+    struct world w;
+
+    begin_distant(&w, MEMBERS, FAR_MS);
+    unplug(&w, 0, 1);
+    join(&w, 0, 1);
+    set_distance(&w, 0, 1, FAR_MS);
+    later(&w, ORDER_PROMISE_MS_MAX - 1);
+    tick_all(&w);
+    commit_all(&w);
+    run(&w);
+    tap_check(lease_from_round_ms(&w, 2) <= ORDER_LEASE_MS);
+    later(&w, 1);
+    commit_all(&w);
+    tap_equal(lease_from_round_ms(&w, 2), LONG_MS);
+    end(&w);
+}
+
+TAP_CASE(a_lone_distant_node_gets_no_promise_and_its_rounds_overlap)
+{
+    struct world w;
+
+    begin_distant(&w, MEMBERS, 0);
+    tap_check(lease_from_round_ms(&w, 2) < ORDER_LEASE_MS);
+    for (size_t i = 0; i < REPLICATION_ASKS_MAX + 1; i++) {
+        ask_round(&w, 2);
+    }
+    for (size_t node = 0; node < 2; node++) {
+        (void)carry(&w, 2, node);
+        (void)carry(&w, node, 2);
+    }
+    tap_equal(order_of(&w, 2).round, 1 + REPLICATION_ASKS_MAX);
+    run(&w);
+    tap_equal(order_of(&w, 2).round, w.nodes[2].request.round);
+    later(&w, 2);
+    publish(&w, 0, 10);
+    exchange(&w, 0, 1);
+    tap_equal(releasable(&w, 0), 10);
     end(&w);
 }
 

@@ -60,6 +60,7 @@ void commit_publish(struct commit *c, struct list *publishes)
 
         check(publish->copies >= 1 && publish->copies <= EVENT_COPIES_MAX);
         publish->reach = (unsigned)c->reach;
+        publish->round = 0;
         if (publish->copies == 1 || c->options.alone) {
             list_push_back(&c->publishes[publish->copies - 1], node);
         } else {
@@ -129,6 +130,8 @@ void commit_clock(struct commit *c, bool is_wrong)
 void commit_order(struct commit *c, const struct order_state *order)
 {
     order_state_copy(&c->order, order);
+    c->visibility.late_ms =
+        order->distant ? ORDER_PROMISE_MS_MAX : ORDER_PROMISE_MS;
     c->gates_due = c->gates_used;
 }
 

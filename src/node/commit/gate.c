@@ -2,6 +2,8 @@
 /* A group first learns what is needed, then waits until the log has it. */
 #include "src/node/commit/gate.h"
 
+#include "base/larger.h"
+
 #include <stdlib.h>
 
 void gate_init(struct gate *g, unsigned copies)
@@ -58,6 +60,7 @@ static bool group_passes(struct gate *g, const struct gate_turn *turn)
     }
     if (!leased && g->round == 0) {
         g->round = ++*turn->round;
+        g->asked_ms = turn->now_ms;
     }
     if (!leased && order->round < g->round) {
         return false;
@@ -69,14 +72,58 @@ static bool group_passes(struct gate *g, const struct gate_turn *turn)
     return g->missing == 0;
 }
 
+static struct publish *publish_of(struct list *node)
+{
+    return list_entry(node, struct publish, node);
+}
+
+/* The group is the publishes of the first round and of all that are complete,
+ * or else all that have arrived. */
+static void form_group(struct gate *g, const struct gate_turn *turn)
+{
+    uint64_t first = publish_of(g->arrived.next)->round;
+
+    g->since_ms = turn->now_ms;
+    if (first == 0) {
+        list_splice_back(&g->group, &g->arrived);
+    }
+    while (!list_empty(&g->arrived)) {
+        uint64_t round = publish_of(g->arrived.next)->round;
+
+        if (round == 0 || round > larger(first, turn->order->round)) {
+            return;
+        }
+        g->round = larger(g->round, round);
+        list_push_back(&g->group, list_pop_front(&g->arrived));
+    }
+}
+
+/* Start a round for the publishes behind the group that have none. */
+static void overlap(struct gate *g, const struct gate_turn *turn)
+{
+    struct list *node = g->arrived.prev;
+
+    if (!turn->order->distant || turn->now_ms < turn->order->lease_until_ms ||
+        turn->now_ms < g->asked_ms + ORDER_OVERLAP_MS ||
+        list_empty(&g->arrived) || publish_of(node)->round != 0) {
+        return;
+    }
+    g->asked_ms = turn->now_ms;
+    ++*turn->round;
+    while (node != &g->arrived && publish_of(node)->round == 0) {
+        publish_of(node)->round = *turn->round;
+        node = node->prev;
+    }
+}
+
 void gate_pass(struct gate *g, const struct gate_turn *turn, struct list *ret)
 {
     while (gate_waits(g) || !list_empty(&g->arrived)) {
         if (!gate_waits(g)) {
-            list_splice_back(&g->group, &g->arrived);
-            g->since_ms = turn->now_ms;
+            form_group(g, turn);
         }
         if (!group_passes(g, turn)) {
+            overlap(g, turn);
             return;
         }
         gate_remove(g, false, ret);

@@ -2,7 +2,8 @@
 /* The gate: publishes that need copies wait here, in their order, until the log
  * has every event that was acknowledged before they arrived
  * (base/event/order.h). Under a lease, and with a log that is up to date, they
- * pass in the turn in which they come.
+ * pass in the turn in which they come. Between distant nodes, those that arrive
+ * during a round start their own instead of waiting for its end.
  *
  * One gate serves one number of copies. Pure. Belongs to the log thread. */
 #ifndef NODE_COMMIT_GATE_H
@@ -14,6 +15,7 @@
 struct gate {
     unsigned copies;
     struct list arrived; /* struct publish, behind `group` */
+    uint64_t asked_ms;   /* when the last round was asked for */
 
     /* Publishes wait as a group, for what was needed at one moment: on a busy
      * cluster the log may never have all that is needed now. */

@@ -45,7 +45,8 @@ void visibility_init(struct visibility *f,
                              .alone = alone,
                              .visible = *visible,
                              .visible_place = visible_place,
-                             .timeout_ms = timeout_ms};
+                             .timeout_ms = timeout_ms,
+                             .late_ms = ORDER_PROMISE_MS};
     list_init(&f->pending);
     list_init(&f->late);
     list_init(&f->ready);
@@ -320,8 +321,7 @@ void visibility_advance(struct visibility *f, struct moment now)
     unsigned unmoved = 0;
 
     while (!list_empty(&f->late) &&
-           now.mono_ms - batch_entry(f->late.next)->added_ms >=
-               ORDER_PROMISE_MS) {
+           now.mono_ms - batch_entry(f->late.next)->added_ms >= f->late_ms) {
         list_push_back(&f->ready, list_pop_front(&f->late));
     }
     list_each_safe(node, &f->pending)
@@ -362,10 +362,9 @@ size_t visibility_waiting(const struct visibility *f, uint64_t node)
 
 uint64_t visibility_deadline_ms(const struct visibility *f)
 {
-    uint64_t due_ms =
-        list_empty(&f->late)
-            ? MOMENT_NEVER
-            : batch_entry(f->late.next)->added_ms + ORDER_PROMISE_MS;
+    uint64_t due_ms = list_empty(&f->late)
+                          ? MOMENT_NEVER
+                          : batch_entry(f->late.next)->added_ms + f->late_ms;
 
     list_each(node, &f->pending)
     {

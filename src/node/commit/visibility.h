@@ -33,7 +33,7 @@
 struct visibility {
     struct list pending;   /* batches on disk, in the order of their places */
     size_t deferred_count; /* of those: passed, and in need of new places */
-    struct list late;      /* answers that wait for ORDER_PROMISE_MS */
+    struct list late;      /* answers that wait for `late_ms` */
     struct list ready;     /* to be delivered, in order */
     uint64_t identity;     /* of this node */
     bool alone;         /* there is no cluster: all is safe that is on disk */
@@ -41,6 +41,7 @@ struct visibility {
     struct vector visible; /* of each origin, up to where it is visible */
     uint64_t visible_place;
     uint64_t timeout_ms;  /* that copies may take */
+    uint64_t late_ms;     /* that a peer's lease may last */
     size_t unsafe_events; /* in `pending`, that need copies */
     size_t unsafe_bytes;
 
