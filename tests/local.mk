@@ -24,6 +24,7 @@ libtap_a_SOURCES = \
 	%D%/lib/log_fixture.h \
 	%D%/lib/log_meta.h \
 	%D%/lib/child.h \
+	%D%/lib/commit_world.h \
 	%D%/lib/damage.h \
 	%D%/lib/replay_world.h \
 	%D%/lib/http_bench.h \
