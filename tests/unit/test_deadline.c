@@ -160,6 +160,25 @@ SHARD_CASE(the_keep_alives_of_many_clients_share_ticks_and_are_never_late)
     tap_check(ticks <= 4);
 }
 
+SHARD_CASE(the_keep_alives_of_a_crowd_are_sent_in_several_ticks)
+{
+    struct shard_peer *peers[200];
+    int ticks = 0;
+
+    for (int i = 0; i < 200; i++) {
+        peers[i] = shard_world_websocket(w);
+    }
+    w->now.mono_ms += w->options.limits.keepalive_ms;
+    for (; shard_deadline_ms(w->shard) <= w->now.mono_ms; ticks++) {
+        shard_world_step(w, &(struct shard_input){.kind = SHARD_INPUT_TICK});
+        shard_world_turn(w);
+    }
+    tap_equal(ticks, 2);
+    for (int i = 0; i < 200; i++) {
+        heard(peers[i], KEEP_ALIVE);
+    }
+}
+
 WS_CASE(connection_init_begins_the_interval_anew)
 {
     shard_world_wait(w, w->options.limits.keepalive_ms - 1);

@@ -12,6 +12,12 @@
 #include "src/node/presence/presence.h"
 #include "src/node/shard/rules.h"
 
+/* Clients that connected together get their keep-alives together. A tick takes
+ * a part of the timers, and the loop reads before the next tick. The part grows
+ * with the clients, because a fan-out allows only one tick for each chunk. */
+#define TIMERS_PER_TICK_MIN 128
+#define TIMERS_DIVISOR 16
+
 /* When the first wait of this kind ends; MOMENT_NEVER if there is none. */
 static uint64_t wait_due_ms(const struct client_queues *queues, int wait)
 {
@@ -80,9 +86,11 @@ static void expire_leases(struct shard *shard, struct moment now)
 static void expire_timers(struct shard *shard, struct moment now)
 {
     struct heap_node *first;
+    size_t left = larger(shard->queues.timers.count / TIMERS_DIVISOR,
+                         TIMERS_PER_TICK_MIN);
 
     while ((first = heap_first(&shard->queues.timers)) != NULL &&
-           first->due <= now.mono_ms) {
+           first->due <= now.mono_ms && left-- > 0) {
         struct client *c = list_entry(first, struct client, timer);
 
         client_timer_stop(c);
