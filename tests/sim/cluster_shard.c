@@ -326,6 +326,7 @@ void world_shard_turn(struct world *w, struct world_node *n, size_t shard)
     take_mail(w, n, shard);
     shard_acknowledge(core, world_moment(w, n->index));
     send_owed(w, n, core);
+    shard_join(core, world_moment(w, n->index));
     if ((fan_out(w, n, core) && read_pages(w, n, core)) ||
         shard_walk_pending(core)) {
         plan_turn(w, n, shard, w->now_ms + 1);

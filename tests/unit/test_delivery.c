@@ -689,7 +689,7 @@ static bool got(const struct shard_peer *p, const char *text)
 static void join_one(struct shard_world *w, int number, size_t len)
 {
     commit(w, number, 1, len);
-    shard_acknowledge(w->shard, w->now);
+    shard_join(w->shard, w->now);
     (void)send_one(w);
 }
 
@@ -703,7 +703,7 @@ SHARD_CASE(an_event_joins_the_writes_that_a_fan_out_has_left)
     tap_check(shard_walk(w->shard, w->now));
     first = send_one(w);
     commit(w, 1, 1, 20);
-    shard_acknowledge(w->shard, w->now);
+    shard_join(w->shard, w->now);
     tap_equal(shard_queued_writes(w->shard), 3);
     shard_world_outputs(w);
     for (int i = 0; i < 3; i++) {
@@ -786,6 +786,20 @@ SHARD_CASE(a_delivery_is_timed_to_its_last_write_while_others_join)
     tap_equal(shard_take_delivered(w->shard), w->now.mono_ms);
     tap_equal(shard_take_delivered(w->shard), 0);
     shard_world_outputs(w);
+}
+
+SHARD_CASE(a_batch_of_several_chunks_is_timed_once_at_its_end)
+{
+    int chunks = 0;
+
+    (void)subscriber(w, "s", "/default/a");
+    commit(w, 0, 20, 4096);
+    for (; shard_walk(w->shard, w->now); chunks++) {
+        (void)send_one(w);
+        tap_equal(shard_take_delivered(w->shard) != 0,
+                  w->metrics.deliveries == 20);
+    }
+    tap_equal(chunks, 3);
 }
 
 /* Events 0 to 3 are sent. Event 4 is acknowledged, and its round waits. */

@@ -162,7 +162,7 @@ static void time_events(struct log_thread *t, struct batch *batch)
     }
 }
 
-/* A shard that sleeps, and has no client that the batch concerns, sleeps on. */
+/* A sleeping shard is not woken for a batch that none of its clients needs. */
 static void deliver(struct log_thread *t)
 {
     struct batch *batch;

@@ -68,7 +68,7 @@ struct mailbox {
     void (*on_mail)(void *context);
     void *context;
 
-    /* See mailbox_offer(). The loop's owner sets it before the first rest. */
+    /* See mailbox_offer(). Set it before the first mailbox_rest(). */
     bool (*on_offer)(void *context, const struct mail *mail);
     atomic_bool resting;
 };
@@ -120,8 +120,8 @@ static inline void mailbox_resume(struct mailbox *m)
 }
 
 /* From any thread. If the loop rests and no earlier mail waits, run `on_offer`
- * in this thread, under the mutex. True: that has dealt with the letter. False:
- * post it. Either way, its content is still the caller's. */
+ * in this thread, under the mutex. Returns true if that handled the mail;
+ * otherwise post it. Either way, its content is still the caller's. */
 bool mailbox_offer(struct mailbox *m, const struct mail *mail);
 
 #endif

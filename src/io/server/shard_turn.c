@@ -18,9 +18,10 @@
 #define PAGES_BYTES_PER_TURN (8 * (size_t)LOG_PAGE_BYTES_MAX)
 
 /* A fan-out lets the loop read after each slice of its writes. Short slices let
- * new events join it sooner (walk.h), but each costs a commit and a walk over
- * the subscribers. A slice takes at most about 4 ms. */
-#define SLICES_PER_PASS 16
+ * new events join it sooner (walk.h), but lead to more commits, and each join
+ * walks the subscribers. A slice is a part of the queued writes, and takes at
+ * most about 4 ms. */
+#define SLICE_DIVISOR 16
 #define SLICE_SENDS_MIN ((size_t)WALK_GATHER_WRITES_MIN)
 #define SLICE_SENDS_MAX ((size_t)1024)
 
@@ -47,14 +48,14 @@ static void send_owed(const struct shard_turn *turn)
     }
 }
 
-/* A pass of up to two slices ends before a commit could join it. */
+/* Up to two slices are sent at once, as they end before a commit does. */
 static size_t slice_sends(const struct shard *shard)
 {
     size_t queued = shard_queued_writes(shard);
 
     return queued <= 2 * SLICE_SENDS_MIN
                ? 2 * SLICE_SENDS_MIN
-               : smaller(larger(queued / SLICES_PER_PASS, SLICE_SENDS_MIN),
+               : smaller(larger(queued / SLICE_DIVISOR, SLICE_SENDS_MIN),
                          SLICE_SENDS_MAX);
 }
 
@@ -153,6 +154,7 @@ bool shard_turn_end(const struct shard_turn *turn)
     send_owed(turn);
     if (shard_walk_pending(turn->shard)) {
         hand_over(turn);
+        shard_join(turn->shard, turn->now);
     }
     more = !fan_out(turn) || read_pages(turn);
     send_owed(turn);

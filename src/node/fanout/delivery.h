@@ -61,8 +61,8 @@ struct delivery_arena {
     uint32_t count;
     uint32_t capacity;
     uint32_t first_count; /* notes that were the first of their client */
-    uint32_t queued;      /* clients that have notes */
-    struct list clients;  /* that have nothing to send but notes; send_node */
+    uint32_t queued; /* clients with notes, and any that aborted with some */
+    struct list clients; /* that have nothing to send but notes; send_node */
     struct delivery_suffix *suffixes;
     uint32_t suffix_count;
     uint32_t suffix_capacity;

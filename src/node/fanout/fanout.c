@@ -420,7 +420,8 @@ bool fanout_pass(struct fanout *fanout,
     if (!list_empty(&fanout->queue.walkless)) {
         return false;
     }
-    /* Sinks count duplicates, and writes to an engine wait for its records. */
+    /* A loss can concern any reader, sinks count duplicates, and writes to an
+     * engine wait for its records. */
     for (size_t i = 0; i < count; i++) {
         const struct event *e = events[i];
 

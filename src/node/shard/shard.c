@@ -273,12 +273,16 @@ void shard_acknowledge(struct shard *shard, struct moment now)
 {
     shard->now = now;
     walk_acknowledge(shard, now);
-    /* Ticks, replays and a drain need the chunk to end. */
-    if (!shard->fanout->tick_waits && shard->drain == NULL &&
-        list_empty(&shard->fanout->queue.groups_due)) {
-        walk_join(shard, now);
-    }
     end_step(shard, now);
+}
+
+/* Ticks, replays and a drain need the chunk to end. */
+void shard_join(struct shard *shard, struct moment now)
+{
+    if (!shard->fanout->tick_waits && shard->drain == NULL &&
+        list_empty(&shard->fanout->queue.groups_due) && walk_join(shard, now)) {
+        end_step(shard, now);
+    }
 }
 
 bool shard_walk(struct shard *shard, struct moment now)

@@ -9,6 +9,7 @@
  * one turn leaves in one write:
  *     shard_acknowledge()    responses to publishers, ahead of the fan-out
  *     shard_next_send()      bytes for a socket; answer with shard_sent()
+ *     shard_join()           new events for a fan-out in progress
  *     shard_walk()           when there are none: events to subscribers, then
  *                            there may be more
  *     shard_next_page()      a page of the log to be read; answer with
@@ -102,9 +103,12 @@ bool shard_survey(struct shard *shard,
 /* When to call with TICK next, on the monotonic clock; MOMENT_NEVER. */
 uint64_t shard_deadline_ms(const struct shard *shard);
 
-/* Respond to the publishers of batches that have arrived, and let those join a
- * fan-out in progress; see walk.h. */
+/* Respond to the publishers of batches that have arrived; see walk.h. */
 void shard_acknowledge(struct shard *shard, struct moment now);
+
+/* Let those batches join a fan-out in progress. Call it once owed output is
+ * sent, which would otherwise count against a reader's send buffer. */
+void shard_join(struct shard *shard, struct moment now);
 
 /* The fan-out: walk a round of batches (walk.h), as many events at once as
  * their deliveries may take memory. Called only when shard_next_send() has no
@@ -118,7 +122,7 @@ bool shard_in_round(const struct shard *shard);
 /* The same, or the next round is due. */
 bool shard_walk_pending(const struct shard *shard);
 
-/* How many clients have live events to be sent. */
+/* How many clients have live events to be sent, at most. */
 size_t shard_queued_writes(const struct shard *shard);
 
 /* See walk_take_delivered(). */

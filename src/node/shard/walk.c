@@ -32,10 +32,11 @@ struct walk {
     size_t round_count;  /* batches that are left of the round */
     size_t acknowledged; /* batches that walk_acknowledge() is done with */
     size_t round_writes; /* that it has led to so far */
-    size_t round_events; /* of this round, or the last */
+    size_t round_events; /* that this round or the last began with */
 
     /* The batch whose delivery is being timed; see walk_take_delivered(). */
     uint64_t timed_safe_ms; /* 0: none */
+    uint64_t timed_walked;  /* the value of `walked` after it */
     uint32_t timed_notes;   /* the arena's count after it */
 
     size_t ahead_bytes; /* of the next round; see count_ahead() */
@@ -283,7 +284,8 @@ static void fill_chunk(struct shard *shard, struct moment now)
     struct delivery_arena *arena = &shard->fanout->deliveries;
     struct walk *walk = shard->walk;
     uint32_t first_count = arena->first_count;
-    uint64_t safe_ms = 0;
+    bool timed = walk->timed_safe_ms != 0;
+    bool timed_ended = timed && walk->walked >= walk->timed_walked;
     size_t done = 0;
 
     erasure_table_follow(shard->options.erasures, shard->options.registry);
@@ -297,7 +299,11 @@ static void fill_chunk(struct shard *shard, struct moment now)
                 sink_table_duplicate(shard, event);
             }
             fanout_walk(shard, event);
-            safe_ms = safe_ms != 0 ? safe_ms : batch->safe_ms;
+            if (!timed && arena->first_count > first_count) {
+                timed = true;
+                walk->timed_safe_ms = batch->safe_ms;
+                walk->timed_walked = walk->walked + done + 1;
+            }
         } else {
             end_batch(shard, now, batch);
             walk->event = 0;
@@ -306,8 +312,7 @@ static void fill_chunk(struct shard *shard, struct moment now)
     }
     forget_first(walk, done);
     walk->round_writes += arena->first_count - first_count;
-    if (walk->timed_safe_ms == 0 && arena->first_count > first_count) {
-        walk->timed_safe_ms = safe_ms;
+    if (!timed_ended) {
         walk->timed_notes = arena->count;
     }
     replay_queue_walked(shard);
@@ -333,17 +338,20 @@ bool walk_chunk(struct shard *shard, struct moment now)
     return true;
 }
 
-void walk_join(struct shard *shard, struct moment now)
+bool walk_join(struct shard *shard, struct moment now)
 {
     const struct delivery_arena *arena = &shard->fanout->deliveries;
     struct walk *walk = shard->walk;
 
-    if (walk->in_round && walk->round_count == 0 && walk->count > 0 &&
-        !ahead_is_full(walk) && !list_empty(&arena->clients) &&
-        arena->count < WALK_JOIN_NOTES_MAX && !delivery_arena_full(arena)) {
-        take_waiting(shard, now);
-        fill_chunk(shard, now);
+    if (!walk->in_round || walk->round_count > 0 || walk->count == 0 ||
+        ahead_is_full(walk) || list_empty(&arena->clients) ||
+        arena->count >= WALK_JOIN_NOTES_MAX || delivery_arena_full(arena)) {
+        return false;
     }
+    shard->now = now;
+    take_waiting(shard, now);
+    fill_chunk(shard, now);
+    return true;
 }
 
 uint64_t walk_take_delivered(struct shard *shard)
@@ -351,7 +359,7 @@ uint64_t walk_take_delivered(struct shard *shard)
     struct walk *walk = shard->walk;
     uint64_t safe_ms = walk->timed_safe_ms;
 
-    if (safe_ms == 0 ||
+    if (safe_ms == 0 || walk->walked < walk->timed_walked ||
         !delivery_arena_sent(&shard->fanout->deliveries, walk->timed_notes)) {
         return 0;
     }

@@ -8,9 +8,9 @@
  *
  * Batches that arrive while a chunk is being sent join it if it has room.
  * Clients that are still queued get their events in the same write, and the
- * others queue again. An event so waits for half a pass over the clients on
- * average, and a longer fan-out has more events in each write. Batches that do
- * not fit form the next round.
+ * others queue again. On average, an event therefore waits for half of the
+ * writes, and a longer fan-out has more events in each. Batches that do not fit
+ * form the next round.
  *
  * A write costs about the same with one event as with many. So after a round
  * with many writes, the next one waits until it has three quarters as many
@@ -80,8 +80,8 @@ bool walk_chunk(struct shard *shard, struct moment now);
 bool walk_in_round(const struct walk *walk);
 
 /* Let the batches that wait join the chunk that is being sent, if it has room.
- */
-void walk_join(struct shard *shard, struct moment now);
+ * False: nothing has changed. */
+bool walk_join(struct shard *shard, struct moment now);
 
 /* One batch at a time is timed. Once its events are sent to all subscribers,
  * this returns its `safe_ms`, and otherwise 0. */
