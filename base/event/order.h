@@ -13,12 +13,12 @@
 
 /* A lease lasts this long from the moment it was requested. The peer that
  * grants it honours it a little longer, as clocks may run at different rates.
- * The second value is also the longest that a stalled node delays others. */
+ * A stalled node delays near nodes for at most the second value. */
 #define ORDER_LEASE_MS 60
 #define ORDER_PROMISE_MS ORDER_PROMISE_FOR(ORDER_LEASE_MS)
 #define ORDER_PROMISE_FOR(lease_ms) ((lease_ms) + ((lease_ms) + 5) / 6)
 
-/* The same for the longest lease between distant nodes. */
+/* The longest lease between distant nodes, and its promise. */
 #define ORDER_LEASE_MS_MAX 640
 #define ORDER_PROMISE_MS_MAX ORDER_PROMISE_FOR(ORDER_LEASE_MS_MAX)
 

@@ -139,8 +139,8 @@ uint64_t link_peer_node(const struct link *l); /* 0 before its HELLO */
 /* Round trip of the last ping; 0 before the first. */
 uint64_t link_lag_ms(const struct link *l);
 
-/* The shortest of those, which load does not raise. 0 before the second, as the
- * first ping often waits for a node that is starting. */
+/* The shortest round trip of any ping. It is 0 until two have returned, as the
+ * first often waits for a node that is starting. */
 uint64_t link_distance_ms(const struct link *l);
 
 /* What HELLO and each answer to a ping tell of it. */

@@ -208,8 +208,9 @@ static void announce(struct replication *r, struct replication_peer *peer)
     if (r->has_partitions || peer->told_partitions) {
         announce_partitions(r, peer);
     }
-    (void)tell(peer, PEER_SAFE, &r->safe, &peer->told_safe, 3);
+    /* SAFE lets a peer acknowledge its events, just as HAVE does. */
     if (peer->lease.introduced && r->now_ms >= peer->lease.quiet_until_ms) {
+        (void)tell(peer, PEER_SAFE, &r->safe, &peer->told_safe, 3);
         with_have = tell(peer, PEER_HAVE, &r->have, &peer->told, 1);
         replication_lease_grant(r, peer, with_have);
     }

@@ -19,7 +19,7 @@
  * for delays. */
 #define LEASE_ROUND_TRIPS 3
 
-/* It is over when it arrives; 0 would mean ORDER_LEASE_MS. */
+/* A lease that has expired when it arrives; 0 would mean ORDER_LEASE_MS. */
 #define NO_LEASE_MS 1
 
 /* The new peer may have restarted, and forgotten a long promise. Its holder
@@ -48,7 +48,7 @@ void replication_distance_tick(struct replication *r)
         lag_ms = larger(lag_ms, link_lag_ms(link));
     }
     /* The committer may release a retry early until it hears of `distant`. A
-     * `have` from a later step lists that event, and precedes the GRANT. */
+     * `have` from a later step lists the retried event before the GRANT. */
     if (!r->has_distant) {
         r->long_from_ms = larger(r->long_from_ms, r->now_ms + 1);
     }
@@ -58,6 +58,20 @@ void replication_distance_tick(struct replication *r)
         r->lease_ms = (uint32_t)smaller(
             ORDER_LEASE_MS + LEASE_ROUND_TRIPS * lag_ms, ORDER_LEASE_MS_MAX);
     }
+}
+
+/* Long leases count only if all peers grant them. While one refuses, the others
+ * are not asked, as their promises would delay them for nothing. */
+uint32_t replication_distance_ask(const struct replication *r,
+                                  const struct replication_peer *peer)
+{
+    list_each(entry, &r->peers)
+    {
+        if (!peer->lease.refused && replication_peer_of(entry)->lease.refused) {
+            return (uint32_t)smaller(r->lease_ms, ORDER_LEASE_MS);
+        }
+    }
+    return r->lease_ms;
 }
 
 uint32_t replication_distance_grant(const struct replication *r,

@@ -144,6 +144,7 @@ static void take_grant(struct replication *r,
     l->waited_ms = 0;
     l->from_ms = ask->ms;
     l->lease_ms = lease_ms;
+    l->refused = ask->is_long ? !holds_long(l) : l->refused;
     l->round = ask->round;
     l->links = grant->links;
     l->epoch = ask->epoch;
@@ -292,7 +293,8 @@ void replication_lease_committed(struct replication *r)
     r->have_ms = r->now_ms;
 }
 
-/* Whether a new round need not wait for the response to the last request. */
+/* Whether a new round need not wait for the response to the last request. Each
+ * request renews the peer's promise, so a node that gets no responses stops. */
 static bool overlaps(const struct replication *r,
                      const struct replication_peer *peer)
 {
@@ -300,6 +302,8 @@ static bool overlaps(const struct replication *r,
 
     return l->asks[l->number % REPLICATION_ASKS_MAX].round < r->round &&
            l->number + 1 - l->awaited < REPLICATION_ASKS_MAX &&
+           r->now_ms - l->asks[l->awaited % REPLICATION_ASKS_MAX].ms <
+               ORDER_LEASE_MS_MAX / 2 &&
            replication_distance_overlaps(peer);
 }
 
@@ -325,15 +329,19 @@ void replication_lease_ask(struct replication *r,
     }
     frame.kind = PEER_ASK;
     frame.message = NULL;
-    frame.lease = (struct peer_lease){.number = l->number + 1,
-                                      .urgent = urgent,
-                                      .links = links_digest(r),
-                                      .lease_ms = r->lease_ms};
+    frame.lease =
+        (struct peer_lease){.number = l->number + 1,
+                            .urgent = urgent,
+                            .links = links_digest(r),
+                            .lease_ms = replication_distance_ask(r, peer)};
     if (link_send(peer->link, &frame) != 0) {
         return;
     }
     l->asks[++l->number % REPLICATION_ASKS_MAX] = (struct replication_ask){
-        .ms = r->now_ms, .round = r->round, .epoch = r->epoch};
+        .ms = r->now_ms,
+        .round = r->round,
+        .epoch = r->epoch,
+        .is_long = frame.lease.lease_ms > ORDER_LEASE_MS};
     if (!l->asking) {
         l->asking = urgent;
         l->awaited = l->number;

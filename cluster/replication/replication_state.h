@@ -53,6 +53,7 @@ struct replication_ask {
     uint64_t ms;
     uint64_t round;
     uint64_t epoch;
+    bool is_long;
 };
 
 /* The leases between us and one peer, in both directions. */
@@ -60,13 +61,14 @@ struct replication_lease {
     bool supported; /* false: the peer is of a release without them */
 
     /* Ours. Responses count for the requests from `awaited` to `number`. */
-    bool asking; /* urgently */
+    bool asking;  /* urgently */
+    bool refused; /* our last request for a long lease got a short one */
     uint64_t awaited;
     uint64_t number;
     uint64_t waited_ms;       /* in silence, while this process ran */
     uint64_t counted_ms;      /* when `waited_ms` was last updated */
     uint64_t noting_until_ms; /* the peer's promise may last until then */
-    uint64_t from_ms;         /* of the last GRANT, as are the next three */
+    uint64_t from_ms;         /* when the last granted ASK was sent */
     uint32_t lease_ms;        /* as in struct peer_lease */
     uint64_t round;
     uint64_t links;
@@ -157,7 +159,7 @@ struct replication {
 
     /* See replication_distance.c. */
     uint32_t lease_ms;        /* the length that we ask for */
-    bool has_distant;         /* some link is */
+    bool has_distant;         /* at least one link is distant */
     uint64_t have_ms;         /* when `have` was read */
     uint64_t long_from_ms;    /* no long lease is granted on an older `have` */
     uint64_t long_until_ms;   /* the end of the promises for long leases */
@@ -244,6 +246,10 @@ void replication_distance_reset(struct replication *r);
 
 /* Choose the length to ask for from the links' round trips. */
 void replication_distance_tick(struct replication *r);
+
+/* The `lease_ms` of an ASK to the peer. */
+uint32_t replication_distance_ask(const struct replication *r,
+                                  const struct replication_peer *peer);
 
 /* The `lease_ms` of a GRANT for the peer's last ASK. */
 uint32_t replication_distance_grant(const struct replication *r,

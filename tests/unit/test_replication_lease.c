@@ -584,4 +584,81 @@ TAP_CASE(a_lone_distant_node_gets_no_promise_and_its_rounds_overlap)
     end(&w);
 }
 
+/* Frames pass among nodes 0, 1 and 3, while node 2 gets none. */
+static void run_without_node_2(struct world *w)
+{
+    for (int i = 0; i < 4; i++) {
+        commit_all(w);
+        exchange(w, 0, 3);
+        exchange(w, 0, 1);
+    }
+}
+
+TAP_CASE(a_new_link_reports_nothing_as_safe_under_an_earlier_promise)
+{
+    const uint64_t origin = event_origin_of(id(3), 3);
+    struct vector safe;
+    struct world w;
+
+    begin_distant(&w, 4, FAR_MS);
+    append(&w.nodes[3], origin, 10, 0);
+    tap_equal(lease_from_round_ms(&w, 2), LONG_MS);
+    plug(&w, 0, 3);
+    run_without_node_2(&w);
+    tap_equal(vector_get(&w.nodes[1].have, origin), 10);
+    replication_releasable(w.nodes[3].replication, &safe);
+    tap_equal(vector_get(&safe, origin), 0);
+    later(&w, ORDER_PROMISE_FOR(LONG_MS));
+    run(&w);
+    replication_releasable(w.nodes[3].replication, &safe);
+    tap_equal(vector_get(&safe, origin), 10);
+    end(&w);
+}
+
+TAP_CASE(a_node_that_receives_nothing_stops_renewing_the_promises_to_it)
+{
+    struct world w;
+    uint64_t waited_ms = 0;
+
+    begin_distant(&w, MEMBERS, FAR_MS);
+    tap_equal(lease_from_round_ms(&w, 2), LONG_MS);
+    publish(&w, 0, 10);
+    for (; releasable(&w, 0) == 0 && waited_ms < 5000; waited_ms += 100) {
+        later(&w, 100);
+        ask_round(&w, 2);
+        (void)carry(&w, 2, 0);
+        exchange(&w, 0, 1);
+    }
+    tap_check(waited_ms >= LONG_MS);
+    tap_check(waited_ms <= ORDER_LEASE_MS_MAX / 2 + ORDER_PROMISE_MS_MAX);
+    end(&w);
+}
+
+TAP_CASE(while_one_peer_refuses_a_long_lease_the_others_promise_none)
+{
+    struct world w;
+
+    begin_members(&w, MEMBERS);
+    w.nodes[1].replication->options.fixed_leases = true;
+    move_apart(&w, FAR_MS);
+    commit_all(&w);
+    for (int i = 0; i < 2; i++) {
+        later(&w, ORDER_PROMISE_MS_MAX);
+        ask_round(&w, 2);
+        run(&w);
+    }
+    publish(&w, 0, 10);
+    exchange(&w, 0, 1);
+    later(&w, ORDER_PROMISE_MS);
+    tap_equal(releasable(&w, 0), 10);
+
+    w.nodes[1].replication->options.fixed_leases = false;
+    move_apart(&w, FAR_MS);
+    commit_all(&w);
+    ask_round(&w, 2);
+    run(&w);
+    tap_equal(lease_from_round_ms(&w, 2), LONG_MS);
+    end(&w);
+}
+
 TAP_MAIN()

@@ -77,8 +77,8 @@ static struct publish *publish_of(struct list *node)
     return list_entry(node, struct publish, node);
 }
 
-/* The group is the publishes of the first round and of all that are complete,
- * or else all that have arrived. */
+/* Take the publishes of the oldest round and of all completed rounds. If the
+ * first publish has no round, take all. */
 static void form_group(struct gate *g, const struct gate_turn *turn)
 {
     uint64_t first = publish_of(g->arrived.next)->round;

@@ -49,7 +49,7 @@ struct publish {
     uint32_t shard;       /* whom to answer */
     uint64_t client_id;   /* and there, which connection (client_table) */
     uint64_t taken_ms;    /* when, on the monotonic clock */
-    uint64_t round;       /* that it waits for (gate.h); 0: none yet */
+    uint64_t round;       /* the round that it waits for (gate.h), or 0 */
     size_t bytes;         /* charged to the intake until the batch is gone */
     unsigned copies;      /* that its events need (base/event/event.h) */
     unsigned reach;       /* how many nodes there were for them */

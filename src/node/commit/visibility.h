@@ -41,7 +41,7 @@ struct visibility {
     struct vector visible; /* of each origin, up to where it is visible */
     uint64_t visible_place;
     uint64_t timeout_ms;  /* that copies may take */
-    uint64_t late_ms;     /* that a peer's lease may last */
+    uint64_t late_ms;     /* how long a peer's lease may last */
     size_t unsafe_events; /* in `pending`, that need copies */
     size_t unsafe_bytes;
 
