@@ -535,6 +535,9 @@ static void take_connect(struct world *w, struct net_event *event)
     s = net_socket_pair(&w->sockets);
     open_socket(w, s->other, node, &accepted);
     open_socket(w, s, event->node, &connected);
+    /* Buffers hold the bytes that travel, so distance must not cut the rate. */
+    s->bytes_max *= 1 + w->distance.one_way_ms[node][event->node];
+    s->other->bytes_max *= 1 + w->distance.one_way_ms[node][event->node];
     world_node_settle(w, node);
     world_node_settle(w, event->node);
 }
