@@ -22,7 +22,8 @@ static const struct settings_entry node_entries[] = {
             "Address for HTTP and WebSocket without TLS. The value none "
             "disables it and requires tls.listen."),
     NUMBER("shards", server.shards, "0", 0, 256,
-           "Number of threads that serve connections; 0 means one per core."),
+           "Number of threads that serve connections; 0 means one per core, "
+           "even in a container with a lower CPU limit."),
     DURATION("drain_timeout", server.loop.drain_ms, "10s", 0, 10 * MINUTE,
              "Period over which a stopping node disconnects its clients, in "
              "random order. It takes at most one millisecond per client."),
