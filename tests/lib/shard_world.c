@@ -53,7 +53,7 @@ static uint64_t lookup_vector(void *context, struct vector *ret)
 {
     struct shard_world *w = context;
 
-    *ret = w->low;
+    vector_copy(ret, &w->low);
     (void)vector_raise(ret, w->sequencer.origin, w->sequencer.last_stored);
     vector_merge(ret, &w->engines);
     return w->log_count;
