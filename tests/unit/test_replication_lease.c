@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Leases and rounds between real replications, and following one peer. */
+#include "base/check.h"
 #include "cluster/link/link_state.h"
 #include "cluster/replication/replication_state.h"
 #include "tests/lib/replication_world.h"
@@ -395,6 +396,7 @@ static void set_distance(struct world *w, size_t a, size_t b, uint64_t ms)
                            w->nodes[b].cables[a].link};
 
     for (size_t i = 0; i < 2; i++) {
+        check(ends[i] != NULL);
         ends[i]->pong_count = 2;
         ends[i]->distance_ms = ends[i]->lag_ms = ms;
     }
