@@ -8,8 +8,8 @@
  * about it is pulled afterwards, once a turn, so that all a connection gets in
  * one turn leaves in one write:
  *     shard_acknowledge()    responses to publishers, ahead of the fan-out
- *     shard_next_send()      bytes for a socket; answer with shard_sent()
  *     shard_join()           new events for a fan-out in progress
+ *     shard_next_send()      bytes for a socket; answer with shard_sent()
  *     shard_walk()           when there are none: events to subscribers, then
  *                            there may be more
  *     shard_next_page()      a page of the log to be read; answer with
