@@ -25,6 +25,14 @@
 #define LINE_MS 60000 /* between two lines of one kind */
 #define LINE_AFTER_RECOVERY_MS 5000
 
+/* The records that were rejected for one reason. Each reason has its own line,
+ * so that a frequent one does not hide the others. */
+struct rejection {
+    const char *reason; /* NULL: unused */
+    uint64_t unlogged;
+    uint64_t line_ms;
+};
+
 struct cell_feed {
     struct cell_feed_shared shared;
     struct cell_options options;
@@ -39,10 +47,8 @@ struct cell_feed {
     bool failing; /* and that was logged */
     uint64_t failed_line_ms;
     uint64_t duplicate_line_ms;
-    uint64_t rejected_line_ms;
     uint64_t rejected; /* not in the status yet */
-    uint64_t unlogged;
-    const char *rejection; /* the reason for the last of those */
+    struct rejection rejections[CELL_RECORD_REASONS];
 };
 
 static void derive_key(const char *text, uint8_t ret[SEAL_KEY_BYTES])
@@ -80,9 +86,15 @@ static void tell(void *context, enum cell_topic_news news, const char *reason)
     struct cell_feed *f = context;
 
     if (news == CELL_TOPIC_REJECTED) {
+        struct rejection *r = f->rejections;
+
+        while (r->reason != NULL && strcmp(r->reason, reason) != 0) {
+            r++;
+            check(r < f->rejections + CELL_RECORD_REASONS);
+        }
+        r->reason = reason;
+        r->unlogged++;
         f->rejected++;
-        f->unlogged++;
-        f->rejection = reason;
     } else if (line_is_due(&f->duplicate_line_ms)) {
         logger_line(LOGGER_CELL_DUPLICATE,
                     "name=%s reason=\"%s\"",
@@ -209,13 +221,17 @@ static void write_lines(struct cell_feed *f, const struct cell_status *status)
         f->failed_line_ms = clock_now().mono_ms + LINE_AFTER_RECOVERY_MS;
         logger_line(LOGGER_CELL_RECOVERED, "topic=%s", f->options.topic);
     }
-    if (f->unlogged > 0 && line_is_due(&f->rejected_line_ms)) {
-        logger_line(LOGGER_CELL_REJECTED,
-                    "topic=%s records=%" PRIu64 " reason=\"%s\"",
-                    f->options.topic,
-                    f->unlogged,
-                    f->rejection);
-        f->unlogged = 0;
+    for (size_t i = 0; i < CELL_RECORD_REASONS; i++) {
+        struct rejection *r = &f->rejections[i];
+
+        if (r->unlogged > 0 && line_is_due(&r->line_ms)) {
+            logger_line(LOGGER_CELL_REJECTED,
+                        "topic=%s records=%" PRIu64 " reason=\"%s\"",
+                        f->options.topic,
+                        r->unlogged,
+                        r->reason);
+            r->unlogged = 0;
+        }
     }
 }
 

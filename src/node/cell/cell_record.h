@@ -27,8 +27,11 @@ void cell_record_seal(const uint8_t key[SEAL_KEY_BYTES],
                       const struct cell_record *record,
                       struct buffer *out);
 
+#define CELL_RECORD_REASONS 3
+
 /* Returns NULL if `ret` has valid entries, which are in `room`. Otherwise it
- * returns a sentence that says why not. The caller wipes `room`. */
+ * returns one of CELL_RECORD_REASONS constant sentences that say why not. The
+ * caller wipes `room`. */
 const char *cell_record_open(const uint8_t key[SEAL_KEY_BYTES],
                              struct bytes value,
                              struct buffer *room,
