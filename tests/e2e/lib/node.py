@@ -11,10 +11,10 @@ import ssl
 import subprocess
 import sys
 import tempfile
-import threading
 import time
 
 from lib import tap
+from lib.output import Output
 from lib.ports import free_port
 from lib.timeouts import RESPONSE_S, SETTLE_S
 
@@ -55,20 +55,6 @@ def run(*arguments, status=0, env=None):
 def weir(*arguments, status=0, env=None):
     """Run a command of weir to its end; what it printed."""
     return run(*arguments, status=status, env=env)[0]
-
-
-class Output(threading.Thread):
-    """Drains a pipe, so that its writer never waits, and keeps the text."""
-
-    def __init__(self, pipe):
-        super().__init__(daemon=True)
-        self.pipe = pipe
-        self.text = ""
-        self.start()
-
-    def run(self):
-        for line in self.pipe:
-            self.text += line
 
 
 class Node:
