@@ -3,6 +3,7 @@
 #include "base/cleanup.h"
 #include "base/event/event.h"
 #include "base/event/vector.h"
+#include "src/node/config/shard_options.h"
 #include "src/node/sink/sink_queue.h"
 #include "tests/lib/tap.h"
 
@@ -108,6 +109,44 @@ TAP_CASE(cursors_behind_an_event_that_is_stuck_take_no_memory)
     }
     tap_check(q.bytes < 1000 && take(&q, 9) == 1);
     tap_equal(finish(&q, 1), 1000);
+}
+
+static size_t second_copy(void *context,
+                          uint64_t key_digest,
+                          struct vector_entry name,
+                          size_t count_max,
+                          struct vector_entry *ret)
+{
+    (void)context, (void)key_digest, (void)count_max;
+    ret[0] = name;
+    ret[1] = (struct vector_entry){16, 5};
+    return 2;
+}
+
+TAP_CASE(the_cursor_stays_before_copies_that_the_log_has_trimmed)
+{
+    CLEANUP(sink_queue_done) struct sink_queue q;
+    struct shard_lookup log = {.copies = second_copy};
+    struct event *e = event_new(bytes_text("a"), bytes_text("1"));
+    const struct vector at = {2, {{8, 9}, {16, 9}}};
+
+    fill(&q, "");
+    q.log = &log;
+    e->origin = 8;
+    e->sequence = 7;
+    e->key_digest = 1;
+    sink_queue_add(&q, 0, e, NULL);
+    sink_queue_add(&q, 0, NULL, &at);
+    log.copies = NULL;
+    tap_equal(vector_get(sink_queue_cursor(&q), 16), 4);
+
+    /* As sink_call_name() gives it the name of the oldest copy. */
+    e->origin = 16;
+    e->sequence = 5;
+    tap_equal(vector_get(sink_queue_cursor(&q), 8), 6);
+    tap_equal(take(&q, 9), 1);
+    tap_equal(finish(&q, 1), 9);
+    tap_equal(vector_get(sink_queue_cursor(&q), 16), 9);
 }
 
 TAP_MAIN()

@@ -752,4 +752,37 @@ MODEL_CASE(the_cursor_sheds_partitions_that_the_log_has_forgotten)
     tap_check(vector_knows(&cursor.at, 816) && !vector_knows(&cursor.at, 800));
 }
 
+static void give_keyed(struct model *m, uint64_t origin, bool duplicate)
+{
+    struct batch *batch =
+        shard_world_record(m->w, origin, 1, "/default/c0", "{\"n\":1}");
+
+    batch->events[0]->key = bytes_text("k");
+    batch->events[0]->duplicate = duplicate;
+    shard_world_give(m->w, batch);
+}
+
+static bool cursor_covers(const struct model *m, uint64_t origin)
+{
+    struct sink_cursor cursor;
+
+    tap_check(sink_record_cursor(&m->record, &cursor));
+    return vector_get(&cursor.at, origin) >= (EVENT_ENGINE_BIT | 1);
+}
+
+/* This log knows no copies, like one that has trimmed both. */
+MODEL_CASE(the_cursor_stays_before_a_copy_that_arrives_while_the_event_waits)
+{
+    m->outage = 503;
+    give_keyed(m, 800, false);
+    model_run(m, SECOND);
+    give_keyed(m, 808, true);
+    model_run(m, 10 * SECOND);
+    tap_check(!cursor_covers(m, 800) && !cursor_covers(m, 808));
+    m->outage = MODEL_WELL;
+    model_run(m, MINUTE);
+    tap_equal(m->events[1].taken, 1);
+    tap_check(cursor_covers(m, 800) && cursor_covers(m, 808));
+}
+
 TAP_MAIN()

@@ -5,6 +5,7 @@
 #ifndef NODE_OUTCOME_SINK_COPIES_H
 #define NODE_OUTCOME_SINK_COPIES_H
 
+#include "base/container/map.h"
 #include "base/event/event.h"
 #include "src/node/config/shard_options.h"
 
@@ -22,9 +23,25 @@ void sink_copies_find(const struct shard_lookup *log,
                       struct vector_entry name,
                       struct sink_copies *ret);
 
+/* The copies of an undelivered event. A sink remembers them itself, because its
+ * log may trim them while another node's log still has them. */
+struct sink_copies_held;
+
+/* Start with the copies that the log has, and enter the result in `all`.
+ * Returns NULL for an event without a key. `log` may be NULL. */
+struct sink_copies_held *sink_copies_hold(struct map *all,
+                                          const struct shard_lookup *log,
+                                          const struct event *event);
+
+/* Accepts NULL. */
+void sink_copies_release(struct map *all, struct sink_copies_held *held);
+
+/* A further copy has arrived. It is ignored unless its event is in `all`. */
+void sink_copies_add(const struct map *all, const struct event *copy);
+
 /* Lower a cursor so that it covers no copy of an undelivered event. A reader
- * skips an event if its cursor covers any copy. */
-void sink_copies_exclude(const struct shard_lookup *log,
+ * skips an event if its cursor covers any copy. `held` may be NULL. */
+void sink_copies_exclude(const struct sink_copies_held *held,
                          const struct event *event,
                          struct vector *cursor);
 

@@ -25,6 +25,7 @@ void sink_queue_init(struct sink_queue *q,
     list_init(&q->drained);
     list_init(&q->shed);
     map_init(&q->lanes, seed);
+    map_init(&q->keyed, seed);
 }
 
 static struct sink_item *item_at(struct list *in_lane)
@@ -56,6 +57,7 @@ static void free_item(struct sink_queue *q, struct sink_item *item)
     q->aside_bytes -= item->aside ? size_of(item) : 0;
     list_remove(&item->in_order);
     list_remove(&item->in_lane);
+    sink_copies_release(&q->keyed, item->copies);
     event_unref(item->event);
     free(item->before);
     free(item);
@@ -80,6 +82,7 @@ void sink_queue_done(struct sink_queue *q)
 {
     map_each(&q->lanes, free_lane, q);
     map_done(&q->lanes);
+    map_done(&q->keyed);
 }
 
 /* Put the lane in the list that fits its state, or free it. */
@@ -151,6 +154,7 @@ static struct sink_item *enter_open(struct sink_queue *q,
 
     item->number = ++q->last_number;
     item->read_ms = now_ms;
+    item->copies = sink_copies_hold(&q->keyed, q->log, event);
     if (is_gap(item)) {
         item->before = vector_compact(before);
         q->gap = q->gap != NULL ? q->gap : item;
@@ -360,14 +364,12 @@ void sink_queue_pass_gap(struct sink_queue *q)
     }
 }
 
-static void exclude(const struct sink_queue *q,
-                    struct vector *v,
-                    const struct sink_item *item)
+static void exclude(struct vector *v, const struct sink_item *item)
 {
     if (is_gap(item)) {
         vector_limit(v, item->before);
     } else {
-        sink_copies_exclude(q->log, item->event, v);
+        sink_copies_exclude(item->copies, item->event, v);
     }
 }
 
@@ -378,7 +380,7 @@ const struct vector *sink_queue_cursor(struct sink_queue *q)
     vector_copy(&at, &q->read);
     list_each(node, &q->open)
     {
-        exclude(q, &at, list_entry(node, struct sink_item, in_order));
+        exclude(&at, list_entry(node, struct sink_item, in_order));
     }
     list_each(node, &q->shed)
     {
@@ -436,7 +438,7 @@ void sink_queue_shed(struct sink_queue *q, struct sink_lane *lane)
 
         if (position++ >= lane->taken_count + first && item->number > 0 &&
             !is_gap(item)) {
-            exclude(q, &had, item);
+            exclude(&had, item);
             end_wait(q, item);
             free_item(q, item);
             freed = true;

@@ -25,6 +25,7 @@
 #define SINK_QUEUE_ASIDE_BYTES_MAX ((size_t)32 << 20)
 
 struct shard_lookup;
+struct sink_copies_held;
 
 struct sink_lane {
     struct map_node node; /* by channel */
@@ -41,6 +42,8 @@ struct sink_item {
     struct list in_lane;
     struct sink_lane *lane;
     struct event *event;
+    struct sink_copies_held *copies; /* if it is open and has a key */
+
     size_t content_bytes;  /* on entry, as an erasure may replace the event */
     struct vector *before; /* of a gap: the cursor while it is unfinished */
     uint64_t number;       /* from 1; 0: a parked event, which has no turn */
@@ -59,6 +62,7 @@ struct sink_queue {
     struct list open;     /* items, by number */
     struct list again;    /* items that were parked */
     struct map lanes;
+    struct map keyed;      /* the `copies` of items */
     struct list ready;     /* lanes with events, of which none is taken */
     struct list blocked;   /* the same, but their turn has not come */
     struct list drained;   /* shed lanes without events */

@@ -22,6 +22,7 @@
 #include "src/node/fanout/replay_queue.h"
 #include "src/node/fanout/subscriber.h"
 #include "src/node/fanout/subscription.h"
+#include "src/node/outcome/sink_copies.h"
 #include "src/node/outcome/sink_event.h"
 #include "src/node/outcome/sink_redact.h"
 #include "src/node/sink/sink_blame.h"
@@ -451,6 +452,7 @@ const struct sink_sender *sink_work_sender(const struct sink_work *w)
 
 void sink_work_duplicate(const struct sink_work *w, const struct event *event)
 {
+    sink_copies_add(&w->sender.queue.keyed, event);
     sink_call_duplicate(&w->sender, event);
 }
 
